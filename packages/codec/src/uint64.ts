@@ -43,7 +43,8 @@ export function joinUint64(high: number, low: number): number {
   if (high > MAX_HIGH) {
     throw outOfRange(bits(high, low));
   }
-  return high * TWO_32 + low;
+  // A product would be a floating-point number to V8, and every field that ever holds it a box for one.
+  return high === 0 ? low : high * TWO_32 + low;
 }
 
 /** The same for two's complement. Throws DT_CODEC_UINT64_RANGE beyond -(2^53-1) and 2^53-1. */

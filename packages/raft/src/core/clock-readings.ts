@@ -1,9 +1,3 @@
-/** What a follower's clock showed, and when the leader was told so by its own clock. */
-interface Reading {
-  clockMs: number;
-  heardMs: number;
-}
-
 /**
  * Readings of one follower's clock that its leader was told, and the newest one that it may give back: a quorum has
  * answered what the leader sent after it had heard of that. The oldest one that waits is kept beside the newest, else each
@@ -13,55 +7,59 @@ export class ClockReadings {
   /** The run of the follower that they are of. */
   run = 0;
   coveredMs = 0;
-  readonly #oldest: Reading = { clockMs: 0, heardMs: 0 };
-  readonly #newest: Reading = { clockMs: 0, heardMs: 0 };
+  /** What the follower's clock showed, 0 for no reading, and when the leader was told so by its own clock. */
+  #oldestMs = 0;
+  #oldestHeardMs = 0;
+  #newestMs = 0;
+  #newestHeardMs = 0;
 
   note(clockMs: number, run: number, nowMs: number): void {
     if (run !== this.run) {
       this.clear();
       this.run = run;
     }
-    set(this.#newest, clockMs, nowMs);
-    if (this.#oldest.clockMs === 0) {
-      set(this.#oldest, clockMs, nowMs);
+    this.#newestMs = clockMs;
+    this.#newestHeardMs = nowMs;
+    if (this.#oldestMs === 0) {
+      this.#setOldest(clockMs, nowMs);
     }
   }
 
   /** A quorum has answered a message that the leader sent at `sentMs`. */
   cover(sentMs: number): void {
-    if (this.#newest.clockMs > 0 && sentMs > this.#newest.heardMs) {
-      this.coveredMs = this.#newest.clockMs;
-      set(this.#oldest, 0, 0);
-    } else if (this.#oldest.clockMs > 0 && sentMs > this.#oldest.heardMs) {
-      this.coveredMs = this.#oldest.clockMs;
-      set(this.#oldest, this.#newest.clockMs, this.#newest.heardMs);
+    if (this.#newestMs > 0 && sentMs > this.#newestHeardMs) {
+      this.coveredMs = this.#newestMs;
+      this.#setOldest(0, 0);
+    } else if (this.#oldestMs > 0 && sentMs > this.#oldestHeardMs) {
+      this.coveredMs = this.#oldestMs;
+      this.#setOldest(this.#newestMs, this.#newestHeardMs);
     }
   }
 
   clear(): void {
     this.run = 0;
     this.coveredMs = 0;
-    set(this.#oldest, 0, 0);
-    set(this.#newest, 0, 0);
+    this.#newestMs = 0;
+    this.#newestHeardMs = 0;
+    this.#setOldest(0, 0);
   }
 
   clone(): ClockReadings {
     const copy = new ClockReadings();
-    copy.run = this.run;
+    copy.note(this.#newestMs, this.run, this.#newestHeardMs);
     copy.coveredMs = this.coveredMs;
-    set(copy.#oldest, this.#oldest.clockMs, this.#oldest.heardMs);
-    set(copy.#newest, this.#newest.clockMs, this.#newest.heardMs);
+    copy.#setOldest(this.#oldestMs, this.#oldestHeardMs);
     return copy;
   }
 
   /** Everything that decides about the future. */
   values(): number[] {
-    const { clockMs, heardMs } = this.#oldest;
-    return [this.run, this.coveredMs, clockMs, heardMs, this.#newest.clockMs, this.#newest.heardMs];
+    const oldest = [this.#oldestMs, this.#oldestHeardMs];
+    return [this.run, this.coveredMs, ...oldest, this.#newestMs, this.#newestHeardMs];
   }
-}
 
-function set(reading: Reading, clockMs: number, heardMs: number): void {
-  reading.clockMs = clockMs;
-  reading.heardMs = heardMs;
+  #setOldest(clockMs: number, heardMs: number): void {
+    this.#oldestMs = clockMs;
+    this.#oldestHeardMs = heardMs;
+  }
 }

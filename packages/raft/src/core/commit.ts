@@ -21,7 +21,8 @@ export function advanceCommit(s: CoreState): void {
     return;
   }
   const wasReadable = isReadable(s);
-  s.commitIndex = index;
+  // It comes from among fractions: V8 would keep it, and every index made from it, in a box.
+  s.commitIndex = Math.trunc(index);
   if (!wasReadable) {
     onReadable(s);
   }

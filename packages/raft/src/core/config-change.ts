@@ -22,7 +22,7 @@ type Ending = Exclude<ConfigRequest, { action: "prepare" }>;
 export function onConfigRequest(s: CoreState, token: number, request: ConfigRequest): void {
   const found = request.action === "prepare" ? prepare(s, request) : end(s, request);
   const isDone = typeof found === "number";
-  s.out.answers.push({ token, index: isDone ? found : 0, refusal: isDone ? null : found });
+  (s.out.answers ??= []).push({ token, index: isDone ? found : 0, refusal: isDone ? null : found });
 }
 
 function prepare(s: CoreState, request: Prepare): number | AdminRefusal {

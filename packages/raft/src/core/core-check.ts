@@ -17,7 +17,7 @@ export function assertCoreInvariants(s: CoreState): void {
     "memory holds what is not durable",
   );
   invariant(
-    s.acks.held.length <= s.writes.pendingSequences.length + 1,
+    s.acks.held().length <= s.writes.pendingCount + 1,
     "at most one ack waits for a write",
   );
   invariant(
@@ -83,11 +83,11 @@ export function digestCore(s: CoreState): string {
   const { writes, acks, reads } = s;
   parts.push("writes", writes.issuedSequence, writes.durableSequence, writes.hardStateSequence);
   parts.push(writes.issuedIndex, writes.durableIndex, writes.truncateFrom);
-  parts.push(...writes.pendingSequences, "at", ...writes.pendingIndexes);
+  parts.push("at", ...writes.earlierIndexes);
   parts.push(writes.base?.index ?? 0, writes.base?.chain ?? 0, writes.baseCommitIndex);
   parts.push("asked", s.askedReads.sentMs, ...s.askedReads.tokens, "at", ...s.askedReads.sinceMs);
   parts.push("acks", acks.to);
-  for (const { sequence, index, sentAtMs, readToken } of acks.held) {
+  for (const { sequence, index, sentAtMs, readToken } of acks.held()) {
     parts.push(sequence, index, sentAtMs, readToken);
   }
   parts.push("reads", reads.newestToken, ...reads.tokens, "at", ...reads.indexes);
@@ -149,11 +149,8 @@ function digestPeer(peer: Peer, parts: (number | string | boolean)[]): void {
     peer.answerMs,
     ...peer.clocks.values(),
     "inflight",
+    ...peer.inflight.values(),
   );
-  const { inflight } = peer;
-  for (let i = inflight.head; i < inflight.lastIndexes.length; i++) {
-    parts.push(inflight.lastIndexes[i] as number, inflight.sizes[i] as number);
-  }
 }
 
 function digestOutbox(s: CoreState, parts: (number | string | boolean)[]): void {

@@ -66,6 +66,9 @@ export interface CoreConfig {
   readonly firstLeader?: NodeId;
 }
 
+/** Work space of quorum questions. It carries nothing from one to the next, so all cores share it. */
+const SCRATCH: number[] = [];
+
 /**
  * Everything the algorithm remembers: plain data, changed only by the functions of this folder.
  *
@@ -74,6 +77,8 @@ export interface CoreConfig {
 export class CoreState {
   readonly config: CoreConfig;
   readonly id: NodeId;
+  /** Names this run of the node. */
+  readonly run: number;
   readonly options: CoreOptions;
   readonly configs: ConfigTrack;
   readonly levels: LevelTrack;
@@ -95,15 +100,15 @@ export class CoreState {
   hasWitness = false;
 
   /** The clocks at the last step. */
-  nowMs: number;
+  nowMs = 0;
   wallMs = 0;
-  lastTickMs: number;
-  randomState: number;
+  lastTickMs = 0;
+  randomState = 0;
   /** The timeout drawn for this round. */
   electionTimeoutMs = 0;
   electionDeadlineMs = 0;
   /** When a live leader was last heard: until electionTimeoutMin later it gets no rival. */
-  heardLeaderMs: number;
+  heardLeaderMs = 0;
   /** One decision was put off after a stall of the process; the next one is not. */
   isStallExcused = false;
 
@@ -169,15 +174,13 @@ export class CoreState {
   readonly out: Outbox;
   /** Commit index in the last output. */
   reportedCommitIndex: number;
-  /** Work space of quorum questions; carries nothing from one step to the next. */
-  readonly scratch: number[] = [];
-  readonly halfScratch: number[] = [];
-  readonly clockScratch: number[] = [];
+  readonly scratch: number[] = SCRATCH;
 
   constructor(config: CoreConfig, nowMs: number, from: CoreState | null = null) {
     const { hardState, firstIndex, lastIndex, lastChain, termRuns, prevTerm } = config.state;
     this.config = config;
     this.id = config.id;
+    this.run = config.seed >>> 0;
     this.options = config.options;
     this.nowMs = nowMs;
     this.lastTickMs = nowMs;
@@ -223,11 +226,6 @@ export class CoreState {
     this.askedReads = from.askedReads.clone();
     this.out = from.out.clone();
     this.#copyScalars(from);
-  }
-
-  /** Names this run of the node. */
-  get run(): number {
-    return this.config.seed >>> 0;
   }
 
   clone(): CoreState {

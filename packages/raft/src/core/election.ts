@@ -72,7 +72,7 @@ export function onCampaign(s: CoreState, token: number, mayLose: boolean): void 
     forgetCommit(s);
   }
   const may = s.role === Role.leader || (isFree && mayCampaign(s));
-  s.out.answers.push({ token, index: 0, refusal: may ? null : { reason: "cannotCampaign" } });
+  (s.out.answers ??= []).push({ token, index: 0, refusal: may ? null : { reason: "cannotCampaign" } });
   if (may && s.role === Role.follower) {
     becomePreCandidate(s);
   }
@@ -213,7 +213,7 @@ function askPeers(s: CoreState, kind: VoteRequest["kind"], term: number): void {
     if ((!peer.isOldVoter && !peer.isNextVoter) || peer.witness !== null) {
       continue;
     }
-    s.out.messages.push({
+    s.out.send({
       kind,
       from: s.id,
       to: peer.id,

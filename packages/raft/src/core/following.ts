@@ -55,7 +55,7 @@ export function onHeartbeat(s: CoreState, heartbeat: Heartbeat): void {
     }
     noteFreshness(s);
   }
-  s.out.messages.push({
+  s.out.send({
     kind: MessageKind.heartbeatReply,
     from: s.id,
     to: heartbeat.from,
@@ -203,7 +203,7 @@ function pushAck(
   sentAtMs: number,
   readToken: number,
 ): void {
-  s.out.messages.push({
+  s.out.send({
     kind: MessageKind.appendReply,
     from: s.id,
     to,
@@ -228,7 +228,7 @@ function refuseAppend(
   sentAtMs: number,
   readToken: number,
 ): void {
-  s.out.messages.push({
+  s.out.send({
     kind: MessageKind.appendReply,
     from: s.id,
     to: append.from,

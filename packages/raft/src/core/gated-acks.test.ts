@@ -17,7 +17,7 @@ test("repeats that wait for the same write take no more room", () => {
   for (let i = 0; i < 1000; i++) {
     acks.hold(2, 1 + (i % 2), 5 + (i % 3), i, i);
   }
-  expect(acks.held.length).toBe(2);
+  expect(acks.held().length).toBe(2);
   expect(acks.release(2)).toMatchObject({ index: 7, sentAtMs: 999, readToken: 999 });
 });
 

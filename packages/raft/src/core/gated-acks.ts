@@ -3,7 +3,7 @@ import type { NodeId } from "./message.ts";
 
 /** What an ack says, and the write that it waits for. */
 export interface GatedAck {
-  readonly sequence: number;
+  sequence: number;
   index: number;
   sentAtMs: number;
   readToken: number;
@@ -15,54 +15,90 @@ export interface GatedAck {
  */
 export class GatedAcks {
   to: NodeId = 0;
-  readonly held: GatedAck[] = [];
+  #count = 0;
+  /** Mostly the only one: it is used again and again. */
+  readonly #first: GatedAck = { sequence: 0, index: 0, sentAtMs: 0, readToken: 0 };
+  #others: GatedAck[] = [];
 
   hold(to: NodeId, sequence: number, index: number, sentAtMs: number, readToken: number): void {
     this.to = to;
-    for (let i = this.held.length - 1; i >= 0; i--) {
-      const ack = this.held[i] as GatedAck;
-      if (ack.sequence === sequence) {
-        merge(ack, index, sentAtMs, readToken);
-        return;
-      }
+    const first = this.#first;
+    if (this.#count === 0) {
+      first.sequence = sequence;
+      first.index = index;
+      first.sentAtMs = sentAtMs;
+      first.readToken = readToken;
+      this.#count = 1;
+      return;
     }
-    this.held.push({ sequence, index, sentAtMs, readToken });
+    const same = first.sequence === sequence ? first : waitingFor(this.#others, sequence);
+    if (same === null) {
+      this.#others.push({ sequence, index, sentAtMs, readToken });
+      this.#count++;
+    } else {
+      merge(same, index, sentAtMs, readToken);
+    }
   }
 
-  /** Takes out what waited for writes up to `sequence`, as one ack; null when nothing did. */
-  release(sequence: number): GatedAck | null {
-    let released: GatedAck | null = null;
-    let kept = 0;
-    for (let i = 0; i < this.held.length; i++) {
-      const ack = this.held[i] as GatedAck;
-      if (ack.sequence > sequence) {
-        this.held[kept] = ack;
-        kept++;
-      } else if (released === null) {
-        released = ack;
-      } else {
-        merge(released, ack.index, ack.sentAtMs, ack.readToken);
-      }
+  /** Takes out what waited for writes up to `sequence`, as one ack that is valid until the next `hold`; null when nothing did. */
+  release(sequence: number): Readonly<GatedAck> | null {
+    if (this.#count > 1) {
+      return this.#releaseAmongSeveral(sequence);
     }
-    if (released !== null) {
-      this.held.length = kept;
+    if (this.#count === 0 || this.#first.sequence > sequence) {
+      return null;
     }
-    return released;
+    this.#count = 0;
+    return this.#first;
+  }
+
+  /** In the order of their coming. */
+  held(): readonly GatedAck[] {
+    return this.#count === 0 ? [] : [{ ...this.#first }, ...this.#others];
   }
 
   clear(): void {
     this.to = 0;
-    this.held.length = 0;
+    this.#count = 0;
+    this.#others = [];
   }
 
   clone(): GatedAcks {
     const copy = new GatedAcks();
     copy.to = this.to;
-    for (const { sequence, index, sentAtMs, readToken } of this.held) {
-      copy.held.push({ sequence, index, sentAtMs, readToken });
+    for (const { sequence, index, sentAtMs, readToken } of this.held()) {
+      copy.hold(this.to, sequence, index, sentAtMs, readToken);
     }
     return copy;
   }
+
+  #releaseAmongSeveral(durable: number): GatedAck | null {
+    const all = this.held();
+    let released: GatedAck | null = null;
+    this.#count = 0;
+    this.#others = [];
+    for (const ack of all) {
+      if (ack.sequence <= durable) {
+        released ??= ack;
+        merge(released, ack.index, ack.sentAtMs, ack.readToken);
+      } else if (this.#count === 0) {
+        this.hold(this.to, ack.sequence, ack.index, ack.sentAtMs, ack.readToken);
+      } else {
+        this.#others.push(ack);
+        this.#count++;
+      }
+    }
+    return released;
+  }
+}
+
+function waitingFor(acks: readonly GatedAck[], sequence: number): GatedAck | null {
+  for (let i = acks.length - 1; i >= 0; i--) {
+    if ((acks[i] as GatedAck).sequence === sequence) {
+      return acks[i] as GatedAck;
+    }
+  }
+  return null;
 }
 
 function merge(ack: GatedAck, index: number, sentAtMs: number, readToken: number): void {

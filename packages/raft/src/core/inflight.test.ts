@@ -22,7 +22,7 @@ test("a window that never empties does not grow", () => {
     inflight.freeTo(i - 3);
   }
   expect([inflight.count, inflight.bytes]).toEqual([3, 30]);
-  expect(inflight.lastIndexes.length).toBeLessThan(100);
+  expect(inflight.values()).toEqual([9998, 10, 9999, 10, 10_000, 10]);
 });
 
 test("a copy is equal and independent", () => {

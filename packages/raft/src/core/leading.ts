@@ -55,11 +55,11 @@ export function becomeLeader(s: CoreState): void {
 
 export function onPropose(s: CoreState, batch: EntryBatch): void {
   if (s.role !== Role.leader) {
-    s.out.proposeDrops.push({ batch, reason: DropReason.notLeader });
+    (s.out.proposeDrops ??= []).push({ batch, reason: DropReason.notLeader });
     return;
   }
   if (s.transferTo !== 0) {
-    s.out.proposeDrops.push({ batch, reason: DropReason.transferring });
+    (s.out.proposeDrops ??= []).push({ batch, reason: DropReason.transferring });
     return;
   }
   if (
@@ -67,7 +67,7 @@ export function onPropose(s: CoreState, batch: EntryBatch): void {
     batch.prevChain !== s.log.lastChain ||
     batch.term !== s.term
   ) {
-    s.out.proposeDrops.push({ batch, reason: DropReason.outOfOrder });
+    (s.out.proposeDrops ??= []).push({ batch, reason: DropReason.outOfOrder });
     return;
   }
   appendOwn(s, batch);

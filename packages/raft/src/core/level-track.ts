@@ -13,15 +13,17 @@ export interface LevelStart {
 export class LevelTrack {
   /** Ascending by index and by level. */
   readonly #starts: LevelStart[];
+  #level = 0;
 
   constructor(starts: readonly LevelStart[]) {
     invariant(starts.length > 0, "a log has a level");
     this.#starts = [...starts];
+    this.#noteEnd();
   }
 
   /** Of the log's end. */
   get level(): number {
-    return (this.#starts[this.#starts.length - 1] as LevelStart).level;
+    return this.#level;
   }
 
   /** The level in force at `index`; the oldest known one for what lies before. */
@@ -33,6 +35,7 @@ export class LevelTrack {
   append(start: LevelStart): void {
     if (start.level > this.level) {
       this.#starts.push(start);
+      this.#noteEnd();
     }
   }
 
@@ -41,14 +44,20 @@ export class LevelTrack {
     while (this.#starts.length > 1 && (this.#starts.at(-1) as LevelStart).index >= index) {
       this.#starts.pop();
     }
+    this.#noteEnd();
   }
 
   /** The log was replaced by a snapshot that is of this level. */
   reset(base: LevelStart): void {
     this.#starts.splice(0, this.#starts.length, base);
+    this.#noteEnd();
   }
 
   clone(): LevelTrack {
     return new LevelTrack(this.#starts);
+  }
+
+  #noteEnd(): void {
+    this.#level = (this.#starts.at(-1) as LevelStart).level;
   }
 }

@@ -16,7 +16,7 @@ const KEPT_MS = 1000;
  * firstIndex - 1 <= tailFirstIndex - 1 <= lastIndex
  */
 export class LogView {
-  lastChain: number;
+  lastChain = 0;
   readonly runs: TermRuns;
   /** Consecutive batches; those before `head` are dropped. */
   tail: (EntryBatch | null)[] = [];
@@ -28,7 +28,7 @@ export class LogView {
   #markedIndex = 0;
   #markedMs = 0;
   /** Stamp of the last entry that memory has dropped. */
-  #droppedStampMs: number;
+  #droppedStampMs = 0;
   /** The log has dropped the entries below this; those that memory holds stay known until they leave it. */
   headIndex = 0;
 
@@ -49,8 +49,7 @@ export class LogView {
   }
 
   get lastTerm(): number {
-    const terms = this.runs.terms;
-    return terms.length === 0 ? this.runs.prevTerm : (terms[terms.length - 1] as number);
+    return this.runs.lastTerm;
   }
 
   /** Stamp of the last entry; may be a later one when entries were cut away. */
@@ -108,13 +107,18 @@ export class LogView {
     if (firstIndex < this.tailFirstIndex) {
       return null;
     }
-    const batches: EntryBatch[] = [];
     const end = Math.min(lastIndex, this.lastIndex);
     if (firstIndex > end) {
-      return batches;
+      return [];
     }
+    const first = this.#slotOf(firstIndex);
+    const only = this.tail[first] as EntryBatch;
+    if (only.firstIndex === firstIndex && only.lastIndex === end && only.bytes.length <= maxBytes) {
+      return [only];
+    }
+    const batches: EntryBatch[] = [];
     let left = maxBytes;
-    for (let at = this.#slotOf(firstIndex); at < this.tail.length; at++) {
+    for (let at = first; at < this.tail.length; at++) {
       const batch = this.tail[at] as EntryBatch;
       if (batch.firstIndex > end) {
         break;
@@ -225,10 +229,15 @@ export class LogView {
     }
   }
 
-  /** Slot of the batch that holds `index`, an index in memory. */
+  /** Slot of the batch that holds `index`, an index in memory. Mostly it is among the last, so the search begins there. */
   #slotOf(index: number): number {
-    let low = this.head;
     let high = this.tail.length - 1;
+    let low = high;
+    for (let step = 1; low > this.head && (this.tail[low] as EntryBatch).firstIndex > index;) {
+      high = low - 1;
+      low = Math.max(this.head, low - step);
+      step *= 2;
+    }
     while (low < high) {
       const middle = (low + high + 1) >>> 1;
       if ((this.tail[middle] as EntryBatch).firstIndex <= index) {

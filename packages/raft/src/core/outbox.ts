@@ -3,16 +3,19 @@ import type { Message } from "./message.ts";
 import type { LogReadRequest, ProposeDrop, ReadDrop, ReadGrant, SnapshotWork } from "./output.ts";
 import type { WitnessCall } from "./witness-record.ts";
 
-/** What the steps since the last `take` produced, apart from what `take` derives from the state. */
+/**
+ * What the steps since the last `take` produced, apart from what `take` derives from the state. A list is null while it is
+ * empty: to see that takes no look at other memory, and nothing new stays behind after a `take`.
+ */
 export class Outbox {
-  messages: Message[] = [];
-  readGrants: ReadGrant[] = [];
-  readDrops: ReadDrop[] = [];
-  proposeDrops: ProposeDrop[] = [];
-  logReads: LogReadRequest[] = [];
-  witnessCalls: WitnessCall[] = [];
+  messages: Message[] | null = null;
+  readGrants: ReadGrant[] | null = null;
+  readDrops: ReadDrop[] | null = null;
+  proposeDrops: ProposeDrop[] | null = null;
+  logReads: LogReadRequest[] | null = null;
+  witnessCalls: WitnessCall[] | null = null;
   snapshotWork: SnapshotWork | null = null;
-  answers: AdminAnswer[] = [];
+  answers: AdminAnswer[] | null = null;
   /** Role, term or leader changed. */
   hasRoleChange = false;
   hasLostLeadership = false;
@@ -23,19 +26,27 @@ export class Outbox {
 
   get isEmpty(): boolean {
     return (
-      this.messages.length === 0 &&
-      this.readGrants.length === 0 &&
-      this.readDrops.length === 0 &&
-      this.proposeDrops.length === 0 &&
-      this.logReads.length === 0 &&
-      this.witnessCalls.length === 0 &&
+      this.messages === null &&
+      this.readGrants === null &&
+      this.readDrops === null &&
+      this.proposeDrops === null &&
+      this.logReads === null &&
+      this.witnessCalls === null &&
       this.snapshotWork === null &&
-      this.answers.length === 0 &&
+      this.answers === null &&
       !this.hasRoleChange &&
       !this.hasLostLeadership &&
       !this.hasConfigurationChange &&
       !this.hasLevelChange
     );
+  }
+
+  send(message: Message): void {
+    if (this.messages === null) {
+      this.messages = [message];
+    } else {
+      this.messages.push(message);
+    }
   }
 
   /** What snapshots need, to be added to. */
@@ -46,16 +57,22 @@ export class Outbox {
 
   takeMessages(): readonly Message[] {
     const { messages } = this;
-    this.messages = [];
-    return messages;
+    this.messages = null;
+    return messages ?? [];
+  }
+
+  takeNewestMessage(): Message | null {
+    const newest = this.messages?.pop() ?? null;
+    if (this.messages?.length === 0) {
+      this.messages = null;
+    }
+    return newest;
   }
 
   takeReadGrants(): readonly ReadGrant[] {
-    const grants = this.readGrants;
-    if (grants.length > 0) {
-      this.readGrants = [];
-    }
-    return grants;
+    const { readGrants } = this;
+    this.readGrants = null;
+    return readGrants ?? [];
   }
 
   /** Who does not lead sends no snapshot. */
@@ -65,16 +82,16 @@ export class Outbox {
     }
   }
 
-  /** Starts over with new arrays: the old ones were handed out. */
+  /** Starts over: the lists were handed out. */
   reset(): void {
-    this.messages = [];
-    this.readGrants = [];
-    this.readDrops = [];
-    this.proposeDrops = [];
-    this.logReads = [];
-    this.witnessCalls = [];
+    this.messages = null;
+    this.readGrants = null;
+    this.readDrops = null;
+    this.proposeDrops = null;
+    this.logReads = null;
+    this.witnessCalls = null;
     this.snapshotWork = null;
-    this.answers = [];
+    this.answers = null;
     this.hasRoleChange = false;
     this.hasLostLeadership = false;
     this.hasConfigurationChange = false;
@@ -83,12 +100,12 @@ export class Outbox {
 
   clone(): Outbox {
     const copy = new Outbox();
-    copy.messages = this.messages.slice();
-    copy.readGrants = this.readGrants.slice();
-    copy.readDrops = this.readDrops.slice();
-    copy.proposeDrops = this.proposeDrops.slice();
-    copy.logReads = this.logReads.slice();
-    copy.witnessCalls = this.witnessCalls.slice();
+    copy.messages = this.messages?.slice() ?? null;
+    copy.readGrants = this.readGrants?.slice() ?? null;
+    copy.readDrops = this.readDrops?.slice() ?? null;
+    copy.proposeDrops = this.proposeDrops?.slice() ?? null;
+    copy.logReads = this.logReads?.slice() ?? null;
+    copy.witnessCalls = this.witnessCalls?.slice() ?? null;
     if (this.snapshotWork !== null) {
       const { install, sends, chunks, replies } = this.snapshotWork;
       copy.snapshotWork = {
@@ -98,7 +115,7 @@ export class Outbox {
         replies: replies.slice(),
       };
     }
-    copy.answers = this.answers.slice();
+    copy.answers = this.answers?.slice() ?? null;
     copy.hasRoleChange = this.hasRoleChange;
     copy.hasLostLeadership = this.hasLostLeadership;
     copy.hasConfigurationChange = this.hasConfigurationChange;

@@ -14,6 +14,8 @@ export class PendingReads {
   isAllAsked = false;
   /** The newest one that a quorum has answered; below `askedToken` while a round is under way. */
   confirmedToken = 0;
+  /** Of each of the lists. */
+  count = 0;
   readonly tokens: number[] = [];
   readonly indexes: number[] = [];
   /** What the asker calls its read. */
@@ -22,10 +24,6 @@ export class PendingReads {
   readonly askers: NodeId[] = [];
   /** In which of its runs, see `ReadIndex`. */
   readonly runs: number[] = [];
-
-  get count(): number {
-    return this.tokens.length;
-  }
 
   /** A token above all earlier ones; `floor` itself when it is. */
   nextToken(floor: number): number {
@@ -46,6 +44,7 @@ export class PendingReads {
     this.requests.push(request);
     this.askers.push(asker);
     this.runs.push(run);
+    this.count++;
   }
 
   dropFirst(count: number): void {
@@ -66,6 +65,7 @@ export class PendingReads {
     copy.askedMs = this.askedMs;
     copy.isAllAsked = this.isAllAsked;
     copy.confirmedToken = this.confirmedToken;
+    copy.count = this.count;
     copy.tokens.push(...this.tokens);
     copy.indexes.push(...this.indexes);
     copy.requests.push(...this.requests);
@@ -88,5 +88,6 @@ export class PendingReads {
     this.requests.splice(at, count);
     this.askers.splice(at, count);
     this.runs.splice(at, count);
+    this.count = this.tokens.length;
   }
 }

@@ -61,16 +61,16 @@ function reachedByHalf(
   isSelfIn: boolean,
   isNext: boolean,
 ): number {
-  const { peers, scratch, halfScratch } = s;
-  let count = 0;
+  const { peers, scratch } = s;
+  const half: number[] = [];
   if (isSelfIn) {
-    halfScratch[count++] = own;
+    half.push(own);
   }
   for (let i = 0; i < peers.length; i++) {
     const peer = peers[i] as Peer;
     if (isNext ? peer.isNextVoter : peer.isOldVoter) {
-      halfScratch[count++] = scratch[i] as number;
+      half.push(scratch[i] as number);
     }
   }
-  return kthLargest(halfScratch, count, quorum);
+  return kthLargest(half, half.length, quorum);
 }

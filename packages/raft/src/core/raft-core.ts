@@ -20,8 +20,6 @@ import { accepts } from "./witnessing.ts";
 
 export type { CoreConfig } from "./core-state.ts";
 
-const NO_MESSAGES: readonly Message[] = Object.freeze([]);
-
 /**
  * One member of one group: a pure machine. Inputs change plain data, `take` hands out what must
  * happen because of them. It has no clock, no disk and no network; the same inputs give the same
@@ -248,7 +246,7 @@ export class RaftCore {
       return null;
     }
     this.step({ kind: InputKind.message, message: heartbeat }, nowMs, wallMs);
-    return s.out.messages.pop() ?? null;
+    return s.out.takeNewestMessage();
   }
 
   /**
@@ -274,7 +272,7 @@ export class RaftCore {
     const s = this.#s;
     this.#look(nowMs, wallMs);
     if (!s.out.isEmpty || s.isHeartbeatWanted || !isRoundDue(s)) {
-      return NO_MESSAGES;
+      return [];
     }
     startRound(s);
     return s.out.takeMessages();

@@ -20,7 +20,7 @@ export function onRead(s: CoreState, request: number, mayAskLeader: boolean): vo
   } else if (mayAskLeader && s.leaderId !== 0) {
     askLeader(s, request);
   } else {
-    s.out.readDrops.push({ token: request, reason: DropReason.notLeader });
+    (s.out.readDrops ??= []).push({ token: request, reason: DropReason.notLeader });
   }
 }
 
@@ -67,7 +67,7 @@ function grant(s: CoreState, at: number): void {
   const token = requests[at] as number;
   const index = indexes[at] as number;
   if (asker === 0) {
-    s.out.readGrants.push({ token, index });
+    (s.out.readGrants ??= []).push({ token, index });
   } else {
     answerAsker(s, asker, runs[at] as number, token, index);
   }

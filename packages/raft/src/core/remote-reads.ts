@@ -38,7 +38,7 @@ export function onReadIndexReply(s: CoreState, reply: ReadIndexReply): void {
   const sinceMs = askedReads.sinceMs[count - 1] as number;
   for (const token of askedReads.take(count)) {
     if (token !== 0) {
-      out.readGrants.push({ token, index: reply.index });
+      (out.readGrants ??= []).push({ token, index: reply.index });
     }
   }
   s.leaderCommitIndex = Math.max(s.leaderCommitIndex, reply.index);
@@ -56,7 +56,9 @@ export function tickAskedReads(s: CoreState): void {
   ) {
     count++;
   }
-  drop(s, count);
+  if (count > 0) {
+    drop(s, count);
+  }
   if (askedReads.count > 0 && nowMs - askedReads.sentMs >= options.heartbeatMs) {
     askedReads.sentMs = nowMs;
     sendReadIndex(s);
@@ -86,7 +88,7 @@ export function answerAsker(
     // Without it the asker would learn only at the next interval that it may apply what it waits for.
     sendHeartbeat(s, peer);
   }
-  s.out.messages.push({
+  s.out.send({
     kind: MessageKind.readIndexReply,
     from: s.id,
     to,
@@ -108,7 +110,7 @@ export function sendHeartbeat(s: CoreState, peer: Peer): void {
     endLease(s);
   }
   peer.toldIndex = Math.min(peer.matchIndex, s.commitIndex);
-  s.out.messages.push({
+  s.out.send({
     kind: MessageKind.heartbeat,
     from: s.id,
     to: peer.id,
@@ -126,14 +128,14 @@ export function sendHeartbeat(s: CoreState, peer: Peer): void {
 function drop(s: CoreState, count: number): void {
   for (const token of s.askedReads.take(count)) {
     if (token !== 0) {
-      s.out.readDrops.push({ token, reason: DropReason.leadershipLost });
+      (s.out.readDrops ??= []).push({ token, reason: DropReason.leadershipLost });
     }
   }
 }
 
 /** The newest one: its answer is one to all before it. */
 function sendReadIndex(s: CoreState): void {
-  s.out.messages.push({
+  s.out.send({
     kind: MessageKind.readIndex,
     from: s.id,
     to: s.leaderId,

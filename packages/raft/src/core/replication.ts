@@ -217,7 +217,7 @@ function requestLogRead(s: CoreState, peer: Peer, maxBytes: number): void {
     return;
   }
   peer.logReadIndex = peer.nextIndex;
-  s.out.logReads.push({
+  (s.out.logReads ??= []).push({
     to: peer.id,
     firstIndex: peer.nextIndex,
     lastIndex: s.log.tailFirstIndex - 1,
@@ -249,7 +249,7 @@ function sendAppend(s: CoreState, peer: Peer, batches: readonly EntryBatch[]): b
   }
   coverClock(s, peer);
   peer.toldIndex = s.commitIndex;
-  s.out.messages.push({
+  s.out.send({
     kind: MessageKind.append,
     from: s.id,
     to: peer.id,

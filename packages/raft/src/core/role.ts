@@ -52,7 +52,7 @@ function loseLeadership(s: CoreState): void {
     const token = reads.requests[i] as number;
     const asker = reads.askers[i] as NodeId;
     if (asker === 0) {
-      s.out.readDrops.push({ token, reason: DropReason.leadershipLost });
+      (s.out.readDrops ??= []).push({ token, reason: DropReason.leadershipLost });
     } else {
       answerAsker(s, asker, reads.runs[i] as number, token, NOT_CONFIRMED);
     }

@@ -19,13 +19,13 @@ import { follow } from "./following.ts";
 export function onSnapshotChunk(s: CoreState, chunk: SnapshotChunk): void {
   if (chunk.term < s.term) {
     // Answered so that a leader of the past learns of the present.
-    s.out.messages.push(snapshotReply(s, chunk, SnapshotStatus.refused));
+    s.out.send(snapshotReply(s, chunk, SnapshotStatus.refused));
     return;
   }
   follow(s, chunk.from, chunk.term);
   s.leaderCommitIndex = Math.max(s.leaderCommitIndex, chunk.index);
   if (chunk.index <= s.commitIndex && !s.isStateMissing) {
-    s.out.messages.push(snapshotReply(s, chunk, SnapshotStatus.installed));
+    s.out.send(snapshotReply(s, chunk, SnapshotStatus.installed));
     acknowledgeCommitted(s, chunk.from);
     return;
   }

@@ -20,7 +20,7 @@ export function noteWallClock(s: CoreState, peer: Peer, wallMs = 0): void {
 /** Of an even number of clocks the lower middle one counts: a stamp too high holds up the later ones. */
 function timeOfMembers(s: CoreState): number {
   const own = s.wallMs - s.nowMs;
-  const offsets = s.clockScratch;
+  const offsets = s.scratch;
   let count = 0;
   offsets[count++] = own;
   for (let i = 0; i < s.peers.length; i++) {

@@ -34,15 +34,15 @@ export function takeOutput(s: CoreState): Output {
   }
   const out = s.out;
   const output: Output = {
-    messages: out.messages,
+    messages: out.messages ?? [],
     write: hasUnwritten(s) ? takeWrite(s) : null,
-    readGrants: out.readGrants,
-    readDrops: out.readDrops,
-    proposeDrops: out.proposeDrops,
-    logReads: out.logReads,
-    witnessCalls: out.witnessCalls,
+    readGrants: out.readGrants ?? [],
+    readDrops: out.readDrops ?? [],
+    proposeDrops: out.proposeDrops ?? [],
+    logReads: out.logReads ?? [],
+    witnessCalls: out.witnessCalls ?? [],
     snapshots: out.snapshotWork,
-    answers: out.answers,
+    answers: out.answers ?? [],
     roleChange: out.hasRoleChange ? { role: s.role, term: s.term, leaderId: s.leaderId } : null,
     leadershipLost: out.hasLostLeadership,
     configuration: out.hasConfigurationChange ? s.configs.active : null,

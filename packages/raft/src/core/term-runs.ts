@@ -12,6 +12,9 @@ export class TermRuns {
   lastIndex: number;
   readonly firsts: number[] = [];
   readonly terms: number[] = [];
+  /** Term of the last entry, `prevTerm` without one, and where its run begins: nearly all questions are about that run. */
+  lastTerm = 0;
+  #lastFirst = 0;
 
   constructor(firstIndex: number, lastIndex: number, runs: readonly TermRun[], prevTerm = 0) {
     this.firstIndex = firstIndex;
@@ -21,6 +24,7 @@ export class TermRuns {
       this.firsts.push(run.firstIndex);
       this.terms.push(run.term);
     }
+    this.#noteLastRun();
     this.assertInvariants();
   }
 
@@ -32,7 +36,7 @@ export class TermRuns {
     if (index < this.firstIndex || index > this.lastIndex) {
       return index === this.firstIndex - 1 ? this.prevTerm : -1;
     }
-    return this.terms[this.#runOf(index)] as number;
+    return index >= this.#lastFirst ? this.lastTerm : (this.terms[this.#runOf(index)] as number);
   }
 
   /** Last index of the run that holds `index`. */
@@ -57,12 +61,11 @@ export class TermRuns {
   }
 
   append(term: number, lastIndex: number): void {
-    const runCount = this.terms.length;
-    const lastTerm = runCount === 0 ? this.prevTerm : (this.terms[runCount - 1] as number);
-    invariant(term >= lastTerm, "terms in the log never go down");
-    if (term > lastTerm || runCount === 0) {
+    invariant(term >= this.lastTerm, "terms in the log never go down");
+    if (term > this.lastTerm || this.lastIndex < this.firstIndex) {
       this.firsts.push(this.lastIndex + 1);
       this.terms.push(term);
+      this.#noteLastRun();
     }
     this.lastIndex = lastIndex;
   }
@@ -74,6 +77,7 @@ export class TermRuns {
       this.terms.pop();
     }
     this.lastIndex = index - 1;
+    this.#noteLastRun();
   }
 
   /** Forgets the entries below `firstIndex`, at most the one after the last. */
@@ -90,6 +94,7 @@ export class TermRuns {
     }
     this.firstIndex = firstIndex;
     this.prevTerm = prevTerm;
+    this.#noteLastRun();
   }
 
   /** Forgets everything: the log continues after (index, term). */
@@ -99,6 +104,7 @@ export class TermRuns {
     this.firstIndex = index + 1;
     this.lastIndex = index;
     this.prevTerm = term;
+    this.#noteLastRun();
   }
 
   clone(): TermRuns {
@@ -108,6 +114,7 @@ export class TermRuns {
       copy.firsts.push(this.firsts[i] as number);
       copy.terms.push(this.terms[i] as number);
     }
+    copy.#noteLastRun();
     return copy;
   }
 
@@ -115,6 +122,7 @@ export class TermRuns {
     const runCount = this.firsts.length;
     invariant(this.terms.length === runCount, "every run has a start and a term");
     invariant(this.lastIndex >= this.firstIndex - 1, "the log does not end before its start");
+    invariant(this.lastTerm === (this.terms.at(-1) ?? this.prevTerm), "the last term is known");
     if (runCount === 0) {
       invariant(this.lastIndex === this.firstIndex - 1, "a log without runs is empty");
       return;
@@ -128,12 +136,17 @@ export class TermRuns {
     }
   }
 
+  #noteLastRun(): void {
+    this.lastTerm = this.terms.at(-1) ?? this.prevTerm;
+    this.#lastFirst = this.firsts.at(-1) ?? this.firstIndex;
+  }
+
   #endOf(run: number): number {
     const next = run + 1;
     return next === this.firsts.length ? this.lastIndex : (this.firsts[next] as number) - 1;
   }
 
-  /** Which run holds `index`, an index of the log. Nearly all questions are about the last run. */
+  /** Which run holds `index`, an index of the log. */
   #runOf(index: number): number {
     let high = this.firsts.length - 1;
     if (index >= (this.firsts[high] as number)) {

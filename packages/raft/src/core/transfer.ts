@@ -12,7 +12,7 @@ import type { Peer } from "./progress.ts";
  */
 export function onTransfer(s: CoreState, token: number, to: NodeId): void {
   const refusal = beginTransfer(s, to);
-  s.out.answers.push({ token, index: 0, refusal });
+  (s.out.answers ??= []).push({ token, index: 0, refusal });
 }
 
 /** The same without an answer: a leader that is no voter any more hands over by itself. */
@@ -77,7 +77,7 @@ export function handOverIfDue(s: CoreState): void {
 function sendTimeoutNow(s: CoreState, { id }: Peer): void {
   s.isLeaseGivenUp = true;
   s.leaseUntilMs = 0;
-  s.out.messages.push({ kind: MessageKind.timeoutNow, from: s.id, to: id, term: s.term });
+  s.out.send({ kind: MessageKind.timeoutNow, from: s.id, to: id, term: s.term });
 }
 
 /** The voter that answers and has most of the log; among equals the one heard last. */

@@ -13,7 +13,7 @@ export function onVoteRequest(s: CoreState, request: VoteRequest): void {
   const removedAtIndex = removalOf(s, request);
   if (removedAtIndex > 0) {
     const kind = replyKind(request);
-    s.out.messages.push(voteReply(s, kind, request.from, s.term, false, removedAtIndex));
+    s.out.send(voteReply(s, kind, request.from, s.term, false, removedAtIndex));
     return;
   }
   if (request.kind === MessageKind.preVote) {
@@ -83,7 +83,7 @@ export function replyToVote(
   term: number,
   granted: boolean,
 ): void {
-  s.out.messages.push(voteReply(s, kind, to, term, granted, 0));
+  s.out.send(voteReply(s, kind, to, term, granted, 0));
 }
 
 function voteReply(

@@ -120,7 +120,7 @@ export function onWitnessAnswer(s: CoreState, answer: WitnessAnswer): void {
 function proceed(s: CoreState, peer: Peer, witness: Witness): void {
   const { seen, aim } = witness;
   if (seen === null) {
-    s.out.witnessCalls.push(witness.call(peer.id, null));
+    (s.out.witnessCalls ??= []).push(witness.call(peer.id, null));
     return;
   }
   const { record } = seen;
@@ -130,7 +130,7 @@ function proceed(s: CoreState, peer: Peer, witness: Witness): void {
   }
   if (s.role === Role.leader) {
     const index = aim === WitnessAim.release ? witness.releaseIndex : Infinity;
-    s.out.witnessCalls.push(witness.call(peer.id, ownRecord(s, index)));
+    (s.out.witnessCalls ??= []).push(witness.call(peer.id, ownRecord(s, index)));
     return;
   }
   const self = s.config.storeRun ?? NO_RUN;
@@ -142,7 +142,7 @@ function proceed(s: CoreState, peer: Peer, witness: Witness): void {
     witness.aim = WitnessAim.nothing;
     peer.hasGranted = true;
   } else {
-    s.out.witnessCalls.push(witness.call(peer.id, ownRecord(s, Infinity)));
+    (s.out.witnessCalls ??= []).push(witness.call(peer.id, ownRecord(s, Infinity)));
   }
 }
 

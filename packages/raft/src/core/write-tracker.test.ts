@@ -16,7 +16,7 @@ test("a write that becomes durable makes every earlier one durable", () => {
   writes.issue(9);
   writes.persisted(2);
   expect(writes.durableIndex).toBe(5);
-  expect(writes.pendingSequences).toEqual([3]);
+  expect([writes.durableSequence, writes.pendingCount]).toEqual([2, 1]);
   writes.persisted(1);
   expect(writes.durableIndex).toBe(5);
 });

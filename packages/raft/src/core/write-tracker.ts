@@ -25,13 +25,20 @@ export class WriteTracker {
   base: LogBase | null = null;
   /** With `base`: the commit index that the disk as it was until now may be told. */
   baseCommitIndex = 0;
-  /** Writes handed out and not durable yet, oldest first; indexes do not descend. */
-  readonly pendingSequences: number[] = [];
-  readonly pendingIndexes: number[] = [];
+  /**
+   * Last entries of the writes that are handed out and not durable yet, oldest first; they do not descend. That of the newest
+   * one, which mostly is the only one, is `issuedIndex` and does not stand here.
+   */
+  readonly earlierIndexes: number[] = [];
 
   constructor(lastIndex: number) {
     this.issuedIndex = lastIndex;
     this.durableIndex = lastIndex;
+  }
+
+  /** Writes that are handed out and not durable yet. */
+  get pendingCount(): number {
+    return this.issuedSequence - this.durableSequence;
   }
 
   get isHardStateDurable(): boolean {
@@ -57,7 +64,7 @@ export class WriteTracker {
     this.truncateFrom = 0;
     this.issuedIndex = before;
     this.durableIndex = before;
-    this.pendingIndexes.fill(before);
+    this.earlierIndexes.fill(before);
   }
 
   truncated(index: number): void {
@@ -68,7 +75,7 @@ export class WriteTracker {
     if (index <= this.durableIndex) {
       this.durableIndex = index - 1;
     }
-    const pending = this.pendingIndexes;
+    const pending = this.earlierIndexes;
     for (let i = pending.length - 1; i >= 0 && (pending[i] as number) >= index; i--) {
       pending[i] = index - 1;
     }
@@ -76,28 +83,23 @@ export class WriteTracker {
 
   /** A write with everything up to `lastIndex` is handed out. */
   issue(lastIndex: number): number {
+    if (this.pendingCount > 0) {
+      this.earlierIndexes.push(this.issuedIndex);
+    }
     this.issuedSequence++;
     this.issuedIndex = lastIndex;
     this.truncateFrom = 0;
     this.base = null;
-    this.pendingSequences.push(this.issuedSequence);
-    this.pendingIndexes.push(lastIndex);
     return this.issuedSequence;
   }
 
   persisted(sequence: number): void {
     invariant(sequence <= this.issuedSequence, "only a write that was handed out becomes durable");
-    let count = 0;
-    while (
-      count < this.pendingSequences.length &&
-      (this.pendingSequences[count] as number) <= sequence
-    ) {
-      this.durableIndex = Math.max(this.durableIndex, this.pendingIndexes[count] as number);
-      count++;
+    while (this.durableSequence < sequence) {
+      const index = this.pendingCount > 1 ? this.earlierIndexes.shift() : this.issuedIndex;
+      this.durableIndex = Math.max(this.durableIndex, index as number);
+      this.durableSequence++;
     }
-    this.pendingSequences.splice(0, count);
-    this.pendingIndexes.splice(0, count);
-    this.durableSequence = Math.max(this.durableSequence, sequence);
   }
 
   /** The write whose durability makes everything up to `index` durable; 0 = it is already. */
@@ -105,14 +107,14 @@ export class WriteTracker {
     if (index <= this.durableIndex) {
       return 0;
     }
-    let covering = this.issuedSequence + 1;
-    for (let i = this.pendingIndexes.length - 1; i >= 0; i--) {
-      if ((this.pendingIndexes[i] as number) < index) {
-        break;
-      }
-      covering = this.pendingSequences[i] as number;
+    if (index > this.issuedIndex || this.pendingCount === 0) {
+      return this.issuedSequence + 1;
     }
-    return covering;
+    let at = this.pendingCount - 1;
+    while (at > 0 && (this.earlierIndexes[at - 1] as number) >= index) {
+      at--;
+    }
+    return this.durableSequence + 1 + at;
   }
 
   clone(): WriteTracker {
@@ -124,8 +126,7 @@ export class WriteTracker {
     copy.truncateFrom = this.truncateFrom;
     copy.base = this.base;
     copy.baseCommitIndex = this.baseCommitIndex;
-    copy.pendingSequences.push(...this.pendingSequences);
-    copy.pendingIndexes.push(...this.pendingIndexes);
+    copy.earlierIndexes.push(...this.earlierIndexes);
     return copy;
   }
 
@@ -141,11 +142,11 @@ export class WriteTracker {
       this.truncateFrom === 0 || this.truncateFrom > this.issuedIndex,
       "a pending truncation cuts nothing that the log still has",
     );
-    for (let i = 1; i < this.pendingIndexes.length; i++) {
-      invariant(
-        (this.pendingIndexes[i - 1] as number) <= (this.pendingIndexes[i] as number),
-        "a later write contains at least what an earlier one does",
-      );
-    }
+    const { earlierIndexes, issuedIndex, pendingCount } = this;
+    invariant(earlierIndexes.length === Math.max(0, pendingCount - 1), "pending writes are known");
+    invariant(
+      earlierIndexes.every((index, i) => index <= (earlierIndexes[i + 1] ?? issuedIndex)),
+      "a later write contains at least what an earlier one does",
+    );
   }
 }

@@ -1,16 +1,17 @@
+import { joinUint64 } from "@dt/codec";
+
 /** Every message begins with them: from, to and term. */
 export const HEADER_BYTES = 16;
 
 /** The high half of 2^53-1. */
 const MAX_SAFE_HIGH = 0x1f_ffff;
-const TWO_32 = 0x1_0000_0000;
 
 /** The first byte of the term counts the trailing fields. */
 const TERM_HIGH = 0x00ff_ffff;
 
 /** The term of the message that starts at `start`, without the count in its first byte. */
 export function readTerm(buf: Buffer, start: number): number {
-  return (buf.readUInt32BE(start + 8) & TERM_HIGH) * TWO_32 + buf.readUInt32BE(start + 12);
+  return joinUint64(buf.readUInt32BE(start + 8) & TERM_HIGH, buf.readUInt32BE(start + 12));
 }
 
 export function hasSafeTerm(buf: Buffer, start: number): boolean {
