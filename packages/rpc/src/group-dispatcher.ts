@@ -20,7 +20,7 @@ export class Group {
   table: CommandTable;
   state: GroupState = GroupState.running;
   /** Of performance.now(), when the last frame for the group arrived. */
-  lastActivityMs: number;
+  lastActivityMs = 0;
   /** Requests that were handed to a handler and have no answer yet. */
   inFlight = 0;
   drained: (() => void)[] = [];

@@ -16,10 +16,7 @@ export function assertCoreInvariants(s: CoreState): void {
     s.log.tailFirstIndex <= s.writes.durableIndex + 1 || s.log.tailFirstIndex === s.log.firstIndex,
     "memory holds what is not durable",
   );
-  invariant(
-    s.acks.held().length <= s.writes.pendingCount + 1,
-    "at most one ack waits for a write",
-  );
+  invariant(s.acks.held().length <= s.writes.pendingCount + 1, "at most one ack waits for a write");
   invariant(
     s.role === Role.follower || s.role === Role.leader || s.isVoter || s.isVoterUntilCommit,
     "only voters campaign",

@@ -72,7 +72,11 @@ export function onCampaign(s: CoreState, token: number, mayLose: boolean): void 
     forgetCommit(s);
   }
   const may = s.role === Role.leader || (isFree && mayCampaign(s));
-  (s.out.answers ??= []).push({ token, index: 0, refusal: may ? null : { reason: "cannotCampaign" } });
+  (s.out.answers ??= []).push({
+    token,
+    index: 0,
+    refusal: may ? null : { reason: "cannotCampaign" },
+  });
   if (may && s.role === Role.follower) {
     becomePreCandidate(s);
   }

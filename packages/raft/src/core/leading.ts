@@ -188,14 +188,18 @@ export function onReadIndex(s: CoreState, { from, term, run, token }: ReadIndex)
   }
 }
 
-function hasHeardQuorum(s: CoreState): boolean {
+/** When a quorum was heard last. */
+export function quorumHeardMs(s: CoreState): number {
   const { peers, scratch } = s;
   for (let i = 0; i < peers.length; i++) {
     scratch[i] = (peers[i] as Peer).heardMs;
   }
-  const quorumHeardMs = reachedByQuorum(s, s.nowMs);
+  return reachedByQuorum(s, s.nowMs);
+}
+
+function hasHeardQuorum(s: CoreState): boolean {
   const patience = s.hasWitness && isTakingWitness(s) ? 2 : 1;
-  if (s.nowMs - quorumHeardMs < patience * s.options.electionTimeoutMinMs) {
+  if (s.nowMs - quorumHeardMs(s) < patience * s.options.electionTimeoutMinMs) {
     s.isStallExcused = false;
     return true;
   }

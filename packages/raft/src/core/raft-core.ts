@@ -15,6 +15,7 @@ import { companions, hasAllOf, isAnswered, isQuiet } from "./sleep.ts";
 import { nextStamp } from "./stamp.ts";
 import { step } from "./step.ts";
 import { hasOutput, takeOutput } from "./take.ts";
+import { tickDueMs } from "./tick-due.ts";
 import type { WitnessRecord } from "./witness-record.ts";
 import { accepts } from "./witnessing.ts";
 
@@ -164,6 +165,14 @@ export class RaftCore {
    */
   get roundDueMs(): number {
     return roundDueMs(this.#s);
+  }
+
+  /**
+   * A host with many groups may leave out the ticks before this time, until it steps something else than appends, heartbeats,
+   * their answers, proposals and news of its disk and state machine, or the role changes. 0 = it may leave out none.
+   */
+  get tickDueMs(): number {
+    return tickDueMs(this.#s);
   }
 
   /** Term of the entry at `index`; 0 for index 0, -1 when the log does not hold it. */

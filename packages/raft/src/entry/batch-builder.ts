@@ -1,8 +1,16 @@
 // Hot path: per proposed entry. Bench: apps/bench raft. No closures, no promises.
 import { crc32 } from "@dt/codec";
 import { BatchMemory } from "./batch-memory.ts";
-import type { EntryBatch } from "./entry-batch.ts";
-import { RECORD_HEADER_BYTES, recordBytes, sealRecord } from "./record.ts";
+import { cutBatch, type EntryBatch } from "./entry-batch.ts";
+import {
+  draftRecord,
+  RECORD_HEADER_BYTES,
+  recordBytes,
+  recordLength,
+  sealDraft,
+  sealRecord,
+  storedBytes,
+} from "./record.ts";
 import type { EntryType } from "./record.ts";
 
 /** Consecutive pending entries in one slab: a batch to be. */
@@ -10,12 +18,13 @@ interface Part {
   readonly slab: Buffer;
   readonly memory: BatchMemory | undefined;
   readonly start: number;
-  end: number;
-  count: number;
+  readonly end: number;
 }
 
 const NO_SLAB: Buffer = Buffer.alloc(0);
 const FIRST_SLAB_BYTES = 4096;
+/** A slab is made for about so many batches: a group that proposes little at a time needs little, however long it does. */
+const SLAB_BATCHES = 16;
 
 /**
  * Collects payloads in the layout of records while index, term and chain are not known yet, and seals them
@@ -30,18 +39,16 @@ export class BatchBuilder {
   readonly #isReused: boolean;
   /** That of the slab, as long as batches are built in it. */
   #memory: BatchMemory | undefined;
-  /** Each is twice as large as the one before, up to that of a batch: a group that proposes little needs little. */
   #slab: Buffer = NO_SLAB;
-  #nextSlabBytes = FIRST_SLAB_BYTES;
-  #pos = 0;
-  #parts: Part[] = [];
-  #part: Part | null = null;
+  /** Batches that were begun in the slab. */
+  #slabBatches = 0;
+  /** Where the newest part begins and ends in the slab; there is none while they are equal. */
+  #start = 0;
+  #end = 0;
+  /** The parts before it; null for none. */
+  #parts: Part[] | null = null;
   #count = 0;
   #byteLength = 0;
-  /** Per pending entry: payload bytes, payload crc, type * 65536 + bizType. */
-  #lengths: number[] = [];
-  #crcs: number[] = [];
-  #kinds: number[] = [];
 
   /**
    * No batch is larger than `maxBatchBytes`, unless a single entry is. With `isReused`, who has a batch last gives its memory
@@ -66,102 +73,88 @@ export class BatchBuilder {
   add(type: EntryType, bizType: number, payload: Buffer, start: number, end: number): void {
     const payloadBytes = end - start;
     const bytes = recordBytes(payloadBytes);
-    const part = this.#partFor(bytes);
-    const to = part.end + RECORD_HEADER_BYTES;
-    payload.copy(part.slab, to, start, end);
-    part.end += bytes;
-    part.count++;
-    this.#pos = part.end;
-    this.#lengths.push(payloadBytes);
-    this.#crcs.push(crc32(part.slab, to, to + payloadBytes));
-    this.#kinds.push(type * 0x10000 + bizType);
+    const at = this.#makeRoom(bytes);
+    const slab = this.#slab;
+    const to = at + RECORD_HEADER_BYTES;
+    payload.copy(slab, to, start, end);
+    draftRecord(slab, at, payloadBytes, crc32(slab, to, to + payloadBytes), type, bizType);
+    this.#end = at + bytes;
     this.#count++;
     this.#byteLength += bytes;
   }
 
   /** Turns everything added since the last seal into batches, the first starting at `firstIndex`. */
   seal(firstIndex: number, term: number, timestampMs: number, prevChain: number): EntryBatch[] {
-    const batches: EntryBatch[] = [];
+    let first = firstIndex;
     let chain = prevChain;
-    let entry = 0;
-    for (const part of this.#parts) {
-      const partChain = chain;
-      const partEntry = entry;
-      let at = part.start;
-      for (const last = entry + part.count; entry < last; entry++) {
-        const payloadBytes = this.#lengths[entry] ?? 0;
-        const kind = this.#kinds[entry] ?? 0;
-        chain = sealRecord(
-          part.slab,
-          at,
-          payloadBytes,
-          this.#crcs[entry] ?? 0,
-          kind >>> 16,
-          kind & 0xffff,
-          term,
-          firstIndex + entry,
-          timestampMs,
-          chain,
-        );
-        at += recordBytes(payloadBytes);
+    return this.#takeParts().map(({ slab, memory, start, end }) => {
+      const before = chain;
+      let index = first;
+      for (let at = start; at < end; at += storedBytes(recordLength(slab, at))) {
+        chain = sealDraft(slab, at, term, index++, timestampMs, chain);
       }
-      batches.push({
-        firstIndex: firstIndex + partEntry,
-        lastIndex: firstIndex + entry - 1,
-        term,
-        prevChain: partChain,
-        chain,
-        bytes: part.slab.subarray(part.start, part.end),
-        memory: part.memory,
-      });
-    }
-    this.#reset();
-    return batches;
+      const batch = cutBatch(slab, start, end, first, index - 1, term, before, chain, memory);
+      first = index;
+      return batch;
+    });
   }
 
   /** Forgets the pending entries. */
   discard(): void {
-    for (const { memory } of this.#parts) {
+    for (const { memory } of this.#takeParts()) {
       memory?.release();
     }
-    this.#reset();
   }
 
-  #reset(): void {
-    this.#parts = [];
-    this.#part = null;
+  #takeParts(): Part[] {
+    const parts = this.#withNewestPart();
+    this.#parts = null;
     this.#count = 0;
     this.#byteLength = 0;
-    this.#lengths.length = 0;
-    this.#crcs.length = 0;
-    this.#kinds.length = 0;
+    return parts;
   }
 
-  /** The part that the next record of `bytes` goes into. */
-  #partFor(bytes: number): Part {
-    const part = this.#part;
-    if (
-      part !== null &&
-      part.end + bytes <= part.slab.length &&
-      part.end - part.start + bytes <= this.#maxBatchBytes
-    ) {
-      return part;
+  /** Ends it. */
+  #withNewestPart(): Part[] {
+    const parts = this.#parts;
+    if (this.#start === this.#end) {
+      return parts ?? [];
     }
-    if (this.#pos + bytes > this.#slab.length) {
-      const slabBytes = Math.min(this.#nextSlabBytes, this.#maxBatchBytes);
-      this.#nextSlab(Math.max(slabBytes, bytes));
-      this.#nextSlabBytes = slabBytes * 2;
-    }
+    const part = { slab: this.#slab, memory: this.#memory, start: this.#start, end: this.#end };
+    this.#start = this.#end;
+    this.#slabBatches++;
     this.#memory?.keep();
-    const at = this.#pos;
-    const next: Part = { slab: this.#slab, memory: this.#memory, start: at, end: at, count: 0 };
-    this.#parts.push(next);
-    this.#part = next;
-    return next;
+    parts?.push(part);
+    return parts ?? [part];
+  }
+
+  /** Where the next record of `bytes` goes. */
+  #makeRoom(bytes: number): number {
+    const fits = this.#end + bytes <= this.#slab.length;
+    if (
+      this.#start < this.#end &&
+      (!fits || this.#end - this.#start + bytes > this.#maxBatchBytes)
+    ) {
+      this.#parts = this.#withNewestPart();
+    }
+    if (!fits) {
+      this.#nextSlab(Math.max(this.#nextSlabBytes(), bytes));
+    }
+    return this.#end;
+  }
+
+  /** Twice or half of the last one, when that had far too few batches or too many. */
+  #nextSlabBytes(): number {
+    const batches = this.#slabBatches;
+    const factor = batches < SLAB_BATCHES / 2 ? 2 : batches > SLAB_BATCHES * 2 ? 0.5 : 1;
+    const bytes = Math.max(FIRST_SLAB_BYTES, Math.floor(this.#slab.length * factor));
+    return Math.min(bytes, this.#maxBatchBytes);
   }
 
   #nextSlab(bytes: number): void {
-    this.#pos = 0;
+    this.#start = 0;
+    this.#end = 0;
+    this.#slabBatches = 0;
     if (this.#isReused) {
       this.#memory?.release();
       this.#memory = BatchMemory.take(bytes);

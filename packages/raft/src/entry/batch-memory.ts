@@ -32,11 +32,8 @@ export class BatchMemory {
 
   /** At least `bytes` long, with anything in them. */
   static take(bytes: number): BatchMemory {
-    if (bytes < MIN_BYTES) {
-      return new BatchMemory(cutStrip(bytes));
-    }
-    if (bytes > MAX_BYTES) {
-      return new BatchMemory(Buffer.allocUnsafeSlow(bytes));
+    if (!isReusable(bytes)) {
+      return new BatchMemory(takeOnce(bytes));
     }
     const buf = FREE[sizeClass(bytes)]?.pop();
     if (buf === undefined) {
@@ -66,8 +63,7 @@ export class BatchMemory {
     if (this.#uses < 0) {
       throw new Error("the memory of a batch was given back more often than it was taken");
     }
-    const { length } = this.buf;
-    if (this.#uses === 0 && length >= MIN_BYTES && length <= MAX_BYTES) {
+    if (this.#uses === 0 && isReusable(this.buf.length)) {
       if (cooling.length === 0) {
         setImmediate(endTurn);
       }
@@ -76,7 +72,16 @@ export class BatchMemory {
   }
 }
 
-function cutStrip(bytes: number): Buffer {
+/** Whether memory of this size is ever used again. */
+export function isReusable(bytes: number): boolean {
+  return bytes >= MIN_BYTES && bytes <= MAX_BYTES;
+}
+
+/** Memory that is not, with anything in it. */
+export function takeOnce(bytes: number): Buffer {
+  if (bytes >= MIN_BYTES) {
+    return Buffer.allocUnsafeSlow(bytes);
+  }
   if (stripUsed + bytes > strip.length) {
     strip = Buffer.allocUnsafeSlow(STRIP_BYTES);
     stripUsed = 0;

@@ -148,7 +148,7 @@ export function cutBatch(
   chain: number,
   memory: BatchMemory | undefined,
 ): EntryBatch {
-  const bytes = buf.subarray(start, end);
+  const bytes = start === 0 && end === buf.length ? buf : buf.subarray(start, end);
   return { firstIndex, lastIndex, term, prevChain, chain, bytes, memory };
 }
 

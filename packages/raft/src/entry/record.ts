@@ -96,18 +96,42 @@ export function sealRecord(
   timestampMs: number,
   prevChain: number,
 ): number {
+  draftRecord(buf, at, payloadBytes, payloadCrc, type, bizType);
+  return sealDraft(buf, at, term, index, timestampMs, prevChain);
+}
+
+/** The part of `sealRecord` that does not depend on the entry's place in the log. */
+export function draftRecord(
+  buf: Buffer,
+  at: number,
+  payloadBytes: number,
+  payloadCrc: number,
+  type: number,
+  bizType: number,
+): void {
   const length = RECORD_HEADER_BYTES + payloadBytes;
   buf.writeUInt32BE(length, at);
   buf[at + 8] = type;
   buf[at + 9] = 0;
   buf.writeUInt16BE(bizType, at + 10);
-  writeUint64(buf, at + 12, term);
-  writeUint64(buf, at + 20, index);
-  writeUint64(buf, at + 28, timestampMs);
   buf.writeUInt32BE(payloadCrc, at + 36);
   for (let pad = at + length, end = at + storedBytes(length); pad < end; pad++) {
     buf[pad] = 0;
   }
+}
+
+/** The rest of it. */
+export function sealDraft(
+  buf: Buffer,
+  at: number,
+  term: number,
+  index: number,
+  timestampMs: number,
+  prevChain: number,
+): number {
+  writeUint64(buf, at + 12, term);
+  writeUint64(buf, at + 20, index);
+  writeUint64(buf, at + 28, timestampMs);
   const chain = chainAfter(buf, at, prevChain);
   buf.writeUInt32BE(chain, at + 4);
   return chain;

@@ -5,6 +5,8 @@ import { refusalError } from "./admin-refusal.ts";
 
 export interface AdminDeskDeps {
   readonly onInput: (input: Input) => void;
+  /** Somebody begins to wait for what turns bring. */
+  readonly onWaiting: () => void;
   readonly leader: () => LeaderHint | null;
 }
 
@@ -24,7 +26,8 @@ interface Wait {
 export class AdminDesk {
   readonly #deps: AdminDeskDeps;
   readonly #answers = new Map<number, (answer: AdminAnswer) => void>();
-  #waits: Wait[] = [];
+  /** Null while there are none. */
+  #waits: Wait[] | null = null;
   #nextToken = 1;
   #stopped: RaftError | null = null;
 
@@ -33,7 +36,7 @@ export class AdminDesk {
   }
 
   get isBusy(): boolean {
-    return this.#waits.length > 0;
+    return this.#waits !== null;
   }
 
   /** Hands the input to the core; rejects with what the core refuses it for. */
@@ -64,21 +67,17 @@ export class AdminDesk {
       return outcome.error === null ? Promise.resolve() : Promise.reject(outcome.error);
     }
     return new Promise((resolve, reject) => {
-      this.#waits.push({ look, resolve, reject });
+      (this.#waits ??= []).push({ look, resolve, reject });
+      this.#deps.onWaiting();
     });
   }
 
   /** The group's turn is over: whoever waits for something may have it. */
   onTurn(): void {
-    const waits = this.#waits;
-    if (waits.length === 0) {
-      return;
-    }
-    this.#waits = [];
-    for (const wait of waits) {
+    for (const wait of this.#takeWaits()) {
       const outcome = wait.look();
       if (outcome === null) {
-        this.#waits.push(wait);
+        (this.#waits ??= []).push(wait);
       } else if (outcome.error === null) {
         wait.resolve();
       } else {
@@ -96,9 +95,7 @@ export class AdminDesk {
 
   stop(error: RaftError): void {
     this.#stopped = error;
-    const waits = this.#waits;
-    this.#waits = [];
-    for (const wait of waits) {
+    for (const wait of this.#takeWaits()) {
       wait.reject(error);
     }
     for (const [token, answer] of this.#answers) {
@@ -113,5 +110,11 @@ export class AdminDesk {
 
   notLeader(): RaftError {
     return new RaftError({ code: "DT_RAFT_NOT_LEADER", leader: this.#deps.leader() });
+  }
+
+  #takeWaits(): readonly Wait[] {
+    const waits = this.#waits ?? [];
+    this.#waits = null;
+    return waits;
   }
 }

@@ -30,7 +30,6 @@ export interface AppliedPosition {
   readonly level?: number;
 }
 
-const NONE: readonly EntryBatch[] = Object.freeze([]);
 const START: AppliedPosition = { index: 0, term: 0, chain: 0, timestampMs: 0 };
 
 /** Hands committed entries to the state machine in index order and answers who waits for them. */
@@ -44,17 +43,16 @@ export class ApplyStage<R> {
   readonly #sessions: SessionStage<R> | null;
   /** Which entries the state machine takes. */
   readonly kinds: KindCheck<R>;
-  readonly #results: R[] = [];
   #appliedIndex: number;
   /** Of the entry at the applied index. */
   appliedTerm: number;
-  appliedChain: number;
+  appliedChain = 0;
   /** Leader's wall clock of the last normal entry applied; 0 before any. */
-  timestampMs: number;
+  timestampMs = 0;
   /** Bytes of the entries applied since the start. */
   appliedBytes = 0;
   #isFetching = false;
-  #fetched: readonly EntryBatch[] = NONE;
+  #fetched: readonly EntryBatch[] | null = null;
   #failed = false;
 
   constructor(
@@ -89,7 +87,7 @@ export class ApplyStage<R> {
     this.appliedTerm = term;
     this.appliedChain = chain;
     this.timestampMs = timestampMs;
-    this.#fetched = NONE;
+    this.#fetched = null;
   }
 
   get appliedIndex(): number {
@@ -123,9 +121,7 @@ export class ApplyStage<R> {
         }
         bytes += batch.bytes.length;
       }
-      for (const { memory } of fetched ?? NONE) {
-        memory?.release();
-      }
+      fetched?.forEach(releaseBatch);
     }
     return false;
   }
@@ -133,8 +129,8 @@ export class ApplyStage<R> {
   /** What was read from the log for now; null for none. */
   #takeFetched(): readonly EntryBatch[] | null {
     const fetched = this.#fetched;
-    this.#fetched = NONE;
-    return fetched[0]?.firstIndex === this.#appliedIndex + 1 ? fetched : null;
+    this.#fetched = null;
+    return fetched?.[0]?.firstIndex === this.#appliedIndex + 1 ? fetched : null;
   }
 
   #tailBatches(): readonly EntryBatch[] | null {
@@ -163,9 +159,8 @@ export class ApplyStage<R> {
 
   #apply(batch: EntryBatch): boolean {
     const cursor = this.#cursor;
-    const results = this.#results;
+    const results: R[] = [];
     cursor.reset(batch);
-    results.length = 0;
     try {
       this.#stateMachine.applyBatch(cursor, results);
       while (cursor.isHeld && results.length === cursor.count) {
@@ -227,4 +222,8 @@ export class ApplyStage<R> {
       this.#events.onFailed(index, error instanceof Error ? error : new Error(String(error)));
     }
   }
+}
+
+function releaseBatch({ memory }: EntryBatch): void {
+  memory?.release();
 }

@@ -3,18 +3,18 @@ import { type Input, InputKind, type IoId } from "../core/input.ts";
 import type { Message } from "../core/message.ts";
 import type { RaftCore } from "../core/raft-core.ts";
 
-/** What arrived for a group since its last turn. */
+/** What arrived for a group since its last turn. A list is null while it is empty. */
 export class Arrivals {
-  #messages: Message[] = [];
-  #inputs: Input[] = [];
+  #messages: Input[] | null = null;
+  #inputs: Input[] | null = null;
   #persisted: IoId | null = null;
 
   message(message: Message): void {
-    this.#messages.push(message);
+    this.#messages = added(this.#messages, { kind: InputKind.message, message });
   }
 
   input(input: Input): void {
-    this.#inputs.push(input);
+    this.#inputs = added(this.#inputs, input);
   }
 
   /** Writes become durable in order: the newest one stands for all before it. */
@@ -27,21 +27,26 @@ export class Arrivals {
     const messages = this.#messages;
     const inputs = this.#inputs;
     const io = this.#persisted;
-    if (messages.length > 0) {
-      this.#messages = [];
-      for (const message of messages) {
-        core.step({ kind: InputKind.message, message }, nowMs, wallMs);
-      }
-    }
+    this.#messages = null;
+    this.#inputs = null;
+    this.#persisted = null;
+    stepAll(core, messages, nowMs, wallMs);
     if (io !== null) {
-      this.#persisted = null;
       core.step({ kind: InputKind.persisted, io }, nowMs, wallMs);
     }
-    if (inputs.length > 0) {
-      this.#inputs = [];
-      for (const input of inputs) {
-        core.step(input, nowMs, wallMs);
-      }
+    stepAll(core, inputs, nowMs, wallMs);
+  }
+}
+
+function added(inputs: Input[] | null, input: Input): Input[] {
+  inputs?.push(input);
+  return inputs ?? [input];
+}
+
+function stepAll(core: RaftCore, inputs: Input[] | null, nowMs: number, wallMs: number): void {
+  if (inputs !== null) {
+    for (const input of inputs) {
+      core.step(input, nowMs, wallMs);
     }
   }
 }

@@ -6,8 +6,10 @@ const LASTS_MS = 10_000;
 
 /** How long the writes of this node take until they are durable. */
 export class DiskPace {
-  /** Start of each write under way, oldest first. */
-  readonly #started: number[] = [];
+  #underWay = 0;
+  /** Start of the oldest write under way, which mostly is the only one, and of those behind it. */
+  #oldestMs = 0;
+  readonly #laterMs: number[] = [];
   #windowMs = 0;
   #sumMs = 0;
   #count = 0;
@@ -15,13 +17,25 @@ export class DiskPace {
   #lastMs = 0;
   #lastAtMs = -Infinity;
 
+  /** Writes that have started and not ended. */
+  get underWay(): number {
+    return this.#underWay;
+  }
+
   started(nowMs: number): void {
-    this.#started.push(nowMs);
+    if (this.#underWay++ === 0) {
+      this.#oldestMs = nowMs;
+    } else {
+      this.#laterMs.push(nowMs);
+    }
   }
 
   /** The oldest write has ended. */
   ended(nowMs: number): void {
-    const startedMs = this.#started.shift() ?? nowMs;
+    const startedMs = this.#oldestMs;
+    if (--this.#underWay > 0) {
+      this.#oldestMs = this.#laterMs.shift() as number;
+    }
     if (nowMs - this.#windowMs >= WINDOW_MS) {
       this.#closeWindow();
       this.#windowMs = nowMs;
@@ -33,7 +47,7 @@ export class DiskPace {
 
   /** Milliseconds of a write; as long as one hangs, at least its age. 0 = none was made lately. */
   writeMs(nowMs: number): number {
-    const [oldestMs = nowMs] = this.#started;
+    const oldestMs = this.#underWay > 0 ? this.#oldestMs : nowMs;
     const isFresh = nowMs - this.#lastAtMs < LASTS_MS;
     const meanMs = this.#count === 0 ? this.#lastMs : this.#sumMs / this.#count;
     return Math.max(nowMs - oldestMs, isFresh ? Math.max(meanMs, MEASURED_MS) : 0);

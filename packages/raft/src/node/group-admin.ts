@@ -1,10 +1,10 @@
-import type { AdminAnswer, ConfigRequest, MemberTarget } from "../core/config-request.ts";
-import { type Input, InputKind } from "../core/input.ts";
+import type { ConfigRequest, MemberTarget } from "../core/config-request.ts";
+import { InputKind } from "../core/input.ts";
 import type { NodeId } from "../core/message.ts";
 import { Role } from "../core/output.ts";
 import type { RaftCore } from "../core/raft-core.ts";
-import { type LeaderHint, RaftError } from "../errors.ts";
-import { AdminDesk, DONE } from "./admin-desk.ts";
+import { RaftError } from "../errors.ts";
+import { type AdminDesk, DONE } from "./admin-desk.ts";
 import type { ResolvedGroupOptions } from "./group-options.ts";
 import { MemberChange } from "./member-change.ts";
 
@@ -28,8 +28,7 @@ export interface ChangeOptions {
 export interface AdminDeps {
   readonly core: RaftCore;
   readonly nowMs: () => number;
-  readonly onInput: (input: Input) => void;
-  readonly leader: () => LeaderHint | null;
+  readonly desk: AdminDesk;
   readonly options: Pick<ResolvedGroupOptions, "electionTimeoutMaxMs">;
 }
 
@@ -47,11 +46,7 @@ export class GroupAdmin {
 
   constructor(deps: AdminDeps) {
     this.#deps = deps;
-    this.#desk = new AdminDesk(deps);
-  }
-
-  get isBusy(): boolean {
-    return this.#desk.isBusy;
+    this.#desk = deps.desk;
   }
 
   /** Makes `to`, or with 0 the voter that has most of the log, the leader; resolves with who leads. */
@@ -119,23 +114,6 @@ export class GroupAdmin {
     const parts = { core, desk: this.#desk, nowMs, transfer };
     const rules = { deadlineMs: beganMs + timeoutMs, isForced: force, mayReturn, signal };
     await new MemberChange(parts, target, rules).run();
-  }
-
-  /** Resolves after the turn in which `isOver` says so; rejects when the group stops before. */
-  until(isOver: () => boolean): Promise<void> {
-    return this.#desk.until(() => (isOver() ? DONE : null));
-  }
-
-  onTurn(): void {
-    this.#desk.onTurn();
-  }
-
-  onAnswers(answers: readonly AdminAnswer[]): void {
-    this.#desk.onAnswers(answers);
-  }
-
-  stop(error: RaftError): void {
-    this.#desk.stop(error);
   }
 
   #committed(index: number, term: number): Promise<void> {

@@ -1,27 +1,45 @@
 // Hot path: per turn. Bench: apps/bench raft.
-import type { FiberGen } from "@dt/fiber";
+import { type Clock, type FiberGen, sleepUntilShutdown } from "@dt/fiber";
 import { type Input, InputKind, type IoId } from "../core/input.ts";
-import { type Heartbeat, type HeartbeatReply, type Message, MessageKind } from "../core/message.ts";
-import type { Output, SnapshotWork } from "../core/output.ts";
+import {
+  type Append,
+  type Heartbeat,
+  type HeartbeatReply,
+  type Message,
+  MessageKind,
+} from "../core/message.ts";
+import { type Output, Role, type SnapshotWork } from "../core/output.ts";
 import type { GroupConfig, GroupDeps } from "./group-config.ts";
 import { TurnTimes } from "./group-meter.ts";
 import type { GroupParts } from "./group-parts.ts";
-import { type GroupTicks, TICK } from "./group-ticks.ts";
+import { type GroupTicks, LOOK_BYTES, TICK } from "./group-ticks.ts";
 import { outsideCalls } from "./sessions/session-call.ts";
 import type { GroupSleep } from "./sleep/group-sleep.ts";
+import type { StateMachine } from "./state-machine.ts";
+import type { TurnTaker } from "./turn-signal.ts";
+import type { WriteListener } from "./write-stage.ts";
 
 /**
  * Runs a group turn by turn: each steps the core with everything that arrived since the last one, does what it says,
- * applies, answers. It is the group's fiber, and nothing else touches the core or the state machine.
+ * applies, answers. Nothing else touches the core or the state machine.
  */
-export class GroupLoop<R> {
-  readonly #config: GroupConfig<R>;
-  readonly #deps: GroupDeps;
+export class GroupLoop<R> implements TurnTaker, WriteListener {
   readonly #parts: GroupParts<R>;
   readonly #sleep: GroupSleep;
   /** Null for a group without a meter. */
   readonly #times: TurnTimes | null;
+  readonly #clock: Clock;
+  readonly #stateMachine: StateMachine<R>;
   #isInTurn = false;
+  /** After the last turn nobody waited for more than the other members and the disk. */
+  #isPlain = false;
+  /** With so many bytes written the group is looked at soon. */
+  #lookBytes = 0;
+  readonly #config: GroupConfig<R>;
+  readonly #deps: GroupDeps;
+  readonly #ticks: GroupTicks<R>;
+  /** The group cannot go on. */
+  readonly #onError: (cause: unknown) => void;
   #isRoundTimed = false;
   #isRoundAsked = false;
   #nextRetryMs = 0;
@@ -31,7 +49,7 @@ export class GroupLoop<R> {
   readonly #goOn = (): void => this.#parts.signal.give();
 
   /** After what arrived in this turn of the event loop, so that all its reads share the round. */
-  readonly #deferRound = (): void => this.#deps.clock.defer(this.#beginRound);
+  readonly #defer = (work: () => void): void => this.#clock.defer(work);
   readonly #beginRound = (): void => {
     this.#isRoundAsked = false;
     if (this.#parts.standing.stopped === null) {
@@ -43,24 +61,35 @@ export class GroupLoop<R> {
     const { core, standing } = this.#parts;
     this.#isRoundTimed = core.roundDueMs !== Infinity && standing.stopped === null;
     if (this.#isRoundTimed) {
-      this.#deps.clock.setTimer(core.roundDueMs, this.#onRoundTimer);
+      this.#clock.setTimer(core.roundDueMs, this.#onRoundTimer);
     }
   };
   readonly #onRoundTimer = (): void => {
     const { core, onInput } = this.#parts;
     this.#isRoundTimed = false;
-    if (this.#deps.clock.nowMs() >= core.roundDueMs) {
+    if (this.#clock.nowMs() >= core.roundDueMs) {
       onInput(TICK);
     } else {
       this.#timeRound();
     }
   };
 
-  constructor(config: GroupConfig<R>, deps: GroupDeps, parts: GroupParts<R>, ticks: GroupTicks<R>) {
+  constructor(
+    config: GroupConfig<R>,
+    deps: GroupDeps,
+    parts: GroupParts<R>,
+    ticks: GroupTicks<R>,
+    onError: (cause: unknown) => void,
+  ) {
     this.#config = config;
     this.#deps = deps;
     this.#parts = parts;
+    this.#ticks = ticks;
+    this.#onError = onError;
     this.#sleep = ticks.sleep;
+    this.#clock = deps.clock;
+    this.#stateMachine = config.stateMachine;
+    parts.writes.listener = this;
     parts.reads.onWaiting = () => this.#askRound();
     const { clock, meter } = deps;
     this.#times =
@@ -69,35 +98,74 @@ export class GroupLoop<R> {
         : new TurnTimes(config.groupId, meter, parts.core, () => clock.nowMs());
   }
 
-  /** Goes on until the group ends. */
+  /** The group's fiber: there are turns as long as it lives. */
   *run(): FiberGen<void> {
-    const { hooks, signal, standing } = this.#parts;
+    const { hooks, signal } = this.#parts;
+    signal.start(this);
     try {
-      for (;;) {
-        yield* signal.take();
-        if (standing.stopped === null) {
-          this.#isInTurn = true;
-          this.#turn();
-          this.#isInTurn = false;
-          hooks?.afterTurn();
-        }
-      }
+      yield* sleepUntilShutdown();
     } finally {
+      signal.stop();
       hooks?.stop();
+    }
+  }
+
+  turn(): void {
+    const { hooks, standing } = this.#parts;
+    if (standing.stopped !== null) {
+      return;
+    }
+    try {
+      this.#isInTurn = true;
+      this.#turn();
+      hooks?.afterTurn();
+      this.#isInTurn = false;
+    } catch (cause) {
+      this.#onError(cause);
     }
   }
 
   /** The disk is full: writes are tried again in a while. */
   onNoSpace(): void {
-    this.#nextRetryMs = this.#deps.clock.nowMs() + this.#config.options.noSpaceRetryMs;
+    this.#nextRetryMs = this.#clock.nowMs() + this.#config.options.noSpaceRetryMs;
+    this.#ticks.hurry();
+  }
+
+  onMessage(message: Message): void {
+    const { arrivals, disk, signal } = this.#parts;
+    if (message.kind === MessageKind.heartbeatReply) {
+      disk.onReply(message);
+    }
+    try {
+      if (!this.#takeAtOnce(message)) {
+        arrivals.message(message);
+        signal.give();
+      }
+    } catch (cause) {
+      this.#onError(cause);
+    }
+  }
+
+  onPersisted(io: IoId): void {
+    const { arrivals, signal, snapshots, standing } = this.#parts;
+    const isBetweenTurns = !this.#isInTurn && standing.stopped === null;
+    try {
+      snapshots?.onPersisted(io.sequence);
+      if (!isBetweenTurns || !this.#stepAlone({ kind: InputKind.persisted, io })) {
+        arrivals.persisted(io);
+        signal.give();
+      }
+    } catch (cause) {
+      this.#onError(cause);
+    }
   }
 
   /**
    * Takes heartbeats, for which reads wait, and answers between two turns, where it can, and without a turn of their own when
    * nothing else comes of them.
    */
-  takeAtOnce(message: Message): boolean {
-    const { core, admin, signal, standing } = this.#parts;
+  #takeAtOnce(message: Message): boolean {
+    const { core, desk, signal, standing } = this.#parts;
     if (this.#isInTurn || standing.stopped !== null) {
       return false;
     }
@@ -107,26 +175,33 @@ export class GroupLoop<R> {
     if (message.kind === MessageKind.appendReply) {
       return this.#stepAlone({ kind: InputKind.message, message });
     }
+    if (message.kind === MessageKind.append) {
+      return isSingle(message) && this.#appendAlone(message);
+    }
     const isTaken =
       message.kind === MessageKind.heartbeat
         ? this.#answer(message)
         : message.kind === MessageKind.heartbeatReply && this.#confirm(message);
     if (isTaken && core.isRoundDue) {
       this.#askRound();
-    } else if (isTaken && (core.hasOutput || admin.isBusy)) {
+    } else if (isTaken && (core.hasOutput || desk.isBusy)) {
       signal.give();
     }
     return isTaken;
   }
 
-  /** A write, and so every earlier one, is durable. */
-  onPersisted(io: IoId): void {
-    const { arrivals, signal, standing } = this.#parts;
-    const isBetweenTurns = !this.#isInTurn && standing.stopped === null;
-    if (!isBetweenTurns || !this.#stepAlone({ kind: InputKind.persisted, io })) {
-      arrivals.persisted(io);
-      signal.give();
+  /**
+   * A leader that sends one entry has no more, so nothing would join it in the write: it gets its turn now, while what the
+   * group consists of is in the processor's caches.
+   */
+  #appendAlone(message: Message): boolean {
+    const { core, signal } = this.#parts;
+    if (signal.isGiven || !this.#isPlain || message.term !== core.term) {
+      return false;
     }
+    core.step({ kind: InputKind.message, message }, this.#clock.nowMs(), this.#clock.wallMs());
+    outsideCalls(takeTurn, this);
+    return true;
   }
 
   /**
@@ -134,31 +209,35 @@ export class GroupLoop<R> {
    * it: a node with many groups would spend most of its time on turns for the others. False when a turn has to take the input.
    */
   #stepAlone(input: Input): boolean {
-    const { admin, applies, carrier, core, disk, proposals, reads, signal } = this.#parts;
-    const isAwaited = admin.isBusy || reads.queue.count > 0 || proposals.hasPending;
-    if (signal.isGiven || isAwaited || !disk.isTaking || core.transferTo !== 0) {
+    const { core, signal } = this.#parts;
+    if (signal.isGiven || !this.#isPlain) {
       return false;
     }
     if (this.#sleep.isAsleep) {
       this.#sleep.wake();
     }
     const { role, term } = core;
-    core.step(input, this.#deps.clock.nowMs(), this.#deps.clock.wallMs());
-    if (core.role !== role || core.term !== term || core.commitIndex > applies.appliedIndex) {
+    core.step(input, this.#clock.nowMs(), this.#clock.wallMs());
+    const committed = core.commitIndex - core.appliedIndex;
+    if (core.role !== role || core.term !== term || core.transferTo !== 0 || committed > 1) {
       signal.give();
-      return true;
+    } else if (committed === 1) {
+      // As in `#appendAlone`. Of many entries, those that wait to be proposed leave first.
+      outsideCalls(takeTurn, this);
+    } else {
+      while (core.hasOutput) {
+        this.#carryOut(core.take());
+      }
     }
-    while (core.hasOutput) {
-      this.#carryOut(core.take());
-    }
-    carrier.endTurn();
     return true;
   }
 
   #askRound(): void {
+    this.#isPlain = false;
+    this.#ticks.hurry();
     if (!this.#isRoundAsked) {
       this.#isRoundAsked = true;
-      outsideCalls(this.#deferRound);
+      outsideCalls(this.#defer, this.#beginRound);
     }
   }
 
@@ -167,15 +246,15 @@ export class GroupLoop<R> {
     if (this.#sleep.isAsleep) {
       this.#sleep.wake();
     }
-    const { admin, applies, carrier, core, reads, signal } = this.#parts;
-    const nowMs = this.#deps.clock.nowMs();
-    const wallMs = this.#deps.clock.wallMs();
+    const { applies, carrier, core, desk, reads, signal } = this.#parts;
+    const nowMs = this.#clock.nowMs();
+    const wallMs = this.#clock.wallMs();
     reads.step(nowMs, wallMs);
     for (const heartbeat of core.takeRound(nowMs, wallMs)) {
       carrier.send(heartbeat);
     }
     reads.queue.serve(applies.appliedIndex);
-    if (core.hasOutput || admin.isBusy) {
+    if (core.hasOutput || desk.isBusy) {
       signal.give();
     }
     this.#timeRound();
@@ -184,7 +263,7 @@ export class GroupLoop<R> {
   /** Nothing of this node has to be durable or applied for the answer. */
   #answer(heartbeat: Heartbeat): boolean {
     const { core, carrier } = this.#parts;
-    const { clock } = this.#deps;
+    const clock = this.#clock;
     const reply = core.answerHeartbeat(heartbeat, clock.nowMs(), clock.wallMs());
     if (reply !== null) {
       carrier.send(reply);
@@ -194,7 +273,7 @@ export class GroupLoop<R> {
 
   #confirm(reply: HeartbeatReply): boolean {
     const { applies, core, reads } = this.#parts;
-    const { clock } = this.#deps;
+    const clock = this.#clock;
     const grants = core.confirmReads(reply, clock.nowMs(), clock.wallMs());
     if (grants === null) {
       return false;
@@ -212,12 +291,13 @@ export class GroupLoop<R> {
     if (this.#sleep.isAsleep) {
       this.#sleep.wake();
     }
-    const { carrier, core, standing, proposals, reads, admin, signal } = this.#parts;
-    const nowMs = this.#deps.clock.nowMs();
-    const wallMs = this.#deps.clock.wallMs();
+    const { carrier, core, standing, proposals, reads, desk, signal } = this.#parts;
+    const nowMs = this.#clock.nowMs();
+    const wallMs = this.#clock.wallMs();
     const wasTransferring = core.transferTo !== 0;
     this.#stepArrived(nowMs, wallMs);
-    proposals.step(nowMs, wallMs);
+    proposals.step(core.role === Role.leader, nowMs, wallMs);
+    carrier.isAwaited = core.role !== Role.leader && this.#stateMachine.isAwaited === true;
     reads.step(nowMs, wallMs);
     while (standing.stopped === null && core.hasOutput) {
       const output = core.take();
@@ -235,10 +315,15 @@ export class GroupLoop<R> {
       reads.queue.failAll(standing.notLeader);
     }
     proposals.releaseHeld(nowMs);
-    if (admin.isBusy) {
-      admin.onTurn();
+    if (desk.isBusy) {
+      desk.onTurn();
     }
     this.#times?.afterTurn(nowMs);
+    const isAwaited = desk.isBusy || reads.queue.count > 0;
+    this.#isPlain = !isAwaited && proposals.isFlowing && core.transferTo === 0;
+    if (!this.#isPlain) {
+      this.#ticks.hurry();
+    }
     if (core.hasOutput) {
       signal.give();
     }
@@ -252,7 +337,7 @@ export class GroupLoop<R> {
   #timeRound(): void {
     if (!this.#isRoundTimed && this.#parts.core.roundDueMs !== Infinity) {
       this.#isRoundTimed = true;
-      this.#deps.clock.defer(this.#armRoundTimer);
+      this.#clock.defer(this.#armRoundTimer);
     }
   }
 
@@ -266,8 +351,32 @@ export class GroupLoop<R> {
   }
 
   #carryOut(output: Output): void {
-    const { groupId, nodeId, stateMachine } = this.#config;
-    const { admin, carrier, levels, snapshots, standing } = this.#parts;
+    const { carrier, writes } = this.#parts;
+    const { answers, configuration, level, roleChange, snapshots, witnessCalls, write } = output;
+    if (level !== null || roleChange !== null || configuration !== null || output.leadershipLost) {
+      this.#noteChanges(output);
+    }
+    if (answers.length > 0) {
+      this.#parts.desk.onAnswers(answers);
+    }
+    carrier.carry(output);
+    for (const call of witnessCalls) {
+      this.#parts.witnesses.call(call);
+    }
+    if (snapshots !== null) {
+      this.#ticks.hurry();
+      this.#carrySnapshots(snapshots, write?.io.sequence ?? 0);
+    }
+    if (write !== null && writes.totalBytes >= this.#lookBytes) {
+      this.#lookBytes = writes.totalBytes + LOOK_BYTES;
+      this.#ticks.hurry();
+    }
+  }
+
+  #noteChanges(output: Output): void {
+    const { groupId, nodeId } = this.#config;
+    const { levels, snapshots, standing } = this.#parts;
+    this.#ticks.hurry();
     if (output.level !== null) {
       this.#deps.logger.info({ groupId, level: output.level }, "the log reaches a level");
       levels.raise(output.level);
@@ -288,14 +397,6 @@ export class GroupLoop<R> {
     }
     if (output.configuration !== null) {
       this.#deps.transport.setMembers(groupId, output.configuration.members);
-    }
-    admin.onAnswers(output.answers);
-    carrier.carry(output, stateMachine.isAwaited === true);
-    for (const call of output.witnessCalls) {
-      this.#parts.witnesses.call(call);
-    }
-    if (output.snapshots !== null) {
-      this.#carrySnapshots(output.snapshots, output.write?.io.sequence ?? 0);
     }
   }
 
@@ -320,7 +421,15 @@ export class GroupLoop<R> {
     }
     reads.queue.serve(index);
     if (hasMore) {
-      this.#deps.clock.defer(this.#goOn);
+      this.#clock.defer(this.#goOn);
     }
   }
+}
+
+function takeTurn(taker: TurnTaker): void {
+  taker.turn();
+}
+
+function isSingle({ batches, prevIndex }: Append): boolean {
+  return batches.length === 1 && batches[0]?.lastIndex === prevIndex + 1;
 }

@@ -1,10 +1,11 @@
-import type { Input, IoId } from "../core/input.ts";
-import { InputKind } from "../core/input.ts";
+import type { FiberGroup } from "@dt/fiber";
+import { type Input, InputKind } from "../core/input.ts";
 import { FIRST_INCARNATION } from "../core/log-state.ts";
 import type { NodeId } from "../core/message.ts";
 import type { RaftCore } from "../core/raft-core.ts";
 import { RaftError } from "../errors.ts";
 import type { RaftLog } from "../log/raft-log.ts";
+import { AdminDesk } from "./admin-desk.ts";
 import { ApplyStage } from "./apply-stage.ts";
 import { Arrivals } from "./arrivals.ts";
 import { DiskHandover } from "./disk-handover.ts";
@@ -52,6 +53,8 @@ export interface GroupParts<R> {
   readonly carrier: OutputCarrier;
   readonly witnesses: WitnessDesk;
   readonly admin: GroupAdmin;
+  /** Where the requests of `admin` wait. */
+  readonly desk: AdminDesk;
   /** Null for a group without hooks. */
   readonly hooks: HookCaller | null;
   /** Steps the core with it in the next turn. */
@@ -63,8 +66,8 @@ export interface GroupPartsEvents {
   /** Something failed for good: the group has to stop. */
   onFailed(error: RaftError): void;
   onNoSpace(): void;
-  /** This write, and so every earlier one, is durable. */
-  onPersisted(io: IoId): void;
+  /** Something has happened that may need the next tick. */
+  onHurry(): void;
 }
 
 /** Puts the parts of a group together. */
@@ -73,15 +76,17 @@ export function makeGroupParts<R>(
   deps: GroupDeps,
   core: RaftCore,
   opened: OpenedState,
+  fibers: FiberGroup,
   events: GroupPartsEvents,
 ): GroupParts<R> {
   const { groupId, log, options, stateMachine } = config;
   const { clock, logger, transport, drawSecret } = deps;
   const standing = new GroupStanding(core, () => clock.nowMs());
-  const signal = new TurnSignal(`raft-${groupId}`);
+  const signal = new TurnSignal(fibers);
   const arrivals = new Arrivals();
   const onInput = (input: Input): void => {
     arrivals.input(input);
+    events.onHurry();
     signal.give();
   };
   const onUnreachable = (peer: NodeId): void => {
@@ -101,10 +106,6 @@ export function makeGroupParts<R>(
   const writes = new WriteStage(
     levels,
     {
-      onPersisted: (io: IoId) => {
-        snapshots?.onPersisted(io.sequence);
-        events.onPersisted(io);
-      },
       onNoSpace: (error) => {
         logger.error({ groupId, err: error }, "disk full");
         events.onNoSpace();
@@ -114,7 +115,7 @@ export function makeGroupParts<R>(
       onSpaceReturned: () => logger.info({ groupId }, "disk has space again"),
       onFailed: onLogFailed,
     },
-    nowMs,
+    clock,
   );
   const disk = new DiskHandover({
     groupId,
@@ -181,16 +182,15 @@ export function makeGroupParts<R>(
     timeoutMs: () => options.electionTimeoutMinMs,
     onInput,
   });
-  const admin = new GroupAdmin({
-    core,
-    nowMs,
-    onInput,
-    leader: () => standing.leader(),
-    options,
-  });
+  const onWaiting = (): void => signal.give();
+  const desk = new AdminDesk({ onInput, onWaiting, leader: () => standing.leader() });
+  const admin = new GroupAdmin({ core, nowMs, desk, options });
   const hasHooks = config.onLeading !== undefined || config.onApplied !== undefined;
   return {
-    ...shared,
+    core,
+    standing,
+    signal,
+    applies,
     arrivals,
     proposals,
     reads,
@@ -201,7 +201,9 @@ export function makeGroupParts<R>(
     carrier,
     witnesses,
     admin,
+    desk,
     hooks: hasHooks ? new HookCaller({ groupId, core, applies, standing, logger }, config) : null,
+    onInput,
     onUnreachable,
   };
 }

@@ -1,5 +1,6 @@
 import { type Input, InputKind } from "../core/input.ts";
 import { FIRST_INCARNATION, type HeardCommit } from "../core/log-state.ts";
+import { Role } from "../core/output.ts";
 import type { RaftCore } from "../core/raft-core.ts";
 import type { GroupConfig, GroupDeps } from "./group-config.ts";
 import type { GroupParts } from "./group-parts.ts";
@@ -12,7 +13,7 @@ export const TICK: Input = Object.freeze({ kind: InputKind.tick });
 
 /** A group that is awake is looked at as often, and when it has written so much since the last look. */
 const LOOK_MS = 500;
-const LOOK_BYTES = 64 << 10;
+export const LOOK_BYTES: number = 64 << 10;
 
 /** Lets a group know that time passes, as long as it has something to do. */
 export class GroupTicks<R> implements Sleeper, Ticking {
@@ -32,6 +33,10 @@ export class GroupTicks<R> implements Sleeper, Ticking {
   #nextLookMs = 0;
   /** What it had written at the last look. */
   #lookedBytes = 0;
+  /** It gets no ticks for a while. */
+  #isResting = false;
+  /** `RaftCore.workCount` at the last tick. */
+  #workCount = 0;
 
   constructor(
     config: GroupConfig<R>,
@@ -65,19 +70,32 @@ export class GroupTicks<R> implements Sleeper, Ticking {
   /** The group ends here. */
   close(): void {
     this.sleep.close();
+    this.#isResting = false;
     this.#ticker.remove(this);
     this.#memory.release();
   }
 
-  onTick(nowMs: number, wallMs: number): void {
+  onTick(nowMs: number, wallMs: number): number {
+    this.#isResting = false;
     if (this.sleep.isAsleep) {
       this.#ticker.remove(this);
-      return;
+      return 0;
     }
     try {
-      this.#tick(nowMs, wallMs);
+      const untilMs = this.#tick(nowMs, wallMs);
+      this.#isResting = untilMs > 0;
+      return untilMs;
     } catch (cause) {
       this.#onError(cause);
+      return 0;
+    }
+  }
+
+  /** Something has happened that may need the next tick. */
+  hurry(): void {
+    if (this.#isResting) {
+      this.#isResting = false;
+      this.#ticker.add(this);
     }
   }
 
@@ -87,8 +105,8 @@ export class GroupTicks<R> implements Sleeper, Ticking {
   }
 
   isIdle(): boolean {
-    const { admin, disk, proposals, reads, snapshots, writes } = this.#parts;
-    const isWaitedFor = admin.isBusy || proposals.count > 0 || reads.queue.count > 0;
+    const { desk, disk, proposals, reads, snapshots, writes } = this.#parts;
+    const isWaitedFor = desk.isBusy || proposals.count > 0 || reads.queue.count > 0;
     // Nobody would hear when a follower has space again.
     const isWorking = writes.isFull || disk.isFollowerLow || snapshots?.isBusy === true;
     return !isWaitedFor && !isWorking && this.#live.isSettled && !this.core.hasOutput;
@@ -108,14 +126,15 @@ export class GroupTicks<R> implements Sleeper, Ticking {
 
   /**
    * Most ticks change nothing, and a node may have thousands of groups that are awake: only what comes of one gets a turn. What
-   * has arrived is heard before time is held against its sender.
+   * has arrived is heard before time is held against its sender. Returns as `onTick`.
    */
-  #tick(nowMs: number, wallMs: number): void {
+  #tick(nowMs: number, wallMs: number): number {
     const { onInput, signal, writes } = this.#parts;
     const isTimed = this.#isTimed();
     const hasWritten = writes.totalBytes - this.#lookedBytes >= LOOK_BYTES;
     const isLookDue = isTimed || hasWritten || nowMs >= this.#nextLookMs;
-    if (signal.isGiven || isTimed || (isLookDue && !this.isIdle())) {
+    const needsTurn = signal.isGiven || isTimed || (isLookDue && !this.isIdle());
+    if (needsTurn) {
       onInput(TICK);
     } else {
       this.core.step(TICK, nowMs, wallMs);
@@ -133,13 +152,26 @@ export class GroupTicks<R> implements Sleeper, Ticking {
     if (!signal.isGiven) {
       this.sleep.onTick(nowMs);
     }
+    return needsTurn || hasWritten || this.sleep.isAsleep ? 0 : this.#restUntilMs(nowMs);
+  }
+
+  /** A rest is short, so that what nobody has thought of is only late. A leader without work has to see when it may sleep. */
+  #restUntilMs(nowMs: number): number {
+    const { core, options } = this;
+    const { workCount } = core;
+    const hasWorked = workCount !== this.#workCount;
+    this.#workCount = workCount;
+    if (!hasWorked && core.role === Role.leader && !core.isAnswered) {
+      return 0;
+    }
+    return Math.min(core.tickDueMs, nowMs + Math.min(options.heartbeatMs, LOOK_MS));
   }
 
   /** Somebody waits for a time to come; writes only wait for the other members. */
   #isTimed(): boolean {
-    const { admin, disk, proposals, reads, snapshots, writes } = this.#parts;
+    const { desk, disk, proposals, reads, snapshots, writes } = this.#parts;
     const isHandingOver = proposals.isHeld || this.core.transferTo !== 0;
-    const isWaitedFor = admin.isBusy || reads.queue.count > 0 || isHandingOver;
+    const isWaitedFor = desk.isBusy || reads.queue.count > 0 || isHandingOver;
     const isWorking = writes.isFull || !disk.isTaking || snapshots?.isBusy === true;
     return isWaitedFor || isWorking || !this.#live.isSettled || this.core.isStateMissing;
   }

@@ -28,7 +28,7 @@ export class LevelGate implements Pick<RaftLog, "write"> {
   }
 
   write(write: Write, done: (error: Error | null) => void): void {
-    if (this.#wanted <= this.#promised && this.#held.length === 0) {
+    if (this.#wanted <= this.#promised && !this.#isRaising) {
       this.#log.write(write, done);
       return;
     }

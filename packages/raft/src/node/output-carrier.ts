@@ -33,21 +33,27 @@ export interface OutputTargets {
 /** Does what the core asks of disk, network and waiting reads. */
 export class OutputCarrier {
   readonly #to: OutputTargets;
+  /** What every message and write needs is at hand. */
+  readonly #groupId: number;
+  readonly #incarnation: number | undefined;
+  readonly #transport: RaftTransport;
+  readonly #writes: WriteStage;
   /** Read from the log for followers, and used by the messages of the next turn. */
-  #read: EntryBatch[] = [];
-  /** Somebody waits for what is applied here. */
-  #isAwaited = false;
+  #read: EntryBatch[] | null = null;
+  /** Somebody waits for what is applied here: the leader hears of it. */
+  isAwaited = false;
 
   constructor(targets: OutputTargets) {
     this.#to = targets;
+    this.#groupId = targets.groupId;
+    this.#incarnation = targets.incarnation;
+    this.#transport = targets.transport;
+    this.#writes = targets.writes;
   }
 
-  /** With `isAwaited` the leader hears that somebody waits for what is applied here. */
-  carry(output: Output, isAwaited: boolean): void {
-    const { groupId, standing, writes, reads } = this.#to;
-    this.#isAwaited = isAwaited;
+  carry(output: Output): void {
     if (output.write !== null) {
-      writes.submit(output.write);
+      this.#writes.submit(output.write);
     }
     for (const message of output.messages) {
       this.send(message);
@@ -56,31 +62,31 @@ export class OutputCarrier {
       this.#readLog(request);
     }
     for (const { token, index } of output.readGrants) {
-      reads.grant(token, index);
+      this.#to.reads.grant(token, index);
     }
     for (const { token } of output.readDrops) {
-      reads.drop(token, standing.notLeader);
+      this.#to.reads.drop(token, this.#to.standing.notLeader);
     }
     if (output.proposeDrops.length > 0) {
       // Batches are sealed right before the step, on the core's own position: a drop is a bug of the group.
-      throw new Error(`the core dropped ${output.proposeDrops.length} batches of group ${groupId}`);
+      const { length } = output.proposeDrops;
+      throw new Error(`the core dropped ${length} batches of group ${this.#groupId}`);
     }
   }
 
   /** Every message of the turn was sent. */
   endTurn(): void {
-    if (this.#read.length > 0) {
+    if (this.#read !== null) {
       for (const { memory } of this.#read) {
         memory?.release();
       }
-      this.#read = [];
+      this.#read = null;
     }
   }
 
   send(message: Message): void {
-    const { groupId, incarnation, transport, onUnreachable } = this.#to;
-    if (!transport.send(groupId, this.#complete(message), incarnation)) {
-      onUnreachable(message.to);
+    if (!this.#transport.send(this.#groupId, this.#complete(message), this.#incarnation)) {
+      this.#to.onUnreachable(message.to);
     }
   }
 
@@ -89,7 +95,7 @@ export class OutputCarrier {
     if (message.kind === MessageKind.heartbeatReply) {
       return this.#to.disk.tell(message);
     }
-    return this.#isAwaited && message.kind === MessageKind.appendReply
+    return this.isAwaited && message.kind === MessageKind.appendReply
       ? { ...message, isCommitAwaited: true }
       : message;
   }
@@ -100,7 +106,7 @@ export class OutputCarrier {
     log.read(firstIndex, lastIndex, maxBytes).then(
       (batches) => {
         if (transport.encodesAtOnce === true) {
-          this.#read.push(...batches);
+          (this.#read ??= []).push(...batches);
         }
         onInput({ kind: InputKind.logRead, to, firstIndex, batches });
       },

@@ -61,7 +61,7 @@ export class ProposalQueue<R> {
 
   /** Writes that have no index yet. */
   get pendingCount(): number {
-    return this.#builder.count;
+    return this.#count - this.#sealed;
   }
 
   /** One of the writes without an index must not get one in `term`. */

@@ -44,6 +44,8 @@ export class ProposalStage<R> {
   #verdict: DiskVerdict = DiskVerdict.takes;
   /** Writes wait for a successor to be known until then, see `loseLeadership`; 0 = they do not. */
   #heldUntilMs = 0;
+  /** This node led at the last `step`. */
+  #wasLeading = false;
 
   constructor(parts: ProposalParts<R>) {
     this.#parts = parts;
@@ -55,9 +57,10 @@ export class ProposalStage<R> {
     return this.#queue.count;
   }
 
-  /** Some of them have no index yet. */
-  get hasPending(): boolean {
-    return this.#queue.pendingCount > 0;
+  /** Writes are taken, and none waits for more than the other members. */
+  get isFlowing(): boolean {
+    const isTaking = this.#verdict === DiskVerdict.takes && this.#heldUntilMs === 0;
+    return isTaking && (!this.#wasLeading || this.#queue.pendingCount === 0);
   }
 
   /** They wait for a successor, for a time. */
@@ -138,9 +141,13 @@ export class ProposalStage<R> {
   }
 
   /** Gives what waits to the core, as batches. */
-  step(nowMs: number, wallMs: number): void {
+  step(isLeading: boolean, nowMs: number, wallMs: number): void {
+    if (!isLeading && !this.#wasLeading) {
+      return;
+    }
+    this.#wasLeading = isLeading;
     const { core, disk, standing } = this.#parts;
-    if (core.role === Role.leader && this.#queue.isPendingBarredFrom(core.term)) {
+    if (isLeading && this.#queue.isPendingBarredFrom(core.term)) {
       // They have waited through a transfer, and this node leads again.
       const hint = { code: "DT_RAFT_NOT_LEADER", leader: standing.leader() } as const;
       this.#queue.failPending(new RaftError(hint));
@@ -151,7 +158,7 @@ export class ProposalStage<R> {
       this.#onVerdict();
     }
     const isHeld = core.transferTo !== 0 || verdict !== DiskVerdict.takes;
-    if (this.#queue.pendingCount === 0 || core.role !== Role.leader || isHeld) {
+    if (this.#queue.pendingCount === 0 || !isLeading || isHeld) {
       return;
     }
     const stampMs = core.stampMs(nowMs, wallMs);

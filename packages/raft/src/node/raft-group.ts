@@ -1,13 +1,13 @@
 import { type FiberGroup, toPromise } from "@dt/fiber";
 import type { ConfigRequest, MemberTarget } from "../core/config-request.ts";
-import type { IoId } from "../core/input.ts";
 import { FIRST_INCARNATION } from "../core/log-state.ts";
 import type { Configuration } from "../core/membership.ts";
-import { type Message, MessageKind, type NodeId } from "../core/message.ts";
+import type { Message, NodeId } from "../core/message.ts";
 import { RaftCore } from "../core/raft-core.ts";
 import type { SessionCallId } from "../entry/session-prefix.ts";
 import { type LeaderHint, RaftError } from "../errors.ts";
 import type { SnapshotMeta } from "../log/snapshot-store.ts";
+import { DONE } from "./admin-desk.ts";
 import {
   type EntrySource,
   type GroupBatches,
@@ -39,7 +39,7 @@ import type { TransportReceiver } from "./transport.ts";
 
 /**
  * One member of one group: drives the pure core with what arrives, and does what it says. All state is touched
- * only by the fiber that runs `GroupLoop`; everything else hands in and gives the signal, so whatever arrives in one
+ * only by the turns of `GroupLoop`; everything else hands in and gives the signal, so whatever arrives in one
  * turn of the event loop becomes one batch.
  */
 export class RaftGroup<R = unknown> implements TransportReceiver {
@@ -122,20 +122,17 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     this.#entrySource = { groupId, core, log: config.log };
     this.#config = config;
     this.#deps = deps;
-    this.#parts = makeGroupParts(config, deps, core, opened, {
+    const onError = (cause: unknown): void => this.#failInside(cause);
+    this.#fibers = deps.dispatcher.group(`raft-${groupId}`, { onError });
+    this.#parts = makeGroupParts(config, deps, core, opened, this.#fibers, {
       onFailed: (error) => this.#fail(error),
       onNoSpace: () => this.#loop.onNoSpace(),
-      onPersisted: (io) => this.#onPersisted(io),
+      onHurry: () => this.#ticks.hurry(),
     });
     this.#options = options;
-    this.#ticks = new GroupTicks(config, deps, this.#parts, options, (cause) =>
-      this.#failInside(cause),
-    );
-    this.#loop = new GroupLoop(config, deps, this.#parts, this.#ticks);
+    this.#ticks = new GroupTicks(config, deps, this.#parts, options, onError);
+    this.#loop = new GroupLoop(config, deps, this.#parts, this.#ticks, onError);
     this.#newMembers = new NewMembers(groupId, core, deps.transport);
-    this.#fibers = deps.dispatcher.group(`raft-${groupId}`, {
-      onError: (cause) => this.#failInside(cause),
-    });
   }
 
   /** From now on messages and requests arrive. */
@@ -320,6 +317,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     const next = this.#options.resolve(change);
     check(next);
     this.#options.change(next, this.#deps.clock.nowMs());
+    this.#ticks.hurry();
     this.#parts.signal.give();
   }
 
@@ -328,15 +326,14 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
    * `maxMs`. The group goes on as a member until it is closed.
    */
   async drain(maxMs: number): Promise<void> {
-    const { admin, proposals, reads, signal, standing } = this.#parts;
+    const { desk, proposals, reads, standing } = this.#parts;
     const { clock } = this.#deps;
     const { groupId } = this;
     standing.drain(new RaftError({ code: "DT_RAFT_GROUP_STOPPED", groupId, taken: false }));
     const endMs = clock.nowMs() + maxMs;
     const isOver = (): boolean =>
       (proposals.count === 0 && reads.queue.count === 0) || clock.nowMs() >= endMs;
-    signal.give();
-    await admin.until(isOver).catch(() => {}); // It has stopped: nothing waits.
+    await desk.until(() => (isOver() ? DONE : null)).catch(() => {}); // It has stopped: nothing waits.
   }
 
   /** The error that stopped this group, or null while it runs. */
@@ -363,19 +360,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   }
 
   onMessage(message: Message): void {
-    if (message.kind === MessageKind.heartbeatReply) {
-      this.#parts.disk.onReply(message);
-    }
-    try {
-      if (this.#loop.takeAtOnce(message)) {
-        return;
-      }
-    } catch (cause) {
-      this.#failInside(cause);
-      return;
-    }
-    this.#parts.arrivals.message(message);
-    this.#parts.signal.give();
+    this.#loop.onMessage(message);
   }
 
   onFetch(request: EntryRequest): Promise<EntryAnswer> {
@@ -406,6 +391,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     if (this.stopped !== null) {
       return Promise.reject(this.stopped);
     }
+    this.#ticks.hurry();
     this.#parts.signal.give();
     return (
       this.#parts.snapshots?.take() ??
@@ -418,14 +404,6 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
       await toPromise(this.#fibers.shutdownFuture);
     } finally {
       await release(this.#config).finally(() => this.#config.onClosed?.());
-    }
-  }
-
-  #onPersisted(io: IoId): void {
-    try {
-      this.#loop.onPersisted(io);
-    } catch (cause) {
-      this.#failInside(cause);
     }
   }
 
@@ -444,7 +422,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   }
 
   #stop(error: RaftError): void {
-    const { standing, proposals, reads, admin, snapshots } = this.#parts;
+    const { standing, proposals, reads, desk, snapshots } = this.#parts;
     if (standing.stopped !== null) {
       return;
     }
@@ -454,7 +432,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     }
     proposals.stop(error);
     reads.queue.failAll(error);
-    admin.stop(error);
+    desk.stop(error);
     snapshots?.close();
     this.#ticks.close();
     this.#fibers.requestShutdown();

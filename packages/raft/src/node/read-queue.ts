@@ -31,7 +31,7 @@ export class ReadQueue {
   }
 
   get hasPending(): boolean {
-    return this.#pending.length > 0;
+    return this.#count > 0 && this.#pending.length > 0;
   }
 
   add(waiter: ReadWaiter): void {
@@ -57,7 +57,7 @@ export class ReadQueue {
 
   /** Serves every granted round whose index is applied. */
   serve(appliedIndex: number): void {
-    if (this.#rounds.length === 0) {
+    if (this.#count === 0) {
       return;
     }
     const ready = this.#rounds.filter((round) => round.index <= appliedIndex);

@@ -1,4 +1,4 @@
-import { VirtualClock } from "@dt/fiber";
+import { Dispatcher, VirtualClock } from "@dt/fiber";
 import { expect, test } from "vitest";
 import { HandDriven, ofKind } from "../core/hand-driven.test.kit.ts";
 import { MessageKind } from "../core/message.ts";
@@ -19,7 +19,7 @@ test("Q13 a read that begins late in a turn is not served by a lease that ended 
     clock,
     applies: { appliedIndex: core.commitIndex },
     standing: { refusal: null } as GroupStanding,
-    signal: new TurnSignal("reads"),
+    signal: new TurnSignal(new Dispatcher({ clock }).group("reads")),
     options: { maxPendingReads: 10 },
   });
   let ready = 0;

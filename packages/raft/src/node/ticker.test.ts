@@ -5,9 +5,11 @@ import { Ticker } from "./ticker.ts";
 class Counted {
   tickMs = 50;
   ticks = 0;
+  restMs = 0;
 
-  onTick(): void {
+  onTick(nowMs: number): number {
     this.ticks++;
+    return this.restMs === 0 ? 0 : nowMs + this.restMs;
   }
 }
 
@@ -44,4 +46,15 @@ test("a group whose time between two ticks changes goes on with the new one", ()
   changed.tickMs = 10;
   clock.advance(550);
   expect([changed.ticks, other.ticks]).toEqual([50, 11]);
+});
+
+test("a group that rests gets no ticks until its time has come, or it is added again", () => {
+  const { clock, ticker, groups } = manyGroups();
+  const [resting, other] = groups as [Counted, Counted];
+  resting.restMs = 300;
+  clock.advance(700);
+  expect([resting.ticks, other.ticks]).toEqual([3, 14]);
+  ticker.add(resting);
+  clock.advance(50);
+  expect(resting.ticks).toBe(4);
 });

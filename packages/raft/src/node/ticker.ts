@@ -5,7 +5,8 @@ import type { Clock, TimerHandle } from "@dt/fiber";
 export interface Ticking {
   /** Milliseconds between two ticks; may change. */
   readonly tickMs: number;
-  onTick(nowMs: number, wallMs: number): void;
+  /** Returns the time before which it needs no other tick, unless it is added again; 0 = it needs the next one. */
+  onTick(nowMs: number, wallMs: number): number;
 }
 
 /** Tells the groups of a node that time passes, all of them at once: a timer for each would cost more than most ticks. */
@@ -17,7 +18,7 @@ export class Ticker {
     this.#clock = clock;
   }
 
-  /** Nothing happens for a group that is there already. */
+  /** The group gets the next tick, also one that is there already and rests. */
   add(group: Ticking): void {
     const { tickMs } = group;
     let round = this.#rounds.get(tickMs);
@@ -37,7 +38,8 @@ export class Ticker {
 
 /** Those with the same time between two ticks. */
 class Round {
-  readonly #groups = new Set<Ticking>();
+  /** With the time until which each rests: those that do are not even looked at. */
+  readonly #groups = new Map<Ticking, number>();
   readonly #clock: Clock;
   readonly #tickMs: number;
   /** Gets those that want another time. */
@@ -55,14 +57,11 @@ class Round {
     this.#isTurnDue = false;
     const nowMs = this.#clock.nowMs();
     const wallMs = this.#clock.wallMs();
-    for (const group of this.#groups) {
-      if (group.tickMs === this.#tickMs) {
-        group.onTick(nowMs, wallMs);
-      } else {
-        this.#groups.delete(group);
-        this.#move(group);
+    this.#groups.forEach((untilMs, group) => {
+      if (untilMs <= nowMs) {
+        this.#tick(group, nowMs, wallMs);
       }
-    }
+    });
     this.#arm();
   };
 
@@ -73,7 +72,7 @@ class Round {
   }
 
   add(group: Ticking): void {
-    this.#groups.add(group);
+    this.#groups.set(group, 0);
     this.#arm();
   }
 
@@ -82,6 +81,18 @@ class Round {
     if (this.#groups.size === 0 && this.#timer !== null) {
       this.#clock.clearTimer(this.#timer);
       this.#timer = null;
+    }
+  }
+
+  #tick(group: Ticking, nowMs: number, wallMs: number): void {
+    if (group.tickMs !== this.#tickMs) {
+      this.#groups.delete(group);
+      this.#move(group);
+      return;
+    }
+    const untilMs = group.onTick(nowMs, wallMs);
+    if (untilMs > 0 && this.#groups.has(group)) {
+      this.#groups.set(group, Math.floor(untilMs));
     }
   }
 

@@ -1,17 +1,28 @@
-import { FiberCondition, type FiberGen } from "@dt/fiber";
+// Hot path: per turn. Bench: dt bench groups. No closures, no allocation.
+import type { Dispatcher, FiberGroup, Runnable } from "@dt/fiber";
 import { outsideCalls } from "./sessions/session-call.ts";
 
-/**
- * Says to a group's fiber that there is something to do: once per turn, however much arrives. The turn serves everybody:
- * it is of no call of a session, whichever handler gave the signal.
- */
-export class TurnSignal {
-  readonly #condition: FiberCondition;
-  #isGiven = true;
-  readonly #wake = (): void => void this.#condition.signal();
+/** Never throws. */
+export interface TurnTaker {
+  turn(): void;
+}
 
-  constructor(name: string) {
-    this.#condition = new FiberCondition(name);
+/**
+ * Says to a group that there is something to do: once per turn, however much arrives. The dispatcher runs the turn as it runs a
+ * fiber; to wake one would cost a node with many groups a tenth of its time. The turn serves everybody: it is of no call of a
+ * session, whichever handler gave the signal.
+ */
+export class TurnSignal implements Runnable {
+  readonly name = "turn";
+  readonly group: FiberGroup;
+  readonly priority = 1;
+  readonly #dispatcher: Dispatcher;
+  #taker: TurnTaker | null = null;
+  #isGiven = true;
+
+  constructor(group: FiberGroup) {
+    this.group = group;
+    this.#dispatcher = group.dispatcher;
   }
 
   /** A turn follows. */
@@ -19,18 +30,33 @@ export class TurnSignal {
     return this.#isGiven;
   }
 
+  /** Turns begin, the first one without a signal. */
+  start(taker: TurnTaker): void {
+    this.#taker = taker;
+    this.#dispatcher.enqueue(this);
+  }
+
+  /** No turn follows any more. */
+  stop(): void {
+    this.#taker = null;
+    this.#isGiven = true;
+  }
+
   give(): void {
     if (!this.#isGiven) {
       this.#isGiven = true;
-      outsideCalls(this.#wake);
+      outsideCalls(TurnSignal.#enqueue, this);
     }
   }
 
-  /** Waits until it is given, and takes it back. */
-  *take(): FiberGen<void> {
-    while (!this.#isGiven) {
-      yield* this.#condition.wait();
+  run(): void {
+    if (this.#taker !== null) {
+      this.#isGiven = false;
+      this.#taker.turn();
     }
-    this.#isGiven = false;
+  }
+
+  static #enqueue(this: void, signal: TurnSignal): void {
+    signal.#dispatcher.enqueue(signal);
   }
 }

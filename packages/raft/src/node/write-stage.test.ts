@@ -50,13 +50,13 @@ function setUp() {
   const stage = new WriteStage(
     log,
     {
-      onPersisted: (io) => events.push(`persisted ${io.sequence}`),
       onNoSpace: () => events.push("full"),
       onSpaceReturned: () => events.push("space"),
       onFailed: (error) => events.push(error.message),
     },
-    () => clock.nowMs,
+    { nowMs: () => clock.nowMs },
   );
+  stage.listener = { onPersisted: (io) => events.push(`persisted ${io.sequence}`) };
   const submit = (sequence: number) =>
     stage.submit({
       io: { term: 1, sequence },

@@ -1,12 +1,16 @@
+import type { Clock } from "@dt/fiber";
 import type { IoId } from "../core/input.ts";
 import type { Write } from "../core/output.ts";
 import { isNoSpace } from "../log/raft-log.ts";
 import type { RaftLog } from "../log/raft-log.ts";
 import { DiskPace } from "./disk-pace.ts";
 
-export interface WriteStageEvents {
+export interface WriteListener {
   /** This write, and so every earlier one, is durable. */
   onPersisted(io: IoId): void;
+}
+
+export interface WriteStageEvents {
   /** The disk is full: everything outstanding is kept and will be tried again. */
   onNoSpace(error: Error): void;
   /** The first write after a full disk went through. */
@@ -20,26 +24,25 @@ export interface WriteStageEvents {
  * and is repeated by `retry`; any other error is final.
  */
 export class WriteStage {
+  listener: WriteListener | null = null;
   readonly #log: Pick<RaftLog, "write">;
   readonly #events: WriteStageEvents;
-  /** Given to the log and not answered, oldest first. */
-  #outstanding: Write[] = [];
   /** Refused for lack of space, oldest first; while there are any, nothing new goes to the log. */
   #refused: Write[] = [];
   /** Submitted while there are refused ones; behind them. */
   #held: Write[] = [];
   readonly #pace = new DiskPace();
-  readonly #nowMs: () => number;
+  readonly #clock: Pick<Clock, "nowMs">;
   #bytes = 0;
   /** Bytes of all entries so far. */
   totalBytes = 0;
   #isFull = false;
   #failed = false;
 
-  constructor(log: Pick<RaftLog, "write">, events: WriteStageEvents, nowMs: () => number) {
+  constructor(log: Pick<RaftLog, "write">, events: WriteStageEvents, clock: Pick<Clock, "nowMs">) {
     this.#log = log;
     this.#events = events;
-    this.#nowMs = nowMs;
+    this.#clock = clock;
   }
 
   /** Bytes of the entries that are not durable. */
@@ -49,7 +52,7 @@ export class WriteStage {
 
   /** Milliseconds that a write takes at present; 0 = none was made lately. */
   writeMs(): number {
-    return this.#pace.writeMs(this.#nowMs());
+    return this.#pace.writeMs(this.#clock.nowMs());
   }
 
   /** True from the first refusal for lack of space until a write goes through again. */
@@ -68,18 +71,18 @@ export class WriteStage {
   }
 
   #give(write: Write): void {
-    if (this.#refused.length > 0) {
+    if (this.#isFull && this.#refused.length > 0) {
       this.#held.push(write);
       return;
     }
-    this.#outstanding.push(write);
-    this.#pace.started(this.#nowMs());
-    this.#log.write(write, (error) => this.#onDone(write, error));
+    this.#pace.started(this.#clock.nowMs());
+    const bytes = bytesOf(write);
+    this.#log.write(write, (error) => this.#onDone(write, bytes, error));
   }
 
   /** Tries the refused writes again; called now and then while `isFull`. */
   retry(): void {
-    if (this.#outstanding.length > 0 || this.#refused.length === 0) {
+    if (this.#pace.underWay > 0 || this.#refused.length === 0) {
       return;
     }
     const writes = [...this.#refused, ...this.#held];
@@ -90,19 +93,18 @@ export class WriteStage {
     }
   }
 
-  #onDone(write: Write, error: Error | null): void {
+  #onDone(write: Write, bytes: number, error: Error | null): void {
     if (this.#failed) {
       return;
     }
-    this.#outstanding.shift();
-    this.#pace.ended(this.#nowMs());
+    this.#pace.ended(this.#clock.nowMs());
     if (error === null) {
-      this.#bytes -= bytesOf(write);
+      this.#bytes -= bytes;
       if (this.#isFull && this.#refused.length === 0) {
         this.#isFull = false;
         this.#events.onSpaceReturned();
       }
-      this.#events.onPersisted(write.io);
+      this.listener?.onPersisted(write.io);
       return;
     }
     if (!isNoSpace(error)) {

@@ -63,10 +63,10 @@ export function presentCall(stage: object): SessionCall | null {
 }
 
 /** Runs work that serves everybody, whichever handler has set it off. */
-export function outsideCalls(work: () => void): void {
+export function outsideCalls<T>(work: (subject: T) => void, subject: T): void {
   if (present.getStore() === undefined) {
-    work();
+    work(subject);
   } else {
-    present.run(undefined, work);
+    present.run(undefined, work, subject);
   }
 }
