@@ -4,6 +4,7 @@ import type { Done } from "../file-system.ts";
 import type { LogError } from "../log-error.ts";
 import { maxRecordBytes, type ResolvedFileLogOptions } from "../options.ts";
 import type { LogReader } from "../read/log-reader.ts";
+import type { FlushListener } from "./current-segment.ts";
 import { FlushStager } from "./flush-stager.ts";
 import type { LogCounters } from "./log-counters.ts";
 import { LogStatus, type LogStatusContext } from "./log-status.ts";
@@ -27,11 +28,13 @@ export interface AppenderContext extends LogStatusContext {
 
 /**
  * Group commit: takes what is queued, stores it with one write and one sync, reports it, and starts
- * over with what was queued meanwhile. An acknowledgement becomes possible in one place, `#onFlushed`,
+ * over with what was queued meanwhile. An acknowledgement becomes possible in one place, `onFlushed`,
  * after the sync.
  */
-export class Appender {
+export class Appender implements FlushListener {
   readonly #context: AppenderContext;
+  readonly #writer: SegmentWriter;
+  readonly #maxRecordBytes: number;
   readonly #queue = new WriteQueue();
   readonly #stager: FlushStager;
   readonly #cut: PendingCut;
@@ -49,6 +52,8 @@ export class Appender {
 
   constructor(context: AppenderContext) {
     this.#context = context;
+    this.#writer = context.writer;
+    this.#maxRecordBytes = maxRecordBytes(context.segmentBytes);
     const { segments, reader, writer } = context;
     this.#stager = new FlushStager(this.#queue, writer.buffer);
     this.#cut = new PendingCut(segments, reader, writer);
@@ -57,7 +62,7 @@ export class Appender {
   }
 
   write(write: Write, done: Done): void {
-    const refusal = this.#poison ?? checkWrite(write, maxRecordBytes(this.#context.segmentBytes));
+    const refusal = this.#poison ?? checkWrite(write, this.#maxRecordBytes);
     this.#queue.push(queuedWrite(write, done, refusal));
     this.#next();
     this.#reports.runSoon();
@@ -86,7 +91,7 @@ export class Appender {
 
   /** Finishes what is queued and leaves a mark of what is stored. */
   async drain(): Promise<void> {
-    if (this.#isBusy || this.#queue.length > 0) {
+    if (this.#isBusy || this.#queue.first !== null) {
       await new Promise<void>((resolve) => {
         this.#onIdle = resolve;
       });
@@ -98,13 +103,13 @@ export class Appender {
 
   #next(): void {
     while (!this.#isBusy) {
-      const head = this.#queue.at(0);
-      if (head === undefined) {
+      const head = this.#queue.first;
+      if (head === null) {
         this.#onIdle?.();
         return;
       }
       if (head.refusal !== null) {
-        this.#queue.takeInto(1, this.#reports.items);
+        this.#queue.takeInto(1, this.#reports);
       } else if (this.#preparation.isNeeded(head)) {
         this.#isBusy = true;
         if (!this.#preparation.step(head, this.#onPrepared)) {
@@ -145,7 +150,7 @@ export class Appender {
       const isBase = last.isEmpty && last.header.isBase;
       writer.begin(last.nextIndex, last.lastTerm, last.lastChain, isBase);
     } else {
-      this.#stager.commit(this.#reports.items);
+      this.#stager.commit(this.#reports);
     }
   }
 
@@ -154,15 +159,15 @@ export class Appender {
     if (onFlush !== null) {
       this.#flushStartMs = clock.nowMs();
     }
-    writer.flush(this.#onFlushed);
+    writer.flush(this);
   }
 
   #stage(room: number, wholeWrites: boolean): void {
-    const { target } = this.#context.writer;
+    const { target } = this.#writer;
     this.#stager.stage(target.nextIndex, target.lastChain, room, wholeWrites);
   }
 
-  readonly #onFlushed = (error: LogError | null): void => {
+  onFlushed(error: LogError | null): void {
     if (error === null) {
       const { clock, counters, onFlush, writer } = this.#context;
       counters.flushes++;
@@ -171,7 +176,7 @@ export class Appender {
       if (onFlush !== null) {
         tell(onFlush, clock.nowMs() - this.#flushStartMs, writer.buffer.recordBytes);
       }
-      this.#stager.commit(this.#reports.items);
+      this.#stager.commit(this.#reports);
       this.#cut.clear();
     } else if (error.code !== "DT_LOG_NO_SPACE") {
       this.#isBusy = false;
@@ -185,7 +190,7 @@ export class Appender {
     this.#isTight = false;
     this.#isBusy = false;
     this.#proceed();
-  };
+  }
 
   /** Stores what fits into the space that is there, when that is anything. */
   #tryLess(): boolean {
@@ -204,12 +209,12 @@ export class Appender {
 
   /** Refuses everything that waits; an entry of it that is stored already is dropped. */
   #refuseForSpace(error: LogError): void {
-    const head = this.#queue.at(0);
+    const head = this.#queue.first;
     const first = head?.write.batches[0];
-    if (head !== undefined && first !== undefined && (head.batchAt > 0 || head.rest !== null)) {
+    if (head !== null && first !== undefined && (head.batchAt > 0 || head.rest !== null)) {
       this.#cut.dropStored(first.firstIndex);
     }
-    this.#context.writer.abandon();
+    this.#writer.abandon();
     this.#refuseAll(error);
   }
 
@@ -230,7 +235,7 @@ export class Appender {
 
   #proceed(): void {
     this.#next();
-    if (this.#context.writer.isShared) {
+    if (this.#writer.isShared) {
       // The others of the wave have flushes to begin first: what reports make is for the wave behind.
       this.#reports.runSoon();
     } else {

@@ -5,15 +5,17 @@ import type { StoredFile } from "../file-system.ts";
 import { FRAME_BYTES } from "../format/flush-frame.ts";
 import { isOutOfSpace, type LogError } from "../log-error.ts";
 import type { Segment } from "../segment/segment.ts";
-import type { FlushSync } from "../sync/flush-sync.ts";
+import type { FlushSync, SyncListener } from "../sync/flush-sync.ts";
 import { eraseFrame } from "./erase-frame.ts";
 import type { FlushBuffer } from "./flush-buffer.ts";
 import { SegmentTail, type TailPiece } from "./segment-tail.ts";
 import type { FilledFile } from "./segment-filler.ts";
 import { noSpace, poisoned, writeFailure } from "./write-failure.ts";
 
-/** What happened to a flush: stored, or DT_LOG_NO_SPACE, or DT_LOG_POISONED. */
-export type Flushed = (error: LogError | null) => void;
+export interface FlushListener {
+  /** What happened to a flush: stored, or DT_LOG_NO_SPACE, or DT_LOG_POISONED. */
+  onFlushed(error: LogError | null): void;
+}
 
 export interface CurrentSegmentContext {
   readonly isSynced: boolean;
@@ -27,7 +29,7 @@ export interface CurrentSegmentContext {
 const MAX_STAGED_BYTES = 64 << 10;
 
 /** The segment that flushes go to. Each is written and made durable in one of several ways, or leaves nothing behind. */
-export class CurrentSegment {
+export class CurrentSegment implements SyncListener {
   readonly segment: Segment;
   readonly file: FilledFile;
   readonly #buffer: FlushBuffer;
@@ -38,7 +40,7 @@ export class CurrentSegment {
   #staged: Buffer | null = null;
   /** What the file had filled before the flush. */
   #filledBefore = 0;
-  #flushed: Flushed | null = null;
+  #flushed: FlushListener | null = null;
 
   /** Flushes are what `buffer` holds. */
   constructor(
@@ -71,7 +73,7 @@ export class CurrentSegment {
    * Stores the frame and records in the buffer, so many bytes, behind the last flush. No zeros are on their way to the
    * space behind what is filled. Whether it is filled already decides how fast the write is, not whether it happens.
    */
-  flush(bytes: number, flushed: Flushed): void {
+  flush(bytes: number, flushed: FlushListener): void {
     const { segment, file } = this;
     const position = segment.endOffset;
     this.#flushed = flushed;
@@ -164,11 +166,11 @@ export class CurrentSegment {
         position: endOffset,
         bytes: this.#staged ?? this.#buffer.written,
       },
-      this.#onSynced,
+      this,
     );
   }
 
-  readonly #onSynced = (error: Error | null): void => {
+  onSynced(error: Error | null): void {
     if (error === null) {
       this.#end(null);
     } else if (isOutOfSpace(error) && this.#staged !== null && !this.#tail.isEmpty) {
@@ -178,7 +180,7 @@ export class CurrentSegment {
     } else {
       this.#end(poisoned(this.segment.path, "sync", error));
     }
-  };
+  }
 
   #failed(operation: string, error: Error): void {
     if (isOutOfSpace(error)) {
@@ -200,6 +202,6 @@ export class CurrentSegment {
   #end(error: LogError | null): void {
     const flushed = this.#flushed;
     this.#flushed = null;
-    flushed?.(error);
+    flushed?.onFlushed(error);
   }
 }

@@ -9,11 +9,13 @@ import { SEGMENT_HEADER_BYTES } from "../format/segment-header.ts";
 const COPY_LIMIT_BYTES = 64 << 10;
 /** Enough for a flush now and then: most of many logs may have no others. */
 const FIRST_BYTES = 512;
+/** Nothing is ever added to it. */
+const NO_PARTS: EntryBatch[] = [];
 
 /** Puts together the bytes of one flush: the segment's header when it is new, the frame, the records. */
 export class FlushBuffer {
   #kept: Buffer = Buffer.allocUnsafeSlow(FIRST_BYTES);
-  #parts: EntryBatch[] = [];
+  #parts: EntryBatch[] = NO_PARTS;
   #recordBytes = 0;
   #headBytes = 0;
   #writtenBytes = 0;
@@ -33,12 +35,16 @@ export class FlushBuffer {
   }
 
   add(part: EntryBatch): void {
-    this.#parts.push(part);
+    if (this.#parts === NO_PARTS) {
+      this.#parts = [part];
+    } else {
+      this.#parts.push(part);
+    }
     this.#recordBytes += part.bytes.length;
   }
 
   clear(): void {
-    this.#parts = [];
+    this.#parts = NO_PARTS;
     this.#recordBytes = 0;
   }
 

@@ -43,7 +43,7 @@ export class FlushStager {
     this.#count = 0;
     let index = nextIndex;
     let lastChain = chain;
-    for (let item = this.#queue.at(0); item !== undefined; item = this.#queue.at(this.#count)) {
+    for (let item = this.#queue.first; item !== null; item = item.next) {
       this.#batchAt = item.batchAt;
       this.#rest = item.rest;
       const mustWait = item.needsHardState || item.needsReset || item.needsTruncation;
@@ -71,10 +71,10 @@ export class FlushStager {
   }
 
   /** Moves the staged writes from the queue to the end of `into`. */
-  commit(into: QueuedWrite[]): void {
+  commit(into: WriteQueue): void {
     this.#queue.takeInto(this.#count, into);
-    const next = this.#queue.at(0);
-    if (next !== undefined) {
+    const next = this.#queue.first;
+    if (next !== null) {
       next.batchAt = this.#batchAt;
       next.rest = this.#rest;
     }
@@ -88,9 +88,8 @@ export class FlushStager {
       return false;
     }
     const { parts, recordBytes } = this.#flush;
-    const isFull =
-      recordBytes + batch.bytes.length > MAX_FLUSH_BYTES || parts.length === MAX_FLUSH_PARTS;
-    if (isFull && recordBytes > 0) {
+    const isTooLarge = recordBytes + batch.bytes.length > MAX_FLUSH_BYTES;
+    if (recordBytes > 0 && (isTooLarge || parts.length === MAX_FLUSH_PARTS)) {
       return false;
     }
     this.#flush.add(batch);

@@ -3,7 +3,7 @@ import type { LogIdentity } from "../format/log-identity.ts";
 import { SEGMENT_HEADER_BYTES } from "../format/segment-header.ts";
 import { isOutOfSpace, type LogError } from "../log-error.ts";
 import { newSegment, type NewSegmentFields, type Segment } from "../segment/segment.ts";
-import type { Flushed } from "./current-segment.ts";
+import type { FlushListener } from "./current-segment.ts";
 import type { FlushBuffer } from "./flush-buffer.ts";
 import type { FilledFile, SegmentFiller } from "./segment-filler.ts";
 import { noSpace, poisoned } from "./write-failure.ts";
@@ -33,7 +33,7 @@ export class NextSegment {
   readonly #succession: Succession;
   #segment: Segment | null = null;
   #file: FilledFile | null = null;
-  #flushed: Flushed | null = null;
+  #flushed: FlushListener | null = null;
 
   /** Its header is put into `buffer`, and what that holds is its first flush. */
   constructor(
@@ -90,7 +90,7 @@ export class NextSegment {
   }
 
   /** Stores the header, and with it the frame and records in the buffer, so many bytes. After `takeFile`. */
-  flush(bytes: number, flushed: Flushed): void {
+  flush(bytes: number, flushed: FlushListener): void {
     const segment = this.#segment as Segment;
     const file = this.#file as FilledFile;
     this.#flushed = flushed;
@@ -166,6 +166,6 @@ export class NextSegment {
   #end(error: LogError | null): void {
     const flushed = this.#flushed;
     this.#flushed = null;
-    flushed?.(error);
+    flushed?.onFlushed(error);
   }
 }

@@ -1,38 +1,47 @@
-import type { QueuedWrite } from "./write-queue.ts";
+// Hot path: per flush. Bench: dt bench log --groups 100.
+import { WriteQueue } from "./write-queue.ts";
 
-/** Tells the owners of writes what became of them, in order, each with its `refusal`. */
-export class Reports {
-  #items: QueuedWrite[] = [];
+/** Those of all logs that run when the present task has ended: a microtask for each would cost as much as its reports. */
+let due: Reports[] = [];
+
+/** Finished writes. Tells their owners what became of them, in order, each with its `refusal`. */
+export class Reports extends WriteQueue {
   #isRunning = false;
 
-  /** Where finished writes are to be added. */
-  get items(): QueuedWrite[] {
-    return this.#items;
-  }
-
   /** Reports everything, also what is added meanwhile. */
-  readonly run = (): void => {
+  run(): void {
     if (this.#isRunning) {
       return;
     }
     this.#isRunning = true;
     try {
-      while (this.#items.length > 0) {
-        const items = this.#items;
-        this.#items = [];
-        for (const item of items) {
-          item.done(item.refusal);
-        }
+      for (let item = this.shift(); item !== null; item = this.shift()) {
+        item.done(item.refusal);
       }
     } finally {
       this.#isRunning = false;
+      this.runSoon();
     }
-  };
+  }
 
   /** Reports everything once the running task has ended. */
   runSoon(): void {
-    if (this.#items.length > 0) {
-      queueMicrotask(this.run);
+    if (this.first !== null && due.push(this) === 1) {
+      queueMicrotask(runDue);
     }
+  }
+}
+
+/** An owner that throws holds up no other. */
+function runDue(): void {
+  const all = due;
+  due = [];
+  let at = 0;
+  try {
+    while (at < all.length) {
+      all[at++]?.run();
+    }
+  } finally {
+    all.slice(at).forEach((reports) => reports.runSoon());
   }
 }

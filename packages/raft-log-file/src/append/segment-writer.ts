@@ -4,7 +4,12 @@ import { FRAME_BYTES } from "../format/flush-frame.ts";
 import { isOutOfSpace, type LogError } from "../log-error.ts";
 import type { Segment } from "../segment/segment.ts";
 import type { SegmentList } from "../segment/segment-list.ts";
-import { CurrentSegment, type CurrentSegmentContext, type Flushed } from "./current-segment.ts";
+import type { FlushSync } from "../sync/flush-sync.ts";
+import {
+  CurrentSegment,
+  type CurrentSegmentContext,
+  type FlushListener,
+} from "./current-segment.ts";
 import { FlushBuffer } from "./flush-buffer.ts";
 import { NextSegment, type NextSegmentContext } from "./next-segment.ts";
 import type { TailPiece } from "./segment-tail.ts";
@@ -20,19 +25,23 @@ export interface SegmentWriterContext extends CurrentSegmentContext, NextSegment
 }
 
 /** Brings flushes to the end of the log, one at a time, and begins a new segment where asked to. */
-export class SegmentWriter {
+export class SegmentWriter implements FlushListener {
   readonly buffer = new FlushBuffer();
   readonly #context: SegmentWriterContext;
+  readonly #sync: FlushSync;
+  readonly #isSynced: boolean;
   readonly #filler: SegmentFiller;
   readonly #next: NextSegment;
   #current: CurrentSegment;
-  #flushed: Flushed | null = null;
+  #flushed: FlushListener | null = null;
   /** For the filler: for a file, or for its zeros to be where they were on their way to. */
   #isWaiting = false;
 
   constructor(context: SegmentWriterContext, current: FilledFile) {
     const { fileSystem, directory, segmentBytes, segments } = context;
     this.#context = context;
+    this.#sync = context.sync;
+    this.#isSynced = context.isSynced;
     this.#current = new CurrentSegment(segments.last, current, this.buffer, context);
     this.#filler = new SegmentFiller(fileSystem, directory, segmentBytes, {
       onStep: (error, isWritten) => this.#onRoom(error, isWritten),
@@ -57,7 +66,7 @@ export class SegmentWriter {
   /** Record bytes that the target can still take: none where its header tells another durability, by which recovery goes. */
   get roomBytes(): number {
     const { header, endOffset } = this.target;
-    const isOther = header.isSynced !== this.#context.isSynced;
+    const isOther = header.isSynced !== this.#isSynced;
     return isOther ? 0 : header.segmentBytes - endOffset - FRAME_BYTES;
   }
 
@@ -78,7 +87,7 @@ export class SegmentWriter {
   }
 
   /** Stores what `buffer` holds; only the header of a segment that begins when it holds nothing. */
-  flush(flushed: Flushed): void {
+  flush(flushed: FlushListener): void {
     this.#flushed = flushed;
     this.#writeWhenFree();
   }
@@ -95,7 +104,7 @@ export class SegmentWriter {
 
   /** Flushes are stored together with those of other logs at the moment. */
   get isShared(): boolean {
-    return this.#context.sync.isShared;
+    return this.#sync.isShared;
   }
 
   /** What of `[from, to)` of a segment is not in its file yet, in order. */
@@ -105,7 +114,7 @@ export class SegmentWriter {
 
   async close(): Promise<void> {
     await closeAll([
-      () => this.#context.sync.leave(),
+      () => this.#sync.leave(),
       () => this.#filler.close(),
       () => this.#filler.release(this.#current.file),
       () => this.#next.close(),
@@ -120,7 +129,7 @@ export class SegmentWriter {
     if (this.#next.segment !== null) {
       if (this.#next.takeFile()) {
         this.#isWaiting = false;
-        this.#next.flush(bytes, this.#onFlushed);
+        this.#next.flush(bytes, this);
       }
       return;
     }
@@ -128,7 +137,7 @@ export class SegmentWriter {
     const isFilled = file.filledBytes >= segment.endOffset + bytes;
     if (isFilled || !this.#filler.isFilling(file)) {
       this.#isWaiting = false;
-      this.#current.flush(bytes, this.#onFlushed);
+      this.#current.flush(bytes, this);
     }
   }
 
@@ -165,12 +174,12 @@ export class SegmentWriter {
     }
   }
 
-  readonly #onFlushed = (error: LogError | null): void => {
+  onFlushed(error: LogError | null): void {
     if (error === null) {
       this.#stored(this.#current.segment);
     }
     this.#end(error);
-  };
+  }
 
   #stored(segment: Segment): void {
     let offset = segment.endOffset + FRAME_BYTES;
@@ -178,13 +187,12 @@ export class SegmentWriter {
       segment.extend(part, offset);
       offset += part.bytes.length;
     }
-    const { sync } = this.#context;
-    this.#filler.advance(segment.endOffset, sync.isShared ? Infinity : this.buffer.recordBytes);
+    this.#filler.advance(segment.endOffset, this.isShared ? Infinity : this.buffer.recordBytes);
   }
 
   #end(error: LogError | null): void {
     const flushed = this.#flushed;
     this.#flushed = null;
-    flushed?.(error);
+    flushed?.onFlushed(error);
   }
 }

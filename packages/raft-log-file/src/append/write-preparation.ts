@@ -67,7 +67,7 @@ export class WritePreparation {
     this.#cut.clear();
     this.#writer.begin(base.index + 1, base.term, base.chain, true);
     this.#writer.buffer.clear();
-    this.#writer.flush((error) => {
+    const onFlushed = (error: LogError | null): void => {
       if (error !== null) {
         this.#writer.abandon();
         prepared(error);
@@ -76,7 +76,8 @@ export class WritePreparation {
       this.#writeStatus({ headIndex: base.index + 1 }, prepared, () => {
         head.needsReset = false;
       });
-    });
+    };
+    this.#writer.flush({ onFlushed });
   }
 
   #truncate(head: QueuedWrite, prepared: Prepared): boolean {

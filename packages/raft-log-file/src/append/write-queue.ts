@@ -15,6 +15,8 @@ export interface QueuedWrite {
   batchAt: number;
   /** What is left of the batch at `batchAt` when a part of it is stored or under way. */
   rest: EntryBatch | null;
+  /** The one behind it in its queue. */
+  next: QueuedWrite | null;
 }
 
 export function queuedWrite(write: Write, done: Done, refusal: Error | null): QueuedWrite {
@@ -27,46 +29,48 @@ export function queuedWrite(write: Write, done: Done, refusal: Error | null): Qu
     needsTruncation: write.truncateFrom > 0,
     batchAt: 0,
     rest: null,
+    next: null,
   };
 }
 
-/** First in, first out, without moving everything on each removal. */
+/** First in, first out. A write is in one queue at a time. */
 export class WriteQueue {
-  #items: QueuedWrite[] = [];
-  #head = 0;
+  #first: QueuedWrite | null = null;
+  #last: QueuedWrite | null = null;
 
-  get length(): number {
-    return this.#items.length - this.#head;
-  }
-
-  /** The item that many places behind the first. */
-  at(position: number): QueuedWrite | undefined {
-    return this.#items[this.#head + position];
+  get first(): QueuedWrite | null {
+    return this.#first;
   }
 
   push(item: QueuedWrite): void {
-    this.#items.push(item);
+    if (this.#last === null) {
+      this.#first = item;
+    } else {
+      this.#last.next = item;
+    }
+    this.#last = item;
+  }
+
+  shift(): QueuedWrite | null {
+    const item = this.#first;
+    if (item !== null) {
+      this.#first = item.next;
+      this.#last = item.next === null ? null : this.#last;
+      item.next = null;
+    }
+    return item;
   }
 
   /** Moves the first `count` to the end of `into`. */
-  takeInto(count: number, into: QueuedWrite[]): void {
+  takeInto(count: number, into: WriteQueue): void {
     for (let i = 0; i < count; i++) {
-      into.push(this.#items[this.#head + i] as QueuedWrite);
-    }
-    this.#head += count;
-    if (this.#head === this.#items.length) {
-      this.#items = [];
-      this.#head = 0;
-    } else if (this.#head >= 1024) {
-      this.#items = this.#items.slice(this.#head);
-      this.#head = 0;
+      into.push(this.shift() as QueuedWrite);
     }
   }
 
   /** Marks everything that waits as refused. */
   refuseAll(refusal: Error): void {
-    for (let i = this.#head; i < this.#items.length; i++) {
-      const item = this.#items[i] as QueuedWrite;
+    for (let item = this.#first; item !== null; item = item.next) {
       item.refusal ??= refusal;
     }
   }

@@ -22,9 +22,12 @@ const POINT_INTERVAL_BYTES = 32 << 10;
 /** Sparse positions of one segment, ascending; the first is the segment's first entry. */
 export class SegmentIndex {
   #points: IndexPoint[];
+  /** From here on the last point is far enough behind for another one. */
+  #dueOffset = 0;
 
   constructor(points: readonly IndexPoint[] = []) {
     this.#points = [...points];
+    this.#noteLast();
   }
 
   get points(): readonly IndexPoint[] {
@@ -33,13 +36,14 @@ export class SegmentIndex {
 
   add(point: IndexPoint): void {
     this.#points.push(point);
+    this.#noteLast();
   }
 
   /** Notes where a batch starts when the last point is far enough behind. */
   offer(batch: EntryBatch, offset: number, maxTimestampMs: number): void {
-    if (this.#isDue(offset)) {
+    if (offset >= this.#dueOffset) {
       const { firstIndex: index, prevChain } = batch;
-      this.#points.push({ index, offset, prevChain, maxTimestampMs });
+      this.add({ index, offset, prevChain, maxTimestampMs });
     }
   }
 
@@ -49,8 +53,8 @@ export class SegmentIndex {
     let { firstIndex: index, prevChain } = batch;
     let maxTimestampMs = before;
     for (let at = 0; at < bytes.length; index++) {
-      if (this.#isDue(offset + at)) {
-        this.#points.push({ index, offset: offset + at, prevChain, maxTimestampMs });
+      if (offset + at >= this.#dueOffset) {
+        this.add({ index, offset: offset + at, prevChain, maxTimestampMs });
       }
       prevChain = recordHeaderCrc(bytes, at);
       maxTimestampMs = Math.max(maxTimestampMs, recordTimestamp(bytes, at));
@@ -76,11 +80,12 @@ export class SegmentIndex {
   /** Drops the points at and above `index`. */
   truncateFrom(index: number): void {
     this.#points = this.#points.slice(0, this.#countUpTo(index - 1));
+    this.#noteLast();
   }
 
-  #isDue(offset: number): boolean {
+  #noteLast(): void {
     const last = this.#points.at(-1);
-    return last === undefined || offset - last.offset >= POINT_INTERVAL_BYTES;
+    this.#dueOffset = last === undefined ? 0 : last.offset + POINT_INTERVAL_BYTES;
   }
 
   #countUpTo(index: number): number {

@@ -49,7 +49,7 @@ export class Segment {
   maxTimestampMs = 0;
   nextIndex: number;
   lastTerm: number;
-  lastChain: number;
+  lastChain = 0;
   /** Number of the last flush; 0 for none. Not kept for segments with a successor. */
   lastFlush = 0;
   endOffset = SEGMENT_HEADER_BYTES;

@@ -1,4 +1,4 @@
-import type { Done, StoredFile } from "../file-system.ts";
+import type { StoredFile } from "../file-system.ts";
 
 /** Where a flush is to be made durable, with everything before it. */
 export type Synced = Pick<StoredFile, "sync">;
@@ -15,8 +15,12 @@ export interface WrittenFlush {
   readonly lastIndex: number;
   readonly lastChain: number;
   readonly position: number;
-  /** The bytes that were written, unchanged until `done`; null when they are not in one piece. */
+  /** The bytes that were written, unchanged until they are synced; null when they are not in one piece. */
   readonly bytes: Buffer | null;
+}
+
+export interface SyncListener {
+  onSynced(error: Error | null): void;
 }
 
 /** How a log makes its flushes durable. One flush at a time. */
@@ -34,7 +38,7 @@ export interface FlushSync {
   /** The write failed. */
   forgo(): void;
   /** An error is final: what is on the disk is not known. But for a lack of space for what is not in the segment yet. */
-  sync(flush: WrittenFlush, done: Done): void;
+  sync(flush: WrittenFlush, listener: SyncListener): void;
   /** Everything that was flushed is in the segment itself, durably. Between flushes; before the segment is left. */
   settle(): Promise<void>;
   /** As `settle`, at the end: the segment is not touched afterwards. What it cannot be brought stays where it is durable. */
@@ -48,7 +52,7 @@ export const DIRECT_SYNC: FlushSync = {
   ended: () => {},
   expect: () => {},
   forgo: () => {},
-  sync: (flush, done) => flush.file.sync(done),
+  sync: (flush, listener) => flush.file.sync((error) => listener.onSynced(error)),
   settle: () => Promise.resolve(),
   leave: () => Promise.resolve(),
 };

@@ -1,8 +1,7 @@
 // Hot path: per flush. Bench: dt bench log --groups 100.
 import { syncFile } from "../file-io.ts";
-import type { Done } from "../file-system.ts";
 import { isOutOfSpace } from "../log-error.ts";
-import type { FlushSync, Synced, WrittenFlush } from "./flush-sync.ts";
+import type { FlushSync, Synced, SyncListener, WrittenFlush } from "./flush-sync.ts";
 
 /** What a participant needs of its journal. */
 export interface FlushJournal {
@@ -23,7 +22,7 @@ export class Participant implements FlushSync {
   readonly #journal: FlushJournal;
   readonly #onBroken: (error: Error) => void;
   flush: WrittenFlush | null = null;
-  #done: Done | null = null;
+  #listener: SyncListener | null = null;
   /** Some of its flushes are in the journal only. */
   isJournaled = false;
   /** A sync of its segment failed: one that succeeds later does not tell that the segment has what the journal has. */
@@ -61,9 +60,9 @@ export class Participant implements FlushSync {
     this.#journal.forgo();
   }
 
-  sync(flush: WrittenFlush, done: Done): void {
+  sync(flush: WrittenFlush, listener: SyncListener): void {
     this.flush = flush;
-    this.#done = done;
+    this.#listener = listener;
     this.#file = flush.file;
     this.#journal.submit(this);
   }
@@ -97,10 +96,8 @@ export class Participant implements FlushSync {
 
   /** Reports the flush. */
   finish(error: Error | null): void {
-    const done = this.#done;
-    this.#done = null;
     this.flush = null;
-    done?.(error);
+    this.#listener?.onSynced(error);
   }
 
   /** Syncs the segment; false when that cannot be done any more, or failed, and then the log is told. */
