@@ -1,4 +1,4 @@
-import { BatchMemory, type EntryBatch, recordHeaderCrc, recordTerm } from "@dt/raft";
+import { BatchMemory, type EntryBatch, recordHeaderCrc, recordTerm, scanRecords } from "@dt/raft";
 import { readInto } from "../file-io.ts";
 import { LogError } from "../log-error.ts";
 import { corrupt, reindex } from "../recover/recover-segment.ts";
@@ -8,7 +8,6 @@ import type { IndexPoint } from "../segment/segment-index.ts";
 import type { SegmentList } from "../segment/segment-list.ts";
 import type { FileCache } from "./file-cache.ts";
 import { locate, pack } from "./record-walk.ts";
-import { scanBulk } from "./scan-bulk.ts";
 
 /**
  * Bytes that one call of `read` loads at most, whatever is asked for; one larger record still comes. More would hold up the
@@ -123,7 +122,7 @@ export class LogReader {
       return null;
     }
     const end = pack(buf, found.at, lastIndex - firstIndex + 1, maxBytes);
-    const run = scanBulk(buf, found.at, end, firstIndex - 1, 0, found.prevChain, memory);
+    const run = scanRecords(buf, found.at, end, firstIndex - 1, 0, found.prevChain, memory);
     return run.fault === null && run.batches.length > 0 ? run.batches : null;
   }
 

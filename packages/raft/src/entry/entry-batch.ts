@@ -10,6 +10,10 @@ import {
 } from "./record.ts";
 import { crc32 } from "@dt/codec";
 import type { BatchMemory } from "./batch-memory.ts";
+import { haveRightSums } from "./record-sums.ts";
+
+/** From so many bytes on one sum over everything is cheaper than two for each record. */
+const BULK_BYTES = 2048;
 
 /**
  * A run of consecutive entries of one term, as the records that travel and are stored. Immutable:
@@ -78,8 +82,11 @@ export function scanRecords(
   let batchFirst = prevIndex + 1;
   let batchPrevChain = prevChain;
   let fault: RecordFault | null = null;
+  const isSound = end - start >= BULK_BYTES && haveRightSums(buf, start, end, prevChain);
   while (at < end) {
-    const reason = checkRecord(buf, at, end, index, term, chain);
+    const reason = isSound
+      ? checkOrder(buf, at, index, term)
+      : checkRecord(buf, at, end, index, term, chain);
     if (reason !== null) {
       fault = { reason, at, index: index + 1 };
       break;
@@ -127,13 +134,12 @@ function checkRecord(
   if (chainAfter(buf, at, prevChain) !== recordHeaderCrc(buf, at)) {
     return "chain";
   }
-  if (recordIndex(buf, at) !== prevIndex + 1 || recordTerm(buf, at) < prevTerm) {
-    return "order";
-  }
-  if (crc32(buf, at + RECORD_HEADER_BYTES, at + length) !== recordPayloadCrc(buf, at)) {
-    return "payload";
-  }
-  return null;
+  const isWhole = crc32(buf, at + RECORD_HEADER_BYTES, at + length) === recordPayloadCrc(buf, at);
+  return checkOrder(buf, at, prevIndex, prevTerm) ?? (isWhole ? null : "payload");
+}
+
+function checkOrder(buf: Buffer, at: number, prevIndex: number, prevTerm: number): "order" | null {
+  return recordIndex(buf, at) !== prevIndex + 1 || recordTerm(buf, at) < prevTerm ? "order" : null;
 }
 
 /** The records in `[start, end)` of `buf` as a batch. */

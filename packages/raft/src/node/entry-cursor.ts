@@ -136,6 +136,28 @@ export class EntryCursor {
     return false;
   }
 
+  /**
+   * For a state machine that fetches into the processor's caches what entries are going to need: writes `start` and `end` of this
+   * entry, and of those right behind it with the same bizType, in pairs into `bounds`. Returns how many entries, at least 1. The
+   * cursor stays where it is.
+   */
+  lookAhead(bounds: Int32Array): number {
+    const { buf, bizType } = this;
+    bounds[0] = this.start;
+    bounds[1] = this.end;
+    let count = 1;
+    for (let at = this.#at; at < buf.length && 2 * count + 1 < bounds.length; count++) {
+      if (buf[at + 8] !== EntryType.normal || buf.readUInt16BE(at + 10) !== bizType) {
+        break;
+      }
+      const length = buf.readUInt32BE(at);
+      bounds[2 * count] = at + RECORD_HEADER_BYTES;
+      bounds[2 * count + 1] = at + length;
+      at += storedBytes(length);
+    }
+    return count;
+  }
+
   /** Of a group that works at a level: its clock goes on with every entry, and no kind is passed over. */
   #look(): void {
     if (this.timestampMs !== this.#passedMs) {

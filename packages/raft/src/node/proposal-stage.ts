@@ -1,4 +1,6 @@
 // Hot path: per write. Bench: apps/bench raft. No closures but for the opening of a session, no promises.
+// The global one is a getter, which would run for each write.
+import { Buffer } from "node:buffer";
 import { InputKind } from "../core/input.ts";
 import { Role } from "../core/output.ts";
 import type { RaftCore } from "../core/raft-core.ts";

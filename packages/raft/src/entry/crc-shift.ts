@@ -1,4 +1,4 @@
-// Hot path: per record of a long read. Bench: dt bench restart. No closures, no views.
+// Hot path: per record of a long run. Bench: dt bench kv --nodes 3. No closures, no views.
 import { crc32 } from "@dt/codec";
 
 const POWER_COUNT = 25;
@@ -11,7 +11,7 @@ const POWERS: readonly Int32Array[] = makePowers(POWER_COUNT);
 /**
  * What `bytes` more bytes make of a crc, apart from what is in them: for all A and B,
  * `crc(A B) = shiftCrc(crc(A), length of B) ^ crc(B)`. A crc is linear in its seed; zlib's `crc32_combine`
- * rests on the same. At most `MAX_SHIFT_BYTES`.
+ * rests on the same. At most `MAX_SHIFT_BYTES`. A signed number.
  */
 export function shiftCrc(crc: number, bytes: number): number {
   let sum = crc | 0;
@@ -20,10 +20,16 @@ export function shiftCrc(crc: number, bytes: number): number {
     sum = shiftBy(POWERS[power] as Int32Array, sum);
     left ^= 1 << power;
   }
-  return sum >>> 0;
+  return sum;
 }
 
-function shiftBy(table: Int32Array, sum: number): number {
+/** For `shiftBy`, where it is the same number of bytes again and again. */
+export function shiftTable(bytes: number): Int32Array {
+  return tableOf((sum) => shiftCrc(sum, bytes));
+}
+
+/** As `shiftCrc`, as a signed number. */
+export function shiftBy(table: Int32Array, sum: number): number {
   return (
     (table[sum & 255] as number) ^
     (table[256 + ((sum >>> 8) & 255)] as number) ^
