@@ -66,8 +66,12 @@ export class KvStateMachine implements StateMachine<KvResult> {
   }
 
   applyBatch(entries: EntryCursor, results: KvResult[]): void {
+    let prefetched = 0;
     while (entries.next()) {
       const { bizType, buf, start, end, timestampMs, level, term } = entries;
+      if (bizType === EntryKind.put && prefetched-- === 0) {
+        prefetched = this.#writer.prefetchPuts(entries) - 1;
+      }
       results.push(
         bizType > DIRECTORY_KINDS && level < DIRECTORY_LEVEL
           ? Refusal.unknownCommand

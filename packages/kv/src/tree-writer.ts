@@ -1,4 +1,5 @@
 // Hot path: per applied entry. Bench: bench/store.bench.ts. No closures, no promises, no views.
+import type { EntryCursor } from "@dt/raft";
 import { BatchPutWalk } from "./command/batch-put.ts";
 import { readCas } from "./command/cas.ts";
 import type { CasResult } from "./command/cas.ts";
@@ -13,6 +14,7 @@ import { writeLease } from "./lease-writer.ts";
 import { Refusal } from "./refusal.ts";
 import { checkKey, keyStart, readKey } from "./store/byte-key.ts";
 import { DirectoryNode } from "./store/node.ts";
+import { PREFETCH_KEYS, PREFETCH_MIN_NODES } from "./store/prefetch.ts";
 import { FIRST_MAX_VALUE_BYTES, MAX_VALUE_BYTES } from "./store/record.ts";
 import type { Tree } from "./store/tree.ts";
 import { TxnRunner } from "./txn/txn-runner.ts";
@@ -23,6 +25,9 @@ import { TxnRunner } from "./txn/txn-runner.ts";
  * answer, or a Refusal of all; also for a change of what the history keeps.
  */
 export type KvResult = number | CasResult | readonly number[] | Buffer;
+
+/** Of the keys that are fetched ahead. */
+const bounds = new Int32Array(2 * PREFETCH_KEYS);
 
 /** Carries out entries on one tree. What cannot be carried out is refused by a result and changes nothing. */
 export class TreeWriter {
@@ -66,6 +71,26 @@ export class TreeWriter {
           ? Refusal.unknownCommand
           : this.#applyLater(kind, buf, start, end, timestampMs, term);
     }
+  }
+
+  /** `entries` stands at a put. Prepares for it and the puts right behind it, and returns how many these are. */
+  prefetchPuts(entries: EntryCursor): number {
+    if (this.tree.nodeCount < PREFETCH_MIN_NODES) {
+      return PREFETCH_KEYS;
+    }
+    const { buf } = entries;
+    const count = entries.lookAhead(bounds);
+    for (let i = 0; i < 2 * count; i += 2) {
+      const start = bounds[i] as number;
+      // What is malformed has no key.
+      const keyEnd = Math.max(start, keyFieldEnd(buf, start, bounds[i + 1] as number));
+      bounds[i] = keyStart(buf, Math.min(start + KEY_LENGTH_BYTES, keyEnd), keyEnd);
+      bounds[i + 1] = keyEnd;
+    }
+    if (count > 1) {
+      this.tree.prefetch(buf, bounds, count);
+    }
+    return count;
   }
 
   /** What begins with TXN_LEVEL. */
@@ -204,11 +229,25 @@ export class TreeWriter {
       return refusal;
     }
     const outcomes: number[] = [];
+    const ahead =
+      this.tree.nodeCount < PREFETCH_MIN_NODES ? null : new BatchPutWalk(buf, start, end);
     for (let i = 0, count = walk.count; i < count && walk.next(); i++) {
+      if (ahead !== null && i % PREFETCH_KEYS === 0) {
+        this.#prefetchBatch(buf, ahead);
+      }
       const { keyStart: keyFrom, keyEnd, valueStart, valueEnd } = walk;
       outcomes.push(this.#put(buf, keyFrom, keyEnd, valueStart, valueEnd, timestampMs));
     }
     return outcomes;
+  }
+
+  #prefetchBatch(buf: Buffer, walk: BatchPutWalk): void {
+    let count = 0;
+    for (; count < PREFETCH_KEYS && walk.next(); count++) {
+      bounds[2 * count] = keyStart(buf, walk.keyStart, walk.keyEnd);
+      bounds[2 * count + 1] = walk.keyEnd;
+    }
+    this.tree.prefetch(buf, bounds, count);
   }
 }
 

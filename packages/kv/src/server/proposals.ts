@@ -1,4 +1,6 @@
 // Hot path: per write. Bench: bench/handlers.bench.ts. No closures, no promises.
+// The global one is a getter, which would run for each write.
+import { Buffer } from "node:buffer";
 import type { ByteWriter } from "@dt/codec";
 import { failRequest } from "@dt/raft";
 import type { Proposal, RaftError } from "@dt/raft";

@@ -41,7 +41,21 @@ export class KeyIndex {
     return this.#tableOf(hash).find(hash, buf, start, end);
   }
 
-  /** The same for a key that is at hand as a string; slower. */
+  hash(buf: Buffer, start: number, end: number): number {
+    return hashBytes(this.#seed, buf, start, end);
+  }
+
+  /** Reads where the search for a key with this `hash` begins, and returns something of it. */
+  touch(hash: number): number {
+    return this.#tableOf(hash).touch(hash);
+  }
+
+  /** A node whose key has this `hash`, found without a look at any node; null when there is none. */
+  likely(hash: number): Node | null {
+    return this.#tableOf(hash).likely(hash);
+  }
+
+  /** As `find`, for a key that is at hand as a string; slower. */
   findKey(key: ByteKey): Node | null {
     return key.length > MAX_KEY_BYTES ? null : this.find(scratch, 0, this.#spell(key));
   }
@@ -136,6 +150,21 @@ class HashTable {
       }
     }
     return null;
+  }
+
+  touch(hash: number): number {
+    const slot = hash & (this.#hashes.length - 1);
+    return (this.#hashes[slot] as number) ^ Number(this.#slots[slot] === null);
+  }
+
+  likely(hash: number): Node | null {
+    const hashes = this.#hashes;
+    const mask = hashes.length - 1;
+    let slot = hash & mask;
+    while (hashes[slot] !== FREE && hashes[slot] !== hash) {
+      slot = (slot + 1) & mask;
+    }
+    return this.#slots[slot] ?? null;
   }
 
   add(hash: number, node: Node): void {

@@ -13,6 +13,7 @@ import type { Lease } from "./leases.ts";
 import { DirectoryNode, ValueNode } from "./node.ts";
 import type { Node } from "./node.ts";
 import { NodeRestore } from "./node-restore.ts";
+import { prefetchKeys } from "./prefetch.ts";
 import { NO_RECORD, RecordSpace } from "./record-space.ts";
 import { hasLease, readLease } from "./record.ts";
 import { RemovedNodes } from "./removed-nodes.ts";
@@ -78,6 +79,11 @@ export class Tree implements TreeReader {
   /** As `find`, for a key that lies in buf[start, end); makes no string of it. */
   findAt(buf: Buffer, start: number, end: number): Node | null {
     return this.#nodes.find(buf, start, end);
+  }
+
+  /** As `prefetchKeys`. */
+  prefetch(buf: Buffer, bounds: Int32Array, count: number): void {
+    prefetchKeys(this.#nodes, buf, bounds, count);
   }
 
   /** Rises when the tree becomes what another one was, see `takeOver`. */
