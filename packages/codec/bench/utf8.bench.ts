@@ -35,6 +35,15 @@ for (const length of [4, 8, 12, 16, 24, 32, 64, 128]) {
     `${length} chars:   Buffer.write`,
     each((text, at) => buf.write(text, at)),
   );
+  const joined = texts.map((text) => text.slice(0, 2) + text.slice(2));
+  measure(
+    `${length} chars:   Buffer.write, joined text`,
+    each((_text, at) => buf.write(joined[at & 63] ?? "", at)),
+  );
+  measure(
+    `${length} chars:   loop, joined text`,
+    each((_text, at) => loop(buf, at, joined[at & 63] ?? "")),
+  );
   measure(
     `${length} chars: utf8Length`,
     each((text) => utf8Length(text)),

@@ -2,6 +2,8 @@
 import { CodecError } from "./errors.ts";
 
 export const TWO_32 = 0x1_0000_0000;
+/** Exact, and a product is faster than a quotient. */
+const PER_TWO_32 = 1 / TWO_32;
 /** The high half of 2^53-1. */
 const MAX_HIGH = 0x1f_ffff;
 
@@ -24,7 +26,7 @@ export function readUint64(buf: Uint8Array, pos: number): number {
 export function writeUint64(buf: Uint8Array, pos: number, value: number): void {
   const low = value >>> 0;
   // Fractions, negative numbers, infinities and NaN all leave a quotient that is no u21.
-  const high = (value - low) / TWO_32;
+  const high = (value - low) * PER_TWO_32;
   if (high >>> 0 !== high || high > MAX_HIGH) {
     throw outOfRange(value);
   }

@@ -4,6 +4,8 @@ import { CodecError } from "./errors.ts";
 
 /** Up to this many characters a loop over ASCII costs less than a call into native code. */
 const LOOP_MAX_CHARS = 16;
+/** The same for writing: keys are mostly joined from parts, and for such text native code takes twice as long. */
+const WRITE_LOOP_MAX_CHARS = 32;
 /** The same for the bytes of a text that is read. */
 const READ_LOOP_MAX_BYTES = 12;
 
@@ -31,7 +33,7 @@ export function utf8Length(text: string): number {
  */
 export function writeUtf8(buf: Buffer, pos: number, text: string): number {
   const length = text.length;
-  if (length <= LOOP_MAX_CHARS) {
+  if (length <= WRITE_LOOP_MAX_CHARS) {
     let at = 0;
     for (; at < length; at++) {
       const char = text.charCodeAt(at);

@@ -20,6 +20,8 @@ import type { Counters } from "./counters.ts";
 const MIN_ROOM_BYTES = 1024;
 /** Within one turn the clock is read again after this many frames. */
 const FRAMES_PER_CLOCK_READ = 64;
+/** So many leave together at most: the peer works on them while this side makes more. */
+const FRAMES_PER_WRITE = 256;
 const NO_FRAME = -1;
 const NOTHING: Buffer = Buffer.alloc(0);
 
@@ -76,6 +78,8 @@ export class SendBuffer {
   /** The callback that the clock was read in is over, the turn is not. */
   #isClockOld = false;
   #clockFrames = 0;
+  /** Begun since the slab was taken. */
+  #frames = 0;
   /**
    * Slabs whose write has not been confirmed, oldest first; `NOTHING` for a buffer that is not
    * pooled.
@@ -151,7 +155,7 @@ export class SendBuffer {
       this.#openTurn();
     }
     const writer = this.writer;
-    if (writer.buf.length - writer.pos < this.#roomBytes) {
+    if (writer.buf.length - writer.pos < this.#roomBytes || this.#frames >= FRAMES_PER_WRITE) {
       this.#nextSlab();
     }
     this.#frameStart = writer.pos;
@@ -225,6 +229,7 @@ export class SendBuffer {
     this.#frameStart = NO_FRAME;
     this.#counters.framesOut++;
     this.#clockFrames++;
+    this.#frames++;
     if (frameBytes > this.#roomBytes) {
       this.#roomBytes = frameBytes;
       this.#largestFrameBytes = Math.max(this.#largestFrameBytes, frameBytes);
@@ -355,6 +360,7 @@ export class SendBuffer {
   #nextSlab(): void {
     this.flush();
     this.#slab = acquireSlab(this.#roomBytes);
+    this.#frames = 0;
     this.writer.buf = this.#slab;
     this.writer.pos = 0;
   }
