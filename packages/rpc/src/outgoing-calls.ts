@@ -72,7 +72,7 @@ export class OutgoingCalls {
     return this.#pending.count;
   }
 
-  /** Returns the call's seq; 0 when it has ended already. */
+  /** Returns the call's seq; 0 when it has ended already. A time beyond the maximum is cut to it. */
   start<A>(
     command: number,
     groupId: number,
@@ -83,15 +83,20 @@ export class OutgoingCalls {
     extension: RequestExtension | null = null,
   ): number {
     if (typeof timeoutMs !== "number" || !(timeoutMs >= 0 && timeoutMs <= MAX_TIMEOUT_MS)) {
-      return this.#startWithOddTimeout(
-        command,
-        groupId,
-        timeoutMs,
-        encode,
-        argument,
-        completion,
-        extension,
-      );
+      const wrong = wrongArgument(command, groupId, timeoutMs, encode);
+      if (wrong === null && timeoutMs > 0) {
+        return this.start(
+          command,
+          groupId,
+          MAX_TIMEOUT_MS,
+          encode,
+          argument,
+          completion,
+          extension,
+        );
+      }
+      this.#outcome.fail(completion, wrong ?? this.#overAtStart(timeoutMs));
+      return 0;
     }
     if (!isRoute(command, groupId) || groupId > this.#options.maxGroupId) {
       const wrong = wrongArgument(command, groupId, timeoutMs, encode);
@@ -100,53 +105,38 @@ export class OutgoingCalls {
     }
     const isShort = timeoutMs > 0 && timeoutMs <= SHORT_TIMEOUT_MS;
     const nowMs = isShort ? performance.now() : this.#out.nowMs();
-    if (this.#waiting.count > 0 || !this.#hasRoom()) {
-      return this.#wait(
-        command,
-        groupId,
-        timeoutMs,
-        nowMs,
-        encode,
-        argument,
+    const waitingCalls = this.#waiting.count;
+    const mustWait = waitingCalls > 0 || !this.#hasRoom();
+    if (mustWait && waitingCalls >= this.#options.maxWaitingCalls) {
+      const limit = this.#options.maxWaitingCalls;
+      this.#outcome.fail(
         completion,
-        extension,
+        withoutStack({ code: "DT_RPC_FLOW_CONTROL", waitingCalls, limit }),
       );
+      return 0;
     }
     const call = this.#pending.add(completion, timeoutMs, extension);
-    if (!this.#send(call, command, groupId, timeoutMs, encode, argument)) {
+    const deadlineMs = timeoutMs > 0 ? nowMs + timeoutMs : 0;
+    if (mustWait) {
+      const erased = encode as Encode<unknown>;
+      call.waiting = new WaitingCall(call, command, groupId, deadlineMs, erased, argument);
+      this.#waiting.append(call.waiting);
+    } else if (!this.#send(call, command, groupId, timeoutMs, encode, argument)) {
       return 0;
     }
     if (timeoutMs > 0) {
-      this.#wheel.add(call, nowMs + timeoutMs);
+      this.#wheel.add(call, deadlineMs);
     }
     return call.seq;
   }
 
-  /** A time that was over before the start ends the call; one beyond the maximum is cut to it. */
-  #startWithOddTimeout<A>(
-    command: number,
-    groupId: number,
-    timeoutMs: number,
-    encode: Encode<A>,
-    argument: A,
-    completion: CallCompletion,
-    extension: RequestExtension | null,
-  ): number {
-    const wrong = wrongArgument(command, groupId, timeoutMs, encode);
-    if (wrong !== null) {
-      this.#outcome.fail(completion, wrong);
-      return 0;
-    }
+  /** What a call ends with whose time was over before it began. */
+  #overAtStart(timeoutMs: number): RpcError {
     if (Number.isNaN(timeoutMs)) {
       throw new RangeError("a timeout of NaN milliseconds");
     }
-    if (timeoutMs > 0) {
-      return this.start(command, groupId, MAX_TIMEOUT_MS, encode, argument, completion, extension);
-    }
     this.#counters.callsTimedOut++;
-    const fault = { code: "DT_RPC_TIMEOUT", timeoutMs, wasSent: false } as const;
-    this.#outcome.fail(completion, withoutStack(fault));
-    return 0;
+    return withoutStack({ code: "DT_RPC_TIMEOUT", timeoutMs, wasSent: false });
   }
 
   /** The seqs of the calls whose completion `isMeant` picks. */
@@ -276,36 +266,6 @@ export class OutgoingCalls {
       this.#end(call);
       throw error;
     }
-  }
-
-  #wait<A>(
-    command: number,
-    groupId: number,
-    timeoutMs: number,
-    nowMs: number,
-    encode: Encode<A>,
-    argument: A,
-    completion: CallCompletion,
-    extension: RequestExtension | null,
-  ): number {
-    const limit = this.#options.maxWaitingCalls;
-    const waitingCalls = this.#waiting.count;
-    if (waitingCalls >= limit) {
-      this.#outcome.fail(
-        completion,
-        withoutStack({ code: "DT_RPC_FLOW_CONTROL", waitingCalls, limit }),
-      );
-      return 0;
-    }
-    const call = this.#pending.add(completion, timeoutMs, extension);
-    const deadlineMs = timeoutMs > 0 ? nowMs + timeoutMs : 0;
-    const erased = encode as Encode<unknown>;
-    call.waiting = new WaitingCall(call, command, groupId, deadlineMs, erased, argument);
-    this.#waiting.append(call.waiting);
-    if (timeoutMs > 0) {
-      this.#wheel.add(call, deadlineMs);
-    }
-    return call.seq;
   }
 
   readonly #onDeadline = (call: PendingCall): void => {

@@ -1,36 +1,16 @@
-import type { RequestExtension } from "./extension.ts";
+import type { RequestHead } from "./request-head.ts";
 
 /** A request, or a one-way, that waits for its turn. */
-export class ParkedRequest {
-  readonly command: number;
-  readonly groupId: number;
-  /** 0 for a one-way. */
-  readonly seq: number;
-  readonly deadlineMs: number;
-  readonly frameBytes: number;
-  readonly extension: RequestExtension | null;
+export interface ParkedRequest extends RequestHead {
   /** A copy. */
   readonly body: Buffer;
   /** Its caller has given up. */
-  isCancelled = false;
+  isCancelled: boolean;
+}
 
-  constructor(
-    command: number,
-    groupId: number,
-    seq: number,
-    deadlineMs: number,
-    frameBytes: number,
-    extension: RequestExtension | null,
-    body: Buffer,
-  ) {
-    this.command = command;
-    this.groupId = groupId;
-    this.seq = seq;
-    this.deadlineMs = deadlineMs;
-    this.frameBytes = frameBytes;
-    this.extension = extension;
-    this.body = body;
-  }
+/** Copies body[start, end). */
+export function park(head: RequestHead, body: Buffer, start: number, end: number): ParkedRequest {
+  return { ...head, body: Buffer.from(body.subarray(start, end)), isCancelled: false };
 }
 
 /** First in, first out. The receiver's limits bound it. */

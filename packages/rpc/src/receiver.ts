@@ -26,13 +26,13 @@ import {
 } from "./frame.ts";
 import { Status, statusFromWire } from "./status.ts";
 import type { FrameSink } from "@dt/codec";
-import type { RequestExtension } from "./extension.ts";
 import type { CompressedFrames } from "./compression/compressed-frames.ts";
 import type { ConnectionRefusalCode } from "./answer-code.ts";
 import type { Counters } from "./counters.ts";
 import type { Outcome } from "./outcome.ts";
 import type { OutgoingCalls } from "./outgoing-calls.ts";
 import type { ReceiverEvents } from "./receiver-events.ts";
+import type { RequestHead } from "./request-head.ts";
 import type { RequestIntake } from "./request-intake.ts";
 
 /** Within one chunk the clock is read again after this many frames. */
@@ -94,81 +94,53 @@ export class Receiver implements FrameSink {
       this.#nowMs = performance.now();
       this.#clockFrames = 1;
     }
+    this.#dispatch(buf, start, end);
+  }
+
+  #dispatch(buf: Buffer, start: number, end: number): void {
     const kindByte = buf[start];
-    if (kindByte === REQUEST_BYTE) {
-      this.#request(buf, start, end);
+    if (kindByte === REQUEST_BYTE || kindByte === ONE_WAY_BYTE) {
+      this.#request(kindByte === ONE_WAY_BYTE, buf, start, end);
     } else if (kindByte === RESPONSE_BYTE) {
       this.#response(buf, start, end);
-    } else if (kindByte === ONE_WAY_BYTE) {
-      this.#oneWay(buf, start, end);
     } else {
       this.#unknownKind(kindByte ?? 0);
     }
   }
 
-  #request(buf: Buffer, start: number, end: number): void {
+  #request(isOneWay: boolean, buf: Buffer, start: number, end: number): void {
     const flags = buf[start + FLAGS_AT] as number;
     const command = readUint16(buf, start + COMMAND_AT);
-    const seq = readInt32(buf, start + SEQ_AT);
-    const micros = readUint32(buf, start + WORD_AT);
-    if (seq === 0) {
+    const seq = isOneWay ? 0 : readInt32(buf, start + SEQ_AT);
+    if (seq === 0 && !isOneWay) {
       this.#violation("DT_RPC_MALFORMED_FRAME", Status.invalid, "a request with seq 0");
       return;
     }
-    let bodyStart = start + MIN_FRAME_BYTES;
-    let groupId = 0;
-    let extension: RequestExtension | null = null;
-    if (flags !== 0) {
-      let extensionAt = bodyStart;
-      bodyStart = this.#bodyStart(flags, buf, bodyStart, end);
-      if (bodyStart < 0) {
-        return;
-      }
-      if ((flags & FLAG_GROUP) !== 0) {
-        groupId = readUint32(buf, extensionAt);
-        extensionAt += GROUP_BYTES;
-      }
-      if ((flags & FLAG_EXTENSION) !== 0) {
-        extension = readRequestExtension(buf, extensionAt, bodyStart);
-      }
+    const after = start + MIN_FRAME_BYTES;
+    const bodyStart = flags === 0 ? after : this.#bodyStart(flags, buf, after, end);
+    if (bodyStart < 0) {
+      return;
     }
-    const nowMs = this.#nowMs;
-    const deadlineMs = micros === 0 ? 0 : nowMs + micros / 1000;
-    const frameBytes = end - start + LENGTH_BYTES;
-    this.#intake.request(
-      command,
-      groupId,
-      seq,
-      deadlineMs,
-      nowMs,
-      frameBytes,
-      extension,
-      buf,
-      bodyStart,
-      end,
-    );
-  }
-
-  #oneWay(buf: Buffer, start: number, end: number): void {
-    const flags = buf[start + FLAGS_AT] as number;
-    const command = readUint16(buf, start + COMMAND_AT);
-    let bodyStart = start + MIN_FRAME_BYTES;
-    let groupId = 0;
-    if (flags !== 0) {
-      bodyStart = this.#bodyStart(flags, buf, bodyStart, end);
-      if (bodyStart < 0) {
-        return;
-      }
-      if ((flags & FLAG_GROUP) !== 0) {
-        groupId = readUint32(buf, start + MIN_FRAME_BYTES);
-      }
-    }
-    if (command < FIRST_USER_COMMAND) {
+    if (isOneWay && command < FIRST_USER_COMMAND) {
       this.#control(command, buf, start, bodyStart, end);
       return;
     }
-    const frameBytes = end - start + LENGTH_BYTES;
-    this.#intake.oneWay(command, groupId, this.#nowMs, frameBytes, buf, bodyStart, end);
+    const hasGroup = (flags & FLAG_GROUP) !== 0;
+    const hasExtension = (flags & FLAG_EXTENSION) !== 0 && !isOneWay;
+    const micros = isOneWay ? 0 : readUint32(buf, start + WORD_AT);
+    const head: RequestHead = {
+      command,
+      groupId: hasGroup ? readUint32(buf, after) : 0,
+      seq,
+      deadlineMs: micros === 0 ? 0 : this.#nowMs + micros / 1000,
+      frameBytes: end - start + LENGTH_BYTES,
+      extension: hasExtension
+        ? readRequestExtension(buf, hasGroup ? after + GROUP_BYTES : after, bodyStart)
+        : null,
+    };
+    if (isOneWay || this.#intake.admit(head, buf, bodyStart, end)) {
+      this.#intake.handle(head, this.#nowMs, buf, bodyStart, end);
+    }
   }
 
   #control(command: number, buf: Buffer, start: number, bodyStart: number, end: number): void {
@@ -247,21 +219,9 @@ export class Receiver implements FrameSink {
     }
     const plain = this.#compressed.expand(buf, after - MIN_FRAME_BYTES, bodyStart, end);
     if (plain !== null) {
-      this.#plain(plain);
+      this.#dispatch(plain, 0, plain.length);
     }
     return -1;
-  }
-
-  /** Deals with a frame that was compressed. */
-  #plain(buf: Buffer): void {
-    const kindByte = buf[0];
-    if (kindByte === REQUEST_BYTE) {
-      this.#request(buf, 0, buf.length);
-    } else if (kindByte === RESPONSE_BYTE) {
-      this.#response(buf, 0, buf.length);
-    } else {
-      this.#oneWay(buf, 0, buf.length);
-    }
   }
 
   #unknownKind(kindByte: number): void {

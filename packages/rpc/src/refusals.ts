@@ -3,6 +3,7 @@ import { Status, errorStatus } from "./status.ts";
 import type { ControlFrames } from "./control-frames.ts";
 import type { Counters } from "./counters.ts";
 import type { Replies } from "./replies.ts";
+import type { RequestHead } from "./request-head.ts";
 import type { Verdict } from "./permissions.ts";
 
 /** Tells the peer of what reaches no handler: a request is answered, a one-way is nacked. */
@@ -17,8 +18,8 @@ export class Refusals {
     this.#counters = counters;
   }
 
-  /** `status` is that of the route. `seq` is 0 for a one-way. */
-  unroutable(command: number, groupId: number, seq: number, status: Status): void {
+  /** `status` is that of the route. */
+  unroutable({ command, groupId, seq }: RequestHead, status: Status): void {
     const replies = this.#replies;
     this.#counters.unroutable++;
     if (seq === 0) {
@@ -32,7 +33,7 @@ export class Refusals {
     }
   }
 
-  denied(command: number, groupId: number, seq: number, verdict: Verdict): void {
+  denied({ command, groupId, seq }: RequestHead, verdict: Verdict): void {
     this.#counters.unroutable++;
     if (seq === 0) {
       this.#control.nack(groupId, Status.denied, command);
@@ -46,7 +47,7 @@ export class Refusals {
   }
 
   /** Too much is under way. */
-  full(command: number, groupId: number, seq: number, message: string): void {
+  full({ command, groupId, seq }: RequestHead, message: string): void {
     this.#counters.flowControlRefusals++;
     if (seq === 0) {
       this.#control.nack(groupId, Status.flowControl, command);

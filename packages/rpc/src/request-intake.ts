@@ -4,7 +4,7 @@ import { Command } from "./frame.ts";
 import { InTurn } from "./in-turn.ts";
 import { IncomingRequest } from "./incoming-request.ts";
 import { isPromise } from "./is-promise.ts";
-import { ParkedRequest, ParkedRequests } from "./parked-requests.ts";
+import { park, type ParkedRequest, ParkedRequests } from "./parked-requests.ts";
 import { keepReadBytes } from "./read-memory.ts";
 import { Refusals } from "./refusals.ts";
 import { Routes } from "./routes.ts";
@@ -14,12 +14,12 @@ import type { BadBody } from "./compression/compressed-body.ts";
 import type { Connection } from "./connection.ts";
 import type { ControlFrames } from "./control-frames.ts";
 import type { Counters } from "./counters.ts";
-import type { RequestExtension } from "./extension.ts";
 import type { GroupDispatcher } from "./group-dispatcher.ts";
 import type { RequestChain } from "./interceptor/request-chain.ts";
 import type { Permissions, Verdict } from "./permissions.ts";
 import type { Permits } from "./permits.ts";
 import type { Replies } from "./replies.ts";
+import type { RequestHead } from "./request-head.ts";
 import type { SendBuffer } from "./send-buffer.ts";
 
 export interface RequestIntakeDeps {
@@ -79,55 +79,31 @@ export class RequestIntake {
     this.#refusals = new Refusals(replies, control, counters);
   }
 
-  /** body[start, end) is the body; `deadlineMs` is absolute, 0 for none. */
-  request(
-    command: number,
-    groupId: number,
-    seq: number,
-    deadlineMs: number,
-    nowMs: number,
-    frameBytes: number,
-    extension: RequestExtension | null,
-    body: Buffer,
-    start: number,
-    end: number,
-  ): void {
+  /** Whether a request is to be handled now. If not it is answered, or put aside with its body, body[start, end). */
+  admit(head: RequestHead, body: Buffer, start: number, end: number): boolean {
+    const { command, seq } = head;
+    const inFlight = this.#inFlight;
     if (command === Command.ping) {
       this.#deps.control.pong(seq);
-      return;
-    }
-    if (this.isStopping) {
-      const { replies } = this.#deps;
-      replies.refuse(command, seq, Status.stopping, "DT_RPC_STOPPING", "this side is stopping");
-      return;
-    }
-    const inFlight = this.#inFlight;
-    if (!inFlight.hasRoom) {
-      const message = `${inFlight.requests} requests of ${inFlight.bytes} bytes are under way`;
-      this.#refusals.full(command, groupId, seq, message);
-      return;
-    }
-    inFlight.take(frameBytes);
-    if (this.#out.bufferedBytes >= this.#maxSendBufferBytes || !this.#parked.isEmpty) {
-      const copy = Buffer.from(body.subarray(start, end));
-      this.#parked.push(
-        new ParkedRequest(command, groupId, seq, deadlineMs, frameBytes, extension, copy),
+    } else if (this.isStopping) {
+      this.#replies.refuse(
+        command,
+        seq,
+        Status.stopping,
+        "DT_RPC_STOPPING",
+        "this side is stopping",
       );
-      return;
+    } else if (!inFlight.hasRoom) {
+      const message = `${inFlight.requests} requests of ${inFlight.bytes} bytes are under way`;
+      this.#refusals.full(head, message);
+    } else {
+      inFlight.take(head.frameBytes);
+      if (this.#out.bufferedBytes < this.#maxSendBufferBytes && this.#parked.isEmpty) {
+        return true;
+      }
+      this.#parked.push(park(head, body, start, end));
     }
-    this.#handle(command, groupId, seq, deadlineMs, nowMs, frameBytes, extension, body, start, end);
-  }
-
-  oneWay(
-    command: number,
-    groupId: number,
-    nowMs: number,
-    frameBytes: number,
-    body: Buffer,
-    start: number,
-    end: number,
-  ): void {
-    this.#handle(command, groupId, 0, 0, nowMs, frameBytes, null, body, start, end);
+    return false;
   }
 
   /** Refuses a request whose body cannot be read. */
@@ -147,13 +123,11 @@ export class RequestIntake {
       if (parked === null) {
         return;
       }
-      const { command, groupId, seq, deadlineMs, frameBytes, extension, body } = parked;
       const nowMs = this.#out.nowMs();
       if (this.#isGivenUp(parked, nowMs)) {
-        this.#replies.release(frameBytes);
+        this.#replies.release(parked.frameBytes);
       } else {
-        const end = body.length;
-        this.#handle(command, groupId, seq, deadlineMs, nowMs, frameBytes, extension, body, 0, end);
+        this.handle(parked, nowMs, parked.body, 0, parked.body.length);
       }
     }
   }
@@ -180,42 +154,28 @@ export class RequestIntake {
     return this.#permissions === null || this.#permissions.judge(command, groupId);
   }
 
-  /** `seq` is 0 for a one-way. */
-  #handle(
-    command: number,
-    groupId: number,
-    seq: number,
-    deadlineMs: number,
-    nowMs: number,
-    frameBytes: number,
-    extension: RequestExtension | null,
-    body: Buffer,
-    start: number,
-    end: number,
-  ): void {
+  /** A one-way, or a request that was admitted. */
+  handle(head: RequestHead, nowMs: number, body: Buffer, start: number, end: number): void {
+    const { command, groupId } = head;
     if (this.#permissions !== null || !this.#inTurn.isEmpty) {
-      const verdict = this.#permissions === null || this.#permissions.judge(command, groupId);
+      const verdict = this.judge(command, groupId);
       if (!this.#inTurn.isEmpty || isPromise(verdict)) {
-        const copy = Buffer.from(body.subarray(start, end));
-        this.#hold(
-          new ParkedRequest(command, groupId, seq, deadlineMs, frameBytes, extension, copy),
-          verdict,
-        );
+        this.#hold(park(head, body, start, end), verdict);
         return;
       }
       if (verdict !== true) {
-        this.#release(seq, frameBytes);
-        this.#refusals.denied(command, groupId, seq, verdict);
+        this.#release(head);
+        this.#refusals.denied(head, verdict);
         return;
       }
     }
     const handler = this.#routes.find(command, groupId, nowMs);
     if (handler === null) {
-      this.#release(seq, frameBytes);
-      this.#refusals.unroutable(command, groupId, seq, this.#routes.status);
+      this.#release(head);
+      this.#refusals.unroutable(head, this.#routes.status);
       return;
     }
-    const request = this.#accept(command, groupId, seq, deadlineMs, frameBytes, extension);
+    const request = this.#accept(head);
     const chain = this.#chain;
     if (chain !== null && !this.#enter(chain, handler, request, body, start, end, nowMs)) {
       return;
@@ -252,14 +212,14 @@ export class RequestIntake {
   }
 
   /** A request that has passed `Routes.find` just now. */
-  #accept(
-    command: number,
-    groupId: number,
-    seq: number,
-    deadlineMs: number,
-    frameBytes: number,
-    extension: RequestExtension | null,
-  ): IncomingRequest {
+  #accept({
+    command,
+    groupId,
+    seq,
+    deadlineMs,
+    frameBytes,
+    extension,
+  }: RequestHead): IncomingRequest {
     const { group } = this.#routes;
     const isOneWay = seq === 0;
     if (group !== null && !isOneWay) {
@@ -281,14 +241,14 @@ export class RequestIntake {
 
   /** The verdict takes its time, or something before this does. Until then a one-way counts as a request. */
   #hold(frame: ParkedRequest, verdict: Verdict | Promise<Verdict>): void {
-    const { command, groupId, seq, frameBytes } = frame;
+    const { seq, frameBytes } = frame;
     if (seq !== 0) {
       this.#held ??= new Map();
       this.#held.set(seq, frame);
     } else if (this.#inFlight.hasRoom) {
       this.#inFlight.take(frameBytes);
     } else {
-      this.#refusals.full(command, groupId, seq, "");
+      this.#refusals.full(frame, "");
       return;
     }
     this.#inTurn.add(this.#admit(frame, verdict));
@@ -303,8 +263,8 @@ export class RequestIntake {
       this.#forget(frame.seq, frame);
       return nothing;
     }
-    const { command, groupId, seq, deadlineMs, frameBytes, extension, body } = frame;
-    const request = this.#accept(command, groupId, seq, deadlineMs, frameBytes, extension);
+    const { body } = frame;
+    const request = this.#accept(frame);
     const end = body.length;
     let entered: boolean | Promise<boolean> = false;
     try {
@@ -327,9 +287,9 @@ export class RequestIntake {
       this.#replies.release(frameBytes);
     }
     if (verdict !== true) {
-      this.#refusals.denied(command, groupId, seq, verdict);
+      this.#refusals.denied(frame, verdict);
     } else if (handler === null) {
-      this.#refusals.unroutable(command, groupId, seq, this.#routes.status);
+      this.#refusals.unroutable(frame, this.#routes.status);
     }
     return handler;
   }
@@ -383,7 +343,7 @@ export class RequestIntake {
   }
 
   /** One-ways hold no place among the requests under way. */
-  #release(seq: number, frameBytes: number): void {
+  #release({ seq, frameBytes }: RequestHead): void {
     if (seq !== 0) {
       this.#replies.release(frameBytes);
     }

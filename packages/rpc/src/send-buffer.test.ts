@@ -65,6 +65,19 @@ function nextTurn(): Promise<void> {
 }
 
 describe("SendBuffer", () => {
+  test("lets 256 frames leave while more are made", async () => {
+    const { log, out } = create();
+    for (let seq = 1; seq <= 600; seq++) {
+      send(out, seq, 8);
+    }
+    expect(log.writes.map((bytes) => framesOf(bytes).length)).toEqual([256, 256]);
+    log.confirm();
+    log.confirm();
+    await nextTurn();
+    const seqs = log.writes.flatMap(framesOf).map(({ seq }) => seq);
+    expect(seqs).toEqual(Array.from({ length: 600 }, (_, i) => i + 1));
+  });
+
   test("writes all frames of a turn at once, and nothing before the turn ends", async () => {
     const { log, out } = create();
     send(out, 1, 10);
