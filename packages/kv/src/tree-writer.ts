@@ -75,7 +75,8 @@ export class TreeWriter {
 
   /** `entries` stands at a put. Prepares for it and the puts right behind it, and returns how many these are. */
   prefetchPuts(entries: EntryCursor): number {
-    if (this.tree.nodeCount < PREFETCH_MIN_NODES) {
+    // A program may hand in a cursor of its own, or have an earlier version of the raft package.
+    if (this.tree.nodeCount < PREFETCH_MIN_NODES || typeof entries.lookAhead !== "function") {
       return PREFETCH_KEYS;
     }
     const { buf } = entries;

@@ -158,6 +158,22 @@ describe("batch builder", () => {
     assert.deepEqual(first.bytes, before);
   });
 
+  test("memory for entries follows the size of the batches, not their number", () => {
+    const builder = new BatchBuilder(256 << 10);
+    const payload = Buffer.alloc(256);
+    const slabBytesAfter = (seals: number, entries: number): number | undefined => {
+      let batches: EntryBatch[] = [];
+      for (let i = 0; i < seals * entries; i++) {
+        builder.add(EntryType.normal, 1, payload, 0, payload.length);
+        batches = (i + 1) % entries === 0 ? builder.seal(1, 1, 0, 0) : batches;
+      }
+      return batches.at(-1)?.bytes.buffer.byteLength;
+    };
+    assert.equal(slabBytesAfter(5000, 1), 4 << 10);
+    assert.equal(slabBytesAfter(20, 500), 256 << 10);
+    assert.equal(slabBytesAfter(5000, 1), 8 << 10);
+  });
+
   test("discarded entries leave no trace", () => {
     const builder = new BatchBuilder(4096);
     builder.add(EntryType.normal, 1, Buffer.from("gone"), 0, 4);

@@ -35,7 +35,23 @@ import { WriteStage } from "./write-stage.ts";
  */
 const MAX_BATCH_BYTES = 256 << 10;
 
-/** What a group consists of. */
+/**
+ * What a group consists of, and who wakes whom. Whatever arrives is put down and gives the signal; the turn takes it from there.
+ *
+ * ```
+ *  who comes             puts it into                       the turn (`GroupLoop`)
+ *
+ *  a request  ---------> proposals, reads --+             1. arrivals, proposals, reads --> core
+ *  the transport ------> arrivals ----------+             2. core --> carrier --> transport
+ *  writes (durable) ---> arrivals ----------+-> signal ->                     '--> writes --> levels --> log
+ *  the ticker ---------> arrivals ----------+                      --> snapshots, witnesses
+ *  snapshots, witnesses, admin --> onInput -+             3. applies --> state machine --> who waits in proposals
+ *  applies (entries read from the log) -----'             4. who waits in reads and at the desk; hooks
+ * ```
+ *
+ * Heartbeats, answers, finished writes and a single entry need not wait for the signal: see `GroupLoop.onMessage`. `standing` and
+ * `disk` wake nobody; they say why something is refused.
+ */
 export interface GroupParts<R> {
   readonly core: RaftCore;
   readonly standing: GroupStanding;

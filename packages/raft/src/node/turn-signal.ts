@@ -9,7 +9,7 @@ export interface TurnTaker {
 
 /**
  * Says to a group that there is something to do: once per turn, however much arrives. The dispatcher runs the turn as it runs a
- * fiber; to wake one would cost a node with many groups a tenth of its time. The turn serves everybody: it is of no call of a
+ * fiber; to wake one would cost a node with many groups a twentieth of its time. The turn serves everybody: it is of no call of a
  * session, whichever handler gave the signal.
  */
 export class TurnSignal implements Runnable {

@@ -1,0 +1,76 @@
+import { type EntryCursor, MemoryLog, RaftServer } from "@dt/raft";
+import { freePorts, SimRandom } from "@dt/raft/testing";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { encodeBatchPut } from "../src/command/batch-put.ts";
+import { encodeDelete } from "../src/command/delete.ts";
+import { EntryKind } from "../src/command/numbers.ts";
+import { encodePut } from "../src/command/put.ts";
+import { type KvResult, KvStateMachine } from "../src/state-machine.ts";
+import { PREFETCH_MIN_NODES } from "../src/store/prefetch.ts";
+import { payload } from "./payload.ts";
+
+const KEYS = 2 * PREFETCH_MIN_NODES;
+
+/** Applies every entry a second time, by a cursor that cannot look ahead. */
+class Twice extends KvStateMachine {
+  readonly plain = new KvStateMachine();
+  readonly plainResults: KvResult[] = [];
+
+  override applyBatch(entries: EntryCursor, results: KvResult[]): void {
+    const next = (): boolean => {
+      if (!entries.next()) {
+        return false;
+      }
+      const { bizType, buf, start, end, timestampMs, level, term } = entries;
+      let left = 1;
+      const one = { bizType, buf, start, end, timestampMs, level, term, next: () => left-- > 0 };
+      this.plain.applyBatch(one as unknown as EntryCursor, this.plainResults);
+      Object.assign(cursor, one, { next });
+      return true;
+    };
+    const cursor = { next, lookAhead: (bounds: Int32Array) => entries.lookAhead(bounds) };
+    super.applyBatch(cursor as unknown as EntryCursor, results);
+  }
+}
+
+/** Mostly puts; among them deletes, batches, keys that are no values, and bytes that are no put. */
+function draw(random: SimRandom): readonly [number, Buffer] {
+  const key = (): string =>
+    random.chance(0.02) ? random.pick(["", "/", "d", "a//b", "/d/7"]) : `d/${random.int(0, KEYS)}`;
+  if (random.chance(0.02)) {
+    return [EntryKind.put, Buffer.alloc(random.int(0, 4), random.pick([0, 1, 47, 255]))];
+  }
+  if (random.chance(0.01)) {
+    return [EntryKind.delete, payload(encodeDelete, { key: key(), isRecursive: false })];
+  }
+  if (random.chance(0.005)) {
+    const puts = Array.from({ length: random.int(0, 200) }, () => ({ key: key(), value: "b" }));
+    return [EntryKind.batchPut, payload(encodeBatchPut, puts)];
+  }
+  return [EntryKind.put, payload(encodePut, { key: key(), value: "v".repeat(random.int(0, 50)) })];
+}
+
+test("a large tree, which fetches ahead what puts need, ends as one does that takes them one by one", async () => {
+  const [port = 0] = await freePorts(1);
+  const members = [{ nodeId: 1, host: "127.0.0.1", port }];
+  const server = new RaftServer({ clusterId: "large", nodeId: 1, members });
+  onTestFinished(() => server.close());
+  const stateMachine = new Twice();
+  const prefetch = vi.spyOn(stateMachine.tree, "prefetch");
+  const group = await server.addGroup({ groupId: 1, stateMachine, log: new MemoryLog() });
+  await vi.waitUntil(() => group.canReadNow(), { timeout: 60_000 });
+  const random = new SimRandom(1);
+  const results: KvResult[] = [];
+  for (let round = 0; round < 40; round++) {
+    const proposed = Array.from({ length: 500 }, () => {
+      const [kind, body] = draw(random);
+      return new Promise<KvResult>((succeed, fail) => {
+        group.propose(kind, body, 0, body.length, { succeed, fail });
+      });
+    });
+    results.push(...(await Promise.all(proposed)));
+  }
+  expect(prefetch.mock.calls.length).toBeGreaterThan(200);
+  expect(results).toEqual(stateMachine.plainResults);
+  expect(stateMachine.digest()).toEqual(stateMachine.plain.digest());
+});

@@ -1,0 +1,37 @@
+import type { Write } from "@dt/raft";
+import { afterEach, expect, test, vi } from "vitest";
+import { Reports } from "./reports.ts";
+import { queuedWrite } from "./write-queue.ts";
+
+const WRITE: Write = {
+  io: { term: 1, sequence: 1 },
+  hardState: null,
+  reset: null,
+  truncateFrom: 0,
+  batches: [],
+};
+
+afterEach(() => void vi.unstubAllGlobals());
+
+test("all logs report in one microtask, and an owner that throws holds up nobody", () => {
+  const tasks: (() => void)[] = [];
+  vi.stubGlobal("queueMicrotask", (task: () => void) => tasks.push(task));
+  const told: string[] = [];
+  for (const names of [["a1", "throws", "a3"], ["b1"], ["c1", "c2"]]) {
+    const reports = new Reports();
+    for (const name of names) {
+      const done = (): void => {
+        if (name === "throws") {
+          throw new Error("a fault of the owner");
+        }
+        told.push(name);
+      };
+      reports.push(queuedWrite(WRITE, done, null));
+    }
+    reports.runSoon();
+  }
+  expect([tasks.length, told]).toEqual([1, []]);
+  expect(tasks[0]).toThrow("a fault of the owner");
+  tasks[1]?.();
+  expect([tasks.length, told]).toEqual([2, ["a1", "a3", "b1", "c1", "c2"]]);
+});

@@ -1,0 +1,58 @@
+import { afterEach, expect, test, vi } from "vitest";
+import { GroupTicks } from "../../src/node/group-ticks.ts";
+import { GroupCluster } from "./group-cluster.ts";
+
+const TICK_MS = 10;
+
+afterEach(() => void vi.restoreAllMocks());
+
+/** Three members whose leader has written lately; a rest lasts up to 30 ticks. */
+async function writing(): Promise<GroupCluster> {
+  const cluster = new GroupCluster(3, { tickMs: TICK_MS, heartbeatMs: 300 }).keepSnapshots();
+  await cluster.start();
+  await write(cluster, 1000);
+  return cluster;
+}
+
+async function write(cluster: GroupCluster, ms: number): Promise<void> {
+  const { group } = await cluster.leader();
+  for (let passed = 0; passed < ms; passed += 100) {
+    cluster.propose(group, "a");
+    await cluster.run(100);
+  }
+}
+
+test("members of a group that writes now and then get a tenth of the ticks at most, and keep their leader", async () => {
+  const cluster = await writing();
+  const { group } = await cluster.leader();
+  const { term } = group.status();
+  const ticks = vi.spyOn(GroupTicks.prototype, "onTick");
+  await write(cluster, 10_000);
+  expect(ticks.mock.calls.length).toBeLessThan((3 * 10_000) / TICK_MS / 10);
+  expect(group.status()).toMatchObject({ role: "leader", term });
+});
+
+test("a snapshot that is asked for does not wait for the end of a rest", async () => {
+  const cluster = await writing();
+  for (let round = 0; round < 5; round++) {
+    const taking = cluster.nodes.flatMap(({ group }) => group?.takeSnapshot() ?? []);
+    await cluster.run(2 * TICK_MS);
+    const taken = cluster.nodes.map(({ machine }) => machine.snapshotsTaken);
+    expect(taken).toEqual([round + 1, round + 1, round + 1]);
+    await write(cluster, 700);
+    await Promise.all(taking);
+  }
+});
+
+test("who waits for a group that rests is let go when its time is over", async () => {
+  const cluster = await writing();
+  const { id, group } = await cluster.leader();
+  cluster.isolate(id);
+  cluster.propose(group, "never committed");
+  await cluster.run(TICK_MS);
+  let isDrained = false;
+  const draining = group.drain(3 * TICK_MS).then(() => (isDrained = true));
+  await cluster.run(5 * TICK_MS);
+  expect(isDrained).toBe(true);
+  await draining;
+});
