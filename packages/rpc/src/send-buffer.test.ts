@@ -78,6 +78,15 @@ describe("SendBuffer", () => {
     expect(seqs).toEqual(Array.from({ length: 600 }, (_, i) => i + 1));
   });
 
+  test("fills its buffers for a peer that does not read", () => {
+    const { log, out } = create();
+    for (let seq = 1; seq <= 100_000; seq++) {
+      send(out, seq, 0);
+    }
+    const heldBytes = log.writes.reduce((sum, { buffer }) => sum + buffer.byteLength, 0);
+    expect(heldBytes).toBeLessThan(1.05 * out.bufferedBytes + (512 << 10));
+  });
+
   test("writes all frames of a turn at once, and nothing before the turn ends", async () => {
     const { log, out } = create();
     send(out, 1, 10);

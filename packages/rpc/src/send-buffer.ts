@@ -20,8 +20,10 @@ import type { Counters } from "./counters.ts";
 const MIN_ROOM_BYTES = 1024;
 /** Within one turn the clock is read again after this many frames. */
 const FRAMES_PER_CLOCK_READ = 64;
-/** So many leave together at most: the peer works on them while this side makes more. */
+/** So many leave without waiting for the end of the turn: the peer works on them while this side makes more. */
 const FRAMES_PER_WRITE = 256;
+/** With so many in the socket slabs are filled: each takes its whole size until the peer has read it. */
+const EARLY_WRITES = 8;
 const NO_FRAME = -1;
 const NOTHING: Buffer = Buffer.alloc(0);
 
@@ -155,7 +157,8 @@ export class SendBuffer {
       this.#openTurn();
     }
     const writer = this.writer;
-    if (writer.buf.length - writer.pos < this.#roomBytes || this.#frames >= FRAMES_PER_WRITE) {
+    const isEnough = this.#frames >= FRAMES_PER_WRITE && this.#slabsInSocket.length < EARLY_WRITES;
+    if (isEnough || writer.buf.length - writer.pos < this.#roomBytes) {
       this.#nextSlab();
     }
     this.#frameStart = writer.pos;

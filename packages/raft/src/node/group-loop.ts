@@ -112,16 +112,11 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
 
   turn(): void {
     const { hooks, standing } = this.#parts;
-    if (standing.stopped !== null) {
-      return;
-    }
-    try {
+    if (standing.stopped === null) {
       this.#isInTurn = true;
       this.#turn();
       hooks?.afterTurn();
       this.#isInTurn = false;
-    } catch (cause) {
-      this.#onError(cause);
     }
   }
 

@@ -129,7 +129,7 @@ export class GroupTicks<R> implements Sleeper, Ticking {
    * has arrived is heard before time is held against its sender. Returns as `onTick`.
    */
   #tick(nowMs: number, wallMs: number): number {
-    const { onInput, signal, writes } = this.#parts;
+    const { onInput, signal, standing, writes } = this.#parts;
     const isTimed = this.#isTimed();
     const hasWritten = writes.totalBytes - this.#lookedBytes >= LOOK_BYTES;
     const isLookDue = isTimed || hasWritten || nowMs >= this.#nextLookMs;
@@ -152,7 +152,8 @@ export class GroupTicks<R> implements Sleeper, Ticking {
     if (!signal.isGiven) {
       this.sleep.onTick(nowMs);
     }
-    return needsTurn || hasWritten || this.sleep.isAsleep ? 0 : this.#restUntilMs(nowMs);
+    const isGone = this.sleep.isAsleep || standing.stopped !== null;
+    return needsTurn || hasWritten || isGone ? 0 : this.#restUntilMs(nowMs);
   }
 
   /** A rest is short, so that what nobody has thought of is only late. A leader without work has to see when it may sleep. */
@@ -161,7 +162,8 @@ export class GroupTicks<R> implements Sleeper, Ticking {
     const { workCount } = core;
     const hasWorked = workCount !== this.#workCount;
     this.#workCount = workCount;
-    if (!hasWorked && core.role === Role.leader && !core.isAnswered) {
+    const isIdleLeader = !hasWorked && core.role === Role.leader;
+    if (isIdleLeader && (this.#parts.signal.isGiven || !core.isAnswered)) {
       return 0;
     }
     return Math.min(core.tickDueMs, nowMs + Math.min(options.heartbeatMs, LOOK_MS));

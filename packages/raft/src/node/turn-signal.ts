@@ -2,7 +2,6 @@
 import type { Dispatcher, FiberGroup, Runnable } from "@dt/fiber";
 import { outsideCalls } from "./sessions/session-call.ts";
 
-/** Never throws. */
 export interface TurnTaker {
   turn(): void;
 }
@@ -50,9 +49,14 @@ export class TurnSignal implements Runnable {
   }
 
   run(): void {
-    if (this.#taker !== null) {
-      this.#isGiven = false;
+    if (this.#taker === null) {
+      return;
+    }
+    this.#isGiven = false;
+    try {
       this.#taker.turn();
+    } catch (error) {
+      this.group.reportTaskError(error);
     }
   }
 

@@ -94,3 +94,25 @@ describe("the hooks of a group", () => {
     expect([write.text, group.stopped]).toEqual(["result 1", null]);
   });
 });
+
+test("what `onFailed` throws after a fault within a turn comes out of `close`, and ends no process", async () => {
+  const cluster = new GroupCluster(1);
+  let closed: Promise<unknown> = Promise.resolve("not closed");
+  const hooks = {
+    onApplied: undefined,
+    onFailed: (): void => {
+      closed = group.close().catch((error: unknown) => error);
+      throw new Error("a fault of the program");
+    },
+  };
+  cluster.hooksOf.set(1, hooks);
+  await cluster.start();
+  const { group, log } = await cluster.leader();
+  log.write = () => {
+    throw new Error("a fault of the log");
+  };
+  cluster.propose(group, "a");
+  await cluster.run(100);
+  expect(group.stopped?.code).toBe("DT_RAFT_INTERNAL");
+  expect(await closed).toBeInstanceOf(AggregateError);
+});

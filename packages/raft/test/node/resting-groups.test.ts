@@ -1,6 +1,8 @@
 import { afterEach, expect, test, vi } from "vitest";
+import type { Member } from "../../src/node/group-config.ts";
 import { GroupTicks } from "../../src/node/group-ticks.ts";
-import { GroupCluster } from "./group-cluster.ts";
+import type { SnapshotSource } from "../../src/node/state-machine.ts";
+import { GroupCluster, ListMachine } from "./group-cluster.ts";
 
 const TICK_MS = 10;
 
@@ -55,4 +57,43 @@ test("who waits for a group that rests is let go when its time is over", async (
   await cluster.run(5 * TICK_MS);
   expect(isDrained).toBe(true);
   await draining;
+});
+
+test("a lone voter whose observer is silent falls asleep", async () => {
+  const cluster = new GroupCluster(2).letSleep();
+  await cluster.start();
+  const { id, group } = await cluster.leader();
+  const [voter, observer] = [id, 3 - id].map((nodeId) => ({
+    nodeId,
+    host: `host${nodeId}`,
+    port: 7000 + nodeId,
+  })) as [Member, Member];
+  const changing = group.changeMembers({ voters: [voter], observers: [observer] });
+  await cluster.run(3000);
+  await changing;
+  cluster.isolate(observer.nodeId);
+  cluster.propose(group, "a");
+  await cluster.run(20_000);
+  expect(cluster.sleeping.get(id)?.count).toBe(1);
+});
+
+test("a group that is closed within its own tick leaves no timer, whatever is asked of it later", async () => {
+  const cluster = new GroupCluster(1, { snapshotEveryEntries: 3 }).keepSnapshots();
+  cluster.makeMachine = () =>
+    new (class extends ListMachine {
+      override takeSnapshot(): SnapshotSource {
+        void cluster.node(1).group?.close();
+        return super.takeSnapshot();
+      }
+    })();
+  await cluster.start();
+  const { group } = await cluster.leader();
+  for (const text of ["a", "b", "c", "d"]) {
+    cluster.propose(group, text);
+  }
+  await cluster.run(5000);
+  expect(group.stopped?.code).toBe("DT_RAFT_GROUP_STOPPED");
+  group.updateOptions({});
+  await cluster.run(1000);
+  expect(cluster.clock.pendingTimerCount).toBe(0);
 });
