@@ -21,6 +21,7 @@ catalog:
   "@grpc/grpc-js": 1.14.7
   "@seriousme/openapi-schema-validator": 2.11.0
   "@node-rs/crc32": 1.10.8
+  "@redis/client": 6.4.0
   "@types/cli-progress": 3.11.6
   "@types/node": 26.6.6
   cli-progress: 3.12.0

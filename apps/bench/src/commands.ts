@@ -27,6 +27,7 @@ import { metricsCommand } from "./metrics-bench.ts";
 import { powerLossCommand } from "./power-loss-command.ts";
 import { runRaftBench } from "./raft-bench.ts";
 import { formatResults, recordResults } from "./record.ts";
+import { compareRedisCommand } from "./redis-command.ts";
 import { compareGrpcCommand, rpcCommands } from "./rpc-commands.ts";
 import { turnsCommand } from "./turns-bench.ts";
 import { upgradeCommand } from "./upgrade-command.ts";
@@ -149,6 +150,7 @@ function compareCommand(): Command {
     .addCommand(etcd)
     .addCommand(compareGrpcCommand())
     .addCommand(compareNatsCommand())
+    .addCommand(compareRedisCommand())
     .addCommand(compareDiskCommand());
 }
 

@@ -4,6 +4,7 @@ import type { LoopResult, Operation } from "./closed-loop.ts";
 import { compareRounds } from "./comparison.ts";
 import type { Comparison } from "./comparison.ts";
 import { EtcdTarget } from "./etcd-target.ts";
+import { keyCycle, keyNames } from "./key-names.ts";
 import { warmUpMs } from "./kv-bench.ts";
 import { KvTarget } from "./kv-target.ts";
 import { WATCHED_PREFIX, WatchedPuts } from "./watched-puts.ts";
@@ -26,7 +27,7 @@ export interface CompareOptions {
 export async function compareWithEtcd(options: CompareOptions): Promise<Comparison> {
   const { op, nodes, valueSize, inFlight, seconds, rounds, directory } = options;
   const keys = op === "watch" ? inFlight : options.keys;
-  const names = Array.from({ length: keys }, (_, i) => `bench/key-${String(i).padStart(8, "0")}`);
+  const names = keyNames(keys);
   const value = randomBytes(valueSize);
   const ours: LoopResult[] = [];
   const peer: LoopResult[] = [];
@@ -78,12 +79,4 @@ async function watched(
   const puts = new WatchedPuts(put);
   await target.watch(WATCHED_PREFIX, puts.onEvent);
   return puts.operation;
-}
-
-function keyCycle(keys: readonly string[]): () => string {
-  let at = 0;
-  return () => {
-    at = at + 1 === keys.length ? 0 : at + 1;
-    return keys[at] ?? "";
-  };
 }

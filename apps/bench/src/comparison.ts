@@ -12,7 +12,7 @@ export type Side = Pick<
 
 export interface Comparison {
   readonly workload: string;
-  readonly config: Readonly<Record<string, string | number>>;
+  readonly config: Readonly<Record<string, string | number | boolean>>;
   readonly ours: Side;
   readonly peer: Side;
   /** Throughput, ours to the peer's: above 1 we are faster. */
@@ -27,7 +27,7 @@ export interface Comparison {
 
 export interface Rounds {
   readonly workload: string;
-  readonly config: Readonly<Record<string, string | number>>;
+  readonly config: Readonly<Record<string, string | number | boolean>>;
   /** What an acknowledged operation has been through: "fsync" or "none". */
   readonly fsync: string;
   readonly ours: readonly Side[];

@@ -6,3 +6,10 @@ test("dt bench exits with what it has found wrong", async () => {
   expect(await bench.exit).toBe(69);
   expect(bench.stderr).toContain("no-such-commit");
 });
+
+test("dt bench compare redis says so when the program is missing", async () => {
+  const bench = new DtProcess(["bench", "compare", "redis", "--redis-server", "no-such-redis"]);
+  expect(await bench.exit).toBe(69);
+  expect(bench.stderr).toContain("no-such-redis is not installed");
+  expect(bench.stderr).toContain("apt-get install redis-server");
+});

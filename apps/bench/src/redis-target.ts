@@ -1,0 +1,119 @@
+import { spawn, spawnSync } from "node:child_process";
+import type { ChildProcess, ChildProcessWithoutNullStreams } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { freePorts } from "@dt/raft/testing";
+import { connectToRedis } from "./redis-connection.ts";
+import type { RedisConnection } from "./redis-connection.ts";
+
+export const REDIS_PROGRAM = "redis-server";
+
+const READY_TIMEOUT_MS = 30_000;
+const READY_LINE = "Ready to accept connections";
+
+export function redisMissing(program: string): string {
+  return `${program} is not installed, or is no Redis server. On Debian: apt-get install redis-server; or name it with --redis-server`;
+}
+
+/** Null where the program is not there, or is something else. */
+export function redisVersion(program: string): string | null {
+  if (program === "") {
+    return null;
+  }
+  const { status, stdout } = spawnSync(program, ["--version"], { encoding: "utf8" });
+  return status === 0 ? (/^Redis server v=(\S+)/u.exec(stdout)?.[1] ?? null) : null;
+}
+
+/** One server of Redis on loopback, which syncs every write before it answers, in a directory that goes with it. */
+export class RedisTarget {
+  readonly #scratch: string;
+  readonly #connections: RedisConnection[] = [];
+  #process: ChildProcess | null = null;
+
+  static async open(program: string, connections: number, directory: string): Promise<RedisTarget> {
+    const target = new RedisTarget(mkdtempSync(join(directory, "dt-redis-")));
+    try {
+      await target.#start(program, connections);
+      return target;
+    } catch (error) {
+      await target.close();
+      throw error;
+    }
+  }
+
+  private constructor(scratch: string) {
+    this.#scratch = scratch;
+  }
+
+  get pids(): number[] {
+    return [this.#process?.pid ?? 0];
+  }
+
+  /** A slot of the load stays with one connection. */
+  connectionOf(slot: number): RedisConnection {
+    const connection = this.#connections[slot % this.#connections.length];
+    if (connection === undefined) {
+      throw new Error("no connection to Redis");
+    }
+    return connection;
+  }
+
+  async close(): Promise<void> {
+    for (const connection of this.#connections) {
+      connection.close();
+    }
+    const child = this.#process;
+    if (child?.pid !== undefined && child.exitCode === null && child.signalCode === null) {
+      child.kill("SIGKILL");
+      await once(child, "exit");
+    }
+    rmSync(this.#scratch, { recursive: true, force: true });
+  }
+
+  async #start(program: string, connections: number): Promise<void> {
+    const [port = 0] = await freePorts(1);
+    const child = spawn(
+      program,
+      [
+        ["--bind", "127.0.0.1"],
+        ["--port", String(port)],
+        ["--dir", this.#scratch],
+        ["--appendonly", "yes"],
+        ["--appendfsync", "always"],
+        ["--save", ""],
+        // A rewrite of the log is an RDB save, too, and would come every 64 MiB.
+        ["--auto-aof-rewrite-percentage", "0"],
+      ].flat(),
+    );
+    this.#process = child;
+    await untilReady(child);
+    for (let i = 0; i < connections; i++) {
+      this.#connections.push(await connectToRedis(port));
+    }
+  }
+}
+
+/** Goes by the server's own log: an open port might be that of another program. */
+function untilReady(child: ChildProcessWithoutNullStreams): Promise<void> {
+  return new Promise((resolve, reject) => {
+    let log = "";
+    const fail = (cause?: Error): void => {
+      clearTimeout(timer);
+      const reason = cause?.message ?? log.trim();
+      reject(new Error(`redis-server did not become ready: ${reason}`, { cause }));
+    };
+    const timer = setTimeout(fail, READY_TIMEOUT_MS);
+    const read = (chunk: Buffer): void => {
+      log += chunk.toString();
+      if (log.includes(READY_LINE)) {
+        clearTimeout(timer);
+        resolve();
+      }
+    };
+    child.stdout.on("data", read);
+    child.stderr.on("data", read);
+    child.once("error", fail);
+    child.once("close", () => fail());
+  });
+}
