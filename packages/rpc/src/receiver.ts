@@ -24,6 +24,7 @@ import {
   readUint16,
   readUint32,
 } from "./frame.ts";
+import { emptyHead } from "./request-head.ts";
 import { Status, statusFromWire } from "./status.ts";
 import type { FrameSink } from "@dt/codec";
 import type { CompressedFrames } from "./compression/compressed-frames.ts";
@@ -32,7 +33,6 @@ import type { Counters } from "./counters.ts";
 import type { Outcome } from "./outcome.ts";
 import type { OutgoingCalls } from "./outgoing-calls.ts";
 import type { ReceiverEvents } from "./receiver-events.ts";
-import type { RequestHead } from "./request-head.ts";
 import type { RequestIntake } from "./request-intake.ts";
 
 /** Within one chunk the clock is read again after this many frames. */
@@ -46,6 +46,7 @@ export class Receiver implements FrameSink {
   readonly #counters: Counters;
   readonly #outcome: Outcome;
   readonly #events: ReceiverEvents;
+  readonly #head = emptyHead();
   #nowMs = 0;
   /** Frames since the clock was read; more than 0 once a chunk had one. */
   #clockFrames = 0;
@@ -128,16 +129,14 @@ export class Receiver implements FrameSink {
     const hasGroup = (flags & FLAG_GROUP) !== 0;
     const hasExtension = (flags & FLAG_EXTENSION) !== 0 && !isOneWay;
     const micros = isOneWay ? 0 : readUint32(buf, start + WORD_AT);
-    const head: RequestHead = {
-      command,
-      groupId: hasGroup ? readUint32(buf, after) : 0,
-      seq,
-      deadlineMs: micros === 0 ? 0 : this.#nowMs + micros / 1000,
-      frameBytes: end - start + LENGTH_BYTES,
-      extension: hasExtension
-        ? readRequestExtension(buf, hasGroup ? after + GROUP_BYTES : after, bodyStart)
-        : null,
-    };
+    const extensionAt = hasGroup ? after + GROUP_BYTES : after;
+    const head = this.#head;
+    head.command = command;
+    head.groupId = hasGroup ? readUint32(buf, after) : 0;
+    head.seq = seq;
+    head.deadlineMs = micros === 0 ? 0 : this.#nowMs + micros / 1000;
+    head.frameBytes = end - start + LENGTH_BYTES;
+    head.extension = hasExtension ? readRequestExtension(buf, extensionAt, bodyStart) : null;
     if (isOneWay || this.#intake.admit(head, buf, bodyStart, end)) {
       this.#intake.handle(head, this.#nowMs, buf, bodyStart, end);
     }

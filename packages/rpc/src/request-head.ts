@@ -1,14 +1,18 @@
 import type { RequestExtension } from "./extension.ts";
 
-/** What the frame of a request or one-way says besides its body. */
+/** What the frame of a request or one-way says besides its body. A connection has one for all its frames: copy what is kept. */
 export interface RequestHead {
-  readonly command: number;
+  command: number;
   /** 0 for none. */
-  readonly groupId: number;
+  groupId: number;
   /** 0 for a one-way. */
-  readonly seq: number;
+  seq: number;
   /** Of performance.now(); 0 for none. */
-  readonly deadlineMs: number;
-  readonly frameBytes: number;
-  readonly extension: RequestExtension | null;
+  deadlineMs: number;
+  frameBytes: number;
+  extension: RequestExtension | null;
+}
+
+export function emptyHead(): RequestHead {
+  return { command: 0, groupId: 0, seq: 0, deadlineMs: 0, frameBytes: 0, extension: null };
 }
