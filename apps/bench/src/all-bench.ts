@@ -7,7 +7,7 @@ import { BuildError, buildOther } from "./other-build.ts";
 import { alignRows, grouped } from "./report.ts";
 import type { OutputFormat } from "./report.ts";
 import {
-  JOIN_PUTS,
+  NO_JOIN_PUTS,
   LEASE_READS,
   STANDARD_WORKLOADS,
   knowsOption,
@@ -110,8 +110,8 @@ interface Side {
  * always read by a lease, and never by a round of heartbeats.
  */
 async function commandFor(program: string, command: string): Promise<string | null> {
-  if (command.includes(JOIN_PUTS) && !(await knowsOption(program, "kv", JOIN_PUTS))) {
-    return command.replace(` ${JOIN_PUTS}`, "");
+  if (command.includes(NO_JOIN_PUTS) && !(await knowsOption(program, "kv", NO_JOIN_PUTS))) {
+    return command.replace(` ${NO_JOIN_PUTS}`, "");
   }
   const isReadOfMany = command.includes("--op get") && !command.includes("--nodes 1");
   if (!isReadOfMany || (await knowsOption(program, "kv", LEASE_READS))) {

@@ -108,7 +108,7 @@ function kvCommand(): Command {
       "started servers read by a lease, without a round of heartbeats",
       false,
     )
-    .option("--join-puts", "the client sends the puts of one turn as one batch", false)
+    .option("--no-join-puts", "the client sends each put with a request of its own")
     .action(async (options: KvFlags) => {
       const { report, problems } = await runKvBench({
         ...options,

@@ -59,7 +59,7 @@ export async function compareWithRedis(options: CompareRedisOptions): Promise<Co
       seconds,
       rounds,
       keys,
-      ...(joinPuts ? { joinPuts } : {}),
+      ...(joinPuts ? {} : { joinPuts }),
       peer: "redis-server, appendfsync always, @redis/client with pipelining",
       peerVersion,
       peerConnections: connections,

@@ -146,7 +146,7 @@ function toReport(
       seconds,
       keys,
       ...(endpoints === "" ? { nodes } : { endpoints }),
-      ...(options.joinPuts === true ? { joinPuts: true } : {}),
+      ...(options.joinPuts === false ? { joinPuts: false } : {}),
       ...(options.settings?.raft?.["leaseReads"] === true ? { leaseReads: true } : {}),
     },
     opsPerSec: result.opsPerSec,

@@ -19,7 +19,7 @@ export interface KvTargetOptions {
   readonly nodeFlags: readonly string[];
   /** Started nodes have an HTTP port, and measure themselves. Default false. */
   readonly http?: boolean;
-  /** As the option of `KvClient`. Default false. */
+  /** As the option of `KvClient`. Default true. */
   readonly joinPuts?: boolean;
 }
 
@@ -53,7 +53,7 @@ export class KvTarget {
   }
 
   private constructor(
-    { joinPuts = false }: KvTargetOptions,
+    { joinPuts = true }: KvTargetOptions,
     endpoints: string,
     cluster: Cluster | null,
     scratch: string | null,

@@ -16,7 +16,7 @@ export function compareRedisCommand(): Command {
     .option("--value-size <bytes>", "bytes of a value", valueBytes, 256)
     .option("--keys <n>", "different keys", positive, 100_000)
     .option("--rounds <n>", "rounds of each side; the median counts", positive, 3)
-    .option("--join-puts", "dt's client sends the puts of one turn as one batch", false)
+    .option("--no-join-puts", "dt's client sends each put with a request of its own")
     .option(
       "--connections <n>",
       "to Redis; default: one for each 16 KiB of requests under way, up to 16",

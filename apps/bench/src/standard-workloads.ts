@@ -4,8 +4,8 @@ import { promisify } from "node:util";
 const runFile = promisify(execFile);
 
 export const LEASE_READS = "--lease-reads";
-/** A build without it has to do the same work with a request for each put. */
-export const JOIN_PUTS = "--join-puts";
+/** A build without it sends each put with a request of its own anyway. */
+export const NO_JOIN_PUTS = "--no-join-puts";
 
 /** What is measured again and again: a name and the arguments behind `dt bench`. */
 export const STANDARD_WORKLOADS: readonly (readonly [string, string])[] = [
@@ -16,8 +16,14 @@ export const STANDARD_WORKLOADS: readonly (readonly [string, string])[] = [
   ["raft-core", "raft"],
   ["kv-put-1-node", "kv --op put --value-size 256 --in-flight 2000 --nodes 1"],
   ["kv-put-3-nodes", "kv --op put --value-size 256 --in-flight 2000 --nodes 3"],
-  ["kv-put-1-node-joined", `kv --op put --value-size 256 --in-flight 2000 --nodes 1 ${JOIN_PUTS}`],
-  ["kv-put-3-nodes-joined", `kv --op put --value-size 256 --in-flight 2000 --nodes 3 ${JOIN_PUTS}`],
+  [
+    "kv-put-1-node-unjoined",
+    `kv --op put --value-size 256 --in-flight 2000 --nodes 1 ${NO_JOIN_PUTS}`,
+  ],
+  [
+    "kv-put-3-nodes-unjoined",
+    `kv --op put --value-size 256 --in-flight 2000 --nodes 3 ${NO_JOIN_PUTS}`,
+  ],
   ["kv-get-1-node", "kv --op get --value-size 256 --in-flight 2000 --nodes 1"],
   ["kv-put-depth-1", "kv --op put --value-size 256 --in-flight 1 --nodes 1"],
   ["kv-put-depth-1-3-nodes", "kv --op put --value-size 256 --in-flight 1 --nodes 3"],

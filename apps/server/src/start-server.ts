@@ -279,7 +279,7 @@ async function serveTree({
   const rights = new LocalRights(stateMachine);
   guard.follow(rights);
   const hasSpace = (): boolean => space.hasSpace;
-  addKvCommands(commands, group, stateMachine, { guard, hasSpace });
+  addKvCommands(commands, group, stateMachine, { guard, hasSpace, joinPuts: true });
   addDirectoryCommands(commands, group, stateMachine);
   addBackupService(commands, { group, snapshots, identity: () => directory.identity });
   const source = new LocalDirectory(group, stateMachine);

@@ -93,7 +93,7 @@ export { MAX_NODES } from "./store/tree.ts";
 export { MAX_BATCH_BYTES, MAX_BATCH_KEYS } from "./command/batch-put.ts";
 
 // For programs that speak the wire format themselves, such as benchmarks and log dumps.
-export { DIRECTORY_KINDS, EntryKind, KvCommand } from "./command/numbers.ts";
+export { DIRECTORY_KINDS, directoryCommand, EntryKind, KvCommand } from "./command/numbers.ts";
 export { encodeCas } from "./command/cas.ts";
 export { encodeDelete } from "./command/delete.ts";
 export { decodeRevision, encodePut } from "./command/put.ts";

@@ -15,6 +15,8 @@ export interface KvCluster {
   readonly addresses: readonly { readonly host: string; readonly port: number }[];
   /** The commands of the group at each node. */
   readonly commands: readonly CommandTable[];
+  /** Changes options of the group at every node. */
+  update(options: GroupOptions): Promise<void>;
   /** Closes the node that leads. */
   closeLeader(): Promise<void>;
   close(): Promise<void>;
@@ -57,6 +59,9 @@ export async function startKvCluster(
     stateMachines,
     commands: servers.map((server) => server.commands(GROUP_ID)),
     addresses: members.map(({ host, port }) => ({ host, port })),
+    async update(changed) {
+      await Promise.all(servers.map((server) => server.updateGroup(GROUP_ID, changed)));
+    },
     async closeLeader() {
       const leading = servers.find((server) =>
         server.groups().some((group) => group.status().role === "leader"),

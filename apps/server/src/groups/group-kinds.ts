@@ -75,7 +75,8 @@ registerGroupKind("tree", (_, __, { guard, hasSpace }) => {
   const stateMachine = new KvStateMachine();
   return {
     stateMachine,
-    commands: (table, group) => addKvCommands(table, group, stateMachine, { guard, hasSpace }),
+    commands: (table, group) =>
+      addKvCommands(table, group, stateMachine, { guard, hasSpace, joinPuts: true }),
   };
 });
 

@@ -1,15 +1,15 @@
-import { KvCommand } from "@dt/kv";
+import { directoryCommand, KvCommand } from "@dt/kv";
 import { MessageKind } from "@dt/raft";
 
 /** Of messages between members: 16 and their kind. */
 const MESSAGES = 16;
-/** What @dt/kv adds for the directory. */
-const DIRECTORY = 40;
 
 const NAMES: ReadonlyMap<number, string> = new Map([
   ...named("raft", MESSAGES, MessageKind),
   ...named("kv", 0, KvCommand),
-  ...named("directory", DIRECTORY, KvCommand),
+  ...named("directory", 0, KvCommand)
+    .filter(([command]) => command <= KvCommand.lease)
+    .map(([command, name]): [number, string] => [directoryCommand(command), name]),
   [MESSAGES, "raft.address"],
   [30, "raft.status"],
   [31, "raft.admin"],

@@ -10,6 +10,12 @@ export function raftMetrics({ groups, transport, check }: RaftSources, meter: No
   const statuses = groups.map((group) => group.status());
   const of = (value: (status: GroupStatus) => number): Value[] =>
     statuses.map((status) => ({ labels: { group: status.groupId }, value: value(status) }));
+  const ofTrees = (value: (tree: KvStateMachine["tree"]) => number): Value[] =>
+    groups.flatMap(({ groupId, stateMachine }) =>
+      stateMachine instanceof KvStateMachine
+        ? [{ labels: { group: groupId }, value: value(stateMachine.tree) }]
+        : [],
+    );
   const snapshots = statuses.flatMap(({ groupId, snapshot }) =>
     snapshot === null ? [] : [{ labels: { group: groupId }, ...snapshot }],
   );
@@ -115,11 +121,17 @@ export function raftMetrics({ groups, transport, check }: RaftSources, meter: No
     gauge(
       "dt_kv_nodes",
       "Keys and directories in the tree of a group.",
-      groups.flatMap(({ groupId, stateMachine }) =>
-        stateMachine instanceof KvStateMachine
-          ? [{ labels: { group: groupId }, value: stateMachine.tree.nodeCount }]
-          : [],
-      ),
+      ofTrees((tree) => tree.nodeCount),
+    ),
+    gauge(
+      "dt_kv_revision",
+      "Revision of the last write to the tree of a group. It counts writes, however many a request brings.",
+      ofTrees((tree) => tree.revision),
+    ),
+    gauge(
+      "dt_kv_history_bytes",
+      "Memory that the history of a group's tree takes, as its limit counts it.",
+      ofTrees((tree) => tree.history.bytes),
     ),
     gauge(
       "dt_kv_replica_differs",

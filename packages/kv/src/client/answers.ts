@@ -7,6 +7,8 @@ import type { BatchPutResult } from "../command/batch-put.ts";
 import { decodeCasReply } from "../command/cas.ts";
 import type { CasResult } from "../command/cas.ts";
 import { decodeGetReply } from "../command/get.ts";
+import { decodeJoinedReply } from "../command/joined-puts.ts";
+import type { JoinedOutcome } from "../command/joined-puts.ts";
 import { decodeCountReply, decodeKeysReply, decodeListReply } from "../command/list.ts";
 import type { CountAnswer, KvEntry, KvKey, KvPage } from "../command/list.ts";
 import type { KvNode } from "../command/node-record.ts";
@@ -38,6 +40,10 @@ export class Answers {
   readonly puts: Decode<readonly BatchPutResult[]> = this.#noting(
     decodeBatchPutReply,
     lastRevision,
+  );
+  readonly joined: Decode<readonly JoinedOutcome[]> = this.#noting(
+    decodeJoinedReply,
+    (outcomes) => outcomes.findLast((outcome) => typeof outcome === "number") ?? 0,
   );
   readonly nodes: Decode<BatchGetReply> = this.#noting(decodeBatchGetReply, revisionOf);
   readonly list: Decode<KvPage<KvEntry>> = this.#noting(decodeListReply, revisionOf);

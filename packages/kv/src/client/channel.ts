@@ -47,6 +47,12 @@ export interface KvChannel {
   ): Promise<T>;
 
   /**
+   * Runs `send` once, before the next call to the group, whoever makes it, and before the channel closes. Without it each put is
+   * a request of its own.
+   */
+  beforeNextCall?(groupId: number, send: () => void): void;
+
+  /**
    * Opens a stream, and opens it again after a break: `request` gives the messages that it begins with each time. Without
    * it there are no watches.
    */

@@ -18,9 +18,9 @@ export interface KvClientOptions {
    */
   readonly session?: boolean | undefined;
   /**
-   * Send the puts without options that are made in one turn of the event loop as one batch: a busy program stores a good deal
-   * more. Each still has its own revision and its own error. But where one of them is refused, for want of a right for
-   * instance, all are sent again one by one, and writes that were made after them may be faster. Not with `session`. Default false.
+   * Send the puts without options that are made in one turn of the event loop with one request, where the group takes that: a
+   * busy program stores a good deal more. Each keeps its place in the order of the calls, its revision and its error. Default
+   * true; never with `session`, or in the directory.
    */
   readonly joinPuts?: boolean | undefined;
   /**

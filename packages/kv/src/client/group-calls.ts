@@ -12,8 +12,6 @@ import type { CallKinds, KvCallOptions, KvClientOptions, ReadOptions } from "./c
 export class GroupCalls {
   readonly kinds: CallKinds;
   readonly answers: Answers = new Answers();
-  /** Sends what must not be overtaken. */
-  beforeCall: () => void = () => {};
   readonly #channel: KvChannel;
   readonly #groupId: number;
   readonly #isDirectory: boolean;
@@ -27,6 +25,11 @@ export class GroupCalls {
 
   numberOf(command: number): number {
     return this.#isDirectory ? directoryCommand(command) : command;
+  }
+
+  /** `send` sends what must not be overtaken. */
+  beforeNextCall(send: () => void): void {
+    this.#channel.beforeNextCall?.(this.#groupId, send);
   }
 
   /** How a read with these options is made. */
@@ -47,7 +50,6 @@ export class GroupCalls {
   ): Promise<T> {
     const error = wrong ?? badOptions(own);
     if (error === null) {
-      this.beforeCall();
       const options = withOwn(kind, own);
       const number = this.numberOf(command);
       return this.#channel.call(number, this.#groupId, encode, argument, decode, options);

@@ -91,7 +91,9 @@ export class KvClient {
     this.#calls = new GroupCalls(channel, options);
     const channelMs = channel instanceof RaftClient ? channel.timeoutMs : Infinity;
     const patienceMs = options.timeoutMs ?? channelMs;
-    this.#keys = new KeyCalls(this.#calls, patienceMs, options.joinPuts === true);
+    const { joinPuts = true, session = false, tree = "users" } = options;
+    const mayJoin = !session && tree === "users" && channel.beforeNextCall !== undefined;
+    this.#keys = new KeyCalls(this.#calls, patienceMs, joinPuts && mayJoin);
     this.leases = new KvLeases(this.#calls);
     this.#watches = new ClientWatches(channel, {
       command: this.#calls.numberOf(KvCommand.watch),

@@ -12,9 +12,10 @@ export const KvCommand = {
   txn: 41,
   range: 42,
   lease: 43,
-  /** These two of the users' tree alone. */
+  /** These three of the users' tree alone. */
   compact: 44,
   keep: 45,
+  joinedPuts: 46,
 } as const;
 
 /**
@@ -54,6 +55,8 @@ export const DIRECTORY_LEVEL = 1;
 export const HISTORY_LEVEL = 1;
 /** The level that values of more than 1 MiB begin with. */
 export const LARGE_VALUE_LEVEL = 1;
+/** From this level on every member knows joined puts. */
+export const JOINED_PUTS_LEVEL = 1;
 /** The level that entries from EntryKind.txn on begin with. */
 export const TXN_LEVEL = 1;
 

@@ -7,6 +7,8 @@ export interface GroupHandle {
   readonly stateMachine?: unknown;
   /** Why the group runs no more; null or undefined while it does. */
   readonly stopped?: unknown;
+  /** Clients join their puts only where an entry takes many. Without it one does. */
+  readonly options?: { readonly maxEntryBytes?: number };
   /**
    * At which level the group works; watches need one of 1. Without it they are served at any, and end at the first write below
    * it. And whether this node leads, in which term: without that leases end only when they are revoked.

@@ -41,6 +41,7 @@ import type { Access } from "./access.ts";
 import { checkGroup } from "./check-group.ts";
 import type { GroupHandle } from "./group-handle.ts";
 import { whileSpace } from "./growth.ts";
+import { joinedPutsHandler } from "./joined-puts.ts";
 import { leaseHandler } from "./lease-commands.ts";
 import { resolveKvServerOptions } from "./options.ts";
 import type { KvServerOptions } from "./options.ts";
@@ -121,6 +122,10 @@ function addTreeCommands(
   add("batchPut", writeHandler(group, kinds + EntryKind.batchPut, checkBatchPut));
   add("mkdir", writeHandler(group, kinds + EntryKind.mkdir, checkMkdir));
   add("txn", writeHandler(group, kinds + EntryKind.txn, checkTxns(tree.rules)));
+  if (resolved.joinPuts && kinds === USERS.kinds) {
+    const joined = joinedPutsHandler(group, guard, keeper);
+    table.on(KvCommand.joinedPuts, whileSpace(group, hasSpace, "joinedPuts", tree.rules, joined));
+  }
   add("get", (request, body, start, end) => get(group, tree, request, body, start, end));
   add("batchGet", (request, body, start, end) => {
     const refusal = checkBatchGet(body, start, end);

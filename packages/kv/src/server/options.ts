@@ -19,6 +19,11 @@ export interface KvServerOptions {
    * each write. Default null: the disk decides.
    */
   readonly hasSpace?: (() => boolean) | null;
+  /**
+   * Busy clients may send many puts with one request, `KvCommand.joinedPuts`, which becomes one entry of `EntryKind.batchPut`.
+   * Default false: an `authorize` or interceptor that looks for `KvCommand.put` has to know of it first.
+   */
+  readonly joinPuts?: boolean;
 }
 
 export type ResolvedKvServerOptions = Readonly<Required<KvServerOptions>>;
@@ -29,6 +34,7 @@ export const DEFAULT_KV_SERVER_OPTIONS: ResolvedKvServerOptions = Object.freeze(
   maxWatches: 250_000,
   guard: null,
   hasSpace: null,
+  joinPuts: false,
 });
 
 const LARGEST = {
@@ -48,7 +54,11 @@ export function resolveKvServerOptions(input: KvServerOptions = {}): ResolvedKvS
     maxWatches: input.maxWatches ?? DEFAULT_KV_SERVER_OPTIONS.maxWatches,
     guard: input.guard ?? null,
     hasSpace: input.hasSpace ?? null,
+    joinPuts: input.joinPuts ?? false,
   };
+  if (typeof options.joinPuts !== "boolean") {
+    problems.push(`joinPuts: ${String(options.joinPuts)} is neither true nor false`);
+  }
   for (const name of ["maxListEntries", "maxReplyBytes", "maxWatches"] as const) {
     const value = options[name];
     if (!Number.isSafeInteger(value) || value < 1 || value > LARGEST[name]) {

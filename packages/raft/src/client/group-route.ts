@@ -12,9 +12,20 @@ export class GroupRoute {
   /** Calls that wait for room on the connection to the leader, in the order of their start. */
   readonly backlog: CallQueue = new CallQueue();
   isSearching = false;
+  /** Sends calls that their maker still gathers; null for none. */
+  gathered: (() => void) | null = null;
 
   constructor(groupId: number) {
     this.groupId = groupId;
+  }
+
+  /** What was made before a call leaves before it. */
+  sendGathered(): void {
+    const send = this.gathered;
+    if (send !== null) {
+      this.gathered = null;
+      send();
+    }
   }
 
   /** None of them waits any more. */

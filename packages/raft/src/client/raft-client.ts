@@ -134,11 +134,22 @@ export class RaftClient {
     if (Number.isNaN(timeoutMs)) {
       return Promise.reject(timeIsNoNumber());
     }
+    this.#router.routeOf(groupId).sendGathered();
     if (options?.session === true) {
       const body = encode as Encode<unknown>;
       return this.#sessions.call(command, groupId, body, argument, decode, options);
     }
     return this.#call(command, groupId, encode, argument, decode, options);
+  }
+
+  /**
+   * For who gathers calls to send them as one: `send` runs once, before the next call to the group, whoever makes or gathers it, and
+   * before this client closes. So no later call overtakes them.
+   */
+  beforeNextCall(groupId: number, send: () => void): void {
+    const route = this.#router.routeOf(groupId);
+    route.sendGathered();
+    route.gathered = send;
   }
 
   #call<A, T>(
@@ -260,6 +271,9 @@ export class RaftClient {
 
   /** Fails what is under way and closes every connection. Idempotent. */
   async close(): Promise<void> {
+    for (const route of this.#router.routes()) {
+      route.sendGathered();
+    }
     this.#router.close();
     this.#streams.close();
     this.#watch.close();

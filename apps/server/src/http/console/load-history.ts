@@ -20,10 +20,22 @@ export interface LoadSlot extends Readonly<Record<LoadKind, readonly number[]>> 
   readonly messages: number;
 }
 
-const { batchGet, batchPut, cas, delete: remove, get, list, mkdir, put, range, txn } = KvCommand;
+const {
+  batchGet,
+  batchPut,
+  cas,
+  delete: remove,
+  get,
+  joinedPuts,
+  list,
+  mkdir,
+  put,
+  range,
+  txn,
+} = KvCommand;
 const COMMANDS: Readonly<Record<LoadKind, readonly number[]>> = {
   reads: [get, list, batchGet, range],
-  writes: [put, remove, cas, batchPut, mkdir, txn, SESSION_CALL],
+  writes: [put, remove, cas, batchPut, joinedPuts, mkdir, txn, SESSION_CALL],
   produced: [MqCommand.produce],
 };
 const KINDS: ReadonlyMap<number, LoadKind> = new Map(

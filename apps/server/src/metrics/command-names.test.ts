@@ -1,0 +1,15 @@
+import { directoryCommand, KvCommand } from "@dt/kv";
+import { expect, test } from "vitest";
+import { commandName } from "./command-names.ts";
+
+test("each command of the two trees has its own name", () => {
+  const { put, watch, txn, range, lease, joinedPuts } = KvCommand;
+  expect(
+    [put, watch, txn, range, lease].map((command) => commandName(directoryCommand(command))),
+  ).toEqual(["put", "watch", "txn", "range", "lease"].map((name) => `directory.${name}`));
+  expect(commandName(joinedPuts)).toBe("kv.joinedPuts");
+});
+
+test("a command that nobody knows is called by its number", () => {
+  expect(commandName(81)).toBe("81");
+});

@@ -1,0 +1,136 @@
+// Hot path: per request of a busy client. Bench: dt bench kv. No promises.
+import { ByteWriter } from "@dt/codec";
+import { failRequest } from "@dt/raft";
+import type { Proposal, RaftError } from "@dt/raft";
+import type { Handler, IncomingRequest } from "@dt/rpc";
+import { BatchPutWalk } from "../command/batch-put.ts";
+import { encodeJoinedReply, MAX_JOINED_BYTES } from "../command/joined-puts.ts";
+import type { RefusedPut } from "../command/joined-puts.ts";
+import { KEY_LENGTH_BYTES } from "../command/key-field.ts";
+import { EntryKind, JOINED_PUTS_LEVEL } from "../command/numbers.ts";
+import type { QuotaKeeper } from "../quota/quota-keeper.ts";
+import { Refusal } from "../refusal.ts";
+import type { KvResult } from "../state-machine.ts";
+import { keyStart, readKey } from "../store/byte-key.ts";
+import type { GroupHandle } from "./group-handle.ts";
+import { leads } from "./growth.ts";
+import type { KvGuard } from "./guard.ts";
+import { refuse } from "./refuse.ts";
+
+/** For each put of a request; null for one that may be stored. */
+type Verdicts = readonly (RefusedPut | null)[];
+
+const DENIED: RefusedPut = { refusal: Refusal.denied, reason: "" };
+
+/** Judges each put of a request as if it had come alone, and proposes those that pass as one batch. */
+export function joinedPutsHandler(
+  group: GroupHandle,
+  guard: KvGuard | null,
+  keeper: QuotaKeeper,
+): Handler {
+  return (request, body, start, end) => {
+    const walk = new BatchPutWalk(body, start, end);
+    const refusal = walk.check();
+    if (refusal !== 0) {
+      refuse(request, refusal);
+      return;
+    }
+    if (walk.count === 0) {
+      answerQuestion(group, request);
+      return;
+    }
+    const verdicts = guard === null ? null : judge(group, guard, keeper, request, body, walk);
+    const proposal = new JoinedProposal(request, verdicts);
+    if (verdicts === null) {
+      group.propose(EntryKind.batchPut, body, start, end, proposal);
+    } else if (verdicts.includes(null)) {
+      const { buf, pos } = withoutRefused(body, start, end, verdicts);
+      group.propose(EntryKind.batchPut, buf, 0, pos, proposal);
+    } else {
+      proposal.succeed([]);
+    }
+  };
+}
+
+/** Yes only where no request will be refused for being joined: every member knows them, and each fits into an entry. */
+function answerQuestion(group: GroupHandle, request: IncomingRequest): void {
+  const isKnown = (group.status?.().level ?? JOINED_PUTS_LEVEL) >= JOINED_PUTS_LEVEL;
+  if (isKnown && (group.options?.maxEntryBytes ?? Infinity) >= MAX_JOINED_BYTES) {
+    request.reply(encodeJoinedReply, []);
+  } else {
+    refuse(request, Refusal.unknownCommand);
+  }
+}
+
+/** By rights, then by quotas. Null when all may be stored. */
+function judge(
+  group: GroupHandle,
+  guard: KvGuard,
+  keeper: QuotaKeeper,
+  request: IncomingRequest,
+  body: Buffer,
+  walk: BatchPutWalk,
+): Verdicts | null {
+  const quotas = guard.quotas(request.groupId);
+  const isLimited = quotas.length > 0 && leads(group);
+  if (!guard.isOn && !isLimited) {
+    return null;
+  }
+  const verdicts: (RefusedPut | null)[] = [];
+  while (walk.next()) {
+    const { keyEnd, valueStart, valueEnd } = walk;
+    const keyFrom = keyStart(body, walk.keyStart, keyEnd);
+    let verdict: RefusedPut | null = null;
+    if (
+      guard.isOn &&
+      !guard.allows(request, "write", body.toString("utf8", keyFrom, keyEnd), false)
+    ) {
+      verdict = DENIED;
+    } else if (isLimited && keeper.begin(quotas)) {
+      keeper.plan(readKey(body, keyFrom, keyEnd), valueEnd - valueStart);
+      const reason = keeper.exceeded?.describe();
+      verdict = reason === undefined ? null : { refusal: Refusal.quota, reason };
+    }
+    verdicts.push(verdict);
+  }
+  return verdicts.every((verdict) => verdict === null) ? null : verdicts;
+}
+
+function withoutRefused(body: Buffer, start: number, end: number, verdicts: Verdicts): ByteWriter {
+  const writer = new ByteWriter(end - start);
+  writer.u16(verdicts.filter((verdict) => verdict === null).length);
+  const walk = new BatchPutWalk(body, start, end);
+  for (const verdict of verdicts) {
+    walk.next();
+    if (verdict === null) {
+      writer.range(body, walk.keyStart - KEY_LENGTH_BYTES, walk.valueEnd);
+    }
+  }
+  return writer;
+}
+
+/** Answers with what became of each put: those that were left out of the entry, and the others. */
+class JoinedProposal implements Proposal<KvResult> {
+  readonly #request: IncomingRequest;
+  readonly #verdicts: Verdicts | null;
+
+  constructor(request: IncomingRequest, verdicts: Verdicts | null) {
+    this.#request = request;
+    this.#verdicts = verdicts;
+  }
+
+  succeed(result: KvResult): void {
+    if (typeof result === "number") {
+      refuse(this.#request, result as Refusal);
+      return;
+    }
+    const applied = result as readonly number[];
+    let next = 0;
+    const outcomes = this.#verdicts?.map((verdict) => verdict ?? (applied[next++] as number));
+    this.#request.reply(encodeJoinedReply, outcomes ?? applied);
+  }
+
+  fail(error: RaftError): void {
+    failRequest(this.#request, error);
+  }
+}

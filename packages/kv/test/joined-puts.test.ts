@@ -1,0 +1,286 @@
+import { setImmediate } from "node:timers/promises";
+import { RaftClient } from "@dt/raft";
+import type { GroupOptions } from "@dt/raft";
+import { CommandTable } from "@dt/rpc";
+import { expect, onTestFinished, test, vi } from "vitest";
+import type { KvChannel } from "../src/client/channel.ts";
+import type { KvClientOptions } from "../src/client/client-options.ts";
+import { KvClient } from "../src/client/kv-client.ts";
+import { encodeBatchPut } from "../src/command/batch-put.ts";
+import { decodeJoinedReply } from "../src/command/joined-puts.ts";
+import { KvCommand } from "../src/command/numbers.ts";
+import type { KvError } from "../src/errors.ts";
+import type { KvGuard } from "../src/server/guard.ts";
+import { addKvCommands } from "../src/server/kv-commands.ts";
+import type { KvServerOptions } from "../src/server/options.ts";
+import { HeldGroup } from "./held-group.ts";
+import { GROUP_ID, startKvCluster } from "./kv-cluster.ts";
+import type { KvCluster } from "./kv-cluster.ts";
+
+const { put, joinedPuts, delete: remove } = KvCommand;
+/** In place of a command: joined puts without any, which ask whether the group takes them. */
+const QUESTION = -1;
+
+const QUOTAS = [{ prefix: "full", maxKeys: 0, maxBytes: null }];
+const GUARD: KvGuard = {
+  isOn: true,
+  allows: (_request, _right, key) => !key.startsWith("theirs"),
+  quotas: () => QUOTAS,
+  onChange: new Set(),
+};
+
+interface Counted {
+  readonly kv: KvClient;
+  /** The commands that were sent, in their order. */
+  readonly sent: number[];
+}
+
+async function startCluster(
+  server: KvServerOptions = {},
+  group: GroupOptions = {},
+  nodes = 1,
+): Promise<KvCluster> {
+  const cluster = await startKvCluster(nodes, group, { joinPuts: true, ...server });
+  onTestFinished(() => cluster.close());
+  return cluster;
+}
+
+function counted(raft: RaftClient, options: Partial<KvClientOptions> = {}): Counted {
+  const sent: number[] = [];
+  const channel: KvChannel = {
+    call(command, groupId, encode, argument, ...rest) {
+      const isQuestion = Array.isArray(argument) && argument.length === 0;
+      const answer = raft.call(command, groupId, encode, argument, ...rest);
+      sent.push(isQuestion ? QUESTION : command);
+      return answer;
+    },
+    beforeNextCall: (groupId, send) => raft.beforeNextCall(groupId, send),
+  };
+  return { kv: new KvClient(channel, { groupId: GROUP_ID, ...options }), sent };
+}
+
+function burst(kv: KvClient, count: number): Promise<number[]> {
+  return Promise.all(Array.from({ length: count }, (_, i) => kv.put(`k${i}`, "v")));
+}
+
+/** A client that the group has said yes to, after a turn with several puts. */
+async function busy(raft: RaftClient): Promise<Counted> {
+  const client = counted(raft);
+  await vi.waitFor(async () => {
+    await burst(client.kv, 3);
+    expect(client.sent).toContain(joinedPuts);
+  }, 20_000);
+  client.sent.length = 0;
+  return client;
+}
+
+/** The revision, or all that the error says. */
+function outcomes(calls: readonly Promise<unknown>[]): Promise<unknown[]> {
+  const facts = ({ name, code, message, mayHaveExecuted }: KvError): unknown => ({
+    name,
+    code,
+    message,
+    mayHaveExecuted,
+  });
+  return Promise.all(calls.map((call) => call.catch(facts)));
+}
+
+test("puts of one turn go with one request, and each has its own revision", async () => {
+  const { kv, sent } = await busy((await startCluster()).client);
+  const before = kv.seenRevision;
+  const revisions = await burst(kv, 100);
+  expect(revisions).toEqual(revisions.map((_, i) => before + 1 + i));
+  expect(sent).toEqual([joinedPuts]);
+  expect(kv.seenRevision).toBe(before + 100);
+  expect((await kv.get("k42"))?.modRevision).toBe(revisions[42]);
+});
+
+test("a client that makes one put at a time sends each at once, and asks nothing", async () => {
+  const { kv, sent } = counted((await startCluster()).client);
+  await kv.put("a", "");
+  const second = kv.put("b", "");
+  expect(sent).toEqual([put, put]);
+  await second;
+});
+
+test("many and large ones go with several requests", async () => {
+  const { kv, sent } = await busy((await startCluster()).client);
+  const before = kv.seenRevision;
+  const small = Array.from({ length: 300 }, (_, i) => kv.put(`small-${i}`, "v"));
+  const large = Array.from({ length: 2 }, (_, i) => kv.put(`large-${i}`, Buffer.alloc(40_000)));
+  const revisions = await Promise.all([...small, ...large]);
+  expect(revisions).toEqual(revisions.map((_, i) => before + 1 + i));
+  expect(sent).toEqual([joinedPuts, joinedPuts, joinedPuts, put, put]);
+});
+
+test("the largest request fits into the smallest entries that a group says yes with", async () => {
+  const { kv, sent } = await busy((await startCluster({}, { maxEntryBytes: 100 << 10 })).client);
+  await Promise.all(Array.from({ length: 128 }, () => kv.put("€", "€".repeat(255))));
+  expect(sent).toEqual([joinedPuts]);
+});
+
+test("no later call overtakes them, of this client or of another one on the same channel", async () => {
+  const { client: raft } = await startCluster();
+  const [one, other] = [await busy(raft), await busy(raft)];
+  const revisions = await Promise.all([
+    one.kv.put("a", "1"),
+    one.kv.put("b", "1"),
+    other.kv.delete("a"),
+    one.kv.put("a", "2"),
+    one.kv.put("b", "2"),
+    other.kv.put("a", "3"),
+    other.kv.put("b", "3"),
+    one.kv.put("a", "4", { timeoutMs: 20_000 }),
+  ]);
+  expect(revisions).toEqual(revisions.map((_, i) => revisions[0] + i));
+  expect(one.sent).toEqual([joinedPuts, joinedPuts, put]);
+  expect(other.sent).toEqual([remove, joinedPuts]);
+});
+
+test("those that wait leave before the channel closes", async () => {
+  const { client: raft } = await startCluster();
+  const { kv, sent } = await busy(raft);
+  const calls = outcomes([kv.put("a", ""), kv.put("b", "")]);
+  const closed = raft.close();
+  expect(sent).toEqual([joinedPuts]);
+  await Promise.all([closed, calls]);
+});
+
+test("each ends as it does alone, whatever refuses it, and the others keep their order", async () => {
+  const keys = ["a", "theirs", "a/below", "b//c", "full/x", "dir/x", "dir", "theirs//", "a"];
+  const ends = async (isJoined: boolean): Promise<unknown[]> => {
+    const { client: raft } = await startCluster({ guard: GUARD });
+    const joining = await busy(raft);
+    const { kv, sent } = isJoined ? joining : counted(raft, { joinPuts: false });
+    const before = joining.kv.seenRevision;
+    const calls = [...keys.map((key) => kv.put(key, "v")), kv.delete("a")];
+    const all = await outcomes(calls.map(async (call) => (await call) - before));
+    expect(sent).toEqual([...(isJoined ? [joinedPuts] : keys.map(() => put)), remove]);
+    return all;
+  };
+  const joined = await ends(true);
+  expect(joined).toEqual(await ends(false));
+  expect(joined).toMatchObject([
+    1,
+    { code: "DT_KV_DENIED" },
+    { code: "DT_KV_PARENT_IS_VALUE" },
+    { code: "DT_KV_KEY_EMPTY_SEGMENT" },
+    { code: "DT_KV_QUOTA", message: expect.stringContaining("may have 0 keys") },
+    2,
+    { code: "DT_KV_IS_DIRECTORY" },
+    { code: "DT_KV_DENIED" },
+    3,
+    4,
+  ]);
+});
+
+test("all of them may be forbidden", async () => {
+  const { kv } = await busy((await startCluster({ guard: GUARD })).client);
+  const denied = { code: "DT_KV_DENIED" };
+  const calls = [kv.put("theirs/a", ""), kv.put("theirs/b", "")];
+  expect(await outcomes(calls)).toMatchObject([denied, denied]);
+});
+
+test("what the group refuses as a whole is not sent again, and each error names its own key", async () => {
+  let hasSpace = true;
+  const { client: raft } = await startCluster({ hasSpace: () => hasSpace });
+  const { kv, sent } = await busy(raft);
+  hasSpace = false;
+  const joined = await outcomes([kv.put("a", ""), kv.put("$&", "")]);
+  expect(sent).toEqual([joinedPuts]);
+  const alone = counted(raft, { joinPuts: false }).kv;
+  expect(joined).toEqual(await outcomes([alone.put("a", ""), alone.put("$&", "")]));
+  expect(joined[1]).toMatchObject({ code: "DT_RAFT_NO_SPACE", mayHaveExecuted: false });
+});
+
+test("they are not sent again where nobody knows whether they were carried out", async () => {
+  const cluster = await startCluster();
+  const { kv, sent } = await busy(cluster.client);
+  const [table] = cluster.commands;
+  table?.off(joinedPuts);
+  table?.on(joinedPuts, () => void cluster.closeLeader());
+  const unknown = { code: "DT_RAFT_OUTCOME_UNKNOWN", mayHaveExecuted: true };
+  expect(await outcomes([kv.put("a", ""), kv.put("b", "")])).toMatchObject([unknown, unknown]);
+  expect(sent).toEqual([joinedPuts]);
+});
+
+test("they go on at the next leader", async () => {
+  const cluster = await startCluster({}, {}, 3);
+  const { kv, sent } = await busy(cluster.client);
+  const before = kv.seenRevision;
+  await cluster.closeLeader();
+  await kv.get("k0");
+  expect(await burst(kv, 3)).toEqual([before + 1, before + 2, before + 3]);
+  expect(sent.at(-1)).toBe(joinedPuts);
+});
+
+test.each([
+  ["the server's program has not asked for it", { joinPuts: false }, {}],
+  ["entries are small", {}, { maxEntryBytes: 1000 }],
+])("each is a request of its own where %s", async (_, server, group) => {
+  const { kv, sent } = counted((await startCluster(server, group)).client);
+  for (let i = 0; i < 5; i++) {
+    await burst(kv, 10);
+  }
+  expect(new Set(sent)).toEqual(new Set([put, QUESTION]));
+});
+
+test("a group says yes once all its members know joined puts", async () => {
+  const cluster = await startCluster();
+  let level = 0;
+  const group = Object.assign(new HeldGroup(), { status: () => ({ level }) });
+  const table = new CommandTable();
+  addKvCommands(table, group, group.stateMachine, { joinPuts: true });
+  cluster.commands[0]?.off(joinedPuts);
+  cluster.commands[0]?.on(joinedPuts, (...given) => table.find(joinedPuts)?.(...given));
+  const ask = (): Promise<unknown> =>
+    cluster.client.call(joinedPuts, GROUP_ID, encodeBatchPut, [], decodeJoinedReply);
+  await expect(ask()).rejects.toMatchObject({ remoteCode: "DT_KV_UNKNOWN_COMMAND" });
+  level = 1;
+  expect(await ask()).toEqual([]);
+});
+
+test("a client goes on one by one while the group's entries are small, and joins again after it", async () => {
+  const cluster = await startCluster();
+  const { kv, sent } = await busy(cluster.client);
+  await cluster.update({ maxEntryBytes: 1000 });
+  const large = (): Promise<number[]> =>
+    Promise.all(["a", "b"].map((key) => kv.put(key, "x".repeat(600))));
+  await large();
+  await large();
+  expect(sent.filter((command) => command !== QUESTION)).toEqual([joinedPuts, put, put, put, put]);
+  await cluster.update({ maxEntryBytes: 1 << 20 });
+  await vi.waitFor(async () => {
+    await large();
+    expect(sent.at(-1)).toBe(joinedPuts);
+  }, 20_000);
+});
+
+test.each([{ session: true }, { joinPuts: false }])(
+  "a client with %o asks nothing",
+  async (options) => {
+    const { kv, sent } = counted((await startCluster()).client, options);
+    await burst(kv, 5);
+    await setImmediate();
+    expect(new Set(sent)).toEqual(new Set([put]));
+  },
+);
+
+test("a session takes no joined puts", async () => {
+  const raft = new RaftClient({ endpoints: (await startCluster()).addresses });
+  onTestFinished(() => raft.close());
+  const options = { groupId: GROUP_ID, joinPuts: true, session: true };
+  expect(() => new KvClient(raft, options)).toThrow("joinPuts: a session");
+});
+
+test("a body that is no batch is refused", async () => {
+  const { client: raft } = await startCluster({ guard: GUARD });
+  const call = raft.call(
+    joinedPuts,
+    GROUP_ID,
+    (writer) => writer.u32(0x1_0005),
+    null,
+    decodeJoinedReply,
+  );
+  await expect(call).rejects.toMatchObject({ remoteCode: "DT_KV_REQUEST_MALFORMED" });
+});
