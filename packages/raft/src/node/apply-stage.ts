@@ -8,7 +8,12 @@ import type { ProposalQueue } from "./proposal-queue.ts";
 import type { SessionStage } from "./sessions/session-stage.ts";
 import type { StateMachine } from "./state-machine.ts";
 
-/** Entries applied in one turn, so that a long catch-up leaves the loop to messages and ticks. */
+/**
+ * A turn applies a quarter of what is committed, within these limits. Meanwhile the first answers leave and the next writes reach
+ * the disk; applied at once, the calls of a busy client go round as one lump, for which client, disk and server wait in turn.
+ */
+const TURN_PART = 1 / 4;
+const MIN_TURN_BYTES = 256 << 10;
 const MAX_TURN_BYTES = 8 << 20;
 /** Entries fetched from the log at once when memory does not hold them. */
 const READ_BYTES = 1 << 20;
@@ -51,6 +56,8 @@ export class ApplyStage<R> {
   timestampMs = 0;
   /** Bytes of the entries applied since the start. */
   appliedBytes = 0;
+  /** Size of an entry, as of the last batch that was applied. */
+  #entryBytes = 0;
   #isFetching = false;
   #fetched: readonly EntryBatch[] | null = null;
   #failed = false;
@@ -99,31 +106,31 @@ export class ApplyStage<R> {
     return this.#cursor.level;
   }
 
-  /** Applies what is committed and at hand; returns true when it stopped only to let others run. */
-  run(): boolean {
-    let bytes = 0;
-    if (this.#core.isStateMissing) {
+  /** Applies what is committed and at hand, or the next part of it; returns true when it stopped only to let others run. */
+  run(isHurried: boolean = false): boolean {
+    const core = this.#core;
+    if (this.#failed || this.#isFetching || core.isStateMissing) {
       return false;
     }
-    while (!this.#failed && !this.#isFetching && this.#appliedIndex < this.#core.commitIndex) {
-      if (bytes >= MAX_TURN_BYTES) {
-        return true;
-      }
-      const fetched = this.#takeFetched();
-      const batches = fetched ?? this.#tailBatches();
-      if (batches === null) {
-        this.#fetch();
+    const fetched = this.#takeFetched();
+    if (fetched !== null) {
+      if (!this.#applyAll(fetched)) {
         return false;
       }
-      for (const batch of batches) {
-        if (!this.#apply(batch)) {
-          return false;
-        }
-        bytes += batch.bytes.length;
-      }
-      fetched?.forEach(releaseBatch);
+      fetched.forEach(releaseBatch);
     }
-    return false;
+    const count = core.commitIndex - this.#appliedIndex;
+    if (count <= 0) {
+      return false;
+    }
+    const partBytes = Math.max(MIN_TURN_BYTES, count * this.#entryBytes * TURN_PART);
+    const maxBytes = isHurried ? MAX_TURN_BYTES : Math.min(partBytes, MAX_TURN_BYTES);
+    const batches = core.tailBatches(this.#appliedIndex + 1, core.commitIndex, maxBytes);
+    if (batches === null) {
+      this.#fetch();
+      return false;
+    }
+    return this.#applyAll(batches) && this.#appliedIndex < core.commitIndex;
   }
 
   /** What was read from the log for now; null for none. */
@@ -131,10 +138,6 @@ export class ApplyStage<R> {
     const fetched = this.#fetched;
     this.#fetched = null;
     return fetched?.[0]?.firstIndex === this.#appliedIndex + 1 ? fetched : null;
-  }
-
-  #tailBatches(): readonly EntryBatch[] | null {
-    return this.#core.tailBatches(this.#appliedIndex + 1, this.#core.commitIndex, MAX_TURN_BYTES);
   }
 
   /** What memory has dropped is on this disk; the commit index may be ahead of it. */
@@ -155,6 +158,15 @@ export class ApplyStage<R> {
         }
       },
     );
+  }
+
+  #applyAll(batches: readonly EntryBatch[]): boolean {
+    for (const batch of batches) {
+      if (!this.#apply(batch)) {
+        return false;
+      }
+    }
+    return true;
   }
 
   #apply(batch: EntryBatch): boolean {
@@ -186,6 +198,7 @@ export class ApplyStage<R> {
     this.appliedTerm = batch.term;
     this.appliedChain = batch.chain;
     this.appliedBytes += batch.bytes.length;
+    this.#entryBytes = Math.trunc(batch.bytes.length / (batch.lastIndex - batch.firstIndex + 1));
     if (cursor.count > 0) {
       this.timestampMs = cursor.timestampMs;
     }

@@ -298,13 +298,13 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
       const output = core.take();
       if (output.leadershipLost) {
         // Whose entry is committed already gets its answer.
-        this.#apply(nowMs, wallMs);
+        this.#apply(nowMs, wallMs, true);
         proposals.loseLeadership(wasTransferring, nowMs);
       }
       this.#carryOut(output);
     }
     carrier.endTurn();
-    this.#apply(nowMs, wallMs);
+    this.#apply(nowMs, wallMs, false);
     if (reads.queue.count > 0 && (core.isRemoved || core.isForsaken(nowMs))) {
       // What they wait for is applied elsewhere, and not here any more.
       reads.queue.failAll(standing.notLeader);
@@ -406,10 +406,11 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
     }
   }
 
-  #apply(nowMs: number, wallMs: number): void {
+  #apply(nowMs: number, wallMs: number, isHurried: boolean): void {
     const { applies, core, reads } = this.#parts;
     const before = applies.appliedIndex;
-    const hasMore = this.#times === null ? applies.run() : this.#times.run(applies);
+    const hasMore =
+      this.#times === null ? applies.run(isHurried) : this.#times.run(applies, isHurried);
     const index = applies.appliedIndex;
     if (index > before) {
       core.step({ kind: InputKind.applied, index }, nowMs, wallMs);

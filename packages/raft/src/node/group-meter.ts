@@ -55,13 +55,13 @@ export class TurnTimes {
   }
 
   /** As `applies.run`. */
-  run(applies: Pick<ApplyStage<never>, "appliedIndex" | "run">): boolean {
+  run(applies: Pick<ApplyStage<never>, "appliedIndex" | "run">, isHurried = false): boolean {
     const { appliedIndex } = applies;
     if (appliedIndex >= this.#core.commitIndex) {
-      return applies.run();
+      return applies.run(isHurried);
     }
     const startedMs = this.#nowMs();
-    const hasMore = applies.run();
+    const hasMore = applies.run(isHurried);
     if (applies.appliedIndex > appliedIndex) {
       this.#meter.applied(this.#groupId, this.#nowMs() - startedMs);
     }

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { type Message, MessageKind } from "../../src/core/message.ts";
 import type { EntryCursor } from "../../src/node/entry-cursor.ts";
 import { GroupCluster } from "./group-cluster.ts";
 
@@ -30,4 +31,44 @@ test("a long way of committed entries is applied in parts, between which everyth
   await cluster.runUntil("the writes", () => writes.every(({ text }) => text !== "waits"));
   expect(writes.at(-1)?.text).toBe(`result ${ENTRIES}`);
   expect(most).toBeLessThan(ENTRIES / 2);
+});
+
+test("of a megabyte that is committed at once, the first writes are answered before the last are applied", async () => {
+  const cluster = new GroupCluster(1);
+  await cluster.start();
+  const { group, machine } = await cluster.leader();
+  const writes = Array.from({ length: 32 }, () => cluster.propose(group, "x".repeat(32_000)));
+  const answered = new Set<number>();
+  const apply = machine.applyBatch.bind(machine);
+  machine.applyBatch = (entries: EntryCursor, results: number[]): void => {
+    cluster.clock.defer(() => answered.add(writes.filter(({ text }) => text !== "waits").length));
+    apply(entries, results);
+  };
+  await cluster.runUntil("the writes", () => writes.every(({ text }) => text !== "waits"));
+  expect([...answered]).toEqual([8, 16, 24, 32]);
+});
+
+test("a leader that loses its place in the turn that commits many writes answers all of them", async () => {
+  const cluster = new GroupCluster(3);
+  await cluster.start();
+  const { group } = await cluster.leader();
+  await cluster.run(100);
+  const acks: Message[] = [];
+  cluster.onWay = (message) => {
+    if (message.kind === MessageKind.appendReply) {
+      acks[0] = message;
+    }
+    return message.kind === MessageKind.append ? message : null;
+  };
+  const writes = Array.from({ length: 20 }, () => cluster.propose(group, "x".repeat(100_000)));
+  await cluster.run(100);
+  expect(writes.map(({ text }) => text)).toEqual(writes.map(() => "waits"));
+  // In place of the next two answers: the last acknowledgement, and word of a higher term.
+  const late = acks.flatMap((ack) => [ack, { ...ack, term: ack.term + 1 }]);
+  cluster.onWay = (message) =>
+    message.kind === MessageKind.heartbeatReply || message.kind === MessageKind.appendReply
+      ? (late.shift() ?? null)
+      : message;
+  await cluster.runUntil("the end of its leadership", () => group.status().role !== "leader");
+  expect(writes.map(({ text }) => text)).toEqual(writes.map((_, i) => `result ${i + 1}`));
 });
