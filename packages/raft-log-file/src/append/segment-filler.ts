@@ -10,6 +10,8 @@ export const FILL_CHUNK_BYTES = 256 << 10;
  * zeros would take more than the half, and writing into space that is not allocated yet costs them little.
  */
 const BUSY_FLUSH_BYTES = 64 << 10;
+/** A large flush counts for so many after it: under load a small one begins each burst, while the rest of it gathers. */
+const BUSY_FLUSHES = 8;
 /** Nothing is filled before this part of a segment is used: of many logs, most may hold little for ever. */
 const FIRST_USED_PART = 1 / 2048;
 const ZEROS: Buffer = Buffer.alloc(FILL_CHUNK_BYTES);
@@ -51,7 +53,8 @@ export class SegmentFiller {
   #next: FilledFile | null = null;
   #filling: FilledFile | null = null;
   #usedBytes = 0;
-  #isBusy = false;
+  /** Flushes until filling goes on. */
+  #busyFlushes = 0;
   #isNextWanted = false;
   /** There is a file to make the next segment of. */
   #hasSpare = false;
@@ -86,7 +89,8 @@ export class SegmentFiller {
   /** Tells how far the current segment is used after a flush of this size. */
   advance(usedBytes: number, flushBytes: number): void {
     this.#usedBytes = usedBytes;
-    this.#isBusy = flushBytes > BUSY_FLUSH_BYTES;
+    this.#busyFlushes =
+      flushBytes > BUSY_FLUSH_BYTES ? BUSY_FLUSHES : Math.max(0, this.#busyFlushes - 1);
     this.#failure = null;
     this.#pump();
   }
@@ -171,15 +175,16 @@ export class SegmentFiller {
       return;
     }
     const current = this.#current;
+    const isBusy = this.#busyFlushes > 0;
     // With the next one taken, the current segment's name may soon be that of another file.
-    const mayFillCurrent = !this.#isBusy && !this.#isTaken && current !== null;
+    const mayFillCurrent = !isBusy && !this.#isTaken && current !== null;
     if (mayFillCurrent && current.filledBytes < this.#currentGoal()) {
       void this.#fill(current);
     } else if (!this.#isTaken && this.#next === null) {
       if (this.#isNextWanted || this.#nextGoal() > 0) {
         this.#create();
       }
-    } else if (!this.#isBusy && this.#next !== null && this.#next.filledBytes < this.#nextGoal()) {
+    } else if (!isBusy && this.#next !== null && this.#next.filledBytes < this.#nextGoal()) {
       void this.#fill(this.#next);
     }
   }
@@ -239,7 +244,7 @@ export class SegmentFiller {
       zeros = await this.#fileSystem.open(target.path, "write");
     } catch {
       // Nothing was written, and flushes do without zeros: the next one has it tried again.
-      this.#isBusy = true;
+      this.#busyFlushes = 1;
       this.#ended(null, false);
       return;
     }
