@@ -62,7 +62,11 @@ export class GroupsCluster {
     this.#servers = servers;
     const client = new RaftClient({ endpoints: members });
     this.#client = client;
-    this.trees = Array.from({ length: groups }, (_, i) => new KvClient(client, { groupId: i + 1 }));
+    // The servers get the same requests, however many groups share them.
+    this.trees = Array.from(
+      { length: groups },
+      (_, i) => new KvClient(client, { groupId: i + 1, joinPuts: false }),
+    );
   }
 
   get pids(): number[] {

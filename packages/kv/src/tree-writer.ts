@@ -12,8 +12,9 @@ import { readRequest } from "./command/request-reader.ts";
 import { readTxns } from "./command/txn-fields.ts";
 import { writeLease } from "./lease-writer.ts";
 import { Refusal } from "./refusal.ts";
-import { checkKey, keyStart, readKey } from "./store/byte-key.ts";
+import { checkKey, isKeyAt, keyStart, readKey } from "./store/byte-key.ts";
 import { DirectoryNode } from "./store/node.ts";
+import type { Node } from "./store/node.ts";
 import { PREFETCH_KEYS, PREFETCH_MIN_NODES } from "./store/prefetch.ts";
 import { FIRST_MAX_VALUE_BYTES, MAX_VALUE_BYTES } from "./store/record.ts";
 import type { Tree } from "./store/tree.ts";
@@ -28,12 +29,17 @@ export type KvResult = number | CasResult | readonly number[] | Buffer;
 
 /** Of the keys that are fetched ahead. */
 const bounds = new Int32Array(2 * PREFETCH_KEYS);
+const NO_NODES: readonly (Node | null)[] = [];
 
 /** Carries out entries on one tree. What cannot be carried out is refused by a result and changes nothing. */
 export class TreeWriter {
   readonly tree: Tree;
   /** Of the entry that is being carried out. */
   #maxValueBytes: number = MAX_VALUE_BYTES;
+  /** What the next puts will probably find, from `#aheadAt` on, in the tree as of `#aheadEra`. */
+  #ahead = NO_NODES;
+  #aheadAt = 0;
+  #aheadEra = 0;
 
   constructor(tree: Tree) {
     this.tree = tree;
@@ -89,7 +95,7 @@ export class TreeWriter {
       bounds[i + 1] = keyEnd;
     }
     if (count > 1) {
-      this.tree.prefetch(buf, bounds, count);
+      this.#prefetch(buf, count);
     }
     return count;
   }
@@ -151,7 +157,7 @@ export class TreeWriter {
       return Refusal.valueTooLarge;
     }
     const keyFrom = keyStart(buf, keyFieldStart, keyEnd);
-    const node = this.tree.findAt(buf, keyFrom, keyEnd);
+    const node = this.#find(buf, keyFrom, keyEnd);
     if (node === null) {
       // A key that is there has been checked when it was created.
       const refusal = checkKey(buf, keyFrom, keyEnd);
@@ -248,7 +254,26 @@ export class TreeWriter {
       bounds[2 * count] = keyStart(buf, walk.keyStart, walk.keyEnd);
       bounds[2 * count + 1] = walk.keyEnd;
     }
-    this.tree.prefetch(buf, bounds, count);
+    this.#prefetch(buf, count);
+  }
+
+  #prefetch(buf: Buffer, count: number): void {
+    this.#ahead = this.tree.prefetch(buf, bounds, count);
+    this.#aheadAt = 0;
+    this.#aheadEra = this.tree.era;
+  }
+
+  /** The node of the next put. One that was fetched ahead is checked, and need not be searched for again. */
+  #find(buf: Buffer, start: number, end: number): Node | null {
+    const ahead = this.#ahead;
+    const isAhead = ahead.length > 0 && this.#aheadEra === this.tree.era;
+    const node = isAhead ? (ahead[this.#aheadAt++] as Node | null) : null;
+    if (!isAhead || this.#aheadAt === ahead.length) {
+      this.#ahead = NO_NODES;
+    }
+    return node !== null && node.isInTree && isKeyAt(node.key, buf, start, end)
+      ? node
+      : this.tree.findAt(buf, start, end);
   }
 }
 

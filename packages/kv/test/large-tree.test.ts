@@ -6,6 +6,7 @@ import { encodeDelete } from "../src/command/delete.ts";
 import { EntryKind } from "../src/command/numbers.ts";
 import { encodePut } from "../src/command/put.ts";
 import { type KvResult, KvStateMachine } from "../src/state-machine.ts";
+import { toByteKey } from "../src/store/byte-key.ts";
 import { PREFETCH_MIN_NODES } from "../src/store/prefetch.ts";
 import { payload } from "./payload.ts";
 
@@ -73,4 +74,55 @@ test("a large tree, which fetches ahead what puts need, ends as one does that ta
   expect(prefetch.mock.calls.length).toBeGreaterThan(200);
   expect(results).toEqual(stateMachine.plainResults);
   expect(stateMachine.digest()).toEqual(stateMachine.plain.digest());
+});
+
+function filled(value: string): KvStateMachine {
+  const stateMachine = new KvStateMachine();
+  for (let i = 0; i < KEYS; i++) {
+    applyOne(stateMachine, EntryKind.put, payload(encodePut, { key: `d/${i}`, value }));
+  }
+  return stateMachine;
+}
+
+function applyOne(stateMachine: KvStateMachine, kind: number, body: Buffer): KvResult {
+  return stateMachine.apply(kind, body, 0, body.length, 0);
+}
+
+test.each<[string, (stateMachine: KvStateMachine) => unknown, string]>([
+  ["the put is of another key", () => null, "d/2"],
+  [
+    "its key is deleted",
+    (stateMachine) =>
+      applyOne(
+        stateMachine,
+        EntryKind.delete,
+        payload(encodeDelete, { key: "d/1", isRecursive: false }),
+      ),
+    "d/1",
+  ],
+  ["a snapshot replaces the tree", ({ tree }) => tree.takeOver(filled("other").tree), "d/1"],
+])("a node that was fetched ahead is not written when %s", (_, meanwhile, key) => {
+  const stateMachine = filled("old");
+  const buf = payload(encodePut, { key: "d/1", value: "old" });
+  let left = 1;
+  const lookAhead = (bounds: Int32Array): number => {
+    bounds.set([0, buf.length, 0, buf.length]);
+    return 2;
+  };
+  const first = {
+    bizType: EntryKind.put,
+    buf,
+    start: 0,
+    end: buf.length,
+    timestampMs: 0,
+    level: 0,
+  };
+  // It has seen two puts, and hands out only the first one.
+  stateMachine.applyBatch(
+    { ...first, lookAhead, next: () => left-- > 0 } as unknown as EntryCursor,
+    [],
+  );
+  meanwhile(stateMachine);
+  const revision = applyOne(stateMachine, EntryKind.put, payload(encodePut, { key, value: "new" }));
+  expect(stateMachine.tree.find(toByteKey(key))?.modRevision).toBe(revision);
 });

@@ -22,7 +22,10 @@ export function encodeBatchPut(writer: ByteWriter, puts: readonly PutRequest[]):
     const at = writer.pos;
     writer.u32(0);
     writeValueInput(writer, value);
-    writer.buf.writeUInt32BE(writer.pos - at - VALUE_LENGTH_BYTES, at);
+    const end = writer.pos;
+    writer.pos = at;
+    writer.u32(end - at - VALUE_LENGTH_BYTES);
+    writer.pos = end;
   }
 }
 
@@ -73,15 +76,27 @@ export class BatchPutWalk {
     if (left < ITEM_HEADER_BYTES) {
       return false;
     }
-    this.keyStart = this.#at + KEY_LENGTH_BYTES;
-    this.keyEnd = this.keyStart + this.#buf.readUInt16BE(this.#at);
-    this.valueStart = this.keyEnd + VALUE_LENGTH_BYTES;
+    const buf = this.#buf;
+    const at = this.#at;
+    this.keyStart = at + KEY_LENGTH_BYTES;
+    const keyEnd = this.keyStart + (((buf[at] as number) << 8) | (buf[at + 1] as number));
+    this.keyEnd = keyEnd;
+    this.valueStart = keyEnd + VALUE_LENGTH_BYTES;
     if (this.valueStart > this.#end) {
       return false;
     }
-    this.valueEnd = this.valueStart + this.#buf.readUInt32BE(this.keyEnd);
+    // By hand: the methods of Buffer check their argument, which costs more than the rest of this.
+    const length =
+      ((buf[keyEnd] as number) << 24) |
+      ((buf[keyEnd + 1] as number) << 16) |
+      ((buf[keyEnd + 2] as number) << 8) |
+      (buf[keyEnd + 3] as number);
+    if (length < 0 || length > this.#end - this.valueStart) {
+      return false;
+    }
+    this.valueEnd = this.valueStart + length;
     this.#at = this.valueEnd;
-    return this.valueEnd <= this.#end;
+    return true;
   }
 }
 

@@ -15,14 +15,15 @@ const seen = new Int32Array(1);
 /**
  * Brings into the processor's caches what puts on these keys are going to read; `bounds` has where each begins and ends in `buf`.
  * A put waits for the memory five times, and each answer says what to ask for next. Here each of the steps is taken for all keys
- * in one short loop, so the processor waits for many at a time. Nothing is changed.
+ * in one short loop, so the processor waits for many at a time. Nothing is changed. Returns for each key the node that
+ * most likely has it, or null.
  */
 export function prefetchKeys(
   index: KeyIndex,
   buf: Buffer,
   bounds: Int32Array,
   count: number,
-): void {
+): (Node | null)[] {
   for (let i = 0; i < count; i++) {
     hashes[i] = index.hash(buf, bounds[2 * i] as number, bounds[2 * i + 1] as number);
   }
@@ -30,21 +31,22 @@ export function prefetchKeys(
   for (let i = 0; i < count; i++) {
     sum ^= index.touch(hashes[i] as number);
   }
-  const nodes: Node[] = [];
+  const nodes: (Node | null)[] = [];
   for (let i = 0; i < count; i++) {
-    const node = index.likely(hashes[i] as number);
-    if (node !== null) {
-      nodes.push(node);
-    }
+    nodes.push(index.likely(hashes[i] as number));
   }
   for (const node of nodes) {
-    sum ^= node.recordStart ^ node.lastChange;
+    sum ^= node === null ? 0 : node.recordStart ^ node.lastChange;
   }
-  for (const { key, recordBuf, recordStart } of nodes) {
-    const head =
-      (recordBuf[recordStart] as number) ^
-      (recordBuf[recordStart + RECORD_HEAD_BYTES - 1] as number);
-    sum ^= head ^ key.length;
+  for (const node of nodes) {
+    if (node !== null) {
+      const { key, recordBuf, recordStart } = node;
+      const head =
+        (recordBuf[recordStart] as number) ^
+        (recordBuf[recordStart + RECORD_HEAD_BYTES - 1] as number);
+      sum ^= head ^ key.length;
+    }
   }
   seen[0] = sum;
+  return nodes;
 }

@@ -5,6 +5,7 @@ import { hasLease, LEASE_BYTES, RECORD_HEAD_BYTES, writeNewHead, writeNextHead }
 /** The first slab of a size, and the largest ones: each is twice as large as the one before. */
 const FIRST_SLAB_BYTES = 4096;
 const SLAB_BYTES = 1 << 20;
+const SHARED_MIN_BYTES = 16 << 10;
 /** Larger records get a buffer of their own. */
 export const PLACE_MAX_BYTES = 4096;
 /** Up to here classes are 16 bytes apart, beyond it an eighth of the power of two below. */
@@ -143,7 +144,7 @@ class SizeClass {
  * although a slab never becomes garbage.
  */
 function makeSlab(bytes: number): Buffer {
-  return bytes < SLAB_BYTES
+  return bytes < SHARED_MIN_BYTES
     ? Buffer.allocUnsafeSlow(bytes)
     : Buffer.from(new SharedArrayBuffer(bytes));
 }

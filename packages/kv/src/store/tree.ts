@@ -82,8 +82,8 @@ export class Tree implements TreeReader {
   }
 
   /** As `prefetchKeys`. */
-  prefetch(buf: Buffer, bounds: Int32Array, count: number): void {
-    prefetchKeys(this.#nodes, buf, bounds, count);
+  prefetch(buf: Buffer, bounds: Int32Array, count: number): (Node | null)[] {
+    return prefetchKeys(this.#nodes, buf, bounds, count);
   }
 
   /** Rises when the tree becomes what another one was, see `takeOver`. */
