@@ -17,8 +17,16 @@ test("memory is used again when its last user has given it back and the turn is 
   expect(BatchMemory.take(BYTES + 1).buf).toBe(memory.buf);
 });
 
+test("free memory serves what is half its size, and nothing smaller", async () => {
+  const memory = BatchMemory.take(40_960);
+  memory.release();
+  await setImmediate();
+  expect(BatchMemory.take(20_479).buf).not.toBe(memory.buf);
+  expect(BatchMemory.take(20_480).buf).toBe(memory.buf);
+});
+
 test.each([1, 4096, 4097, 65_536, 65_537, 262_184, 1_000_000, 8 << 20, 9 << 20])(
-  "memory for %i bytes has room for them, and little more",
+  "new memory for %i bytes has room for them, and little more",
   (bytes) => {
     const { length } = BatchMemory.take(bytes).buf;
     expect(length).toBeGreaterThanOrEqual(bytes);

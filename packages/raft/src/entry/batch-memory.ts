@@ -5,6 +5,8 @@ const MIN_BYTES = 4 << 10;
 /** It is cut from one piece of this size, which goes when none of its batches is needed: soon, as all come at a time. */
 const STRIP_BYTES = 64 << 10;
 const MAX_BYTES = 8 << 20;
+/** Memory that is used again is at most so many times what was asked for. */
+const MAX_EXCESS = 2;
 /** Kept free, of all sizes together; more is left to the garbage collector. */
 const MAX_FREE_BYTES = 64 << 20;
 
@@ -35,12 +37,15 @@ export class BatchMemory {
     if (!isReusable(bytes)) {
       return new BatchMemory(takeOnce(bytes));
     }
-    const buf = FREE[sizeClass(bytes)]?.pop();
-    if (buf === undefined) {
-      return new BatchMemory(Buffer.allocUnsafeSlow(sizeFor(bytes)));
+    // Somewhat larger memory will do: else each size keeps as much as it has ever needed at once.
+    for (let size = sizeFor(bytes); size <= bytes * MAX_EXCESS; size = sizeFor(size + 1)) {
+      const buf = FREE[sizeClass(size)]?.pop();
+      if (buf !== undefined) {
+        freeBytes -= buf.length;
+        return new BatchMemory(buf);
+      }
     }
-    freeBytes -= buf.length;
-    return new BatchMemory(buf);
+    return new BatchMemory(Buffer.allocUnsafeSlow(sizeFor(bytes)));
   }
 
   /** One more needs it. */
