@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -32,6 +33,49 @@ describe("on a disk in memory", () => {
       },
     });
   });
+});
+
+describe("an urgent snapshot", () => {
+  const meta = {
+    id: "a",
+    index: 1,
+    term: 1,
+    chain: 0,
+    timestampMs: 0,
+    membership: Buffer.alloc(0),
+    membershipIndex: 0,
+  };
+  const CHUNK_BYTES = 50_000;
+  const content = randomBytes(100 * CHUNK_BYTES);
+
+  /** Returns how often its data was synced. */
+  async function save(isUrgent: (chunk: number) => boolean): Promise<number> {
+    const disk = new FaultyDisk();
+    const store = new FileSnapshotStore({ ...IDENTITY, directory: "/7" }, {}, disk);
+    await store.open();
+    const writer = await store.create(meta);
+    for (let at = 0; at < content.length; at += CHUNK_BYTES) {
+      await writer.write(content.subarray(at, at + CHUNK_BYTES), isUrgent(at / CHUNK_BYTES));
+    }
+    await writer.finish();
+    const reader = await store.read(meta.id);
+    expect((await reader.read(0, content.length + 1)).equals(content)).toBe(true);
+    await reader.close();
+    await store.close();
+    return disk.operations.filter(({ kind, path }) => kind === "sync" && path.endsWith("data"))
+      .length;
+  }
+
+  test("is synced every 2 MiB, and another one every 256 KiB", async () => {
+    expect([await save(() => true), await save(() => false)]).toEqual([3, 20]);
+  });
+
+  test.each([2, 3, 7, 30])(
+    "comes back whole when it is urgent for %i chunks at a time",
+    async (count) => {
+      expect(await save((chunk) => Math.floor(chunk / count) % 2 === 1)).toBeGreaterThan(3);
+    },
+  );
 });
 
 describe("format", () => {

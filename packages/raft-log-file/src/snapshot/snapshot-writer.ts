@@ -20,6 +20,8 @@ import { SnapshotError } from "./snapshot-error.ts";
 
 /** Blocks written and synced at a time: 256 KiB. The logs' syncs wait behind them. */
 const STAGED_BLOCKS = 4;
+/** The same for a snapshot that is urgent: 2 MiB, and no rests. */
+const URGENT_BLOCKS = 32;
 /** For as long as the disk had to do with the snapshot, it belongs to the logs: between so many milliseconds. */
 const REST_MIN_MS = 5;
 const REST_MAX_MS = 100;
@@ -42,7 +44,7 @@ export class FileSnapshotWriter implements SnapshotWriter {
   readonly #context: SnapshotWriterContext;
   readonly #salt: Buffer = randomBytes(SALT_BYTES);
   readonly #seed: number = blockSeed(this.#salt);
-  readonly #staged: Buffer = Buffer.allocUnsafeSlow(STAGED_BLOCKS * BLOCK_BYTES);
+  #staged: Buffer = Buffer.allocUnsafeSlow(STAGED_BLOCKS * BLOCK_BYTES);
   #file: StoredFile | null = null;
   /** Blocks in the file already. */
   #writtenBlocks = 0;
@@ -72,8 +74,12 @@ export class FileSnapshotWriter implements SnapshotWriter {
     });
   }
 
-  write(chunk: Buffer): Promise<void> {
+  write(chunk: Buffer, isUrgent: boolean = false): Promise<void> {
     return this.#guard(async () => {
+      const blocks = isUrgent ? URGENT_BLOCKS : STAGED_BLOCKS;
+      if (this.#staged.length < blocks * BLOCK_BYTES) {
+        this.#staged = Buffer.concat([this.#staged], blocks * BLOCK_BYTES);
+      }
       for (let at = 0; at < chunk.length;) {
         const inBlock = this.#stagedBytes % BLOCK_CONTENT_BYTES;
         const block = Math.floor(this.#stagedBytes / BLOCK_CONTENT_BYTES);
@@ -82,9 +88,9 @@ export class FileSnapshotWriter implements SnapshotWriter {
         chunk.copy(this.#staged, to, at, at + bytes);
         at += bytes;
         this.#stagedBytes += bytes;
-        if (this.#stagedBytes === STAGED_BLOCKS * BLOCK_CONTENT_BYTES) {
+        if (inBlock + bytes === BLOCK_CONTENT_BYTES && block + 1 >= blocks) {
           await this.#writeStaged();
-          await this.#rest();
+          await this.#rest(isUrgent);
         }
       }
     });
@@ -146,8 +152,10 @@ export class FileSnapshotWriter implements SnapshotWriter {
     this.#busyMs += performance.now() - startMs;
   }
 
-  async #rest(): Promise<void> {
-    if (this.#busyMs >= REST_MIN_MS) {
+  async #rest(isUrgent: boolean): Promise<void> {
+    if (isUrgent) {
+      this.#busyMs = 0;
+    } else if (this.#busyMs >= REST_MIN_MS) {
       await setTimeout(Math.min(this.#busyMs, REST_MAX_MS));
       this.#busyMs = 0;
     }

@@ -55,8 +55,11 @@ export interface SnapshotStore {
 export interface SnapshotWriter {
   /** Bytes written so far. */
   readonly position: number;
-  /** The bytes may be reused when it resolves. */
-  write(chunk: Buffer): Promise<void>;
+  /**
+   * The bytes may be reused when it resolves. With `isUrgent` the group's writes are outrunning the snapshot: a store that holds
+   * back for the sake of the logs should not.
+   */
+  write(chunk: Buffer, isUrgent?: boolean): Promise<void>;
   /** Durable, and visible, when it resolves. */
   finish(): Promise<SnapshotMeta>;
   /** Leaves nothing behind. Idempotent; after `finish` it does nothing. */

@@ -31,7 +31,12 @@ async function started() {
   await catalog.open();
   for (const index of [10, 20]) {
     const meta = { id: `s${index}`, index, timestampMs: 0, ...BASE };
-    const built = buildSnapshot(catalog.store, meta, emptyState, clock, () => true);
+    const built = buildSnapshot(catalog.store, meta, emptyState, {
+      clock,
+      isWanted: () => true,
+      appliedBytes: () => 0,
+      mayEnd: () => Promise.resolve(),
+    });
     await settle();
     catalog.add((await built)!);
   }

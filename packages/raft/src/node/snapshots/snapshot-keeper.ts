@@ -126,9 +126,12 @@ export class SnapshotKeeper {
     this.#waiters = [];
     const begin = (): EnvelopeSource =>
       new EnvelopeSource(this.#parts.encodeSessions(), takeState(applies.level), applies.level);
-    const isOpen = (): boolean => !this.#isClosed;
-    const mayEnd = (): Promise<void> => this.#untilDurable(meta.index);
-    buildSnapshot(catalog.store, meta, begin, clock, isOpen, mayEnd).then(
+    buildSnapshot(catalog.store, meta, begin, {
+      clock,
+      isWanted: () => !this.#isClosed,
+      appliedBytes: () => applies.appliedBytes,
+      mayEnd: () => this.#untilDurable(meta.index),
+    }).then(
       (finished) => {
         this.#isBuilding = false;
         if (finished === null) {

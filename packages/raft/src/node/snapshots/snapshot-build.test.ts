@@ -1,0 +1,77 @@
+import { NodeClock } from "@dt/fiber";
+import { expect, test } from "vitest";
+import { MemorySnapshotStore } from "../../log/memory-snapshot-store.ts";
+import { EnvelopeSource } from "./envelope.ts";
+import { buildSnapshot } from "./snapshot-build.ts";
+
+const STATE_BYTES = 32 << 20;
+const META = {
+  id: "a",
+  index: 1,
+  term: 1,
+  chain: 0,
+  timestampMs: 0,
+  membership: Buffer.alloc(0),
+  membershipIndex: 0,
+};
+
+interface Built {
+  /** Meanwhile. */
+  readonly appliedBytes: number;
+  readonly urgentWrites: number;
+  /** That the state machine has made without a pause. */
+  readonly mostBytes: number;
+}
+
+/** A snapshot of a group that applies so many bytes whenever it gets a turn. */
+async function build(turnBytes: number): Promise<Built> {
+  const built = { appliedBytes: 0, urgentWrites: 0, mostBytes: 0 };
+  let [leftBytes, bytesInARow] = [STATE_BYTES, 0];
+  const state = {
+    next(bytes: number): Buffer | null {
+      leftBytes -= bytes;
+      bytesInARow += bytes;
+      built.mostBytes = Math.max(built.mostBytes, bytesInARow);
+      return leftBytes < 0 ? null : Buffer.alloc(bytes);
+    },
+    close: () => {},
+  };
+  const clock = new NodeClock();
+  const defer = clock.defer.bind(clock);
+  clock.defer = (task) => {
+    built.appliedBytes += turnBytes;
+    bytesInARow = 0;
+    defer(task);
+  };
+  const store = new MemorySnapshotStore();
+  await store.open();
+  const create = store.create.bind(store);
+  store.create = async (meta) => {
+    const writer = await create(meta);
+    const write = writer.write.bind(writer);
+    writer.write = (chunk, isUrgent) => {
+      built.urgentWrites += Number(isUrgent);
+      return write(chunk);
+    };
+    return writer;
+  };
+  const meta = await buildSnapshot(store, META, () => new EnvelopeSource(Buffer.alloc(0), state), {
+    clock,
+    isWanted: () => true,
+    appliedBytes: () => 1e9 + built.appliedBytes,
+    mayEnd: () => Promise.resolve(),
+  });
+  expect(meta?.byteLength).toBeGreaterThan(STATE_BYTES);
+  return built;
+}
+
+test("a snapshot beside few writes is made in small steps, and is never urgent", async () => {
+  expect(await build(4 << 10)).toMatchObject({ urgentWrites: 0, mostBytes: 64 << 10 });
+});
+
+test("a snapshot beside many writes is whole before they have replaced much of the state", async () => {
+  const { appliedBytes, urgentWrites, mostBytes } = await build(200 << 10);
+  expect(appliedBytes).toBeLessThan(STATE_BYTES / 5);
+  expect(urgentWrites).toBeGreaterThan(0);
+  expect(mostBytes).toBeLessThanOrEqual(2 << 20);
+});
