@@ -105,6 +105,9 @@ function resolveGroup(
   }
 }
 
+/** An entry of joined puts has 32 KiB, and so many of those would be gigabytes. */
+const TAIL_ENTRY_BYTES = 10 << 10;
+
 /** The ranges have been checked: what is wrong is left out here. */
 function snapshotOptions({
   everySeconds,
@@ -119,6 +122,10 @@ function snapshotOptions({
     snapshotEveryEntries: everyEntries,
     snapshotKeep: keep,
     snapshotTailEntries: tailEntries,
+    snapshotTailBytes:
+      tailEntries === undefined
+        ? undefined
+        : Math.min(tailEntries * TAIL_ENTRY_BYTES, Number.MAX_SAFE_INTEGER),
   });
 }
 

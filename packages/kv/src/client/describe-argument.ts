@@ -28,7 +28,7 @@ export function quote(key: string): string {
 /** The keys of a batch; null for a command with one. */
 function keysOf(argument: unknown): readonly string[] | null {
   if (Array.isArray(argument)) {
-    return argument.map((item) => keyOf(item) ?? "");
+    return argument.map(({ key }: { readonly key: string }) => key);
   }
   return (argument as { readonly keys?: readonly string[] } | null)?.keys ?? null;
 }

@@ -1,36 +1,42 @@
 // Hot path: per call.
 import { encodeBatchGet } from "../command/batch-get.ts";
-import type { BatchGetReply, BatchGetRequest, BatchGetResult } from "../command/batch-get.ts";
+import type { BatchGetReply, BatchGetRequest } from "../command/batch-get.ts";
 import { encodeBatchPut } from "../command/batch-put.ts";
 import type { BatchPutResult } from "../command/batch-put.ts";
 import { encodeGet } from "../command/get.ts";
-import type { JoinedOutcome } from "../command/joined-puts.ts";
 import type { KvNode } from "../command/node-record.ts";
 import { KvCommand } from "../command/numbers.ts";
 import { encodePut } from "../command/put.ts";
 import type { PutRequest } from "../command/put.ts";
 import { KvError } from "../errors.ts";
-import { refusalWithCode } from "../refusal.ts";
-import { badKey, badValue, refusal } from "./client-check.ts";
+import { badKey, badValue } from "./client-check.ts";
 import { flagsOf } from "./client-options.ts";
 import type { KvCallOptions, ReadOptions } from "./client-options.ts";
 import type { GroupCalls } from "./group-calls.ts";
-import { JoinedCalls, rejection } from "./joined-calls.ts";
+import { JoinedCalls } from "./joined-calls.ts";
 import type { JoinedKind } from "./joined-calls.ts";
-import { JoinedPuts } from "./joined-puts.ts";
+
+interface FoundNode {
+  readonly node: KvNode | null;
+}
+
+interface StoredPut {
+  readonly revision: number;
+}
 
 /** Puts and gets of single keys and of batches. Those of single keys without options may share a request. */
 export class KeyCalls {
   readonly #calls: GroupCalls;
-  readonly #gets: JoinedCalls<string, BatchGetResult, KvNode | null>;
+  readonly #gets: JoinedCalls<string, FoundNode, KvNode | null>;
   /** Null where each put is a request of its own. */
-  readonly #puts: JoinedCalls<PutRequest, JoinedOutcome, number> | null;
+  readonly #puts: JoinedCalls<PutRequest, StoredPut, number> | null;
 
   /** `patienceMs` is what a call without a time of its own may take; Infinity where the channel alone knows. */
   constructor(calls: GroupCalls, patienceMs: number, joinsPuts: boolean) {
     this.#calls = calls;
     this.#gets = new JoinedCalls(this.#kindOfGets(), patienceMs);
-    this.#puts = joinsPuts ? new JoinedCalls(new JoinedPuts(calls), patienceMs) : null;
+    this.#puts = joinsPuts ? new JoinedCalls(this.#kindOfPuts(), patienceMs) : null;
+    calls.beforeCall = () => this.#puts?.send();
   }
 
   put(put: PutRequest, options: KvCallOptions | undefined): Promise<number> {
@@ -80,18 +86,24 @@ export class KeyCalls {
     );
   }
 
-  #kindOfGets(): JoinedKind<string, BatchGetResult, KvNode | null> {
+  #kindOfGets(): JoinedKind<string, FoundNode, KvNode | null> {
     return {
-      mayJoin: () => true,
-      onGathering: () => {},
+      isRead: true,
       one: (key, timeoutMs) => this.#get(null, key, { timeoutMs }),
       many: async (keys) => {
         const { results } = await this.batchGet({ keys, flags: flagsOf(undefined) }, undefined);
         return results;
       },
-      mayRepeat: () => true,
-      resultOf: (result, key) =>
-        result.isOk ? result.node : rejection(refusal(refusalWithCode(result.code), key)),
+      valueOf: ({ node }) => node,
+    };
+  }
+
+  #kindOfPuts(): JoinedKind<PutRequest, StoredPut, number> {
+    return {
+      isRead: false,
+      one: (put, timeoutMs) => this.#put(null, put, { timeoutMs }),
+      many: (puts) => this.batchPut(puts, undefined),
+      valueOf: ({ revision }) => revision,
     };
   }
 

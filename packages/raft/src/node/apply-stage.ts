@@ -9,10 +9,11 @@ import type { SessionStage } from "./sessions/session-stage.ts";
 import type { StateMachine } from "./state-machine.ts";
 
 /**
- * A turn applies a quarter of what is committed, within these limits. Meanwhile the first answers leave and the next writes reach
- * the disk; applied at once, the calls of a busy client go round as one lump, for which client, disk and server wait in turn.
+ * What is committed at once is applied in up to four turns, within these limits for each. Meanwhile the first answers leave and the
+ * next writes reach the disk; else the calls of a busy client go round as one lump, for which client, disk and server wait in turn.
+ * The last of these turns takes all that is committed by then: freshness and reads by a lease need a state that has caught up.
  */
-const TURN_PART = 1 / 4;
+const TURNS = 4;
 const MIN_TURN_BYTES = 256 << 10;
 const MAX_TURN_BYTES = 8 << 20;
 /** Entries fetched from the log at once when memory does not hold them. */
@@ -54,10 +55,13 @@ export class ApplyStage<R> {
   appliedChain = 0;
   /** Leader's wall clock of the last normal entry applied; 0 before any. */
   timestampMs = 0;
-  /** Bytes of the entries applied since the start. */
+  /** The entries applied since the start, and their bytes. */
+  appliedEntries = 0;
   appliedBytes = 0;
   /** Size of an entry, as of the last batch that was applied. */
   #entryBytes = 0;
+  /** Until everything is applied that is committed. */
+  #turnsLeft = TURNS;
   #isFetching = false;
   #fetched: readonly EntryBatch[] | null = null;
   #failed = false;
@@ -106,7 +110,7 @@ export class ApplyStage<R> {
     return this.#cursor.level;
   }
 
-  /** Applies what is committed and at hand, or the next part of it; returns true when it stopped only to let others run. */
+  /** Applies what is committed and at hand, or unless it `isHurried` a part of it; returns true when it stopped only to let others run. */
   run(isHurried: boolean = false): boolean {
     const core = this.#core;
     if (this.#failed || this.#isFetching || core.isStateMissing) {
@@ -123,14 +127,17 @@ export class ApplyStage<R> {
     if (count <= 0) {
       return false;
     }
-    const partBytes = Math.max(MIN_TURN_BYTES, count * this.#entryBytes * TURN_PART);
-    const maxBytes = isHurried ? MAX_TURN_BYTES : Math.min(partBytes, MAX_TURN_BYTES);
+    const partBytes = Math.max(MIN_TURN_BYTES, (count * this.#entryBytes) / this.#turnsLeft);
+    const isLast = isHurried || this.#turnsLeft === 1;
+    const maxBytes = isLast ? MAX_TURN_BYTES : Math.min(partBytes, MAX_TURN_BYTES);
     const batches = core.tailBatches(this.#appliedIndex + 1, core.commitIndex, maxBytes);
     if (batches === null) {
       this.#fetch();
       return false;
     }
-    return this.#applyAll(batches) && this.#appliedIndex < core.commitIndex;
+    const hasMore = this.#applyAll(batches) && this.#appliedIndex < core.commitIndex;
+    this.#turnsLeft = hasMore ? Math.max(1, this.#turnsLeft - 1) : TURNS;
+    return hasMore;
   }
 
   /** What was read from the log for now; null for none. */
@@ -198,7 +205,9 @@ export class ApplyStage<R> {
     this.appliedTerm = batch.term;
     this.appliedChain = batch.chain;
     this.appliedBytes += batch.bytes.length;
-    this.#entryBytes = Math.trunc(batch.bytes.length / (batch.lastIndex - batch.firstIndex + 1));
+    const entries = batch.lastIndex - batch.firstIndex + 1;
+    this.appliedEntries += entries;
+    this.#entryBytes = Math.trunc(batch.bytes.length / entries);
     if (cursor.count > 0) {
       this.timestampMs = cursor.timestampMs;
     }

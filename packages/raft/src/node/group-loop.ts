@@ -304,7 +304,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
       this.#carryOut(output);
     }
     carrier.endTurn();
-    this.#apply(nowMs, wallMs, false);
+    this.#apply(nowMs, wallMs, reads.queue.count > 0);
     if (reads.queue.count > 0 && (core.isRemoved || core.isForsaken(nowMs))) {
       // What they wait for is applied elsewhere, and not here any more.
       reads.queue.failAll(standing.notLeader);

@@ -35,6 +35,8 @@ export interface GroupOptions extends Partial<CoreOptions> {
   readonly snapshotKeep?: number;
   /** Entries kept in the log behind the oldest snapshot, for followers that lag. Default 100 000. */
   readonly snapshotTailEntries?: number;
+  /** Fewer of them where they would take more, by the mean size of the entries applied. Default: no limit. */
+  readonly snapshotTailBytes?: number;
   /** Bytes of one message of a snapshot transfer. Default 256 KiB; must fit into a frame. */
   readonly snapshotChunkBytes?: number;
   /** Messages of a transfer without an answer. Default 4. */
@@ -60,6 +62,7 @@ export const DEFAULT_GROUP_OPTIONS: ResolvedGroupOptions = Object.freeze({
   snapshotEveryEntries: 100_000_000,
   snapshotKeep: 2,
   snapshotTailEntries: 100_000,
+  snapshotTailBytes: Number.MAX_SAFE_INTEGER,
   snapshotChunkBytes: 256 << 10,
   snapshotWindowChunks: 4,
   snapshotTimeoutMs: 3000,
@@ -112,7 +115,7 @@ export function resolveGroupOptions(input: GroupOptions = {}): ResolvedGroupOpti
       problems.push(`${name}: ${String(options[name])} is not a boolean`);
     }
   }
-  for (const name of ["snapshotTailEntries", "maxLevel"] as const) {
+  for (const name of ["snapshotTailEntries", "snapshotTailBytes", "maxLevel"] as const) {
     if (!Number.isSafeInteger(options[name]) || options[name] < 0) {
       problems.push(`${name}: ${String(options[name])} is not an integer from 0 on`);
     }

@@ -72,3 +72,26 @@ test("a leader that loses its place in the turn that commits many writes answers
   await cluster.runUntil("the end of its leadership", () => group.status().role !== "leader");
   expect(writes.map(({ text }) => text)).toEqual(writes.map((_, i) => `result ${i + 1}`));
 });
+
+test("a group that commits more in each turn than a part has still catches up, and stays fresh", async () => {
+  const cluster = new GroupCluster(1);
+  await cluster.start();
+  const { group } = await cluster.leader();
+  const payload = "x".repeat(32_000);
+  let behind = 0;
+  let longest = 0;
+  let turns = 0;
+  const turn = (): void => {
+    Array.from({ length: 12 }, () => cluster.propose(group, payload));
+    const { appliedIndex, commitIndex } = group.status();
+    behind = appliedIndex < commitIndex ? behind + 1 : 0;
+    longest = Math.max(longest, behind);
+    if (++turns < 100) {
+      cluster.clock.defer(turn);
+    }
+  };
+  turn();
+  await cluster.runUntil("the turns", () => turns === 100);
+  expect(longest).toBeGreaterThan(0);
+  expect(longest).toBeLessThan(4);
+});

@@ -89,6 +89,14 @@ describe("the policy", () => {
     expect(log.firstIndex).toBe(index - 9);
   });
 
+  test("the tail has fewer entries where they would take too many bytes", async () => {
+    const cluster = await started(1, { snapshotTailEntries: 40, snapshotTailBytes: 10_000 });
+    const { group, log } = await cluster.leader();
+    await write(cluster, group, 50, "x".repeat(950));
+    const { index } = await compact(cluster, group);
+    expect(log.firstIndex).toBe(index - 9);
+  });
+
   test("a state machine that cannot begin one fails that one, and the group goes on", async () => {
     const cluster = await started(1);
     const { group, machine } = await cluster.leader();

@@ -48,6 +48,7 @@ async function started() {
     appliedTerm: 0,
     appliedChain: 0,
     appliedBytes: 0,
+    appliedEntries: 0,
     timestampMs: 0,
     level: 0,
     restored: ({ index }: { readonly index: number }): void => {

@@ -207,14 +207,14 @@ export class SnapshotKeeper {
    * ahead of its disk, which may still hold other entries there.
    */
   #dropHead(): void {
-    const { applies, catalog, core, log, options } = this.#parts;
+    const { applies, catalog, core, log } = this.#parts;
     const oldest = catalog.oldest?.index ?? 0;
     if (oldest >= this.#firstRetained) {
       return;
     }
     const done = Math.min(core.durableIndex, applies.appliedIndex);
     // Who lags behind entries that nobody wants any more has nothing to go on with.
-    const tail = this.#firstRetained === Infinity ? options.snapshotTailEntries : 0;
+    const tail = this.#firstRetained === Infinity ? this.#tailEntries() : 0;
     const wanted = Math.min(oldest, done) + 1 - tail;
     if (wanted <= this.#headIndex || core.isStateMissing) {
       return;
@@ -224,6 +224,14 @@ export class SnapshotKeeper {
       this.#headIndex = first;
       log.dropHead(first);
     }
+  }
+
+  #tailEntries(): number {
+    const { applies, options } = this.#parts;
+    const { appliedBytes, appliedEntries } = applies;
+    const fitting =
+      appliedBytes === 0 ? Infinity : (options.snapshotTailBytes * appliedEntries) / appliedBytes;
+    return Math.min(options.snapshotTailEntries, Math.floor(fitting));
   }
 
   #stopped(): RaftError {

@@ -18,6 +18,7 @@ export interface Applied {
   readonly appliedTerm: number;
   readonly appliedChain: number;
   readonly appliedBytes: number;
+  readonly appliedEntries: number;
   readonly timestampMs: number;
   readonly level: number;
   restored(position: AppliedPosition): void;
