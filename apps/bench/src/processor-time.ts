@@ -22,6 +22,20 @@ export function processorSeconds(pids: readonly number[]): number | null {
   return ticks / TICKS_PER_SECOND;
 }
 
+/** The most memory that one of the processes has had so far; null where the system does not tell. */
+export function peakMiB(pids: readonly number[]): number | null {
+  try {
+    const peaks = pids.map((pid) =>
+      /^VmHWM:\s*(\d+) kB$/mu.exec(readFileSync(`/proc/${pid}/status`, "utf8")),
+    );
+    const kiB = Math.max(...peaks.map((peak) => Number(peak?.[1])));
+    return Number.isFinite(kiB) ? Math.round(kiB / 1024) : null;
+  } catch {
+    // As above.
+    return null;
+  }
+}
+
 /** Measures which share of a core each side uses. */
 export class ProcessorShare {
   readonly #pids: readonly number[];
@@ -76,7 +90,7 @@ export class MachineShare {
     const busy = (busyMs() - this.#startBusyMs) / (performance.now() - this.#startMs);
     const others = busy - (clientCores ?? 0) - (serverCores ?? 0);
     const othersCores = clientCores === null ? null : Math.max(0, Math.round(others * 100) / 100);
-    return { clientCores, serverCores, othersCores };
+    return { clientCores, serverCores, othersCores, serverMiB: peakMiB(this.#servers) };
   }
 }
 

@@ -1,6 +1,8 @@
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { KvClient } from "@dt/kv";
+import { RaftClient } from "@dt/raft";
 import { KV_GROUP_ID, startCluster } from "@dt/server";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
@@ -17,6 +19,14 @@ beforeAll(async () => {
   await dt(["kv", "put", "first/key", "its\tvalue"], options);
   await dt(["kv", "cas", "first/key", "other", "--expect-absent"], options);
   await dt(["kv", "del", "first/key"], options);
+  const raft = new RaftClient({
+    endpoints: cluster.nodes.map(({ port }) => ({ host: "127.0.0.1", port })),
+  });
+  await new KvClient(raft, { groupId: KV_GROUP_ID }).batchPut([
+    { key: "a", value: "1" },
+    { key: "b", value: "2\n" },
+  ]);
+  await raft.close();
   await cluster.close();
 });
 
@@ -106,6 +116,7 @@ describe("log dump", () => {
     expect(code).toBe(CliExit.ok);
     expect(stdout).toMatch(/^1 {2}term \d+ .* noop {2}0 bytes/mu);
     expect(stdout).toMatch(/ normal put {2}\d+ bytes {2}first\/key = its\\tvalue$/mu);
+    expect(stdout).toMatch(/ normal batchPut {2}\d+ bytes {2}a = 1, b = 2\\n$/mu);
     expect(stdout).toMatch(/ normal cas /u);
     expect(stdout).toMatch(/ normal delete /u);
   });

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { DIRECTORY_KINDS, EntryKind } from "@dt/kv";
+import { BatchPutWalk, DIRECTORY_KINDS, EntryKind } from "@dt/kv";
 import { EntryType } from "@dt/raft";
 import { inspectLog } from "@dt/raft-log-file";
 import type { InspectedRecord } from "@dt/raft-log-file";
@@ -68,7 +68,7 @@ function describeRecord(record: InspectedRecord, decoded: object | null): string
   return `${index}  term ${term}  ${time}  ${what}  ${payload.length} bytes  ${text}\n`;
 }
 
-/** For a put its key and value; else the bytes as far as they are text. */
+/** For each put its key and value; else the bytes as far as they are text. */
 function describePayload({ type, bizType, payload }: InspectedRecord): string {
   const isPut = bizType === EntryKind.put || bizType === DIRECTORY_KINDS + EntryKind.put;
   if (type === EntryType.normal && isPut) {
@@ -76,7 +76,25 @@ function describePayload({ type, bizType, payload }: InspectedRecord): string {
     const key = payload.subarray(KEY_LENGTH_BYTES, keyEnd);
     return `${shortText(key)} = ${shortText(payload.subarray(keyEnd))}`;
   }
-  return shortText(payload);
+  const isBatch =
+    bizType === EntryKind.batchPut || bizType === DIRECTORY_KINDS + EntryKind.batchPut;
+  return (
+    (type === EntryType.normal && isBatch ? describeBatch(payload) : null) ?? shortText(payload)
+  );
+}
+
+/** Null for bytes that are no batch: the group may not be a tree. */
+function describeBatch(payload: Buffer): string | null {
+  const walk = new BatchPutWalk(payload, 0, payload.length);
+  if (walk.check() !== 0) {
+    return null;
+  }
+  const puts: string[] = [];
+  while (walk.next()) {
+    const key = payload.subarray(walk.keyStart, walk.keyEnd);
+    puts.push(`${shortText(key)} = ${shortText(payload.subarray(walk.valueStart, walk.valueEnd))}`);
+  }
+  return puts.join(", ");
 }
 
 function typeName({ type }: InspectedRecord): string {

@@ -16,6 +16,7 @@ dt_rpc_request_seconds_count{command="kv.get"} 7
 dt_raft_term{group="7"} 3
 dt_raft_leading{group="7"} ${Number(isLeader)}
 dt_raft_commit_index{group="7"} ${calls}
+dt_kv_revision{group="7"} ${3 * calls}
 dt_raft_pending_proposals{group="7"} ${isLeader ? 4 : 0}
 dt_raft_pending_reads{group="7"} 0
 dt_raft_leader_changes_total{group="7"} ${seconds}
@@ -42,6 +43,7 @@ it("says what nodes, kinds of calls and groups did between two looks", () => {
     groupId: 7,
     leaderId: 1,
     entriesPerSecond: 100,
+    writesPerSecond: 300,
     waiting: 4,
     lag: 50,
     elections: 2,

@@ -43,6 +43,8 @@ export interface GroupLoad {
   /** 0 for none. */
   readonly leaderId: number;
   readonly entriesPerSecond: number;
+  /** An entry of a tree may hold many writes. */
+  readonly writesPerSecond: number;
   /** Writes and reads that wait. */
   readonly waiting: number;
   readonly lag: number;
@@ -149,6 +151,9 @@ function groupsOf(intervals: ReadonlyMap<number, Interval>): GroupLoad[] {
         groupId: Number(group),
         leaderId: leader?.[0] ?? 0,
         entriesPerSecond: most((each) => each.rate("dt_raft_commit_index", isOne)),
+        writesPerSecond: most((each) =>
+          Math.max(each.rate("dt_raft_commit_index", isOne), each.rate("dt_kv_revision", isOne)),
+        ),
         waiting: now("dt_raft_pending_proposals") + now("dt_raft_pending_reads"),
         lag: most((each) =>
           Math.max(
@@ -162,5 +167,5 @@ function groupsOf(intervals: ReadonlyMap<number, Interval>): GroupLoad[] {
         elections: most((each) => each.growth("dt_raft_leader_changes_total", isOne)),
       };
     })
-    .toSorted((a, b) => b.entriesPerSecond - a.entriesPerSecond || a.groupId - b.groupId);
+    .toSorted((a, b) => b.writesPerSecond - a.writesPerSecond || a.groupId - b.groupId);
 }

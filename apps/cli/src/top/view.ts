@@ -38,7 +38,7 @@ export function formatSample({ nodes, kinds, groups, seconds }: LoadSample): str
     .map((group) => [
       group.groupId,
       group.leaderId || "-",
-      Math.round(group.entriesPerSecond),
+      Math.round(group.writesPerSecond),
       group.waiting,
       group.lag,
       group.elections,
