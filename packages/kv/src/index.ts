@@ -72,6 +72,7 @@ export type { LeaseInfo } from "./command/lease.ts";
 export type { KeyRange } from "./command/selection.ts";
 export type { SortField } from "./command/range.ts";
 export type { CountAnswer, KvEntry, KvKey, KvPage } from "./command/list.ts";
+export { BatchPutWalk } from "./command/batch-put.ts";
 export { KvError } from "./errors.ts";
 export type { KvFault } from "./errors.ts";
 export type { RefusalCode } from "./refusal.ts";

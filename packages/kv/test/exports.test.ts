@@ -3,6 +3,7 @@ import * as kv from "../src/index.ts";
 
 it("exports these names and no others", () => {
   expect(Object.keys(kv).toSorted()).toEqual([
+    "BatchPutWalk",
     "DEFAULT_KV_SERVER_OPTIONS",
     "DIRECTORY_KINDS",
     "EntryKind",
@@ -29,6 +30,7 @@ it("exports these names and no others", () => {
     "diffValues",
     "digestNext",
     "digestPart",
+    "directoryCommand",
     "encodeCas",
     "encodeDelete",
     "encodeGet",

@@ -1,4 +1,4 @@
-import { setImmediate } from "node:timers/promises";
+import { setImmediate, setTimeout } from "node:timers/promises";
 import { RaftClient } from "@dt/raft";
 import type { GroupOptions } from "@dt/raft";
 import { CommandTable } from "@dt/rpc";
@@ -49,12 +49,12 @@ function counted(raft: RaftClient, options: Partial<KvClientOptions> = {}): Coun
   const sent: number[] = [];
   const channel: KvChannel = {
     call(command, groupId, encode, argument, ...rest) {
-      const isQuestion = Array.isArray(argument) && argument.length === 0;
+      const isQuestion = (argument as { readonly keys?: unknown[] }).keys?.length === 0;
       const answer = raft.call(command, groupId, encode, argument, ...rest);
       sent.push(isQuestion ? QUESTION : command);
       return answer;
     },
-    beforeNextCall: (groupId, send) => raft.beforeNextCall(groupId, send),
+    gather: (groupId, send) => raft.gather(groupId, send),
   };
   return { kv: new KvClient(channel, { groupId: GROUP_ID, ...options }), sent };
 }
@@ -115,7 +115,12 @@ test("many and large ones go with several requests", async () => {
 
 test("the largest request fits into the smallest entries that a group says yes with", async () => {
   const { kv, sent } = await busy((await startCluster({}, { maxEntryBytes: 100 << 10 })).client);
-  await Promise.all(Array.from({ length: 128 }, () => kv.put("€", "€".repeat(255))));
+  const longest = "€".repeat((17 << 10) - 1);
+  await Promise.all([
+    kv.put("a", "x".repeat(16_370)),
+    kv.put("b", "x".repeat(16_370)),
+    kv.put("€", longest),
+  ]);
   expect(sent).toEqual([joinedPuts]);
 });
 
@@ -240,20 +245,75 @@ test("a group says yes once all its members know joined puts", async () => {
   expect(await ask()).toEqual([]);
 });
 
-test("a client goes on one by one while the group's entries are small, and joins again after it", async () => {
+test("a request that lowered entries have no room for fails, and the client goes on one by one until they grow", async () => {
   const cluster = await startCluster();
   const { kv, sent } = await busy(cluster.client);
   await cluster.update({ maxEntryBytes: 1000 });
-  const large = (): Promise<number[]> =>
-    Promise.all(["a", "b"].map((key) => kv.put(key, "x".repeat(600))));
-  await large();
-  await large();
-  expect(sent.filter((command) => command !== QUESTION)).toEqual([joinedPuts, put, put, put, put]);
+  const large = (): Promise<unknown[]> =>
+    outcomes(["a", "b"].map((key) => kv.put(key, "x".repeat(600))));
+  const refused = { code: "DT_RAFT_ENTRY_TOO_LARGE", mayHaveExecuted: false };
+  expect(await large()).toMatchObject([refused, refused]);
+  expect(await large()).toEqual([kv.seenRevision - 1, kv.seenRevision]);
   await cluster.update({ maxEntryBytes: 1 << 20 });
   await vi.waitFor(async () => {
     await large();
     expect(sent.at(-1)).toBe(joinedPuts);
   }, 20_000);
+});
+
+test("a node that would say no carries them out all the same: the yes may be that of the leader before it", async () => {
+  const { client: raft } = await startCluster({ joinPuts: false });
+  const puts = [{ key: "a", value: "1" }];
+  expect(await raft.call(joinedPuts, GROUP_ID, encodeBatchPut, puts, decodeJoinedReply)).toEqual([
+    1,
+  ]);
+});
+
+test("a value may be changed as soon as its put has begun", async () => {
+  const { kv, sent } = await busy((await startCluster()).client);
+  const value = Buffer.alloc(1);
+  await Promise.all([1, 2, 3].map((byte) => kv.put(`v${byte}`, value.fill(byte))));
+  expect(sent).toEqual([joinedPuts]);
+  expect(await Promise.all([1, 2, 3].map((byte) => kv.get(`v${byte}`)))).toMatchObject(
+    [1, 2, 3].map((byte) => ({ value: Buffer.of(byte) })),
+  );
+});
+
+test("each counts by itself among the calls that wait for a leader", async () => {
+  const cluster = await startCluster();
+  const raft = new RaftClient({ endpoints: cluster.addresses, maxWaitingCalls: 10 });
+  onTestFinished(() => raft.close());
+  const { kv } = await busy(raft);
+  await cluster.closeLeader();
+  await expect(kv.get("a", { timeoutMs: 200 })).rejects.toMatchObject({ name: "RaftError" });
+  const ends = outcomes(Array.from({ length: 100 }, () => kv.put("a", "")));
+  await setImmediate();
+  await raft.close();
+  const codes = (await ends).map((end) => (end as { readonly code: string }).code);
+  expect(codes.filter((code) => code === "DT_RPC_FLOW_CONTROL")).toHaveLength(90);
+});
+
+test("each is a request of its own where the client's frames are too small for their answers", async () => {
+  const { addresses } = await startCluster();
+  const raft = new RaftClient({ endpoints: addresses, rpc: { maxFrameBytes: 1024 } });
+  onTestFinished(() => raft.close());
+  const { kv, sent } = counted(raft);
+  await kv.put("first", "");
+  await setTimeout(200);
+  for (let i = 0; i < 3; i++) {
+    await burst(kv, 128);
+  }
+  expect(new Set(sent)).toEqual(new Set([put, QUESTION]));
+});
+
+test("those that are forbidden say so on a full disk, too", async () => {
+  let hasSpace = true;
+  const { kv } = await busy(
+    (await startCluster({ guard: GUARD, hasSpace: () => hasSpace })).client,
+  );
+  hasSpace = false;
+  const calls = [kv.put("theirs", ""), kv.put("full/a", "")];
+  expect(await outcomes(calls)).toMatchObject([{ code: "DT_KV_DENIED" }, { code: "DT_KV_QUOTA" }]);
 });
 
 test.each([{ session: true }, { joinPuts: false }])(

@@ -47,10 +47,10 @@ export interface KvChannel {
   ): Promise<T>;
 
   /**
-   * Runs `send` once, before the next call to the group, whoever makes it, and before the channel closes. Without it each put is
-   * a request of its own.
+   * Whether calls to the group may be gathered now. Then it runs `send` once, before the next call to the group, whoever makes it,
+   * and before it closes. Without it each put is a request of its own.
    */
-  beforeNextCall?(groupId: number, send: () => void): void;
+  gather?(groupId: number, send: () => void): boolean;
 
   /**
    * Opens a stream, and opens it again after a break: `request` gives the messages that it begins with each time. Without

@@ -27,9 +27,9 @@ export class GroupCalls {
     return this.#isDirectory ? directoryCommand(command) : command;
   }
 
-  /** `send` sends what must not be overtaken. */
-  beforeNextCall(send: () => void): void {
-    this.#channel.beforeNextCall?.(this.#groupId, send);
+  /** As `KvChannel.gather`. */
+  gather(send: () => void): boolean {
+    return this.#channel.gather?.(this.#groupId, send) ?? false;
   }
 
   /** How a read with these options is made. */

@@ -1,150 +1,120 @@
-// Hot path: per call. No closures but the promise's own.
+// Hot path: per get. No closures but the promise's own.
 import { RaftError } from "@dt/raft";
-import type { KvError } from "../errors.ts";
+import type { BatchGetResult } from "../command/batch-get.ts";
+import type { KvNode } from "../command/node-record.ts";
 import { refusalWithCode } from "../refusal.ts";
-import type { RefusalCode } from "../refusal.ts";
 import { refusal } from "./client-check.ts";
-import { describeArgument, keyOf } from "./describe-argument.ts";
+import { ownError, rejection } from "./own-error.ts";
 
-/** Calls in one request, at most: the server works on them while the next ones come. */
-const MAX_CALLS = 128;
-/** Characters and bytes in one request, unless one call has more. */
+/** Gets in one request, at most: the server works on them while the next ones come. */
+const MAX_KEYS = 128;
+/** Characters in one request. */
 const MAX_LENGTH = 32 << 10;
 
-/** What became of one call of a request. */
-type Outcome<O> =
-  | (O & { readonly isOk: true })
-  | { readonly isOk: false; readonly code: RefusalCode };
-
-/** How calls of one kind reach the store, each with an argument `A`. */
-export interface JoinedKind<A, O, T> {
-  /** They may be carried out more than once without harm. */
-  readonly isRead: boolean;
+/** How gets reach the store. */
+export interface GetCalls {
   /** In this time; in that of any other call when it is undefined. */
-  one(argument: A, timeoutMs: number | undefined): Promise<T>;
+  one(key: string, timeoutMs: number | undefined): Promise<KvNode | null>;
   /** The answer may have no room for the last ones. */
-  many(all: readonly A[]): Promise<readonly Outcome<O>[]>;
-  valueOf(outcome: O): T;
+  many(keys: readonly string[]): Promise<{ readonly results: readonly BatchGetResult[] }>;
 }
 
-type Resolve<T> = (value: T | Promise<T>) => void;
+type Resolve = (node: KvNode | null | Promise<KvNode | null>) => void;
 
 /**
- * Sends the calls of one turn of the event loop with one request, in their order, and settles each by itself. Where the turn
- * before had only one, the first one goes at once, as it is. What is refused as a whole is sent again one by one.
+ * Sends the gets of one turn of the event loop with one request, and settles each by itself. Where the turn before had only
+ * one, the first one goes at once, as it is. What is refused as a whole is sent again one by one.
  */
-export class JoinedCalls<A, O, T> {
-  readonly #kind: JoinedKind<A, O, T>;
-  /** Of a call; Infinity where the channel alone knows. */
+export class JoinedGets {
+  readonly #calls: GetCalls;
+  /** Of a get; Infinity where the channel alone knows. */
   readonly #timeoutMs: number;
-  #arguments: A[] = [];
-  #waiting: Resolve<T>[] = [];
+  #keys: string[] = [];
+  #waiting: Resolve[] = [];
   #length = 0;
   /** Of this turn. */
-  #calls = 0;
+  #gets = 0;
   /** The turn before had more than one. */
   #isBusy = false;
 
-  constructor(kind: JoinedKind<A, O, T>, timeoutMs: number) {
-    this.#kind = kind;
+  constructor(calls: GetCalls, timeoutMs: number) {
+    this.#calls = calls;
     this.#timeoutMs = timeoutMs;
   }
 
-  /** `length` is that of the argument in characters or bytes. */
-  call(argument: A, length: number): Promise<T> {
-    if (this.#calls++ === 0) {
+  get(key: string): Promise<KvNode | null> {
+    if (this.#gets++ === 0) {
       // Before the connection's own, so that one write takes all.
       process.nextTick(this.#onTurnEnd);
       if (!this.#isBusy) {
-        return this.#kind.one(argument, undefined);
+        return this.#calls.one(key, undefined);
       }
     }
-    if (this.#length + length > MAX_LENGTH || this.#arguments.length === MAX_CALLS) {
-      this.send();
+    if (this.#length + key.length > MAX_LENGTH || this.#keys.length === MAX_KEYS) {
+      this.#send();
     }
-    this.#length += length;
+    this.#length += key.length;
     return new Promise((resolve) => {
-      this.#arguments.push(argument);
+      this.#keys.push(key);
       this.#waiting.push(resolve);
     });
   }
 
-  /** Sends what waits now, so that a call of another kind that is about to be sent does not overtake it. */
-  send(): void {
-    const all = this.#arguments;
+  #send(): void {
+    const keys = this.#keys;
     const waiting = this.#waiting;
-    if (all.length === 0) {
+    if (keys.length === 0) {
       return;
     }
-    this.#arguments = [];
+    this.#keys = [];
     this.#waiting = [];
     this.#length = 0;
     const deadlineMs = performance.now() + this.#timeoutMs;
-    if (all.length === 1) {
-      this.#settle(all, waiting, [], deadlineMs);
+    if (keys.length === 1) {
+      this.#settle(keys, waiting, [], deadlineMs);
       return;
     }
-    this.#kind.many(all).then(
-      (outcomes) => this.#settle(all, waiting, outcomes, deadlineMs),
-      (error: KvError | RaftError) => {
-        const isHarmless = this.#kind.isRead || error.mayHaveExecuted === false;
+    this.#calls.many(keys).then(
+      ({ results }) => this.#settle(keys, waiting, results, deadlineMs),
+      (error: Error) => {
         // A RaftError may say that the time is over.
         const hasTime =
           deadlineMs === Infinity
             ? !(error instanceof RaftError)
             : deadlineMs - performance.now() >= 1;
-        if (isHarmless && hasTime) {
-          this.#settle(all, waiting, [], deadlineMs);
+        if (hasTime) {
+          this.#settle(keys, waiting, [], deadlineMs);
         } else {
-          all.forEach((argument, i) => waiting[i]?.(rejection(ownError(error, argument))));
+          keys.forEach((key, i) => waiting[i]?.(rejection(ownError(error, { keys }, key))));
         }
       },
     );
   }
 
   readonly #onTurnEnd = (): void => {
-    this.#isBusy = this.#calls > 1;
-    this.#calls = 0;
-    this.send();
+    this.#isBusy = this.#gets > 1;
+    this.#gets = 0;
+    this.#send();
   };
 
-  /** Those without an outcome were not carried out. */
+  /** Those without a result are asked for by themselves. */
   #settle(
-    all: readonly A[],
-    waiting: readonly Resolve<T>[],
-    outcomes: readonly Outcome<O>[],
+    keys: readonly string[],
+    waiting: readonly Resolve[],
+    results: readonly BatchGetResult[],
     deadlineMs: number,
   ): void {
     const leftMs =
       deadlineMs === Infinity ? undefined : Math.max(1, deadlineMs - performance.now());
-    for (let i = 0; i < all.length; i++) {
-      const outcome = outcomes[i];
-      if (outcome === undefined) {
-        waiting[i]?.(this.#kind.one(all[i] as A, leftMs));
-      } else if (outcome.isOk) {
-        waiting[i]?.(this.#kind.valueOf(outcome));
+    for (let i = 0; i < keys.length; i++) {
+      const result = results[i];
+      if (result === undefined) {
+        waiting[i]?.(this.#calls.one(keys[i] as string, leftMs));
+      } else if (result.isOk) {
+        waiting[i]?.(result.node);
       } else {
-        waiting[i]?.(rejection(refusal(refusalWithCode(outcome.code), keyOf(all[i]))));
+        waiting[i]?.(rejection(refusal(refusalWithCode(result.code), keys[i])));
       }
     }
   }
-}
-
-/** An error of many calls, for one of them. */
-function ownError(error: Error, argument: unknown): Error {
-  if (!(error instanceof RaftError)) {
-    return error;
-  }
-  const own = new RaftError(error.fault, { cause: error.cause });
-  own.message += ` (${describeArgument(argument)})`;
-  return own;
-}
-
-/** Rejected when the caller's `await` hangs on it: so the stack of the error leads to the line that made the call. */
-async function rejection(error: Error): Promise<never> {
-  // One turn of the microtasks until the call's promise follows this one, and one until that is seen.
-  await Promise.resolve();
-  await Promise.resolve();
-  Error.captureStackTrace(error, rejection);
-  throw error;
 }

@@ -1,29 +1,54 @@
-// Hot path: per put of a busy client.
-import { RpcError, Status } from "@dt/rpc";
-import { encodeBatchPut } from "../command/batch-put.ts";
-import type { JoinedOutcome } from "../command/joined-puts.ts";
+// Hot path: per put. Bench: dt bench kv. No closures but the promise's own.
+import { PutBatch } from "../command/batch-put.ts";
+import { encodeJoinedPuts, MAX_JOINED_BYTES } from "../command/joined-puts.ts";
+import type { JoinedOutcome, RefusedPut } from "../command/joined-puts.ts";
+import type { ValueInput } from "../command/key-field.ts";
 import { KvCommand } from "../command/numbers.ts";
-import { encodePut } from "../command/put.ts";
-import type { PutRequest } from "../command/put.ts";
 import { KvError } from "../errors.ts";
 import { refusalCode } from "../refusal.ts";
 import { refusalReason } from "../refusal-reason.ts";
 import type { GroupCalls } from "./group-calls.ts";
-import { rejection } from "./joined-calls.ts";
-import type { JoinedKind } from "./joined-calls.ts";
+import { ownError, rejection } from "./own-error.ts";
 
+/** A request leaves with so many puts or bytes: the server works on them while the next ones come. */
+const FULL_PUTS = 128;
+const FULL_BYTES = 32 << 10;
+/** Of key and value, with three bytes to a character. A longer put goes alone. */
+const MAX_LENGTH = (MAX_JOINED_BYTES - FULL_BYTES) / 4;
+/** With so many under way, further puts go alone: the limits on calls that wait count each of them. */
+const MAX_OPEN_PUTS = 50_000;
 /** A group that has not said yes is asked again, after pauses that double: it may have been starting, or upgraded since. */
-const FIRST_PAUSE_MS = 100;
+const FIRST_PAUSE_MS = 50;
 const LONGEST_PAUSE_MS = 60_000;
 
+/** Batches that were answered, for the next requests of this process. */
+const SPARE: PutBatch[] = [];
+const MAX_SPARE = 32;
+
+type Resolve = (revision: number | Promise<never>) => void;
+
+/** The puts of one request. */
+interface Request {
+  readonly batch: PutBatch;
+  readonly keys: string[];
+  readonly waiting: Resolve[];
+}
+
 /**
- * Puts are joined only where the group has said that it takes them. So no request is refused for being joined, and none has to be
- * sent again behind later writes.
+ * Sends the puts of one turn of the event loop with one request, and settles each by itself. It does so only where the group has
+ * said that it takes them, so none has to be sent again behind later writes.
  */
-export class JoinedPuts implements JoinedKind<PutRequest, JoinedOutcome, number> {
+export class JoinedPuts {
   readonly #calls: GroupCalls;
+  #gathered: Request | null = null;
+  #openPuts = 0;
+  /** Of this turn. */
+  #puts = 0;
+  /** The turn before had more than one. */
+  #isBusy = false;
+  /** The group has said yes. */
   #isTaken = false;
-  /** Of performance.now(). */
+  /** When it may be asked, of performance.now(). */
   #askMs = 0;
   #pauseMs = FIRST_PAUSE_MS;
 
@@ -31,77 +56,106 @@ export class JoinedPuts implements JoinedKind<PutRequest, JoinedOutcome, number>
     this.#calls = calls;
   }
 
-  mayJoin(): boolean {
+  /** Copies the value. Null when the put has to go alone: the first one of a client that is not busy does, at once. */
+  join(key: string, value: ValueInput): Promise<number> | null {
+    if (this.#puts++ === 0) {
+      // Before the connection's own, so that one write takes all.
+      process.nextTick(this.#onTurnEnd);
+      if (!this.#isBusy) {
+        return null;
+      }
+    }
+    const request =
+      key.length + value.length > MAX_LENGTH ? null : (this.#gathered ?? this.#begin());
+    if (request === null) {
+      return null;
+    }
+    const { batch, keys, waiting } = request;
+    batch.add(key, value);
+    keys.push(key);
+    const revision = new Promise<number>((resolve) => {
+      waiting.push(resolve);
+    });
+    if (keys.length === FULL_PUTS || batch.byteLength >= FULL_BYTES) {
+      this.#send();
+    }
+    return revision;
+  }
+
+  #begin(): Request | null {
     if (!this.#isTaken && performance.now() >= this.#askMs) {
       void this.#ask();
     }
-    return this.#isTaken;
-  }
-
-  onGathering(send: () => void): void {
-    this.#calls.beforeNextCall(send);
-  }
-
-  one(put: PutRequest, timeoutMs: number | undefined): Promise<number> {
-    const calls = this.#calls;
-    const own = timeoutMs === undefined ? undefined : { timeoutMs };
-    return calls.call(
-      null,
-      KvCommand.put,
-      encodePut,
-      put,
-      calls.answers.write,
-      calls.kinds.write,
-      own,
-    );
-  }
-
-  many(puts: readonly PutRequest[]): Promise<readonly JoinedOutcome[]> {
-    const { answers, kinds } = this.#calls;
-    return this.#calls
-      .call(
-        null,
-        KvCommand.joinedPuts,
-        encodeBatchPut,
-        puts,
-        answers.joined,
-        kinds.write,
-        undefined,
-      )
-      .then((outcomes) => {
-        if (outcomes.length !== puts.length) {
-          throw new KvError({ code: "DT_KV_BAD_REPLY" });
-        }
-        return outcomes;
-      });
-  }
-
-  /** Only where the group has changed its mind: its entries were made smaller, or its new leader is set up otherwise. */
-  mayRepeat(error: Error): boolean {
-    const isRevoked =
-      error instanceof RpcError &&
-      !error.mayHaveExecuted &&
-      (error.code === "DT_RPC_TOO_LARGE" ||
-        error.status === Status.tooLarge ||
-        error.status === Status.notSupported);
-    this.#isTaken &&= !isRevoked;
-    return isRevoked;
-  }
-
-  resultOf(outcome: JoinedOutcome, { key }: PutRequest): number | Promise<never> {
-    if (typeof outcome === "number") {
-      return outcome;
+    if (this.#isTaken && this.#openPuts < MAX_OPEN_PUTS && this.#calls.gather(this.#send)) {
+      this.#gathered = { batch: SPARE.pop() ?? new PutBatch(), keys: [], waiting: [] };
     }
-    const reason = outcome.reason === "" ? refusalReason(outcome.refusal) : outcome.reason;
-    return rejection(new KvError({ code: refusalCode(outcome.refusal), reason, key }));
+    return this.#gathered;
+  }
+
+  readonly #onTurnEnd = (): void => {
+    this.#isBusy = this.#puts > 1;
+    this.#puts = 0;
+    this.#send();
+  };
+
+  readonly #send = (): void => {
+    const request = this.#gathered;
+    if (request !== null) {
+      this.#gathered = null;
+      void this.#carryOut(request);
+    }
+  };
+
+  async #carryOut(request: Request): Promise<void> {
+    const { batch, keys, waiting } = request;
+    this.#openPuts += keys.length;
+    try {
+      const outcomes = await this.#call(request);
+      for (let i = 0; i < keys.length; i++) {
+        const outcome = outcomes[i] as JoinedOutcome;
+        waiting[i]?.(typeof outcome === "number" ? outcome : refused(outcome, keys[i] as string));
+      }
+    } catch (error) {
+      // The yes may be out of date: the group's entries can have been made smaller.
+      this.#isTaken = false;
+      keys.forEach((key, i) => waiting[i]?.(rejection(ownError(error as Error, request, key))));
+    }
+    this.#openPuts -= keys.length;
+    if (SPARE.length < MAX_SPARE) {
+      batch.clear();
+      SPARE.push(batch);
+    }
+  }
+
+  async #call(request: Request): Promise<readonly JoinedOutcome[]> {
+    const { answers, kinds } = this.#calls;
+    const outcomes = await this.#calls.call(
+      null,
+      KvCommand.joinedPuts,
+      encodeJoinedPuts,
+      request,
+      answers.joined,
+      kinds.write,
+      undefined,
+    );
+    if (outcomes.length !== request.keys.length) {
+      throw new KvError({ code: "DT_KV_BAD_REPLY" });
+    }
+    return outcomes;
   }
 
   /** Whatever else than a yes comes of it is a no: the puts themselves tell their callers what is wrong. */
   async #ask(): Promise<void> {
     this.#askMs = Infinity;
-    const [answer] = await Promise.allSettled([this.many([])]);
+    const question = { batch: new PutBatch(), keys: [], waiting: [] };
+    const [answer] = await Promise.allSettled([this.#call(question)]);
     this.#isTaken = answer.status === "fulfilled";
+    this.#pauseMs = this.#isTaken ? FIRST_PAUSE_MS : Math.min(2 * this.#pauseMs, LONGEST_PAUSE_MS);
     this.#askMs = performance.now() + this.#pauseMs;
-    this.#pauseMs = Math.min(2 * this.#pauseMs, LONGEST_PAUSE_MS);
   }
+}
+
+function refused({ refusal, reason }: RefusedPut, key: string): Promise<never> {
+  const code = refusalCode(refusal);
+  return rejection(new KvError({ code, reason: reason || refusalReason(refusal), key }));
 }

@@ -4,6 +4,7 @@ import type { BatchGetReply, BatchGetRequest } from "../command/batch-get.ts";
 import { encodeBatchPut } from "../command/batch-put.ts";
 import type { BatchPutResult } from "../command/batch-put.ts";
 import { encodeGet } from "../command/get.ts";
+import type { ValueInput } from "../command/key-field.ts";
 import type { KvNode } from "../command/node-record.ts";
 import { KvCommand } from "../command/numbers.ts";
 import { encodePut } from "../command/put.ts";
@@ -13,44 +14,51 @@ import { badKey, badValue } from "./client-check.ts";
 import { flagsOf } from "./client-options.ts";
 import type { KvCallOptions, ReadOptions } from "./client-options.ts";
 import type { GroupCalls } from "./group-calls.ts";
-import { JoinedCalls } from "./joined-calls.ts";
-import type { JoinedKind } from "./joined-calls.ts";
-
-interface FoundNode {
-  readonly node: KvNode | null;
-}
-
-interface StoredPut {
-  readonly revision: number;
-}
+import { JoinedGets } from "./joined-gets.ts";
+import { JoinedPuts } from "./joined-puts.ts";
 
 /** Puts and gets of single keys and of batches. Those of single keys without options may share a request. */
 export class KeyCalls {
   readonly #calls: GroupCalls;
-  readonly #gets: JoinedCalls<string, FoundNode, KvNode | null>;
+  readonly #gets: JoinedGets;
   /** Null where each put is a request of its own. */
-  readonly #puts: JoinedCalls<PutRequest, StoredPut, number> | null;
+  readonly #puts: JoinedPuts | null;
 
   /** `patienceMs` is what a call without a time of its own may take; Infinity where the channel alone knows. */
   constructor(calls: GroupCalls, patienceMs: number, joinsPuts: boolean) {
     this.#calls = calls;
-    this.#gets = new JoinedCalls(this.#kindOfGets(), patienceMs);
-    this.#puts = joinsPuts ? new JoinedCalls(this.#kindOfPuts(), patienceMs) : null;
-    calls.beforeCall = () => this.#puts?.send();
+    this.#gets = new JoinedGets(
+      {
+        one: (key, timeoutMs) => this.#get(null, key, { timeoutMs }),
+        many: (keys) => this.batchGet({ keys, flags: flagsOf(undefined) }, undefined),
+      },
+      patienceMs,
+    );
+    this.#puts = joinsPuts ? new JoinedPuts(calls) : null;
   }
 
-  put(put: PutRequest, options: KvCallOptions | undefined): Promise<number> {
-    const { key, value } = put;
+  put(key: string, value: ValueInput, options: KvCallOptions | undefined): Promise<number> {
     const error = badKey(key) ?? badValue(key, value);
-    return options === undefined && error === null && this.#puts !== null
-      ? this.#puts.call(put, key.length + value.length)
-      : this.#put(error, put, options);
+    const joined = options === undefined && error === null ? this.#puts?.join(key, value) : null;
+    const { answers, kinds } = this.#calls;
+    return (
+      joined ??
+      this.#calls.call(
+        error,
+        KvCommand.put,
+        encodePut,
+        { key, value },
+        answers.write,
+        kinds.write,
+        options,
+      )
+    );
   }
 
   get(key: string, options: ReadOptions | undefined): Promise<KvNode | null> {
     const error = badKey(key);
     return options === undefined && error === null
-      ? this.#gets.call(key, key.length)
+      ? this.#gets.get(key)
       : this.#get(error, key, options);
   }
 
@@ -82,43 +90,6 @@ export class KeyCalls {
       request,
       this.#calls.answers.nodes,
       this.#calls.readOf(options),
-      options,
-    );
-  }
-
-  #kindOfGets(): JoinedKind<string, FoundNode, KvNode | null> {
-    return {
-      isRead: true,
-      one: (key, timeoutMs) => this.#get(null, key, { timeoutMs }),
-      many: async (keys) => {
-        const { results } = await this.batchGet({ keys, flags: flagsOf(undefined) }, undefined);
-        return results;
-      },
-      valueOf: ({ node }) => node,
-    };
-  }
-
-  #kindOfPuts(): JoinedKind<PutRequest, StoredPut, number> {
-    return {
-      isRead: false,
-      one: (put, timeoutMs) => this.#put(null, put, { timeoutMs }),
-      many: (puts) => this.batchPut(puts, undefined),
-      valueOf: ({ revision }) => revision,
-    };
-  }
-
-  #put(
-    wrong: KvError | null,
-    put: PutRequest,
-    options: KvCallOptions | undefined,
-  ): Promise<number> {
-    return this.#calls.call(
-      wrong,
-      KvCommand.put,
-      encodePut,
-      put,
-      this.#calls.answers.write,
-      this.#calls.kinds.write,
       options,
     );
   }

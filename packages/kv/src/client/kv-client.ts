@@ -92,7 +92,7 @@ export class KvClient {
     const channelMs = channel instanceof RaftClient ? channel.timeoutMs : Infinity;
     const patienceMs = options.timeoutMs ?? channelMs;
     const { joinPuts = true, session = false, tree = "users" } = options;
-    const mayJoin = !session && tree === "users" && channel.beforeNextCall !== undefined;
+    const mayJoin = !session && tree === "users" && channel.gather !== undefined;
     this.#keys = new KeyCalls(this.#calls, patienceMs, joinPuts && mayJoin);
     this.leases = new KvLeases(this.#calls);
     this.#watches = new ClientWatches(channel, {
@@ -132,7 +132,7 @@ export class KvClient {
       const { lease, ifAbsent } = options ?? {};
       return this.#write({ op: "put", key, value, lease, ifAbsent }, options);
     }
-    return this.#keys.put({ key, value }, options);
+    return this.#keys.put(key, value, options);
   }
 
   /** Null when nothing is there. */

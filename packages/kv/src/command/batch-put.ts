@@ -1,7 +1,9 @@
-import type { ByteReader, ByteWriter } from "@dt/codec";
+import { ByteWriter } from "@dt/codec";
+import type { ByteReader } from "@dt/codec";
 import { Refusal, refusalCode, refusalFromWire } from "../refusal.ts";
 import type { RefusalCode } from "../refusal.ts";
 import { KEY_LENGTH_BYTES, writeKeyField, writeValueInput } from "./key-field.ts";
+import type { ValueInput } from "./key-field.ts";
 import type { PutRequest } from "./put.ts";
 import { decodeReply } from "./reply.ts";
 
@@ -18,14 +20,43 @@ const ITEM_HEADER_BYTES: number = KEY_LENGTH_BYTES + VALUE_LENGTH_BYTES;
 export function encodeBatchPut(writer: ByteWriter, puts: readonly PutRequest[]): void {
   writer.u16(puts.length);
   for (const { key, value } of puts) {
-    writeKeyField(writer, key);
-    const at = writer.pos;
-    writer.u32(0);
-    writeValueInput(writer, value);
-    const end = writer.pos;
-    writer.pos = at;
-    writer.u32(end - at - VALUE_LENGTH_BYTES);
-    writer.pos = end;
+    writeItem(writer, key, value);
+  }
+}
+
+function writeItem(writer: ByteWriter, key: string, value: ValueInput): void {
+  writeKeyField(writer, key);
+  const at = writer.pos;
+  writer.u32(0);
+  writeValueInput(writer, value);
+  const end = writer.pos;
+  writer.pos = at;
+  writer.u32(end - at - VALUE_LENGTH_BYTES);
+  writer.pos = end;
+}
+
+/** The same bytes, put by put. */
+export class PutBatch {
+  readonly #items = new ByteWriter();
+  #count = 0;
+
+  get byteLength(): number {
+    return COUNT_BYTES + this.#items.pos;
+  }
+
+  add(key: string, value: ValueInput): void {
+    writeItem(this.#items, key, value);
+    this.#count++;
+  }
+
+  writeTo(writer: ByteWriter): void {
+    writer.u16(this.#count);
+    writer.range(this.#items.buf, 0, this.#items.pos);
+  }
+
+  clear(): void {
+    this.#items.reset();
+    this.#count = 0;
   }
 }
 

@@ -2,6 +2,7 @@
 import type { ByteReader, ByteWriter } from "@dt/codec";
 import { refusalFromWire } from "../refusal.ts";
 import type { Refusal } from "../refusal.ts";
+import type { PutBatch } from "./batch-put.ts";
 import { decodeReply } from "./reply.ts";
 
 /*
@@ -11,6 +12,13 @@ import { decodeReply } from "./reply.ts";
 
 /** No client of this package sends more in one request. */
 export const MAX_JOINED_BYTES: number = 100 << 10;
+
+export function encodeJoinedPuts(
+  writer: ByteWriter,
+  { batch }: { readonly batch: PutBatch },
+): void {
+  batch.writeTo(writer);
+}
 
 export interface RefusedPut {
   readonly refusal: Refusal;

@@ -17,7 +17,6 @@ const GROWS: Readonly<Record<string, Grows>> = {
   put: always,
   cas: always,
   batchPut: always,
-  joinedPuts: (body, start, end) => end - start > 2 && body.readUInt16BE(start) > 0,
   mkdir: always,
   txn: (body, start, end, rules) => {
     const txns = readTxns(body, start, end, rules);

@@ -1,7 +1,7 @@
 // Hot path: per request of a busy client. Bench: dt bench kv. No promises.
 import { ByteWriter } from "@dt/codec";
-import { failRequest } from "@dt/raft";
-import type { Proposal, RaftError } from "@dt/raft";
+import { failRequest, RaftError } from "@dt/raft";
+import type { Proposal } from "@dt/raft";
 import type { Handler, IncomingRequest } from "@dt/rpc";
 import { BatchPutWalk } from "../command/batch-put.ts";
 import { encodeJoinedReply, MAX_JOINED_BYTES } from "../command/joined-puts.ts";
@@ -15,6 +15,7 @@ import { keyStart, readKey } from "../store/byte-key.ts";
 import type { GroupHandle } from "./group-handle.ts";
 import { leads } from "./growth.ts";
 import type { KvGuard } from "./guard.ts";
+import type { ResolvedKvServerOptions } from "./options.ts";
 import { refuse } from "./refuse.ts";
 
 /** For each put of a request; null for one that may be stored. */
@@ -22,11 +23,14 @@ type Verdicts = readonly (RefusedPut | null)[];
 
 const DENIED: RefusedPut = { refusal: Refusal.denied, reason: "" };
 
-/** Judges each put of a request as if it had come alone, and proposes those that pass as one batch. */
+/**
+ * Judges each put of a request as if it had come alone, and proposes those that pass as one batch. It does so whatever this node
+ * answers to the question: the yes may have come from the leader before it.
+ */
 export function joinedPutsHandler(
   group: GroupHandle,
-  guard: KvGuard | null,
   keeper: QuotaKeeper,
+  { guard, hasSpace, joinPuts }: ResolvedKvServerOptions,
 ): Handler {
   return (request, body, start, end) => {
     const walk = new BatchPutWalk(body, start, end);
@@ -36,26 +40,28 @@ export function joinedPutsHandler(
       return;
     }
     if (walk.count === 0) {
-      answerQuestion(group, request);
+      answerQuestion(group, joinPuts, request);
       return;
     }
     const verdicts = guard === null ? null : judge(group, guard, keeper, request, body, walk);
     const proposal = new JoinedProposal(request, verdicts);
-    if (verdicts === null) {
+    if (verdicts?.includes(null) === false) {
+      proposal.succeed([]);
+    } else if (hasSpace?.() === false && leads(group)) {
+      proposal.fail(new RaftError({ code: "DT_RAFT_NO_SPACE", taken: false }));
+    } else if (verdicts === null) {
       group.propose(EntryKind.batchPut, body, start, end, proposal);
-    } else if (verdicts.includes(null)) {
+    } else {
       const { buf, pos } = withoutRefused(body, start, end, verdicts);
       group.propose(EntryKind.batchPut, buf, 0, pos, proposal);
-    } else {
-      proposal.succeed([]);
     }
   };
 }
 
 /** Yes only where no request will be refused for being joined: every member knows them, and each fits into an entry. */
-function answerQuestion(group: GroupHandle, request: IncomingRequest): void {
+function answerQuestion(group: GroupHandle, isWanted: boolean, request: IncomingRequest): void {
   const isKnown = (group.status?.().level ?? JOINED_PUTS_LEVEL) >= JOINED_PUTS_LEVEL;
-  if (isKnown && (group.options?.maxEntryBytes ?? Infinity) >= MAX_JOINED_BYTES) {
+  if (isWanted && isKnown && (group.options?.maxEntryBytes ?? Infinity) >= MAX_JOINED_BYTES) {
     request.reply(encodeJoinedReply, []);
   } else {
     refuse(request, Refusal.unknownCommand);

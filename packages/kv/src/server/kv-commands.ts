@@ -122,9 +122,8 @@ function addTreeCommands(
   add("batchPut", writeHandler(group, kinds + EntryKind.batchPut, checkBatchPut));
   add("mkdir", writeHandler(group, kinds + EntryKind.mkdir, checkMkdir));
   add("txn", writeHandler(group, kinds + EntryKind.txn, checkTxns(tree.rules)));
-  if (resolved.joinPuts && kinds === USERS.kinds) {
-    const joined = joinedPutsHandler(group, guard, keeper);
-    table.on(KvCommand.joinedPuts, whileSpace(group, hasSpace, "joinedPuts", tree.rules, joined));
+  if (kinds === USERS.kinds) {
+    table.on(KvCommand.joinedPuts, joinedPutsHandler(group, keeper, resolved));
   }
   add("get", (request, body, start, end) => get(group, tree, request, body, start, end));
   add("batchGet", (request, body, start, end) => {

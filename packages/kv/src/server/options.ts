@@ -20,7 +20,7 @@ export interface KvServerOptions {
    */
   readonly hasSpace?: (() => boolean) | null;
   /**
-   * Busy clients may send many puts with one request, `KvCommand.joinedPuts`, which becomes one entry of `EntryKind.batchPut`.
+   * Tells busy clients to send many puts with one request, `KvCommand.joinedPuts`, which becomes one entry of `EntryKind.batchPut`.
    * Default false: an `authorize` or interceptor that looks for `KvCommand.put` has to know of it first.
    */
   readonly joinPuts?: boolean;

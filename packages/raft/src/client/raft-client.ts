@@ -40,6 +40,8 @@ const ALL_GROUPS: ReadonlySet<number> = new Set();
 const REFRESH_MS = 5000;
 const LOCATE_MS = 1000;
 const MAX_WAITING_CALLS = 500_000;
+/** What the answer to gathered calls may need. */
+const GATHERED_FRAME_BYTES = 128 << 10;
 /** The longest time that a timer takes. */
 const MAX_TIMER_MS = 0x7fff_ffff;
 
@@ -65,6 +67,7 @@ export interface RaftClientOptions {
  */
 export class RaftClient {
   readonly #timeoutMs: number;
+  readonly #hasLargeFrames: boolean;
   readonly #links: Links;
   readonly #names: EndpointNames;
   readonly #router: CallRouter;
@@ -75,6 +78,7 @@ export class RaftClient {
   constructor(options: RaftClientOptions) {
     checkOptions(options);
     this.#timeoutMs = options.timeoutMs ?? 10_000;
+    this.#hasLargeFrames = (options.rpc?.maxFrameBytes ?? Infinity) >= GATHERED_FRAME_BYTES;
     this.#links = new Links(options.endpoints, options.rpc ?? {});
     this.#names = new EndpointNames(this.#links, options.rpc?.lookup, (link) =>
       this.#router.leave(link),
@@ -143,13 +147,16 @@ export class RaftClient {
   }
 
   /**
-   * For who gathers calls to send them as one: `send` runs once, before the next call to the group, whoever makes or gathers it, and
-   * before this client closes. So no later call overtakes them.
+   * For who gathers calls to send them as one. `send` runs once, before the next call to the group, whoever makes or gathers it, and
+   * before this client closes: so no later call overtakes them. False, and it never runs, where each call has to count by itself:
+   * while calls wait for a leader or for room, and with frames of less than 128 KiB.
    */
-  beforeNextCall(groupId: number, send: () => void): void {
+  gather(groupId: number, send: () => void): boolean {
     const route = this.#router.routeOf(groupId);
     route.sendGathered();
-    route.gathered = send;
+    const isFree = this.#hasLargeFrames && route.leader !== null && route.backlog.count === 0;
+    route.gathered = isFree ? send : null;
+    return isFree;
   }
 
   #call<A, T>(
