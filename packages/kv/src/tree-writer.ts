@@ -12,7 +12,7 @@ import { readRequest } from "./command/request-reader.ts";
 import { readTxns } from "./command/txn-fields.ts";
 import { writeLease } from "./lease-writer.ts";
 import { Refusal } from "./refusal.ts";
-import { checkKey, isKeyAt, keyStart, readKey } from "./store/byte-key.ts";
+import { checkKey, keyStart, readKey } from "./store/byte-key.ts";
 import { DirectoryNode } from "./store/node.ts";
 import type { Node } from "./store/node.ts";
 import { PREFETCH_KEYS, PREFETCH_MIN_NODES } from "./store/prefetch.ts";
@@ -263,7 +263,7 @@ export class TreeWriter {
     this.#aheadEra = this.tree.era;
   }
 
-  /** The node of the next put. One that was fetched ahead is checked, and need not be searched for again. */
+  /** The node of the next put. */
   #find(buf: Buffer, start: number, end: number): Node | null {
     const ahead = this.#ahead;
     const isAhead = ahead.length > 0 && this.#aheadEra === this.tree.era;
@@ -271,9 +271,7 @@ export class TreeWriter {
     if (!isAhead || this.#aheadAt === ahead.length) {
       this.#ahead = NO_NODES;
     }
-    return node !== null && node.isInTree && isKeyAt(node.key, buf, start, end)
-      ? node
-      : this.tree.findAt(buf, start, end);
+    return this.tree.findAhead(node, buf, start, end);
   }
 }
 

@@ -1,6 +1,7 @@
 import { type EntryCursor, MemoryLog, RaftServer } from "@dt/raft";
 import { freePorts, SimRandom } from "@dt/raft/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { KvClient } from "../src/client/kv-client.ts";
 import { encodeBatchPut } from "../src/command/batch-put.ts";
 import { encodeDelete } from "../src/command/delete.ts";
 import { EntryKind } from "../src/command/numbers.ts";
@@ -8,6 +9,7 @@ import { encodePut } from "../src/command/put.ts";
 import { type KvResult, KvStateMachine } from "../src/state-machine.ts";
 import { toByteKey } from "../src/store/byte-key.ts";
 import { PREFETCH_MIN_NODES } from "../src/store/prefetch.ts";
+import { GROUP_ID, startKvCluster } from "./kv-cluster.ts";
 import { payload } from "./payload.ts";
 
 const KEYS = 2 * PREFETCH_MIN_NODES;
@@ -125,4 +127,22 @@ test.each<[string, (stateMachine: KvStateMachine) => unknown, string]>([
   meanwhile(stateMachine);
   const revision = applyOne(stateMachine, EntryKind.put, payload(encodePut, { key, value: "new" }));
   expect(stateMachine.tree.find(toByteKey(key))?.modRevision).toBe(revision);
+});
+
+test("a batch of gets on a large tree finds what is there, and says what is not", async () => {
+  const cluster = await startKvCluster(1);
+  onTestFinished(() => cluster.close());
+  const kv = new KvClient(cluster.client, { groupId: GROUP_ID });
+  await Promise.all(Array.from({ length: KEYS }, (_, i) => kv.put(`d/${i}`, `v${i}`)));
+  const random = new SimRandom(2);
+  const keys = Array.from({ length: 300 }, () =>
+    random.chance(0.1) ? random.pick(["", "d", "a//b", "/d/7"]) : `d/${random.int(0, 2 * KEYS)}`,
+  );
+  const alone = keys.map((key) =>
+    kv.get(key, { timeoutMs: 20_000 }).then(
+      (node) => ({ isOk: true, node }),
+      ({ code }) => ({ isOk: false, code }),
+    ),
+  );
+  expect(await kv.batchGet(keys)).toEqual(await Promise.all(alone));
 });

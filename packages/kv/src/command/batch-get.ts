@@ -15,7 +15,7 @@ import {
 import type { KvNode } from "./node-record.ts";
 import { decodeReply } from "./reply.ts";
 
-const HEADER_BYTES = 3;
+export const BATCH_GET_HEADER_BYTES = 3;
 /** Stands for a key in place of the kind of a node. */
 const REFUSED = 3;
 
@@ -36,14 +36,14 @@ export function encodeBatchGet(writer: ByteWriter, request: BatchGetRequest): vo
 
 /** Refuses what is not a batch at all; what is wrong with one of its keys is a result of that key. */
 export function checkBatchGet(buf: Buffer, start: number, end: number): Refusal | 0 {
-  if (end - start < HEADER_BYTES) {
+  if (end - start < BATCH_GET_HEADER_BYTES) {
     return Refusal.requestMalformed;
   }
   const count = buf.readUInt16BE(start + 1);
   if (count > MAX_BATCH_KEYS) {
     return Refusal.batchTooLarge;
   }
-  let at = start + HEADER_BYTES;
+  let at = start + BATCH_GET_HEADER_BYTES;
   for (let i = 0; i < count; i++) {
     at = keyFieldEnd(buf, at, end);
     if (at < 0) {
@@ -60,7 +60,7 @@ export function forEachBatchKey(
   each: (keyStart: number, keyEnd: number) => void,
 ): void {
   const count = buf.readUInt16BE(start + 1);
-  let at = start + HEADER_BYTES;
+  let at = start + BATCH_GET_HEADER_BYTES;
   for (let i = 0; i < count; i++) {
     const keyEnd = at + KEY_LENGTH_BYTES + buf.readUInt16BE(at);
     each(at + KEY_LENGTH_BYTES, keyEnd);

@@ -1,4 +1,6 @@
 // Hot path: per operation. Bench: bench/handlers.bench.ts. No closures.
+// The global one is a getter, which would run for each node.
+import { Buffer } from "node:buffer";
 import type { ByteReader, ByteWriter } from "@dt/codec";
 import { KvError } from "../errors.ts";
 import { ValueNode } from "../store/node.ts";

@@ -1,7 +1,7 @@
 // Hot path: per request. Bench: bench/handlers.bench.ts. No closures, no promises.
 import type { ReadWaiter } from "@dt/raft";
 import type { CommandTable, Handler, IncomingRequest } from "@dt/rpc";
-import { checkBatchGet, forEachBatchKey } from "../command/batch-get.ts";
+import { checkBatchGet } from "../command/batch-get.ts";
 import { BatchPutWalk } from "../command/batch-put.ts";
 import { checkCas } from "../command/cas.ts";
 import { checkDelete } from "../command/delete.ts";
@@ -32,7 +32,6 @@ import { QuotaKeeper } from "../quota/quota-keeper.ts";
 import { Refusal } from "../refusal.ts";
 import type { KvStateMachine } from "../state-machine.ts";
 import { checkKey, keyStart, readKey } from "../store/byte-key.ts";
-import type { ByteKey } from "../store/byte-key.ts";
 import type { KeyRules } from "../store/key-rules.ts";
 import type { Tree } from "../store/tree.ts";
 import { addWatchCommand } from "../watch/watch-commands.ts";
@@ -132,10 +131,10 @@ function addTreeCommands(
       refuse(request, refusal);
       return;
     }
-    const keys = readBatchKeys(body, start);
+    const own = Buffer.from(body.subarray(start, end));
     const flags = body[start] as number;
     const hasLeases = hasFlag(flags, FLAG_LEASES);
-    serve(group, flags, new WaitingBatchGet(request, tree, keys, hasLeases, resolved));
+    serve(group, flags, new WaitingBatchGet(request, tree, own, hasLeases, resolved));
   });
   add("list", (request, body, start, end) => {
     const fields = readList(body, start, end);
@@ -231,14 +230,4 @@ const allowsAll: Access = (guard, request) => guard.allows(request, "write", "",
 
 function checkBatchPut(body: Buffer, start: number, end: number): Refusal | 0 {
   return new BatchPutWalk(body, start, end).check();
-}
-
-function readBatchKeys(body: Buffer, start: number): (ByteKey | Refusal)[] {
-  const keys: (ByteKey | Refusal)[] = [];
-  forEachBatchKey(body, start, (fieldStart, keyEnd) => {
-    const keyFrom = keyStart(body, fieldStart, keyEnd);
-    const refusal = checkKey(body, keyFrom, keyEnd);
-    keys.push(refusal === 0 ? readKey(body, keyFrom, keyEnd) : refusal);
-  });
-  return keys;
 }

@@ -2,16 +2,19 @@
 import { failRequest } from "@dt/raft";
 import type { RaftError, ReadWaiter } from "@dt/raft";
 import type { IncomingRequest } from "@dt/rpc";
-import { encodeBatchGetReply } from "../command/batch-get.ts";
+import { BATCH_GET_HEADER_BYTES, encodeBatchGetReply } from "../command/batch-get.ts";
 import type { BatchGetOutcome } from "../command/batch-get.ts";
+import { KEY_LENGTH_BYTES, keyFieldEnd } from "../command/key-field.ts";
 import type { encodeGetReply } from "../command/get.ts";
 import { encodeCountReply, encodeListReply } from "../command/list.ts";
 import type { ListFields } from "../command/list.ts";
 import { Refusal } from "../refusal.ts";
+import { checkKey, keyStart } from "../store/byte-key.ts";
 import type { ByteKey } from "../store/byte-key.ts";
 import { DirectoryNode, ValueNode } from "../store/node.ts";
 import type { Node } from "../store/node.ts";
 import { countNodes, listPage } from "../store/page.ts";
+import { PREFETCH_KEYS, PREFETCH_MIN_NODES } from "../store/prefetch.ts";
 import type { Tree } from "../store/tree.ts";
 import type { ResolvedKvServerOptions } from "./options.ts";
 import { refuse } from "./refuse.ts";
@@ -67,20 +70,24 @@ export class WaitingSearch extends WaitingRead {
   }
 }
 
+/** Of the keys that are fetched ahead. */
+const bounds = new Int32Array(2 * PREFETCH_KEYS);
+
 export class WaitingBatchGet extends WaitingRead {
-  readonly #keys: readonly (ByteKey | Refusal)[];
+  readonly #body: Buffer;
   readonly #hasLeases: boolean;
   readonly #options: ResolvedKvServerOptions;
 
+  /** `body` is that of the request, checked, and stays as it is. */
   constructor(
     request: IncomingRequest,
     tree: Tree,
-    keys: readonly (ByteKey | Refusal)[],
+    body: Buffer,
     hasLeases: boolean,
     options: ResolvedKvServerOptions,
   ) {
     super(request, tree);
-    this.#keys = keys;
+    this.#body = body;
     this.#hasLeases = hasLeases;
     this.#options = options;
   }
@@ -88,14 +95,27 @@ export class WaitingBatchGet extends WaitingRead {
   ready(): void {
     const { maxReplyBytes } = this.#options;
     const outcomes: BatchGetOutcome[] = [];
+    const { tree } = this;
+    const body = this.#body;
     let bytes = 0;
-    for (const key of this.#keys) {
-      if (bytes >= maxReplyBytes) {
-        break;
+    for (let at = BATCH_GET_HEADER_BYTES; at < body.length && bytes < maxReplyBytes;) {
+      let count = 0;
+      for (; count < PREFETCH_KEYS && at < body.length; count++) {
+        const keyEnd = keyFieldEnd(body, at, body.length);
+        bounds[2 * count] = keyStart(body, at + KEY_LENGTH_BYTES, keyEnd);
+        bounds[2 * count + 1] = keyEnd;
+        at = keyEnd;
       }
-      const outcome = typeof key === "number" ? key : this.tree.find(key);
-      outcomes.push(outcome);
-      bytes += outcome instanceof ValueNode ? outcome.valueLength : 0;
+      const ahead = tree.nodeCount < PREFETCH_MIN_NODES ? null : tree.prefetch(body, bounds, count);
+      for (let i = 0; i < count && bytes < maxReplyBytes; i++) {
+        const start = bounds[2 * i] as number;
+        const end = bounds[2 * i + 1] as number;
+        const node = tree.findAhead(ahead?.[i] ?? null, body, start, end);
+        // A key that is there has been checked when it was created.
+        const refusal = node === null ? checkKey(body, start, end) : 0;
+        outcomes.push(refusal === 0 ? node : refusal);
+        bytes += node instanceof ValueNode ? node.valueLength : 0;
+      }
     }
     const { revision } = this.tree;
     this.request.reply(encodeBatchGetReply, { revision, outcomes, hasLeases: this.#hasLeases });

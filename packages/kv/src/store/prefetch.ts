@@ -1,4 +1,4 @@
-// Hot path: per put on a large tree. Bench: dt bench kv. No closures, no views.
+// Hot path: per put or get on a large tree. Bench: dt bench kv. No closures, no views.
 import type { KeyIndex } from "./key-index.ts";
 import type { Node } from "./node.ts";
 import { RECORD_HEAD_BYTES } from "./record.ts";
@@ -13,8 +13,8 @@ const hashes = new Int32Array(PREFETCH_KEYS);
 const seen = new Int32Array(1);
 
 /**
- * Brings into the processor's caches what puts on these keys are going to read; `bounds` has where each begins and ends in `buf`.
- * A put waits for the memory five times, and each answer says what to ask for next. Here each of the steps is taken for all keys
+ * Brings into the processor's caches what puts or gets of these keys are going to read; `bounds` has where each begins and ends in `buf`.
+ * Each waits for the memory five times, and each answer says what to ask for next. Here each of the steps is taken for all keys
  * in one short loop, so the processor waits for many at a time. Nothing is changed. Returns for each key the node that
  * most likely has it, or null.
  */

@@ -1,7 +1,7 @@
 // Hot path: per operation. Bench: bench/store.bench.ts. No closures, no promises.
 import assert from "node:assert/strict";
 import { Refusal } from "../refusal.ts";
-import { ROOT_KEY } from "./byte-key.ts";
+import { isKeyAt, ROOT_KEY } from "./byte-key.ts";
 import type { ByteKey } from "./byte-key.ts";
 import { HistoryRestore } from "./history-restore.ts";
 import { History } from "./history.ts";
@@ -84,6 +84,13 @@ export class Tree implements TreeReader {
   /** As `prefetchKeys`. */
   prefetch(buf: Buffer, bounds: Int32Array, count: number): (Node | null)[] {
     return prefetchKeys(this.#nodes, buf, bounds, count);
+  }
+
+  /** As `findAt`, without a search where `ahead` is the node: what `prefetch` has given for the key in this era. */
+  findAhead(ahead: Node | null, buf: Buffer, start: number, end: number): Node | null {
+    return ahead !== null && ahead.isInTree && isKeyAt(ahead.key, buf, start, end)
+      ? ahead
+      : this.#nodes.find(buf, start, end);
   }
 
   /** Rises when the tree becomes what another one was, see `takeOver`. */
