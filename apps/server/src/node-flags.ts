@@ -7,6 +7,8 @@ const HEAP = {
   maxMiB: 1024,
   shareOfMemory: 1 / 8,
 } as const;
+/** Young objects get twice this. Beside a large heap V8 would take twice as much again; beside a small one no more. */
+const SEMI_SPACE = { flag: "--max-semi-space-size=16", fromHeapMiB: 256 } as const;
 
 /**
  * Flags of Node for a server process. With a large heap from the start, garbage is collected less often while a server
@@ -14,7 +16,9 @@ const HEAP = {
  * debugger, which listens for every local user.
  */
 export function serverNodeFlags(): string[] {
-  return [`${HEAP.name}=${initialHeapMiB()}`, "--disable-sigusr1"];
+  const heapMiB = initialHeapMiB();
+  const young = heapMiB >= SEMI_SPACE.fromHeapMiB ? [SEMI_SPACE.flag] : [];
+  return [`${HEAP.name}=${heapMiB}`, ...young, "--disable-sigusr1"];
 }
 
 /** Those of `serverNodeFlags` that this process was not started with. */
