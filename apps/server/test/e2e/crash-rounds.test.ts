@@ -1,5 +1,8 @@
+import { KvClient } from "@dt/kv";
+import { RaftClient } from "@dt/raft";
 import { verifyLogs } from "@dt/raft-log-file";
 import { expect, it } from "vitest";
+import { KV_GROUP_ID } from "../../src/index.ts";
 import { waitUntilCaughtUp } from "./caught-up.ts";
 import { runCrashRounds } from "./crash-rounds.ts";
 import { scratchCluster } from "./scratch.ts";
@@ -15,7 +18,11 @@ it(
     expect(report.lost).toEqual([]);
     expect(report.acknowledged).toBeGreaterThanOrEqual(ROUNDS);
     const commitIndex = await waitUntilCaughtUp(cluster);
-    expect(commitIndex).toBeGreaterThanOrEqual(report.acknowledged);
+    // The revision counts the writes; an entry may hold many.
+    const raft = new RaftClient({ endpoints: cluster.nodes });
+    const { revision } = await new KvClient(raft, { groupId: KV_GROUP_ID }).list("", { limit: 1 });
+    await raft.close();
+    expect(revision).toBeGreaterThanOrEqual(report.acknowledged);
     await cluster.close();
     const [log] = await verifyLogs(cluster.nodes.map(({ dataDir }) => dataDir));
     expect(log?.copies.map(({ damage }) => damage)).toEqual([null, null, null]);
