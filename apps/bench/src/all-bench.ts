@@ -110,6 +110,9 @@ interface Side {
  * always read by a lease, and never by a round of heartbeats.
  */
 async function commandFor(program: string, command: string): Promise<string | null> {
+  if (command.startsWith("mq ") && !(await knowsOption(program, "mq", "--replicas"))) {
+    return null;
+  }
   if (command.includes(NO_JOIN_PUTS) && !(await knowsOption(program, "kv", NO_JOIN_PUTS))) {
     return command.replace(` ${NO_JOIN_PUTS}`, "");
   }

@@ -34,6 +34,8 @@ export const STANDARD_WORKLOADS: readonly (readonly [string, string])[] = [
   ],
   ["kv-get-depth-1", "kv --op get --value-size 256 --in-flight 1 --nodes 3"],
   ["kv-get-depth-1-lease", `kv --op get --value-size 256 --in-flight 1 --nodes 3 ${LEASE_READS}`],
+  ["mq-produce-1-replica", "mq --op produce --replicas 1"],
+  ["mq-produce-3-replicas", "mq --op produce --replicas 3"],
 ];
 
 export interface Measured {
