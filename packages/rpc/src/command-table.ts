@@ -31,6 +31,8 @@ const NO_HANDLERS: readonly null[] = Array.from({ length: 1 << PAGE_BITS }, () =
 export class CommandTable {
   /** Pages of handlers: methods have high numbers with nothing between them, and a process may have thousands of tables. */
   readonly #pages: (readonly (Handler | null)[])[] = [];
+  /** The first of them, which nearly all frames need. */
+  #firstPage: readonly (Handler | null)[] = NO_HANDLERS;
   /** Null until there is one. */
   #names: Map<number, string> | null = null;
   /**
@@ -73,7 +75,8 @@ export class CommandTable {
   }
 
   find(command: number): Handler | null {
-    const page = this.#pages[command >>> PAGE_BITS];
+    const at = command >>> PAGE_BITS;
+    const page = at === 0 ? this.#firstPage : this.#pages[at];
     return page === undefined ? null : (page[command & PAGE_MASK] as Handler | null);
   }
 
@@ -95,5 +98,6 @@ export class CommandTable {
       this.#pages.push(NO_HANDLERS);
     }
     this.#pages[at] = (this.#pages[at] ?? NO_HANDLERS).with(command & PAGE_MASK, handler);
+    this.#firstPage = this.#pages[0] ?? NO_HANDLERS;
   }
 }
