@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { HeardCommitFile, heardCommitFiles } from "../src/directory/heard-commit-file.ts";
+import { HeardCommitFile, HeardCommitFiles } from "../src/directory/heard-commit-file.ts";
 import { openOn as openLogOn, segmentPath } from "./disk-log.ts";
 import { EntryMaker, readRecords, store } from "./entry-maker.ts";
 import { codesOf, HARD_STATE } from "./faulty-log.ts";
@@ -30,13 +30,13 @@ test("a log that is idle keeps two files open, whatever it has stored", async ()
 
 test("what groups hear of commits keeps 1024 files open at most, and none of a closed log", async () => {
   const disk = new FaultyDisk();
-  const files = heardCommitFiles(disk);
+  const files = new HeardCommitFiles(disk);
   const all: HeardCommitFile[] = [];
   for (let groupId = 1; groupId <= 1030; groupId++) {
     await disk.makeDirectory(`/${groupId}`);
     const identity = { groupId, storeId: Buffer.alloc(16, 7) };
     const heard = await HeardCommitFile.open(disk, files, `/${groupId}`, identity);
-    heard.keep({ index: 5, term: 1 }, 0);
+    heard.keep({ index: 5, term: 1 }, groupId * 10);
     all.push(heard);
   }
   await turns();

@@ -51,6 +51,22 @@ describe("G3 groups that write in one turn", () => {
     await data.close();
   });
 
+  test("go on sharing through a few turns in which one writes alone, and not through many", async () => {
+    const { data, members } = await hotDirectory(40, { ...ROOMY, smallWaves: 32 });
+    const sharedOf = async (rounds: number, count: number): Promise<number> => {
+      const before = data.sharedSyncs.flushes;
+      for (let round = 0; round < rounds; round++) {
+        await writeAll(members.slice(0, count), 100);
+      }
+      return data.sharedSyncs.flushes - before;
+    };
+    await sharedOf(3, 40);
+    expect([await sharedOf(5, 1), await sharedOf(1, 40)]).toEqual([5, 40]);
+    await sharedOf(50, 1);
+    expect(await sharedOf(5, 1)).toBe(0);
+    await data.close();
+  });
+
   test("wait for the journal while it makes room, and are not synced one by one meanwhile", async () => {
     const { disk, data, members } = await hotDirectory(40, { ...ROOMY, fileBytes: 128 << 10 });
     for (let round = 0; round < 15; round++) {

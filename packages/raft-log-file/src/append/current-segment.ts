@@ -202,6 +202,7 @@ export class CurrentSegment implements SyncListener {
   #end(error: LogError | null): void {
     const flushed = this.#flushed;
     this.#flushed = null;
+    this.#tail.endStage();
     flushed?.onFlushed(error);
   }
 }

@@ -1,4 +1,5 @@
 // Hot path: per flush of a log that shares its syncs. Bench: dt bench log --groups 100. No promises.
+import { BatchMemory } from "@dt/raft";
 import { writeAll } from "../file-io.ts";
 import type { Done, StoredFile } from "../file-system.ts";
 import { isOutOfSpace } from "../log-error.ts";
@@ -11,6 +12,7 @@ const MAX_DUE = 2;
 
 /** Bytes that stand back to back in the file, from `position` on. */
 interface Chunk {
+  readonly memory: BatchMemory;
   readonly bytes: Buffer;
   readonly position: number;
   used: number;
@@ -25,7 +27,7 @@ export interface TailPiece {
 /**
  * The end of a segment that stands in memory, and durably in the journal, but not in the segment's file: many flushes
  * become one write. What is in the file is always a prefix of the segment. All tails together hold no more than the
- * journal's files do, since a `sync` comes before one of them is used again, and take up to twice that.
+ * journal's files do, since a `sync` comes before one of them is used again, and take up to four times that.
  */
 export class SegmentTail {
   readonly #file: StoredFile;
@@ -34,7 +36,8 @@ export class SegmentTail {
   #due: Chunk[] = [];
   /** Takes the next flush. */
   #open: Chunk | null = null;
-  #spare: Buffer | null = null;
+  /** Of the flush that was staged last, until `endStage`: the journal may look at it after its chunk is in the file. */
+  #staged: BatchMemory | null = null;
   #chunkBytes = MIN_CHUNK_BYTES;
   #isWriting = false;
   /** Of the last write. Out of space, the next one to ask tries again; anything else is final. */
@@ -52,7 +55,7 @@ export class SegmentTail {
     return this.#open === null && this.#due.length === 0;
   }
 
-  /** Where a flush of so many bytes is to be put, which goes to `position`; null while too much waits. */
+  /** Where a flush of so many bytes is to be put, which goes to `position`; null while too much waits. Valid until `endStage`. */
   stage(position: number, length: number): Buffer | null {
     let chunk = this.#open;
     if (chunk !== null && chunk.used + length > chunk.bytes.length) {
@@ -68,7 +71,15 @@ export class SegmentTail {
     }
     const from = chunk.used;
     chunk.used += length;
+    chunk.memory.keep();
+    this.#staged = chunk.memory;
     return chunk.bytes.subarray(from, chunk.used);
+  }
+
+  /** Nobody looks at what `stage` has returned any more. */
+  endStage(): void {
+    this.#staged?.release();
+    this.#staged = null;
   }
 
   /** Gives the newest bytes up, after a `writeOut` that found no space. What the file has of them stays there. */
@@ -99,7 +110,6 @@ export class SegmentTail {
   /** Makes the whole segment durable in its own file. A lack of space is one for what is in memory, which stays there. */
   sync(done: Done): void {
     if (this.isEmpty) {
-      this.#spare = null;
       this.#syncFile(done);
       return;
     }
@@ -135,12 +145,8 @@ export class SegmentTail {
   }
 
   #begin(position: number, length: number): Chunk {
-    const size = Math.max(length, this.#chunkBytes);
-    const spare = this.#spare;
-    const isUsable = spare !== null && spare.length >= size;
-    const bytes = isUsable ? spare : Buffer.allocUnsafeSlow(size);
-    this.#spare = null;
-    this.#open = { bytes, position, used: 0 };
+    const memory = BatchMemory.take(Math.max(length, this.#chunkBytes));
+    this.#open = { memory, bytes: memory.buf, position, used: 0 };
     return this.#open;
   }
 
@@ -150,7 +156,6 @@ export class SegmentTail {
     if (chunk !== null && chunk.used * 2 < chunk.bytes.length) {
       this.#chunkBytes = Math.max(MIN_CHUNK_BYTES, this.#chunkBytes >> 1);
     }
-    this.#spare = null;
   }
 
   #close(): void {
@@ -172,8 +177,7 @@ export class SegmentTail {
   readonly #onWritten = (error: Error | null): void => {
     this.#isWriting = false;
     if (error === null) {
-      const { bytes } = this.#due.shift() as Chunk;
-      this.#spare = this.#waiting.length === 0 ? bytes : null;
+      this.#due.shift()?.memory.release();
       if (this.#due.length > 0) {
         this.#writeNext();
         return;

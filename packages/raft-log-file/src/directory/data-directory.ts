@@ -16,7 +16,7 @@ import {
   readStoredIdentity,
   writeIdentity,
 } from "./identity-file.ts";
-import { heardCommitFiles } from "./heard-commit-file.ts";
+import { HeardCommitFiles } from "./heard-commit-file.ts";
 import { ensureDirectory } from "./log-directory.ts";
 import { errorNumber, LogError } from "../log-error.ts";
 import { OwnIdentity } from "./own-identity.ts";
@@ -24,7 +24,6 @@ import { PeerBook } from "./peer-book.ts";
 import { storedGroups } from "./stored-groups.ts";
 import { nodeFileSystem } from "../node-file-system.ts";
 import type { FileLogOptions } from "../options.ts";
-import type { FileCache } from "../read/file-cache.ts";
 import { FileSnapshotStore } from "../snapshot/file-snapshot-store.ts";
 import type { SnapshotStoreOptions } from "../snapshot/snapshot-options.ts";
 import { type JournalReport, replayJournal } from "../sync/replay-journal.ts";
@@ -65,7 +64,7 @@ export class DataDirectory {
   readonly #fileSystem: FileSystem;
   readonly #lock: { release(): Promise<void> };
   readonly #journal: SharedJournal;
-  readonly #heardFiles: FileCache;
+  readonly #heardFiles: HeardCommitFiles;
   /** What a crash had left in the journal, and what became of it; null for nothing. */
   readonly recovered: JournalReport | null;
   readonly #logs = new Map<number, FileLog>();
@@ -88,7 +87,7 @@ export class DataDirectory {
     this.#lock = lock;
     this.recovered = recovered;
     this.#journal = journal;
-    this.#heardFiles = heardCommitFiles(fileSystem);
+    this.#heardFiles = new HeardCommitFiles(fileSystem);
   }
 
   /**

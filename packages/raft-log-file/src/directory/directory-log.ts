@@ -6,15 +6,13 @@ import { FileLog, type FileLogLocation } from "../file-log.ts";
 import type { FileSystem } from "../file-system.ts";
 import { isOutOfFiles, isOutOfSpace, LogError } from "../log-error.ts";
 import type { FileLogOptions } from "../options.ts";
-import type { FileCache } from "../read/file-cache.ts";
 import type { SharedJournal } from "../sync/shared-journal.ts";
-import { HeardCommitFile } from "./heard-commit-file.ts";
+import { HeardCommitFile, type HeardCommitFiles } from "./heard-commit-file.ts";
 import type { PeerBook } from "./peer-book.ts";
 
 /** What a directory knows of a log. */
 export interface DirectoryLogPlace extends FileLogLocation {
-  /** Of `heardCommitFiles`. */
-  readonly heardFiles: FileCache;
+  readonly heardFiles: HeardCommitFiles;
   /** Nothing of its group is open, and no later log of the group was handed out. */
   readonly isFree: (log: FileLog) => boolean;
   /** The log is removed: there is nothing of the group to know. */

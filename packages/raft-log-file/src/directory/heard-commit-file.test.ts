@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { FaultyDisk } from "../testing/index.ts";
 import type { LogIdentity } from "../format/log-identity.ts";
-import { HeardCommitFile, heardCommitFiles } from "./heard-commit-file.ts";
+import { HeardCommitFile, HeardCommitFiles } from "./heard-commit-file.ts";
 
 const IDENTITY = { groupId: 5, storeId: Buffer.alloc(16, 7) };
 const NOTHING = { index: 0, term: 0 };
 
 function openOn(disk: FaultyDisk, path: string, identity: LogIdentity): Promise<HeardCommitFile> {
-  return HeardCommitFile.open(disk, heardCommitFiles(disk), path, identity);
+  return HeardCommitFile.open(disk, new HeardCommitFiles(disk), path, identity);
 }
 
 async function directoryOn(disk: FaultyDisk): Promise<string> {
@@ -52,4 +52,26 @@ test("a disk that is full or broken keeps nobody from writing to the log", async
   file.keep({ index: 9, term: 1 }, 0);
   await file.close();
   expect(file.latest).toEqual({ index: 9, term: 1 });
+});
+
+test("of many groups a hundred write in a second, each in its turn", async () => {
+  const disk = new FaultyDisk();
+  const files = new HeardCommitFiles(disk);
+  const all: HeardCommitFile[] = [];
+  for (let groupId = 1; groupId <= 500; groupId++) {
+    await disk.makeDirectory(`/${groupId}`);
+    all.push(await HeardCommitFile.open(disk, files, `/${groupId}`, { ...IDENTITY, groupId }));
+  }
+  const writes = new Map<string, number>();
+  disk.fault = ({ kind, path }) => {
+    writes.set(path, (writes.get(path) ?? 0) + (kind === "write" ? 1 : 0));
+    return null;
+  };
+  for (let ms = 0; ms <= 14_000; ms += 500) {
+    all.forEach((file) => file.keep({ index: ms + 1, term: 2 }, ms));
+  }
+  await Promise.all(all.map((file) => file.close()));
+  // Every five seconds, and perhaps once more at the end.
+  expect(writes.size).toBe(500);
+  expect(new Set(writes.values())).toEqual(new Set([3, 4]));
 });

@@ -13,25 +13,34 @@ const FORMAT_VERSION = 1;
 const MAGIC = "DTRFTCOM";
 const CRC_AT = FILE_BYTES - 4;
 const INTERVAL_MS = 1000;
+/** Between two writes of a data directory, on average. A thousand a second would take a tenth of a core. */
+const SPACING_MS = 10;
 /** Of the groups that write, and so hear of commits, the most that need not open their file for it. */
 const OPEN_FILES = 1024;
 
 const NOTHING: HeardCommit = Object.freeze({ index: 0, term: 0 });
 
 /**
- * The highest commit index that a leader told this node of a group. Written over in place once a second at most and never
- * synced: it costs the log nothing. One that is missing or torn says that nothing was heard. Layout in FORMAT.md.
+ * The highest commit index that a leader told this node of a group. Written over in place once a second at most, less often
+ * where more than a hundred groups hear of commits, and never synced: it costs the log nothing. One that is missing or torn says that nothing was heard. Layout in FORMAT.md.
  */
 export class HeardCommitFile {
-  readonly #files: FileCache;
+  readonly #files: HeardCommitFiles;
   readonly #path: string;
   readonly #identity: LogIdentity;
   #written: HeardCommit;
   #latest: HeardCommit;
   #nextMs = 0;
+  /** When it may write; null unless it waits for that. */
+  #turnMs: number | null = null;
   #writing: Promise<void> = Promise.resolve();
 
-  private constructor(files: FileCache, path: string, identity: LogIdentity, found: HeardCommit) {
+  private constructor(
+    files: HeardCommitFiles,
+    path: string,
+    identity: LogIdentity,
+    found: HeardCommit,
+  ) {
     this.#files = files;
     this.#path = path;
     this.#identity = identity;
@@ -39,10 +48,10 @@ export class HeardCommitFile {
     this.#latest = found;
   }
 
-  /** The group's directory must exist. `files`: of `heardCommitFiles`. */
+  /** The group's directory must exist. */
   static async open(
     fileSystem: FileSystem,
-    files: FileCache,
+    files: HeardCommitFiles,
     groupDirectory: string,
     identity: LogIdentity,
   ): Promise<HeardCommitFile> {
@@ -57,7 +66,12 @@ export class HeardCommitFile {
   /** Called as often as one likes. */
   keep(heard: HeardCommit, nowMs: number = performance.now()): void {
     this.#latest = heard;
-    if (heard.index > this.#written.index && nowMs >= this.#nextMs) {
+    if (heard.index <= this.#written.index || nowMs < this.#nextMs) {
+      return;
+    }
+    this.#turnMs ??= this.#files.nextTurnMs(nowMs);
+    if (nowMs >= this.#turnMs) {
+      this.#turnMs = null;
       this.#nextMs = nowMs + INTERVAL_MS;
       this.#write();
     }
@@ -82,9 +96,19 @@ export class HeardCommitFile {
   }
 }
 
-/** The open files of all groups of a data directory. */
-export function heardCommitFiles(fileSystem: FileSystem): FileCache {
-  return new FileCache(fileSystem, OPEN_FILES, (path) => openOrCreate(fileSystem, path));
+/** The open files of all groups of a data directory, which take turns to write. */
+export class HeardCommitFiles extends FileCache {
+  #lastTurnMs = -Infinity;
+
+  constructor(fileSystem: FileSystem) {
+    super(fileSystem, OPEN_FILES, (path) => openOrCreate(fileSystem, path));
+  }
+
+  /** When the group that asks may write. Turns that nobody took in the last second are still free. */
+  nextTurnMs(nowMs: number): number {
+    this.#lastTurnMs = Math.max(this.#lastTurnMs, nowMs - INTERVAL_MS) + SPACING_MS;
+    return this.#lastTurnMs;
+  }
 }
 
 /** Of a group whose log is removed: it would wait for entries that nobody expects of it. */

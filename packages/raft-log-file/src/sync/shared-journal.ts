@@ -9,12 +9,18 @@ import { type FlushJournal, Participant } from "./participant.ts";
 export interface SharedJournalOptions {
   /** Flushes that wait or are being synced at the same time from which on they share a sync. */
   readonly hotFlushes: number;
+  /**
+   * So many syncs with fewer flushes are still shared after one with enough; none when it is left out. Under load they come
+   * between the large ones, and to end the sharing would have all logs of the next write what they keep in memory, one by one.
+   */
+  readonly smallWaves?: number;
   /** Bytes that each of the two files holds. It takes twice that on the disk. */
   readonly fileBytes: number;
 }
 
 export const DEFAULT_JOURNAL_OPTIONS: SharedJournalOptions = {
   hotFlushes: 16,
+  smallWaves: 32,
   fileBytes: 32 << 20,
 };
 
@@ -40,6 +46,7 @@ export class SharedJournal implements FlushJournal {
   #wave: Participant[] = [];
   #directCount = 0;
   #isHot = false;
+  #smallWavesLeft = 0;
   #isPumpDue = false;
   /** Flushes whose write has begun, and those of them whose write has ended, since the start. */
   #expectedCount = 0;
@@ -167,7 +174,10 @@ export class SharedJournal implements FlushJournal {
     if (this.#wave.length > 0 || this.#waiting.length === 0) {
       return;
     }
-    const isMany = this.#waiting.length + this.#directCount >= this.#options.hotFlushes;
+    const { hotFlushes, smallWaves = 0 } = this.#options;
+    const isLarge = this.#waiting.length + this.#directCount >= hotFlushes;
+    const isMany = isLarge || this.#smallWavesLeft > 0;
+    this.#smallWavesLeft = isLarge ? smallWaves : Math.max(0, this.#smallWavesLeft - 1);
     const { count, bytes } = this.#nextWave();
     if (isMany && this.#files.makeRoom(count, bytes)) {
       this.#writeWave(count);
