@@ -136,6 +136,8 @@ export class CoreState {
   heartbeatSentMs = 0;
   isHeartbeatWanted = false;
   isAppendWanted = false;
+  /** Leader: as the host said with the last entry, see `deferIfSpare`. */
+  mayDefer = false;
   /** Leader: nothing is left to do about the active configuration, see `settleConfiguration`. */
   isConfigurationSettled = true;
   /** Leader: who is to take over; 0 = nobody. */
@@ -350,6 +352,7 @@ export class CoreState {
     this.heartbeatSentMs = from.heartbeatSentMs;
     this.isHeartbeatWanted = from.isHeartbeatWanted;
     this.isAppendWanted = from.isAppendWanted;
+    this.mayDefer = from.mayDefer;
     this.leaseUntilMs = from.leaseUntilMs;
     this.partedMs = from.partedMs;
     this.clocksApartMs = from.clocksApartMs;

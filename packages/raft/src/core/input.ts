@@ -31,9 +31,14 @@ export type Input =
   | { readonly kind: typeof InputKind.message; readonly message: Message }
   /**
    * A sealed batch that follows (lastIndex, lastChain) in the current term. Anything else, or a node
-   * that does not lead, gets a `ProposeDrop`: the entries are then in no log.
+   * that does not lead, gets a `ProposeDrop`: the entries are then in no log. `mayDefer`: followers that the commit
+   * does not need may get it later, with others, at the next heartbeat.
    */
-  | { readonly kind: typeof InputKind.propose; readonly batch: EntryBatch }
+  | {
+      readonly kind: typeof InputKind.propose;
+      readonly batch: EntryBatch;
+      readonly mayDefer?: boolean;
+    }
   /**
    * A linearizable read; `token` is above every earlier one of this node. `mayAskLeader`: a node that
    * does not lead asks who does, instead of dropping the read.

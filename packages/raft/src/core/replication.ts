@@ -3,6 +3,7 @@ import type { EntryBatch } from "../entry/entry-batch.ts";
 import { advanceCommit } from "./commit.ts";
 import { nextAfterRefusal } from "./conflict-hint.ts";
 import type { CoreState } from "./core-state.ts";
+import { deferIfSpare, resume, resumeAll } from "./deferral.ts";
 import { coverClock } from "./freshness.ts";
 import { type AppendReply, MessageKind } from "./message.ts";
 import { type Peer, ProgressState } from "./progress.ts";
@@ -17,14 +18,18 @@ export function flushAppends(s: CoreState): void {
   for (const peer of s.peers) {
     if (peer.state === ProgressState.probe) {
       probe(s, peer);
-    } else if (peer.state === ProgressState.replicate) {
+    } else if (peer.state === ProgressState.replicate && (!peer.isDeferred || peer.isCatchUpDue)) {
       replicate(s, peer);
     }
+    peer.isCatchUpDue = false;
   }
 }
 
 export function onAppendReply(s: CoreState, peer: Peer, reply: AppendReply): void {
   peer.isCommitAwaited = reply.isCommitAwaited === true;
+  if (peer.isCommitAwaited) {
+    resume(s, peer);
+  }
   if (reply.accepted) {
     onAccepted(s, peer, reply.index);
   } else {
@@ -56,6 +61,11 @@ function onAccepted(s: CoreState, peer: Peer, index: number): void {
   }
   s.isAppendWanted = true;
   if (hasAdvanced) {
+    if (index > s.commitIndex) {
+      resume(s, peer);
+    } else if (s.mayDefer) {
+      deferIfSpare(s, peer);
+    }
     advanceCommit(s);
     if (s.transferTo === peer.id) {
       advanceTransfer(s);
@@ -88,6 +98,7 @@ function onRefused(s: CoreState, peer: Peer, reply: AppendReply): void {
     // was fed at full rate: refusals of all it was sent may follow, and a probe ignores those.
     peer.becomeReplicate(next);
   }
+  resumeAll(s);
   s.isAppendWanted = true;
 }
 

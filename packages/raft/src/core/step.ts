@@ -2,6 +2,7 @@ import type { EntryBatch } from "../entry/entry-batch.ts";
 import { advanceCommit } from "./commit.ts";
 import { onConfigRequest } from "./config-change.ts";
 import type { CoreState } from "./core-state.ts";
+import { resumeAll } from "./deferral.ts";
 import {
   onCampaign,
   onHardStateDurable,
@@ -49,7 +50,7 @@ export function step(s: CoreState, input: Input): void {
       receive(s, input.message);
       break;
     case InputKind.propose:
-      onPropose(s, input.batch);
+      onPropose(s, input.batch, input.mayDefer === true);
       break;
     case InputKind.read:
       onRead(s, input.token, input.mayAskLeader === true);
@@ -229,5 +230,6 @@ function unreachable(s: CoreState, id: NodeId): void {
   const peer = s.peer(id);
   if (peer !== null && s.role === Role.leader) {
     onUnreachable(peer);
+    resumeAll(s);
   }
 }

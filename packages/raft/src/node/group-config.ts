@@ -8,6 +8,7 @@ import type { SnapshotStore } from "../log/snapshot-store.ts";
 import type { WitnessStore } from "../log/witness-store.ts";
 import type { GroupHooks } from "./group-hooks.ts";
 import type { GroupMeter } from "./group-meter.ts";
+import type { Crowd } from "./crowd.ts";
 import type { ResolvedGroupOptions } from "./group-options.ts";
 import type { Logger } from "./logger.ts";
 import type { RaftGroup } from "./raft-group.ts";
@@ -74,6 +75,8 @@ export interface GroupDeps {
   readonly snapshotSlots?: SnapshotSlots;
   /** What all groups of the node share of its memory. Default: a group for itself. */
   readonly memory?: NodeMemory;
+  /** Says when many groups of the node write at once. Default: a group for itself. */
+  readonly crowd?: Crowd;
   /** What all groups of the node get their ticks from. Default: a group for itself. */
   readonly ticker?: Ticker;
   /** Where the groups of the node sleep that have nothing to do. Default: they stay awake. */

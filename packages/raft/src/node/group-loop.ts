@@ -19,6 +19,9 @@ import type { StateMachine } from "./state-machine.ts";
 import type { TurnTaker } from "./turn-signal.ts";
 import type { WriteListener } from "./write-stage.ts";
 
+/** A follower puts off the applying of fewer entries than this. */
+const LATER_ENTRIES = 32;
+
 /**
  * Runs a group turn by turn: each steps the core with everything that arrived since the last one, does what it says,
  * applies, answers. Nothing else touches the core or the state machine.
@@ -171,7 +174,8 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
       return this.#stepAlone({ kind: InputKind.message, message });
     }
     if (message.kind === MessageKind.append) {
-      return isSingle(message) && this.#appendAlone(message);
+      const isAlone = isSingle(message) || this.#parts.crowd.isThere(this.#clock.nowMs());
+      return isAlone && this.#appendAlone(message);
     }
     const isTaken =
       message.kind === MessageKind.heartbeat
@@ -194,9 +198,30 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
     if (signal.isGiven || !this.#isPlain || message.term !== core.term) {
       return false;
     }
-    core.step({ kind: InputKind.message, message }, this.#clock.nowMs(), this.#clock.wallMs());
-    outsideCalls(takeTurn, this);
+    const isLed = core.leaderId === message.from;
+    const nowMs = this.#clock.nowMs();
+    core.step({ kind: InputKind.message, message }, nowMs, this.#clock.wallMs());
+    if (isLed && this.#mayApplyLater(nowMs)) {
+      this.#carryAll();
+    } else {
+      outsideCalls(takeTurn, this);
+    }
     return true;
+  }
+
+  /** In a crowd, a follower for whose state nobody waits applies several entries at a time: at its next tick at the latest. */
+  #mayApplyLater(nowMs: number): boolean {
+    const { core, crowd, mayLag } = this.#parts;
+    const isFew = core.commitIndex - core.appliedIndex < LATER_ENTRIES;
+    const mayWait = core.role === Role.follower && isFew && mayLag && crowd.isThere(nowMs);
+    return mayWait && this.#stateMachine.isAwaited !== true;
+  }
+
+  #carryAll(): void {
+    const { core } = this.#parts;
+    while (core.hasOutput) {
+      this.#carryOut(core.take());
+    }
   }
 
   /**
@@ -212,17 +237,16 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
       this.#sleep.wake();
     }
     const { role, term } = core;
-    core.step(input, this.#clock.nowMs(), this.#clock.wallMs());
-    const committed = core.commitIndex - core.appliedIndex;
+    const nowMs = this.#clock.nowMs();
+    core.step(input, nowMs, this.#clock.wallMs());
+    const committed = this.#mayApplyLater(nowMs) ? 0 : core.commitIndex - core.appliedIndex;
     if (core.role !== role || core.term !== term || core.transferTo !== 0 || committed > 1) {
       signal.give();
     } else if (committed === 1) {
       // As in `#appendAlone`. Of many entries, those that wait to be proposed leave first.
       outsideCalls(takeTurn, this);
     } else {
-      while (core.hasOutput) {
-        this.#carryOut(core.take());
-      }
+      this.#carryAll();
     }
     return true;
   }

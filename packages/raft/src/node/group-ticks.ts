@@ -13,6 +13,7 @@ export const TICK: Input = Object.freeze({ kind: InputKind.tick });
 
 /** A group that is awake is looked at as often, and when it has written so much since the last look. */
 const LOOK_MS = 500;
+const CROWDED_LOOK_MS = 2000;
 export const LOOK_BYTES: number = 64 << 10;
 
 /** Lets a group know that time passes, as long as it has something to do. */
@@ -138,7 +139,7 @@ export class GroupTicks<R> implements Sleeper, Ticking {
       onInput(TICK);
     } else {
       this.core.step(TICK, nowMs, wallMs);
-      if (this.core.hasOutput) {
+      if (this.core.hasOutput || this.core.appliedIndex < this.core.commitIndex) {
         signal.give();
       }
     }
@@ -146,7 +147,8 @@ export class GroupTicks<R> implements Sleeper, Ticking {
       this.#live.onTick(nowMs);
       this.onLook();
       // What was waited for may have come by the next tick.
-      this.#nextLookMs = isTimed ? 0 : nowMs + LOOK_MS;
+      const lookMs = this.#parts.crowd.isThere(nowMs) ? CROWDED_LOOK_MS : LOOK_MS;
+      this.#nextLookMs = isTimed ? 0 : nowMs + lookMs;
       this.#lookedBytes = writes.totalBytes;
     }
     if (!signal.isGiven) {

@@ -14,6 +14,7 @@ import {
 import type { SessionCallId } from "../entry/session-prefix.ts";
 import { RaftError } from "../errors.ts";
 import type { ApplyStage } from "./apply-stage.ts";
+import type { Crowd } from "./crowd.ts";
 import { type DiskHandover, DiskVerdict } from "./disk-handover.ts";
 import type { ResolvedGroupOptions } from "./group-options.ts";
 import type { GroupStanding } from "./group-standing.ts";
@@ -34,8 +35,14 @@ export interface ProposalParts<R> {
   readonly sessions: SessionStage<R> | null;
   readonly standing: GroupStanding;
   readonly signal: TurnSignal;
+  readonly crowd: Crowd;
+  /** In a crowd, followers may fall behind for a moment. */
+  readonly mayLag: boolean;
   readonly drawSecret: () => bigint;
 }
+
+/** Writes that are together so large do not wait for the commit of those before them. */
+export const GATHER_BYTES: number = 32 << 10;
 
 /** Takes the writes of a group or refuses them, and gives them to the core once a turn. */
 export class ProposalStage<R> {
@@ -48,6 +55,8 @@ export class ProposalStage<R> {
   #heldUntilMs = 0;
   /** This node led at the last `step`. */
   #wasLeading = false;
+  /** In a crowd new writes wait for the turn that commits those before them, and then are one batch. */
+  #isGathering = false;
 
   constructor(parts: ProposalParts<R>) {
     this.#parts = parts;
@@ -62,7 +71,7 @@ export class ProposalStage<R> {
   /** Writes are taken, and none waits for more than the other members. */
   get isFlowing(): boolean {
     const isTaking = this.#verdict === DiskVerdict.takes && this.#heldUntilMs === 0;
-    return isTaking && (!this.#wasLeading || this.#queue.pendingCount === 0);
+    return isTaking && (!this.#wasLeading || this.#isGathering || this.#queue.pendingCount === 0);
   }
 
   /** They wait for a successor, for a time. */
@@ -100,7 +109,9 @@ export class ProposalStage<R> {
       const waiter = new CallProposal(call, proposal);
       this.#addToSession(call.id, bizType, payload.subarray(start, end), waiter);
     }
-    this.#parts.signal.give();
+    if (!this.#isGathering || this.#queue.pendingBytes >= GATHER_BYTES) {
+      this.#parts.signal.give();
+    }
   }
 
   /** As `RaftGroup.openSession`. */
@@ -148,7 +159,7 @@ export class ProposalStage<R> {
       return;
     }
     this.#wasLeading = isLeading;
-    const { core, disk, standing } = this.#parts;
+    const { core, crowd, disk, standing } = this.#parts;
     if (isLeading && this.#queue.isPendingBarredFrom(core.term)) {
       // They have waited through a transfer, and this node leads again.
       const hint = { code: "DT_RAFT_NOT_LEADER", leader: standing.leader() } as const;
@@ -160,13 +171,20 @@ export class ProposalStage<R> {
       this.#onVerdict();
     }
     const isHeld = core.transferTo !== 0 || verdict !== DiskVerdict.takes;
-    if (this.#queue.pendingCount === 0 || !isLeading || isHeld) {
-      return;
+    const isCrowded = isLeading && !isHeld && crowd.isThere(nowMs);
+    const mayWait = isCrowded && core.commitIndex < core.lastIndex;
+    if (isLeading && !isHeld && this.#queue.pendingBytes >= (mayWait ? GATHER_BYTES : 1)) {
+      this.#seal(isCrowded && this.#parts.mayLag, nowMs, wallMs);
     }
+    this.#isGathering = isCrowded && core.commitIndex < core.lastIndex;
+  }
+
+  #seal(mayDefer: boolean, nowMs: number, wallMs: number): void {
+    const { core } = this.#parts;
     const stampMs = core.stampMs(nowMs, wallMs);
     const batches = this.#queue.seal(core.lastIndex + 1, core.term, stampMs, core.lastChain);
     for (const batch of batches) {
-      core.step({ kind: InputKind.propose, batch }, nowMs, wallMs);
+      core.step({ kind: InputKind.propose, batch, mayDefer }, nowMs, wallMs);
     }
   }
 

@@ -3,6 +3,7 @@ import type { IoId } from "../core/input.ts";
 import type { Write } from "../core/output.ts";
 import { isNoSpace } from "../log/raft-log.ts";
 import type { RaftLog } from "../log/raft-log.ts";
+import { Crowd } from "./crowd.ts";
 import { DiskPace } from "./disk-pace.ts";
 
 export interface WriteListener {
@@ -33,13 +34,20 @@ export class WriteStage {
   #held: Write[] = [];
   readonly #pace = new DiskPace();
   readonly #clock: Pick<Clock, "nowMs">;
+  readonly #crowd: Crowd;
   #bytes = 0;
   /** Bytes of all entries so far. */
   totalBytes = 0;
   #isFull = false;
   #failed = false;
 
-  constructor(log: Pick<RaftLog, "write">, events: WriteStageEvents, clock: Pick<Clock, "nowMs">) {
+  constructor(
+    log: Pick<RaftLog, "write">,
+    events: WriteStageEvents,
+    clock: Pick<Clock, "nowMs">,
+    crowd: Crowd = new Crowd(),
+  ) {
+    this.#crowd = crowd;
     this.#log = log;
     this.#events = events;
     this.#clock = clock;
@@ -75,7 +83,11 @@ export class WriteStage {
       this.#held.push(write);
       return;
     }
-    this.#pace.started(this.#clock.nowMs());
+    const nowMs = this.#clock.nowMs();
+    if (this.#pace.underWay === 0) {
+      this.#crowd.enter(nowMs);
+    }
+    this.#pace.started(nowMs);
     const bytes = bytesOf(write);
     this.#log.write(write, (error) => this.#onDone(write, bytes, error));
   }
@@ -94,10 +106,13 @@ export class WriteStage {
   }
 
   #onDone(write: Write, bytes: number, error: Error | null): void {
+    this.#pace.ended(this.#clock.nowMs());
+    if (this.#pace.underWay === 0) {
+      this.#crowd.leave();
+    }
     if (this.#failed) {
       return;
     }
-    this.#pace.ended(this.#clock.nowMs());
     if (error === null) {
       this.#bytes -= bytes;
       if (this.#isFull && this.#refused.length === 0) {

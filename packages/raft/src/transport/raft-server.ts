@@ -9,6 +9,7 @@ import { RaftError } from "../errors.ts";
 import { resolveGroupOptions } from "../node/group-options.ts";
 import type { GroupOptions, ResolvedGroupOptions } from "../node/group-options.ts";
 import { SILENT_LOGGER } from "../node/logger.ts";
+import { Crowd } from "../node/crowd.ts";
 import type { Logger } from "../node/logger.ts";
 import { RaftGroup } from "../node/raft-group.ts";
 import type { Member } from "../node/group-config.ts";
@@ -88,6 +89,7 @@ export class RaftServer {
   readonly #groupEnding: GroupEnding;
   readonly #sleeping: SleepingGroups;
   readonly #memory = new NodeMemory();
+  readonly #crowd = new Crowd();
   readonly #waiterLog: WaiterLog;
   readonly #ticker: Ticker;
   #listening: Promise<number> | null = null;
@@ -257,6 +259,7 @@ export class RaftServer {
         snapshotSlots: this.#snapshotSlots,
         sleeping: this.#sleeping,
         memory: this.#memory,
+        crowd: this.#crowd,
         ticker: this.#ticker,
         closing: ending,
         // Members with other damage may need what this one has.

@@ -5,6 +5,7 @@ import type { Member } from "../../src/entry/config-payload.ts";
 import type { MemorySnapshotStore } from "../../src/log/memory-snapshot-store.ts";
 import type { RaftLog } from "../../src/log/raft-log.ts";
 import type { SnapshotStore } from "../../src/log/snapshot-store.ts";
+import { Crowd } from "../../src/node/crowd.ts";
 import type { GroupHooks } from "../../src/node/group-hooks.ts";
 import type { ResolvedGroupOptions } from "../../src/node/group-options.ts";
 import { SILENT_LOGGER } from "../../src/node/logger.ts";
@@ -84,6 +85,9 @@ export class SimHost<R> {
       setMembers: () => undefined,
       unregister: () => void (this.#receiver = null),
     };
+    // Every other host works as if many groups wrote beside this one, and so lets followers lag.
+    const isCrowded = seed % 2 === 0;
+    const { onApplied: _, ...otherHooks } = hooks;
     const group = await RaftGroup.open<R>(
       {
         groupId: 1,
@@ -94,13 +98,14 @@ export class SimHost<R> {
         snapshots: this.#openSnapshots(processClock),
         options,
         seed: seed + this.#removals,
-        ...hooks,
+        ...(isCrowded ? otherHooks : hooks),
       },
       {
         dispatcher: new Dispatcher({ clock: processClock }),
         clock: processClock,
         transport,
         logger: SILENT_LOGGER,
+        crowd: new Crowd(isCrowded ? 1 : Infinity),
         drawSecret: () => (BigInt(secrets.bits()) << 32n) | BigInt(secrets.bits()),
       },
     );
