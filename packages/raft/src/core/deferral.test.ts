@@ -105,6 +105,20 @@ describe("a follower that commits do not need", () => {
     expect(sentToThird(deferring().propose())).toEqual([[3, 4]]);
   });
 
+  test("is fed at once again when what has gathered does not fit into its window", () => {
+    const node = racing({ options: { windowAppends: 1, maxAppendBytes: 48 } });
+    node.persistAll();
+    ack(node, 2);
+    ack(node, 3);
+    for (let i = 0; i < 2; i++) {
+      propose(node);
+      node.persistAll();
+      ack(node, 2);
+    }
+    expect(sentToThird(node.tick(heartbeatMs))).toEqual([[3, 3]]);
+    expect(sentToThird(ack(node, 3, { index: 3 }))).toEqual([[4, 4]]);
+  });
+
   test("lacks no more than a limit of bytes", () => {
     expect(sentToThird(propose(deferring(), MAX_DEFERRED_BYTES))).toEqual([[3, 4]]);
   });

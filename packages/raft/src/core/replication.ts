@@ -20,6 +20,10 @@ export function flushAppends(s: CoreState): void {
       probe(s, peer);
     } else if (peer.state === ProgressState.replicate && (!peer.isDeferred || peer.isCatchUpDue)) {
       replicate(s, peer);
+      if (peer.nextIndex <= s.log.lastIndex) {
+        // The rest leaves when answers make room, or the log has been read.
+        resume(s, peer);
+      }
     }
     peer.isCatchUpDue = false;
   }

@@ -214,7 +214,9 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
     const { core, crowd, mayLag } = this.#parts;
     const isFew = core.commitIndex - core.appliedIndex < LATER_ENTRIES;
     const mayWait = core.role === Role.follower && isFew && mayLag && crowd.isThere(nowMs);
-    return mayWait && this.#stateMachine.isAwaited !== true;
+    // Who has not applied a configuration cannot take over.
+    const mayLead = mayWait && core.configuration.index <= core.appliedIndex;
+    return mayLead && this.#stateMachine.isAwaited !== true;
   }
 
   #carryAll(): void {

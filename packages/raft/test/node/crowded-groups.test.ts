@@ -141,3 +141,17 @@ test("in a crowd writes behind one that is not committed leave together, or when
   await cluster.run(200);
   expect(outcomes.map(({ text }) => text)).toEqual([6, 7, 8, 9, 10].map((n) => `result ${n}`));
 });
+
+test("in a crowd a follower takes over at once, also right after a change of members", async () => {
+  const { cluster, leader, followers, write } = await started();
+  await write(20);
+  const [successor, observer] = followers;
+  const { members } = leader.group.configuration;
+  const changed = leader.group.changeMembers({
+    voters: members.filter(({ nodeId }) => nodeId !== observer!.id),
+    observers: members.filter(({ nodeId }) => nodeId === observer!.id),
+  });
+  const transferred = changed.then(() => leader.group.transferLeadership(successor!.id));
+  await cluster.runUntil("it leads", () => successor!.group!.canReadNow(), HEARTBEAT_MS);
+  expect(await transferred).toBe(successor!.id);
+});
