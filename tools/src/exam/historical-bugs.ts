@@ -313,7 +313,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
     runs: "core",
     focus: "lateAnswers",
     budget: 2000,
-    seed: 581,
+    seed: 239,
   },
   {
     id: "twice",

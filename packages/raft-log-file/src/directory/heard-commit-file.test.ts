@@ -25,12 +25,12 @@ test("what was heard is written once a second at most, and when the log is close
     return null;
   };
   for (let ms = 0; ms < 3000; ms += 10) {
-    file.keep({ index: ms + 1, term: 2 }, ms);
+    file.keep({ index: ms + 1, term: 2, entryTerm: 1 }, ms);
   }
   await file.close();
   expect(writes).toBe(4);
   const again = await openOn(disk, path, IDENTITY);
-  expect(again.latest).toEqual({ index: 2991, term: 2 });
+  expect(again.latest).toEqual({ index: 2991, term: 2, entryTerm: 1 });
 });
 
 test("a file that is torn, or of another group, says nothing", async () => {

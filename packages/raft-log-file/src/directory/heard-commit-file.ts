@@ -144,21 +144,24 @@ async function read(
   try {
     const bytes = Buffer.alloc(FILE_BYTES);
     await readInto(file, bytes, 0, FILE_BYTES, 0);
-    const heard = { index: readUint64(bytes, 32), term: readUint64(bytes, 40) };
+    const entryTerm = readUint64(bytes, 48);
+    const commit = { index: readUint64(bytes, 32), term: readUint64(bytes, 40) };
+    const heard = entryTerm === 0 ? commit : { ...commit, entryTerm };
     return encode(identity, heard).equals(bytes) ? heard : NOTHING;
   } finally {
     await file.close();
   }
 }
 
-function encode({ groupId, storeId }: LogIdentity, { index, term }: HeardCommit): Buffer {
+function encode({ groupId, storeId }: LogIdentity, heard: HeardCommit): Buffer {
   const bytes = Buffer.alloc(FILE_BYTES);
   bytes.write(MAGIC, "latin1");
   bytes.writeUInt32BE(FORMAT_VERSION, 8);
   bytes.writeUInt32BE(groupId, 12);
   storeId.copy(bytes, 16);
-  writeUint64(bytes, 32, index);
-  writeUint64(bytes, 40, term);
+  writeUint64(bytes, 32, heard.index);
+  writeUint64(bytes, 40, heard.term);
+  writeUint64(bytes, 48, heard.entryTerm ?? 0);
   bytes.writeUInt32BE(crc32(bytes, 0, CRC_AT), CRC_AT);
   return bytes;
 }

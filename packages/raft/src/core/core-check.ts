@@ -74,7 +74,7 @@ export function digestCore(s: CoreState): string {
   );
   parts.push(s.partedMs, s.clocksApartMs, s.coveredMs, s.isClockHeard, s.isLeaderLeaseless);
   parts.push(s.isConfigurationSettled, s.transferTo, s.transferDeadlineMs, s.isTimeoutNowSent);
-  parts.push(s.heardCommitIndex, s.heardCommitTerm);
+  parts.push(s.heardCommitIndex, s.heardCommitTerm, s.heardEntryTerm);
   parts.push(s.isLeaseGivenUp, s.isSuccessor, s.removedAtIndex, s.leaderCommitIndex, s.freshMs);
   digestLog(s, parts);
   digestConfigs(s, parts);

@@ -152,9 +152,10 @@ export class CoreState {
   removedAtIndex = 0;
   /** Reads that wait for the leader's answer. */
   readonly askedReads: AskedReads;
-  /** The highest commit index that any leader named, and its term; outlives the process, see `lacksCommitted`. */
+  /** The highest commit index that any leader named, its term and that of the entry; they outlive the process, see `lacksCommitted`. */
   heardCommitIndex: number;
   heardCommitTerm: number;
+  heardEntryTerm: number;
   /** Commit index of the leader in the newest of its messages that named it. */
   leaderCommitIndex = 0;
   /** When this node last held all that was committed, by its own clock; -1 = not known. */
@@ -192,6 +193,7 @@ export class CoreState {
     this.randomState = seedRandom(config.seed, config.id);
     this.heardCommitIndex = config.state.heardCommit?.index ?? 0;
     this.heardCommitTerm = config.state.heardCommit?.term ?? 0;
+    this.heardEntryTerm = config.state.heardCommit?.entryTerm ?? 0;
     this.appliedIndex = config.appliedIndex;
     this.commitIndex = Math.max(
       Math.min(hardState.commitIndex, lastIndex),
@@ -365,6 +367,7 @@ export class CoreState {
     this.removedAtIndex = from.removedAtIndex;
     this.heardCommitIndex = from.heardCommitIndex;
     this.heardCommitTerm = from.heardCommitTerm;
+    this.heardEntryTerm = from.heardEntryTerm;
     this.leaderCommitIndex = from.leaderCommitIndex;
     this.freshMs = from.freshMs;
     this.coveredMs = from.coveredMs;

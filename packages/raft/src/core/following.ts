@@ -19,7 +19,7 @@ export function onAppend(s: CoreState, append: Append): void {
   }
   follow(s, append.from, append.term);
   s.leaderCommitIndex = Math.max(s.leaderCommitIndex, append.commitIndex);
-  hearCommit(s, append.commitIndex);
+  hearCommit(s, append.commitIndex, append.commitTerm);
   hearClock(s, append);
   if (!isPrevMatching(s, append)) {
     const { prevIndex, prevTerm } = append;
@@ -44,7 +44,7 @@ export function onHeartbeat(s: CoreState, heartbeat: Heartbeat): void {
   if (isOfNow) {
     follow(s, heartbeat.from, heartbeat.term);
     s.leaderCommitIndex = Math.max(s.leaderCommitIndex, heartbeat.leaderCommitIndex);
-    hearCommit(s, heartbeat.leaderCommitIndex);
+    hearCommit(s, heartbeat.leaderCommitIndex, heartbeat.commitTerm);
     s.isLeaderLeaseless = heartbeat.isLeaseless === true;
     hearClock(s, heartbeat);
     // The leader names no entry here that this node has not acknowledged to it, in this run or in an earlier one, which

@@ -32,6 +32,29 @@ describe("a node that heard of commits which its log does not have", () => {
     expect(node.persistAll().messages).toMatchObject([{ granted: true, term: 4 }]);
   });
 
+  test.each([
+    ["a heartbeat", heartbeat(2, { leaderCommitIndex: 2, commitTerm: 2 })],
+    ["an append", append({ term: 2, prevIndex: 2, prevTerm: 2, commitIndex: 2, commitTerm: 2 })],
+  ])("takes no longer log of an earlier term for one that has them, by %s", (_, told) => {
+    const setup = { log: entries(1, 1, 1), heardCommit: { index: 0, term: 0 } };
+    const before = new HandDriven(setup);
+    before.receive(told);
+    const restarted = new HandDriven({ ...LAGGING, heardCommit: before.core.heardCommit });
+    for (const node of [before, restarted]) {
+      node.pass(10_000);
+      expect(node.core.role).toBe(Role.follower);
+      expect(node.receive(preVote(3, 9, 1)).messages).toMatchObject([{ granted: false }]);
+      expect(node.receive(preVote(3, 2, 2)).messages).toMatchObject([{ granted: true }]);
+    }
+  });
+
+  test("campaigns when what a later leader named is an entry of its own log", () => {
+    const node = new HandDriven({ log: entries(1, 1, 1), heardCommit: { index: 0, term: 0 } });
+    node.receive(heartbeat(2, { leaderCommitIndex: 2, commitTerm: 1 }));
+    node.tickUntil(Role.preCandidate);
+    expect(node.core.heardCommit).toEqual({ index: 2, term: 2, entryTerm: 1 });
+  });
+
   test("votes for a shorter log of a later term: an operator has made it the group's", () => {
     const node = idleFollower(LAGGING);
     node.receive(vote(1003, 4, 1002));
@@ -77,8 +100,8 @@ test("a leader's word about the commit index is kept for the next start, also wi
   const node = new HandDriven({ log: entries(1), heardCommit: { index: 0, term: 0 } });
   node.receive(heartbeat(3, { leaderCommitIndex: 7 }));
   node.receive(heartbeat(4, { leaderCommitIndex: 6 }));
-  expect(node.core.heardCommit).toEqual({ index: 7, term: 3 });
-  expect(node.core.clone().heardCommit).toEqual({ index: 7, term: 3 });
+  expect(node.core.heardCommit).toEqual({ index: 7, term: 3, entryTerm: 0 });
+  expect(node.core.clone().heardCommit).toEqual({ index: 7, term: 3, entryTerm: 0 });
 });
 
 test("an entry that is not the leader's is not acknowledged, though index and term are equal", () => {

@@ -41,6 +41,8 @@ export interface DamagedRange {
 export interface HeardCommit {
   readonly index: number;
   readonly term: number;
+  /** The highest term of an entry that a leader named as committed. Default 0: not known. */
+  readonly entryTerm?: number;
 }
 
 /** The incarnation of a group that says nothing else, and of every group of a member of the first release. */

@@ -71,6 +71,8 @@ export interface Append {
    */
   readonly clockMs?: number;
   readonly clockRun?: number;
+  /** Trailing. Term of the entry at `commitIndex`; 0 = not known. */
+  readonly commitTerm?: number;
 }
 
 export interface AppendReply {
@@ -121,6 +123,8 @@ export interface Heartbeat {
   readonly clockRun?: number;
   /** Trailing. The leader serves no reads by a lease: no voter is bound by what it promised. */
   readonly isLeaseless?: boolean;
+  /** Trailing. Term of the entry at `leaderCommitIndex`; 0 = not known. */
+  readonly commitTerm?: number;
 }
 
 export interface HeartbeatReply {

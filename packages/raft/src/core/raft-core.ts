@@ -71,7 +71,8 @@ export class RaftCore {
 
   /** What leaders said of the commit index: for `LogState.heardCommit` of the next start. */
   get heardCommit(): HeardCommit {
-    return { index: this.#s.heardCommitIndex, term: this.#s.heardCommitTerm };
+    const { heardCommitIndex, heardCommitTerm, heardEntryTerm } = this.#s;
+    return { index: heardCommitIndex, term: heardCommitTerm, entryTerm: heardEntryTerm };
   }
 
   /** First entry that the log still holds. */

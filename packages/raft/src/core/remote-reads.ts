@@ -1,5 +1,6 @@
 import type { CoreState } from "./core-state.ts";
 import { coverClock, noteCovered, noteFreshness } from "./freshness.ts";
+import { commitTermOf } from "./heard-commit.ts";
 import { endLease } from "./lease.ts";
 import { MessageKind, type NodeId, type ReadIndexReply } from "./message.ts";
 import { DropReason } from "./output.ts";
@@ -122,6 +123,7 @@ export function sendHeartbeat(s: CoreState, peer: Peer): void {
     clockMs: peer.clocks.coveredMs,
     clockRun: peer.clocks.run,
     isLeaseless,
+    commitTerm: commitTermOf(s),
   });
 }
 

@@ -5,6 +5,7 @@ import { nextAfterRefusal } from "./conflict-hint.ts";
 import type { CoreState } from "./core-state.ts";
 import { deferIfSpare, resume, resumeAll } from "./deferral.ts";
 import { coverClock } from "./freshness.ts";
+import { commitTermOf } from "./heard-commit.ts";
 import { type AppendReply, MessageKind } from "./message.ts";
 import { type Peer, ProgressState } from "./progress.ts";
 import { sendHeartbeat } from "./remote-reads.ts";
@@ -277,6 +278,7 @@ function sendAppend(s: CoreState, peer: Peer, batches: readonly EntryBatch[]): b
     readToken: s.reads.newestToken,
     clockMs: peer.clocks.coveredMs,
     clockRun: peer.clocks.run,
+    commitTerm: commitTermOf(s),
   });
   return true;
 }

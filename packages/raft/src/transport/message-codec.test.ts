@@ -44,6 +44,7 @@ const message: fc.Arbitrary<Message> = fc.oneof(
       payloads: fc.array(fc.uint8Array({ maxLength: 100 }), { maxLength: 10 }),
       prevChain: fc.nat(),
       commitIndex: u64,
+      commitTerm: u64,
       ...clock,
     })
     .map(({ payloads, prevChain, ...rest }) => {
@@ -70,6 +71,7 @@ const message: fc.Arbitrary<Message> = fc.oneof(
     commitIndex: u64,
     leaderCommitIndex: u64,
     ...clock,
+    commitTerm: u64,
     isLeaseless: fc.boolean(),
   }),
   fc.record({
@@ -139,9 +141,9 @@ function withoutTail(value: Message): Message {
         promiseMs: 0,
       };
     case MessageKind.heartbeat:
-      return { ...value, ...unknown, isLeaseless: false };
+      return { ...value, ...unknown, isLeaseless: false, commitTerm: 0 };
     case MessageKind.append:
-      return { ...value, ...unknown };
+      return { ...value, ...unknown, commitTerm: 0 };
     case MessageKind.appendReply:
       return { ...value, ...unknown, promiseMs: 0, isCommitAwaited: false };
     case MessageKind.preVoteReply:

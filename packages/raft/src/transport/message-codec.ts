@@ -94,6 +94,8 @@ export function encodeWithTail(
   writeDouble(writer, incarnation);
   if (message.kind === MessageKind.appendReply) {
     writeDouble(writer, message.isCommitAwaited === true ? 1 : 0);
+  } else if (message.kind === MessageKind.append || message.kind === MessageKind.heartbeat) {
+    writeDouble(writer, message.commitTerm ?? 0);
   }
 }
 
@@ -292,6 +294,7 @@ function decodeAppend(
     readToken: readUint64(buf, start + 52),
     clockMs: tailNumber(buf, tailAt, end, 0),
     clockRun: tailNumber(buf, tailAt, end, 8),
+    commitTerm: tailNumber(buf, tailAt, end, 24),
   };
   return { message, fault: null };
 }
@@ -365,6 +368,7 @@ function decodeFixed(
         clockMs: tailNumber(buf, tailAt, end, 0),
         clockRun: tailNumber(buf, tailAt, end, 8),
         isLeaseless: tailNumber(buf, tailAt, end, 16) === 1,
+        commitTerm: tailNumber(buf, tailAt, end, 32),
       };
     case MessageKind.timeoutNow:
       return { kind, from, to, term };

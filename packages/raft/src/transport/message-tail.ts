@@ -19,6 +19,8 @@ import { HEADER_BYTES } from "./message-head.ts";
  * snapshot chunk:         0  8  level
  * all, behind these:      8  incarnation of the group
  * reply to an append:    32  8  1 = somebody waits at the sender for what is committed
+ * append:                24  8  term of the entry at the commit index
+ * heartbeat:             32  8  the same
  * ```
  *
  * To add a field, make it an optional one of the message (core/message.ts), write it last in `encodeWithTail`, behind the
@@ -30,9 +32,9 @@ export const TAIL_BYTES: Record<MessageKind, number> = {
   [MessageKind.preVoteReply]: 16,
   [MessageKind.vote]: 8,
   [MessageKind.voteReply]: 16,
-  [MessageKind.append]: 24,
+  [MessageKind.append]: 32,
   [MessageKind.appendReply]: 40,
-  [MessageKind.heartbeat]: 32,
+  [MessageKind.heartbeat]: 40,
   [MessageKind.heartbeatReply]: 64,
   [MessageKind.snapshotChunk]: 16,
   [MessageKind.snapshotReply]: 8,
