@@ -59,11 +59,6 @@ export class ProposalQueue<R> {
     return this.#bytes - this.#builder.byteLength;
   }
 
-  /** Bytes of the entries that have no index yet. */
-  get pendingBytes(): number {
-    return this.#builder.byteLength;
-  }
-
   /** Writes that have no index yet. */
   get pendingCount(): number {
     return this.#count - this.#sealed;

@@ -41,9 +41,6 @@ export interface ProposalParts<R> {
   readonly drawSecret: () => bigint;
 }
 
-/** Writes that are together so large do not wait for the commit of those before them. */
-export const GATHER_BYTES: number = 32 << 10;
-
 /** Takes the writes of a group or refuses them, and gives them to the core once a turn. */
 export class ProposalStage<R> {
   readonly #parts: ProposalParts<R>;
@@ -55,8 +52,6 @@ export class ProposalStage<R> {
   #heldUntilMs = 0;
   /** This node led at the last `step`. */
   #wasLeading = false;
-  /** In a crowd new writes wait for the turn that commits those before them, and then are one batch. */
-  #isGathering = false;
 
   constructor(parts: ProposalParts<R>) {
     this.#parts = parts;
@@ -71,7 +66,7 @@ export class ProposalStage<R> {
   /** Writes are taken, and none waits for more than the other members. */
   get isFlowing(): boolean {
     const isTaking = this.#verdict === DiskVerdict.takes && this.#heldUntilMs === 0;
-    return isTaking && (!this.#wasLeading || this.#isGathering || this.#queue.pendingCount === 0);
+    return isTaking && (!this.#wasLeading || this.#queue.pendingCount === 0);
   }
 
   /** They wait for a successor, for a time. */
@@ -109,9 +104,7 @@ export class ProposalStage<R> {
       const waiter = new CallProposal(call, proposal);
       this.#addToSession(call.id, bizType, payload.subarray(start, end), waiter);
     }
-    if (!this.#isGathering || this.#queue.pendingBytes >= GATHER_BYTES) {
-      this.#parts.signal.give();
-    }
+    this.#parts.signal.give();
   }
 
   /** As `RaftGroup.openSession`. */
@@ -159,7 +152,7 @@ export class ProposalStage<R> {
       return;
     }
     this.#wasLeading = isLeading;
-    const { core, crowd, disk, standing } = this.#parts;
+    const { core, disk, standing } = this.#parts;
     if (isLeading && this.#queue.isPendingBarredFrom(core.term)) {
       // They have waited through a transfer, and this node leads again.
       const hint = { code: "DT_RAFT_NOT_LEADER", leader: standing.leader() } as const;
@@ -171,18 +164,12 @@ export class ProposalStage<R> {
       this.#onVerdict();
     }
     const isHeld = core.transferTo !== 0 || verdict !== DiskVerdict.takes;
-    const isCrowded = isLeading && !isHeld && crowd.isThere(nowMs);
-    const mayWait = isCrowded && core.commitIndex < core.lastIndex;
-    if (isLeading && !isHeld && this.#queue.pendingBytes >= (mayWait ? GATHER_BYTES : 1)) {
-      this.#seal(isCrowded && this.#parts.mayLag, nowMs, wallMs);
+    if (this.#queue.pendingCount === 0 || !isLeading || isHeld) {
+      return;
     }
-    this.#isGathering = isCrowded && core.commitIndex < core.lastIndex;
-  }
-
-  #seal(mayDefer: boolean, nowMs: number, wallMs: number): void {
-    const { core } = this.#parts;
     const stampMs = core.stampMs(nowMs, wallMs);
     const batches = this.#queue.seal(core.lastIndex + 1, core.term, stampMs, core.lastChain);
+    const mayDefer = this.#parts.mayLag && this.#parts.crowd.isThere(nowMs);
     for (const batch of batches) {
       core.step({ kind: InputKind.propose, batch, mayDefer }, nowMs, wallMs);
     }

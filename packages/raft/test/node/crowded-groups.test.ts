@@ -2,7 +2,6 @@ import { expect, test } from "vitest";
 import { type Append, MessageKind } from "../../src/core/message.ts";
 import { Crowd, CROWD_GROUPS } from "../../src/node/crowd.ts";
 import type { GroupHooks } from "../../src/node/group-hooks.ts";
-import { GATHER_BYTES } from "../../src/node/proposal-stage.ts";
 import { GroupCluster } from "./group-cluster.ts";
 
 const HEARTBEAT_MS = 300;
@@ -30,7 +29,7 @@ async function started(isCrowded = true, hooks: GroupHooks = {}) {
     }
   };
   const sentTo = (id: number): number => appends.filter(({ to }) => to === id).length;
-  return { cluster, leader, followers, appends, write, sentTo };
+  return { cluster, leader, followers, write, sentTo };
 }
 
 test("a crowd is there when many groups wait for the disk at once, and for a second after", () => {
@@ -115,31 +114,6 @@ test("in a crowd no acknowledged write is lost with the leader, though one follo
   await cluster.runUntilOther(leader.id);
   await cluster.run(2 * HEARTBEAT_MS);
   expect(followers.map(({ machine }) => machine.items.length)).toEqual([55, 55]);
-});
-
-test("in a crowd writes behind one that is not committed leave together, or when they are large", async () => {
-  const { cluster, leader, appends, write } = await started();
-  await write(5);
-  cluster.travelMs = 50;
-  appends.length = 0;
-  const outcomes = [];
-  for (const text of ["a", "b", "c", "d"]) {
-    outcomes.push(cluster.propose(leader.group, text));
-    await cluster.run(10);
-  }
-  await cluster.run(130);
-  const sizes = appends.flatMap(({ batches }) =>
-    batches.map((b) => b.lastIndex - b.firstIndex + 1),
-  );
-  expect(sizes).toContain(3);
-  expect(sizes).not.toContain(2);
-  const { lastIndex, commitIndex } = leader.group.status();
-  expect(commitIndex).toBeLessThan(lastIndex);
-  outcomes.push(cluster.propose(leader.group, "e".repeat(GATHER_BYTES)));
-  await cluster.run(10);
-  expect(leader.group.status()).toMatchObject({ lastIndex: lastIndex + 1, commitIndex });
-  await cluster.run(200);
-  expect(outcomes.map(({ text }) => text)).toEqual([6, 7, 8, 9, 10].map((n) => `result ${n}`));
 });
 
 test("in a crowd a follower takes over at once, also right after a change of members", async () => {

@@ -1,0 +1,38 @@
+import { tmpdir } from "node:os";
+import { expect, onTestFinished, test } from "vitest";
+import { GroupsCluster } from "../src/groups-cluster.ts";
+
+const GROUPS = 150;
+const ROUNDS = 40;
+
+test("servers where many groups write at once lose no acknowledged write when one is killed", async () => {
+  const options = { nodes: 3, groups: GROUPS, directory: tmpdir(), nodeFlags: [] };
+  const cluster = await GroupsCluster.start(options);
+  onTestFinished(() => cluster.close());
+  const [victim = 0] = await cluster.leaders();
+  let started = 0;
+  let killed: Promise<void> | null = null;
+  const written = await Promise.all(
+    cluster.trees.map(async (tree) => {
+      const acknowledged: string[] = [];
+      for (let round = 0; acknowledged.length < ROUNDS && round < 2 * ROUNDS; round++) {
+        if (++started === (GROUPS * ROUNDS) / 2) {
+          killed = cluster.kill(victim);
+        }
+        const key = `key-${round}`;
+        // One that was under way may fail, with an outcome that nobody knows.
+        const isAcknowledged = await tree.put(key, key).then(Boolean, () => false);
+        acknowledged.push(...(isAcknowledged ? [key] : []));
+      }
+      return { tree, acknowledged };
+    }),
+  );
+  await expect(killed).resolves.toBeUndefined();
+  for (const { tree, acknowledged } of written) {
+    expect(acknowledged).toHaveLength(ROUNDS);
+    const found = await Promise.all(acknowledged.map((key) => tree.get(key)));
+    expect(found.map((node) => (node?.kind === "value" ? String(node.value) : null))).toEqual(
+      acknowledged,
+    );
+  }
+}, 120_000);
