@@ -105,6 +105,8 @@ test("a watch misses nothing and gets nothing twice while leaders change and con
   }
   await reading;
   const { values } = await leader();
+  // One that has just taken over may not know yet that the last entry is committed.
+  await until(() => values.length >= 600);
   assert.deepEqual(
     taken.map(({ value }) => value),
     values.slice(0, 600),
