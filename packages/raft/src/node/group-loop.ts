@@ -191,7 +191,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
 
   /**
    * A leader that sends one entry has no more, so nothing would join it in the write: it gets its turn now, while what the
-   * group consists of is in the processor's caches.
+   * group consists of is in the processor's caches. In a crowd that goes for every append, as groups get few at a time.
    */
   #appendAlone(message: Message): boolean {
     const { core, signal } = this.#parts;

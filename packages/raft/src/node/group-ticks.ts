@@ -13,6 +13,7 @@ export const TICK: Input = Object.freeze({ kind: InputKind.tick });
 
 /** A group that is awake is looked at as often, and when it has written so much since the last look. */
 const LOOK_MS = 500;
+/** In place of that, in a crowd. */
 const CROWDED_LOOK_MS = 2000;
 export const LOOK_BYTES: number = 64 << 10;
 
