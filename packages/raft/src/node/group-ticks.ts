@@ -13,8 +13,6 @@ export const TICK: Input = Object.freeze({ kind: InputKind.tick });
 
 /** A group that is awake is looked at as often, and when it has written so much since the last look. */
 const LOOK_MS = 500;
-/** In place of that, in a crowd. */
-const CROWDED_LOOK_MS = 2000;
 export const LOOK_BYTES: number = 64 << 10;
 
 /** Lets a group know that time passes, as long as it has something to do. */
@@ -148,8 +146,7 @@ export class GroupTicks<R> implements Sleeper, Ticking {
       this.#live.onTick(nowMs);
       this.onLook();
       // What was waited for may have come by the next tick.
-      const lookMs = this.#parts.crowd.isThere(nowMs) ? CROWDED_LOOK_MS : LOOK_MS;
-      this.#nextLookMs = isTimed ? 0 : nowMs + lookMs;
+      this.#nextLookMs = isTimed ? 0 : nowMs + LOOK_MS;
       this.#lookedBytes = writes.totalBytes;
     }
     if (!signal.isGiven) {
