@@ -39,12 +39,15 @@ export class DeadlineWheel {
   #armedTick = NOT_ARMED;
   #timer: NodeJS.Timeout | null = null;
   #isDue = false;
+  /** What had arrived at this time is read before deadlines fall due; later ones wait for another read. */
+  #readAtMs = 0;
   readonly #onTimer = (): void => {
     this.#isDue = true;
     setImmediate(this.#onSocketsResumed);
   };
   /** A socket that was paused in the turn before goes on by now, and is read in the next. */
   readonly #onSocketsResumed = (): void => {
+    this.#readAtMs = performance.now();
     setImmediate(this.#onSocketsRead);
   };
   readonly #onSocketsRead = (): void => {
@@ -103,7 +106,7 @@ export class DeadlineWheel {
   }
 
   #advance(): void {
-    const nowTick = Math.floor((performance.now() - this.#originMs) / TICK_MS);
+    const nowTick = Math.floor((this.#readAtMs - this.#originMs) / TICK_MS);
     // After a long pause every bucket is due once, not once per turn of the wheel.
     const first = Math.max(this.#doneTick + 1, nowTick - BUCKET_COUNT + 1);
     this.#doneTick = nowTick;

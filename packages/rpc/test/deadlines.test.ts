@@ -1,4 +1,6 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
+import { processWheel } from "../src/deadline-wheel.ts";
 import { Status } from "../src/index.ts";
 import { ECHO, HOLD, readText, writeText } from "./support/bodies.ts";
 import { Tally, failureOf } from "./support/failure.ts";
@@ -69,6 +71,26 @@ describe("a deadline", () => {
       // Blocked: neither timers nor sockets are looked at.
     }
     expect(await call).toBe("x");
+  });
+
+  test("gives way to an answer that arrives while the loop is blocked just before others fall due", async () => {
+    const { address, peers } = await rawServer();
+    const [client, peer] = await Promise.all([startClient({ address }), rawAccept(peers)]);
+    const call = client.call(ECHO, 0, 1500, writeText, "", readText);
+    const endMs = performance.now() + 1600;
+    await peer.frame();
+    const other = failureOf(client.call(ECHO, 0, 10, writeText, "", readText));
+    while (!processWheel.isDue) {
+      await nextTurn();
+    }
+    // The sockets are read for the last time before the other call ends.
+    await nextTurn();
+    peer.send("0000000d 12 00 0100 00000001 00000000 78");
+    while (performance.now() < endMs) {
+      // Blocked.
+    }
+    expect(await call).toBe("x");
+    expect(await other).toMatchObject({ code: "DT_RPC_TIMEOUT" });
   });
 
   test("that is over here but not at the server makes the response a late one", async () => {

@@ -7,23 +7,24 @@ import { ReadPace } from "../src/tls/read-pace.ts";
 import { ECHO, HOLD, readLength, writeBytes } from "./support/bodies.ts";
 import { Authority } from "./support/certificates.ts";
 import { holdOn, startClient, startServer } from "./support/pair.ts";
+import { isSendQueueEmpty } from "./support/send-queue.ts";
 import type { AddressInfo } from "node:net";
-import type { Address } from "../src/index.ts";
 import type { AnswerWorkerData } from "./support/answer-worker.ts";
 
 const ours = await Authority.create("ours");
 const certificate = await ours.issue("server");
 const CA = { ca: ours.cert };
 const RECORD_BYTES = 16 * 1024;
+const IS_LINUX = process.platform === "linux";
 
-async function startWorker(shared: Int32Array): Promise<Address> {
+async function startWorker(shared: Int32Array): Promise<{ host: string; port: number }> {
   const workerData: AnswerWorkerData = { tls: certificate, shared };
   const worker = new Worker(new URL("./support/answer-worker.js", import.meta.url), { workerData });
   onTestFinished(async () => {
     worker.postMessage("close");
     await once(worker, "exit");
   });
-  const [address] = (await once(worker, "message")) as [Address];
+  const [address] = (await once(worker, "message")) as [{ host: string; port: number }];
   return address;
 }
 
@@ -63,34 +64,39 @@ describe("Over TLS", () => {
     expect(mostBytes).toBeLessThan(4 * RECORD_BYTES);
   });
 
-  test("a deadline gives way to all answers that are there, however many", async () => {
-    const shared = new Int32Array(new SharedArrayBuffer(8));
-    const address = await startWorker(shared);
-    const client = await startClient({ address, tls: CA });
-    const body = Buffer.alloc(1000, 1);
-    // Widens the windows of the sockets.
-    await client.call(ECHO, 0, 60_000, writeBytes, Buffer.alloc(2_000_000), readLength);
-    const timeoutMs = 400;
-    for (let answers = 301; ; answers += 300) {
-      const fromMs = performance.now();
-      const calls = Array.from({ length: 300 }, () =>
-        client.call(ECHO, 0, timeoutMs, writeBytes, body, readLength),
-      );
-      const outcomes = Promise.allSettled(calls);
-      await new Promise((resolve) => {
-        // After the turn that sends the calls.
-        setImmediate(() => setImmediate(resolve));
-      });
-      const isInTime = performance.now() - fromMs < timeoutMs / 2;
-      standStill(shared, answers, fromMs + 2 * timeoutMs);
-      const failed = (await outcomes).filter(({ status }) => status === "rejected");
-      if (isInTime) {
-        expect(failed).toEqual([]);
-        return;
+  test.runIf(IS_LINUX)(
+    "a deadline gives way to all answers that are there, however many",
+    async () => {
+      const shared = new Int32Array(new SharedArrayBuffer(12));
+      const address = await startWorker(shared);
+      const client = await startClient({ address, tls: CA });
+      const body = Buffer.alloc(1000, 1);
+      // Widens the windows of the sockets.
+      await client.call(ECHO, 0, 60_000, writeBytes, Buffer.alloc(2_000_000), readLength);
+      const timeoutMs = 400;
+      for (let answers = 301; ; answers += 300) {
+        const fromMs = performance.now();
+        const expired = Atomics.load(shared, 2);
+        const calls = Array.from({ length: 300 }, () =>
+          client.call(ECHO, 0, timeoutMs, writeBytes, body, readLength),
+        );
+        const outcomes = Promise.allSettled(calls);
+        await new Promise((resolve) => {
+          // After the turn that sends the calls.
+          setImmediate(() => setImmediate(resolve));
+        });
+        const isInTime = performance.now() - fromMs < timeoutMs / 2;
+        standStill(shared, answers, fromMs + 2 * timeoutMs);
+        const areThere = Atomics.load(shared, 2) === expired && isSendQueueEmpty(address.port);
+        const failed = (await outcomes).filter(({ status }) => status === "rejected");
+        if (isInTime && areThere) {
+          expect(failed).toEqual([]);
+          return;
+        }
+        // One side stood still too early, or the window was still too narrow: deadlines were right to win.
       }
-      // The machine stood still before the calls were on their way: deadlines were right to win.
-    }
-  });
+    },
+  );
 
   test("a call has its whole time, however long the turn that it begins in has taken", async () => {
     const { server, address } = await startServer({ tls: certificate });

@@ -7,7 +7,7 @@ import type { Certificate } from "./certificates.ts";
 
 export interface AnswerWorkerData {
   readonly tls: Certificate;
-  /** [0] counts requests, [1] those whose answers have left this process. */
+  /** [0] counts requests, [1] those whose answers have left this process, [2] those that expired here. */
   readonly shared: Int32Array;
 }
 
@@ -20,6 +20,7 @@ server.commands.on(ECHO, (request, body, start, end) => {
 server.onConnection((connection) => {
   const report = (): void => {
     if (connection.bufferedBytes === 0) {
+      Atomics.store(shared, 2, server.counters.expiredBeforeReply);
       Atomics.store(shared, 1, Atomics.load(shared, 0));
       Atomics.notify(shared, 1);
     }
