@@ -4,6 +4,8 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 
+export const RELEASED = "bdf1e771c005fae493a6bb5283f2080bf2688c55";
+
 const runFile = promisify(execFile);
 const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
 

@@ -3,9 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { runUpgrade } from "../src/upgrade-bench.ts";
-import { buildReleased } from "./released-build.kit.ts";
-
-const RELEASED = "bdf1e771c005fae493a6bb5283f2080bf2688c55";
+import { buildReleased, RELEASED } from "./released-build.kit.ts";
 
 test("a cluster of the released version is upgraded node by node: no call of either version fails, and nothing acknowledged is lost", async ({
   skip,

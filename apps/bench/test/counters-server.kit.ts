@@ -1,0 +1,57 @@
+// A user's server with many counters, written against the released version: it runs with that one and with this one.
+// argv[2] is a CountersOptions as JSON. It answers every message of its parent with the counts that it has applied.
+import { failRequest, RaftServer } from "@dt/raft";
+import type { EntryCursor, Member, StateMachine } from "@dt/raft";
+import { DataDirectory } from "@dt/raft-log-file";
+
+export interface CountersOptions {
+  readonly nodeId: number;
+  readonly members: readonly Member[];
+  readonly path: string;
+  /** With the ids from 1 on. */
+  readonly groups: number;
+  /** Adds one, and answers with the count. */
+  readonly command: number;
+}
+
+class Counter implements StateMachine<number> {
+  count = 0;
+
+  applyBatch(entries: EntryCursor, results: number[]): void {
+    while (entries.next()) {
+      results.push(++this.count);
+    }
+  }
+
+  encodeResult(count: number): Buffer {
+    return Buffer.from(String(count));
+  }
+
+  decodeResult(bytes: Buffer): number {
+    return Number(bytes.toString());
+  }
+}
+
+const options = JSON.parse(process.argv[2] ?? "{}") as CountersOptions;
+const { nodeId, members, path } = options;
+const data = await DataDirectory.open({ path, clusterId: "counters", nodeId });
+const server = new RaftServer({ clusterId: "counters", nodeId, members, stores: data.peers });
+
+async function open(groupId: number): Promise<Counter> {
+  const stateMachine = new Counter();
+  const log = data.log(groupId, { segmentBytes: 1 << 20 });
+  const group = await server.addGroup({ groupId, stateMachine, log });
+  server.commands(groupId).on(options.command, (request, body, start, end) => {
+    group.propose(0, body, start, end, {
+      succeed: (count) => request.reply((writer, value: number) => writer.u32(value), count),
+      fail: (error) => failRequest(request, error),
+    });
+  });
+  return stateMachine;
+}
+
+const counters = await Promise.all(Array.from({ length: options.groups }, (_, i) => open(i + 1)));
+await server.listen();
+process.on("message", () => process.send?.(counters.map(({ count }) => count)));
+process.on("disconnect", () => process.exit());
+process.send?.([]);
