@@ -25,6 +25,14 @@ export function restartElectionTimer(s: CoreState): void {
   }
 }
 
+/**
+ * A candidate that a witness refuses may still get the vote of the one that the witness would elect, whose timer starts over
+ * with each vote. So it waits with the next round until that one has had its turn.
+ */
+export function yieldElection(s: CoreState): void {
+  s.electionDeadlineMs = s.nowMs + s.electionTimeoutMs + s.options.electionTimeoutMaxMs;
+}
+
 export function leaderHeard(s: CoreState): void {
   s.heardLeaderMs = s.nowMs;
   s.isStallExcused = false;

@@ -7,6 +7,7 @@ import { reachedByQuorum } from "./quorum.ts";
 import { grantReads } from "./reads.ts";
 import { becomeFollower } from "./role.ts";
 import { showWitnesses } from "./show-witnesses.ts";
+import { yieldElection } from "./timing.ts";
 import { type Witness, WitnessAim } from "./witness.ts";
 import {
   FORCED_INDEX,
@@ -34,11 +35,10 @@ export function askWitnesses(s: CoreState): void {
       continue;
     }
     if ((witness.hasPreVoted || haveOthersAnswered(s)) && wouldWin(s)) {
-      if (s.role === Role.preCandidate) {
-        witness.aim = WitnessAim.look;
+      witness.aim = s.role === Role.preCandidate ? WitnessAim.look : WitnessAim.follow;
+      if (!witness.hasPreVoted) {
+        // What the record said in an earlier round may refuse a log that it takes by now.
         witness.seen = null;
-      } else {
-        witness.aim = WitnessAim.follow;
       }
       proceed(s, peer, witness);
     }
@@ -138,6 +138,9 @@ function proceed(s: CoreState, peer: Peer, witness: Witness): void {
   const isTaken = hasVotedFor !== null && hasVotedFor.storeId !== self.storeId;
   if (isTaken || !accepts(s, witness, record)) {
     witness.hasRefused = true;
+    if (s.role === Role.candidate) {
+      yieldElection(s);
+    }
   } else if (aim === WitnessAim.look) {
     witness.aim = WitnessAim.nothing;
     peer.hasGranted = true;
