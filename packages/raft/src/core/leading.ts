@@ -18,8 +18,9 @@ import { onAppendReply, onPeerAlive } from "./replication.ts";
 import { becomeFollower } from "./role.ts";
 import { noteAnswerTime } from "./rounds.ts";
 import { nextStamp, noteWallClock } from "./stamp.ts";
+import { isHeldByWitness } from "./succession.ts";
 import { excuseStall } from "./timing.ts";
-import { handOverIfDue, tickTransfer } from "./transfer.ts";
+import { advanceTransfer, handOverIfDue, tickTransfer } from "./transfer.ts";
 import { beginWitnessing, isTakingWitness, tickWitnesses } from "./witnessing.ts";
 
 const NO_PAYLOAD = Buffer.alloc(0);
@@ -86,8 +87,10 @@ export function tickLeader(s: CoreState, sinceLastTickMs: number): void {
     if (s.role !== Role.leader) {
       return;
     }
+    advanceTransfer(s);
   }
-  if (s.options.checkQuorum && !hasHeardQuorum(s)) {
+  const isHeld = s.transferTo !== 0 && isHeldByWitness(s);
+  if (s.options.checkQuorum && !isHeld && !hasHeardQuorum(s)) {
     if (!excuseStall(s, sinceLastTickMs)) {
       becomeFollower(s, s.term, 0);
       return;

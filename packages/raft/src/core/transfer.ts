@@ -4,6 +4,7 @@ import { resumeAll } from "./deferral.ts";
 import { MessageKind, type NodeId } from "./message.ts";
 import { Role } from "./output.ts";
 import type { Peer } from "./progress.ts";
+import { isHeldByWitness, isLeaving, isSuccessorReady } from "./succession.ts";
 
 /**
  * Leadership transfer (Raft thesis, section 3.10). The leader takes no more proposals, waits until
@@ -41,14 +42,7 @@ export function beginTransfer(s: CoreState, wanted: NodeId): AdminRefusal | null
 /** Leader, while it transfers: the target may have become ready. */
 export function advanceTransfer(s: CoreState): void {
   const peer = s.peer(s.transferTo);
-  const { lastIndex } = s.log;
-  if (
-    s.isTimeoutNowSent ||
-    peer === null ||
-    peer.matchIndex < lastIndex ||
-    s.commitIndex < lastIndex ||
-    s.appliedIndex < lastIndex
-  ) {
+  if (s.isTimeoutNowSent || peer === null || !isSuccessorReady(s) || isHeldByWitness(s)) {
     return;
   }
   s.isTimeoutNowSent = true;
@@ -66,7 +60,7 @@ export function tickTransfer(s: CoreState): void {
 
 /** Leader: who is no voter any more leads only until somebody else does, and until then tries at every tick. */
 export function handOverIfDue(s: CoreState): void {
-  if (!s.isVoter && s.isConfigurationSettled) {
+  if (isLeaving(s)) {
     beginTransfer(s, 0);
   }
 }

@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { SimCluster } from "../../testing/index.ts";
 
 const GROUP = { seed: 1, hasWitness: true, firstLeader: 1 };
+const WITH_OBSERVER = { nodeCount: 3, voters: [1, 2], observers: [3] };
 
 /** Node 1 leads, node 2 is down, and the witness follows. */
 function leaveAlone(cluster: SimCluster): void {
@@ -9,6 +10,21 @@ function leaveAlone(cluster: SimCluster): void {
   cluster.node(2).crash();
   cluster.run(5 * cluster.electionMs);
   expectServed(cluster, 1);
+}
+
+/** Node 1 begins a change to these replicas, which stays joint; returns its index. */
+function prepare(cluster: SimCluster, replicas: readonly number[]): number {
+  const change = cluster.ask(1, {
+    action: "prepare",
+    old: { voters: [1, 2, 4], observers: [3] },
+    next: { voters: [...replicas, 4], observers: [] },
+    members: replicas.map((nodeId) => ({ nodeId, host: "sim", port: 7000 + nodeId })),
+    leavesByItself: false,
+    isForced: false,
+  });
+  cluster.run(cluster.electionMs);
+  expect(change.answer?.refusal).toBeNull();
+  return change.answer?.index ?? 0;
 }
 
 function expectServed(cluster: SimCluster, id: number): void {
@@ -48,25 +64,14 @@ describe.each([true, false])("with preVote %s", (preVote) => {
   test("a candidate that the witness refuses leaves time to the one that can win, though that is slower", () => {
     const cluster = new SimCluster({
       ...GROUP,
-      nodeCount: 3,
-      voters: [1, 2],
-      observers: [3],
+      ...WITH_OBSERVER,
       core: { preVote },
       coreOf: (id) => (id === 1 ? { electionTimeoutMinMs: 1900 } : { electionTimeoutMaxMs: 1700 }),
     });
     const [one, three] = [cluster.node(1), cluster.node(3)];
     leaveAlone(cluster);
     // Node 3 takes the place of node 2. Until that is done, nobody wins without the witness.
-    const change = cluster.ask(1, {
-      action: "prepare",
-      old: { voters: [1, 2, 4], observers: [3] },
-      next: { voters: [1, 3, 4], observers: [] },
-      members: [1, 3].map((nodeId) => ({ nodeId, host: "sim", port: 7000 + nodeId })),
-      leavesByItself: false,
-      isForced: false,
-    });
-    cluster.run(cluster.electionMs);
-    expect(change.answer?.refusal).toBeNull();
+    prepare(cluster, [1, 3]);
     one.disk.timing = { ...one.disk.timing, syncMinMs: 500, syncMaxMs: 500 };
     cluster.write(1);
     cluster.run(100);
@@ -78,4 +83,36 @@ describe.each([true, false])("with preVote %s", (preVote) => {
     expectServed(cluster, 1);
     cluster.checkHistory();
   });
+
+  test.each([
+    ["is dead", false, false],
+    ["is dead, and the store is away for a while", false, true],
+    ["is back, and the store stays away", true, true],
+  ])(
+    "a leader that has lost its vote lets the witness go for its successor: the new replica %s",
+    (_, isBack, isCut) => {
+      const cluster = new SimCluster({ ...GROUP, ...WITH_OBSERVER, core: { preVote } });
+      const one = cluster.node(1);
+      expect(cluster.settle()).toBe(one);
+      const prepareIndex = prepare(cluster, [2, 3]);
+      cluster.node(3).crash();
+      cluster.run(3 * cluster.electionMs);
+      if (isBack) {
+        cluster.node(3).start();
+        cluster.run(cluster.electionMs / 2);
+      }
+      expect(cluster.witness?.followersOf(one, one.core.term)).toEqual([4]);
+      cluster.witness?.cut(isCut ? [1, 2, 3] : []);
+      cluster.ask(1, { action: "commit", prepareIndex });
+      cluster.run(10 * cluster.electionMs);
+      if (!isBack) {
+        cluster.witness?.heal();
+      }
+
+      cluster.runUntil(() => !one.leads && cluster.leader !== null, 5 * cluster.electionMs);
+      one.crash();
+      expectServed(cluster, cluster.leader?.id ?? 0);
+      cluster.checkHistory();
+    },
+  );
 });
