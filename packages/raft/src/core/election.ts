@@ -10,12 +10,14 @@ import { becomeFollower, enterTerm } from "./role.ts";
 import { noteWallClock } from "./stamp.ts";
 import { excuseStall, isLeaderAlive, restartElectionTimer, startElectionTimer } from "./timing.ts";
 import { replyToVote } from "./voting.ts";
-import { askWitnesses } from "./witnessing.ts";
+import { askWitnesses, finishReleases } from "./witnessing.ts";
 
 export function tickElection(s: CoreState, sinceLastTickMs: number): void {
   tickAskedReads(s);
   if (s.hasWitness && isAsking(s)) {
     askWitnesses(s);
+  } else if (s.hasWitness) {
+    finishReleases(s);
   }
   if (s.nowMs < s.electionDeadlineMs) {
     return;

@@ -18,7 +18,7 @@ import { onAppendReply, onPeerAlive } from "./replication.ts";
 import { becomeFollower } from "./role.ts";
 import { noteAnswerTime } from "./rounds.ts";
 import { nextStamp, noteWallClock } from "./stamp.ts";
-import { isHeldByWitness } from "./succession.ts";
+import { awaitsRelease } from "./succession.ts";
 import { excuseStall } from "./timing.ts";
 import { advanceTransfer, handOverIfDue, tickTransfer } from "./transfer.ts";
 import { beginWitnessing, isTakingWitness, tickWitnesses } from "./witnessing.ts";
@@ -89,8 +89,7 @@ export function tickLeader(s: CoreState, sinceLastTickMs: number): void {
     }
     advanceTransfer(s);
   }
-  const isHeld = s.transferTo !== 0 && isHeldByWitness(s);
-  if (s.options.checkQuorum && !isHeld && !hasHeardQuorum(s)) {
+  if (s.options.checkQuorum && !hasHeardQuorum(s) && !awaitsRelease(s)) {
     if (!excuseStall(s, sinceLastTickMs)) {
       becomeFollower(s, s.term, 0);
       return;

@@ -194,9 +194,11 @@ export class RaftCore {
    * new, and the record says so.
    */
   get aloneMs(): number {
-    const { peers, nowMs } = this.#s;
+    const { peers, nowMs, role } = this.#s;
     const witness = peers.find((peer) => peer.witness?.keepsOthersOut === true)?.witness ?? null;
-    return witness === null ? 0 : Math.max(1, nowMs - witness.followingSinceMs);
+    return witness === null || role !== Role.leader
+      ? 0
+      : Math.max(1, nowMs - witness.followingSinceMs);
   }
 
   /** Whether a witness with this record gives this node no vote: others may have entries that this one lacks. */

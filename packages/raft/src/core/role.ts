@@ -2,6 +2,7 @@ import type { CoreState } from "./core-state.ts";
 import type { NodeId } from "./message.ts";
 import { DropReason, Role } from "./output.ts";
 import { answerAsker, dropAskedReads, NOT_CONFIRMED } from "./remote-reads.ts";
+import { isLeaving } from "./succession.ts";
 import { startElectionTimer } from "./timing.ts";
 
 /** Enters `term` with `vote`, both durable before anything that stands on them leaves. */
@@ -59,7 +60,11 @@ function loseLeadership(s: CoreState): void {
   }
   reads.abandon();
   for (const { witness } of s.peers) {
-    witness?.forget();
+    if (isLeaving(s)) {
+      witness?.part(s.log.lastTerm, s.commitIndex);
+    } else {
+      witness?.forget();
+    }
   }
   startElectionTimer(s);
 }

@@ -1,7 +1,6 @@
 import type { CoreState } from "./core-state.ts";
 import type { Peer } from "./progress.ts";
 import { WitnessAim } from "./witness.ts";
-import { isNeedless } from "./witness-need.ts";
 
 /** Leader: it is no voter any more, and leads only until somebody else does. */
 export function isLeaving(s: CoreState): boolean {
@@ -16,15 +15,18 @@ export function isSuccessorReady(s: CoreState): boolean {
 }
 
 /**
- * A leader that is no voter any more has no vote for its successor, and cannot be elected again. So it stays until the record
- * no longer says that the witness follows it, unless the store is silent and the replicas do without.
+ * A leader that is no voter any more has no vote for its successor, and cannot be elected again: a record that follows it may
+ * keep the group without a leader. Its host may end it as soon as it leads no more, so it hands over when the witness is let go.
  */
 export function isHeldByWitness(s: CoreState): boolean {
-  const isHolding = ({ witness }: Peer): boolean => {
-    if (witness?.aim === WitnessAim.release) {
-      return s.nowMs - witness.releasedMs < s.options.electionTimeoutMinMs || !isNeedless(s);
-    }
-    return witness !== null && (witness.isFollowing || witness.aim === WitnessAim.follow);
-  };
-  return s.hasWitness && isLeaving(s) && s.peers.some(isHolding);
+  const isTaken = ({ witness }: Peer): boolean => witness?.isTaken === true;
+  return isLeaving(s) && (s.peers.some(isTaken) || awaitsRelease(s));
+}
+
+/** Such a leader waits an election timeout for the store, also without a quorum. After that it tries on as a follower. */
+export function awaitsRelease(s: CoreState): boolean {
+  const isAwaited = ({ witness }: Peer): boolean =>
+    witness?.aim === WitnessAim.release &&
+    s.nowMs - witness.releasedMs < s.options.electionTimeoutMinMs;
+  return isLeaving(s) && s.peers.some(isAwaited);
 }

@@ -35,6 +35,8 @@ export class Witness {
   hasRefused = false;
   /** Index that it is let go with. */
   releaseIndex = 0;
+  /** Of a former leader that still has to let it go: the term that it led in. */
+  releaseTerm = 0;
   /** Leader: since when the others would do without it; -1 = they would not. */
   needlessSinceMs = -1;
   /** Leader: since when committing gets on. */
@@ -54,6 +56,20 @@ export class Witness {
     this.needlessSinceMs = -1;
   }
 
+  /**
+   * A leader that cannot be elected again steps down: what it has not let go yet, it does as a follower. Its successor needs only
+   * what is committed, which ends with an entry of `term`.
+   */
+  part(term: number, commitIndex: number): void {
+    const isDue = this.isTaken || this.aim === WitnessAim.release;
+    this.forget();
+    if (isDue) {
+      this.aim = WitnessAim.release;
+      this.releaseTerm = term;
+      this.releaseIndex = commitIndex;
+    }
+  }
+
   /** The next question on the way to the aim. */
   call(witness: number, record: WitnessRecord | null): WitnessCall {
     this.isCalling = true;
@@ -62,6 +78,11 @@ export class Witness {
     this.hasClaimed ||= isSwap;
     const swap = isSwap && this.seen !== null ? { version: this.seen.version, record } : null;
     return { witness, number: this.callNumber, swap };
+  }
+
+  /** Leader: it follows, or is asked to. */
+  get isTaken(): boolean {
+    return this.isFollowing || this.aim === WitnessAim.follow;
   }
 
   /** Leader: no other log gets its vote, or perhaps none does yet. */
@@ -123,6 +144,6 @@ export class Witness {
     const seen = JSON.stringify(this.seen, (_key, value: unknown) =>
       value === Infinity ? "all" : value,
     );
-    return [...flags, releaseIndex, ...times, seen];
+    return [...flags, releaseIndex, this.releaseTerm, ...times, seen];
   }
 }

@@ -64,7 +64,7 @@ export function tickWitnesses(s: CoreState): void {
       } else {
         releaseIfNeedless(s, peer, witness);
       }
-    } else if (!isLeaving(s) && isNeeded(s, witness)) {
+    } else if ((!isLeaving(s) || s.commitIndex < s.log.lastIndex) && isNeeded(s, witness)) {
       if (witness.aim !== WitnessAim.follow) {
         witness.wanted(s.nowMs, s.options.electionTimeoutMaxMs);
       }
@@ -72,6 +72,26 @@ export function tickWitnesses(s: CoreState): void {
     } else if (witness.aim !== WitnessAim.nothing) {
       // Perhaps the record says by now that it follows: then nobody else could take over.
       release(s, peer, witness);
+    }
+  }
+}
+
+/**
+ * Follower, at every tick: lets go what it held as a leader that had lost its vote, until another one has led. To the store
+ * that is a release of that leader which comes late.
+ */
+export function finishReleases(s: CoreState): void {
+  for (const peer of s.peers) {
+    const { witness } = peer;
+    if (witness?.aim !== WitnessAim.release || witness.isCalling) {
+      continue;
+    }
+    const { releaseTerm: term, releaseIndex, seen } = witness;
+    if (Math.max(s.log.lastTerm, seen?.record.term ?? 0) > term) {
+      witness.forget();
+    } else {
+      const record = { ...ownRecord(s, releaseIndex), term };
+      (s.out.witnessCalls ??= []).push(witness.call(peer.id, seen === null ? null : record));
     }
   }
 }
@@ -113,6 +133,11 @@ export function onWitnessAnswer(s: CoreState, answer: WitnessAnswer): void {
   witness.isCalling = false;
   witness.seen = answer.state;
   if (answer.state === null) {
+    return;
+  }
+  if (s.role === Role.follower && witness.aim === WitnessAim.release) {
+    // The next tick goes on, see `finishReleases`.
+    witness.aim = answer.isSwapped ? WitnessAim.nothing : WitnessAim.release;
     return;
   }
   if (answer.isSwapped) {

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { MessageKind } from "../../src/core/message.ts";
 import { SimCluster } from "../../testing/index.ts";
 
 const GROUP = { seed: 1, hasWitness: true, firstLeader: 1 };
@@ -83,36 +84,100 @@ describe.each([true, false])("with preVote %s", (preVote) => {
     expectServed(cluster, 1);
     cluster.checkHistory();
   });
+});
 
-  test.each([
-    ["is dead", false, false],
-    ["is dead, and the store is away for a while", false, true],
-    ["is back, and the store stays away", true, true],
-  ])(
-    "a leader that has lost its vote lets the witness go for its successor: the new replica %s",
-    (_, isBack, isCut) => {
-      const cluster = new SimCluster({ ...GROUP, ...WITH_OBSERVER, core: { preVote } });
-      const one = cluster.node(1);
-      expect(cluster.settle()).toBe(one);
-      const prepareIndex = prepare(cluster, [2, 3]);
+/** Node 1 leads a joint configuration in which nodes 2 and 3 are to be the replicas. `commit` takes its vote. */
+function replaceLeader(): { cluster: SimCluster; commit: () => void } {
+  const cluster = new SimCluster({ ...GROUP, ...WITH_OBSERVER });
+  expect(cluster.settle().id).toBe(1);
+  const prepareIndex = prepare(cluster, [2, 3]);
+  return { cluster, commit: () => void cluster.ask(1, { action: "commit", prepareIndex }) };
+}
+
+function expectAlone(cluster: SimCluster): void {
+  const one = cluster.node(1);
+  cluster.run(3 * cluster.electionMs);
+  expect(cluster.witness?.followersOf(one, one.core.term)).toEqual([4]);
+}
+
+function expectSuccessor(cluster: SimCluster): void {
+  const successor = (): number => cluster.leader?.id ?? 1;
+  cluster.runUntil(() => successor() !== 1, 8 * cluster.electionMs, "a successor");
+  expectServed(cluster, successor());
+  cluster.checkHistory();
+}
+
+describe("a leader that has lost its vote gets a successor", () => {
+  test("when the new replica is dead: it lets the witness go, and may end as soon as it leads no more", () => {
+    const { cluster, commit } = replaceLeader();
+    cluster.node(3).crash();
+    expectAlone(cluster);
+    commit();
+    cluster.runUntil(() => !cluster.node(1).leads, cluster.electionMs);
+    cluster.node(1).crash();
+    expectSuccessor(cluster);
+  });
+
+  test.each([false, true])(
+    "when the store is back only after it has stepped down; the other replica was down meanwhile: %s",
+    (isDown) => {
+      const { cluster, commit } = replaceLeader();
       cluster.node(3).crash();
-      cluster.run(3 * cluster.electionMs);
-      if (isBack) {
-        cluster.node(3).start();
-        cluster.run(cluster.electionMs / 2);
+      expectAlone(cluster);
+      cluster.witness?.cut([1, 2, 3]);
+      commit();
+      cluster.run(cluster.electionMs / 2);
+      if (isDown) {
+        cluster.node(2).crash();
+        cluster.run(3 * cluster.electionMs);
+        cluster.node(2).start();
       }
-      expect(cluster.witness?.followersOf(one, one.core.term)).toEqual([4]);
-      cluster.witness?.cut(isCut ? [1, 2, 3] : []);
-      cluster.ask(1, { action: "commit", prepareIndex });
       cluster.run(10 * cluster.electionMs);
-      if (!isBack) {
-        cluster.witness?.heal();
-      }
-
-      cluster.runUntil(() => !one.leads && cluster.leader !== null, 5 * cluster.electionMs);
-      one.crash();
-      expectServed(cluster, cluster.leader?.id ?? 0);
-      cluster.checkHistory();
+      expect(cluster.leader).toBeNull();
+      cluster.witness?.heal();
+      expectSuccessor(cluster);
     },
   );
+
+  test("when it reaches neither the store nor the new replica, and the two replicas reach each other", () => {
+    const { cluster, commit } = replaceLeader();
+    cluster.network.cut([1], [3]);
+    expectAlone(cluster);
+    cluster.witness?.cut([1, 2, 3]);
+    commit();
+    expectSuccessor(cluster);
+  });
+
+  test("when it steps down with an entry that the only living replica lacks", () => {
+    const { cluster, commit } = replaceLeader();
+    const [one, two] = [cluster.node(1), cluster.node(2)];
+    cluster.node(3).crash();
+    expectAlone(cluster);
+    two.disk.timing = { ...two.disk.timing, syncMinMs: 50, syncMaxMs: 50 };
+    commit();
+    cluster.run(25);
+    cluster.network.hold(({ from }) => from === 1);
+    cluster.write(1);
+    cluster.runUntil(() => !one.leads, 3 * cluster.electionMs);
+    expect([one.core.commitIndex, one.core.lastIndex - 1]).toEqual([
+      two.core.lastIndex,
+      two.core.lastIndex,
+    ]);
+    expectSuccessor(cluster);
+  });
+
+  test("when its last entry needs the witness, as the new replica acknowledges nothing any more", () => {
+    const { cluster, commit } = replaceLeader();
+    const { disk } = cluster.node(3);
+    disk.timing = { ...disk.timing, syncMinMs: 50, syncMaxMs: 50 };
+    commit();
+    cluster.run(25);
+    const last = cluster.write(1);
+    cluster.runUntil(() => cluster.node(1).core.transferTo !== 0, cluster.electionMs);
+    cluster.network.hold(({ from, to, kind }) => {
+      return from === 3 && to === 1 && kind === MessageKind.appendReply;
+    });
+    expectSuccessor(cluster);
+    expect(last.outcome).toBe("ok");
+  });
 });
