@@ -107,7 +107,7 @@ function expectSuccessor(cluster: SimCluster): void {
   cluster.checkHistory();
 }
 
-describe("a leader that has lost its vote gets a successor", () => {
+describe("M19 a leader that has lost its vote gets a successor", () => {
   test("when the new replica is dead: it lets the witness go, and may end as soon as it leads no more", () => {
     const { cluster, commit } = replaceLeader();
     cluster.node(3).crash();
