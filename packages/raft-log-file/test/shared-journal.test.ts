@@ -163,3 +163,9 @@ describe("G3 groups that write in one turn", () => {
     await after.data.close();
   });
 });
+
+test("flushes that together are more than a file of the journal holds are stored all the same", async () => {
+  const { disk, models, members } = await hotDirectory(10, JOURNAL);
+  await writeAll(members, 5000);
+  await (await reopened(disk.crash(NOTHING_SURVIVES), models, JOURNAL)).data.close();
+});

@@ -1,6 +1,7 @@
 // Hot path: per flush. Bench: dt bench log --groups 100. No promises.
 import { randomInt } from "node:crypto";
 import type { FileSystem } from "../file-system.ts";
+import { JOURNAL_BLOCK_BYTES, journalFrameBytes } from "../format/journal-format.ts";
 import type { FlushSync, WrittenFlush } from "./flush-sync.ts";
 import { isOutOfSpace } from "../log-error.ts";
 import { JournalPair } from "./journal-pair.ts";
@@ -179,11 +180,13 @@ export class SharedJournal implements FlushJournal {
     const isMany = isLarge || this.#smallWavesLeft > 0;
     this.#smallWavesLeft = isLarge ? smallWaves : Math.max(0, this.#smallWavesLeft - 1);
     const { count, bytes } = this.#nextWave();
-    if (isMany && this.#files.makeRoom(count, bytes)) {
+    // For a wave that no file holds, the two would take turns for ever.
+    const fits = JOURNAL_BLOCK_BYTES + journalFrameBytes(count, bytes) <= this.#options.fileBytes;
+    if (isMany && fits && this.#files.makeRoom(count, bytes)) {
       this.#writeWave(count);
       return;
     }
-    if (isMany && this.#files.awaitRoom(this.#goOn)) {
+    if (isMany && fits && this.#files.awaitRoom(this.#goOn)) {
       // A sync for each flush would hold up those of the segments that the journal waits for, and so itself.
       return;
     }
