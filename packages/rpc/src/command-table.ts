@@ -31,8 +31,9 @@ const NO_HANDLERS: readonly null[] = Array.from({ length: 1 << PAGE_BITS }, () =
 export class CommandTable {
   /** Pages of handlers: methods have high numbers with nothing between them, and a process may have thousands of tables. */
   readonly #pages: (readonly (Handler | null)[])[] = [];
-  /** The first of them, which nearly all frames need. */
-  #firstPage: readonly (Handler | null)[] = NO_HANDLERS;
+  /** What was found last: of thousands of tables, no page is in the processor's caches. */
+  #lastCommand = -1;
+  #lastHandler: Handler | null = null;
   /** Null until there is one. */
   #names: Map<number, string> | null = null;
   /**
@@ -75,9 +76,11 @@ export class CommandTable {
   }
 
   find(command: number): Handler | null {
-    const at = command >>> PAGE_BITS;
-    const page = at === 0 ? this.#firstPage : this.#pages[at];
-    return page === undefined ? null : (page[command & PAGE_MASK] as Handler | null);
+    if (command !== this.#lastCommand) {
+      this.#lastCommand = command;
+      this.#lastHandler = this.#pages[command >>> PAGE_BITS]?.[command & PAGE_MASK] ?? null;
+    }
+    return this.#lastHandler;
   }
 
   /** The name that `on` was given, such as "examples.chat.Chat/Join"; null without one. */
@@ -98,6 +101,6 @@ export class CommandTable {
       this.#pages.push(NO_HANDLERS);
     }
     this.#pages[at] = (this.#pages[at] ?? NO_HANDLERS).with(command & PAGE_MASK, handler);
-    this.#firstPage = this.#pages[0] ?? NO_HANDLERS;
+    this.#lastCommand = -1;
   }
 }

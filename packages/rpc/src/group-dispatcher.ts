@@ -23,7 +23,8 @@ export class Group {
   lastActivityMs = 0;
   /** Requests that were handed to a handler and have no answer yet. */
   inFlight = 0;
-  drained: (() => void)[] = [];
+  /** Who waits until there are none; null for nobody. */
+  drained: (() => void)[] | null = null;
   /** Made when it is first asked for. */
   #stopping: AbortController | null = null;
 
@@ -55,9 +56,9 @@ export class Group {
   /** A request of this group has been answered, or dropped. */
   release(): void {
     this.inFlight--;
-    if (this.inFlight === 0 && this.drained.length > 0) {
+    if (this.inFlight === 0 && this.drained !== null) {
       const waiters = this.drained;
-      this.drained = [];
+      this.drained = null;
       for (const done of waiters) {
         done();
       }
@@ -107,7 +108,7 @@ export class GroupDispatcher {
     this.#leaving.delete(groupId);
     if (group.inFlight > 0) {
       this.#leaving.set(groupId, group);
-      group.drained.push(() => {
+      (group.drained ??= []).push(() => {
         if (this.#leaving.get(groupId) === group) {
           this.#leaving.delete(groupId);
         }
@@ -175,6 +176,6 @@ function whenAnswered(group: Group | undefined): Promise<void> {
   return group === undefined || group.inFlight === 0
     ? Promise.resolve()
     : new Promise((resolve) => {
-        group.drained.push(resolve);
+        (group.drained ??= []).push(resolve);
       });
 }

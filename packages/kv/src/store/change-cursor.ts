@@ -2,7 +2,6 @@ import { ROOT_KEY } from "./byte-key.ts";
 import type { ByteKey } from "./byte-key.ts";
 import type { ChangePage } from "./change-page.ts";
 import { DirectoryNode } from "./node.ts";
-import type { Node } from "./node.ts";
 import { NO_RECORD } from "./record-space.ts";
 
 /**
@@ -42,16 +41,16 @@ export class ChangeCursor {
 
   /** Only for the history. */
   show(page: ChangePage, slot: number): void {
-    const node = page.nodes[slot] as Node;
+    const node = page.nodeOf(slot);
     this.revision = page.revisionOf(slot);
     this.timestampMs = page.timestampOf(slot);
     this.key = node.key;
     this.isDirectory = node instanceof DirectoryNode;
-    this.afterBuf = page.afters[slot] as Buffer;
+    this.afterBuf = page.afterBuf(slot);
     this.afterStart = page.afterStart(slot);
     this.afterEnd = page.afterEnd(slot);
     this.isDelete = this.afterEnd === 0;
-    this.beforeBuf = page.befores[slot] as Buffer;
+    this.beforeBuf = page.beforeBuf(slot);
     this.beforeStart = page.beforeStart(slot);
     this.beforeEnd = page.beforeEnd(slot);
   }

@@ -5,6 +5,7 @@ import { NO_RECORD, PLACE_MAX_BYTES } from "./record-space.ts";
 /** A power of two, and small: a group with hardly any writes takes little memory. */
 export const PAGE_CHANGES = 256;
 
+const REFS = 3;
 const INTS = 5;
 const STAMPS = 2;
 
@@ -16,11 +17,8 @@ export const NO_CHANGE = -1;
  * keep the garbage collector busy.
  */
 export class ChangePage {
-  /** What was changed; null in a slot that is free. */
-  readonly nodes: (Node | null)[] = emptySlots<Node | null>(null);
-  /** The memory of the records that the nodes had before and after. */
-  readonly befores: Buffer[] = emptySlots(NO_RECORD);
-  readonly afters: Buffer[] = emptySlots(NO_RECORD);
+  /** Per slot: what was changed, null in a slot that is free; and the memory of the records that it had before and after. */
+  readonly #refs: (Node | Buffer | null)[] = emptyRefs();
   /** Per slot: where these records begin and end, and the number of the change before to the same key. */
   readonly #ints: Int32Array = new Int32Array(PAGE_CHANGES * INTS);
   /** Per slot: revision, and the leader's time in milliseconds. */
@@ -37,9 +35,10 @@ export class ChangePage {
     end: number,
     previous: number,
   ): void {
-    this.nodes[slot] = node;
-    this.befores[slot] = buf;
-    this.afters[slot] = node.recordBuf;
+    const refs = this.#refs;
+    refs[slot * REFS] = node;
+    refs[slot * REFS + 1] = buf;
+    refs[slot * REFS + 2] = node.recordBuf;
     const ints = this.#ints;
     const at = slot * INTS;
     ints[at] = start;
@@ -54,13 +53,29 @@ export class ChangePage {
 
   /** What only the slot refers to may be collected. Small records lie in slabs, which are there anyway. */
   clear(slot: number): void {
-    this.nodes[slot] = null;
+    this.#refs[slot * REFS] = null;
     if (this.beforeEnd(slot) - this.beforeStart(slot) > PLACE_MAX_BYTES) {
-      this.befores[slot] = NO_RECORD;
+      this.#refs[slot * REFS + 1] = NO_RECORD;
     }
     if (this.afterEnd(slot) - this.afterStart(slot) > PLACE_MAX_BYTES) {
-      this.afters[slot] = NO_RECORD;
+      this.#refs[slot * REFS + 2] = NO_RECORD;
     }
+  }
+
+  nodeOf(slot: number): Node {
+    return this.#refs[slot * REFS] as Node;
+  }
+
+  setNode(slot: number, node: Node): void {
+    this.#refs[slot * REFS] = node;
+  }
+
+  beforeBuf(slot: number): Buffer {
+    return this.#refs[slot * REFS + 1] as Buffer;
+  }
+
+  afterBuf(slot: number): Buffer {
+    return this.#refs[slot * REFS + 2] as Buffer;
   }
 
   revisionOf(slot: number): number {
@@ -98,7 +113,7 @@ export class ChangePage {
   }
 }
 
-function emptySlots<T>(value: T): T[] {
+function emptyRefs(): null[] {
   // oxlint-disable-next-line unicorn/no-new-array -- Array.from takes eight times as long.
-  return new Array<T>(PAGE_CHANGES).fill(value);
+  return new Array<null>(PAGE_CHANGES * REFS).fill(null);
 }

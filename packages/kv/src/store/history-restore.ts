@@ -81,7 +81,7 @@ export class HistoryRestore {
       recordEnd,
       NO_CHANGE,
     );
-    page.nodes[slot] = node;
+    page.setNode(slot, node);
   }
 
   /** Throws when changes are missing. */
@@ -112,10 +112,10 @@ export class HistoryRestore {
       const page = this.#log.pageOf(later);
       const slot = slotOf(later);
       page.setPrevious(slot, number);
-      after.recordBuf = page.befores[slot] as Buffer;
+      after.recordBuf = page.beforeBuf(slot);
       after.recordStart = page.beforeStart(slot);
       after.recordEnd = page.beforeEnd(slot);
-      node = page.nodes[slot] as Node;
+      node = page.nodeOf(slot);
       this.#earliest.set(last, number);
     }
     if (isDelete) {

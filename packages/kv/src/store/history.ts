@@ -206,17 +206,17 @@ export class History {
     while (log.end > this.#committed) {
       const page = log.pageOf(log.end - 1);
       const slot = slotOf(log.end - 1);
-      const node = page.nodes[slot] as Node;
+      const node = page.nodeOf(slot);
       const previous = page.previousOf(slot);
       this.#bytes -= bytesOf(page, slot);
       if (page.afterEnd(slot) === 0) {
         this.#removed.remove(node);
       }
       node.lastChange = previous;
-      undo(node, page.befores[slot] as Buffer, page.beforeStart(slot), page.beforeEnd(slot));
+      undo(node, page.beforeBuf(slot), page.beforeStart(slot), page.beforeEnd(slot));
       if (page.beforeEnd(slot) === 0 && previous !== NO_CHANGE) {
         const removal = this.#numberOf(previous);
-        this.#removed.add(log.pageOf(removal).nodes[slotOf(removal)] as Node);
+        this.#removed.add(log.pageOf(removal).nodeOf(slotOf(removal)));
       }
       log.dropLast();
     }
@@ -249,12 +249,7 @@ export class History {
         const end = page.beforeEnd(slot);
         return end === 0
           ? null
-          : oldVersion(
-              page.nodes[slot] as Node,
-              page.befores[slot] as Buffer,
-              page.beforeStart(slot),
-              end,
-            );
+          : oldVersion(page.nodeOf(slot), page.beforeBuf(slot), page.beforeStart(slot), end);
       }
       number = earlier;
     }
@@ -349,10 +344,10 @@ export class History {
     const start = page.beforeStart(slot);
     const end = page.beforeEnd(slot);
     if (end > 0) {
-      this.#records.release(page.befores[slot] as Buffer, start, end);
+      this.#records.release(page.beforeBuf(slot), start, end);
     }
     if (page.afterEnd(slot) === 0) {
-      const node = page.nodes[slot] as Node;
+      const node = page.nodeOf(slot);
       if (this.#removed.find(node.key) === node) {
         this.#removed.remove(node);
       }
@@ -383,6 +378,6 @@ export class History {
 function bytesOf(page: ChangePage, slot: number): number {
   const bytes = CHANGE_BYTES + page.beforeEnd(slot) - page.beforeStart(slot);
   return page.afterEnd(slot) === 0
-    ? bytes + REMOVED_KEY_BYTES + (page.nodes[slot] as Node).key.length
+    ? bytes + REMOVED_KEY_BYTES + page.nodeOf(slot).key.length
     : bytes;
 }
