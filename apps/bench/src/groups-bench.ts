@@ -19,6 +19,8 @@ export interface GroupsBenchOptions extends GroupsClusterOptions {
 const FEW_GROUPS = 10;
 /** What came with the elections is over, and groups without work sleep. */
 const CALM_MS = 15_000;
+/** What many groups do after their load, until they sleep, must not slow down the few. */
+const AFTER_LOAD_MS = 5000;
 const WARM_UP_MS = 1000;
 
 /** What groups cost that do nothing, and what the same writes cost when they are shared out among many groups. */
@@ -37,6 +39,7 @@ export async function runGroupsBench(options: GroupsBenchOptions): Promise<Repor
       await few.leaders();
       const runs: { readonly ofMany: LoopResult; readonly ofFew: LoopResult }[] = [];
       for (let round = 0; round < rounds; round++) {
+        await pause(round === 0 ? 0 : AFTER_LOAD_MS);
         runs.push({ ofFew: await load(few, options), ofMany: await load(many, options) });
       }
       const middle = runs.toSorted((a, b) => ratio(a) - ratio(b))[rounds >> 1] ?? runs[0];

@@ -1,5 +1,6 @@
 // A user's server with many counters, written against the released version: it runs with that one and with this one.
-// argv[2] is a CountersOptions as JSON. It answers every message of its parent with the counts that it has applied.
+// argv[2] is a CountersOptions as JSON. It answers every message of its parent with the counts that it has applied,
+// but for "cruising": then with how many groups do.
 import { failRequest, RaftServer } from "@dt/raft";
 import type { EntryCursor, Member, StateMachine } from "@dt/raft";
 import { DataDirectory } from "@dt/raft-log-file";
@@ -52,6 +53,10 @@ async function open(groupId: number): Promise<Counter> {
 
 const counters = await Promise.all(Array.from({ length: options.groups }, (_, i) => open(i + 1)));
 await server.listen();
-process.on("message", () => process.send?.(counters.map(({ count }) => count)));
+process.on("message", (question) =>
+  process.send?.(
+    question === "cruising" ? server.cruisingGroups : counters.map(({ count }) => count),
+  ),
+);
 process.on("disconnect", () => process.exit());
 process.send?.([]);

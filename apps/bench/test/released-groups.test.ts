@@ -29,10 +29,10 @@ async function kill(server: ChildProcess): Promise<void> {
   }
 }
 
-async function countsAt(server: ChildProcess): Promise<unknown> {
-  server.send("counts");
-  const [counts] = (await once(server, "message")) as [unknown];
-  return counts;
+async function ask(server: ChildProcess, question: "counts" | "cruising"): Promise<unknown> {
+  server.send(question);
+  const [answer] = (await once(server, "message")) as [unknown];
+  return answer;
 }
 
 /** Keeps one call under way in each group until `stop`. Each answer has to be the count before it plus one. */
@@ -65,7 +65,7 @@ function countUp(client: RaftClient): { counts: number[]; stop(): Promise<unknow
   };
 }
 
-test("many busy groups of the released version are killed and upgraded node by node: each write counts once, on every node", async ({
+test("many busy groups of the released version are killed and upgraded node by node, and all at once when they cruise: each write counts once, on every node", async ({
   skip,
 }) => {
   const directory = mkdtempSync(join(tmpdir(), "dt-released-"));
@@ -102,10 +102,16 @@ test("many busy groups of the released version are killed and upgraded node by n
       servers[i] = await start(PROGRAM, optionsOf(i + 1));
       await allWrite();
     }
+    const cruising = (): Promise<unknown> => ask(servers[0] as ChildProcess, "cruising");
+    await expect.poll(cruising, { timeout: PATIENCE_MS }).toBeGreaterThan(GROUPS / 2);
+    await Promise.all(servers.map(kill));
+    const started = members.map(({ nodeId }) => start(PROGRAM, optionsOf(nodeId)));
+    servers.splice(0, Infinity, ...(await Promise.all(started)));
+    await allWrite();
   } finally {
     await load.stop();
   }
   for (const server of servers) {
-    await expect.poll(() => countsAt(server), { timeout: PATIENCE_MS }).toEqual(load.counts);
+    await expect.poll(() => ask(server, "counts"), { timeout: PATIENCE_MS }).toEqual(load.counts);
   }
 }, 300_000);

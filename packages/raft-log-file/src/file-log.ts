@@ -1,5 +1,7 @@
 import type { DamagedRange, EntryBatch, LogState, RaftLog, Write } from "@dt/raft";
 import type { LogCounters } from "./append/log-counters.ts";
+import { appendBundled } from "./bundles/append-bundled.ts";
+import { readBundled, removeBundled } from "./bundles/bundled-file.ts";
 import type { StatusFile } from "./directory/status-file.ts";
 import { closeAll } from "./file-io.ts";
 import type { FileSystem } from "./file-system.ts";
@@ -191,6 +193,11 @@ export class FileLog implements RaftLog {
     return this.close();
   }
 
+  /** An earlier log of the group was closed without entries that it has acknowledged: they come back with the directory. */
+  protected isIncomplete(): boolean {
+    return this.#journal?.keeps(this.#location.groupId) === true;
+  }
+
   protected inUse(): LogError {
     const { directory } = this.#location;
     return new LogError({ code: "DT_LOG_IN_USE", directory, pid: process.pid });
@@ -201,9 +208,13 @@ export class FileLog implements RaftLog {
     this.#isClosed = false;
     try {
       const identity = { groupId, storeId };
-      const known = { isOnly, isComplete: this.#journal?.keeps(groupId) !== true };
+      const isBundled = (await readBundled(this.#fileSystem, directory)) !== null;
+      const known = { isOnly, isComplete: !isBundled && !this.isIncomplete() };
       await removeLog(this.#fileSystem, directory, identity, this.#options, known);
       this.#journal?.forget(groupId);
+      if (isBundled) {
+        await removeBundled(this.#fileSystem, directory);
+      }
     } finally {
       this.#isClosed = true;
       this.#removing = null;
@@ -212,8 +223,7 @@ export class FileLog implements RaftLog {
 
   async #open(): Promise<LogState> {
     const { directory, groupId, storeId } = this.#location;
-    if (this.#journal?.keeps(groupId) === true) {
-      // An earlier log of the group was closed without them: they come back with the directory.
+    if (this.isIncomplete()) {
       throw new LogError({ code: "DT_LOG_POISONED", file: directory, operation: "sync" });
     }
     const identity: LogIdentity = { groupId, storeId };
@@ -221,7 +231,11 @@ export class FileLog implements RaftLog {
     const use = { journalLife: this.#journal?.life ?? 0, incarnation: this.#incarnation };
     const opened = await openLog(fileSystem, directory, identity, this.#options, use);
     const mark = await readMark(fileSystem, directory);
-    this.#lostEnd = mark === null ? null : { file: mark.file, offset: mark.offset };
+    const bundled = await readBundled(fileSystem, directory);
+    // Until it is repaired, a damaged log cannot tell what it has behind its end.
+    const isEndOpen = bundled !== null && (opened.damaged.length > 0 || bundled.batches === null);
+    const lost = mark ?? (isEndOpen ? { file: bundled.file, offset: 0 } : null);
+    this.#lostEnd = lost === null ? null : { file: lost.file, offset: lost.offset };
     this.#recovery = opened.report;
     if (opened.damaged.length > 0) {
       this.#damaged = new DamagedLog(fileSystem, opened, this.#options.readerFiles);
@@ -241,6 +255,9 @@ export class FileLog implements RaftLog {
       if (segment !== segments.last && !segment.isHinted) {
         this.#parts.hints.write(segment);
       }
+    }
+    if (bundled !== null) {
+      await appendBundled(fileSystem, directory, bundled, this.#parts);
     }
     return this.#stateOf(status, segments);
   }

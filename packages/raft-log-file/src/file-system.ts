@@ -43,4 +43,6 @@ export interface FileSystem {
   removeDirectory(path: string): Promise<void>;
   /** Makes the names in a directory durable, as the last create, rename and remove left them. */
   syncDirectory(path: string): Promise<void>;
+  /** Bytes that can still be stored where this directory is. Without it there are enough. */
+  freeBytes?(path: string): Promise<number>;
 }

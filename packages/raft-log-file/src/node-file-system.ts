@@ -39,6 +39,11 @@ export const nodeFileSystem: FileSystem = {
   remove: (path) => fs.promises.unlink(path),
   removeDirectory: (path) => fs.promises.rmdir(path),
 
+  async freeBytes(path) {
+    const { bavail, bsize } = await fs.promises.statfs(path);
+    return bavail * bsize;
+  },
+
   async syncDirectory(path) {
     const directory = await whenFilesAreFree(() =>
       fs.promises.open(path, constants.O_RDONLY | constants.O_DIRECTORY),

@@ -7,6 +7,7 @@ import { SEGMENT_HEADER_BYTES } from "../format/segment-header.ts";
 
 /** Up to this size records are copied behind their frame into one buffer; above, the system gathers them. */
 const COPY_LIMIT_BYTES = 64 << 10;
+const LARGE_PART_BYTES = 4 << 10;
 /** Enough for a flush now and then: most of many logs may have no others. */
 const FIRST_BYTES = 512;
 /** Nothing is ever added to it. */
@@ -74,7 +75,7 @@ export class FlushBuffer {
       this.#headBytes += FRAME_BYTES;
     }
     const total = this.#headBytes + this.#recordBytes;
-    if (total <= COPY_LIMIT_BYTES) {
+    if (total <= COPY_LIMIT_BYTES && !this.#isRareSize(total)) {
       this.#copyParts(total);
       this.#writtenBytes = total;
       writeAll(file, this.#kept, 0, total, position, done);
@@ -93,6 +94,12 @@ export class FlushBuffer {
     const { firstIndex, prevChain } = this.#parts[0] as EntryBatch;
     writeFrame(into, 0, seed, flush, firstIndex, prevChain, this.#recordBytes);
     this.#copyRecords(into, FRAME_BYTES);
+  }
+
+  /** The entries of a cruise come in large parts: a buffer for them in each of thousands of logs would take more than they do. */
+  #isRareSize(total: number): boolean {
+    const { length } = this.#parts;
+    return total > this.#kept.length && length > 1 && total >= length * LARGE_PART_BYTES;
   }
 
   #copyParts(total: number): void {

@@ -2,7 +2,8 @@ import * as fs from "node:fs/promises";
 import { join } from "node:path";
 
 /** What a node makes in its data directory, and what systems put there. */
-const OWN_NAME = /^(identity|peers|LOCK|journal-(0|1|life)|[1-9]\d*|.*\.tmp|lost\+found)$/;
+const OWN_NAME =
+  /^(identity|peers|LOCK|journal-(0|1|life)|bundles(-life)?|[1-9]\d*|.*\.tmp|lost\+found)$/;
 const OTHERS = 0o077;
 
 /**

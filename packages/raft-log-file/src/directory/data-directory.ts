@@ -1,4 +1,6 @@
 import { dirname, join, resolve } from "node:path";
+import { FileBundleLog } from "../bundles/file-bundle-log.ts";
+import { shareOutBundles } from "../bundles/share-out-bundles.ts";
 import { DirectoryLock } from "./directory-lock.ts";
 import { DirectoryLog } from "./directory-log.ts";
 import { closeAll } from "../file-io.ts";
@@ -64,8 +66,9 @@ export class DataDirectory {
   readonly #fileSystem: FileSystem;
   readonly #lock: { release(): Promise<void> };
   readonly #journal: SharedJournal;
+  readonly #bundles: FileBundleLog;
   readonly #heardFiles: HeardCommitFiles;
-  /** What a crash had left in the journal, and what became of it; null for nothing. */
+  /** What a crash had left in the journal and in bundles, and what became of it; null for nothing. */
   readonly recovered: JournalReport | null;
   readonly #logs = new Map<number, FileLog>();
   readonly #snapshots = new Map<number, FileSnapshotStore>();
@@ -87,6 +90,8 @@ export class DataDirectory {
     this.#lock = lock;
     this.recovered = recovered;
     this.#journal = journal;
+    const { storeId } = own.current;
+    this.#bundles = new FileBundleLog({ fileSystem, path, storeId, life: journal.life });
     this.#heardFiles = new HeardCommitFiles(fileSystem);
   }
 
@@ -116,7 +121,7 @@ export class DataDirectory {
       // Read again: somebody may have made it before the lock was ours.
       const identity = await findOrMake(fileSystem, path, options);
       const { storeId } = identity;
-      const recovered = await replayJournal(fileSystem, path, storeId);
+      const recovered = await recoverShared(fileSystem, path, storeId);
       const journal = new SharedJournal(fileSystem, path, storeId, journalOptions);
       const own = new OwnIdentity(fileSystem, path, identity);
       const peers = await PeerBook.open(fileSystem, path, own);
@@ -170,8 +175,8 @@ export class DataDirectory {
         this.#snapshots.delete(groupId);
       }
     };
-    const heardFiles = this.#heardFiles;
-    const location = { directory, groupId, storeId, heardFiles, isFree, onRemoved };
+    const shared = { heardFiles: this.#heardFiles, bundles: this.#bundles };
+    const location = { directory, groupId, storeId, ...shared, isFree, onRemoved };
     const log = new DirectoryLog(location, options, this.#fileSystem, this.#journal, this.peers);
     this.#logs.set(groupId, log);
     return log;
@@ -218,12 +223,28 @@ export class DataDirectory {
     await closeAll([
       ...closing.map((each) => () => each),
       () => this.#heardFiles.close(),
+      () => this.#bundles.close(),
       () => this.#journal.close(),
       () => this.peers.close(),
       () => this.#own.close(),
       () => this.#lock.release(),
     ]);
   }
+}
+
+/** The journal first: its files give back space that the bundles need. */
+async function recoverShared(
+  fileSystem: FileSystem,
+  path: string,
+  storeId: Buffer,
+): Promise<JournalReport | null> {
+  const report = await replayJournal(fileSystem, path, storeId);
+  const ended = await shareOutBundles(fileSystem, path, storeId);
+  if (ended === null) {
+    return report;
+  }
+  const { copied = 0, damagedGroups = [] } = report ?? {};
+  return { copied, damagedGroups: [...new Set([...damagedGroups, ...ended])] };
 }
 
 /**

@@ -16,6 +16,7 @@ import { lostEnd } from "../recover/open-log.ts";
 import { type Recovered, recover } from "../recover/recovery.ts";
 import { readMark, requireUnmarked } from "../sync/damage-mark.ts";
 import { JOURNAL_NAMES } from "../sync/journal-file.ts";
+import { BUNDLES_LIFE_NAME } from "../sync/journal-life.ts";
 import { type OnSegment, SegmentCounter } from "./segment-progress.ts";
 
 /** What the log of a group needs, or got. */
@@ -35,7 +36,7 @@ export interface LogRepair {
 }
 
 export interface RepairReport {
-  /** Flushes in the journal that are to be copied to their segments, or were. */
+  /** Flushes in the journal, or bundles, that are to be copied to their segments, or were. */
   readonly hasJournal: boolean;
   readonly groups: readonly LogRepair[];
 }
@@ -48,7 +49,7 @@ export async function planRepair(
 ): Promise<RepairReport> {
   const identity = await requireIdentity(dataDirectory, fileSystem);
   const names = await fileSystem.list(dataDirectory);
-  const hasJournal = names.some((name) => JOURNAL_NAMES.includes(name));
+  const hasJournal = names.some((name) => [...JOURNAL_NAMES, BUNDLES_LIFE_NAME].includes(name));
   const groups: LogRepair[] = [];
   const counter = await counterOf(fileSystem, dataDirectory, names, onProgress);
   for (const groupId of groupIdsIn(names)) {

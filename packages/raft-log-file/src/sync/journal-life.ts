@@ -4,6 +4,8 @@ import type { FileSystem } from "../file-system.ts";
 import { errorNumber } from "../log-error.ts";
 
 const NAME = "journal-life";
+/** The same for the log of bundles. */
+export const BUNDLES_LIFE_NAME = "bundles-life";
 
 /** What tells, beside the files of a journal, that flushes may be in them only. */
 export interface JournalLife {
@@ -18,9 +20,10 @@ export async function writeJournalLife(
   fileSystem: FileSystem,
   directory: string,
   life: JournalLife,
+  name: string = NAME,
 ): Promise<void> {
   const content = Buffer.from(`${JSON.stringify(life)}\n`);
-  const file = await createWhole(fileSystem, join(directory, NAME), content);
+  const file = await createWhole(fileSystem, join(directory, name), content);
   await file.close();
   await fileSystem.syncDirectory(directory);
 }
@@ -29,9 +32,10 @@ export async function writeJournalLife(
 export async function readJournalLife(
   fileSystem: FileSystem,
   directory: string,
+  name: string = NAME,
 ): Promise<JournalLife | null> {
   try {
-    const file = await fileSystem.open(join(directory, NAME), "read");
+    const file = await fileSystem.open(join(directory, name), "read");
     try {
       const bytes = Buffer.alloc(await file.size());
       await readInto(file, bytes, 0, bytes.length, 0);
@@ -49,7 +53,11 @@ export async function readJournalLife(
 }
 
 /** Before the files of the journal: without it they may be gone. */
-export async function removeJournalLife(fileSystem: FileSystem, directory: string): Promise<void> {
-  await removeIfThere(fileSystem, join(directory, NAME));
+export async function removeJournalLife(
+  fileSystem: FileSystem,
+  directory: string,
+  name: string = NAME,
+): Promise<void> {
+  await removeIfThere(fileSystem, join(directory, name));
   await fileSystem.syncDirectory(directory);
 }

@@ -20,7 +20,7 @@ import { keepAcknowledgedEnd } from "./acknowledged-end.ts";
 import { type DamagedPlace, markDamage } from "./damage-mark.ts";
 import { damagedFrame, type FoundHeader, guessHeader } from "./damaged-header.ts";
 import { JOURNAL_NAMES, removeJournal } from "./journal-file.ts";
-import { type JournalLife, readJournalLife } from "./journal-life.ts";
+import { readJournalLife } from "./journal-life.ts";
 
 /** What was found in a journal and done with it. */
 export interface JournalReport {
@@ -69,7 +69,9 @@ export async function replayJournal(
     }
   }
   const gone = life === null ? -1 : headed.slice(0, life.files).indexOf(false);
-  const ended = life === null || gone < 0 ? [] : await markEnds(fileSystem, directory, life, gone);
+  const file = join(directory, JOURNAL_NAMES[gone] ?? "");
+  const ended =
+    life === null || gone < 0 ? [] : await markEnds(fileSystem, directory, life.id, file);
   await removeJournal(fileSystem, directory);
   return { copied, damagedGroups: [...new Set([...lost.keys(), ...ended])] };
 }
@@ -153,18 +155,19 @@ async function cutFile(fileSystem: FileSystem, path: string, bytes: number): Pro
 /**
  * A file of the journal is gone, or what it held: nothing tells which flushes those were. Every log that could have had some
  * there may lack entries behind its last one. A program of an earlier version that had it open since has cleared its number.
+ * `life` is that of the process that wrote the file; null when it is not known.
  */
-async function markEnds(
+export async function markEnds(
   fileSystem: FileSystem,
   directory: string,
-  life: JournalLife,
-  gone: number,
+  life: number | null,
+  file: string,
 ): Promise<number[]> {
   const groupIds: number[] = [];
   for (const name of (await fileSystem.list(directory)).filter((each) => /^[1-9]\d*$/.test(each))) {
     const group = join(directory, name);
-    if ((await lifeOf(fileSystem, group)) === life.id) {
-      const file = join(directory, JOURNAL_NAMES[gone] ?? "");
+    const ofLog = await lifeOf(fileSystem, group);
+    if (life === null ? ofLog !== 0 : ofLog === life) {
       await markDamage(fileSystem, group, { file, offset: 0, index: 0, isEndLost: true });
       groupIds.push(Number(name));
     }

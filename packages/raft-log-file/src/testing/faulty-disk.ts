@@ -199,6 +199,11 @@ export class FaultyDisk implements FileSystem, OperationGate {
     this.#directory(dirname(path)).change((names) => names.delete(basename(path)));
   }
 
+  freeBytes(): Promise<number> {
+    const { capacityBytes } = this;
+    return Promise.resolve(capacityBytes === Infinity ? Infinity : capacityBytes - this.usedBytes);
+  }
+
   async syncDirectory(path: string): Promise<void> {
     await this.#begin("syncDirectory", path);
     this.#directory(path).sync();

@@ -1,5 +1,6 @@
 import type { EntryBatch } from "../entry/entry-batch.ts";
 import type { ConfigRequest } from "./config-request.ts";
+import type { CruiseReport } from "./cruise.ts";
 import type { Message, NodeId } from "./message.ts";
 import type { SnapshotBase } from "./output.ts";
 import type { WitnessAnswer } from "./witness-record.ts";
@@ -22,6 +23,7 @@ export const InputKind = {
   campaign: 11,
   witness: 23,
   heard: 12,
+  cruised: 13,
 } as const;
 export type InputKind = (typeof InputKind)[keyof typeof InputKind];
 
@@ -90,6 +92,8 @@ export type Input =
   | { readonly kind: typeof InputKind.witness; readonly answer: WitnessAnswer }
   /** What beats between the nodes say, when the group has slept; before anything else is stepped then. */
   | { readonly kind: typeof InputKind.heard; readonly signs: readonly NodeSigns[] }
+  /** What the host has done since `RaftCore.lend`; before anything else is stepped then. */
+  | { readonly kind: typeof InputKind.cruised; readonly report: CruiseReport }
   /** Messages to `peer` were lost: its connection broke or its queue overflowed. */
   | { readonly kind: typeof InputKind.unreachable; readonly peer: NodeId };
 

@@ -67,7 +67,7 @@ export function hearSigns(s: CoreState, signs: readonly NodeSigns[]): void {
     if (s.role === Role.leader) {
       hearFollower(s, sign);
     } else if (s.leaderId === sign.id) {
-      hearLeader(s, sign);
+      hearLeader(s, sign.heardMs, sign.coveredMs);
     }
   }
   if (s.role === Role.leader) {
@@ -84,7 +84,8 @@ function hearFollower(s: CoreState, { id, heardMs, ackedSentAtMs }: NodeSigns): 
   }
 }
 
-function hearLeader(s: CoreState, { heardMs, coveredMs }: NodeSigns): void {
+/** Follower: the times are as those of `NodeSigns`. */
+export function hearLeader(s: CoreState, heardMs: number, coveredMs: number): void {
   if (heardMs > s.heardLeaderMs) {
     s.heardLeaderMs = heardMs;
     s.isStallExcused = false;

@@ -2,6 +2,7 @@ import type { EntryBatch } from "../entry/entry-batch.ts";
 import { advanceCommit } from "./commit.ts";
 import { onConfigRequest } from "./config-change.ts";
 import type { CoreState } from "./core-state.ts";
+import { onCruised } from "./cruise.ts";
 import { resumeAll } from "./deferral.ts";
 import {
   onCampaign,
@@ -89,6 +90,9 @@ export function step(s: CoreState, input: Input): void {
     case InputKind.heard:
       hearSigns(s, input.signs);
       s.log.trimOld(doneIndex(s), s.nowMs);
+      break;
+    case InputKind.cruised:
+      onCruised(s, input.report);
       break;
     case InputKind.headDropped:
       headDropped(s, input.firstIndex);

@@ -1,6 +1,7 @@
 import type { LogState } from "../core/log-state.ts";
 import type { Write } from "../core/output.ts";
 import type { EntryBatch } from "../entry/entry-batch.ts";
+import type { BundleLog } from "./bundle-log.ts";
 
 export type {
   ConfigEntry,
@@ -45,6 +46,9 @@ export interface RaftLog {
    * then. Default false.
    */
   readonly keepsNoBatches?: boolean;
+
+  /** Shared with the other logs of the node. Without it the group never cruises, see the README. */
+  readonly bundles?: BundleLog | undefined;
 
   open(): Promise<LogState>;
 

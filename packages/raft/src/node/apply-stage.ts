@@ -140,6 +140,21 @@ export class ApplyStage<R> {
     return hasMore;
   }
 
+  /** Applies a committed batch that the core does not know of, and all before it. False when that cannot be done now. */
+  applyAhead(batch: EntryBatch): boolean {
+    if (this.#failed || this.#isFetching) {
+      return false;
+    }
+    const nextIndex = this.#appliedIndex + 1;
+    if (batch.firstIndex !== nextIndex) {
+      const before = this.#core.tailBatches(nextIndex, batch.firstIndex - 1, Infinity);
+      if (before?.at(-1)?.lastIndex !== batch.firstIndex - 1 || !this.#applyAll(before)) {
+        return false;
+      }
+    }
+    return this.#apply(batch);
+  }
+
   /** What was read from the log for now; null for none. */
   #takeFetched(): readonly EntryBatch[] | null {
     const fetched = this.#fetched;

@@ -18,16 +18,17 @@ export class Crowd {
     this.#groups = groups;
   }
 
-  /** A group has a write under way, and had none. */
-  enter(nowMs: number): void {
-    if (++this.#writingGroups >= this.#groups) {
+  /** So many groups have a write under way, and had none. */
+  enter(nowMs: number, groups = 1): void {
+    this.#writingGroups += groups;
+    if (this.#writingGroups >= this.#groups) {
       this.#untilMs = nowMs + LASTS_MS;
     }
   }
 
-  /** It has none any more. */
-  leave(): void {
-    this.#writingGroups--;
+  /** They have none any more. */
+  leave(groups = 1): void {
+    this.#writingGroups -= groups;
   }
 
   isThere(nowMs: number): boolean {

@@ -9,6 +9,7 @@ import type { WitnessStore } from "../log/witness-store.ts";
 import type { GroupHooks } from "./group-hooks.ts";
 import type { GroupMeter } from "./group-meter.ts";
 import type { Crowd } from "./crowd.ts";
+import type { CruisingGroups } from "./cruise/cruising-groups.ts";
 import type { ResolvedGroupOptions } from "./group-options.ts";
 import type { Logger } from "./logger.ts";
 import type { RaftGroup } from "./raft-group.ts";
@@ -81,6 +82,8 @@ export interface GroupDeps {
   readonly ticker?: Ticker;
   /** Where the groups of the node sleep that have nothing to do. Default: they stay awake. */
   readonly sleeping?: SleepingGroups;
+  /** What the groups of the node share when they cruise. Default: they never do. */
+  readonly cruising?: CruisingGroups | undefined;
   /** Aborted when the server closes: ends a repair of the log that is under way, and closes a log that is too damaged. */
   readonly closing?: AbortSignal;
   /** Called before a damaged log is repaired: the others must be able to ask this node meanwhile. */

@@ -9,6 +9,7 @@ import {
   MessageKind,
 } from "../core/message.ts";
 import { type Output, Role, type SnapshotWork } from "../core/output.ts";
+import { type Cruiser, GroupCruise } from "./cruise/group-cruise.ts";
 import type { GroupConfig, GroupDeps } from "./group-config.ts";
 import { TurnTimes } from "./group-meter.ts";
 import type { GroupParts } from "./group-parts.ts";
@@ -26,11 +27,13 @@ const LATER_ENTRIES = 32;
  * Runs a group turn by turn: each steps the core with everything that arrived since the last one, does what it says,
  * applies, answers. Nothing else touches the core or the state machine.
  */
-export class GroupLoop<R> implements TurnTaker, WriteListener {
+export class GroupLoop<R> implements TurnTaker, WriteListener, Cruiser {
+  /** Null for a group that cannot cruise. */
+  readonly cruise: GroupCruise<R> | null;
   readonly #parts: GroupParts<R>;
   readonly #sleep: GroupSleep;
   /** Null for a group without a meter. */
-  readonly #times: TurnTimes | null;
+  readonly times: TurnTimes | null;
   readonly #clock: Clock;
   readonly #stateMachine: StateMachine<R>;
   #isInTurn = false;
@@ -42,7 +45,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
   readonly #deps: GroupDeps;
   readonly #ticks: GroupTicks<R>;
   /** The group cannot go on. */
-  readonly #onError: (cause: unknown) => void;
+  readonly onError: (cause: unknown) => void;
   #isRoundTimed = false;
   #isRoundAsked = false;
   #nextRetryMs = 0;
@@ -88,17 +91,24 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
     this.#deps = deps;
     this.#parts = parts;
     this.#ticks = ticks;
-    this.#onError = onError;
+    this.onError = onError;
     this.#sleep = ticks.sleep;
     this.#clock = deps.clock;
     this.#stateMachine = config.stateMachine;
     parts.writes.listener = this;
     parts.reads.onWaiting = () => this.#askRound();
     const { clock, meter } = deps;
-    this.#times =
+    this.times =
       meter === undefined
         ? null
         : new TurnTimes(config.groupId, meter, parts.core, () => clock.nowMs());
+    const { cruising: groups, transport } = deps;
+    const log = parts.mayLag ? config.log.bundles : undefined;
+    this.cruise =
+      groups === undefined || log === undefined
+        ? null
+        : GroupCruise.of(config, parts, this, { groups, log, transport });
+    ticks.cruise = this.cruise;
   }
 
   /** The group's fiber: there are turns as long as it lives. */
@@ -117,9 +127,41 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
     const { hooks, standing } = this.#parts;
     if (standing.stopped === null) {
       this.#isInTurn = true;
+      this.cruise?.endCruise();
       this.#turn();
       hooks?.afterTurn();
+      this.cruise?.afterTurn();
       this.#isInTurn = false;
+    }
+  }
+
+  isCalm(): boolean {
+    return this.#parts.standing.refusal === null && !this.#ticks.isTimed();
+  }
+
+  catchUp(): boolean {
+    if (this.#isInTurn) {
+      return false;
+    }
+    this.#sleep.wake();
+    this.#parts.signal.takeNow();
+    return true;
+  }
+
+  look(nowMs: number): void {
+    try {
+      this.#ticks.lookIfDue(nowMs);
+    } catch (cause) {
+      this.cruise?.fail(cause);
+    }
+  }
+
+  onEnded(): void {
+    if (this.#isInTurn) {
+      this.#parts.arrivals.input(TICK);
+      this.#ticks.hurry();
+    } else {
+      this.#parts.onInput(TICK);
     }
   }
 
@@ -135,12 +177,16 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
       disk.onReply(message);
     }
     try {
+      if (this.cruise?.isOn === true && this.cruise.takesAnswer(message)) {
+        return;
+      }
+      this.cruise?.endCruise();
       if (!this.#takeAtOnce(message)) {
         arrivals.message(message);
         signal.give();
       }
     } catch (cause) {
-      this.#onError(cause);
+      this.onError(cause);
     }
   }
 
@@ -149,12 +195,15 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
     const isBetweenTurns = !this.#isInTurn && standing.stopped === null;
     try {
       snapshots?.onPersisted(io.sequence);
+      if (this.cruise?.takesPersisted(io) === true) {
+        return;
+      }
       if (!isBetweenTurns || !this.#stepAlone({ kind: InputKind.persisted, io })) {
         arrivals.persisted(io);
         signal.give();
       }
     } catch (cause) {
-      this.#onError(cause);
+      this.onError(cause);
     }
   }
 
@@ -202,7 +251,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
     const nowMs = this.#clock.nowMs();
     core.step({ kind: InputKind.message, message }, nowMs, this.#clock.wallMs());
     if (isLed && this.#mayApplyLater(nowMs)) {
-      this.#carryAll();
+      this.carryAll();
     } else {
       outsideCalls(takeTurn, this);
     }
@@ -219,7 +268,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
     return mayLead && this.#stateMachine.isAwaited !== true;
   }
 
-  #carryAll(): void {
+  carryAll(): void {
     const { core } = this.#parts;
     while (core.hasOutput) {
       this.#carryOut(core.take());
@@ -248,7 +297,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
       // As in `#appendAlone`. Of many entries, those that wait to be proposed leave first.
       outsideCalls(takeTurn, this);
     } else {
-      this.#carryAll();
+      this.carryAll();
     }
     return true;
   }
@@ -264,6 +313,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
 
   /** The part of a turn that reads need; whatever else there is to do gets a whole one. */
   #roundTurn(): void {
+    this.cruise?.endCruise();
     if (this.#sleep.isAsleep) {
       this.#sleep.wake();
     }
@@ -317,7 +367,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
     const wallMs = this.#clock.wallMs();
     const wasTransferring = core.transferTo !== 0;
     this.#stepArrived(nowMs, wallMs);
-    proposals.step(core.role === Role.leader, nowMs, wallMs);
+    proposals.step(core.role === Role.leader, this.cruise, nowMs, wallMs);
     carrier.isAwaited = core.role !== Role.leader && this.#stateMachine.isAwaited === true;
     reads.step(nowMs, wallMs);
     while (standing.stopped === null && core.hasOutput) {
@@ -339,7 +389,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
     if (desk.isBusy) {
       desk.onTurn();
     }
-    this.#times?.afterTurn(nowMs);
+    this.times?.afterTurn(nowMs);
     const isAwaited = desk.isBusy || reads.queue.count > 0;
     this.#isPlain = !isAwaited && proposals.isFlowing && core.transferTo === 0;
     if (!this.#isPlain) {
@@ -434,11 +484,10 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
 
   #apply(nowMs: number, wallMs: number, isHurried: boolean): void {
     const { applies, core, reads } = this.#parts;
-    const before = applies.appliedIndex;
     const hasMore =
-      this.#times === null ? applies.run(isHurried) : this.#times.run(applies, isHurried);
+      this.times === null ? applies.run(isHurried) : this.times.run(applies, isHurried);
     const index = applies.appliedIndex;
-    if (index > before) {
+    if (index > core.appliedIndex) {
       core.step({ kind: InputKind.applied, index }, nowMs, wallMs);
     }
     reads.queue.serve(index);

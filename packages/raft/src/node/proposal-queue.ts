@@ -21,6 +21,9 @@ export class ProposalQueue<R> {
   /** Bytes of the entry at the same place of the ring. */
   #sizes: number[] = zeros(INITIAL_RING);
   #head = 0;
+  /** A sealed write that stands before the ring, and its bytes: a group with one write at a time never looks into the ring. */
+  #first: Proposal<R> | null = null;
+  #firstBytes = 0;
   #count = 0;
   /** Index of the entry that the ring's head waits for; means nothing while none is sealed. */
   #headIndex = 0;
@@ -59,6 +62,11 @@ export class ProposalQueue<R> {
     return this.#bytes - this.#builder.byteLength;
   }
 
+  /** Bytes of the entries that have no index yet. */
+  get pendingBytes(): number {
+    return this.#builder.byteLength;
+  }
+
   /** Writes that have no index yet. */
   get pendingCount(): number {
     return this.#count - this.#sealed;
@@ -82,11 +90,37 @@ export class ProposalQueue<R> {
     if (this.#onlyTerm === 0) {
       this.#onlyTerm = proposal.onlyInTerm ?? 0;
     }
+    this.#push(proposal, recordBytes(end - start));
+  }
+
+  /** Takes a write whose entry has its index already, and is the next one; none is pending. */
+  addSealed(proposal: Proposal<R>, bytes: number, index: number, term: number): void {
+    if (this.#sealed === 0) {
+      this.#headIndex = index;
+    }
+    this.#sealed++;
+    this.#term = term;
+    this.#nextIndex = index + 1;
+    if (this.#count > 0) {
+      this.#push(proposal, bytes);
+      return;
+    }
+    this.#first = proposal;
+    this.#firstBytes = bytes;
+    this.#count = 1;
+    this.#bytes += bytes;
+  }
+
+  /** Where in the ring the write stands that has so many before it. */
+  #placeOf(before: number): number {
+    return (this.#head + before - (this.#first === null ? 0 : 1)) & (this.#ring.length - 1);
+  }
+
+  #push(proposal: Proposal<R>, bytes: number): void {
     if (this.#count === this.#ring.length) {
       this.#grow();
     }
-    const bytes = recordBytes(end - start);
-    const tail = (this.#head + this.#count) & (this.#ring.length - 1);
+    const tail = this.#placeOf(this.#count);
     this.#ring[tail] = proposal;
     this.#sizes[tail] = bytes;
     this.#count++;
@@ -118,7 +152,7 @@ export class ProposalQueue<R> {
     this.#sealed--;
     this.#headIndex++;
     const proposal = this.#shift();
-    if (this.#jumps.length > 0 && this.#jumps[0]?.number === this.#headNumber) {
+    if (this.#sealed > 0 && this.#jumps[0]?.number === this.#headNumber) {
       this.#headIndex = this.#jumps.shift()?.index ?? 0;
     }
     return proposal;
@@ -146,7 +180,7 @@ export class ProposalQueue<R> {
   failPending(error: RaftError): void {
     const pending: (Proposal<R> | null)[] = [];
     for (let i = this.#sealed; i < this.#count; i++) {
-      const at = (this.#head + i) & (this.#ring.length - 1);
+      const at = this.#placeOf(i);
       pending.push(this.#ring[at] ?? null);
       this.#ring[at] = null;
     }
@@ -179,13 +213,19 @@ export class ProposalQueue<R> {
   }
 
   #shift(): Proposal<R> | null {
+    const first = this.#first;
+    this.#headNumber++;
+    this.#count--;
+    if (first !== null) {
+      this.#first = null;
+      this.#bytes -= this.#firstBytes;
+      return first;
+    }
     const head = this.#head;
     const proposal = this.#ring[head] ?? null;
     this.#ring[head] = null;
     this.#bytes -= this.#sizes[head] ?? 0;
     this.#head = (head + 1) & (this.#ring.length - 1);
-    this.#headNumber++;
-    this.#count--;
     return proposal;
   }
 

@@ -18,6 +18,8 @@ export class TurnSignal implements Runnable {
   readonly #dispatcher: Dispatcher;
   #taker: TurnTaker | null = null;
   #isGiven = true;
+  /** The dispatcher has it. */
+  #isQueued = false;
 
   constructor(group: FiberGroup) {
     this.group = group;
@@ -32,7 +34,7 @@ export class TurnSignal implements Runnable {
   /** Turns begin, the first one without a signal. */
   start(taker: TurnTaker): void {
     this.#taker = taker;
-    this.#dispatcher.enqueue(this);
+    TurnSignal.#enqueue(this);
   }
 
   /** No turn follows any more. */
@@ -49,7 +51,13 @@ export class TurnSignal implements Runnable {
   }
 
   run(): void {
-    if (this.#taker === null) {
+    this.#isQueued = false;
+    this.takeNow();
+  }
+
+  /** Takes the turn that is due, if one is, without waiting for the dispatcher. */
+  takeNow(): void {
+    if (this.#taker === null || !this.#isGiven) {
       return;
     }
     this.#isGiven = false;
@@ -61,6 +69,9 @@ export class TurnSignal implements Runnable {
   }
 
   static #enqueue(this: void, signal: TurnSignal): void {
-    signal.#dispatcher.enqueue(signal);
+    if (!signal.#isQueued) {
+      signal.#isQueued = true;
+      signal.#dispatcher.enqueue(signal);
+    }
   }
 }

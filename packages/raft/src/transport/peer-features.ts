@@ -9,6 +9,8 @@ export const Feature = {
   tails: 1,
   /** Beats of the node stand for the heartbeats of sleeping groups; see node/sleep. */
   beats: 2,
+  /** Bundles stand for the appends of cruising groups; see node/cruise. */
+  bundles: 4,
 } as const;
 
 const FEATURE = "has:";

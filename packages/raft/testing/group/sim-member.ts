@@ -1,5 +1,6 @@
 import type { ResolvedGroupOptions } from "../../src/node/group-options.ts";
 import type { SessionCallId } from "../../src/entry/session-prefix.ts";
+import type { CruisingGroups } from "../../src/node/cruise/cruising-groups.ts";
 import type { RaftGroup } from "../../src/node/raft-group.ts";
 import type { Proposal, SessionWaiter } from "../../src/node/state-machine.ts";
 import type { Message } from "../../src/core/message.ts";
@@ -113,6 +114,10 @@ export class SimMember {
 
   receive(message: Message): void {
     this.#host.receive(message);
+  }
+
+  runCruising(part: (groups: CruisingGroups) => void): void {
+    this.#host.runCruising(part);
   }
 
   unreachable(peer: number): void {

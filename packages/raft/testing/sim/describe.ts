@@ -74,6 +74,8 @@ export function describeInput(input: Input): string {
       return `snapshot of ${input.index} sent to ${input.to}`;
     case InputKind.headDropped:
       return `log from ${input.firstIndex}`;
+    case InputKind.cruised:
+      return `cruised to ${input.report.batches.at(-1)?.lastIndex ?? "nothing"}`;
     case InputKind.heard:
       return `slept: ${JSON.stringify(input.signs)}`;
     case InputKind.unreachable:

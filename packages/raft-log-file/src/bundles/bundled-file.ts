@@ -1,0 +1,72 @@
+import { join } from "node:path";
+import { crc32 } from "@dt/codec";
+import { type EntryBatch, ItemCursor } from "@dt/raft";
+import { createWhole, readInto, removeIfThere } from "../file-io.ts";
+import type { FileSystem } from "../file-system.ts";
+import { errorNumber } from "../log-error.ts";
+
+/** In a group's directory: its items of the bundles that a crash has left, oldest first, and the crc-32 of them all. */
+const NAME = "bundled";
+const CRC_BYTES = 4;
+
+export interface Bundled {
+  readonly file: string;
+  /** Null when the file is damaged. */
+  readonly batches: readonly EntryBatch[] | null;
+}
+
+/** Durably. */
+export async function writeBundled(
+  fileSystem: FileSystem,
+  groupDirectory: string,
+  items: readonly Buffer[],
+): Promise<void> {
+  const content = Buffer.concat([...items, Buffer.alloc(CRC_BYTES)]);
+  const end = content.length - CRC_BYTES;
+  content.writeUInt32BE(crc32(content, 0, end), end);
+  const file = await createWhole(fileSystem, join(groupDirectory, NAME), content);
+  await file.close();
+  await fileSystem.syncDirectory(groupDirectory);
+}
+
+/** Null for a group without the file. */
+export async function readBundled(
+  fileSystem: FileSystem,
+  groupDirectory: string,
+): Promise<Bundled | null> {
+  const path = join(groupDirectory, NAME);
+  try {
+    const file = await fileSystem.open(path, "read");
+    try {
+      const content = Buffer.alloc(await file.size());
+      await readInto(file, content, 0, content.length, 0);
+      return { file: path, batches: batchesOf(content) };
+    } finally {
+      await file.close();
+    }
+  } catch (error) {
+    if (errorNumber(error) === "ENOENT") {
+      return null;
+    }
+    throw error;
+  }
+}
+
+/** Durably. */
+export async function removeBundled(fileSystem: FileSystem, groupDirectory: string): Promise<void> {
+  await removeIfThere(fileSystem, join(groupDirectory, NAME));
+  await fileSystem.syncDirectory(groupDirectory);
+}
+
+function batchesOf(content: Buffer): EntryBatch[] | null {
+  const end = content.length - CRC_BYTES;
+  if (end < 0 || crc32(content, 0, end) !== content.readUInt32BE(end)) {
+    return null;
+  }
+  const batches: EntryBatch[] = [];
+  const items = new ItemCursor(content, 0, end);
+  while (items.next()) {
+    batches.push(items.batch());
+  }
+  return items.isAtEnd ? batches : null;
+}

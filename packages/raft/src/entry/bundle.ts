@@ -1,0 +1,164 @@
+// Hot path: per bundled entry. Bench: dt bench groups. No closures, no promises.
+import { readUint64, writeUint64 } from "@dt/codec";
+import { cutBatch, type EntryBatch, sliceBatch } from "./entry-batch.ts";
+import {
+  EntryType,
+  RECORD_HEADER_BYTES,
+  recordHeaderCrc,
+  recordIndex,
+  recordLength,
+  recordTerm,
+  storedBytes,
+} from "./record.ts";
+
+/**
+ * A bundle holds new entries of many groups, the same bytes on the wire and on disk. It is items back to back, each with
+ * consecutive writes of one group and one term: normal and session entries. Whoever sends or stores it adds a checksum. All integers big-endian.
+ *
+ * ```
+ *  0  4  group id
+ *  4  4  record bytes
+ *  8  4  chain          of the entry before the first one
+ * 12  8  incarnation    of the group
+ * 20  8  commit index   of the leader
+ * 28  .. records        see record.ts
+ * ```
+ */
+export const ITEM_HEAD_BYTES = 28;
+export const MAX_BUNDLE_BYTES: number = 60 << 10;
+
+/** What the head of an item says. */
+export interface ItemOwner {
+  readonly groupId: number;
+  readonly incarnation: number;
+  readonly commitIndex: number;
+  /** Of the entry before the item. */
+  readonly lastChain: number;
+}
+
+/** Begins an item without records. */
+export function writeItemHead(into: Buffer, at: number, owner: ItemOwner): void {
+  into.writeUInt32BE(owner.groupId, at);
+  into.writeUInt32BE(0, at + 4);
+  into.writeUInt32BE(owner.lastChain, at + 8);
+  writeUint64(into, at + 12, owner.incarnation);
+  writeUint64(into, at + 20, owner.commitIndex);
+}
+
+/** The records of the item at `at` reach up to `end`. */
+export function endItem(into: Buffer, at: number, end: number): void {
+  into.writeUInt32BE(end - at - ITEM_HEAD_BYTES, at + 4);
+}
+
+/** Walks the items of a bundle. The fields describe the item that `next` stopped at; `[start, end)` of `buf` are its records. */
+export class ItemCursor {
+  readonly buf: Buffer;
+  start = 0;
+  end: number;
+  groupId = 0;
+  incarnation = 0;
+  commitIndex = 0;
+  term = 0;
+  firstIndex = 0;
+  lastIndex = 0;
+  prevChain = 0;
+  chain = 0;
+  readonly #bundleEnd: number;
+
+  constructor(buf: Buffer, start: number, end: number) {
+    this.buf = buf;
+    this.end = start;
+    this.#bundleEnd = end;
+  }
+
+  /** After the last `next`: it has stopped at the end, and not before something that is no item. */
+  get isAtEnd(): boolean {
+    return this.end === this.#bundleEnd;
+  }
+
+  /** Moves to the next item; false when there is none. */
+  next(): boolean {
+    const { buf, end: at } = this;
+    const start = at + ITEM_HEAD_BYTES;
+    if (start + RECORD_HEADER_BYTES > this.#bundleEnd) {
+      return false;
+    }
+    const end = start + buf.readUInt32BE(at + 4);
+    this.term = recordTerm(buf, start);
+    this.firstIndex = recordIndex(buf, start);
+    if (end > this.#bundleEnd || !this.#walk(start, end)) {
+      return false;
+    }
+    this.start = start;
+    this.end = end;
+    this.groupId = buf.readUInt32BE(at);
+    this.prevChain = buf.readUInt32BE(at + 8);
+    this.incarnation = readUint64(buf, at + 12);
+    this.commitIndex = readUint64(buf, at + 20);
+    return true;
+  }
+
+  /** A view of the records. */
+  batch(): EntryBatch {
+    const { buf, start, end, firstIndex, lastIndex, term, prevChain, chain } = this;
+    return cutBatch(buf, start, end, firstIndex, lastIndex, term, prevChain, chain, undefined);
+  }
+
+  /** A view of the item with its head. */
+  bytes(): Buffer {
+    return this.buf.subarray(this.start - ITEM_HEAD_BYTES, this.end);
+  }
+
+  /** False unless there are whole records of writes, which follow each other. */
+  #walk(start: number, end: number): boolean {
+    const { buf } = this;
+    for (let at = start, index = this.firstIndex; at + RECORD_HEADER_BYTES <= end; index++) {
+      const length = recordLength(buf, at);
+      const isNext =
+        at === start || (recordIndex(buf, at) === index && recordTerm(buf, at) === this.term);
+      const type = buf[at + 8];
+      const isWrite = type === EntryType.normal || type === EntryType.session;
+      if (length < RECORD_HEADER_BYTES || length > end - at || !isNext || !isWrite) {
+        return false;
+      }
+      this.lastIndex = index;
+      this.chain = recordHeaderCrc(buf, at);
+      at += storedBytes(length);
+      if (at === end) {
+        return true;
+      }
+    }
+    return false;
+  }
+}
+
+/** Whether `[start, end)` is whole items, and no more than a bundle holds. */
+export function isBundle(buf: Buffer, start: number, end: number): boolean {
+  const items = new ItemCursor(buf, start, end);
+  while (items.next()) {
+    // To the end.
+  }
+  return items.isAtEnd && end - start <= MAX_BUNDLE_BYTES;
+}
+
+/** Of bundled batches, oldest first: what continues a log that ends with this entry. */
+export function continuing(
+  bundled: readonly EntryBatch[],
+  lastIndex: number,
+  lastChain: number,
+): EntryBatch[] {
+  const batches: EntryBatch[] = [];
+  let index = lastIndex;
+  let chain = lastChain;
+  for (const batch of bundled) {
+    // A crash may have cut the write of a batch short.
+    const hasNext = batch.firstIndex <= index + 1 && index < batch.lastIndex;
+    const rest = hasNext ? sliceBatch(batch, index + 1, batch.lastIndex) : null;
+    if (rest?.prevChain === chain) {
+      batches.push(rest);
+      index = rest.lastIndex;
+      chain = rest.chain;
+    }
+  }
+  return batches;
+}
