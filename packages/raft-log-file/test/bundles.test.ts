@@ -3,6 +3,7 @@ import { SimRandom } from "@dt/raft/testing";
 import { describe, expect, test } from "vitest";
 import type { DataDirectory } from "../src/directory/data-directory.ts";
 import type { FileLog } from "../src/file-log.ts";
+import { planRepair } from "../src/inspect/repair-logs.ts";
 import { FaultyDisk, NOTHING_SURVIVES, randomCrash } from "../src/testing/index.ts";
 import { cutAt } from "./crash.ts";
 import { EntryMaker, readRecords, store } from "./entry-maker.ts";
@@ -91,6 +92,7 @@ describe("after a power cut", () => {
     await expectWhole(data, first);
     await data.close();
     expect(leftOf(disk)).toEqual(["/data/2/bundled"]);
+    expect((await planRepair("/data", disk)).hasJournal).toBe(true);
     const later = await openOn(disk, ROOMY);
     await expectWhole(later, second);
     await later.close();
@@ -244,6 +246,15 @@ describe("bundles", () => {
     all.disk.fault = () => null;
     expect(all.bundles.hasRoom()).toBe(false);
     await expect(bundle(all)).rejects.toThrow(/^DT_LOG_/u);
+  });
+
+  test("are made later when the first try fails", async () => {
+    const disk = new FaultyDisk();
+    const bundles = bundlesOf((await openOn(disk, ROOMY)).log(1));
+    let failures = 0;
+    disk.fault = ({ kind }) => (kind === "write" && failures++ === 0 ? { error: "EIO" } : null);
+    await expect.poll(() => bundles?.hasRoom(), { timeout: 20_000 }).toBe(true);
+    expect(failures).toBeGreaterThan(1);
   });
 
   test("have no room while the disk has little", async () => {

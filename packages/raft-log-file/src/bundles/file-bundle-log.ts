@@ -18,6 +18,7 @@ const MAX_HELD_BYTES = 192 << 20;
 /** The logs of the groups need as much again for what is held, and so does a start after a crash. */
 const MIN_FREE_BYTES = 2 * MAX_HELD_BYTES;
 const MAX_BATCH_BYTES = 256 << 10;
+const RETRY_MS = 2000;
 const TERM = 1;
 
 export interface BundleLogPlace {
@@ -64,6 +65,8 @@ export class FileBundleLog implements BundleLog {
   readonly #holds = new Set<Hold>();
   #oldest: Hold | null = null;
   #making: Promise<void> | null = null;
+  /** When it may be made; Infinity from then on, unless that fails. */
+  #retryMs = 0;
   /** Null until it can be written. */
   #log: FileLog | null = null;
   /** Why it takes nothing any more. */
@@ -82,7 +85,10 @@ export class FileBundleLog implements BundleLog {
     if (this.#failure !== null || !this.#space.isEnough()) {
       return false;
     }
-    this.#making ??= this.#make();
+    if (performance.now() >= this.#retryMs) {
+      this.#retryMs = Infinity;
+      this.#making = this.#make();
+    }
     return this.#log !== null && (this.#oldest?.fill ?? 0) < 1;
   }
 
@@ -158,11 +164,11 @@ export class FileBundleLog implements BundleLog {
       await log.open();
       await writeJournalLife(fileSystem, path, { id: life, files: 1 }, BUNDLES_LIFE_NAME);
       this.#log = log;
-    } catch (cause) {
-      // Without bundles each group writes by itself, which is slower and not wrong; it hears from the disk what is wrong.
-      this.#failure = new LogError({ code: "DT_LOG_IO", file: path, operation: "open" }, { cause });
+    } catch {
+      // Meanwhile each group writes by itself, which is slower and not wrong; it hears from the disk what is wrong.
       await log.close().catch(() => {});
       await removeBundles(fileSystem, path).catch(() => {}); // The next start does it.
+      this.#retryMs = performance.now() + RETRY_MS;
     }
   }
 

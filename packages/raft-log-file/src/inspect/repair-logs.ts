@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { readBundled } from "../bundles/bundled-file.ts";
 import { DataDirectory } from "../directory/data-directory.ts";
 import { type Identity, readIdentity } from "../directory/identity-file.ts";
 import {
@@ -51,10 +52,12 @@ export async function planRepair(
   const names = await fileSystem.list(dataDirectory);
   const hasJournal = names.some((name) => [...JOURNAL_NAMES, BUNDLES_LIFE_NAME].includes(name));
   const groups: LogRepair[] = [];
+  let isBundled = false;
   const counter = await counterOf(fileSystem, dataDirectory, names, onProgress);
   for (const groupId of groupIdsIn(names)) {
     const group = join(dataDirectory, String(groupId));
     const path = segmentsPath(group);
+    isBundled ||= (await readBundled(fileSystem, group)) !== null;
     groups.push(
       await attempt(groupId, async () => {
         const status = await statusOf(fileSystem, group);
@@ -81,7 +84,7 @@ export async function planRepair(
       }),
     );
   }
-  return { hasJournal, groups };
+  return { hasJournal: hasJournal || isBundled, groups };
 }
 
 /** Entries of which it is not known how many there were. */

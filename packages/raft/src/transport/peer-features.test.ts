@@ -16,3 +16,8 @@ test("the first release announces nothing, and nonsense counts as nothing", () =
     assert.equal(levelOf(announced), 0);
   }
 });
+
+test("a member whose frames are smaller than a bundle gets none", () => {
+  assert.equal(featuresOf(BUILD_CAPABILITIES, 32 << 10), Feature.tails | Feature.beats);
+  assert.notEqual(featuresOf(BUILD_CAPABILITIES, 64 << 10) & Feature.bundles, 0);
+});

@@ -1,3 +1,4 @@
+import { MAX_BUNDLE_BYTES } from "../entry/bundle.ts";
 import { KNOWN_LEVEL } from "../entry/level-payload.ts";
 
 /**
@@ -13,6 +14,8 @@ export const Feature = {
   bundles: 4,
 } as const;
 
+const BUNDLE_FRAME_BYTES = MAX_BUNDLE_BYTES + 1024;
+
 const FEATURE = "has:";
 const LEVEL = "level:";
 
@@ -22,15 +25,15 @@ export const BUILD_CAPABILITIES: readonly string[] = [
   `${LEVEL}${KNOWN_LEVEL}`,
 ];
 
-/** The bits of the features that a peer announces. */
-export function featuresOf(capabilities: readonly string[]): number {
+/** The bits of the features that a peer announces, and that fit its frames. */
+export function featuresOf(capabilities: readonly string[], maxFrameBytes = Infinity): number {
   let bits = 0;
   for (const [name, bit] of Object.entries(Feature)) {
     if (capabilities.includes(`${FEATURE}${name}`)) {
       bits |= bit;
     }
   }
-  return bits;
+  return maxFrameBytes < BUNDLE_FRAME_BYTES ? bits & ~Feature.bundles : bits;
 }
 
 /** The highest level that a peer knows; 0 for the first release, which announces none. */

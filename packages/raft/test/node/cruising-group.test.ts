@@ -140,6 +140,23 @@ test("a follower at which somebody waits hears of every commit again", async () 
   expect(load.written - stampsOf(follower).length).toBeLessThan(2);
 });
 
+test("a follower whose state machine throws when a cruise begins stops, and the bundle is answered", async () => {
+  const { followers, load, run } = await cruising(1);
+  const [follower] = followers as [RaftGroup<number>];
+  const cause = new Error("a mistake of the program");
+  // Ends its cruise, and reads nothing.
+  await follower.entries(1e6, 1);
+  Object.defineProperty(follower.stateMachine, "lacksSpace", {
+    get: () => {
+      throw cause;
+    },
+  });
+  const { written } = load;
+  await run(HEARTBEAT_MS);
+  expect(follower.stopped).toMatchObject({ code: "DT_RAFT_INTERNAL", cause });
+  expect(load.written).toBeGreaterThan(written + 3);
+});
+
 test("a member that is far away holds up the writes once, and one that is cut off never", async () => {
   const { bundledShare, followers, leader, load, network, run } = await cruising(1);
   const { nodeId } = followers[0] as RaftGroup<number>;

@@ -26,7 +26,7 @@ export interface CruisingParts {
 /** A member, as bundles for it see it. */
 export interface ItemTaker {
   readonly groupId: number;
-  /** False for an item that the leader has to send as an append. */
+  /** False for an item that the leader has to send as an append. Never throws: what others have taken has to be stored. */
   takeItem(from: NodeId, item: ItemCursor, nowMs: number): boolean;
 }
 

@@ -158,7 +158,12 @@ export class GroupCruise<R> implements CruisingMember, ItemTaker {
 
   /** The first one of a cruise. */
   takeItem(from: NodeId, item: ItemCursor, nowMs: number): boolean {
-    return this.#follow(from, item, nowMs)?.takeItem(from, item, nowMs) === true;
+    try {
+      return this.#follow(from, item, nowMs)?.takeItem(from, item, nowMs) === true;
+    } catch (cause) {
+      this.fail(cause);
+      return false;
+    }
   }
 
   takeChunk(): Chunk {
