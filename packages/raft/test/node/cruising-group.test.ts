@@ -47,9 +47,12 @@ async function cruising(depth: number, options: GroupOptions = {}) {
   const network = new SimNetwork(queue, random.fork(), new SimTrace(), port, GOOD_LINK);
   const bundles = new SimBundles(network, (id, part) => hosts[id - 1]?.runCruising(part));
   const clocks = IDS.map(() => new DriftingClock(queue, 0, 1));
+  const storages = IDS.map(
+    (nodeId) => new BundleStorage({ nodeId, queue, random: random.fork(), syncMaxMs: 2 }),
+  );
   const hosts: SimHost<number>[] = clocks.map((clock, i) => {
     const id = i + 1;
-    const storage = new BundleStorage({ nodeId: id, queue, random: random.fork(), syncMaxMs: 2 });
+    const storage = storages[i] as BundleStorage;
     const links = { send: network.send.bind(network), bundleLink: bundles.linkOf(id) };
     const snapshots = new MemorySnapshotStore();
     return new SimHost({ id, ids: IDS, queue, clock, storage, seed: id, snapshots, ...links });
@@ -85,7 +88,7 @@ async function cruising(depth: number, options: GroupOptions = {}) {
     return (bundles.counts.stored - stored) / 2 / (load.written - written);
   };
   const followers = groups.filter((group) => group !== leader);
-  return { bundledShare, clocks, followers, groups, hosts, leader, load, network, run };
+  return { bundledShare, clocks, followers, groups, hosts, leader, load, network, run, storages };
 }
 
 function stampsOf({ stateMachine }: RaftGroup<number>): number[] {
@@ -155,6 +158,19 @@ test("a follower whose state machine throws when a cruise begins stops, and the 
   await run(HEARTBEAT_MS);
   expect(follower.stopped).toMatchObject({ code: "DT_RAFT_INTERNAL", cause });
   expect(load.written).toBeGreaterThan(written + 3);
+});
+
+test("an entry that the leader takes in the last turn of a cruise leaves no gap before the next one", async () => {
+  const { bundledShare, leader, run, storages } = await cruising(1);
+  for (let i = 0; i < 12; i++) {
+    // Now and then the group's own log is slow, and the log of bundles is not. The storage checks what a start would find.
+    storages[leader.nodeId - 1]?.setSyncMaxMs(200);
+    leader.propose(0, PAYLOAD, 0, PAYLOAD.length, { succeed: () => {}, fail: () => {} });
+    await leader.entries(1e6, 1);
+    await run(300);
+    storages[leader.nodeId - 1]?.heal();
+    expect(await bundledShare(1000)).toBeGreaterThan(0.5);
+  }
 });
 
 test("a member that is far away holds up the writes once, and one that is cut off never", async () => {
