@@ -4,16 +4,19 @@ import { Status } from "./status.ts";
 import type { CommandTable, Handler } from "./command-table.ts";
 import type { Group, GroupDispatcher } from "./group-dispatcher.ts";
 
-/** So many groups of one peer are found without a Map. A power of two. */
+/** So many groups of one peer are found without a Map: at first, and when it has called many. Powers of two. */
 const RECENT_GROUPS = 16;
-const RECENT_MASK = RECENT_GROUPS - 1;
+const MAX_RECENT_GROUPS = 4096;
+/** They become twice as many when each place has changed hands so often. */
+const GROWTH_MISSES = 16;
 
 /** Finds the handlers for the frames of one connection, and says why there is none. */
 export class Routes {
   readonly #commands: CommandTable;
   readonly #groups: GroupDispatcher;
   /** The groups of the last frames, each at the place that its id has. */
-  readonly #recentGroups: (Group | null)[] = Array.from({ length: RECENT_GROUPS }, () => null);
+  #recentGroups = noGroups(RECENT_GROUPS);
+  #misses = 0;
   /** That of the last frame; null for one without a group. */
   group: Group | null = null;
   /** Why `find` has found nothing. */
@@ -43,11 +46,18 @@ export class Routes {
   }
 
   #findGroup(groupId: number): Group | null {
-    const at = groupId & RECENT_MASK;
-    let group = this.#recentGroups[at] ?? null;
-    if (group === null || group.id !== groupId || group.state === GroupState.removed) {
-      group = this.#groups.find(groupId);
-      this.#recentGroups[at] = group;
+    const recent = this.#recentGroups;
+    const at = groupId & (recent.length - 1);
+    const known = recent[at] ?? null;
+    if (known !== null && known.id === groupId && known.state !== GroupState.removed) {
+      return known;
+    }
+    const group = this.#groups.find(groupId);
+    recent[at] = group;
+    const mayGrow = group !== null && recent.length < MAX_RECENT_GROUPS;
+    if (mayGrow && ++this.#misses > GROWTH_MISSES * recent.length) {
+      this.#misses = 0;
+      this.#recentGroups = noGroups(2 * recent.length);
     }
     return group;
   }
@@ -56,4 +66,8 @@ export class Routes {
     this.status = status;
     return null;
   }
+}
+
+function noGroups(length: number): (Group | null)[] {
+  return Array.from({ length }, () => null);
 }

@@ -11,18 +11,21 @@ export class ChangeLog {
   readonly #pages: ChangePage[] = [];
   /** Number of the first slot of `#pages[0]`. */
   #pagesBegin = 0;
-  /** A page that is empty again. */
-  #spare: ChangePage | null = null;
+  /** That of `end`, unless `end` begins a page. Of thousands of small trees, no list of pages is in the processor's caches. */
+  #last: ChangePage | null = null;
+  /** Pages that are empty again. Like the slabs of records they are never given back. */
+  readonly #spares: ChangePage[] = [];
 
   /** Makes room for a change: `slotOf(end - 1)` of this page. */
   push(): ChangePage {
-    const at = (this.end - this.#pagesBegin) >> PAGE_SHIFT;
-    this.end++;
-    if (at === this.#pages.length) {
-      this.#pages.push(this.#spare ?? new ChangePage());
-      this.#spare = null;
+    const number = this.end++;
+    if (slotOf(number) === 0) {
+      if ((number - this.#pagesBegin) >> PAGE_SHIFT === this.#pages.length) {
+        this.#pages.push(this.#spares.pop() ?? new ChangePage());
+      }
+      this.#last = this.pageOf(number);
     }
-    return this.#pages[at] as ChangePage;
+    return this.#last as ChangePage;
   }
 
   /** Makes room for so many changes in an empty log. */
@@ -43,14 +46,15 @@ export class ChangeLog {
   dropFirst(): void {
     this.begin++;
     if (slotOf(this.begin) === 0) {
-      this.#spare = this.#pages.shift() ?? null;
+      this.#spares.push(this.#pages.shift() as ChangePage);
       this.#pagesBegin = this.begin;
     }
   }
 
   dropLast(): void {
     this.end--;
-    this.pageOf(this.end).clear(slotOf(this.end));
+    this.#last = this.pageOf(this.end);
+    this.#last.clear(slotOf(this.end));
   }
 
   /** Number of the first change of `revision` or a later one, from `begin` on. */

@@ -6,8 +6,8 @@ import { NO_RECORD, PLACE_MAX_BYTES } from "./record-space.ts";
 export const PAGE_CHANGES = 256;
 
 const REFS = 3;
-const INTS = 5;
-const STAMPS = 2;
+const INTS = 9;
+const HIGH = 2 ** 32;
 
 /** In place of the number of a change. */
 export const NO_CHANGE = -1;
@@ -19,10 +19,11 @@ export const NO_CHANGE = -1;
 export class ChangePage {
   /** Per slot: what was changed, null in a slot that is free; and the memory of the records that it had before and after. */
   readonly #refs: (Node | Buffer | null)[] = emptyRefs();
-  /** Per slot: where these records begin and end, and the number of the change before to the same key. */
-  readonly #ints: Int32Array = new Int32Array(PAGE_CHANGES * INTS);
-  /** Per slot: revision, and the leader's time in milliseconds. */
-  readonly #stamps: Float64Array = new Float64Array(PAGE_CHANGES * STAMPS);
+  /**
+   * Per slot: where these records begin and end, and the number of the change before to the same key; then the revision and
+   * the leader's time in milliseconds, each as two halves. Shared for the reason that `makeSlab` has.
+   */
+  readonly #ints: Int32Array = new Int32Array(new SharedArrayBuffer(4 * PAGE_CHANGES * INTS));
 
   /** `node` has its new record, or none, in place of buf[start, end). */
   set(
@@ -46,9 +47,10 @@ export class ChangePage {
     ints[at + 2] = node.recordStart;
     ints[at + 3] = node.recordEnd;
     ints[at + 4] = previous;
-    const stamps = this.#stamps;
-    stamps[slot * STAMPS] = revision;
-    stamps[slot * STAMPS + 1] = timestampMs;
+    ints[at + 5] = revision / HIGH;
+    ints[at + 6] = revision;
+    ints[at + 7] = timestampMs / HIGH;
+    ints[at + 8] = timestampMs;
   }
 
   /** What only the slot refers to may be collected. Small records lie in slabs, which are there anyway. */
@@ -79,11 +81,11 @@ export class ChangePage {
   }
 
   revisionOf(slot: number): number {
-    return this.#stamps[slot * STAMPS] as number;
+    return this.#wide(slot * INTS + 5);
   }
 
   timestampOf(slot: number): number {
-    return this.#stamps[slot * STAMPS + 1] as number;
+    return this.#wide(slot * INTS + 7);
   }
 
   beforeStart(slot: number): number {
@@ -110,6 +112,10 @@ export class ChangePage {
 
   previousOf(slot: number): number {
     return this.#ints[slot * INTS + 4] as number;
+  }
+
+  #wide(at: number): number {
+    return (this.#ints[at] as number) * HIGH + ((this.#ints[at + 1] as number) >>> 0);
   }
 }
 

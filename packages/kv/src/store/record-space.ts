@@ -26,6 +26,9 @@ const LOOP_MAX_BYTES = 48;
  */
 export class RecordSpace {
   readonly #classes: (SizeClass | null)[] = Array.from({ length: CLASS_COUNT }, () => null);
+  /** The one that was taken from last: of thousands of small trees, no list of classes is in the processor's caches. */
+  #lastClass = OWN_BUFFER;
+  #last: SizeClass | null = null;
 
   /** Gives a node without a record its first one. The value is a copy of source[start, end). */
   create(
@@ -92,7 +95,11 @@ export class RecordSpace {
       node.recordBuf = Buffer.allocUnsafeSlow(bytes);
       node.recordStart = 0;
     } else {
-      (this.#classes[sizeClass] ??= new SizeClass(classBytes(sizeClass))).take(node);
+      if (sizeClass !== this.#lastClass) {
+        this.#lastClass = sizeClass;
+        this.#last = this.#classes[sizeClass] ??= new SizeClass(classBytes(sizeClass));
+      }
+      (this.#last as SizeClass).take(node);
     }
     node.recordEnd = node.recordStart + bytes;
     if (lease !== null) {
@@ -109,6 +116,8 @@ class SizeClass {
   #nextSlabBytes = FIRST_SLAB_BYTES;
   /** Where the next place of the slab begins. */
   #next = 0;
+  /** Of both lists, which are not looked at while they are empty. */
+  #freeCount = 0;
   readonly #freeSlabs: Buffer[] = [];
   readonly #freeStarts: number[] = [];
 
@@ -117,9 +126,9 @@ class SizeClass {
   }
 
   take(node: Node): void {
-    const slab = this.#freeSlabs.pop();
-    if (slab !== undefined) {
-      node.recordBuf = slab;
+    if (this.#freeCount > 0) {
+      this.#freeCount--;
+      node.recordBuf = this.#freeSlabs.pop() as Buffer;
       node.recordStart = this.#freeStarts.pop() as number;
       return;
     }
@@ -134,6 +143,7 @@ class SizeClass {
   }
 
   release(slab: Buffer, start: number): void {
+    this.#freeCount++;
     this.#freeSlabs.push(slab);
     this.#freeStarts.push(start);
   }
