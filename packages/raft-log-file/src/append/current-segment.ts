@@ -27,6 +27,8 @@ export interface CurrentSegmentContext {
 
 /** Larger flushes are written by themselves. */
 const MAX_STAGED_BYTES = 64 << 10;
+/** And so many bytes of a cruise: no other flush would join them before the journal has the segment synced for them. */
+const MIN_ALONE_BYTES = 16 << 10;
 
 /** The segment that flushes go to. Each is written and made durable in one of several ways, or leaves nothing behind. */
 export class CurrentSegment implements SyncListener {
@@ -81,13 +83,15 @@ export class CurrentSegment implements SyncListener {
     this.#filledBefore = file.filledBytes;
     file.filledBytes = Math.max(file.filledBytes, position + bytes);
     segment.lastFlush++;
+    const isAlone = this.#buffer.isBundled && bytes >= MIN_ALONE_BYTES && !this.#sync.isCongested;
+    const weight = isAlone ? Infinity : bytes;
     if (!this.#isSynced) {
       this.#write(file.file, this.#onWritten);
-    } else if (this.#sync.begin(bytes)) {
+    } else if (this.#sync.begin(weight)) {
       this.#write(file.durable, this.#onDurable);
     } else {
       this.#sync.expect();
-      this.#stageOrWrite(position, bytes);
+      this.#stageOrWrite(position, bytes, weight <= MAX_STAGED_BYTES);
     }
   }
 
@@ -99,8 +103,8 @@ export class CurrentSegment implements SyncListener {
     await this.#sync.settle();
   }
 
-  #stageOrWrite(position: number, bytes: number): void {
-    const mayStage = this.#sync.isShared && bytes <= MAX_STAGED_BYTES;
+  #stageOrWrite(position: number, bytes: number, isSmall: boolean): void {
+    const mayStage = this.#sync.isShared && isSmall;
     this.#staged = mayStage ? this.#tail.stage(position, bytes) : null;
     if (this.#staged !== null) {
       this.#buffer.copyTo(this.#staged, this.segment.seed, this.segment.lastFlush);

@@ -7,7 +7,6 @@ import { SEGMENT_HEADER_BYTES } from "../format/segment-header.ts";
 
 /** Up to this size records are copied behind their frame into one buffer; above, the system gathers them. */
 const COPY_LIMIT_BYTES = 64 << 10;
-const LARGE_PART_BYTES = 4 << 10;
 /** Enough for a flush now and then: most of many logs may have no others. */
 const FIRST_BYTES = 512;
 /** Nothing is ever added to it. */
@@ -20,6 +19,8 @@ export class FlushBuffer {
   #recordBytes = 0;
   #headBytes = 0;
   #writtenBytes = 0;
+  /** It is of such writes only, see `Write.isBundled`. */
+  isBundled = false;
 
   /** Runs of entries, one behind the other. */
   get parts(): readonly EntryBatch[] {
@@ -47,6 +48,7 @@ export class FlushBuffer {
   clear(): void {
     this.#parts = NO_PARTS;
     this.#recordBytes = 0;
+    this.isBundled = false;
   }
 
   /** Where the header of a new segment is to be put, before `write`. */
@@ -75,7 +77,8 @@ export class FlushBuffer {
       this.#headBytes += FRAME_BYTES;
     }
     const total = this.#headBytes + this.#recordBytes;
-    if (total <= COPY_LIMIT_BYTES && !this.#isRareSize(total)) {
+    // A buffer for the entries of a cruise in each of thousands of logs would take more than they do.
+    if (total <= (this.isBundled ? this.#kept.length : COPY_LIMIT_BYTES)) {
       this.#copyParts(total);
       this.#writtenBytes = total;
       writeAll(file, this.#kept, 0, total, position, done);
@@ -94,12 +97,6 @@ export class FlushBuffer {
     const { firstIndex, prevChain } = this.#parts[0] as EntryBatch;
     writeFrame(into, 0, seed, flush, firstIndex, prevChain, this.#recordBytes);
     this.#copyRecords(into, FRAME_BYTES);
-  }
-
-  /** The entries of a cruise come in large parts: a buffer for them in each of thousands of logs would take more than they do. */
-  #isRareSize(total: number): boolean {
-    const { length } = this.#parts;
-    return total > this.#kept.length && length > 1 && total >= length * LARGE_PART_BYTES;
   }
 
   #copyParts(total: number): void {

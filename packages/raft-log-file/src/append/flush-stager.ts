@@ -51,7 +51,8 @@ export class FlushStager {
       if (!isReady || (wholeWrites && this.#flush.recordBytes + entryBytes(item) > room)) {
         return;
       }
-      const { batches } = item.write;
+      const { batches, isBundled = false } = item.write;
+      this.#flush.isBundled = isBundled && (this.#count === 0 || this.#flush.isBundled);
       while (this.#batchAt < batches.length) {
         const batch = this.#rest ?? (batches[this.#batchAt] as EntryBatch);
         if (batch.firstIndex !== index || batch.prevChain !== lastChain) {

@@ -187,7 +187,8 @@ export class SegmentWriter implements FlushListener {
       segment.extend(part, offset);
       offset += part.bytes.length;
     }
-    this.#filler.advance(segment.endOffset, this.isShared ? Infinity : this.buffer.recordBytes);
+    const { isBundled, recordBytes } = this.buffer;
+    this.#filler.advance(segment.endOffset, this.isShared || isBundled ? Infinity : recordBytes);
   }
 
   #end(error: LogError | null): void {

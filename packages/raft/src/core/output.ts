@@ -29,6 +29,8 @@ export interface Write {
   readonly truncateFrom: number;
   /** Consecutive; empty when only the hard state changes. */
   readonly batches: readonly EntryBatch[];
+  /** Bundles have its entries: nobody waits for it, and the next write is seconds away. A log may take that as a hint. */
+  readonly isBundled?: boolean;
 }
 
 /** A read that may be served as soon as everything up to `index` is applied. */

@@ -13,6 +13,11 @@ const MAX_FREE_BYTES = 64 << 20;
 /** Free buffers by `sizeClass`. */
 const FREE: Buffer[][] = Array.from({ length: 4 * 32 }, () => []);
 let freeBytes = 0;
+/**
+ * Those beyond the limit, by `sizeClass`, as long as the collector leaves them: V8 marks the whole heap for every 64 MB of new
+ * buffers, and a node with many groups would ask for more than that with each burst of writes.
+ */
+const SURPLUS: WeakRef<Buffer>[][] = Array.from({ length: 4 * 32 }, () => []);
 /** Given back in this turn of the event loop: something of the turn may still look at them. */
 let cooling: Buffer[] = [];
 /** What small memory is cut from, and how much of it is taken. */
@@ -45,7 +50,7 @@ export class BatchMemory {
         return new BatchMemory(buf);
       }
     }
-    return new BatchMemory(Buffer.allocUnsafeSlow(sizeFor(bytes)));
+    return new BatchMemory(takeSurplus(sizeFor(bytes)) ?? Buffer.allocUnsafeSlow(sizeFor(bytes)));
   }
 
   /** One more needs it. */
@@ -96,11 +101,22 @@ export function takeOnce(bytes: number): Buffer {
   return strip.subarray(start, stripUsed);
 }
 
+function takeSurplus(size: number): Buffer | null {
+  const surplus = SURPLUS[sizeClass(size)] ?? [];
+  let buf: Buffer | undefined;
+  while (buf === undefined && surplus.length > 0) {
+    buf = surplus.pop()?.deref();
+  }
+  return buf ?? null;
+}
+
 function endTurn(): void {
   for (const buf of cooling) {
     if (freeBytes + buf.length <= MAX_FREE_BYTES) {
       freeBytes += buf.length;
       FREE[sizeClass(buf.length)]?.push(buf);
+    } else {
+      SURPLUS[sizeClass(buf.length)]?.push(new WeakRef(buf));
     }
   }
   cooling = [];

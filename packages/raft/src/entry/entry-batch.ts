@@ -39,6 +39,9 @@ export interface EntryBatch {
   readonly memory?: BatchMemory | undefined;
 }
 
+/** Which entries some records are. */
+export type BatchBounds = Pick<EntryBatch, "firstIndex" | "lastIndex" | "term" | "chain">;
+
 /** Why a run of records was refused. */
 export type RecordFault =
   /** A length that is too small, too large or runs past the end. */

@@ -1,5 +1,5 @@
 import { EntryType, recordLength, storedBytes } from "../entry/record.ts";
-import type { EntryBatch } from "../entry/entry-batch.ts";
+import type { BatchBounds, EntryBatch } from "../entry/entry-batch.ts";
 import type { RaftCore } from "../core/raft-core.ts";
 import type { RaftLog } from "../log/raft-log.ts";
 import { EntryCursor } from "./entry-cursor.ts";
@@ -140,8 +140,8 @@ export class ApplyStage<R> {
     return hasMore;
   }
 
-  /** Applies a committed batch that the core does not know of, and all before it. False when that cannot be done now. */
-  applyAhead(batch: EntryBatch): boolean {
+  /** Applies committed records that the core does not know of, and all before them. False when that cannot be done now. */
+  applyAhead(buf: Buffer, start: number, end: number, batch: BatchBounds): boolean {
     if (this.#failed || this.#isFetching) {
       return false;
     }
@@ -152,7 +152,7 @@ export class ApplyStage<R> {
         return false;
       }
     }
-    return this.#apply(batch);
+    return this.#apply(buf, start, end, batch);
   }
 
   /** What was read from the log for now; null for none. */
@@ -184,17 +184,17 @@ export class ApplyStage<R> {
 
   #applyAll(batches: readonly EntryBatch[]): boolean {
     for (const batch of batches) {
-      if (!this.#apply(batch)) {
+      if (!this.#apply(batch.bytes, 0, batch.bytes.length, batch)) {
         return false;
       }
     }
     return true;
   }
 
-  #apply(batch: EntryBatch): boolean {
+  #apply(buf: Buffer, start: number, end: number, batch: BatchBounds): boolean {
     const cursor = this.#cursor;
     const results: R[] = [];
-    cursor.reset(batch);
+    cursor.resetTo(buf, start, end, batch);
     try {
       this.#stateMachine.applyBatch(cursor, results);
       while (cursor.isHeld && results.length === cursor.count) {
@@ -219,33 +219,34 @@ export class ApplyStage<R> {
     this.#appliedIndex = batch.lastIndex;
     this.appliedTerm = batch.term;
     this.appliedChain = batch.chain;
-    this.appliedBytes += batch.bytes.length;
+    this.appliedBytes += end - start;
     const entries = batch.lastIndex - batch.firstIndex + 1;
     this.appliedEntries += entries;
-    this.#entryBytes = Math.trunc(batch.bytes.length / entries);
+    this.#entryBytes = Math.trunc((end - start) / entries);
     if (cursor.count > 0) {
       this.timestampMs = cursor.timestampMs;
     }
     if (cursor.sessionCount > 0) {
-      this.#sessions?.settle(batch, results, this.#proposals);
+      this.#sessions?.settle(buf.subarray(start, end), batch, results, this.#proposals);
     } else if (this.#proposals.count > 0) {
-      this.#answer(batch, cursor.denseFirstIndex, results);
+      this.#answer(buf, start, batch, results);
     }
     return true;
   }
 
-  #answer(batch: EntryBatch, denseFirstIndex: number, results: readonly R[]): void {
+  #answer(buf: Buffer, start: number, batch: BatchBounds, results: readonly R[]): void {
+    const { denseFirstIndex } = this.#cursor;
     let index = denseFirstIndex;
-    let at = 0;
+    let at = start;
     let recordIndex = batch.firstIndex;
     for (const result of results) {
       if (denseFirstIndex === 0) {
         // No-ops or configurations stand between the entries: find this one's index in the bytes.
-        while (batch.bytes[at + 8] !== EntryType.normal) {
-          at += storedBytes(recordLength(batch.bytes, at));
+        while (buf[at + 8] !== EntryType.normal) {
+          at += storedBytes(recordLength(buf, at));
           recordIndex++;
         }
-        at += storedBytes(recordLength(batch.bytes, at));
+        at += storedBytes(recordLength(buf, at));
         index = recordIndex++;
       }
       this.#proposals.answer(index, batch.term, result);

@@ -1,6 +1,6 @@
 // Hot path: per applied entry. No closures, no promises, no views.
 import { readUint64 } from "@dt/codec";
-import type { EntryBatch } from "../entry/entry-batch.ts";
+import type { BatchBounds, EntryBatch } from "../entry/entry-batch.ts";
 import { SESSION_PREFIX_BYTES } from "../entry/session-prefix.ts";
 import { type LevelPayload, readLevel } from "../entry/level-payload.ts";
 import { EntryType, RECORD_HEADER_BYTES, storedBytes } from "../entry/record.ts";
@@ -8,8 +8,8 @@ import { EntryType, RECORD_HEADER_BYTES, storedBytes } from "../entry/record.ts"
 /** Decides about SESSION entries. */
 export interface SessionGate {
   admits(buf: Buffer, start: number, end: number, index: number, timestampMs: number): boolean;
-  /** An entry of a group that works at a level has another stamp than the one before. */
-  passTo(timestampMs: number): void;
+  /** Is told the stamp of every entry of a group that works at a level. */
+  readonly clock: { passTo(timestampMs: number): void };
 }
 
 /** Judges kinds of entries; throws for one that must not be passed over. */
@@ -39,6 +39,8 @@ export class EntryCursor {
   /** Normal entries stopped at so far. */
   count = 0;
   #at = 0;
+  /** Of the records in `buf`. */
+  #limit = 0;
   #indexAt = 0;
   #first = 0;
   #isDense = true;
@@ -51,11 +53,11 @@ export class EntryCursor {
   readonly #judge: KindJudge | null;
   /** The bizType that was judged last; -1 = none at this level. */
   #judged = -1;
-  /** The stamp that the gate was told last. */
-  #passedMs = 0;
+  readonly #clock: SessionGate["clock"] | null;
 
   constructor(gate: SessionGate | null = null, judge: KindJudge | null = null) {
     this.#gate = gate;
+    this.#clock = gate?.clock ?? null;
     this.#judge = judge;
   }
 
@@ -63,16 +65,21 @@ export class EntryCursor {
   startAt(level: number): void {
     this.level = level;
     this.#judged = -1;
-    this.#passedMs = 0;
   }
 
   reset(batch: EntryBatch): void {
-    this.buf = batch.bytes;
-    this.term = batch.term;
-    this.index = batch.firstIndex - 1;
+    this.resetTo(batch.bytes, 0, batch.bytes.length, batch);
+  }
+
+  /** As `reset`, for the records in `[start, end)` of `buf`. */
+  resetTo(buf: Buffer, start: number, end: number, { firstIndex, term }: BatchBounds): void {
+    this.buf = buf;
+    this.term = term;
+    this.index = firstIndex - 1;
     this.count = 0;
-    this.#at = 0;
-    this.#indexAt = batch.firstIndex;
+    this.#at = start;
+    this.#limit = end;
+    this.#indexAt = firstIndex;
     this.#first = 0;
     this.#isDense = true;
     this.sessionCount = 0;
@@ -87,7 +94,7 @@ export class EntryCursor {
   /** Goes on behind a SESSION entry; true when the batch is not at its end. */
   resume(): boolean {
     this.#isHeld = false;
-    return this.#at < this.buf.length;
+    return this.#at < this.#limit;
   }
 
   /** Moves to the next normal entry; false when there is none. */
@@ -97,7 +104,7 @@ export class EntryCursor {
     if (this.#isHeld) {
       return false;
     }
-    while (at < buf.length) {
+    while (at < this.#limit) {
       const length = buf.readUInt32BE(at);
       const type = buf[at + 8];
       const index = this.#indexAt++;
@@ -146,7 +153,7 @@ export class EntryCursor {
     bounds[0] = this.start;
     bounds[1] = this.end;
     let count = 1;
-    for (let at = this.#at; at < buf.length && 2 * count + 1 < bounds.length; count++) {
+    for (let at = this.#at; at < this.#limit && 2 * count + 1 < bounds.length; count++) {
       if (buf[at + 8] !== EntryType.normal || buf.readUInt16BE(at + 10) !== bizType) {
         break;
       }
@@ -160,10 +167,7 @@ export class EntryCursor {
 
   /** Of a group that works at a level: its clock goes on with every entry, and no kind is passed over. */
   #look(): void {
-    if (this.timestampMs !== this.#passedMs) {
-      this.#passedMs = this.timestampMs;
-      this.#gate?.passTo(this.timestampMs);
-    }
+    this.#clock?.passTo(this.timestampMs);
     if (this.bizType !== this.#judged) {
       this.#judge?.onKind(this.bizType, this.level, this.index);
       this.#judged = this.bizType;
@@ -211,6 +215,7 @@ export class EntryCursor {
   /** Drops the reference to the batch. */
   release(): void {
     this.buf = EMPTY_BUFFER;
+    this.#limit = 0;
   }
 }
 

@@ -1,7 +1,7 @@
 // Hot path with a meter: per turn. Bench: apps/bench raft. No closures, no promises.
 import type { RaftCore } from "../core/raft-core.ts";
 import { Role } from "../core/output.ts";
-import type { EntryBatch } from "../entry/entry-batch.ts";
+import type { BatchBounds } from "../entry/entry-batch.ts";
 import type { RaftError } from "../errors.ts";
 import type { ApplyStage } from "./apply-stage.ts";
 
@@ -70,9 +70,15 @@ export class TurnTimes {
   }
 
   /** As `applies.applyAhead`. */
-  applyAhead(applies: Pick<ApplyStage<never>, "applyAhead">, batch: EntryBatch): boolean {
+  applyAhead(
+    applies: Pick<ApplyStage<never>, "applyAhead">,
+    buf: Buffer,
+    start: number,
+    end: number,
+    batch: BatchBounds,
+  ): boolean {
     const startedMs = this.#nowMs();
-    const isApplied = applies.applyAhead(batch);
+    const isApplied = applies.applyAhead(buf, start, end, batch);
     this.#meter.applied(this.#groupId, this.#nowMs() - startedMs);
     return isApplied;
   }

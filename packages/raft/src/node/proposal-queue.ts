@@ -3,11 +3,15 @@ import type { EntryBatch } from "../entry/entry-batch.ts";
 import { BatchBuilder } from "../entry/batch-builder.ts";
 import { EntryType, recordBytes } from "../entry/record.ts";
 import type { RaftError } from "../errors.ts";
+import { Parking } from "./parking.ts";
 import type { Proposal } from "./state-machine.ts";
 import { WaiterGuard } from "./waiter-guard.ts";
 
 /** A power of two. */
 const INITIAL_RING = 8;
+/** For the first sealed write of each queue. */
+const PARKING = new Parking<Proposal<unknown>>();
+const NO_PLACE = -1;
 
 /**
  * The writes of a leader that wait: first for an index (pending), then for their entry to be applied
@@ -21,8 +25,8 @@ export class ProposalQueue<R> {
   /** Bytes of the entry at the same place of the ring. */
   #sizes: number[] = zeros(INITIAL_RING);
   #head = 0;
-  /** A sealed write that stands before the ring, and its bytes: a group with one write at a time never looks into the ring. */
-  #first: Proposal<R> | null = null;
+  /** Where a sealed write is parked that stands before the ring, and its bytes: a group with one write at a time never looks into the ring. */
+  #first = NO_PLACE;
   #firstBytes = 0;
   #count = 0;
   /** Index of the entry that the ring's head waits for; means nothing while none is sealed. */
@@ -105,7 +109,7 @@ export class ProposalQueue<R> {
       this.#push(proposal, bytes);
       return;
     }
-    this.#first = proposal;
+    this.#first = PARKING.park(proposal);
     this.#firstBytes = bytes;
     this.#count = 1;
     this.#bytes += bytes;
@@ -113,7 +117,7 @@ export class ProposalQueue<R> {
 
   /** Where in the ring the write stands that has so many before it. */
   #placeOf(before: number): number {
-    return (this.#head + before - (this.#first === null ? 0 : 1)) & (this.#ring.length - 1);
+    return (this.#head + before - (this.#first === NO_PLACE ? 0 : 1)) & (this.#ring.length - 1);
   }
 
   #push(proposal: Proposal<R>, bytes: number): void {
@@ -216,10 +220,10 @@ export class ProposalQueue<R> {
     const first = this.#first;
     this.#headNumber++;
     this.#count--;
-    if (first !== null) {
-      this.#first = null;
+    if (first !== NO_PLACE) {
+      this.#first = NO_PLACE;
       this.#bytes -= this.#firstBytes;
-      return first;
+      return PARKING.take(first);
     }
     const head = this.#head;
     const proposal = this.#ring[head] ?? null;

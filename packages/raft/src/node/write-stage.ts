@@ -38,6 +38,8 @@ export class WriteStage {
   #bytes = 0;
   /** Bytes of all entries so far. */
   totalBytes = 0;
+  /** Of the write that brings the entries of the last cruise. */
+  bundledSequence = -1;
   #isFull = false;
   #failed = false;
 
@@ -75,7 +77,7 @@ export class WriteStage {
     const bytes = bytesOf(write);
     this.#bytes += bytes;
     this.totalBytes += bytes;
-    this.#give(write);
+    this.#give(write.io.sequence === this.bundledSequence ? { ...write, isBundled: true } : write);
   }
 
   #give(write: Write): void {

@@ -2,7 +2,7 @@
 import type { CruiseReport } from "../../core/cruise.ts";
 import type { RaftCore } from "../../core/raft-core.ts";
 import type { BatchMemory } from "../../entry/batch-memory.ts";
-import { cutBatch, type EntryBatch } from "../../entry/entry-batch.ts";
+import { type BatchBounds, cutBatch, type EntryBatch } from "../../entry/entry-batch.ts";
 import type { ApplyStage } from "../apply-stage.ts";
 import type { TurnTimes } from "../group-meter.ts";
 import type { ResolvedGroupOptions } from "../group-options.ts";
@@ -81,11 +81,8 @@ export abstract class Cruise {
     this.#cutChain = core.lastChain;
   }
 
-  /** It ends when its hold keeps so much, see `BundleHold.fill`. */
-  abstract readonly maxFill: number;
-
-  /** Until when it may go on if nothing comes; it has to end when that is not after `nowMs`. */
-  abstract dueMs(nowMs: number): number;
+  /** Until when it may go on if nothing comes; it has to end when that is not after `nowMs`. `fill` is that of its hold. */
+  abstract dueMs(nowMs: number, fill: number): number;
 
   /** What the core would say if it knew. */
   describe(status: GroupStatus): GroupStatus {
@@ -115,12 +112,16 @@ export abstract class Cruise {
     this.lastChain = chain;
   }
 
-  /** Applies a committed batch, or ends. */
-  protected apply(batch: EntryBatch): void {
+  /** Applies committed records, or ends. */
+  protected apply(buf: Buffer, start: number, end: number, batch: BatchBounds): void {
     const applies = this.#applies;
     const { times } = this;
     try {
-      if (!(times === null ? applies.applyAhead(batch) : times.applyAhead(applies, batch))) {
+      const isApplied =
+        times === null
+          ? applies.applyAhead(buf, start, end, batch)
+          : times.applyAhead(applies, buf, start, end, batch);
+      if (!isApplied) {
         this.member.endCruise();
       }
     } catch (cause) {

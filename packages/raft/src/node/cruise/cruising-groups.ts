@@ -7,6 +7,7 @@ import type { Crowd } from "../crowd.ts";
 import type { Logger } from "../logger.ts";
 import { outsideCalls } from "../sessions/session-call.ts";
 import type { Bundle, BundleLink, BundleReply } from "./bundle-link.ts";
+import { ByGroup } from "./by-group.ts";
 import { Chunks } from "./chunks.ts";
 import { MAX_ROUTE_PEERS, Route, type RouteHost, type RoutePeers } from "./route.ts";
 
@@ -39,7 +40,7 @@ export class CruisingGroups implements RouteHost {
   #count = 0;
   readonly #crowd: Crowd;
   readonly logger: Logger;
-  readonly #members = new Map<number, ItemTaker>();
+  readonly #members = new ByGroup<ItemTaker>();
   readonly #routes = new Map<string, Route>();
   /** That of the members. */
   #log: BundleLog | null = null;
@@ -62,12 +63,12 @@ export class CruisingGroups implements RouteHost {
 
   /** A member cruises: this gets the items for it. */
   began(taker: ItemTaker): void {
-    this.#members.set(taker.groupId, taker);
+    this.#members.set(taker);
     this.#count++;
   }
 
   ended(member: ItemTaker): void {
-    this.#members.set(member.groupId, member);
+    this.#members.set(member);
     if (--this.#count === 0) {
       this.chunks.release();
     }
@@ -79,7 +80,7 @@ export class CruisingGroups implements RouteHost {
       return false;
     }
     this.#log = log;
-    this.#members.set(member.groupId, member);
+    this.#members.set(member);
     return true;
   }
 

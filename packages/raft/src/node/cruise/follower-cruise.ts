@@ -20,7 +20,6 @@ export function needsLeader({ isAwaited, lacksSpace }: Heeded): boolean {
 
 /** Takes what continues the log, and applies what is committed now and then. */
 export class FollowerCruise extends Cruise implements ItemTaker {
-  readonly maxFill: number = MAX_FILL;
   readonly #leaderId: NodeId;
   readonly #stateMachine: Heeded;
   #lookMs: number;
@@ -61,15 +60,15 @@ export class FollowerCruise extends Cruise implements ItemTaker {
     return true;
   }
 
-  dueMs(): number {
-    const isHeeded = needsLeader(this.#stateMachine);
-    return isHeeded ? -Infinity : this.activeMs + this.member.options.electionTimeoutMinMs;
+  dueMs(nowMs: number, fill: number): number {
+    const isOver = fill >= MAX_FILL || needsLeader(this.#stateMachine);
+    return isOver ? nowMs : this.activeMs + this.member.options.electionTimeoutMinMs;
   }
 
   #apply(): void {
     let batch = this.batches[this.#appliedCount];
     while (this.isOn && batch !== undefined && batch.lastIndex <= this.commitIndex) {
-      this.apply(batch);
+      this.apply(batch.bytes, 0, batch.bytes.length, batch);
       batch = this.batches[++this.#appliedCount];
     }
     this.#dueIndex = batch?.lastIndex ?? Number.MAX_SAFE_INTEGER;

@@ -192,9 +192,8 @@ export class GroupCruise<R> implements CruisingMember, ItemTaker {
     if (cruise === null) {
       return 0;
     }
-    const dueMs = cruise.dueMs(nowMs);
-    cruise.isComplete ||= (this.#hold?.fill ?? 0) >= cruise.maxFill;
-    if (dueMs <= nowMs || cruise.isComplete) {
+    const dueMs = cruise.dueMs(nowMs, this.#hold?.fill ?? 0);
+    if (dueMs <= nowMs) {
       this.endCruise();
       return 0;
     }
@@ -202,7 +201,9 @@ export class GroupCruise<R> implements CruisingMember, ItemTaker {
     if (this.#hasTail) {
       this.#hasTail = this.core.trimAside(this.applies.appliedIndex);
     }
-    return Math.min(dueMs, nowMs + this.options.heartbeatMs);
+    // All are looked at together, so that those end together that end at about one time: the code for it is seldom run.
+    const { heartbeatMs } = this.options;
+    return Math.min(dueMs, (Math.floor(nowMs / heartbeatMs) + 1) * heartbeatMs);
   }
 
   /** A write of the group's own log is durable, and all before it. True when the core has heard of it, and the cruise goes on. */
@@ -317,6 +318,7 @@ export class GroupCruise<R> implements CruisingMember, ItemTaker {
     this.#wasComplete = cruise.isComplete;
     if (cruise.items > 0) {
       this.#holds.push({ sequence: core.nextWriteSequence, hold });
+      this.#parts.writes.bundledSequence = core.nextWriteSequence;
       this.#bundledIndex = cruise.lastIndex;
       this.#bundledChain = cruise.lastChain;
     } else {

@@ -1,7 +1,7 @@
 // Hot path: per bundled batch. Bench: dt bench groups. No closures, no promises.
 import { crc32 } from "@dt/codec";
 import type { CruiseReport } from "../../core/cruise.ts";
-import type { EntryBatch } from "../../entry/entry-batch.ts";
+import type { ItemCursor } from "../../entry/bundle.ts";
 import {
   draftRecord,
   EntryType,
@@ -17,8 +17,8 @@ import { Cruise, CRUISE_BYTES, type CruisingMember, MAX_ITEM_BYTES } from "./cru
 import type { Route, RouteUser } from "./route.ts";
 
 /** Heartbeats tell what bundles do not: of clocks, levels and disks. They are no further apart, in intervals and in time. */
-const CRUISE_INTERVALS = 20;
-const CRUISE_MS = 6000;
+const CRUISE_INTERVALS = 32;
+const CRUISE_MS = 9600;
 const MAX_FILL = 0.6;
 /** In heartbeat intervals, of which an election timeout has three at least. */
 const PATIENCE = 2;
@@ -27,7 +27,8 @@ const PATIENCE = 2;
 export class LeaderCruise extends Cruise implements RouteUser, WriteTaker {
   storedIndex = 0;
   storedMs: number;
-  readonly maxFill: number;
+  /** See `BundleHold.fill`. */
+  readonly #maxFill: number;
   readonly #route: Route;
   readonly #maxBytes: number;
   readonly #queue: ProposalQueue<unknown>;
@@ -62,7 +63,7 @@ export class LeaderCruise extends Cruise implements RouteUser, WriteTaker {
       maxPendingProposals,
       Math.floor(maxPendingBytes / (2 * MAX_ITEM_BYTES)),
     );
-    this.maxFill = share * MAX_FILL;
+    this.#maxFill = share * MAX_FILL;
     this.#maxBytes = share * CRUISE_BYTES;
     this.#route = route;
     this.#queue = queue;
@@ -121,13 +122,13 @@ export class LeaderCruise extends Cruise implements RouteUser, WriteTaker {
     return true;
   }
 
-  commit(batch: EntryBatch, tookMs: number): void {
+  commit(item: ItemCursor, tookMs: number): void {
     if (!this.isOn) {
       return;
     }
-    this.commitIndex = batch.lastIndex;
+    this.commitIndex = item.lastIndex;
     this.times?.committed(tookMs);
-    this.apply(batch);
+    this.apply(item.buf, item.start, item.end, item);
   }
 
   end(): void {
@@ -136,14 +137,20 @@ export class LeaderCruise extends Cruise implements RouteUser, WriteTaker {
     }
   }
 
-  /** A bundle that every member has answered stands for a heartbeat. */
-  dueMs(nowMs: number): number {
+  /**
+   * A bundle that every member has answered stands for a heartbeat. When it has lasted long enough, the next write ends it, or
+   * else the next look: a writer that waits for its answers has nothing under way then, which would have to be sent again.
+   */
+  dueMs(nowMs: number, fill: number): number {
     const patienceMs = PATIENCE * this.member.options.heartbeatMs;
     if (this.#route.oldestMs + patienceMs <= nowMs) {
       this.#route.giveUp();
     }
-    this.isComplete = nowMs >= this.#endMs;
-    return Math.min(this.storedMs + patienceMs, this.#endMs);
+    if (this.isComplete) {
+      return nowMs;
+    }
+    this.isComplete = nowMs >= this.#endMs || fill >= this.#maxFill;
+    return this.storedMs + patienceMs;
   }
 
   override describe(status: GroupStatus): GroupStatus {
@@ -163,9 +170,8 @@ export class LeaderCruise extends Cruise implements RouteUser, WriteTaker {
   }
 
   #takes(bytes: number): boolean {
-    const { builder, nowMs } = this.#route;
-    const itemBytes = bytes + (builder.isNew(this) ? 0 : this.#itemBytes);
-    this.isComplete = this.bytes >= this.#maxBytes || nowMs >= this.#endMs;
+    const itemBytes = bytes + (this.#route.builder.isNew(this) ? 0 : this.#itemBytes);
+    this.isComplete ||= this.bytes >= this.#maxBytes;
     return !this.isComplete && itemBytes <= MAX_ITEM_BYTES;
   }
 

@@ -4,7 +4,6 @@ import type { CruiseAck } from "../../core/cruise.ts";
 import type { NodeId } from "../../core/message.ts";
 import { quorumSize } from "../../core/quorum.ts";
 import { ItemCursor, type ItemOwner } from "../../entry/bundle.ts";
-import type { EntryBatch } from "../../entry/entry-batch.ts";
 import { outsideCalls } from "../sessions/session-call.ts";
 import { type BuiltBundle, BundleBuilder } from "./bundle-builder.ts";
 import type { Bundle, BundleLink, BundleReply } from "./bundle-link.ts";
@@ -18,8 +17,8 @@ export interface RouteUser extends ItemOwner {
   storedIndex: number;
   /** When that entry left, or the cruise began. */
   storedMs: number;
-  /** Its oldest batch that was not committed is. */
-  commit(batch: EntryBatch, tookMs: number): void;
+  /** Its oldest item that was not committed is. */
+  commit(item: ItemCursor, tookMs: number): void;
   /** Ends its cruise: it leaves the route. */
   end(): void;
 }
@@ -240,6 +239,6 @@ export class Route {
 function commitAll({ memory, end, owners }: SentBundle, tookMs: number): void {
   const items = new ItemCursor(memory.buf, 0, end);
   for (let i = 0; items.next(); i++) {
-    (owners[i] as RouteUser).commit(items.batch(), tookMs);
+    (owners[i] as RouteUser).commit(items, tookMs);
   }
 }

@@ -1,4 +1,4 @@
-import type { EntryBatch } from "../../entry/entry-batch.ts";
+import type { BatchBounds } from "../../entry/entry-batch.ts";
 import { EntryType, recordLength, recordType, storedBytes } from "../../entry/record.ts";
 import type { SessionCallId, SessionKey } from "../../entry/session-prefix.ts";
 import {
@@ -11,6 +11,7 @@ import { RaftError } from "../../errors.ts";
 import type { ProposalQueue } from "../proposal-queue.ts";
 import type { WaiterGuard } from "../waiter-guard.ts";
 import type { KeptResults, Proposal } from "../state-machine.ts";
+import type { SessionClock } from "./session-clock.ts";
 import { Admission, type SessionTable } from "./session-table.ts";
 
 /** A SESSION entry of the batch that is being applied. */
@@ -47,14 +48,14 @@ export class SessionStage<R> {
     return key.session <= appliedIndex && !this.#table.holds(key);
   }
 
-  passTo(timestampMs: number): void {
-    this.#table.passTo(timestampMs);
+  get clock(): SessionClock {
+    return this.#table.clock;
   }
 
   /** The group works at `level` from an entry with this stamp on. */
   onLevel(level: number, timestampMs: number): void {
     if (level >= 1) {
-      this.#table.countSteps(timestampMs);
+      this.#table.clock.countSteps(timestampMs);
     }
   }
 
@@ -86,9 +87,14 @@ export class SessionStage<R> {
     }
   }
 
-  /** The batch is applied: answers who waits, in the order of the entries. */
-  settle(batch: EntryBatch, results: readonly R[], proposals: ProposalQueue<R>): void {
-    const { bytes, term } = batch;
+  /** The batch with these records is applied: answers who waits, in the order of the entries. */
+  settle(
+    bytes: Buffer,
+    batch: BatchBounds,
+    results: readonly R[],
+    proposals: ProposalQueue<R>,
+  ): void {
+    const { term } = batch;
     let next = 0;
     let session = 0;
     let index = batch.firstIndex;

@@ -100,7 +100,7 @@ test("a clock that leaps makes no session of level 1 old, and time that passes d
   const atLevel = (level: number): SessionTable => {
     const table = new SessionTable(LIMITS);
     if (level > 0) {
-      table.countSteps(5000);
+      table.clock.countSteps(5000);
     }
     open(table, 7, 5000);
     return table;
@@ -116,7 +116,7 @@ test("a clock that leaps makes no session of level 1 old, and time that passes d
   ]);
   const idle = atLevel(1);
   for (const atMs of [5400, 5800, 6100]) {
-    idle.passTo(atMs);
+    idle.clock.passTo(atMs);
   }
   expect(use(idle, 7, 1, 1, 6101)).toBe(Admission.expired);
 });
@@ -124,11 +124,11 @@ test("a clock that leaps makes no session of level 1 old, and time that passes d
 test("a table of level 1 goes on alike from a snapshot", () => {
   const table = new SessionTable(LIMITS);
   open(table, 7, 5000);
-  table.countSteps(9000);
+  table.clock.countSteps(9000);
   const copy = SessionTable.decode(table.encode(), LIMITS);
   for (const each of [table, copy]) {
-    each.passTo(20_000);
-    each.passTo(20_300);
+    each.clock.passTo(20_000);
+    each.clock.passTo(20_300);
   }
   expect(copy.encode()).toEqual(table.encode());
   expect(use(copy, 7, 1, 1, 20_500)).toBe(Admission.apply);

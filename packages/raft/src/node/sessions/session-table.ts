@@ -1,6 +1,7 @@
 import type { SessionCallId, SessionKey, SessionOpening } from "../../entry/session-prefix.ts";
 import { EnvelopeFault } from "../snapshots/envelope.ts";
 import { type OwnerShare, OwnerShares } from "./owner-shares.ts";
+import { SessionClock } from "./session-clock.ts";
 import { type DecodedSession, decodeSessions, encodeSessions } from "./session-codec.ts";
 import { SESSION_LIMITS, type SessionLimits } from "./session-limits.ts";
 import type { Session } from "./session.ts";
@@ -30,17 +31,12 @@ export class SessionTable {
   readonly #limits: SessionLimits;
   readonly #sessions = new Map<number, Session>();
   readonly #shares = new OwnerShares();
-  /**
-   * The log's clock, which never goes back. At level 0 it is the latest stamp seen, from level 1 on the sum of the steps
-   * between stamps, each counted up to a limit.
-   */
-  #logMs = 0;
-  /** The latest stamp seen; -1 at level 0. */
-  #stampMs = -1;
+  readonly clock: SessionClock;
   #resultBytes = 0;
 
   constructor(limits: SessionLimits = SESSION_LIMITS) {
     this.#limits = limits;
+    this.clock = new SessionClock(limits.maxStepMs);
   }
 
   get size(): number {
@@ -51,25 +47,10 @@ export class SessionTable {
     return this.#resultBytes;
   }
 
-  /** The group works at level 1 from an entry with this stamp on. */
-  countSteps(timestampMs: number): void {
-    this.#stampMs = Math.max(this.#stampMs, timestampMs);
-  }
-
-  /** The log's clock goes on. */
-  passTo(timestampMs: number): void {
-    if (this.#stampMs < 0) {
-      this.#logMs = Math.max(this.#logMs, timestampMs);
-    } else if (timestampMs > this.#stampMs) {
-      this.#logMs += Math.min(timestampMs - this.#stampMs, this.#limits.maxStepMs);
-      this.#stampMs = timestampMs;
-    }
-  }
-
   /** An entry at `index` opens a session. */
   open({ secret, owner }: SessionOpening, index: number, timestampMs: number): void {
     this.#forgetUnused(timestampMs);
-    const usedMs = this.#logMs;
+    const usedMs = this.clock.logMs;
     this.#add({ id: index, secret, owner, usedMs, answered: 1, results: new Map() });
     if (this.#sessions.size > this.#limits.maxSessions) {
       this.#forgetOneOfMost();
@@ -120,8 +101,7 @@ export class SessionTable {
   }
 
   encode(): Buffer {
-    const clock = { logMs: this.#logMs, stampMs: this.#stampMs };
-    return encodeSessions(clock, this.#sessions, this.#resultBytes);
+    return encodeSessions(this.clock, this.#sessions, this.#resultBytes);
   }
 
   /** Throws an `EnvelopeFault` for bytes that are none of `encode`. No bytes at all are an empty table. */
@@ -144,15 +124,13 @@ export class SessionTable {
       this.#sessions.set(id, session);
     }
     this.#shares.takeOver(other.#shares);
-    this.#logMs = other.#logMs;
-    this.#stampMs = other.#stampMs;
+    this.clock.set(other.clock);
     this.#resultBytes = other.#resultBytes;
   }
 
   #read(bytes: Buffer): void {
-    const { logMs, stampMs, sessions } = decodeSessions(bytes);
-    this.#logMs = logMs;
-    this.#stampMs = stampMs;
+    const { sessions, ...clock } = decodeSessions(bytes);
+    this.clock.set(clock);
     for (const { results, ...decoded } of sessions) {
       const session = this.#add({ ...decoded, results: new Map() });
       for (const [sequence, result] of results) {
@@ -168,9 +146,9 @@ export class SessionTable {
   }
 
   #forgetUnused(timestampMs: number): void {
-    this.passTo(timestampMs);
+    this.clock.passTo(timestampMs);
     for (const session of this.#sessions.values()) {
-      if (session.usedMs + this.#limits.expiryMs >= this.#logMs) {
+      if (session.usedMs + this.#limits.expiryMs >= this.clock.logMs) {
         return;
       }
       this.#forget(session);
@@ -178,7 +156,7 @@ export class SessionTable {
   }
 
   #use(session: Session): void {
-    session.usedMs = this.#logMs;
+    session.usedMs = this.clock.logMs;
     this.#sessions.delete(session.id);
     this.#sessions.set(session.id, session);
   }
