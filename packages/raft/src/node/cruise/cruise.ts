@@ -41,15 +41,16 @@ export abstract class Cruise {
   readonly incarnation: number;
   readonly term: number;
   lastIndex: number;
-  lastChain: number;
+  /** Chains and times begin as numbers: V8 then changes them in place, and makes no object for each new one. */
+  lastChain = 0;
   commitIndex: number;
   /** Of the entries. */
   bytes = 0;
   /** Of bundles, that they came in. */
   items = 0;
   /** When the last one came. */
-  activeMs: number;
-  tickedMs: number;
+  activeMs = 0;
+  tickedMs = 0;
   protected readonly member: CruisingMember;
   /** The entries, but for those in `[#start, #end)` of the chunk. */
   protected readonly batches: EntryBatch[] = [];
@@ -62,7 +63,7 @@ export abstract class Cruise {
   #end = 0;
   /** The last entry before `#start`. */
   #cutIndex: number;
-  #cutChain: number;
+  #cutChain = 0;
 
   constructor(member: CruisingMember, nowMs: number) {
     const { core } = member;

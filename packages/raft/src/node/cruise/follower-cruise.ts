@@ -22,7 +22,7 @@ export function needsLeader({ isAwaited, lacksSpace }: Heeded): boolean {
 export class FollowerCruise extends Cruise implements ItemTaker {
   readonly #leaderId: NodeId;
   readonly #stateMachine: Heeded;
-  #lookMs: number;
+  #lookMs = 0;
   /** Of `batches`. */
   #appliedCount = 0;
   /** When this is committed, there is something to apply. */

@@ -26,7 +26,7 @@ const PATIENCE = 2;
 /** Gives the writes of a group their indexes and a place in the bundles of its route, and applies them when they are committed. */
 export class LeaderCruise extends Cruise implements RouteUser, WriteTaker {
   storedIndex = 0;
-  storedMs: number;
+  storedMs = 0;
   /** See `BundleHold.fill`. */
   readonly #maxFill: number;
   readonly #route: Route;
@@ -40,7 +40,7 @@ export class LeaderCruise extends Cruise implements RouteUser, WriteTaker {
   readonly #maxWaiting: number;
   /** Of the last write, which the state machine has accepted. */
   #bizType = -1;
-  #stampMs: number;
+  #stampMs = 0;
   /** Of the newest item. */
   #itemBytes = 0;
 
