@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import type { Done, FileSystem, StoredFile } from "./file-system.ts";
 import { errorNumber } from "./log-error.ts";
 
@@ -117,6 +118,37 @@ export async function createWhole(
     return file;
   } catch (error) {
     await file.close();
+    throw error;
+  }
+}
+
+/** As `createWhole`, and the file is closed and its name durable. */
+export async function writeSmallFile(
+  fileSystem: FileSystem,
+  directory: string,
+  name: string,
+  content: Buffer,
+): Promise<void> {
+  const file = await createWhole(fileSystem, join(directory, name), content);
+  await file.close();
+  await fileSystem.syncDirectory(directory);
+}
+
+/** All of it; null where there is none. */
+export async function readSmallFile(fileSystem: FileSystem, path: string): Promise<Buffer | null> {
+  try {
+    const file = await fileSystem.open(path, "read");
+    try {
+      const content = Buffer.alloc(await file.size());
+      await readInto(file, content, 0, content.length, 0);
+      return content;
+    } finally {
+      await file.close();
+    }
+  } catch (error) {
+    if (errorNumber(error) === "ENOENT") {
+      return null;
+    }
     throw error;
   }
 }

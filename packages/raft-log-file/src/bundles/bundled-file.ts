@@ -1,9 +1,8 @@
 import { join } from "node:path";
 import { crc32 } from "@dt/codec";
 import { type EntryBatch, ItemCursor } from "@dt/raft";
-import { createWhole, readInto, removeIfThere } from "../file-io.ts";
+import { readSmallFile, removeIfThere, writeSmallFile } from "../file-io.ts";
 import type { FileSystem } from "../file-system.ts";
-import { errorNumber } from "../log-error.ts";
 
 /** In a group's directory: its items of the bundles that a crash has left, oldest first, and the crc-32 of them all. */
 const NAME = "bundled";
@@ -24,9 +23,7 @@ export async function writeBundled(
   const content = Buffer.concat([...items, Buffer.alloc(CRC_BYTES)]);
   const end = content.length - CRC_BYTES;
   content.writeUInt32BE(crc32(content, 0, end), end);
-  const file = await createWhole(fileSystem, join(groupDirectory, NAME), content);
-  await file.close();
-  await fileSystem.syncDirectory(groupDirectory);
+  await writeSmallFile(fileSystem, groupDirectory, NAME, content);
 }
 
 /** Null for a group without the file. */
@@ -35,21 +32,8 @@ export async function readBundled(
   groupDirectory: string,
 ): Promise<Bundled | null> {
   const path = join(groupDirectory, NAME);
-  try {
-    const file = await fileSystem.open(path, "read");
-    try {
-      const content = Buffer.alloc(await file.size());
-      await readInto(file, content, 0, content.length, 0);
-      return { file: path, batches: batchesOf(content) };
-    } finally {
-      await file.close();
-    }
-  } catch (error) {
-    if (errorNumber(error) === "ENOENT") {
-      return null;
-    }
-    throw error;
-  }
+  const content = await readSmallFile(fileSystem, path);
+  return content === null ? null : { file: path, batches: batchesOf(content) };
 }
 
 /** Durably. */

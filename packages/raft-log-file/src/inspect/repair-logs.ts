@@ -117,11 +117,14 @@ export async function repairLogs(
     const groups: LogRepair[] = [];
     const names = await fileSystem.list(dataDirectory);
     const counter = await counterOf(fileSystem, dataDirectory, names, onProgress);
+    let isBundled = false;
     for (const groupId of groupIdsIn(names)) {
+      const group = join(dataDirectory, String(groupId));
+      isBundled ||= (await readBundled(fileSystem, group)) !== null;
       groups.push(
         await attempt(groupId, async () => {
           const log = data.log(groupId, { onRecovery: counter.add });
-          const status = await statusOf(fileSystem, join(dataDirectory, String(groupId)));
+          const status = await statusOf(fileSystem, group);
           if (status?.isRemoved === true) {
             // It would live again if it were opened.
             await log.close();
@@ -135,7 +138,7 @@ export async function repairLogs(
         }),
       );
     }
-    return { hasJournal: data.recovered !== null, groups };
+    return { hasJournal: data.recovered !== null || isBundled, groups };
   } finally {
     await data.close();
   }

@@ -1,7 +1,7 @@
 import { join } from "node:path";
-import { createWhole, readInto, removeIfThere } from "../file-io.ts";
+import { readSmallFile, removeIfThere, writeSmallFile } from "../file-io.ts";
 import type { FileSystem } from "../file-system.ts";
-import { errorNumber, LogError } from "../log-error.ts";
+import { LogError } from "../log-error.ts";
 
 const NAME = "damaged";
 
@@ -30,9 +30,7 @@ export async function markDamage(
     return;
   }
   const content = Buffer.from(`${JSON.stringify(place)}\n`);
-  const file = await createWhole(fileSystem, join(groupDirectory, NAME), content);
-  await file.close();
-  await fileSystem.syncDirectory(groupDirectory);
+  await writeSmallFile(fileSystem, groupDirectory, NAME, content);
 }
 
 /** Throws DT_LOG_CORRUPT for a group with a mark, unless it is for the end of its log. */
@@ -62,21 +60,8 @@ export async function readMark(
   groupDirectory: string,
 ): Promise<DamagedPlace | null> {
   const path = join(groupDirectory, NAME);
-  try {
-    const file = await fileSystem.open(path, "read");
-    try {
-      const bytes = Buffer.alloc(await file.size());
-      await readInto(file, bytes, 0, bytes.length, 0);
-      return parse(bytes.toString(), path);
-    } finally {
-      await file.close();
-    }
-  } catch (error) {
-    if (errorNumber(error) === "ENOENT") {
-      return null;
-    }
-    throw error;
-  }
+  const content = await readSmallFile(fileSystem, path);
+  return content === null ? null : parse(content.toString(), path);
 }
 
 /** The mark counts whatever is in it. */

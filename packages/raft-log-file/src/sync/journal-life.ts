@@ -1,7 +1,6 @@
 import { join } from "node:path";
-import { createWhole, readInto, removeIfThere } from "../file-io.ts";
+import { readSmallFile, removeIfThere, writeSmallFile } from "../file-io.ts";
 import type { FileSystem } from "../file-system.ts";
-import { errorNumber } from "../log-error.ts";
 
 const NAME = "journal-life";
 /** The same for the log of bundles. */
@@ -23,9 +22,7 @@ export async function writeJournalLife(
   name: string = NAME,
 ): Promise<void> {
   const content = Buffer.from(`${JSON.stringify(life)}\n`);
-  const file = await createWhole(fileSystem, join(directory, name), content);
-  await file.close();
-  await fileSystem.syncDirectory(directory);
+  await writeSmallFile(fileSystem, directory, name, content);
 }
 
 /** Null where there is none, as beside a journal of an earlier program. */
@@ -34,18 +31,15 @@ export async function readJournalLife(
   directory: string,
   name: string = NAME,
 ): Promise<JournalLife | null> {
+  const content = await readSmallFile(fileSystem, join(directory, name));
+  if (content === null) {
+    return null;
+  }
   try {
-    const file = await fileSystem.open(join(directory, name), "read");
-    try {
-      const bytes = Buffer.alloc(await file.size());
-      await readInto(file, bytes, 0, bytes.length, 0);
-      const { id = 0, files = 0 } = JSON.parse(bytes.toString()) as Partial<JournalLife>;
-      return { id, files };
-    } finally {
-      await file.close();
-    }
+    const { id = 0, files = 0 } = JSON.parse(content.toString()) as Partial<JournalLife>;
+    return { id, files };
   } catch (error) {
-    if (errorNumber(error) === "ENOENT" || error instanceof SyntaxError) {
+    if (error instanceof SyntaxError) {
       return null;
     }
     throw error;
