@@ -1,6 +1,7 @@
 // Hot path: per write. Bench: bench/store.bench.ts. No closures.
 import type { Node } from "./node.ts";
 import { NO_RECORD, PLACE_MAX_BYTES } from "./record-space.ts";
+import { LEASE_BYTES } from "./record.ts";
 
 /** A power of two, and small: a group with hardly any writes takes little memory. */
 export const PAGE_CHANGES = 256;
@@ -8,6 +9,8 @@ export const PAGE_CHANGES = 256;
 const REFS = 3;
 const INTS = 9;
 const HIGH = 2 ** 32;
+/** A record of so many bytes lies in a slab, with a lease or without. */
+const SLAB_RECORD_BYTES = PLACE_MAX_BYTES - LEASE_BYTES;
 
 /** In place of the number of a change. */
 export const NO_CHANGE = -1;
@@ -56,10 +59,10 @@ export class ChangePage {
   /** What only the slot refers to may be collected. Small records lie in slabs, which are there anyway. */
   clear(slot: number): void {
     this.#refs[slot * REFS] = null;
-    if (this.beforeEnd(slot) - this.beforeStart(slot) > PLACE_MAX_BYTES) {
+    if (this.beforeEnd(slot) - this.beforeStart(slot) > SLAB_RECORD_BYTES) {
       this.#refs[slot * REFS + 1] = NO_RECORD;
     }
-    if (this.afterEnd(slot) - this.afterStart(slot) > PLACE_MAX_BYTES) {
+    if (this.afterEnd(slot) - this.afterStart(slot) > SLAB_RECORD_BYTES) {
       this.#refs[slot * REFS + 2] = NO_RECORD;
     }
   }

@@ -25,6 +25,14 @@ test("free memory serves what is half its size, and nothing smaller", async () =
   expect(BatchMemory.take(20_480).buf).toBe(memory.buf);
 });
 
+test("more than is kept free is used again too, while the collector has not taken it", async () => {
+  const taken = Array.from({ length: 20 }, () => BatchMemory.take(8 << 20));
+  taken.forEach((memory) => memory.release());
+  await setImmediate();
+  const again = new Set(taken.map(() => BatchMemory.take(8 << 20).buf));
+  expect(taken.filter(({ buf }) => again.has(buf)).length).toBe(taken.length);
+});
+
 test.each([1, 4096, 4097, 65_536, 65_537, 262_184, 1_000_000, 8 << 20, 9 << 20])(
   "new memory for %i bytes has room for them, and little more",
   (bytes) => {

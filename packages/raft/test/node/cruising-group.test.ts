@@ -66,7 +66,7 @@ async function cruising(depth: number, options: GroupOptions = {}) {
     }
   };
   await Promise.all(hosts.map((host) => host.start(new Stamps(), resolveGroupOptions(options))));
-  await run(4000);
+  await run(Math.max(4000, 3 * (options.electionTimeoutMaxMs ?? 0)));
   const groups = hosts.map(({ group }) => group as RaftGroup<number>);
   const leader = groups.find((group) => group.status().role === "leader") as RaftGroup<number>;
   const load = { isOn: true, written: 0, longestMs: 0 };
@@ -102,6 +102,29 @@ test.for([1, 6])(
     const { term } = leader.status();
     expect(await bundledShare(20_000)).toBeGreaterThan(0.95);
     expect(groups.map((group) => group.status().term)).toEqual([term, term, term]);
+  },
+);
+
+test.for([HEARTBEAT_MS, 4000])(
+  "with heartbeats of %i ms every log has an entry within ten seconds",
+  async (heartbeatMs) => {
+    const timeouts = {
+      electionTimeoutMinMs: 3 * heartbeatMs,
+      electionTimeoutMaxMs: 5 * heartbeatMs,
+    };
+    const { followers, leader, load, run } = await cruising(1, { heartbeatMs, ...timeouts });
+    const lastIndexes: number[] = [];
+    const lacking = { ever: 0, late: 0 };
+    for (let step = 0; step < 300; step++) {
+      await run(100);
+      lastIndexes.push(leader.status().lastIndex);
+      const durable = Math.min(...followers.map((group) => group.status().durableIndex));
+      lacking.ever += durable < (lastIndexes.at(-80) ?? 0) ? 1 : 0;
+      lacking.late += durable < (lastIndexes.at(-102) ?? 0) ? 1 : 0;
+    }
+    load.isOn = false;
+    expect(lacking.ever).toBeGreaterThan(0);
+    expect(lacking.late).toBe(0);
   },
 );
 

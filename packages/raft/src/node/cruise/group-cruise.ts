@@ -193,7 +193,7 @@ export class GroupCruise<R> implements CruisingMember, ItemTaker {
       return 0;
     }
     const dueMs = cruise.dueMs(nowMs, this.#hold?.fill ?? 0);
-    if (dueMs <= nowMs) {
+    if (dueMs <= nowMs || !cruise.isOn) {
       this.endCruise();
       return 0;
     }

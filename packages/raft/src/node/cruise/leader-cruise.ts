@@ -16,9 +16,11 @@ import type { Proposal } from "../state-machine.ts";
 import { Cruise, CRUISE_BYTES, type CruisingMember, MAX_ITEM_BYTES } from "./cruise.ts";
 import type { Route, RouteUser } from "./route.ts";
 
-/** Heartbeats tell what bundles do not: of clocks, levels and disks. They are no further apart, in intervals and in time. */
+/** Heartbeats tell what bundles do not: of clocks, levels and disks. So a cruise is complete after so long, in intervals and in time. */
 const CRUISE_INTERVALS = 32;
 const CRUISE_MS = 9600;
+/** Or an interval. Cruises are complete at multiples of it, so that they end together, and wait as long for the write that ends them. */
+const STEP_MS = 300;
 const MAX_FILL = 0.6;
 /** In heartbeat intervals, of which an election timeout has three at least. */
 const PATIENCE = 2;
@@ -67,8 +69,9 @@ export class LeaderCruise extends Cruise implements RouteUser, WriteTaker {
     this.#maxBytes = share * CRUISE_BYTES;
     this.#route = route;
     this.#queue = queue;
-    this.#endMs =
-      nowMs + share * Math.min(CRUISE_MS, CRUISE_INTERVALS * member.options.heartbeatMs);
+    const { heartbeatMs } = member.options;
+    const endMs = nowMs + share * Math.min(CRUISE_MS, CRUISE_INTERVALS * heartbeatMs);
+    this.#endMs = endMs - (endMs % Math.min(STEP_MS, heartbeatMs));
     this.#beganMs = nowMs;
     this.#firstStampMs = stampMs;
     this.#stampMs = stampMs;
@@ -150,7 +153,7 @@ export class LeaderCruise extends Cruise implements RouteUser, WriteTaker {
       return nowMs;
     }
     this.isComplete = nowMs >= this.#endMs || fill >= this.#maxFill;
-    return this.storedMs + patienceMs;
+    return Math.min(this.storedMs + patienceMs, this.isComplete ? nowMs + STEP_MS : this.#endMs);
   }
 
   override describe(status: GroupStatus): GroupStatus {
