@@ -1,3 +1,4 @@
+import { setTimeout } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { FaultyDisk, NOTHING_SURVIVES } from "../src/testing/index.ts";
 import { EntryMaker } from "./entry-maker.ts";
@@ -62,6 +63,9 @@ test("those of the next cruise take one write, and no zeros follow them", async 
   await endCruises(members, 20);
   const writes = disk.operations.slice(from).filter(({ kind }) => kind === "write");
   expect([writes.length, writes.some(isJournal)]).toEqual([members.length, false]);
+  await setTimeout(50);
+  const segments = disk.paths().filter((path) => path.endsWith(".log"));
+  expect(Math.max(...segments.map((path) => disk.contentOf(path).length))).toBeLessThan(64 << 10);
   expect(await checkAfterPowerCut()).toEqual([]);
 });
 

@@ -15,7 +15,7 @@ test("a peer that calls thousands of groups finds each one's handler, also after
     handlers.set(id, handler);
     groups.register(id, new CommandTable().on(COMMAND, handler));
   };
-  const ids = Array.from({ length: 5000 }, (_, i) => (i % 2 === 0 ? i + 1 : 2 ** 32 - i));
+  const ids = Array.from({ length: 5000 }, (_, i) => (i < 3000 ? i + 1 : 2 ** 32 - i));
   const misrouted = (): number[] =>
     ids.filter((id) => routes.find(COMMAND, id, 0) !== handlers.get(id));
   ids.forEach(add);
