@@ -6,8 +6,8 @@ import { isJournal, type Member, openOn, ROOMY, writeAll } from "./hot-directory
 import { LogModel } from "./log-model.ts";
 
 const JOURNAL = { ...ROOMY, fileBytes: 8 << 20 };
-/** So much of them is used by one cruise that zeros would be written ahead. */
-const OPTIONS = { segmentBytes: 4 << 20 };
+/** So much of them is used by two cruises, and not before, that zeros would be written ahead. */
+const OPTIONS = { segmentBytes: 64 << 20 };
 
 /** Logs whose last flushes are in the journal only. */
 async function crowd(groups: number) {
