@@ -11,6 +11,7 @@ import { RpcClient, RpcServer, TrafficRecorder } from "@dt/rpc";
 import type { ByteWriter } from "@dt/codec";
 import { startCluster } from "@dt/server";
 import { readTree } from "./kept-tree.ts";
+import { makeServices } from "./make-services.ts";
 import { packDirectory } from "./packed-directory.ts";
 
 const DT = fileURLToPath(new URL("../../../bin/dt.mjs", import.meta.url));
@@ -24,6 +25,7 @@ try {
   await makeNode();
   makeGroups();
   await makeRecording();
+  await makeServices(join(scratch, "services"), output);
 } finally {
   rmSync(scratch, { recursive: true, force: true });
 }

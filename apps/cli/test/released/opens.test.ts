@@ -1,15 +1,25 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { KvClient, KvStateMachine, addKvCommands } from "@dt/kv";
-import { MemoryLog, RaftClient, RaftServer } from "@dt/raft";
+import {
+  MemoryLog,
+  RaftClient,
+  RaftServer,
+  RECORD_HEADER_BYTES,
+  recordLength,
+  storedBytes,
+} from "@dt/raft";
 import type { Member, RaftGroup, RaftLog, SnapshotStore } from "@dt/raft";
 import { adoptCopy, DataDirectory, nodeFileSystem, readIdentity } from "@dt/raft-log-file";
 import { freePorts } from "@dt/raft/testing";
 import { RecordingReader } from "@dt/rpc";
+import { type Cluster, prepareCluster } from "@dt/server";
 import { describe, expect, onTestFinished, test } from "vitest";
+import { membersOf } from "../restored.kit.ts";
 import { dt } from "../run-dt.kit.ts";
+import { readServices, SERVICE_SETTINGS } from "./kept-services.ts";
 import { readTree } from "./kept-tree.ts";
 import { unpackDirectory } from "./packed-directory.ts";
 import { SummingMachine } from "./summing-machine.ts";
@@ -82,10 +92,90 @@ describe.each(versions.map(({ name }) => name))("what %s stored", (version) => {
   });
 });
 
-/** Unpacked is copied, and a copy has to be adopted. */
-async function unpacked(file: string): Promise<string> {
+describe("what a21dfb20 added", () => {
+  const stored = (name: string): string => join(RELEASED, "a21dfb20", name);
+  const expected = JSON.parse(readFileSync(stored("services.json"), "utf8")) as Record<
+    string,
+    unknown
+  >;
+
+  test("a node with history, leases, releases, permissions, topics and queues opens whole", async () => {
+    const cluster = await prepareNode();
+    const { dataDir } = cluster.node(1);
+    unpackDirectory(readFileSync(stored("services.gz")), dataDir);
+    await adoptCopy(dataDir);
+    const clusterId = (await readIdentity(nodeFileSystem, dataDir))?.clusterId ?? "";
+    writeFileSync(
+      join(cluster.directory, "cluster.json"),
+      JSON.stringify({ clusterId, nodes: [{ nodeId: 1, host: "127.0.0.1", port: 1 }] }),
+    );
+    const renamed = await prepareNode(cluster.directory);
+    await renamed.start();
+    await renamed.waitUntilServing();
+    expect(await readServices(renamed)).toMatchObject(expected);
+  });
+
+  test("a backup is verified and restored", async () => {
+    const file = stored("services.backup");
+    expect(await dt(["backup", "verify", file])).toMatchObject({ code: 0 });
+    const cluster = await prepareNode();
+    const place = ["--data", cluster.node(1).dataDir, "--node", "1"];
+    const members = ["--cluster", cluster.clusterId, "--members", membersOf(cluster)];
+    expect(await dt(["backup", "restore", file, ...place, ...members])).toMatchObject({ code: 0 });
+    await cluster.start();
+    await cluster.waitUntilServing();
+    // A restore gives keys new revisions, and keeps no history.
+    const { history: _, ...restored } = expected;
+    expect(await readServices(cluster)).toMatchObject(restored);
+  });
+
+  test("the logs of many groups open with the entries that are in bundles only", async () => {
+    const path = await unpacked(stored("bundles.gz"));
+    const { sums } = JSON.parse(readFileSync(stored("bundles.json"), "utf8")) as { sums: number[] };
+    expect(readdirSync(path)).toContain("bundles");
+    await using data = await DataDirectory.open({ path, clusterId: "bundles", nodeId: 1 });
+    const found: number[] = [];
+    for (const at of sums.keys()) {
+      const log = data.log(at + 1, { segmentBytes: 65_536 });
+      found.push(await sumOf(log));
+      await log.close();
+    }
+    expect(found).toEqual(sums);
+    expect(readdirSync(path)).not.toContain("bundles");
+  });
+});
+
+async function prepareNode(directory = scratch()): Promise<Cluster> {
+  const cluster = await prepareCluster({ directory, nodeCount: 1, settings: SERVICE_SETTINGS });
+  onTestFinished(() => cluster.close());
+  return cluster;
+}
+
+async function sumOf(log: RaftLog): Promise<number> {
+  const { firstIndex, lastIndex } = await log.open();
+  const machine = new SummingMachine();
+  for (let index = firstIndex; index <= lastIndex;) {
+    for (const { bytes, lastIndex: last } of await log.read(index, lastIndex, 1 << 20)) {
+      for (let at = 0; at < bytes.length; at += storedBytes(recordLength(bytes, at))) {
+        if (recordLength(bytes, at) === RECORD_HEADER_BYTES + 4) {
+          machine.add(bytes.readInt32BE(at + RECORD_HEADER_BYTES));
+        }
+      }
+      index = last + 1;
+    }
+  }
+  return machine.sum;
+}
+
+function scratch(): string {
   const directory = mkdtempSync(join(tmpdir(), "dt-released-"));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  return directory;
+}
+
+/** Unpacked is copied, and a copy has to be adopted. */
+async function unpacked(file: string): Promise<string> {
+  const directory = scratch();
   unpackDirectory(readFileSync(file), directory);
   await adoptCopy(directory);
   return directory;

@@ -8,11 +8,11 @@ interface PackedFile {
   readonly base64: string;
 }
 
-/** A data directory as one small file: segments are mostly zeros. Sockets and locks are left out. */
+/** A data directory as one small file: segments are mostly zeros. Sockets, the lock and the reserved space are left out. */
 export function packDirectory(directory: string): Buffer {
   const files: PackedFile[] = [];
   for (const entry of readdirSync(directory, { recursive: true, withFileTypes: true })) {
-    if (entry.isFile() && entry.name !== "LOCK") {
+    if (entry.isFile() && entry.name !== "LOCK" && entry.name !== "reserve") {
       const file = join(entry.parentPath, entry.name);
       files.push({
         path: file.slice(directory.length + 1),

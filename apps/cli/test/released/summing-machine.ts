@@ -6,8 +6,12 @@ export class SummingMachine implements StateMachine<number> {
 
   applyBatch(entries: EntryCursor, results: number[]): void {
     while (entries.next()) {
-      this.sum = (this.sum * 31 + entries.buf.readInt32BE(entries.start)) % 1_000_000_007;
-      results.push(this.sum);
+      results.push(this.add(entries.buf.readInt32BE(entries.start)));
     }
+  }
+
+  add(amount: number): number {
+    this.sum = (this.sum * 31 + amount) % 1_000_000_007;
+    return this.sum;
   }
 }

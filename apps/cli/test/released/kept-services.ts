@@ -1,0 +1,42 @@
+import { execFile } from "node:child_process";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import { KvClient } from "@dt/kv";
+import { RaftClient } from "@dt/raft";
+import type { Cluster } from "@dt/server";
+
+export const SERVICE_SETTINGS = { storage: { segmentBytes: 4 << 20 } };
+export const FLAT_GROUP_ID = 50;
+export const LEASE_ID = 77n;
+
+const DT = fileURLToPath(new URL("../../../bin/dt.mjs", import.meta.url));
+
+/** Runs `dt` against a cluster and returns its standard output. */
+export async function runDt(cluster: Cluster, ...args: readonly string[]): Promise<string> {
+  const env = { ...process.env, DT_ENDPOINTS: cluster.endpoints, DT_TIMEOUT: "60000" };
+  return (await promisify(execFile)(process.execPath, [DT, ...args], { env })).stdout;
+}
+
+/** What the services of a cluster hold, as it goes into a JSON file. */
+export async function readServices(cluster: Cluster): Promise<Record<string, unknown>> {
+  const json = async (...args: readonly string[]): Promise<unknown> =>
+    JSON.parse(await runDt(cluster, ...args, "-o", "json"));
+  const lines = async (...args: readonly string[]): Promise<unknown[]> => {
+    const text = await runDt(cluster, ...args, "-o", "json");
+    return text.split("\n").flatMap((line) => (line === "" ? [] : [JSON.parse(line) as unknown]));
+  };
+  await using raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: 60_000 });
+  const tree = new KvClient(raft, { groupId: 1 });
+  const flat = await new KvClient(raft, { groupId: FLAT_GROUP_ID, flat: true }).get("/a/key");
+  return {
+    history: await runDt(cluster, "kv", "history", "app/version", "-o", "json"),
+    values: await json("kv", "export", "-"),
+    leasedKeys: (await tree.leases.list([LEASE_ID])).map(({ keys }) => keys),
+    flat: flat?.kind === "value" ? flat.value.toString() : null,
+    releases: await json("config", "history", "web"),
+    roles: await json("auth", "role"),
+    messages: await lines("mq", "consume", "orders"),
+    offsets: await json("mq", "group", "describe", "billing"),
+    queues: await json("mq", "queue", "list", "orders"),
+  };
+}
