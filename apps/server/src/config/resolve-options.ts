@@ -4,6 +4,7 @@ import { LogError, resolveFileLogOptions } from "@dt/raft-log-file";
 import type { FileLogOptions, ResolvedFileLogOptions } from "@dt/raft-log-file";
 import { DEFAULTS, RpcError, RpcServer } from "@dt/rpc";
 import type { ConfigProblem } from "../server-error.ts";
+import { FRAME_OVERHEAD_BYTES, groupOptionsOn } from "./group-limits.ts";
 import { GROUP_LIMIT_KEYS, RPC_LIMIT_KEYS } from "./schema.ts";
 import type { RawConfig } from "./schema.ts";
 import type { RpcLimits } from "./server-config.ts";
@@ -17,8 +18,6 @@ export interface PackageOptions {
 
 const LIMIT_NAMES: ReadonlySet<string> = new Set([...GROUP_LIMIT_KEYS, ...RPC_LIMIT_KEYS]);
 
-/** Headers of a frame and of the append message in it, with room to spare. */
-const FRAME_OVERHEAD_BYTES = 4096;
 /** Headers of a segment, of a flush and of the record in it, with room to spare. */
 const SEGMENT_OVERHEAD_BYTES = 8192;
 
@@ -42,7 +41,10 @@ export function resolveOptions(
   if (group !== null && log !== null) {
     checkRecords(group, log, problems);
   }
-  return group === null || log === null || rpc === null ? null : { group, storage: log, rpc };
+  if (group === null || log === null || rpc === null) {
+    return null;
+  }
+  return { group: groupOptionsOn({ group, rpc }), storage: log, rpc };
 }
 
 function checkFrames(

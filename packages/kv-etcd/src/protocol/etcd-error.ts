@@ -72,6 +72,7 @@ const REFUSALS: Readonly<Record<string, readonly [GrpcStatus, string]>> = {
   DT_RAFT_NO_LEADER: [GrpcStatus.unavailable, "no leader"],
   DT_RAFT_NO_SPACE: [GrpcStatus.exhausted, "mvcc: database space exceeded"],
   DT_RAFT_ENTRY_TOO_LARGE: [GrpcStatus.invalid, "request is too large"],
+  DT_RPC_TOO_LARGE: [GrpcStatus.invalid, "request is too large"],
   DT_RAFT_TRANSFER_TARGET: [GrpcStatus.precondition, "bad leader transferee"],
 };
 

@@ -1,0 +1,27 @@
+import type { GroupOptions, ResolvedGroupOptions } from "@dt/raft";
+import { DEFAULTS } from "@dt/rpc";
+import type { ServerConfig } from "./server-config.ts";
+
+/** Headers of a frame and of the append message in it, with room to spare. */
+export const FRAME_OVERHEAD_BYTES = 4096;
+/** The largest segment of a log, less the headers of the segment, the flush and the record. */
+const MAX_STORED_BYTES = (1 << 30) - 8192;
+
+/**
+ * The options of one group on this node. Later `layers` override earlier ones and the configuration, but the limits of the
+ * node cap every size. The group therefore starts on any node, and rejects a larger write with DT_RAFT_ENTRY_TOO_LARGE.
+ */
+export function groupOptionsOn(
+  { group, rpc }: Pick<ServerConfig, "group" | "rpc">,
+  ...layers: readonly (GroupOptions | undefined)[]
+): ResolvedGroupOptions {
+  const wanted: ResolvedGroupOptions = Object.assign({}, group, ...layers);
+  const frameBytes = (rpc.maxFrameBytes ?? DEFAULTS.maxFrameBytes) - FRAME_OVERHEAD_BYTES;
+  const { maxEntryBytes, maxPendingBytes, maxAppendBytes, windowBytes } = wanted;
+  return Object.freeze({
+    ...wanted,
+    maxEntryBytes: Math.min(maxEntryBytes, frameBytes, maxPendingBytes, MAX_STORED_BYTES),
+    maxAppendBytes: Math.min(maxAppendBytes, frameBytes, windowBytes),
+    snapshotChunkBytes: Math.min(wanted.snapshotChunkBytes, frameBytes),
+  });
+}
