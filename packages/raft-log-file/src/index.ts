@@ -27,6 +27,8 @@ export type {
 } from "./snapshot/snapshot-options.ts";
 
 // For operators' tools.
+export { openReadOnly } from "./inspect/read-only-view.ts";
+export type { ReadOnlyView } from "./inspect/read-only-view.ts";
 export { inspectLog } from "./inspect/inspect-log.ts";
 export type { InspectedRecord } from "./inspect/inspect-log.ts";
 export { verifyLogs } from "./inspect/verify-logs.ts";

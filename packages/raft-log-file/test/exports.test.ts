@@ -18,6 +18,7 @@ test("exports these names and no others", () => {
     "maxRecordBytes",
     "measureDisk",
     "nodeFileSystem",
+    "openReadOnly",
     "planRepair",
     "readIdentity",
     "readStoredSnapshot",

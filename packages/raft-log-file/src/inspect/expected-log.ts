@@ -1,4 +1,4 @@
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { listSegments, segmentsPath, statusPath } from "../directory/log-directory.ts";
 import { readStatus } from "../directory/status-file.ts";
 import type { FileSystem } from "../file-system.ts";
@@ -8,7 +8,6 @@ import { corrupt } from "../recover/recover-segment.ts";
 import { readSegmentHeader, resolve } from "../recover/recovery.ts";
 import type { Segment } from "../segment/segment.ts";
 import { markError, readMark } from "../sync/damage-mark.ts";
-import { JOURNAL_NAMES } from "../sync/journal-file.ts";
 
 /** What a group's own files say that its log must hold: looked at before the log is read. */
 export class ExpectedLog {
@@ -51,17 +50,17 @@ export class ExpectedLog {
   }
 
   /** What is missing of a log that was read without a fault up to `lastIndex`, 0 for one without entries; null for nothing. */
-  async missing(lastIndex: number): Promise<LogFault | null> {
+  async missing(lastIndex: number, mayBeInJournal: boolean): Promise<LogFault | null> {
     if (this.#fault !== null) {
       return this.#fault;
     }
-    const missing = await this.#missing(lastIndex);
+    const missing = await this.#missing(lastIndex, mayBeInJournal);
     // Of a running node: what its status said may have been changed, and with it what has to be there.
     const now = missing === null ? null : await slotOf(this.#fileSystem, this.#directory);
     return missing !== null && now?.sequence === this.#slot?.sequence ? missing.fault : null;
   }
 
-  async #missing(lastRead: number): Promise<LogError | null> {
+  async #missing(lastRead: number, mayBeInJournal: boolean): Promise<LogError | null> {
     const path = segmentsPath(this.#directory);
     const { status } = this.#slot ?? {};
     const live = await liveSegments(this.#fileSystem, path, status?.headIndex ?? 1);
@@ -80,15 +79,10 @@ export class ExpectedLog {
     }
     const lastIndex = Math.max(lastRead, last.header.firstIndex - 1);
     const known = Math.max(status.markIndex, status.hardState.commitIndex);
-    if (lastIndex >= known || (await this.#hasJournal())) {
+    if (lastIndex >= known || mayBeInJournal) {
       return null; // What a journal holds is not in the segments yet.
     }
     return corrupt(last.path, 0, lastIndex + 1, `entries up to ${known} had been acknowledged`);
-  }
-
-  async #hasJournal(): Promise<boolean> {
-    const names = await this.#fileSystem.list(dirname(this.#directory));
-    return names.some((name) => JOURNAL_NAMES.includes(name));
   }
 }
 

@@ -1,3 +1,4 @@
+import { basename, dirname, resolve } from "node:path";
 import {
   type EntryBatch,
   RECORD_HEADER_BYTES,
@@ -10,6 +11,7 @@ import {
 } from "@dt/raft";
 import type { FileSystem } from "../file-system.ts";
 import { nodeFileSystem } from "../node-file-system.ts";
+import { durableFiles } from "./durable-files.ts";
 import { scanLog } from "./scan-log.ts";
 
 /** One entry, as it is stored. */
@@ -31,14 +33,21 @@ export interface InspectedRecord {
 
 /**
  * Every record of the group in `directory` (`<data>/<group id>`), in order, each checked; reads only,
- * needs no lock. Throws DT_LOG_CORRUPT behind the last good record when what follows is damaged.
+ * needs no lock. On this machine's file system, entries that are only in the journal or in bundles are included, with the
+ * place that recovery gives them. Throws DT_LOG_CORRUPT after the last good record when later ones are damaged or missing.
  */
 export async function* inspectLog(
   directory: string,
   fileSystem: FileSystem = nodeFileSystem,
 ): AsyncGenerator<InspectedRecord, void> {
-  for await (const { file, offset, batch } of scanLog(fileSystem, directory)) {
+  const groupId = Number(basename(resolve(directory)));
+  const files = await durableFiles(fileSystem, dirname(resolve(directory)), groupId);
+  for await (const { file, offset, batch } of scanLog(files.fileSystem, directory)) {
     yield* recordsOf(file, offset, batch);
+  }
+  const error = files.errorOf(groupId);
+  if (error !== null) {
+    throw error;
   }
 }
 

@@ -3,6 +3,8 @@ import { readIdentity } from "../directory/identity-file.ts";
 import type { FileSystem } from "../file-system.ts";
 import { LogError, type LogFault } from "../log-error.ts";
 import { nodeFileSystem } from "../node-file-system.ts";
+import { JOURNAL_NAMES } from "../sync/journal-file.ts";
+import { type DurableFiles, durableFiles } from "./durable-files.ts";
 import { ExpectedLog } from "./expected-log.ts";
 import { RecordCursor } from "./record-cursor.ts";
 import { type OnSegment, SegmentCounter } from "./segment-progress.ts";
@@ -49,10 +51,19 @@ export interface LogVerification {
   readonly difference: LogDifference | null;
 }
 
+/** Where one copy of a group's log is. */
+interface Copy {
+  readonly directory: string;
+  readonly files: DurableFiles;
+  /** Its newest entries may be in a journal that `files` does not show. */
+  readonly mayBeInJournal: boolean;
+}
+
 /**
  * Compares the copies of every group in several data directories, record by record, as far as the
  * shortest goes. Reads only and needs no lock; directories of running nodes are read as far as their
- * logs go when they are read. Throws DT_LOG_IO when a directory cannot be listed, and DT_LOG_IDENTITY when they are not of
+ * logs go when they are read. On this machine's file system, entries in the journal and in bundles are included.
+ * Throws DT_LOG_IO when a directory cannot be listed, and DT_LOG_IDENTITY when they are not of
  * one cluster.
  */
 export async function verifyLogs(
@@ -61,34 +72,38 @@ export async function verifyLogs(
   onProgress: OnSegment = () => {},
 ): Promise<LogVerification[]> {
   await requireOneCluster(fileSystem, directories);
-  const copies = new Map<number, string[]>();
+  const copies = new Map<number, Copy[]>();
   for (const directory of directories) {
-    for (const groupId of await groupIds(fileSystem, directory)) {
+    const names = await namesIn(fileSystem, directory);
+    const files = await durableFiles(fileSystem, directory);
+    const mayBeInJournal = !files.isRecovered && JOURNAL_NAMES.some((name) => names.includes(name));
+    // Directories of groups have the group's number as their name.
+    for (const groupId of names.filter((name) => /^\d+$/.test(name)).map(Number)) {
       const group = copies.get(groupId) ?? [];
-      group.push(join(directory, String(groupId)));
+      group.push({ directory: join(directory, String(groupId)), files, mayBeInJournal });
       copies.set(groupId, group);
     }
   }
-  const counter = await SegmentCounter.over(fileSystem, [...copies.values()].flat(), onProgress);
+  const all = [...copies.values()].flat().map(({ directory }) => directory);
+  const counter = await SegmentCounter.over(fileSystem, all, onProgress);
   const verifications: LogVerification[] = [];
   for (const [groupId, group] of [...copies].sort(([a], [b]) => a - b)) {
-    verifications.push(await verifyGroup(fileSystem, groupId, group, counter.add));
+    verifications.push(await verifyGroup(groupId, group, counter.add));
   }
   return verifications;
 }
 
 async function verifyGroup(
-  fileSystem: FileSystem,
   groupId: number,
-  directories: readonly string[],
+  copies: readonly Copy[],
   onSegment: () => void,
 ): Promise<LogVerification> {
-  const cursors = directories.map(
-    (directory) => new RecordCursor(fileSystem, directory, onSegment),
+  const cursors = copies.map(
+    ({ files, directory }) => new RecordCursor(files.fileSystem, directory, onSegment),
   );
   const expected: ExpectedLog[] = [];
-  for (const directory of directories) {
-    expected.push(await ExpectedLog.of(fileSystem, directory));
+  for (const { files, directory } of copies) {
+    expected.push(await ExpectedLog.of(files.fileSystem, directory));
   }
   let equalTo = 0;
   let equalEntries = 0;
@@ -115,7 +130,9 @@ async function verifyGroup(
   const found: VerifiedCopy[] = [];
   for (const [i, { directory, firstIndex, index: lastIndex, damage }] of cursors.entries()) {
     const wanted = expected[i] as ExpectedLog;
-    const fault = damage === null ? await wanted.missing(lastIndex) : damage.fault;
+    const { files, mayBeInJournal } = copies[i] as Copy;
+    const error = damage ?? files.errorOf(groupId);
+    const fault = error?.fault ?? (await wanted.missing(lastIndex, mayBeInJournal));
     const { commitIndex } = wanted;
     found.push({ directory, firstIndex, lastIndex, commitIndex, damage: fault });
   }
@@ -193,13 +210,10 @@ async function requireOneCluster(
   }
 }
 
-/** Directories of groups have the group's number as their name. */
-async function groupIds(fileSystem: FileSystem, directory: string): Promise<number[]> {
-  let names: string[];
+async function namesIn(fileSystem: FileSystem, directory: string): Promise<string[]> {
   try {
-    names = await fileSystem.list(directory);
+    return await fileSystem.list(directory);
   } catch (error) {
     throw new LogError({ code: "DT_LOG_IO", file: directory, operation: "list" }, { cause: error });
   }
-  return names.filter((name) => /^\d+$/.test(name)).map(Number);
 }

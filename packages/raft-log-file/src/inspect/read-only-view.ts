@@ -1,0 +1,79 @@
+import { join } from "node:path";
+import { adoptCopy, isCopy } from "../directory/adopt-copy.ts";
+import { DataDirectory, type DataDirectoryDeps } from "../directory/data-directory.ts";
+import { type Identity, readIdentity } from "../directory/identity-file.ts";
+import { HINT_SUFFIX, segmentsPath } from "../directory/log-directory.ts";
+import type { FileSystem } from "../file-system.ts";
+import { errorNumber, LogError } from "../log-error.ts";
+import { nodeFileSystem } from "../node-file-system.ts";
+import { CopyOnWriteFileSystem } from "./copy-on-write.ts";
+import { lockOwner } from "./lock-owner.ts";
+
+/** A data directory after its start-up recovery, with every change kept in memory. */
+export interface ReadOnlyView extends AsyncDisposable {
+  /** Its logs and snapshot stores work as usual, writes included. */
+  readonly data: DataDirectory;
+  /** The files as `data` sees them. */
+  readonly fileSystem: FileSystem;
+  close(): Promise<void>;
+}
+
+/**
+ * Opens the data directory of a stopped node without changing a byte of it, and without locking it. The recovery of
+ * `DataDirectory.open` runs in memory, so the logs include the entries that a crash left in the journal or in bundles. Opening
+ * a log checks all of its entries. A copy of a directory is accepted. Throws DT_LOG_IN_USE while the node runs, DT_LOG_IO for what is no data directory, and the
+ * errors of `DataDirectory.open`.
+ */
+export async function openReadOnly(
+  path: string,
+  fileSystem: FileSystem = nodeFileSystem,
+): Promise<ReadOnlyView> {
+  const pid = fileSystem === nodeFileSystem ? await lockOwner(path) : null;
+  if (pid !== null) {
+    throw new LogError({ code: "DT_LOG_IN_USE", directory: path, pid });
+  }
+  const view = await openInMemory(path, fileSystem);
+  for (const groupId of await view.data.groups()) {
+    await removeHints(view.fileSystem, join(path, String(groupId)));
+  }
+  return view;
+}
+
+/** As `openReadOnly`, but the node may run, and logs trust their index hints. */
+export async function openInMemory(path: string, base: FileSystem): Promise<ReadOnlyView> {
+  const fileSystem = new CopyOnWriteFileSystem(base);
+  const deps: DataDirectoryDeps = {
+    fileSystem,
+    lock: () => Promise.resolve({ release: () => Promise.resolve() }),
+  };
+  const { clusterId, nodeId } = await requireIdentity(path, base);
+  if (await isCopy(path, base)) {
+    await adoptCopy(path, deps);
+  }
+  const data = await DataDirectory.open({ path, clusterId, nodeId }, deps);
+  const close = (): Promise<void> => data.close();
+  return { data, fileSystem, close, [Symbol.asyncDispose]: close };
+}
+
+/** Makes the next open of a log read every entry. It writes the index hints again unless it finds damage. */
+export async function removeHints(fileSystem: FileSystem, groupDirectory: string): Promise<void> {
+  const path = segmentsPath(groupDirectory);
+  const names = await fileSystem.list(path).catch((error: unknown) => {
+    if (errorNumber(error) !== "ENOENT") {
+      throw error;
+    }
+    return [];
+  });
+  for (const name of names.filter((each) => each.endsWith(HINT_SUFFIX))) {
+    await fileSystem.remove(join(path, name));
+  }
+}
+
+/** Throws DT_LOG_IO for what is no data directory. */
+export async function requireIdentity(path: string, fileSystem: FileSystem): Promise<Identity> {
+  const identity = await readIdentity(fileSystem, path);
+  if (identity === null) {
+    throw new LogError({ code: "DT_LOG_IO", file: path, operation: "identify" });
+  }
+  return identity;
+}
