@@ -9,7 +9,7 @@ export type Durability = "fsync" | "os";
 export interface FileLogOptions {
   /**
    * Size of a segment file; a multiple of 4096, from 8 KiB to 1 GiB. Default 64 MiB. Larger means
-   * fewer files; it also limits one record, to 4128 bytes less. Segments that exist keep their size.
+   * fewer files. A record that does not fit gets a segment of its own size. Segments that exist keep their size.
    */
   readonly segmentBytes?: number;
   /** Default "fsync". */
@@ -44,7 +44,7 @@ export const DEFAULT_FILE_LOG_OPTIONS: ResolvedFileLogOptions = Object.freeze({
   onFlush: null,
 });
 
-const MAX_SEGMENT_BYTES = 1 << 30;
+export const MAX_SEGMENT_BYTES: number = 1 << 30;
 
 /** Checks and completes options. Throws DT_LOG_OPTIONS with every problem. */
 export function resolveFileLogOptions(input: FileLogOptions = {}): ResolvedFileLogOptions {
@@ -82,4 +82,9 @@ export function resolveFileLogOptions(input: FileLogOptions = {}): ResolvedFileL
 /** Bytes of the largest record that a segment takes, header and padding included. */
 export function maxRecordBytes(segmentBytes: number): number {
   return segmentBytes - SEGMENT_HEADER_BYTES - FRAME_BYTES;
+}
+
+/** Size of the smallest segment that takes a record of this size. */
+export function segmentBytesFor(recordBytes: number): number {
+  return Math.ceil((SEGMENT_HEADER_BYTES + FRAME_BYTES + recordBytes) / 4096) * 4096;
 }

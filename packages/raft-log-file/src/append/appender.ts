@@ -1,8 +1,8 @@
 // Hot path: per write. Bench: bench/append.bench.ts. No promises.
-import type { Write } from "@dt/raft";
+import { type EntryBatch, recordLength, storedBytes, type Write } from "@dt/raft";
 import type { Done } from "../file-system.ts";
 import type { LogError } from "../log-error.ts";
-import { maxRecordBytes, type ResolvedFileLogOptions } from "../options.ts";
+import type { ResolvedFileLogOptions } from "../options.ts";
 import type { LogReader } from "../read/log-reader.ts";
 import type { FlushListener } from "./current-segment.ts";
 import { FlushStager } from "./flush-stager.ts";
@@ -34,7 +34,6 @@ export interface AppenderContext extends LogStatusContext {
 export class Appender implements FlushListener {
   readonly #context: AppenderContext;
   readonly #writer: SegmentWriter;
-  readonly #maxRecordBytes: number;
   readonly #queue = new WriteQueue();
   readonly #stager: FlushStager;
   readonly #cut: PendingCut;
@@ -53,7 +52,6 @@ export class Appender implements FlushListener {
   constructor(context: AppenderContext) {
     this.#context = context;
     this.#writer = context.writer;
-    this.#maxRecordBytes = maxRecordBytes(context.segmentBytes);
     const { segments, reader, writer } = context;
     this.#stager = new FlushStager(this.#queue, writer.buffer);
     this.#cut = new PendingCut(segments, reader, writer);
@@ -62,7 +60,7 @@ export class Appender implements FlushListener {
   }
 
   write(write: Write, done: Done): void {
-    const refusal = this.#poison ?? checkWrite(write, this.#maxRecordBytes);
+    const refusal = this.#poison ?? checkWrite(write);
     this.#queue.push(queuedWrite(write, done, refusal));
     this.#next();
     this.#reports.runSoon();
@@ -148,7 +146,9 @@ export class Appender implements FlushListener {
       const { last } = segments;
       // One without entries is replaced: what begins in its place is as much the base as that was.
       const isBase = last.isEmpty && last.header.isBase;
-      writer.begin(last.nextIndex, last.lastTerm, last.lastChain, isBase);
+      const { bytes } = head.rest ?? (head.write.batches[head.batchAt] as EntryBatch);
+      const recordBytes = storedBytes(recordLength(bytes, 0));
+      writer.begin(last.nextIndex, last.lastTerm, last.lastChain, isBase, recordBytes);
     } else {
       this.#stager.commit(this.#reports);
     }

@@ -2,6 +2,7 @@ import type { FileSystem } from "../file-system.ts";
 import type { LogIdentity } from "../format/log-identity.ts";
 import { SEGMENT_HEADER_BYTES } from "../format/segment-header.ts";
 import { isOutOfSpace, type LogError } from "../log-error.ts";
+import { segmentBytesFor } from "../options.ts";
 import { newSegment, type NewSegmentFields, type Segment } from "../segment/segment.ts";
 import type { FlushListener } from "./current-segment.ts";
 import type { FlushBuffer } from "./flush-buffer.ts";
@@ -60,8 +61,11 @@ export class NextSegment {
     prevTerm: number,
     prevChain: number,
     isBase: boolean,
+    recordBytes: number,
   ): void {
-    const { identity, segmentBytes, isSynced } = this.#context;
+    const { identity, isSynced } = this.#context;
+    // The first record always fits: a leader with other limits may have accepted it.
+    const segmentBytes = Math.max(this.#context.segmentBytes, segmentBytesFor(recordBytes));
     const isRecycled = this.#file?.isRecycled ?? false;
     const before = { prevTerm, prevChain };
     const kind = { segmentBytes, isSynced, isRecycled, isBase };

@@ -76,9 +76,15 @@ export class SegmentWriter implements FlushListener {
   }
 
   /** Lets the next flush begin a segment, which takes over at `firstIndex`; as a base, from everything. */
-  begin(firstIndex: number, prevTerm: number, prevChain: number, isBase = false): void {
+  begin(
+    firstIndex: number,
+    prevTerm: number,
+    prevChain: number,
+    isBase = false,
+    recordBytes = 0,
+  ): void {
     const sequence = this.#current.segment.header.sequence + 1;
-    this.#next.begin(sequence, firstIndex, prevTerm, prevChain, isBase);
+    this.#next.begin(sequence, firstIndex, prevTerm, prevChain, isBase, recordBytes);
   }
 
   /** Takes `begin` back. */

@@ -1,8 +1,11 @@
 import { type EntryBatch, recordLength, storedBytes, type Write } from "@dt/raft";
 import { LogError } from "../log-error.ts";
+import { MAX_SEGMENT_BYTES, maxRecordBytes } from "../options.ts";
+
+const MAX_RECORD_BYTES = maxRecordBytes(MAX_SEGMENT_BYTES);
 
 /** What can be said against a write on its own. */
-export function checkWrite(write: Write, maxRecord: number): LogError | null {
+export function checkWrite(write: Write): LogError | null {
   const { reset, truncateFrom } = write;
   const afterReset = reset === null ? truncateFrom : reset.index + 1;
   if (truncateFrom > 0 && truncateFrom !== afterReset) {
@@ -18,7 +21,7 @@ export function checkWrite(write: Write, maxRecord: number): LogError | null {
     ) {
       return new LogError({ code: "DT_LOG_GAP", expectedIndex, index: batch.firstIndex });
     }
-    const refusal = batch.bytes.length > maxRecord ? largeRecord(batch, maxRecord) : null;
+    const refusal = batch.bytes.length > MAX_RECORD_BYTES ? largeRecord(batch) : null;
     if (refusal !== null) {
       return refusal;
     }
@@ -27,16 +30,16 @@ export function checkWrite(write: Write, maxRecord: number): LogError | null {
   return null;
 }
 
-function largeRecord(batch: EntryBatch, maxRecord: number): LogError | null {
+function largeRecord(batch: EntryBatch): LogError | null {
   let index = batch.firstIndex;
   for (let at = 0; at < batch.bytes.length; index++) {
     const recordBytes = storedBytes(recordLength(batch.bytes, at));
-    if (recordBytes > maxRecord) {
+    if (recordBytes > MAX_RECORD_BYTES) {
       return new LogError({
         code: "DT_LOG_RECORD_TOO_LARGE",
         index,
         recordBytes,
-        maxRecordBytes: maxRecord,
+        maxRecordBytes: MAX_RECORD_BYTES,
       });
     }
     at += recordBytes;
