@@ -64,6 +64,7 @@ const CODES: Readonly<Record<string, ErrorCode>> = {
   DT_SERVER_RIGHTS_DENIED: ErrorCode.topicDenied,
   DT_RAFT_GROUP_NOT_FOUND: ErrorCode.unknownTopicOrPartition,
   DT_RAFT_ENTRY_TOO_LARGE: ErrorCode.messageTooLarge,
+  DT_RPC_TOO_LARGE: ErrorCode.messageTooLarge,
 };
 
 /** What has gone wrong, as a client of Kafka understands it. What is not listed passes: it tries again. */

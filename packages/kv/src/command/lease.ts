@@ -59,6 +59,11 @@ export function encodeNotes(
   }
 }
 
+/** How many notes one entry of `encodeNotes` takes where an entry has at most `maxEntryBytes`. */
+export function maxNotes(maxEntryBytes: number): number {
+  return Math.min(MAX_LEASES, Math.max(1, Math.floor((maxEntryBytes - 11) / 24)));
+}
+
 /** `u8 5 to renew them, 6 to ask about them · u16 count · u64 ids` */
 export function encodeLeaseIds(
   writer: ByteWriter,

@@ -14,6 +14,7 @@ const LONG_MS = 600_000;
 /** A group that leads in `term`, 0 for one that does not, and applies what is committed at level 1. */
 class LeadingGroup extends HeldGroup {
   term = 1;
+  options = { maxEntryBytes: 2 << 20 };
 
   status(): { level: number; role: string; term: number } {
     return { level: 1, role: this.term > 0 ? "leader" : "follower", term: this.term };
@@ -80,6 +81,18 @@ describe("a lease", () => {
     expect(lease()).not.toBeNull();
     pass(1000);
     expect(lease()).toBeNull();
+  });
+
+  it("expires together with many others in entries that the group accepts", () => {
+    group.options = { maxEntryBytes: 1024 };
+    const propose = vi.spyOn(group, "propose");
+    for (let id = 1n; id <= 100n; id++) {
+      apply(EntryKind.lease, payload(encodeGrant, { id, ttlMs: TTL_MS }));
+    }
+    pass(TTL_MS + 3000);
+    expect([...group.stateMachine.tree.leases.all()]).toEqual([]);
+    const sizes = propose.mock.calls.map(([, , start, end]) => end - start);
+    expect(Math.max(...sizes)).toBeLessThanOrEqual(1024);
   });
 
   it("lives as long as it is renewed, counted from when the renewal came", () => {

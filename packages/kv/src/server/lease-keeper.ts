@@ -1,6 +1,6 @@
 import { ByteWriter } from "@dt/codec";
 import type { Proposal } from "@dt/raft";
-import { encodeNotes, LeaseAction, MAX_LEASES } from "../command/lease.ts";
+import { encodeNotes, LeaseAction, maxNotes } from "../command/lease.ts";
 import type { LeaseNote } from "../command/lease.ts";
 import type { KvResult } from "../state-machine.ts";
 import type { Lease } from "../store/leases.ts";
@@ -177,6 +177,7 @@ export class LeaseKeeper {
   }
 
   #decide(nowMs: number): void {
+    const limit = maxNotes(this.#group.options?.maxEntryBytes ?? Infinity);
     const ended: LeaseNote[] = [];
     const silent: Lease[] = [];
     const notes: LeaseNote[] = [];
@@ -190,7 +191,7 @@ export class LeaseKeeper {
         ended.push({ id, generation, remainingMs });
       } else if (
         !lease.isNoting &&
-        silent.length < MAX_LEASES &&
+        silent.length < limit &&
         ttlMs >= NOTED_TTL_MS &&
         remainingMs < ttlMs / 2 &&
         lease.remainingMs - remainingMs >= NOTE_STEP_MS
@@ -199,7 +200,7 @@ export class LeaseKeeper {
         notes.push({ id, generation, remainingMs });
       }
     }
-    this.#end(ended.slice(0, MAX_LEASES));
+    this.#end(ended.slice(0, limit));
     if (silent.length > 0) {
       const mark = (isNoting: boolean): void =>
         silent.forEach((lease) => (lease.isNoting = isNoting));
