@@ -5,9 +5,11 @@ import { addLocateCommand, RaftServer } from "@dt/raft";
 import type { RaftError } from "@dt/raft";
 import { DataDirectory, LogError, nodeFileSystem } from "@dt/raft-log-file";
 import type { FileSystem } from "@dt/raft-log-file";
+import { DEFAULTS } from "@dt/rpc";
 import type { Logger } from "pino";
 import { formatAddress } from "./address.ts";
 import { addBackupService } from "./backup/backup-service.ts";
+import { groupOptionsOn } from "./config/group-limits.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import { ExitCode } from "./exit-code.ts";
 import { findConsole } from "./http/console/console-files.ts";
@@ -39,6 +41,7 @@ import { ClusterWitnessStore } from "./witness/cluster-witness-store.ts";
 import { logRecovery } from "./recovery-log.ts";
 import { ServerError } from "./server-error.ts";
 import { LocalTopics } from "./topics/local-topics.ts";
+import { PARTITION_OPTIONS } from "./topics/partition-kind.ts";
 import { SpaceReserve } from "./topics/space-reserve.ts";
 
 /** How long a start waits for its groups before it listens. */
@@ -105,7 +108,8 @@ export async function startServer(
   );
   const nodeHttp = http === null ? null : new NodeHttp(http, given, security, client, logger);
   const config = nodeHttp?.monitor.measured(given) ?? given;
-  const { maxFrameBytes } = config.rpc;
+  // A low limit on requests must not apply to the entries that this node fetches for a repair.
+  const maxFrameBytes = Math.max(config.rpc.maxFrameBytes ?? 0, DEFAULTS.maxFrameBytes);
   const raft = new RaftServer(
     {
       clusterId,
@@ -115,10 +119,7 @@ export async function startServer(
       listen,
       advertise,
       rpcServer: { ...config.rpc, ...security.serverOptions },
-      rpcClient: {
-        ...(maxFrameBytes === undefined ? {} : { maxFrameBytes }),
-        ...security.clientOptions,
-      },
+      rpcClient: { maxFrameBytes, ...security.clientOptions },
       isMember: security.isMember,
     },
     { logger: logger.child({ component: "raft" }), ...nodeHttp?.monitor.raftDeps },
@@ -284,7 +285,8 @@ async function serveTree({
   addBackupService(commands, { group, snapshots, identity: () => directory.identity });
   const source = new LocalDirectory(group, stateMachine);
   addLocateCommand(raft.rpc.commands, (groupId) => source.locate(groupId));
-  const topics = new LocalTopics(stateMachine);
+  const { maxEntryBytes } = groupOptionsOn(config, PARTITION_OPTIONS);
+  const topics = new LocalTopics(stateMachine, maxEntryBytes);
   const reserve = new SpaceReserve(directory.path, logger.child({ component: "topics" }));
   const partitions = new PartitionHost(() => !reserve.isTouched);
   addTopicCommands(commands, group, topics);

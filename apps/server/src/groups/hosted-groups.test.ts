@@ -31,7 +31,7 @@ async function start() {
     await raft.close(0);
     await data.close();
   });
-  const config = { group: resolveGroupOptions(), storage: resolveFileLogOptions({}) };
+  const config = { group: resolveGroupOptions(), storage: resolveFileLogOptions({}), rpc: {} };
   const node = {
     guard: null,
     topics: new LocalTopics(new KvStateMachine()),

@@ -3,6 +3,7 @@ import type { GroupOptions, Member, RaftGroup, RaftServer } from "@dt/raft";
 import type { DataDirectory } from "@dt/raft-log-file";
 import type { Logger } from "pino";
 import { addBackupService } from "../backup/backup-service.ts";
+import { groupOptionsOn } from "../config/group-limits.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import { logRecovery } from "../recovery-log.ts";
 import { requireFreeFiles } from "./free-files.ts";
@@ -28,7 +29,7 @@ export interface GroupEvents {
 export class HostedGroups {
   readonly #raft: RaftServer;
   readonly #data: DataDirectory;
-  readonly #config: Pick<ServerConfig, "group" | "storage">;
+  readonly #config: Pick<ServerConfig, "group" | "storage" | "rpc">;
   readonly #logger: Logger;
   readonly #node: GroupNode;
   /** Of the kind of each group that was opened. */
@@ -39,7 +40,7 @@ export class HostedGroups {
   constructor(
     raft: RaftServer,
     data: DataDirectory,
-    config: Pick<ServerConfig, "group" | "storage">,
+    config: Pick<ServerConfig, "group" | "storage" | "rpc">,
     logger: Logger,
     node: GroupNode,
   ) {
@@ -131,6 +132,6 @@ export class HostedGroups {
   }
 
   #optionsOf(groupId: number, entry: GroupEntry): GroupOptions {
-    return { ...this.#config.group, ...this.#kindOptions.get(groupId), ...entry.options };
+    return groupOptionsOn(this.#config, this.#kindOptions.get(groupId), entry.options);
   }
 }

@@ -15,11 +15,14 @@ interface KnownTopic {
 /** The topics of the cluster as this node's own replica of the directory has them: a look costs no message. */
 export class LocalTopics implements TopicSource {
   readonly #stateMachine: KvStateMachine;
+  readonly #maxEntryBytes: number;
   #topics: ReadonlyMap<string, KnownTopic> = new Map();
   #byGroup: ReadonlyMap<number, KnownTopic> = new Map();
   #seenRevision = -1;
 
-  constructor(stateMachine: KvStateMachine) {
+  /** `maxEntryBytes` is the largest entry of a partition on this node. It caps the batches of every topic. */
+  constructor(stateMachine: KvStateMachine, maxEntryBytes: number = Infinity) {
+    this.#maxEntryBytes = maxEntryBytes;
     this.#stateMachine = stateMachine;
   }
 
@@ -65,7 +68,7 @@ export class LocalTopics implements TopicSource {
       const known =
         before?.revision === value.modRevision
           ? before
-          : toKnown(name, value.modRevision, value.copyValue());
+          : toKnown(name, value.modRevision, value.copyValue(), this.#maxEntryBytes);
       if (known !== null) {
         topics.set(name, known);
       }
@@ -77,12 +80,18 @@ export class LocalTopics implements TopicSource {
 }
 
 /** Null for an entry that makes no sense, or has no partition yet. */
-function toKnown(name: string, revision: number, bytes: Buffer): KnownTopic | null {
+function toKnown(
+  name: string,
+  revision: number,
+  bytes: Buffer,
+  maxEntryBytes: number,
+): KnownTopic | null {
   const entry = decodeTopicEntry(name, bytes);
   if (entry instanceof MqError || entry.groups.length === 0) {
     return null;
   }
-  const options = optionsOfTopic(entry);
-  const { maxBatchBytes } = options;
+  const wanted = optionsOfTopic(entry);
+  const maxBatchBytes = Math.min(wanted.maxBatchBytes, maxEntryBytes);
+  const options = { ...wanted, maxBatchBytes };
   return { revision, options, info: { name, groupIds: entry.groups, maxBatchBytes } };
 }
