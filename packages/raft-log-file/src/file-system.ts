@@ -43,6 +43,6 @@ export interface FileSystem {
   removeDirectory(path: string): Promise<void>;
   /** Makes the names in a directory durable, as the last create, rename and remove left them. */
   syncDirectory(path: string): Promise<void>;
-  /** Bytes that can still be stored where this directory is. Without it there are enough. */
+  /** Bytes that can still be stored in this directory. Optional: this package does not call it. */
   freeBytes?(path: string): Promise<number>;
 }

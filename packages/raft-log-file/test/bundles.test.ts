@@ -1,4 +1,4 @@
-import type { BundleHold, BundleLog, EntryBatch } from "@dt/raft";
+import type { EntryBatch } from "@dt/raft";
 import { SimRandom } from "@dt/raft/testing";
 import { describe, expect, test } from "vitest";
 import type { DataDirectory } from "../src/directory/data-directory.ts";
@@ -8,6 +8,7 @@ import { FaultyDisk, NOTHING_SURVIVES, randomCrash } from "../src/testing/index.
 import { cutAt } from "./crash.ts";
 import { EntryMaker, readRecords, store } from "./entry-maker.ts";
 import { HARD_STATE, openOn, ROOMY } from "./hot-directory.ts";
+import { itemOf, openBundles } from "./old-bundles.ts";
 
 const OPTIONS = { segmentBytes: 64 << 10 };
 
@@ -15,55 +16,34 @@ interface Member {
   readonly groupId: number;
   readonly log: FileLog;
   readonly maker: EntryMaker;
-  readonly hold: BundleHold;
 }
 
 interface Cruising {
   readonly disk: FaultyDisk;
   readonly data: DataDirectory;
-  readonly bundles: BundleLog;
+  readonly bundles: (items: readonly Buffer[]) => Promise<void>;
   readonly members: readonly [Member, Member];
 }
 
-function bundlesOf(log: FileLog): BundleLog | undefined {
-  return (log as FileLog & { readonly bundles?: BundleLog }).bundles;
-}
-
-/** Two groups with two entries each in their logs, and a hold. */
+/** Two groups with two entries each in their logs. */
 async function cruising(): Promise<Cruising> {
   const disk = new FaultyDisk();
   const data = await openOn(disk, ROOMY);
   const logs = [1, 2].map((groupId) => data.log(groupId, OPTIONS));
-  const bundles = bundlesOf(logs[0] as FileLog) as BundleLog;
-  await expect.poll(() => bundles.hasRoom(), { interval: 1 }).toBe(true);
   const members = logs.map(async (log, i) => {
     const maker = new EntryMaker();
     await log.open();
     await store(log, maker.write(maker.filled(1, 2, 50), 0, HARD_STATE));
-    return { groupId: i + 1, log, maker, hold: bundles.hold(i + 1) };
+    return { groupId: i + 1, log, maker };
   });
-  return { disk, data, bundles, members: (await Promise.all(members)) as [Member, Member] };
-}
-
-/** As FORMAT.md has it. */
-function itemOf(groupId: number, { bytes, prevChain }: EntryBatch): Buffer {
-  const head = Buffer.alloc(28);
-  head.writeUInt32BE(groupId, 0);
-  head.writeUInt32BE(bytes.length, 4);
-  head.writeUInt32BE(prevChain, 8);
-  head.writeBigUInt64BE(1n, 12);
-  return Buffer.concat([head, bytes]);
+  const opened = (await Promise.all(members)) as [Member, Member];
+  return { disk, data, bundles: await openBundles(disk, data), members: opened };
 }
 
 /** Stores one bundle with new entries of every group; resolves with them. */
 async function bundle({ bundles, members }: Cruising, bytes = 100): Promise<EntryBatch[][]> {
   const batches = members.map(({ maker }) => maker.filled(1, 2, bytes));
-  const items = Buffer.concat(
-    batches.flatMap((own, i) => own.map((batch) => itemOf(i + 1, batch))),
-  );
-  await new Promise<void>((resolve, reject) => {
-    bundles.write(items, 0, items.length, (error) => (error === null ? resolve() : reject(error)));
-  });
+  await bundles(batches.flatMap((own, i) => own.map((batch) => itemOf(i + 1, batch))));
   return batches;
 }
 
@@ -186,89 +166,5 @@ describe("after a power cut", () => {
     await expect(openOn(disk, ROOMY)).rejects.toMatchObject({ code: "DT_LOG_NO_SPACE" });
     disk.capacityBytes = Infinity;
     await expectWhole(await openOn(disk, ROOMY), all.members[0]);
-  });
-});
-
-describe("bundles", () => {
-  test("go with the directory when nothing is held", async () => {
-    const all = await cruising();
-    const batches = await bundle(all);
-    for (const [i, { log, maker, hold }] of all.members.entries()) {
-      await store(log, maker.write(batches[i] ?? []));
-      hold.release();
-    }
-    await all.data.close();
-    expect([leftOf(all.disk), all.disk.openFiles]).toEqual([[], 0]);
-  });
-
-  test("stay for a log that was closed without its entries, which opens with the next start only", async () => {
-    const all = await cruising();
-    const [first] = all.members;
-    await bundle(all);
-    await first.log.close();
-    await expect(all.data.log(1, OPTIONS).open()).rejects.toMatchObject({
-      code: "DT_LOG_POISONED",
-    });
-    await all.data.close();
-    await expectWhole(await openOn(all.disk, ROOMY), first);
-  });
-
-  test("are dropped up to the oldest hold, and not beyond it", async () => {
-    const all = await cruising();
-    const [first, second] = all.members;
-    const segments = (): string[] => leftOf(all.disk).filter((path) => path.endsWith(".log"));
-    const more = async (): Promise<EntryBatch[][][]> => {
-      const written: EntryBatch[][][] = [];
-      for (let i = 0; i < 180; i++) {
-        written.push(await bundle(all, 12_000));
-      }
-      return written;
-    };
-    all.disk.keepsOperations = false;
-    const written = await more();
-    const [oldest] = segments();
-    const holds = all.members.map(({ groupId }) => all.bundles.hold(groupId));
-    await more();
-    expect(holds[0]?.fill).toBeCloseTo(first.hold.fill / 2);
-    for (const [i, { log, maker, hold }] of all.members.entries()) {
-      await store(log, maker.write(written.flatMap((batches) => batches[i] ?? [])));
-      expect(segments()).toContain(oldest);
-      hold.release();
-    }
-    await expect.poll(segments, { timeout: 20_000 }).not.toContain(oldest);
-    await expectWhole(await openOn(all.disk.crash(NOTHING_SURVIVES), ROOMY), second);
-  }, 60_000);
-
-  test.for(["ENOSPC", "EIO"])("are all refused from one on that fails with %s", async (error) => {
-    const all = await cruising();
-    all.disk.fault = ({ kind }) => (kind === "write" ? { error } : null);
-    await expect(bundle(all)).rejects.toThrow(/^DT_LOG_/u);
-    all.disk.fault = () => null;
-    expect(all.bundles.hasRoom()).toBe(false);
-    await expect(bundle(all)).rejects.toThrow(/^DT_LOG_/u);
-  });
-
-  test("are made later when the first try fails", async () => {
-    const disk = new FaultyDisk();
-    const bundles = bundlesOf((await openOn(disk, ROOMY)).log(1));
-    let failures = 0;
-    disk.fault = ({ kind }) => (kind === "write" && failures++ === 0 ? { error: "EIO" } : null);
-    await expect.poll(() => bundles?.hasRoom(), { timeout: 20_000 }).toBe(true);
-    expect(failures).toBeGreaterThan(1);
-  });
-
-  test("have no room while the disk has little", async () => {
-    const { disk, bundles } = await cruising();
-    disk.capacityBytes = 300 << 20;
-    await expect.poll(() => bundles.hasRoom(), { timeout: 20_000 }).toBe(false);
-    disk.capacityBytes = 500 << 20;
-    await expect.poll(() => bundles.hasRoom(), { timeout: 20_000 }).toBe(true);
-  });
-
-  test("are not for logs without syncs, nor for those whose segments might not take an item", async () => {
-    const data = await openOn(new FaultyDisk(), ROOMY);
-    expect(bundlesOf(data.log(1, { durability: "os" }))).toBeUndefined();
-    expect(bundlesOf(data.log(2, { segmentBytes: 8192 }))).toBeUndefined();
-    expect(bundlesOf(data.log(3))).toBeDefined();
   });
 });

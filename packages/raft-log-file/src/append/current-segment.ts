@@ -27,8 +27,6 @@ export interface CurrentSegmentContext {
 
 /** Larger flushes are written by themselves. */
 const MAX_STAGED_BYTES = 64 << 10;
-/** And so many bytes of a cruise: no other flush would join them before the journal has the segment synced for them. */
-const MIN_ALONE_BYTES = 16 << 10;
 
 /** The segment that flushes go to. Each is written and made durable in one of several ways, or leaves nothing behind. */
 export class CurrentSegment implements SyncListener {
@@ -83,15 +81,13 @@ export class CurrentSegment implements SyncListener {
     this.#filledBefore = file.filledBytes;
     file.filledBytes = Math.max(file.filledBytes, position + bytes);
     segment.lastFlush++;
-    const isAlone = this.#buffer.isBundled && bytes >= MIN_ALONE_BYTES && !this.#sync.isCongested;
-    const weight = isAlone ? Infinity : bytes;
     if (!this.#isSynced) {
       this.#write(file.file, this.#onWritten);
-    } else if (this.#sync.begin(weight)) {
+    } else if (this.#sync.begin(bytes)) {
       this.#write(file.durable, this.#onDurable);
     } else {
       this.#sync.expect();
-      this.#stageOrWrite(position, bytes, weight <= MAX_STAGED_BYTES);
+      this.#stageOrWrite(position, bytes, bytes <= MAX_STAGED_BYTES);
     }
   }
 

@@ -19,8 +19,6 @@ export class FlushBuffer {
   #recordBytes = 0;
   #headBytes = 0;
   #writtenBytes = 0;
-  /** It is of such writes only, see `Write.isBundled`. */
-  isBundled = false;
 
   /** Runs of entries, one behind the other. */
   get parts(): readonly EntryBatch[] {
@@ -48,7 +46,6 @@ export class FlushBuffer {
   clear(): void {
     this.#parts = NO_PARTS;
     this.#recordBytes = 0;
-    this.isBundled = false;
   }
 
   /** Where the header of a new segment is to be put, before `write`. */
@@ -77,8 +74,7 @@ export class FlushBuffer {
       this.#headBytes += FRAME_BYTES;
     }
     const total = this.#headBytes + this.#recordBytes;
-    // A buffer for the entries of a cruise in each of thousands of logs would take more than they do.
-    if (total <= (this.isBundled ? this.#kept.length : COPY_LIMIT_BYTES)) {
+    if (total <= COPY_LIMIT_BYTES) {
       this.#copyParts(total);
       this.#writtenBytes = total;
       writeAll(file, this.#kept, 0, total, position, done);

@@ -51,8 +51,7 @@ export class FlushStager {
       if (!isReady || (wholeWrites && this.#flush.recordBytes + entryBytes(item) > room)) {
         return;
       }
-      const { batches, isBundled = false } = item.write;
-      this.#flush.isBundled = isBundled && (this.#count === 0 || this.#flush.isBundled);
+      const { batches } = item.write;
       while (this.#batchAt < batches.length) {
         const batch = this.#rest ?? (batches[this.#batchAt] as EntryBatch);
         if (batch.firstIndex !== index || batch.prevChain !== lastChain) {

@@ -193,8 +193,7 @@ export class SegmentWriter implements FlushListener {
       segment.extend(part, offset);
       offset += part.bytes.length;
     }
-    const { isBundled, recordBytes } = this.buffer;
-    this.#filler.advance(segment.endOffset, this.isShared || isBundled ? Infinity : recordBytes);
+    this.#filler.advance(segment.endOffset, this.isShared ? Infinity : this.buffer.recordBytes);
   }
 
   #end(error: LogError | null): void {

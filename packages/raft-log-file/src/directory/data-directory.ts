@@ -1,5 +1,4 @@
 import { dirname, join, resolve } from "node:path";
-import { FileBundleLog } from "../bundles/file-bundle-log.ts";
 import { shareOutBundles } from "../bundles/share-out-bundles.ts";
 import { DirectoryLock } from "./directory-lock.ts";
 import { DirectoryLog } from "./directory-log.ts";
@@ -66,7 +65,6 @@ export class DataDirectory {
   readonly #fileSystem: FileSystem;
   readonly #lock: { release(): Promise<void> };
   readonly #journal: SharedJournal;
-  readonly #bundles: FileBundleLog;
   readonly #heardFiles: HeardCommitFiles;
   /** What a crash had left in the journal and in bundles, and what became of it; null for nothing. */
   readonly recovered: JournalReport | null;
@@ -90,8 +88,6 @@ export class DataDirectory {
     this.#lock = lock;
     this.recovered = recovered;
     this.#journal = journal;
-    const { storeId } = own.current;
-    this.#bundles = new FileBundleLog({ fileSystem, path, storeId, life: journal.life });
     this.#heardFiles = new HeardCommitFiles(fileSystem);
   }
 
@@ -175,8 +171,8 @@ export class DataDirectory {
         this.#snapshots.delete(groupId);
       }
     };
-    const shared = { heardFiles: this.#heardFiles, bundles: this.#bundles };
-    const location = { directory, groupId, storeId, ...shared, isFree, onRemoved };
+    const heardFiles = this.#heardFiles;
+    const location = { directory, groupId, storeId, heardFiles, isFree, onRemoved };
     const log = new DirectoryLog(location, options, this.#fileSystem, this.#journal, this.peers);
     this.#logs.set(groupId, log);
     return log;
@@ -223,7 +219,6 @@ export class DataDirectory {
     await closeAll([
       ...closing.map((each) => () => each),
       () => this.#heardFiles.close(),
-      () => this.#bundles.close(),
       () => this.#journal.close(),
       () => this.peers.close(),
       () => this.#own.close(),

@@ -1,8 +1,7 @@
 import { join } from "node:path";
 import { KNOWN_LEVEL } from "@dt/raft";
-import type { BundleLog, EntryBatch, HeardCommit, LogState } from "@dt/raft";
+import type { EntryBatch, HeardCommit, LogState } from "@dt/raft";
 import { noSpace } from "../append/write-failure.ts";
-import type { FileBundleLog } from "../bundles/file-bundle-log.ts";
 import { FileLog, type FileLogLocation } from "../file-log.ts";
 import type { FileSystem } from "../file-system.ts";
 import { isOutOfFiles, isOutOfSpace, LogError } from "../log-error.ts";
@@ -11,13 +10,9 @@ import type { SharedJournal } from "../sync/shared-journal.ts";
 import { HeardCommitFile, type HeardCommitFiles } from "./heard-commit-file.ts";
 import type { PeerBook } from "./peer-book.ts";
 
-/** A log with smaller segments might refuse an entry that a bundle has made durable. */
-const MIN_BUNDLED_SEGMENT_BYTES = 64 << 10;
-
 /** What a directory knows of a log. */
 export interface DirectoryLogPlace extends FileLogLocation {
   readonly heardFiles: HeardCommitFiles;
-  readonly bundles: FileBundleLog;
   /** Nothing of its group is open, and no later log of the group was handed out. */
   readonly isFree: (log: FileLog) => boolean;
   /** The log is removed: there is nothing of the group to know. */
@@ -27,7 +22,6 @@ export interface DirectoryLogPlace extends FileLogLocation {
 /** A log of a data directory, which also keeps what protects the group from members that have lost their data. */
 export class DirectoryLog extends FileLog {
   readonly stores: PeerBook;
-  readonly bundles: BundleLog | undefined;
   readonly #location: DirectoryLogPlace;
   readonly #fileSystem: FileSystem;
   /** Without syncs a log may lose entries that are committed: then nothing that was heard may hold up the group. */
@@ -49,9 +43,6 @@ export class DirectoryLog extends FileLog {
     this.#fileSystem = fileSystem;
     this.#keepsHeard = options.durability !== "os";
     this.stores = stores;
-    const { durability, segmentBytes = Infinity } = options;
-    const mayBundle = durability !== "os" && segmentBytes >= MIN_BUNDLED_SEGMENT_BYTES;
-    this.bundles = mayBundle ? location.bundles : undefined;
   }
 
   get level(): number {
@@ -113,17 +104,12 @@ export class DirectoryLog extends FileLog {
   }
 
   override async remove(isOnly = false): Promise<void> {
-    const { bundles, groupId, isFree, onRemoved } = this.#location;
+    const { isFree, onRemoved } = this.#location;
     if (!isFree(this)) {
       throw this.inUse();
     }
     await super.remove(isOnly);
-    bundles.forget(groupId);
     onRemoved();
-  }
-
-  protected override isIncomplete(): boolean {
-    return super.isIncomplete() || this.#location.bundles.keeps(this.#location.groupId);
   }
 
   async #end(): Promise<void> {

@@ -27,8 +27,6 @@ export interface SyncListener {
 export interface FlushSync {
   /** Flushes are stored together with those of other logs: space filled ahead is of no use. */
   readonly isShared: boolean;
-  /** So many flushes are stored by themselves that whatever comes now waits long behind them. */
-  readonly isCongested: boolean;
   /**
    * Whether the flush that is about to be written, of so many bytes, is to be made durable by that write and by itself.
    * Then `ended` follows, else `expect`.
@@ -50,7 +48,6 @@ export interface FlushSync {
 /** A sync of the segment for each flush: a log on its own. */
 export const DIRECT_SYNC: FlushSync = {
   isShared: false,
-  isCongested: false,
   begin: () => true,
   ended: () => {},
   expect: () => {},

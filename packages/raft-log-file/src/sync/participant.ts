@@ -6,7 +6,6 @@ import type { FlushSync, Synced, SyncListener, WrittenFlush } from "./flush-sync
 /** What a participant needs of its journal. */
 export interface FlushJournal {
   readonly isHot: boolean;
-  readonly isCongested: boolean;
   beginDirect(bytes: number): boolean;
   endDirect(): void;
   expect(): void;
@@ -42,10 +41,6 @@ export class Participant implements FlushSync {
 
   get isShared(): boolean {
     return this.#journal.isHot;
-  }
-
-  get isCongested(): boolean {
-    return this.#journal.isCongested;
   }
 
   /** Such a write makes only its own bytes durable: not while others of the segment are in the journal only. */

@@ -28,8 +28,6 @@ export const DEFAULT_JOURNAL_OPTIONS: SharedJournalOptions = {
 /** Larger flushes are bound by the disk's throughput, which the journal would halve. */
 const MAX_FLUSH_BYTES = 64 << 10;
 const MAX_WAVE_BYTES = 4 << 20;
-/** Flushes on their way to their own segments, which the threads for files take one after the other. */
-const CONGESTED_FLUSHES = 64;
 
 /**
  * Makes flushes of many logs durable with one sync. The bytes of all of them, a wave, go to one file by one durable
@@ -71,10 +69,6 @@ export class SharedJournal implements FlushJournal {
   /** Flushes share syncs at the moment. */
   get isHot(): boolean {
     return this.#isHot;
-  }
-
-  get isCongested(): boolean {
-    return this.#directCount + this.#expectedCount - this.#writtenCount >= CONGESTED_FLUSHES;
   }
 
   /** Waves written so far: each is one sync. */
