@@ -1,0 +1,64 @@
+import { MqClient } from "@dt/mq";
+import { RaftClient } from "@dt/raft";
+import { freePorts } from "@dt/raft/testing";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { TopicDirectory } from "../src/admin/topic-directory.ts";
+import { PATIENCE_MS, waitFor } from "./e2e/wait-for.ts";
+import { ask, startNodes } from "./monitored-nodes.ts";
+
+vi.setConfig({ testTimeout: 3 * PATIENCE_MS });
+
+const MIB = 1 << 20;
+/** Frames that are smaller than a snapshot chunk, a batch of a producer and the largest value. */
+const SMALL_FRAMES = {
+  limits: { maxFrameBytes: 64 << 10, maxEntryBytes: 32 << 10 },
+  raft: { maxAppendBytes: 32 << 10 },
+};
+
+/** A producer for a node with these settings, whose topic "files" allows batches of 6 MiB. */
+async function producerOn(sections: object) {
+  const [node] = await startNodes(1, 1, { ...sections });
+  const raft = new RaftClient({ endpoints: [{ host: "127.0.0.1", port: node?.port ?? 0 }] });
+  onTestFinished(() => raft.close());
+  const topics = new TopicDirectory(raft, { timeoutMs: PATIENCE_MS });
+  const topic = { name: "files", options: { maxBatchBytes: 6 * MIB } };
+  await waitFor("a topic", () => topics.create(topic).catch(() => null));
+  const producer = new MqClient(raft).producer();
+  onTestFinished(() => producer.close());
+  return (bytes: number) => producer.send("files", { value: Buffer.alloc(bytes) });
+}
+
+test("a partition stores a message that is larger than storage.segmentBytes", async () => {
+  const send = await producerOn({ storage: { segmentBytes: 4 * MIB } });
+  expect(await send(5 * MIB)).toMatchObject({ offset: 0 });
+  expect(await send(10)).toMatchObject({ offset: 1 });
+});
+
+test.each([
+  ["limits.maxFrameBytes", { limits: { maxFrameBytes: 4 * MIB } }],
+  ["limits.maxPendingBytes", { limits: { maxPendingBytes: 4 * MIB } }],
+])("a partition rejects a message over %s and stores the next one", async (_, sections) => {
+  const send = await producerOn(sections);
+  expect(await send(3 * MIB)).toMatchObject({ offset: 0 });
+  await expect(send(5 * MIB)).rejects.toThrow(/DT_\w+_TOO_LARGE/u);
+  expect(await send(10)).toMatchObject({ offset: 1 });
+});
+
+test("a producer cuts its batches to the frame limit of the node", async () => {
+  const send = await producerOn(SMALL_FRAMES);
+  const sent = await Promise.all(Array.from({ length: 100 }, () => send(10_000)));
+  expect(sent.at(-1)).toMatchObject({ offset: 99 });
+});
+
+test("HTTP and etcd clients get a final error for a value over limits.maxFrameBytes", async () => {
+  const [port = 0] = await freePorts(1);
+  const sections = { ...SMALL_FRAMES, http: { api: true }, etcd: { listen: { port } } };
+  const [node] = await startNodes(1, 1, sections);
+  const put = (value: string) =>
+    ask(port, "/v3/kv/put", { method: "POST", body: JSON.stringify({ key: "YQ==", value }) });
+  await waitFor("the store", async () => ((await put("YQ==")).status === 200 ? true : null));
+  const large = Buffer.alloc(100_000).toString("base64");
+  expect((await put(large)).body).toContain("request is too large");
+  const answer = await ask(node?.httpPort ?? 0, "/v1/kv/a", { method: "PUT", body: large });
+  expect(answer.status).toBe(413);
+});
