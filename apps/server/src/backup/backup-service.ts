@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { isSnapshotNotFound, RaftError, sliceBatch } from "@dt/raft";
-import type { RaftGroup, SnapshotReader, StateMachine } from "@dt/raft";
+import type { EntryBatch, RaftGroup, SnapshotReader, StateMachine } from "@dt/raft";
 import type { FileSnapshotStore, Identity } from "@dt/raft-log-file";
 import { addService, ServiceError, Status } from "@dt/rpc";
 import type { CommandTable } from "@dt/rpc";
@@ -19,13 +19,22 @@ const SIGN_OF_LIFE_MS = 1000;
 const NOTHING: Buffer = Buffer.alloc(0);
 const SIGN_OF_LIFE: BackupPart = { head: undefined, entries: undefined, content: NOTHING };
 
-export interface BackupParts {
-  readonly group: Pick<RaftGroup, "batches" | "read" | "takeSnapshot"> & {
+/** The log and the snapshots of one replica. */
+interface BackupSource {
+  readonly group: {
+    batches(
+      firstIndex: number,
+      maxBytes: number,
+    ): Promise<{ readonly batches: readonly EntryBatch[] }>;
     readonly stateMachine: Pick<StateMachine, "firstRetainedIndex">;
   };
-  /** Of the group, opened by it. */
+  /** Open. */
   readonly snapshots: Pick<FileSnapshotStore, "finished" | "read">;
   readonly identity: () => Identity;
+}
+
+export interface BackupParts extends BackupSource {
+  readonly group: BackupSource["group"] & Pick<RaftGroup, "read" | "takeSnapshot">;
 }
 
 /** Lets administrators copy the state of a group while it runs. */
@@ -47,10 +56,7 @@ async function* send(parts: BackupParts, { withLog }: SaveRequest): AsyncGenerat
       }
       yield SIGN_OF_LIFE;
     }
-    if (withLog) {
-      yield* logBefore(parts, reader.meta.index);
-    }
-    yield* contentOf(reader, reader.meta.index, parts.identity());
+    yield* backupParts(parts, reader, withLog);
   } catch (error) {
     throw explained(error);
   } finally {
@@ -61,11 +67,23 @@ async function* send(parts: BackupParts, { withLog }: SaveRequest): AsyncGenerat
   }
 }
 
+/** The backup of a replica as of the snapshot of `reader`. `withLog` adds the log of a group that keeps its data there. */
+export async function* backupParts(
+  source: BackupSource,
+  reader: SnapshotReader,
+  withLog: boolean,
+): AsyncGenerator<BackupPart> {
+  if (withLog) {
+    yield* logBefore(source, reader.meta.index);
+  }
+  yield* contentOf(reader, reader.meta.index, source.identity());
+}
+
 /**
  * What a group that keeps its data in its log has besides the newest snapshot: the one that the log begins with, unless it
  * has its first entry, then the entries, and the snapshots in between, by which space is given back later.
  */
-async function* logBefore(parts: BackupParts, endIndex: number): AsyncGenerator<BackupPart> {
+async function* logBefore(parts: BackupSource, endIndex: number): AsyncGenerator<BackupPart> {
   const { group, identity, snapshots } = parts;
   const first = group.stateMachine.firstRetainedIndex?.() ?? Infinity;
   if (first > endIndex) {
@@ -100,7 +118,7 @@ async function* logBefore(parts: BackupParts, endIndex: number): AsyncGenerator<
 }
 
 async function* entriesOf(
-  group: Pick<RaftGroup, "batches">,
+  group: BackupSource["group"],
   firstIndex: number,
   endIndex: number,
 ): AsyncGenerator<BackupPart> {
@@ -110,7 +128,7 @@ async function* entriesOf(
       .filter((batch) => batch.firstIndex <= endIndex)
       .map((batch) => sliceBatch(batch, batch.firstIndex, Math.min(batch.lastIndex, endIndex)));
     const byteLength = batches.reduce((sum, { bytes }) => sum + bytes.length, 0);
-    const lastIndex = Math.min(read.nextIndex - 1, endIndex);
+    const lastIndex = batches.at(-1)?.lastIndex ?? next - 1;
     const entries = { firstIndex: next, lastIndex, byteLength, endIndex };
     yield { head: undefined, entries, content: NOTHING };
     for (const { bytes } of batches) {
