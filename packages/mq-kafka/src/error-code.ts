@@ -41,6 +41,7 @@ export const ErrorCode = {
 export type ErrorCode = (typeof ErrorCode)[keyof typeof ErrorCode];
 
 const CODES: Readonly<Record<string, ErrorCode>> = {
+  DT_MQ_BACKLOG_FULL: ErrorCode.storageError,
   DT_MQ_BATCH_COUNT: ErrorCode.corruptMessage,
   DT_MQ_BATCH_CRC: ErrorCode.corruptMessage,
   DT_MQ_BATCH_MALFORMED: ErrorCode.corruptMessage,

@@ -2,6 +2,10 @@ import { Status } from "@dt/rpc";
 
 /** Why a request was refused. Nothing was changed by it, unless its reason says so. */
 const REFUSALS = {
+  DT_MQ_BACKLOG_FULL: [
+    Status.denied,
+    "the unread messages of a work queue exceed the topic's retentionBytes; start its workers, delete the queue or raise the limit",
+  ],
   DT_MQ_BATCH_MALFORMED: [Status.invalid, "the bytes are no batch of records"],
   DT_MQ_BATCH_CRC: [Status.invalid, "the checksum of the batch is wrong"],
   DT_MQ_BATCH_COUNT: [Status.invalid, "the batch does not hold the records that its header counts"],

@@ -7,6 +7,7 @@ const readme = readFileSync(new URL("../../README.md", import.meta.url), "utf8")
 
 // The type checker refuses a code too many here and one that is missing.
 const codes = {
+  DT_MQ_BACKLOG_FULL: true,
   DT_MQ_BAD_REPLY: true,
   DT_MQ_BAD_SNAPSHOT: true,
   DT_MQ_BATCH_COUNT: true,

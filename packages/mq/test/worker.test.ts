@@ -172,6 +172,31 @@ describe("a work queue", () => {
     expect(await mq.queues("orders")).toEqual([{ queue: "mail", left: 0, open: 0 }]);
   });
 
+  it("delivers the dead letter of each queue, with the queue's name and the user's id", async () => {
+    await start();
+    await using producer = mq.producer();
+    await producer.sendBatch("orders", [asJob({ value: "a" }, { id: "order-17" }), { value: "b" }]);
+    for (const queue of ["mail", "invoice"]) {
+      const worker = mq.worker(queue, "orders", { deadLetterTopic: "dead", maxTries: 1 });
+      workers.push(worker);
+      void worker.run(() => Promise.reject(new Error("no")));
+    }
+    const repair = mq.worker("repair", "dead");
+    workers.push(repair);
+    const letters: string[] = [];
+    void repair.run(({ value, headers }) => {
+      const id = String(headers["message-id"]).replace(String(headers["dead-letter-id"]), "own");
+      letters.push(`${String(value)} ${String(headers["dead-letter-queue"])} ${id}`);
+    });
+    await until(() => letters.length === 4);
+    expect(letters.toSorted()).toEqual([
+      "a invoice order-17",
+      "a mail order-17",
+      "b invoice own",
+      "b mail own",
+    ]);
+  });
+
   it("leaves a message in the queue that makes onError throw, and ends when the others are done", async () => {
     await start();
     await send(0, 3);

@@ -1,6 +1,7 @@
 // Hot path: per message. Bench: bench/batch.bench.ts. No closures, no promises, no views.
 import { ByteWriter, crc32c, utf8Length, writeUtf8 } from "@dt/codec";
 import type { BatchCodec } from "./compression.ts";
+import { hasDelayedJob } from "./job-headers.ts";
 import { BATCH_HEADER_BYTES, BatchField, MAGIC, writeInt64 } from "./layout.ts";
 
 /** Text stands for its UTF-8 form. */
@@ -48,6 +49,10 @@ export class BatchWriter {
   /** Bytes so far, not compressed. */
   get byteLength(): number {
     return this.#out.pos;
+  }
+
+  get hasDelayedJob(): boolean {
+    return hasDelayedJob(this.#out.buf, 0, this.#out.pos);
   }
 
   reset(): void {

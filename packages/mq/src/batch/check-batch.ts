@@ -11,13 +11,25 @@ const MAX_CODEC = 4;
 /** Above what is exact as a number. */
 const MAX_HIGH = 0x1f_ffff;
 
+/** What the check learns about a batch while it reads the records. */
+interface BatchFacts {
+  /** False for a compressed batch, whose records are not read. */
+  hasHeaders: boolean;
+}
+
 const cursor = new RecordCursor();
 
 /**
  * Says why buf[start, end) is no batch that may stand in a log; null when it may. Offsets are counted from its number of
  * records, and readers trust what is stored: so all that can be checked is.
  */
-export function checkBatch(buf: Buffer, start: number, end: number): RefusalCode | null {
+export function checkBatch(
+  buf: Buffer,
+  start: number,
+  end: number,
+  facts: BatchFacts = { hasHeaders: false },
+): RefusalCode | null {
+  facts.hasHeaders = false;
   if (
     end - start <= BATCH_HEADER_BYTES ||
     buf.readInt32BE(start + BatchField.length) !== end - start - BatchField.leaderEpoch
@@ -49,10 +61,16 @@ export function checkBatch(buf: Buffer, start: number, end: number): RefusalCode
   if (!isProducer(buf, start)) {
     return "DT_MQ_BATCH_MALFORMED";
   }
-  return codec === 0 ? checkRecords(buf, start, end, count) : null;
+  return codec === 0 ? checkRecords(buf, start, end, count, facts) : null;
 }
 
-function checkRecords(buf: Buffer, start: number, end: number, count: number): RefusalCode | null {
+function checkRecords(
+  buf: Buffer,
+  start: number,
+  end: number,
+  count: number,
+  facts: BatchFacts,
+): RefusalCode | null {
   let maxDelta = -Infinity;
   let found = 0;
   cursor.reset(buf, start + BATCH_HEADER_BYTES, end);
@@ -63,6 +81,7 @@ function checkRecords(buf: Buffer, start: number, end: number, count: number): R
     if (cursor.timestampDelta > maxDelta) {
       maxDelta = cursor.timestampDelta;
     }
+    facts.hasHeaders ||= cursor.headerCount > 0;
     found++;
   }
   if (cursor.isTorn) {

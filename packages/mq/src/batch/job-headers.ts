@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
-import { readHeaders } from "./record-cursor.ts";
-import type { RecordCursor } from "./record-cursor.ts";
+import { BATCH_HEADER_BYTES } from "./layout.ts";
+import { readHeaders, RecordCursor } from "./record-cursor.ts";
 
 /** Headers of a message that a work queue goes by. Others read them as any other header. */
 export const JobHeader = {
@@ -10,6 +10,8 @@ export const JobHeader = {
   tag: "tag",
   /** A message whose id was there lately is passed over. */
   id: "message-id",
+  /** Identifies one failure. Two messages are duplicates only if this header is equal too. */
+  deadLetterId: "dead-letter-id",
 } as const;
 
 export interface JobHeaders {
@@ -33,6 +35,7 @@ export function readJobHeaders(cursor: RecordCursor, baseTimestamp: number): Job
   let dueMs = 0;
   let tag: string | null = null;
   let idHash: string | null = null;
+  let deadLetterId: Buffer | null = null;
   readHeaders(buf, headersStart, headerCount, (keyStart, keyEnd, start, end) => {
     const value = buf.subarray(Math.max(0, start), Math.max(0, end));
     switch (buf.toString("utf8", keyStart, keyEnd)) {
@@ -45,12 +48,40 @@ export function readJobHeaders(cursor: RecordCursor, baseTimestamp: number): Job
         tag = value.toString();
         break;
       case JobHeader.id:
-        idHash = hash("sha256", value, "base64url").slice(0, 22);
+        idHash = hashOf(value);
+        break;
+      case JobHeader.deadLetterId:
+        deadLetterId = value;
     }
   });
+  if (idHash !== null && deadLetterId !== null) {
+    idHash = hashOf(Buffer.concat([Buffer.from(idHash), deadLetterId]));
+  }
   const timestampMs = Math.min(
     Math.max(0, baseTimestamp + timestampDelta),
     Number.MAX_SAFE_INTEGER,
   );
   return { timestampMs, dueMs, tag, idHash };
+}
+
+function hashOf(id: Buffer): string {
+  return hash("sha256", id, "base64url").slice(0, 22);
+}
+
+const DELIVER_AT = Buffer.from(JobHeader.deliverAt);
+
+/** Whether the uncompressed batch in buf[start, end) has a job that is not due yet. */
+export function hasDelayedJob(buf: Buffer, start: number, end: number): boolean {
+  if (!buf.subarray(start, end).includes(DELIVER_AT)) {
+    return false;
+  }
+  const nowMs = Date.now();
+  const cursor = new RecordCursor();
+  cursor.reset(buf, start + BATCH_HEADER_BYTES, end);
+  while (cursor.next()) {
+    if (readJobHeaders(cursor, 0).dueMs > nowMs) {
+      return true;
+    }
+  }
+  return false;
 }

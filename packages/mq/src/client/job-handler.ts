@@ -5,6 +5,7 @@ import { partitionOf } from "./partitioner.ts";
 import type { Producer } from "./producer.ts";
 import type { ReceivedMessage } from "./received-message.ts";
 import type { TopicBook } from "./topic-book.ts";
+import type { WorkPart } from "./work-part.ts";
 import type { ResolvedWorkerOptions } from "./worker-options.ts";
 
 /** Deals with one message: it is done when this returns, and comes again when it throws. */
@@ -32,7 +33,7 @@ export class JobHandler {
   }
 
   /** Resolves with the pause until the next try, or null when the message is done. */
-  async handle(message: ReceivedMessage, job: Job): Promise<number | null> {
+  async handle(part: WorkPart, message: ReceivedMessage, job: Job): Promise<number | null> {
     const { deadLetterTopic, maxTries } = this.#options;
     const mayBury = deadLetterTopic !== null;
     let reason = "its workers were not heard of any more";
@@ -51,7 +52,7 @@ export class JobHandler {
     }
     if (mayBury && job.tries >= maxTries) {
       try {
-        await this.#bury(deadLetterTopic, message, job, reason);
+        await this.#bury(deadLetterTopic, part, message, job, reason);
         return null;
       } catch (error) {
         this.#options.onError(error);
@@ -66,17 +67,21 @@ export class JobHandler {
 
   async #bury(
     topic: string,
+    { queue, groupId }: WorkPart,
     { key, value, headers, topic: from, partition, offset }: ReceivedMessage,
     { tries }: Job,
     reason: string,
   ): Promise<void> {
-    const id = `dead-letter/${from}/${partition}/${offset}`;
+    // The raft group distinguishes a topic from a deleted one of the same name.
+    const id = `dead-letter/${from}/${partition}/${offset}/${groupId}/${queue}`;
     // A worker may die before it can say that the message is here. Queues know the one that comes then by its id, in the same partition.
     const { groupIds } = await this.#topics.find(topic);
     const place = partitionOf(key ?? id, groupIds.length);
     const all: Record<string, BytesInput | null> = {
       ...headers,
-      [JobHeader.id]: id,
+      [JobHeader.id]: headers[JobHeader.id] ?? id,
+      [JobHeader.deadLetterId]: id,
+      "dead-letter-queue": queue,
       "dead-letter-from": `${from}/${partition}/${offset}`,
       "dead-letter-tries": String(tries),
       "dead-letter-reason": reason.toWellFormed().slice(0, 1000),

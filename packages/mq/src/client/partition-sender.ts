@@ -142,7 +142,11 @@ export class PartitionSender {
     }
     this.#lastMs = nowMs;
     batch.stamp = options.idempotent ? this.#nextStamp(batch.writer.count) : null;
-    batch.bytes = batch.writer.seal(batch.stamp, options.codec);
+    // The leader does not decompress batches, and it must see a delayed job to keep it for a queue that does not exist yet.
+    const { writer } = batch;
+    const isPlain =
+      options.codec === null || (writer.byteLength <= this.batchBytes && writer.hasDelayedJob);
+    batch.bytes = writer.seal(batch.stamp, isPlain ? null : options.codec);
   }
 
   #renew(): void {

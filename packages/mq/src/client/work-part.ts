@@ -24,6 +24,7 @@ interface Outcome {
 
 /** One partition as the workers of a queue see it. */
 export class WorkPart implements MessageSource {
+  readonly queue: string;
   readonly topic: string;
   readonly partition: number;
   readonly groupId: number;
@@ -32,7 +33,6 @@ export class WorkPart implements MessageSource {
   /** Messages are there, and too many others have to be done first. */
   isFull = false;
   readonly #channel: MqChannel;
-  readonly #queue: string;
   readonly #outcomes: Outcome[] = [];
   #isGone = false;
 
@@ -47,11 +47,11 @@ export class WorkPart implements MessageSource {
     this.partition = partition;
     this.groupId = groupId;
     this.#channel = channel;
-    this.#queue = queue;
+    this.queue = queue;
   }
 
   take(count: number, leaseMs: number, tags: readonly string[]): Promise<GivenBytes> {
-    const wanted = { queue: this.#queue, count, leaseMs, tags };
+    const wanted = { queue: this.queue, count, leaseMs, tags };
     const { groupId } = this;
     // When the answer is lost, what was given with it comes again after its lease.
     const options = { idempotent: true, toError: toMqError };
@@ -60,7 +60,7 @@ export class WorkPart implements MessageSource {
 
   /** Resolves when there may be something to take. */
   async wait(signal: AbortSignal): Promise<void> {
-    const asked = { queue: this.#queue, waitMs: WAIT_MS };
+    const asked = { queue: this.queue, waitMs: WAIT_MS };
     const timeoutMs = WAIT_MS + ANSWER_MS;
     const options = { idempotent: true, toError: toMqError, signal, timeoutMs };
     const { groupId } = this;
@@ -90,7 +90,7 @@ export class WorkPart implements MessageSource {
   }
 
   #tell(outcomes: readonly Outcome[]): void {
-    const settled = { queue: this.#queue, jobs: outcomes.map(({ job }) => job) };
+    const settled = { queue: this.queue, jobs: outcomes.map(({ job }) => job) };
     const options = { idempotent: true, toError: toMqError };
     this.#channel
       .call(MqCommand.settle, this.groupId, encodeSettle, settled, decodeLost, options)

@@ -247,7 +247,7 @@ export class Worker {
     const handler = this.#handler as JobHandler;
     let pauseMs: number | null = null;
     if (message !== undefined) {
-      pauseMs = await handler.handle(message, held.job);
+      pauseMs = await handler.handle(part, message, held.job);
     } else if (given.error !== null) {
       this.#options.onError(given.error);
       pauseMs = handler.pauseAfter(tries);

@@ -8,7 +8,7 @@ import { Marks } from "./marks.ts";
 import { decodePartition, encodePartition } from "./partition-snapshot.ts";
 import { ProducerTable } from "./producer-table.ts";
 import { decodeWorkChange } from "./work-change.ts";
-import { WorkQueues } from "./work-queues.ts";
+import { PLACEHOLDER_QUEUE, WorkQueues } from "./work-queues.ts";
 
 const KINDS: ReadonlySet<number> = new Set(Object.values(EntryKind));
 
@@ -65,11 +65,13 @@ export class PartitionState implements StateMachine<number> {
   }
 
   queueSummaries(): QueueSummary[] {
-    return Array.from(this.queues.all, ([queue, { nextOffset, open }]) => ({
-      queue,
-      left: this.nextOffset - Math.max(nextOffset, this.startOffset),
-      open: open.size,
-    }));
+    return [...this.queues.all]
+      .filter(([queue]) => queue !== PLACEHOLDER_QUEUE || !this.queues.hasObsoletePlaceholder)
+      .map(([queue, { nextOffset, open }]) => ({
+        queue,
+        left: this.nextOffset - Math.max(nextOffset, this.startOffset),
+        open: open.size,
+      }));
   }
 
   firstRetainedIndex(): number {

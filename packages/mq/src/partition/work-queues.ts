@@ -1,6 +1,9 @@
 import { SeenIds } from "./seen-ids.ts";
 import type { OpenJob, WorkChange } from "./work-change.ts";
 
+/** Holds the delayed jobs of a partition against retention until its first queue exists. */
+export const PLACEHOLDER_QUEUE = "(no worker yet)";
+
 /** What the workers of one queue have done of a partition. */
 export interface WorkQueue {
   /** It takes the messages with one of these; those of an empty list, all. Never changes. */
@@ -20,6 +23,31 @@ export class WorkQueues {
 
   get all(): ReadonlyMap<string, WorkQueue> {
     return this.#queues;
+  }
+
+  /** True when the placeholder exists although a real queue has replaced it. */
+  get hasObsoletePlaceholder(): boolean {
+    return this.#queues.size > 1 && this.#queues.has(PLACEHOLDER_QUEUE);
+  }
+
+  /** The lowest offset that some queue has not read yet; Infinity without queues. */
+  firstUnreadOffset(): number {
+    let first = Infinity;
+    for (const { nextOffset } of this.#queues.values()) {
+      first = Math.min(first, nextOffset);
+    }
+    return first;
+  }
+
+  /** The lowest offset that is unread, delayed, running or waiting for a retry in some queue; Infinity without queues. */
+  firstUnfinishedOffset(): number {
+    let first = this.firstUnreadOffset();
+    for (const { open } of this.#queues.values()) {
+      for (const offset of open.keys()) {
+        first = Math.min(first, offset);
+      }
+    }
+    return first;
   }
 
   restore(queues: ReadonlyMap<string, WorkQueue>): void {

@@ -19,6 +19,7 @@ import { PartitionReader } from "./partition-reader.ts";
 import { ProduceDesk } from "./produce-desk.ts";
 import { refuse } from "./refuse.ts";
 import { retainedOffset } from "./retention.ts";
+import { removeObsoletePlaceholder } from "./work/placeholder-queue.ts";
 import { WorkDesk } from "./work/work-desk.ts";
 
 /** Between looks at what may go. */
@@ -139,6 +140,8 @@ export class Partition {
    * this node may be wrong, and one that was ahead must not keep messages until its time has come.
    */
   readonly #retain = (): void => {
+    removeObsoletePlaceholder(this.#group, this.state);
+    this.#desk.checkBacklog();
     const { startOffset, nextOffset, stampMs } = this.state;
     const nowMs = Date.now();
     const isAhead = stampMs > nowMs && nextOffset > startOffset;

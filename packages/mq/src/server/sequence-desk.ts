@@ -6,7 +6,6 @@ import { sequenceAfter } from "../partition/producer-table.ts";
 import type { StoredBatch } from "../partition/producer-table.ts";
 import type { RefusalCode } from "../refusal.ts";
 import type { BatchWaiter } from "./batch-waiter.ts";
-import type { PartitionGroup } from "./partition-group.ts";
 
 /** A producer with batches under way. */
 interface ActiveProducer {
@@ -72,14 +71,15 @@ export class PendingBatch implements Proposal<number> {
  */
 export class SequenceDesk {
   readonly #state: PartitionState;
-  readonly #group: Pick<PartitionGroup, "lacksSpace">;
+  readonly #whyFull: () => RefusalCode | null;
   readonly #active = new Map<number, ActiveProducer>();
   /** The term in which it admits batches. */
   term = 0;
 
-  constructor(state: PartitionState, group: Pick<PartitionGroup, "lacksSpace">) {
+  /** `whyFull` returns the reason why the partition accepts no new batch, or null. */
+  constructor(state: PartitionState, whyFull: () => RefusalCode | null) {
     this.#state = state;
-    this.#group = group;
+    this.#whyFull = whyFull;
   }
 
   /** A new term begins: the state knows what became of all that was under way before. */
@@ -145,8 +145,9 @@ export class SequenceDesk {
     count: number,
   ): PendingBatch | RefusalCode {
     // Only here: what was stored before is answered all the same.
-    if (this.#group.lacksSpace) {
-      return "DT_MQ_NO_SPACE";
+    const refusal = this.#whyFull();
+    if (refusal !== null) {
+      return refusal;
     }
     const batch = new PendingBatch(this, producer, sequence, count, waiter);
     producer.batches.push(batch);

@@ -4,7 +4,14 @@ import { readMessages } from "./read-messages.ts";
 
 /** What workers add to a message that has failed too often. */
 const FROM = "dead-letter-from";
-const ADDED = new Set([FROM, "dead-letter-tries", "dead-letter-reason", "message-id"]);
+const ADDED = new Set([
+  FROM,
+  "dead-letter-id",
+  "dead-letter-queue",
+  "dead-letter-tries",
+  "dead-letter-reason",
+  "message-id",
+]);
 const PLACE = /^(?<topic>.+)\/\d+\/\d+$/u;
 
 /** The topic that a dead letter came from; null for any other message. */

@@ -12,6 +12,7 @@ import { refuse } from "../refuse.ts";
 import { BatchFinder } from "./batch-finder.ts";
 import { DueJobs } from "./due-jobs.ts";
 import type { OpenBatch } from "./open-batch.ts";
+import { removeObsoletePlaceholder } from "./placeholder-queue.ts";
 import { WorkPlan } from "./work-plan.ts";
 
 /** Open jobs of a queue. With so many, the next messages wait until some are done. */
@@ -204,6 +205,7 @@ export class QueueDesk {
       // Another leader was faster.
       throw new RaftError({ code: "DT_RAFT_NOT_READY" });
     }
+    removeObsoletePlaceholder(this.#group, this.#state);
   }
 }
 

@@ -108,11 +108,11 @@ export class WorkPlan {
     return true;
   }
 
-  /** Null when nothing has changed. */
+  /** Null when nothing has changed. A new queue is always stored, so that retention keeps the jobs that arrive later. */
   change(queue: string): WorkChange | null {
     const { nextOffset } = this;
     const { tags, version, nextOffset: before } = this.#queue;
-    return this.#jobs.size === 0 && nextOffset === before
+    return version > 0 && this.#jobs.size === 0 && nextOffset === before
       ? null
       : { queue, tags, version, nextOffset, jobs: this.#jobs, ids: this.#ids };
   }

@@ -1,0 +1,126 @@
+import { afterEach, expect, it, vi } from "vitest";
+import { decodeGiven, decodeLost, encodeSettle, encodeTake } from "../src/command/work.ts";
+import type { GivenJob } from "../src/command/work.ts";
+import { asJob, MqClient, MqCommand } from "../src/index.ts";
+import type { PartitionOptions, Producer } from "../src/index.ts";
+import { startMqCluster } from "./mq-cluster.ts";
+import type { MqCluster } from "./mq-cluster.ts";
+
+const GROUP = 7;
+const HOUR_MS = 3_600_000;
+const BY_TIME = { retentionMs: 1000 };
+const BY_SIZE = { retentionBytes: 1 << 20 };
+const LARGE = Buffer.alloc(600_000);
+
+let cluster: MqCluster;
+let mq: MqClient;
+let producer: Producer;
+let checkRetention: () => void;
+
+async function start(options: Partial<PartitionOptions>): Promise<void> {
+  vi.useFakeTimers({ toFake: ["Date"] });
+  const intervals = vi.spyOn(globalThis, "setInterval");
+  cluster = await startMqCluster(1, [GROUP], options);
+  mq = new MqClient(cluster.client, { groupId: GROUP });
+  producer = mq.producer();
+  // The partition's leader starts the only interval of 10 seconds.
+  checkRetention = await vi.waitUntil(
+    () => intervals.mock.calls.findLast(([, ms]) => ms === 10_000)?.[0],
+    30_000,
+  );
+}
+
+afterEach(async () => {
+  vi.useRealTimers();
+  vi.restoreAllMocks();
+  await producer.close();
+  await cluster.close();
+});
+
+/** Runs retention some time from now, and returns the offset at which the partition then starts. */
+async function startAfter(ms: number): Promise<number | undefined> {
+  vi.setSystemTime(Date.now() + ms);
+  checkRetention();
+  // Retention writes two entries, one after the other. Each of these writes waits for one.
+  await mq.deleteQueue("orders", "none");
+  await mq.deleteQueue("orders", "none");
+  return (await mq.describe("orders"))[0]?.startOffset;
+}
+
+async function take(queue: string): Promise<readonly GivenJob[]> {
+  const wanted = { queue, count: 100, leaseMs: 1000, tags: [] };
+  return (await cluster.client.call(MqCommand.take, GROUP, encodeTake, wanted, decodeGiven)).jobs;
+}
+
+async function settle(queue: string, given: readonly GivenJob[], pauseMs: number | null) {
+  const jobs = given.map((job) => ({ ...job, pauseMs }));
+  await cluster.client.call(MqCommand.settle, GROUP, encodeSettle, { queue, jobs }, decodeLost);
+}
+
+/** Finishes every job that is due, and returns their offsets. */
+async function drain(queue: string): Promise<number[]> {
+  const jobs = await take(queue);
+  await settle(queue, jobs, null);
+  return jobs.length === 0 ? [] : [...jobs.map(({ offset }) => offset), ...(await drain(queue))];
+}
+
+it.each([BY_TIME, BY_SIZE])("keeps delayed and retrying jobs beyond %o", async (options) => {
+  await start(options);
+  await producer.send("orders", { value: LARGE });
+  await producer.send("orders", asJob({ value: LARGE }, { delayMs: HOUR_MS }));
+  expect(await drain("mail")).toEqual([0]);
+  await producer.send("orders", { value: LARGE });
+  await settle("mail", await take("mail"), 2 * HOUR_MS);
+  await producer.sendBatch("orders", [{ value: LARGE }, { value: LARGE }, { value: LARGE }]);
+  expect(await drain("mail")).toEqual([3, 4, 5]);
+
+  expect(await startAfter(60_000)).toBe(1);
+  expect(await startAfter(HOUR_MS)).toBe(1);
+  expect(await drain("mail")).toEqual([1]);
+  expect(await startAfter(HOUR_MS)).toBe(2);
+  expect(await drain("mail")).toEqual([2]);
+  expect(await startAfter(0)).toBe(options === BY_TIME ? 6 : 4);
+});
+
+it("keeps jobs for a queue whose workers stopped while the topic was empty, until it is deleted", async () => {
+  await start(BY_TIME);
+  expect(await drain("stopped")).toEqual([]);
+  await producer.send("orders", { value: "job" });
+  expect(await drain("running")).toEqual([0]);
+  expect(await startAfter(60_000)).toBe(0);
+  await mq.deleteQueue("orders", "stopped");
+  expect(await startAfter(0)).toBe(1);
+});
+
+it.each(["none", "gzip"])(
+  "keeps a delayed job that is sent before the first worker starts (compression %s)",
+  async (compression) => {
+    await start(BY_TIME);
+    await using sender = mq.producer({ compression });
+    await sender.send("orders", { value: "deliver-at", headers: { note: "deliver-at" } });
+    expect(await mq.queues("orders")).toEqual([]);
+    await sender.send("orders", asJob({ value: "x".repeat(1000) }, { delayMs: HOUR_MS }));
+    expect(await startAfter(2 * HOUR_MS)).toBe(1);
+    expect(await mq.queues("orders")).toEqual([{ queue: "(no worker yet)", left: 1, open: 0 }]);
+    expect(await drain("mail")).toEqual([1]);
+    expect(await mq.queues("orders")).toEqual([{ queue: "mail", left: 0, open: 0 }]);
+    expect(await startAfter(0)).toBe(2);
+  },
+);
+
+it.each([true, false])(
+  "rejects sends while a queue's backlog exceeds retentionBytes (idempotent: %s)",
+  async (idempotent) => {
+    await start(BY_SIZE);
+    await using sender = mq.producer({ idempotent });
+    await drain("mail");
+    await sender.sendBatch("orders", [{ value: LARGE }, { value: LARGE }, { value: LARGE }]);
+    expect(await startAfter(0)).toBe(0);
+    await expect(sender.send("orders", { value: "rejected" })).rejects.toMatchObject({
+      code: "DT_MQ_BACKLOG_FULL",
+      mayHaveExecuted: false,
+    });
+    expect(await drain("mail")).toEqual([0, 1, 2]);
+    expect(await sender.send("orders", { value: "accepted" })).toMatchObject({ offset: 3 });
+  },
+);
