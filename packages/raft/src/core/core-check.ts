@@ -68,7 +68,6 @@ export function digestCore(s: CoreState): string {
     s.heartbeatSentMs,
     s.isHeartbeatWanted,
     s.isAppendWanted,
-    s.mayDefer,
     s.leaseUntilMs,
     s.reportedCommitIndex,
   );
@@ -92,7 +91,7 @@ export function digestCore(s: CoreState): string {
   parts.push("asked", reads.askedToken, reads.askedMs, reads.isAllAsked, reads.confirmedToken);
   parts.push("of", ...reads.requests, "by", ...reads.askers, "in", ...reads.runs);
   for (const peer of s.peers) {
-    digestPeer(s, peer, parts);
+    digestPeer(peer, parts);
   }
   digestOutbox(s, parts);
   return parts.join(" ");
@@ -126,12 +125,11 @@ function digestConfigs(s: CoreState, parts: (number | string | boolean)[]): void
   }
 }
 
-function digestPeer(s: CoreState, peer: Peer, parts: (number | string | boolean)[]): void {
+function digestPeer(peer: Peer, parts: (number | string | boolean)[]): void {
   parts.push("peer", peer.id, peer.isOldVoter, peer.isNextVoter, peer.hasGranted);
   parts.push(peer.hasRefused, ...(peer.witness?.values() ?? []));
   parts.push(peer.state, peer.matchIndex, peer.nextIndex);
-  parts.push(peer.isCommitAwaited || s.mayDefer ? peer.toldIndex : -1);
-  parts.push(peer.isDeferred, peer.deferredBytes, peer.isCatchUpDue);
+  parts.push(peer.isCommitAwaited ? peer.toldIndex : -1);
   parts.push(peer.isProbeSent, peer.isProbeBare, peer.isProbeWanted);
   parts.push(peer.isReplyDue, peer.logReadIndex, peer.isLogReadHeld);
   parts.push(

@@ -136,8 +136,6 @@ export class CoreState {
   heartbeatSentMs = 0;
   isHeartbeatWanted = false;
   isAppendWanted = false;
-  /** Leader: as the host said with the last entry, see `deferIfSpare`. */
-  mayDefer = false;
   /** Leader: nothing is left to do about the active configuration, see `settleConfiguration`. */
   isConfigurationSettled = true;
   /** Leader: who is to take over; 0 = nobody. */
@@ -354,7 +352,6 @@ export class CoreState {
     this.heartbeatSentMs = from.heartbeatSentMs;
     this.isHeartbeatWanted = from.isHeartbeatWanted;
     this.isAppendWanted = from.isAppendWanted;
-    this.mayDefer = from.mayDefer;
     this.leaseUntilMs = from.leaseUntilMs;
     this.partedMs = from.partedMs;
     this.clocksApartMs = from.clocksApartMs;

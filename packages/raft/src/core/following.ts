@@ -162,7 +162,7 @@ function assertSame(s: CoreState, batch: EntryBatch, index: number): void {
   );
 }
 
-export function commitTo(s: CoreState, index: number): void {
+function commitTo(s: CoreState, index: number): void {
   if (index > s.commitIndex) {
     s.commitIndex = index;
   }

@@ -1,6 +1,5 @@
 import type { EntryBatch } from "../entry/entry-batch.ts";
 import type { ConfigRequest } from "./config-request.ts";
-import type { CruiseReport } from "./cruise.ts";
 import type { Message, NodeId } from "./message.ts";
 import type { SnapshotBase } from "./output.ts";
 import type { WitnessAnswer } from "./witness-record.ts";
@@ -23,6 +22,7 @@ export const InputKind = {
   campaign: 11,
   witness: 23,
   heard: 12,
+  /** @deprecated The core commits every entry itself. */
   cruised: 13,
 } as const;
 export type InputKind = (typeof InputKind)[keyof typeof InputKind];
@@ -33,12 +33,12 @@ export type Input =
   | { readonly kind: typeof InputKind.message; readonly message: Message }
   /**
    * A sealed batch that follows (lastIndex, lastChain) in the current term. Anything else, or a node
-   * that does not lead, gets a `ProposeDrop`: the entries are then in no log. `mayDefer`: followers that the commit
-   * does not need may get it later, with others, at the next heartbeat.
+   * that does not lead, gets a `ProposeDrop`: the entries are then in no log.
    */
   | {
       readonly kind: typeof InputKind.propose;
       readonly batch: EntryBatch;
+      /** @deprecated Ignored. */
       readonly mayDefer?: boolean;
     }
   /**
@@ -92,8 +92,14 @@ export type Input =
   | { readonly kind: typeof InputKind.witness; readonly answer: WitnessAnswer }
   /** What beats between the nodes say, when the group has slept; before anything else is stepped then. */
   | { readonly kind: typeof InputKind.heard; readonly signs: readonly NodeSigns[] }
-  /** What the host has done since `RaftCore.lend`; before anything else is stepped then. */
-  | { readonly kind: typeof InputKind.cruised; readonly report: CruiseReport }
+  /** @deprecated Has no effect, and must report no batches. */
+  | {
+      readonly kind: typeof InputKind.cruised;
+      readonly report: {
+        readonly batches: readonly EntryBatch[];
+        readonly [field: string]: unknown;
+      };
+    }
   /** Messages to `peer` were lost: its connection broke or its queue overflowed. */
   | { readonly kind: typeof InputKind.unreachable; readonly peer: NodeId };
 

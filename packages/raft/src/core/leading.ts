@@ -3,7 +3,6 @@ import type { EntryBatch } from "../entry/entry-batch.ts";
 import { EntryType } from "../entry/record.ts";
 import { appendOwn } from "./append-own.ts";
 import type { CoreState } from "./core-state.ts";
-import { catchUpDeferred, resume, resumeAll } from "./deferral.ts";
 import { freshSinceMs, noteClock } from "./freshness.ts";
 import { type AppendReply, type HeartbeatReply, MessageKind, type ReadIndex } from "./message.ts";
 import { DropReason, Role } from "./output.ts";
@@ -55,7 +54,7 @@ export function becomeLeader(s: CoreState): void {
   );
 }
 
-export function onPropose(s: CoreState, batch: EntryBatch, mayDefer: boolean): void {
+export function onPropose(s: CoreState, batch: EntryBatch): void {
   if (s.role !== Role.leader) {
     (s.out.proposeDrops ??= []).push({ batch, reason: DropReason.notLeader });
     return;
@@ -72,7 +71,7 @@ export function onPropose(s: CoreState, batch: EntryBatch, mayDefer: boolean): v
     (s.out.proposeDrops ??= []).push({ batch, reason: DropReason.outOfOrder });
     return;
   }
-  appendOwn(s, batch, mayDefer);
+  appendOwn(s, batch);
 }
 
 export function tickLeader(s: CoreState, sinceLastTickMs: number): void {
@@ -105,7 +104,6 @@ export function tickLeader(s: CoreState, sinceLastTickMs: number): void {
       s.heartbeatSentMs = s.nowMs;
       s.isHeartbeatWanted = true;
     }
-    catchUpDeferred(s);
   }
 }
 
@@ -119,10 +117,8 @@ function isHeardAnyway(s: CoreState): boolean {
     return false;
   }
   let answeredMs = s.nowMs;
-  for (const { ackedSentAtMs, deferredBytes, witness } of s.peers) {
-    // What was kept back leaves now.
-    answeredMs =
-      witness === null && deferredBytes === 0 ? Math.min(answeredMs, ackedSentAtMs) : answeredMs;
+  for (const { ackedSentAtMs, witness } of s.peers) {
+    answeredMs = witness === null ? Math.min(answeredMs, ackedSentAtMs) : answeredMs;
   }
   if (answeredMs < 0 || s.nowMs - answeredMs >= heartbeatMs) {
     return false;
@@ -151,7 +147,6 @@ export function onFollowerReply(
   const { clockRun = 0 } = reply;
   if (clockRun !== peer.clocks.run && clockRun !== 0 && peer.clocks.run !== 0) {
     peer.restarted();
-    resumeAll(s);
     s.isAppendWanted = true;
   }
   noteClock(s, peer, reply);
@@ -186,13 +181,9 @@ export function onFollowerReply(
  * quorum, that is all there is to know. Else its read gets a token of its own, or the word of the lease.
  */
 export function onReadIndex(s: CoreState, { from, term, run, token }: ReadIndex): void {
-  const peer = s.peer(from);
-  if (s.role !== Role.leader || term !== s.term || peer === null) {
+  if (s.role !== Role.leader || term !== s.term || s.peer(from) === null) {
     answerAsker(s, from, run, token, NOT_CONFIRMED);
-    return;
-  }
-  resume(s, peer);
-  if (isReadable(s) && (s.nowMs < s.leaseUntilMs || isQuorumWith(s, from))) {
+  } else if (isReadable(s) && (s.nowMs < s.leaseUntilMs || isQuorumWith(s, from))) {
     answerAsker(s, from, run, token, s.commitIndex);
   } else {
     confirm(s, token, from, run, s.reads.nextToken(0));

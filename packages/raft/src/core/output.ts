@@ -29,7 +29,7 @@ export interface Write {
   readonly truncateFrom: number;
   /** Consecutive; empty when only the hard state changes. */
   readonly batches: readonly EntryBatch[];
-  /** Bundles have its entries: nobody waits for it, and the next write is seconds away. A log may take that as a hint. */
+  /** @deprecated Never set. */
   readonly isBundled?: boolean;
 }
 

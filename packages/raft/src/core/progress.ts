@@ -56,11 +56,6 @@ export class Peer {
   isCommitAwaited = false;
   /** The commit index that it was sent last. */
   toldIndex = 0;
-  /** Replicate: new entries are kept back, see `deferIfSpare`; so many bytes of them at present. */
-  isDeferred = false;
-  deferredBytes = 0;
-  /** They leave with the next `take`, and it stays deferred. */
-  isCatchUpDue = false;
   /** The next entry to send. */
   nextIndex = 1;
   /** Probe: one is on its way; the next leaves after an answer or a heartbeat reply. */
@@ -109,9 +104,6 @@ export class Peer {
     this.matchIndex = 0;
     this.isCommitAwaited = false;
     this.toldIndex = 0;
-    this.isDeferred = false;
-    this.deferredBytes = 0;
-    this.isCatchUpDue = false;
     this.nextIndex = nextIndex;
     this.isProbeSent = false;
     this.isProbeBare = false;
@@ -204,9 +196,6 @@ export class Peer {
     copy.matchIndex = this.matchIndex;
     copy.isCommitAwaited = this.isCommitAwaited;
     copy.toldIndex = this.toldIndex;
-    copy.isDeferred = this.isDeferred;
-    copy.deferredBytes = this.deferredBytes;
-    copy.isCatchUpDue = this.isCatchUpDue;
     copy.nextIndex = this.nextIndex;
     copy.isProbeSent = this.isProbeSent;
     copy.isProbeBare = this.isProbeBare;

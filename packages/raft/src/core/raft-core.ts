@@ -1,11 +1,8 @@
 import type { EntryBatch } from "../entry/entry-batch.ts";
 import { assertCoreInvariants, digestCore } from "./core-check.ts";
 import { type CoreConfig, CoreState } from "./core-state.ts";
-import { areAllFed, isSteadyFollower, isSteadyLeader } from "./cruise.ts";
-import { resumeAll } from "./deferral.ts";
 import { freshSinceMs } from "./freshness.ts";
 import { type Input, InputKind } from "./input.ts";
-import { invariant } from "./invariant.ts";
 import type { HeardCommit } from "./log-state.ts";
 import type { Configuration } from "./membership.ts";
 import type { Heartbeat, HeartbeatReply, Message, NodeId } from "./message.ts";
@@ -35,7 +32,6 @@ export type { CoreConfig } from "./core-state.ts";
  */
 export class RaftCore {
   readonly #s: CoreState;
-  #isLent = false;
 
   constructor(config: CoreConfig, nowMs: number);
   /** A copy of `config`, a state. */
@@ -234,10 +230,6 @@ export class RaftCore {
    * machine has stood still.
    */
   step(input: Input, nowMs: number, wallMs: number): void {
-    if (this.#isLent) {
-      invariant(input.kind === InputKind.cruised, "a cruise ends before anything else happens");
-      this.#isLent = false;
-    }
     this.#look(nowMs, wallMs);
     step(this.#s, input);
   }
@@ -323,46 +315,35 @@ export class RaftCore {
     return hasAllOf(this.#s, leaderId, term, index);
   }
 
-  /** Leads, and does nothing but append and commit: the host may cruise. */
+  /** @deprecated Always false: a host must not append or commit without the core. */
   get isSteadyLeader(): boolean {
-    return isSteadyLeader(this.#s);
+    return false;
   }
 
-  /** Does nothing but take the entries of the leader of `term`: the host may cruise. */
-  isSteadyFollowerOf(leaderId: NodeId, term: number): boolean {
-    return isSteadyFollower(this.#s, leaderId, term);
+  /** @deprecated Always false. */
+  isSteadyFollowerOf(_leaderId: NodeId, _term: number): boolean {
+    return false;
   }
 
-  /** Leader: deferred voters get what was kept back with the next `take`. */
-  feedAll(): void {
-    resumeAll(this.#s);
-    this.#s.mayDefer = false;
-  }
-
-  /** The host cruises: it appends and commits by itself, and takes nothing. The next step has to be its report. */
-  lend(): void {
-    this.#isLent = true;
-  }
-
-  /**
-   * While it is lent: steps what adds no entry and changes no role, a durable write or a leader's answer of its term that refuses
-   * nothing. What comes of it is taken after the report.
-   */
-  stepAside(input: Input, nowMs: number, wallMs: number): void {
-    this.#look(nowMs, wallMs);
-    step(this.#s, input);
-  }
-
-  /** Leader: every member gets entries as they come, and none waits for their commit. */
+  /** @deprecated Always false. */
   get areAllFed(): boolean {
-    return areAllFed(this.#s);
+    return false;
   }
 
-  /** While it is lent: lets go of the entries in memory that are durable and applied. True when some are left. */
-  trimAside(appliedIndex: number): boolean {
-    const { log, writes } = this.#s;
-    log.trim(Math.min(appliedIndex, writes.durableIndex), 0);
-    return log.tailBytes > 0;
+  /** @deprecated Has no effect. */
+  feedAll(): void {}
+
+  /** @deprecated Has no effect. */
+  lend(): void {}
+
+  /** @deprecated Use `step`. */
+  stepAside(input: Input, nowMs: number, wallMs: number): void {
+    this.step(input, nowMs, wallMs);
+  }
+
+  /** @deprecated Has no effect, and returns false. */
+  trimAside(_appliedIndex: number): boolean {
+    return false;
   }
 
   /** Of the write that the next `take` hands out, if it has one. */
@@ -377,7 +358,6 @@ export class RaftCore {
 
   /** Hands out everything that must happen because of the steps since the last call. */
   take(): Output {
-    invariant(!this.#isLent, "a cruise ends before anything else happens");
     return takeOutput(this.#s);
   }
 

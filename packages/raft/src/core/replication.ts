@@ -3,7 +3,6 @@ import type { EntryBatch } from "../entry/entry-batch.ts";
 import { advanceCommit } from "./commit.ts";
 import { nextAfterRefusal } from "./conflict-hint.ts";
 import type { CoreState } from "./core-state.ts";
-import { deferIfSpare, resume, resumeAll } from "./deferral.ts";
 import { coverClock } from "./freshness.ts";
 import { commitTermOf } from "./heard-commit.ts";
 import { type AppendReply, MessageKind } from "./message.ts";
@@ -19,22 +18,14 @@ export function flushAppends(s: CoreState): void {
   for (const peer of s.peers) {
     if (peer.state === ProgressState.probe) {
       probe(s, peer);
-    } else if (peer.state === ProgressState.replicate && (!peer.isDeferred || peer.isCatchUpDue)) {
+    } else if (peer.state === ProgressState.replicate) {
       replicate(s, peer);
-      if (peer.nextIndex <= s.log.lastIndex) {
-        // The rest leaves when answers make room, or the log has been read.
-        resume(s, peer);
-      }
     }
-    peer.isCatchUpDue = false;
   }
 }
 
 export function onAppendReply(s: CoreState, peer: Peer, reply: AppendReply): void {
   peer.isCommitAwaited = reply.isCommitAwaited === true;
-  if (peer.isCommitAwaited) {
-    resume(s, peer);
-  }
   if (reply.accepted) {
     onAccepted(s, peer, reply.index);
   } else {
@@ -66,11 +57,6 @@ function onAccepted(s: CoreState, peer: Peer, index: number): void {
   }
   s.isAppendWanted = true;
   if (hasAdvanced) {
-    if (index > s.commitIndex) {
-      resume(s, peer);
-    } else if (s.mayDefer) {
-      deferIfSpare(s, peer);
-    }
     advanceCommit(s);
     if (s.transferTo === peer.id) {
       advanceTransfer(s);
@@ -103,7 +89,6 @@ function onRefused(s: CoreState, peer: Peer, reply: AppendReply): void {
     // was fed at full rate: refusals of all it was sent may follow, and a probe ignores those.
     peer.becomeReplicate(next);
   }
-  resumeAll(s);
   s.isAppendWanted = true;
 }
 

@@ -67,7 +67,7 @@ export function hearSigns(s: CoreState, signs: readonly NodeSigns[]): void {
     if (s.role === Role.leader) {
       hearFollower(s, sign);
     } else if (s.leaderId === sign.id) {
-      hearLeader(s, sign.heardMs, sign.coveredMs);
+      hearLeader(s, sign);
     }
   }
   if (s.role === Role.leader) {
@@ -84,8 +84,7 @@ function hearFollower(s: CoreState, { id, heardMs, ackedSentAtMs }: NodeSigns): 
   }
 }
 
-/** Follower: the times are as those of `NodeSigns`. */
-export function hearLeader(s: CoreState, heardMs: number, coveredMs: number): void {
+function hearLeader(s: CoreState, { heardMs, coveredMs }: NodeSigns): void {
   if (heardMs > s.heardLeaderMs) {
     s.heardLeaderMs = heardMs;
     s.isStallExcused = false;

@@ -2,8 +2,6 @@ import type { EntryBatch } from "../entry/entry-batch.ts";
 import { advanceCommit } from "./commit.ts";
 import { onConfigRequest } from "./config-change.ts";
 import type { CoreState } from "./core-state.ts";
-import { onCruised } from "./cruise.ts";
-import { resumeAll } from "./deferral.ts";
 import {
   onCampaign,
   onHardStateDurable,
@@ -51,7 +49,7 @@ export function step(s: CoreState, input: Input): void {
       receive(s, input.message);
       break;
     case InputKind.propose:
-      onPropose(s, input.batch, input.mayDefer === true);
+      onPropose(s, input.batch);
       break;
     case InputKind.read:
       onRead(s, input.token, input.mayAskLeader === true);
@@ -92,7 +90,7 @@ export function step(s: CoreState, input: Input): void {
       s.log.trimOld(doneIndex(s), s.nowMs);
       break;
     case InputKind.cruised:
-      onCruised(s, input.report);
+      invariant(input.report.batches.length === 0, "every entry is appended by the core");
       break;
     case InputKind.headDropped:
       headDropped(s, input.firstIndex);
@@ -234,6 +232,5 @@ function unreachable(s: CoreState, id: NodeId): void {
   const peer = s.peer(id);
   if (peer !== null && s.role === Role.leader) {
     onUnreachable(peer);
-    resumeAll(s);
   }
 }

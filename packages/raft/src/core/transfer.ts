@@ -1,6 +1,5 @@
 import type { AdminRefusal } from "./config-request.ts";
 import type { CoreState } from "./core-state.ts";
-import { resumeAll } from "./deferral.ts";
 import { MessageKind, type NodeId } from "./message.ts";
 import { Role } from "./output.ts";
 import type { Peer } from "./progress.ts";
@@ -34,7 +33,6 @@ export function beginTransfer(s: CoreState, wanted: NodeId): AdminRefusal | null
   s.isTimeoutNowSent = false;
   s.transferDeadlineMs = s.nowMs + s.options.electionTimeoutMinMs;
   s.isAppendWanted = true;
-  resumeAll(s);
   advanceTransfer(s);
   return null;
 }

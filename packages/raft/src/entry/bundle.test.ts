@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "vitest";
-import { BundleBuilder } from "../node/cruise/bundle-builder.ts";
 import { BatchBuilder } from "./batch-builder.ts";
-import { continuing, isBundle, ItemCursor, type ItemOwner, MAX_BUNDLE_BYTES } from "./bundle.ts";
+import { continuing, ItemCursor } from "./bundle.ts";
 import type { EntryBatch } from "./entry-batch.ts";
 import { EntryType } from "./record.ts";
 
@@ -20,73 +19,42 @@ function batchOf(
   return builder.seal(firstIndex, term, 1000, prevChain)[0] as EntryBatch;
 }
 
-function ownerOf(groupId: number, lastChain: number): ItemOwner {
-  return { groupId, incarnation: 2 ** 40, commitIndex: 4, lastChain };
+/** An item as a21dfb20 wrote it: group 9, incarnation 2 ** 40, commit index 4. */
+function itemOf(...batches: EntryBatch[]): Buffer {
+  const records = Buffer.concat(batches.map(({ bytes }) => bytes));
+  const head = Buffer.from("00000009000000000000000000000100000000000000000000000004", "hex");
+  head.writeUInt32BE(records.length, 4);
+  head.writeUInt32BE(batches[0]?.prevChain ?? 0, 8);
+  return Buffer.concat([head, records]);
 }
 
-function bundlesOf(...items: (readonly [ItemOwner, EntryBatch])[]): Buffer[] {
-  const builder = new BundleBuilder();
-  for (const [owner, { bytes, lastIndex }] of items) {
-    bytes.copy(builder.buf, builder.reserve(owner, bytes.length, lastIndex));
-  }
-  return builder.take().map(({ memory, end }) => memory.buf.subarray(0, end));
+function isWhole(bundle: Buffer, end = bundle.length): boolean {
+  const items = new ItemCursor(bundle, 0, end);
+  return items.next() && items.isAtEnd;
 }
 
-function itemsOf(bundle: Buffer): (readonly [number, EntryBatch])[] {
-  const items: (readonly [number, EntryBatch])[] = [];
-  for (const item = new ItemCursor(bundle, 0, bundle.length); item.next();) {
-    items.push([item.groupId, item.batch()]);
-  }
-  return items;
-}
-
-describe("a bundle", () => {
-  test("has the bytes that data directories and other nodes know", () => {
-    const batch = batchOf(5, 1, 0xaabb_ccdd);
-    const [bundle] = bundlesOf([ownerOf(9, batch.prevChain), batch]);
-    const head = "00000009 00000030 aabbccdd 0000010000000000 0000000000000004";
-    assert.equal(bundle?.toString("hex"), head.replaceAll(" ", "") + batch.bytes.toString("hex"));
+describe("a bundle of a21dfb20", () => {
+  test("is read item by item", () => {
+    const batches = [batchOf(5, 2, 0xaabb_ccdd), batchOf(8, 1, 22)];
+    const bundle = Buffer.concat(batches.map((batch) => itemOf(batch)));
+    const item = new ItemCursor(bundle, 0, bundle.length);
+    for (const batch of batches) {
+      assert.ok(item.next());
+      assert.deepEqual([item.groupId, item.incarnation, item.commitIndex], [9, 2 ** 40, 4]);
+      assert.deepEqual(item.batch(), batch);
+    }
+    assert.deepEqual([item.next(), item.isAtEnd], [false, true]);
   });
 
-  test("has one item for the records of an owner that follow each other", () => {
-    const [one, other] = [ownerOf(1, 11), ownerOf(2, 22)];
-    const both = batchOf(5, 2, 11);
-    const first = batchOf(5, 1, 11);
-    const between = batchOf(8, 1, 22);
-    const [bundle] = bundlesOf([one, first], [one, batchOf(6, 1, first.chain)], [other, between]);
-    assert.deepEqual(itemsOf(bundle as Buffer), [
-      [1, both],
-      [2, between],
-    ]);
-  });
-
-  test("that is full is followed by another one", () => {
-    const items = Array.from(
-      { length: 30 },
-      (_, i) => [ownerOf(i, 0), batchOf(5, 100, 0)] as const,
-    );
-    const bundles = bundlesOf(...items);
-    assert.ok(bundles.length > 1 && bundles.every(({ length }) => length <= MAX_BUNDLE_BYTES));
-    assert.deepEqual(
-      bundles.flatMap(itemsOf),
-      items.map(([{ groupId }, batch]) => [groupId, batch]),
-    );
-  });
-
-  test("is none when it is cut short, has a gap, two terms or an entry of the group itself", () => {
-    const owner = ownerOf(1, 0);
+  test("is rejected if it is truncated, or has a gap, two terms or a configuration entry", () => {
     const first = batchOf(5, 1, 0);
-    const isOne = (...batches: EntryBatch[]): boolean => {
-      const [bundle] = bundlesOf(...batches.map((batch) => [owner, batch] as const)) as [Buffer];
-      return isBundle(bundle, 0, bundle.length);
-    };
-    assert.equal(isOne(first, batchOf(6, 1, first.chain)), true);
-    assert.equal(isOne(first, batchOf(7, 1, first.chain)), false);
-    assert.equal(isOne(first, batchOf(6, 1, first.chain, 4)), false);
-    assert.equal(isOne(batchOf(5, 1, 0, 3, EntryType.config)), false);
-    const [bundle] = bundlesOf([owner, batchOf(5, 2, 0)]) as [Buffer];
+    assert.equal(isWhole(itemOf(first, batchOf(6, 1, first.chain))), true);
+    assert.equal(isWhole(itemOf(first, batchOf(7, 1, first.chain))), false);
+    assert.equal(isWhole(itemOf(first, batchOf(6, 1, first.chain, 4))), false);
+    assert.equal(isWhole(itemOf(batchOf(5, 1, 0, 3, EntryType.config))), false);
+    const bundle = itemOf(batchOf(5, 2, 0));
     for (let end = 1; end < bundle.length; end++) {
-      assert.equal(isBundle(bundle, 0, end), false);
+      assert.equal(isWhole(bundle, end), false);
     }
   });
 });

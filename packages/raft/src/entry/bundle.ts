@@ -1,5 +1,4 @@
-// Hot path: per bundled entry. Bench: dt bench groups. No closures, no promises.
-import { readUint64, writeUint64 } from "@dt/codec";
+import { readUint64 } from "@dt/codec";
 import { cutBatch, type EntryBatch, sliceBatch } from "./entry-batch.ts";
 import {
   EntryType,
@@ -12,8 +11,8 @@ import {
 } from "./record.ts";
 
 /**
- * A bundle holds new entries of many groups, the same bytes on the wire and on disk. It is items back to back, each with
- * consecutive writes of one group and one term: normal and session entries. Whoever sends or stores it adds a checksum. All integers big-endian.
+ * Release a21dfb20 stored new entries of many groups in bundles, and a log must still read them after an upgrade. A bundle is a
+ * sequence of items. Each item has consecutive normal or session entries of one group and one term. Integers are big-endian.
  *
  * ```
  *  0  4  group id
@@ -24,31 +23,7 @@ import {
  * 28  .. records        see record.ts
  * ```
  */
-export const ITEM_HEAD_BYTES = 28;
-export const MAX_BUNDLE_BYTES: number = 60 << 10;
-
-/** What the head of an item says. */
-export interface ItemOwner {
-  readonly groupId: number;
-  readonly incarnation: number;
-  readonly commitIndex: number;
-  /** Of the entry before the item. */
-  readonly lastChain: number;
-}
-
-/** Begins an item without records. */
-export function writeItemHead(into: Buffer, at: number, owner: ItemOwner): void {
-  into.writeUInt32BE(owner.groupId, at);
-  into.writeUInt32BE(0, at + 4);
-  into.writeUInt32BE(owner.lastChain, at + 8);
-  writeUint64(into, at + 12, owner.incarnation);
-  writeUint64(into, at + 20, owner.commitIndex);
-}
-
-/** The records of the item at `at` reach up to `end`. */
-export function endItem(into: Buffer, at: number, end: number): void {
-  into.writeUInt32BE(end - at - ITEM_HEAD_BYTES, at + 4);
-}
+const ITEM_HEAD_BYTES = 28;
 
 /** Walks the items of a bundle. The fields describe the item that `next` stopped at; `[start, end)` of `buf` are its records. */
 export class ItemCursor {
@@ -130,15 +105,6 @@ export class ItemCursor {
     }
     return false;
   }
-}
-
-/** Whether `[start, end)` is whole items, and no more than a bundle holds. */
-export function isBundle(buf: Buffer, start: number, end: number): boolean {
-  const items = new ItemCursor(buf, start, end);
-  while (items.next()) {
-    // To the end.
-  }
-  return items.isAtEnd && end - start <= MAX_BUNDLE_BYTES;
 }
 
 /** Of bundled batches, oldest first: what continues a log that ends with this entry. */

@@ -47,7 +47,7 @@ export interface RaftLog {
    */
   readonly keepsNoBatches?: boolean;
 
-  /** Shared with the other logs of the node. Without it the group never cruises, see GUIDE.md. */
+  /** @deprecated Ignored: every entry goes through `write`. */
   readonly bundles?: BundleLog | undefined;
 
   open(): Promise<LogState>;

@@ -1,5 +1,5 @@
 import { EntryType, recordLength, storedBytes } from "../entry/record.ts";
-import type { BatchBounds, EntryBatch } from "../entry/entry-batch.ts";
+import type { EntryBatch } from "../entry/entry-batch.ts";
 import type { RaftCore } from "../core/raft-core.ts";
 import type { RaftLog } from "../log/raft-log.ts";
 import { EntryCursor } from "./entry-cursor.ts";
@@ -140,21 +140,6 @@ export class ApplyStage<R> {
     return hasMore;
   }
 
-  /** Applies committed records that the core does not know of, and all before them. False when that cannot be done now. */
-  applyAhead(buf: Buffer, start: number, end: number, batch: BatchBounds): boolean {
-    if (this.#failed || this.#isFetching) {
-      return false;
-    }
-    const nextIndex = this.#appliedIndex + 1;
-    if (batch.firstIndex !== nextIndex) {
-      const before = this.#core.tailBatches(nextIndex, batch.firstIndex - 1, Infinity);
-      if (before?.at(-1)?.lastIndex !== batch.firstIndex - 1 || !this.#applyAll(before)) {
-        return false;
-      }
-    }
-    return this.#apply(buf, start, end, batch);
-  }
-
   /** What was read from the log for now; null for none. */
   #takeFetched(): readonly EntryBatch[] | null {
     const fetched = this.#fetched;
@@ -184,17 +169,17 @@ export class ApplyStage<R> {
 
   #applyAll(batches: readonly EntryBatch[]): boolean {
     for (const batch of batches) {
-      if (!this.#apply(batch.bytes, 0, batch.bytes.length, batch)) {
+      if (!this.#apply(batch)) {
         return false;
       }
     }
     return true;
   }
 
-  #apply(buf: Buffer, start: number, end: number, batch: BatchBounds): boolean {
+  #apply(batch: EntryBatch): boolean {
     const cursor = this.#cursor;
     const results: R[] = [];
-    cursor.resetTo(buf, start, end, batch);
+    cursor.reset(batch);
     try {
       this.#stateMachine.applyBatch(cursor, results);
       while (cursor.isHeld && results.length === cursor.count) {
@@ -219,34 +204,33 @@ export class ApplyStage<R> {
     this.#appliedIndex = batch.lastIndex;
     this.appliedTerm = batch.term;
     this.appliedChain = batch.chain;
-    this.appliedBytes += end - start;
+    this.appliedBytes += batch.bytes.length;
     const entries = batch.lastIndex - batch.firstIndex + 1;
     this.appliedEntries += entries;
-    this.#entryBytes = Math.trunc((end - start) / entries);
+    this.#entryBytes = Math.trunc(batch.bytes.length / entries);
     if (cursor.count > 0) {
       this.timestampMs = cursor.timestampMs;
     }
     if (cursor.sessionCount > 0) {
-      this.#sessions?.settle(buf.subarray(start, end), batch, results, this.#proposals);
+      this.#sessions?.settle(batch, results, this.#proposals);
     } else if (this.#proposals.count > 0) {
-      this.#answer(buf, start, batch, results);
+      this.#answer(batch, cursor.denseFirstIndex, results);
     }
     return true;
   }
 
-  #answer(buf: Buffer, start: number, batch: BatchBounds, results: readonly R[]): void {
-    const { denseFirstIndex } = this.#cursor;
+  #answer(batch: EntryBatch, denseFirstIndex: number, results: readonly R[]): void {
     let index = denseFirstIndex;
-    let at = start;
+    let at = 0;
     let recordIndex = batch.firstIndex;
     for (const result of results) {
       if (denseFirstIndex === 0) {
         // No-ops or configurations stand between the entries: find this one's index in the bytes.
-        while (buf[at + 8] !== EntryType.normal) {
-          at += storedBytes(recordLength(buf, at));
+        while (batch.bytes[at + 8] !== EntryType.normal) {
+          at += storedBytes(recordLength(batch.bytes, at));
           recordIndex++;
         }
-        at += storedBytes(recordLength(buf, at));
+        at += storedBytes(recordLength(batch.bytes, at));
         index = recordIndex++;
       }
       this.#proposals.answer(index, batch.term, result);

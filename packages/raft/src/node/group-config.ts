@@ -8,8 +8,6 @@ import type { SnapshotStore } from "../log/snapshot-store.ts";
 import type { WitnessStore } from "../log/witness-store.ts";
 import type { GroupHooks } from "./group-hooks.ts";
 import type { GroupMeter } from "./group-meter.ts";
-import type { Crowd } from "./crowd.ts";
-import type { CruisingGroups } from "./cruise/cruising-groups.ts";
 import type { ResolvedGroupOptions } from "./group-options.ts";
 import type { Logger } from "./logger.ts";
 import type { RaftGroup } from "./raft-group.ts";
@@ -76,14 +74,14 @@ export interface GroupDeps {
   readonly snapshotSlots?: SnapshotSlots;
   /** What all groups of the node share of its memory. Default: a group for itself. */
   readonly memory?: NodeMemory;
-  /** Says when many groups of the node write at once. Default: a group for itself. */
-  readonly crowd?: Crowd;
   /** What all groups of the node get their ticks from. Default: a group for itself. */
   readonly ticker?: Ticker;
   /** Where the groups of the node sleep that have nothing to do. Default: they stay awake. */
   readonly sleeping?: SleepingGroups;
-  /** What the groups of the node share when they cruise. Default: they never do. */
-  readonly cruising?: CruisingGroups | undefined;
+  /** @deprecated Ignored. */
+  readonly crowd?: unknown;
+  /** @deprecated Ignored. */
+  readonly cruising?: unknown;
   /** Aborted when the server closes: ends a repair of the log that is under way, and closes a log that is too damaged. */
   readonly closing?: AbortSignal;
   /** Called before a damaged log is repaired: the others must be able to ask this node meanwhile. */

@@ -1,7 +1,6 @@
 // Hot path with a meter: per turn. Bench: apps/bench raft. No closures, no promises.
 import type { RaftCore } from "../core/raft-core.ts";
 import { Role } from "../core/output.ts";
-import type { BatchBounds } from "../entry/entry-batch.ts";
 import type { RaftError } from "../errors.ts";
 import type { ApplyStage } from "./apply-stage.ts";
 
@@ -67,30 +66,6 @@ export class TurnTimes {
       this.#meter.applied(this.#groupId, this.#nowMs() - startedMs);
     }
     return hasMore;
-  }
-
-  /** As `applies.applyAhead`. */
-  applyAhead(
-    applies: Pick<ApplyStage<never>, "applyAhead">,
-    buf: Buffer,
-    start: number,
-    end: number,
-    batch: BatchBounds,
-  ): boolean {
-    const startedMs = this.#nowMs();
-    const isApplied = applies.applyAhead(buf, start, end, batch);
-    this.#meter.applied(this.#groupId, this.#nowMs() - startedMs);
-    return isApplied;
-  }
-
-  /** Entries of a cruise are committed. */
-  committed(durationMs: number): void {
-    this.#meter.committed(this.#groupId, durationMs);
-  }
-
-  /** The core has got the entries of a cruise: no turn has appended them. */
-  passOver(): void {
-    this.#lastIndex = this.#core.lastIndex;
   }
 
   /** At the end of each turn, with the time at which it began. */

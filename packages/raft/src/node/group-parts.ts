@@ -8,7 +8,6 @@ import type { RaftLog } from "../log/raft-log.ts";
 import { AdminDesk } from "./admin-desk.ts";
 import { ApplyStage } from "./apply-stage.ts";
 import { Arrivals } from "./arrivals.ts";
-import { Crowd } from "./crowd.ts";
 import { DiskHandover } from "./disk-handover.ts";
 import { GroupAdmin } from "./group-admin.ts";
 import type { GroupConfig, GroupDeps } from "./group-config.ts";
@@ -57,10 +56,6 @@ export interface GroupParts<R> {
   readonly core: RaftCore;
   readonly standing: GroupStanding;
   readonly signal: TurnSignal;
-  /** Of the node. */
-  readonly crowd: Crowd;
-  /** In a crowd, followers may fall behind for a moment: the program does not listen to what they apply. */
-  readonly mayLag: boolean;
   readonly arrivals: Arrivals;
   readonly proposals: ProposalStage<R>;
   readonly reads: ReadStage;
@@ -101,7 +96,7 @@ export function makeGroupParts<R>(
   events: GroupPartsEvents,
 ): GroupParts<R> {
   const { groupId, log, options, stateMachine } = config;
-  const { clock, logger, transport, drawSecret, crowd = new Crowd() } = deps;
+  const { clock, logger, transport, drawSecret } = deps;
   const standing = new GroupStanding(core, () => clock.nowMs());
   const signal = new TurnSignal(fibers);
   const arrivals = new Arrivals();
@@ -137,7 +132,6 @@ export function makeGroupParts<R>(
       onFailed: onLogFailed,
     },
     clock,
-    crowd,
   );
   const disk = new DiskHandover({
     groupId,
@@ -166,7 +160,6 @@ export function makeGroupParts<R>(
     sessions,
     groupId,
   );
-  const mayLag = config.onApplied === undefined;
   const proposals = new ProposalStage<R>({
     groupId,
     core,
@@ -177,8 +170,6 @@ export function makeGroupParts<R>(
     sessions,
     standing,
     signal,
-    crowd,
-    mayLag,
     drawSecret,
   });
   const reads = new ReadStage({ core, clock, applies, standing, signal, options, waiters });
@@ -215,8 +206,6 @@ export function makeGroupParts<R>(
     core,
     standing,
     signal,
-    crowd,
-    mayLag,
     applies,
     arrivals,
     proposals,

@@ -2,7 +2,6 @@ import { type Input, InputKind } from "../core/input.ts";
 import { FIRST_INCARNATION, type HeardCommit } from "../core/log-state.ts";
 import { Role } from "../core/output.ts";
 import type { RaftCore } from "../core/raft-core.ts";
-import type { GroupCruise } from "./cruise/group-cruise.ts";
 import type { GroupConfig, GroupDeps } from "./group-config.ts";
 import type { GroupParts } from "./group-parts.ts";
 import type { LiveOptions } from "./live-options.ts";
@@ -22,8 +21,6 @@ export class GroupTicks<R> implements Sleeper, Ticking {
   readonly options: GroupConfig<R>["options"];
   /** Where the group sleeps meanwhile. */
   readonly sleep: GroupSleep;
-  /** Takes the ticks while the group cruises; null for one that cannot. */
-  cruise: Pick<GroupCruise<R>, "isOn" | "isTimed" | "onTick"> | null = null;
   readonly #deps: GroupDeps;
   readonly #parts: GroupParts<R>;
   readonly #live: LiveOptions;
@@ -85,8 +82,7 @@ export class GroupTicks<R> implements Sleeper, Ticking {
       return 0;
     }
     try {
-      const untilMs =
-        this.cruise?.isOn === true ? this.cruise.onTick(nowMs) : this.#tick(nowMs, wallMs);
+      const untilMs = this.#tick(nowMs, wallMs);
       this.#isResting = untilMs > 0;
       return untilMs;
     } catch (cause) {
@@ -113,8 +109,7 @@ export class GroupTicks<R> implements Sleeper, Ticking {
     const isWaitedFor = desk.isBusy || proposals.count > 0 || reads.queue.count > 0;
     // Nobody would hear when a follower has space again.
     const isWorking = writes.isFull || disk.isFollowerLow || snapshots?.isBusy === true;
-    const isBusy = isWorking || this.core.hasOutput || this.cruise?.isOn === true;
-    return !isWaitedFor && !isBusy && this.#live.isSettled;
+    return !isWaitedFor && !isWorking && this.#live.isSettled && !this.core.hasOutput;
   }
 
   onAwake(): void {
@@ -129,29 +124,13 @@ export class GroupTicks<R> implements Sleeper, Ticking {
     this.#shareMemory();
   }
 
-  /** For a group that gets no ticks. */
-  lookIfDue(nowMs: number): void {
-    const { standing, writes } = this.#parts;
-    const hasWritten = writes.totalBytes - this.#lookedBytes >= LOOK_BYTES;
-    if (standing.stopped === null && (hasWritten || nowMs >= this.#nextLookMs)) {
-      this.#look(nowMs, nowMs + LOOK_MS);
-    }
-  }
-
-  #look(nowMs: number, nextLookMs: number): void {
-    this.#live.onTick(nowMs);
-    this.onLook();
-    this.#nextLookMs = nextLookMs;
-    this.#lookedBytes = this.#parts.writes.totalBytes;
-  }
-
   /**
    * Most ticks change nothing, and a node may have thousands of groups that are awake: only what comes of one gets a turn. What
    * has arrived is heard before time is held against its sender. Returns as `onTick`.
    */
   #tick(nowMs: number, wallMs: number): number {
     const { onInput, signal, standing, writes } = this.#parts;
-    const isTimed = this.isTimed() || this.cruise?.isTimed === true;
+    const isTimed = this.#isTimed();
     const hasWritten = writes.totalBytes - this.#lookedBytes >= LOOK_BYTES;
     const isLookDue = isTimed || hasWritten || nowMs >= this.#nextLookMs;
     const needsTurn = signal.isGiven || isTimed || (isLookDue && !this.isIdle());
@@ -159,13 +138,16 @@ export class GroupTicks<R> implements Sleeper, Ticking {
       onInput(TICK);
     } else {
       this.core.step(TICK, nowMs, wallMs);
-      if (this.core.hasOutput || this.core.appliedIndex < this.core.commitIndex) {
+      if (this.core.hasOutput) {
         signal.give();
       }
     }
     if (isLookDue) {
+      this.#live.onTick(nowMs);
+      this.onLook();
       // What was waited for may have come by the next tick.
-      this.#look(nowMs, isTimed ? 0 : nowMs + LOOK_MS);
+      this.#nextLookMs = isTimed ? 0 : nowMs + LOOK_MS;
+      this.#lookedBytes = writes.totalBytes;
     }
     if (!signal.isGiven) {
       this.sleep.onTick(nowMs);
@@ -188,7 +170,7 @@ export class GroupTicks<R> implements Sleeper, Ticking {
   }
 
   /** Somebody waits for a time to come; writes only wait for the other members. */
-  isTimed(): boolean {
+  #isTimed(): boolean {
     const { desk, disk, proposals, reads, snapshots, writes } = this.#parts;
     const isHandingOver = proposals.isHeld || this.core.transferTo !== 0;
     const isWaitedFor = desk.isBusy || reads.queue.count > 0 || isHandingOver;

@@ -123,26 +123,3 @@ describe("proposal queue", () => {
     assert.equal(queue.take(2, 1), next);
   });
 });
-
-test("writes that come with their index keep their order among the others, however many there are", () => {
-  for (const count of [1, 2, 8, 9, 20]) {
-    const queue = new ProposalQueue<string>(1 << 20);
-    const sealed = Array.from({ length: count }, (_, i) => {
-      const waiter = new Waiter();
-      queue.addSealed(waiter, 48, 5 + i, 1);
-      return waiter;
-    });
-    const refused = add(queue, 7);
-    queue.failPending(PENDING);
-    const later = add(queue, 7);
-    queue.seal(5 + count, 1, 0, 0);
-    const all = [...sealed, ...later];
-    all.forEach((_, i) => queue.answer(5 + i, 1, "r"));
-    assert.deepEqual(
-      all.map(({ outcome }) => outcome),
-      all.map((_, i) => `r@${5 + i}`),
-    );
-    assert.ok(refused.every(({ outcome }) => outcome === PENDING.code));
-    assert.deepEqual([queue.count, queue.byteLength], [0, 0]);
-  }
-});

@@ -3,15 +3,11 @@ import type { EntryBatch } from "../entry/entry-batch.ts";
 import { BatchBuilder } from "../entry/batch-builder.ts";
 import { EntryType, recordBytes } from "../entry/record.ts";
 import type { RaftError } from "../errors.ts";
-import { Parking } from "./parking.ts";
 import type { Proposal } from "./state-machine.ts";
 import { WaiterGuard } from "./waiter-guard.ts";
 
 /** A power of two. */
 const INITIAL_RING = 8;
-/** For the first sealed write of each queue. */
-const PARKING = new Parking<Proposal<unknown>>();
-const NO_PLACE = -1;
 
 /**
  * The writes of a leader that wait: first for an index (pending), then for their entry to be applied
@@ -25,9 +21,6 @@ export class ProposalQueue<R> {
   /** Bytes of the entry at the same place of the ring. */
   #sizes: number[] = zeros(INITIAL_RING);
   #head = 0;
-  /** Where a sealed write is parked that stands before the ring, and its bytes: a group with one write at a time never looks into the ring. */
-  #first = NO_PLACE;
-  #firstBytes = 0;
   #count = 0;
   /** Index of the entry that the ring's head waits for; means nothing while none is sealed. */
   #headIndex = 0;
@@ -66,11 +59,6 @@ export class ProposalQueue<R> {
     return this.#bytes - this.#builder.byteLength;
   }
 
-  /** Bytes of the entries that have no index yet. */
-  get pendingBytes(): number {
-    return this.#builder.byteLength;
-  }
-
   /** Writes that have no index yet. */
   get pendingCount(): number {
     return this.#count - this.#sealed;
@@ -94,37 +82,11 @@ export class ProposalQueue<R> {
     if (this.#onlyTerm === 0) {
       this.#onlyTerm = proposal.onlyInTerm ?? 0;
     }
-    this.#push(proposal, recordBytes(end - start));
-  }
-
-  /** Takes a write whose entry has its index already, and is the next one; none is pending. */
-  addSealed(proposal: Proposal<R>, bytes: number, index: number, term: number): void {
-    if (this.#sealed === 0) {
-      this.#headIndex = index;
-    }
-    this.#sealed++;
-    this.#term = term;
-    this.#nextIndex = index + 1;
-    if (this.#count > 0) {
-      this.#push(proposal, bytes);
-      return;
-    }
-    this.#first = PARKING.park(proposal);
-    this.#firstBytes = bytes;
-    this.#count = 1;
-    this.#bytes += bytes;
-  }
-
-  /** Where in the ring the write stands that has so many before it. */
-  #placeOf(before: number): number {
-    return (this.#head + before - (this.#first === NO_PLACE ? 0 : 1)) & (this.#ring.length - 1);
-  }
-
-  #push(proposal: Proposal<R>, bytes: number): void {
     if (this.#count === this.#ring.length) {
       this.#grow();
     }
-    const tail = this.#placeOf(this.#count);
+    const bytes = recordBytes(end - start);
+    const tail = (this.#head + this.#count) & (this.#ring.length - 1);
     this.#ring[tail] = proposal;
     this.#sizes[tail] = bytes;
     this.#count++;
@@ -156,7 +118,7 @@ export class ProposalQueue<R> {
     this.#sealed--;
     this.#headIndex++;
     const proposal = this.#shift();
-    if (this.#sealed > 0 && this.#jumps[0]?.number === this.#headNumber) {
+    if (this.#jumps.length > 0 && this.#jumps[0]?.number === this.#headNumber) {
       this.#headIndex = this.#jumps.shift()?.index ?? 0;
     }
     return proposal;
@@ -184,7 +146,7 @@ export class ProposalQueue<R> {
   failPending(error: RaftError): void {
     const pending: (Proposal<R> | null)[] = [];
     for (let i = this.#sealed; i < this.#count; i++) {
-      const at = this.#placeOf(i);
+      const at = (this.#head + i) & (this.#ring.length - 1);
       pending.push(this.#ring[at] ?? null);
       this.#ring[at] = null;
     }
@@ -217,19 +179,13 @@ export class ProposalQueue<R> {
   }
 
   #shift(): Proposal<R> | null {
-    const first = this.#first;
-    this.#headNumber++;
-    this.#count--;
-    if (first !== NO_PLACE) {
-      this.#first = NO_PLACE;
-      this.#bytes -= this.#firstBytes;
-      return PARKING.take(first);
-    }
     const head = this.#head;
     const proposal = this.#ring[head] ?? null;
     this.#ring[head] = null;
     this.#bytes -= this.#sizes[head] ?? 0;
     this.#head = (head + 1) & (this.#ring.length - 1);
+    this.#headNumber++;
+    this.#count--;
     return proposal;
   }
 

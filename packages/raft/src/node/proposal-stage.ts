@@ -14,7 +14,6 @@ import {
 import type { SessionCallId } from "../entry/session-prefix.ts";
 import { RaftError } from "../errors.ts";
 import type { ApplyStage } from "./apply-stage.ts";
-import type { Crowd } from "./crowd.ts";
 import { type DiskHandover, DiskVerdict } from "./disk-handover.ts";
 import type { ResolvedGroupOptions } from "./group-options.ts";
 import type { GroupStanding } from "./group-standing.ts";
@@ -35,36 +34,11 @@ export interface ProposalParts<R> {
   readonly sessions: SessionStage<R> | null;
   readonly standing: GroupStanding;
   readonly signal: TurnSignal;
-  readonly crowd: Crowd;
-  /** In a crowd, followers may fall behind for a moment. */
-  readonly mayLag: boolean;
   readonly drawSecret: () => bigint;
-}
-
-/** Says whether the writes of a turn wait for a cruise, see `GroupCruise`. */
-export interface CruiseGate {
-  keepsWrites(nowMs: number): boolean;
-}
-
-/** Gives writes their indexes at once, without a turn. */
-export interface WriteTaker {
-  /** True for a write that the group has no reason to refuse; false when it has to look. */
-  admits(bizType: number, payloadBytes: number): boolean;
-  /** As `ProposalQueue.add`. False when it takes neither this one nor later ones. */
-  add(
-    bizType: number,
-    payload: Buffer,
-    start: number,
-    end: number,
-    proposal: Proposal<unknown>,
-    type: EntryType,
-  ): boolean;
 }
 
 /** Takes the writes of a group or refuses them, and gives them to the core once a turn. */
 export class ProposalStage<R> {
-  /** Gets the writes while the group cruises. */
-  cruise: WriteTaker | null = null;
   readonly #parts: ProposalParts<R>;
   readonly #queue: ProposalQueue<R>;
   /** A call of a session was ever handed in: proposals may be of one. */
@@ -78,10 +52,6 @@ export class ProposalStage<R> {
   constructor(parts: ProposalParts<R>) {
     this.#parts = parts;
     this.#queue = parts.queue;
-  }
-
-  get queue(): ProposalQueue<R> {
-    return this.#queue;
   }
 
   /** Writes that wait. */
@@ -108,17 +78,19 @@ export class ProposalStage<R> {
     end: number,
     proposal: Proposal<R>,
   ): void {
+    const { kinds, level } = this.#parts.applies;
     const refusal =
       wrongEntry(bizType, payload, start, end) ??
-      this.#refuseWrite(bizType, end - start) ??
-      this.#refuseTerm(proposal.onlyInTerm);
+      this.#refuse(end - start) ??
+      this.#refuseTerm(proposal.onlyInTerm) ??
+      kinds.refuse(bizType, level, 0);
     if (refusal !== null) {
       proposal.fail(refusal);
       return;
     }
     const call = this.#hasCalls ? presentCall(this) : null;
     if (call === null) {
-      this.#add(bizType, payload, start, end, proposal, EntryType.normal);
+      this.#queue.add(bizType, payload, start, end, proposal);
     } else if (call.hasEntry) {
       // It would be taken for a repetition of the first and answered with that one's result, and never be applied.
       proposal.fail(this.#outOfSequence(call.id));
@@ -128,11 +100,12 @@ export class ProposalStage<R> {
       const waiter = new CallProposal(call, proposal);
       this.#addToSession(call.id, bizType, payload.subarray(start, end), waiter);
     }
+    this.#parts.signal.give();
   }
 
   /** As `RaftGroup.openSession`. */
   openSession(owner: bigint, opening: SessionWaiter): void {
-    const { sessions, drawSecret } = this.#parts;
+    const { sessions, drawSecret, signal } = this.#parts;
     const refusal = sessions === null ? this.#noSessions() : this.#refuse(SESSION_OPENING_BYTES);
     if (refusal !== null) {
       opening.fail(refusal);
@@ -144,7 +117,8 @@ export class ProposalStage<R> {
       succeed: (_result, index) => opening.succeed({ session: index, secret }),
       fail: (error) => opening.fail(error),
     };
-    this.#add(0, entry, 0, entry.length, proposal, EntryType.session);
+    this.#queue.add(0, entry, 0, entry.length, proposal, EntryType.session);
+    signal.give();
   }
 
   /** As `RaftGroup.inSession`. */
@@ -169,7 +143,7 @@ export class ProposalStage<R> {
   }
 
   /** Gives what waits to the core, as batches. */
-  step(isLeading: boolean, gate: CruiseGate | null, nowMs: number, wallMs: number): void {
+  step(isLeading: boolean, nowMs: number, wallMs: number): void {
     if (!isLeading && !this.#wasLeading) {
       return;
     }
@@ -189,15 +163,10 @@ export class ProposalStage<R> {
     if (this.#queue.pendingCount === 0 || !isLeading || isHeld) {
       return;
     }
-    if (gate?.keepsWrites(nowMs) === true) {
-      core.feedAll();
-      return;
-    }
     const stampMs = core.stampMs(nowMs, wallMs);
     const batches = this.#queue.seal(core.lastIndex + 1, core.term, stampMs, core.lastChain);
-    const mayDefer = this.#parts.mayLag && this.#parts.crowd.isThere(nowMs);
     for (const batch of batches) {
-      core.step({ kind: InputKind.propose, batch, mayDefer }, nowMs, wallMs);
+      core.step({ kind: InputKind.propose, batch }, nowMs, wallMs);
     }
   }
 
@@ -237,14 +206,6 @@ export class ProposalStage<R> {
     this.#queue.failAll(error, taken);
   }
 
-  #refuseWrite(bizType: number, payloadBytes: number): RaftError | null {
-    if (this.cruise?.admits(bizType, payloadBytes) === true) {
-      return null;
-    }
-    const { kinds, level } = this.#parts.applies;
-    return this.#refuse(payloadBytes) ?? kinds.refuse(bizType, level, 0);
-  }
-
   #refuse(payloadBytes: number): RaftError | null {
     const { core, options, standing } = this.#parts;
     const { maxEntryBytes, maxPendingProposals, maxPendingBytes } = options;
@@ -270,11 +231,10 @@ export class ProposalStage<R> {
   }
 
   #refuseTerm(onlyInTerm: number | undefined): RaftError | null {
-    if (onlyInTerm === undefined) {
-      return null;
-    }
     const { core, standing } = this.#parts;
-    return core.role === Role.leader && core.term === onlyInTerm ? null : standing.notLeader;
+    return onlyInTerm === undefined || (core.role === Role.leader && core.term === onlyInTerm)
+      ? null
+      : standing.notLeader;
   }
 
   /** A disk that takes nothing ends the waits when nobody takes over. */
@@ -328,21 +288,7 @@ export class ProposalStage<R> {
     const entry = Buffer.allocUnsafe(SESSION_PREFIX_BYTES + payload.length);
     writeSessionPrefix(entry, 0, call);
     payload.copy(entry, SESSION_PREFIX_BYTES);
-    this.#add(bizType, entry, 0, entry.length, proposal, EntryType.session);
-  }
-
-  #add(
-    bizType: number,
-    payload: Buffer,
-    start: number,
-    end: number,
-    proposal: Proposal<R>,
-    type: EntryType,
-  ): void {
-    if (this.cruise?.add(bizType, payload, start, end, proposal, type) !== true) {
-      this.#queue.add(bizType, payload, start, end, proposal, type);
-      this.#parts.signal.give();
-    }
+    this.#queue.add(bizType, entry, 0, entry.length, proposal, EntryType.session);
   }
 }
 

@@ -43,8 +43,6 @@ import type { TransportReceiver } from "./transport.ts";
  * turn of the event loop becomes one batch.
  */
 export class RaftGroup<R = unknown> implements TransportReceiver {
-  /** Of the parts; every write needs it. */
-  readonly #proposals: GroupParts<R>["proposals"];
   readonly groupId: number;
   /** Which life of its id the group is. */
   readonly incarnation: number;
@@ -131,7 +129,6 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
       onNoSpace: () => this.#loop.onNoSpace(),
       onHurry: () => this.#ticks.hurry(),
     });
-    this.#proposals = this.#parts.proposals;
     this.#options = options;
     this.#ticks = new GroupTicks(config, deps, this.#parts, options, onError);
     this.#loop = new GroupLoop(config, deps, this.#parts, this.#ticks, onError);
@@ -166,7 +163,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     end: number,
     proposal: Proposal<R>,
   ): void {
-    this.#proposals.propose(bizType, payload, start, end, proposal);
+    this.#parts.proposals.propose(bizType, payload, start, end, proposal);
   }
 
   /**
@@ -211,7 +208,6 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
 
   /** How old what a stale read sees may be. */
   freshness(): Freshness {
-    this.#loop.cruise?.shun();
     return this.#parts.reads.freshness();
   }
 
@@ -221,7 +217,6 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
    * with the log's error.
    */
   entries(firstIndex: number, maxBytes: number): Promise<GroupEntries> {
-    this.#loop.cruise?.endCruise();
     return this.stopped === null
       ? readCommitted(this.#entrySource, firstIndex, maxBytes)
       : Promise.reject(this.stopped);
@@ -229,7 +224,6 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
 
   /** As `entries`, for those who read much and look into the records themselves. */
   batches(firstIndex: number, maxBytes: number): Promise<GroupBatches> {
-    this.#loop.cruise?.endCruise();
     return this.stopped === null
       ? readBatches(this.#entrySource, firstIndex, maxBytes)
       : Promise.reject(this.stopped);
@@ -322,7 +316,6 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   ): void {
     const next = this.#options.resolve(change);
     check(next);
-    this.#loop.cruise?.endCruise();
     this.#options.change(next, this.#deps.clock.nowMs());
     this.#ticks.hurry();
     this.#parts.signal.give();
@@ -336,7 +329,6 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     const { desk, proposals, reads, standing } = this.#parts;
     const { clock } = this.#deps;
     const { groupId } = this;
-    this.#loop.cruise?.endCruise();
     standing.drain(new RaftError({ code: "DT_RAFT_GROUP_STOPPED", groupId, taken: false }));
     const endMs = clock.nowMs() + maxMs;
     const isOver = (): boolean =>
@@ -353,7 +345,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     const { core, applies, hooks, proposals, reads, snapshots, standing, witnesses } = this.#parts;
     const newest = snapshots?.newest ?? null;
     const { leaderlessMs } = standing;
-    const status = describeStatus(
+    return describeStatus(
       this.groupId,
       core,
       applies.appliedIndex,
@@ -365,7 +357,6 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
       newest === null ? null : { index: newest.index, timestampMs: newest.timestampMs },
       { leaderlessMs, witnessFault: leaderlessMs === 0 ? "" : witnesses.faultFor(core) },
     );
-    return this.#loop.cruise?.describe(status) ?? status;
   }
 
   onMessage(message: Message): void {
@@ -373,7 +364,6 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   }
 
   onFetch(request: EntryRequest): Promise<EntryAnswer> {
-    this.#loop.cruise?.endCruise();
     return answerFetch(this.#config.log, this.#parts.core.lastIndex, request);
   }
 
@@ -401,7 +391,6 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     if (this.stopped !== null) {
       return Promise.reject(this.stopped);
     }
-    this.#loop.cruise?.endCruise();
     this.#ticks.hurry();
     this.#parts.signal.give();
     return (
@@ -438,7 +427,6 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
       return;
     }
     standing.stop(error);
-    this.#loop.cruise?.close();
     if (this.#isRegistered) {
       this.#deps.transport.unregister(this.groupId);
     }

@@ -18,8 +18,6 @@ export class TurnSignal implements Runnable {
   readonly #dispatcher: Dispatcher;
   #taker: TurnTaker | null = null;
   #isGiven = true;
-  /** The dispatcher has it. */
-  #isQueued = false;
 
   constructor(group: FiberGroup) {
     this.group = group;
@@ -34,7 +32,7 @@ export class TurnSignal implements Runnable {
   /** Turns begin, the first one without a signal. */
   start(taker: TurnTaker): void {
     this.#taker = taker;
-    TurnSignal.#enqueue(this);
+    this.#dispatcher.enqueue(this);
   }
 
   /** No turn follows any more. */
@@ -51,13 +49,7 @@ export class TurnSignal implements Runnable {
   }
 
   run(): void {
-    this.#isQueued = false;
-    this.takeNow();
-  }
-
-  /** Takes the turn that is due, if one is, without waiting for the dispatcher. */
-  takeNow(): void {
-    if (this.#taker === null || !this.#isGiven) {
+    if (this.#taker === null) {
       return;
     }
     this.#isGiven = false;
@@ -69,9 +61,6 @@ export class TurnSignal implements Runnable {
   }
 
   static #enqueue(this: void, signal: TurnSignal): void {
-    if (!signal.#isQueued) {
-      signal.#isQueued = true;
-      signal.#dispatcher.enqueue(signal);
-    }
+    signal.#dispatcher.enqueue(signal);
   }
 }

@@ -3,7 +3,6 @@ import type { IoId } from "../core/input.ts";
 import type { Write } from "../core/output.ts";
 import { isNoSpace } from "../log/raft-log.ts";
 import type { RaftLog } from "../log/raft-log.ts";
-import { Crowd } from "./crowd.ts";
 import { DiskPace } from "./disk-pace.ts";
 
 export interface WriteListener {
@@ -34,22 +33,13 @@ export class WriteStage {
   #held: Write[] = [];
   readonly #pace = new DiskPace();
   readonly #clock: Pick<Clock, "nowMs">;
-  readonly #crowd: Crowd;
   #bytes = 0;
   /** Bytes of all entries so far. */
   totalBytes = 0;
-  /** Of the write that brings the entries of the last cruise. */
-  bundledSequence = -1;
   #isFull = false;
   #failed = false;
 
-  constructor(
-    log: Pick<RaftLog, "write">,
-    events: WriteStageEvents,
-    clock: Pick<Clock, "nowMs">,
-    crowd: Crowd = new Crowd(),
-  ) {
-    this.#crowd = crowd;
+  constructor(log: Pick<RaftLog, "write">, events: WriteStageEvents, clock: Pick<Clock, "nowMs">) {
     this.#log = log;
     this.#events = events;
     this.#clock = clock;
@@ -77,7 +67,7 @@ export class WriteStage {
     const bytes = bytesOf(write);
     this.#bytes += bytes;
     this.totalBytes += bytes;
-    this.#give(write.io.sequence === this.bundledSequence ? { ...write, isBundled: true } : write);
+    this.#give(write);
   }
 
   #give(write: Write): void {
@@ -85,11 +75,7 @@ export class WriteStage {
       this.#held.push(write);
       return;
     }
-    const nowMs = this.#clock.nowMs();
-    if (this.#pace.underWay === 0) {
-      this.#crowd.enter(nowMs);
-    }
-    this.#pace.started(nowMs);
+    this.#pace.started(this.#clock.nowMs());
     const bytes = bytesOf(write);
     this.#log.write(write, (error) => this.#onDone(write, bytes, error));
   }
@@ -108,13 +94,10 @@ export class WriteStage {
   }
 
   #onDone(write: Write, bytes: number, error: Error | null): void {
-    this.#pace.ended(this.#clock.nowMs());
-    if (this.#pace.underWay === 0) {
-      this.#crowd.leave();
-    }
     if (this.#failed) {
       return;
     }
+    this.#pace.ended(this.#clock.nowMs());
     if (error === null) {
       this.#bytes -= bytes;
       if (this.#isFull && this.#refused.length === 0) {

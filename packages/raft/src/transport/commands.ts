@@ -7,9 +7,6 @@ const FIRST_MESSAGE_COMMAND = 16;
 export const MEMBER_ADDRESS_COMMAND = 16;
 /** A heartbeat of no group: that of a node, for its groups that sleep. One-way; see beat-codec.ts. */
 export const BEAT_COMMAND = 23;
-/** An append of no group, and its reply: they stand for those of many. One-way; see bundle-codec.ts. */
-export const BUNDLE_COMMAND: number = messageCommand(MessageKind.append);
-export const BUNDLE_REPLY_COMMAND: number = messageCommand(MessageKind.appendReply);
 export const STATUS_COMMAND = 30;
 /** What administrators ask of a group. */
 export const ADMIN_COMMAND = 31;

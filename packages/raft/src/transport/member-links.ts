@@ -295,10 +295,7 @@ export class MemberLinks {
     const link: MemberLink = { member, client, urgent, sinceMs, features: 0, level: 0, isGuest };
     /** Whichever of both connects first: what goes there has to be as the node reads it. */
     const meet = (connection: Connection): void => {
-      link.features = featuresOf(
-        connection.peer.capabilities,
-        connection.peer.limits.maxFrameBytes,
-      );
+      link.features = featuresOf(connection.peer.capabilities);
       link.level = levelOf(connection.peer.capabilities);
       this.#hearRefusals(peer, connection);
     };

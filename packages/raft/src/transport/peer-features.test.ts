@@ -17,7 +17,6 @@ test("the first release announces nothing, and nonsense counts as nothing", () =
   }
 });
 
-test("a member whose frames are smaller than a bundle gets none", () => {
-  assert.equal(featuresOf(BUILD_CAPABILITIES, 32 << 10), Feature.tails | Feature.beats);
-  assert.notEqual(featuresOf(BUILD_CAPABILITIES, 64 << 10) & Feature.bundles, 0);
+test("this build does not ask a21dfb20 for bundles", () => {
+  assert.ok(!BUILD_CAPABILITIES.includes("has:bundles"));
 });

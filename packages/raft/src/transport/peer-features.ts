@@ -1,4 +1,3 @@
-import { MAX_BUNDLE_BYTES } from "../entry/bundle.ts";
 import { KNOWN_LEVEL } from "../entry/level-payload.ts";
 
 /**
@@ -10,11 +9,8 @@ export const Feature = {
   tails: 1,
   /** Beats of the node stand for the heartbeats of sleeping groups; see node/sleep. */
   beats: 2,
-  /** Bundles stand for the appends of cruising groups; see node/cruise. */
-  bundles: 4,
+  // The name `bundles` is reserved: a21dfb20 sends bundles to a peer that announces it.
 } as const;
-
-const BUNDLE_FRAME_BYTES = MAX_BUNDLE_BYTES + 1024;
 
 const FEATURE = "has:";
 const LEVEL = "level:";
@@ -25,15 +21,15 @@ export const BUILD_CAPABILITIES: readonly string[] = [
   `${LEVEL}${KNOWN_LEVEL}`,
 ];
 
-/** The bits of the features that a peer announces, and that fit its frames. */
-export function featuresOf(capabilities: readonly string[], maxFrameBytes = Infinity): number {
+/** The bits of the features that a peer announces. */
+export function featuresOf(capabilities: readonly string[]): number {
   let bits = 0;
   for (const [name, bit] of Object.entries(Feature)) {
     if (capabilities.includes(`${FEATURE}${name}`)) {
       bits |= bit;
     }
   }
-  return maxFrameBytes < BUNDLE_FRAME_BYTES ? bits & ~Feature.bundles : bits;
+  return bits;
 }
 
 /** The highest level that a peer knows; 0 for the first release, which announces none. */

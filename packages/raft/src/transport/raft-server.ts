@@ -9,8 +9,6 @@ import { RaftError } from "../errors.ts";
 import { resolveGroupOptions } from "../node/group-options.ts";
 import type { GroupOptions, ResolvedGroupOptions } from "../node/group-options.ts";
 import { SILENT_LOGGER } from "../node/logger.ts";
-import { Crowd } from "../node/crowd.ts";
-import type { CruisingGroups } from "../node/cruise/cruising-groups.ts";
 import type { Logger } from "../node/logger.ts";
 import { RaftGroup } from "../node/raft-group.ts";
 import type { Member } from "../node/group-config.ts";
@@ -31,7 +29,6 @@ import {
   refusePeer,
 } from "./membership-check.ts";
 import { beatOver } from "./beats.ts";
-import { bundleOver } from "./bundles.ts";
 import { BUILD_CAPABILITIES } from "./peer-features.ts";
 import {
   checkDrainTime,
@@ -90,9 +87,7 @@ export class RaftServer {
   readonly #snapshotSlots: SnapshotSlots;
   readonly #groupEnding: GroupEnding;
   readonly #sleeping: SleepingGroups;
-  readonly #cruising: CruisingGroups;
   readonly #memory = new NodeMemory();
-  readonly #crowd = new Crowd();
   readonly #waiterLog: WaiterLog;
   readonly #ticker: Ticker;
   #listening: Promise<number> | null = null;
@@ -145,8 +140,6 @@ export class RaftServer {
     this.transport = new RpcTransport(self, this.rpc, this.#logger);
     this.#sleeping = beatOver(this.rpc, this.transport, this.#clock);
     const { transport, rpc: served } = this;
-    const shared = { clock: this.#clock, crowd: this.#crowd, logger: this.#logger };
-    this.#cruising = bundleOver(served, transport, shared);
     this.#groupEnding = new GroupEnding(transport, served.groups, this.#clock, this.#logger);
     this.rpc.commands.on(STATUS_COMMAND, (request, body, start, end) =>
       request.reply(encodeStatusReply, this.#status(decodeGroupIds(body, start, end))),
@@ -263,9 +256,7 @@ export class RaftServer {
         drawSecret: () => randomBytes(8).readBigUInt64BE(),
         snapshotSlots: this.#snapshotSlots,
         sleeping: this.#sleeping,
-        cruising: this.#cruising,
         memory: this.#memory,
-        crowd: this.#crowd,
         ticker: this.#ticker,
         closing: ending,
         // Members with other damage may need what this one has.
@@ -331,9 +322,9 @@ export class RaftServer {
     return this.#sleeping.count;
   }
 
-  /** How many of them cruise, because many write at once: their entries travel and are stored together. */
+  /** @deprecated Always 0: every entry goes through the core and the log of its group. */
   get cruisingGroups(): number {
-    return this.#cruising.count;
+    return 0;
   }
 
   /** Starts to accept connections; resolves with the port. Idempotent. */

@@ -6,11 +6,9 @@ import { type Message, MessageKind, type NodeId } from "../core/message.ts";
 import type { Logger } from "../node/logger.ts";
 import type { Member } from "../node/group-config.ts";
 import { type EntryAnswer, type EntryRequest, FetchResult } from "../node/entry-fetch.ts";
-import type { Bundle, BundleLink, BundleReply } from "../node/cruise/bundle-link.ts";
 import type { Beat } from "../node/sleep/beat.ts";
 import type { RaftTransport, TransportReceiver } from "../node/transport.ts";
 import { encodeBeat } from "./beat-codec.ts";
-import { encodeBundle, encodeBundleReply } from "./bundle-codec.ts";
 import {
   decodeFetchAnswer,
   decodeFetchRequest,
@@ -19,8 +17,6 @@ import {
 } from "./entry-fetch-codec.ts";
 import {
   BEAT_COMMAND,
-  BUNDLE_COMMAND,
-  BUNDLE_REPLY_COMMAND,
   FETCH_COMMAND,
   kindOfCommand,
   MEMBER_ADDRESS_COMMAND,
@@ -53,7 +49,7 @@ export interface TransportCounters {
  * over one, and what must not wait behind them over the other. Messages are one-way frames with the group's id; their order
  * holds on each connection, as long as it does.
  */
-export class RpcTransport implements RaftTransport, BundleLink {
+export class RpcTransport implements RaftTransport {
   readonly encodesAtOnce = true;
   readonly counters: TransportCounters = { dropped: 0, foreign: 0, malformed: 0 };
   readonly #config: MemberLinksConfig;
@@ -199,27 +195,18 @@ export class RpcTransport implements RaftTransport, BundleLink {
     return link !== null && link.urgent.isConnected && (link.features & Feature.beats) !== 0;
   }
 
-  knowsBundles(id: NodeId): boolean {
-    const link = this.#links.to(id);
-    return link !== null && link.client.isConnected && (link.features & Feature.bundles) !== 0;
+  /** @deprecated Always false. */
+  knowsBundles(_id: NodeId): boolean {
+    return false;
   }
 
-  sendBundle(to: NodeId, bundle: Bundle): boolean {
-    const link = this.knowsBundles(to) ? this.#links.to(to) : null;
-    try {
-      return link?.client.oneWay(BUNDLE_COMMAND, 0, encodeBundle, bundle) === true;
-    } catch (err) {
-      // As in `send`.
-      this.#logger.error({ peer: to, err }, "a bundle cannot be sent");
-      return false;
-    }
+  /** @deprecated Sends nothing, and returns false. */
+  sendBundle(_to: NodeId, _bundle: unknown): boolean {
+    return false;
   }
 
-  sendBundleReply(to: NodeId, reply: BundleReply): void {
-    const link = this.#links.to(to);
-    const client = link?.urgent.isConnected === true ? link.urgent : link?.client;
-    client?.oneWay(BUNDLE_REPLY_COMMAND, 0, encodeBundleReply, reply);
-  }
+  /** @deprecated Sends nothing. */
+  sendBundleReply(_to: NodeId, _reply: unknown): void {}
 
   /** The member that has sent a one-way of no group; 0 = it is none. */
   senderOf(request: IncomingRequest): NodeId {

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { Dispatcher, VirtualClock } from "@dt/fiber";
-import { Crowd } from "../../src/node/crowd.ts";
 import { DEFAULT_GROUP_OPTIONS, resolveGroupOptions } from "../../src/node/group-options.ts";
 import type { GroupOptions } from "../../src/node/group-options.ts";
 import type { EntryCursor } from "../../src/node/entry-cursor.ts";
@@ -170,8 +169,6 @@ export class GroupCluster {
   /** Of every node. */
   logger: Logger = SILENT_LOGGER;
   readonly memory = new NodeMemory();
-  /** Each node works as if many groups wrote beside this one; before they are started. */
-  isCrowded = false;
   /** Nothing more is taken for these nodes: the queue to them is full. */
   readonly refusesTo = new Set<NodeId>();
   readonly refused: Message[] = [];
@@ -363,7 +360,6 @@ export class GroupCluster {
         drawSecret: () => (BigInt(this.#secrets.bits()) << 32n) | BigInt(this.#secrets.bits()),
         snapshotSlots: this.slots,
         memory: this.memory,
-        crowd: new Crowd(this.isCrowded ? 1 : Infinity),
         ...(sleeping === undefined ? {} : { sleeping }),
       },
     );

@@ -8,7 +8,6 @@ import type { SimRandom } from "../sim/sim-random.ts";
 import { drawGroupOptions } from "./draw-group-options.ts";
 import { HookRules } from "./hook-rules.ts";
 import type { MemberStorage, StorageParts } from "./member-storage.ts";
-import type { SimBundles } from "./sim-bundles.ts";
 import { SimMember } from "./sim-member.ts";
 
 export interface MemberDraw {
@@ -24,8 +23,6 @@ export interface MemberDraw {
   readonly areAdded: boolean;
   readonly makeStorage: (parts: StorageParts) => MemberStorage;
   readonly send: (message: Message) => void;
-  /** Null = the group never cruises. */
-  readonly bundles: SimBundles | null;
 }
 
 /** The nodes of one run, none of them started. */
@@ -55,7 +52,6 @@ export function drawMembers(draw: MemberDraw): SimMember[] {
       retainedEntries,
       seed: random.bits(),
       send,
-      bundleLink: draw.bundles?.linkOf(id),
       snapshots: snapshotRandom === null ? undefined : new MemorySnapshotStore(),
     });
   });

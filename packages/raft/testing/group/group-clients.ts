@@ -14,8 +14,6 @@ export interface GroupClientParts {
   readonly history: ClientHistory;
   readonly members: readonly SimMember[];
   readonly electionMs: number;
-  /** Part of the calls that are reads; and of those that go to just any member, twice. */
-  readonly readShare: number;
 }
 
 /** Clients of one run: some call whom they take for the leader, some repeat their writes in sessions. */
@@ -80,16 +78,16 @@ export class GroupClients {
   }
 
   #callLater(client: number): void {
-    const { queue, random, members, electionMs, readShare } = this.#parts;
+    const { queue, random, members, electionMs } = this.#parts;
     queue.after(random.between(0, electionMs / 4), () => {
       if (this.#isNarrow && !this.#isCalm) {
         this.#callLater(client);
       } else if (!this.#isCalm) {
-        const isStray = random.chance(readShare / 2);
+        const isStray = random.chance(0.2);
         const id = isStray ? random.int(1, members.length) : this.leaderGuess;
         const count = random.chance(0.1) ? 15 : 1;
         for (let i = 0; i < count; i++) {
-          this.call(id, random.chance(readShare) ? "read" : "write", client);
+          this.call(id, random.chance(0.4) ? "read" : "write", client);
         }
         this.#callLater(client);
       }

@@ -10,7 +10,6 @@ import { ensure, REJECTED } from "../sim/sim-failure.ts";
 import { GOOD_LINK, SimNetwork } from "../sim/sim-network.ts";
 import { SimRandom } from "../sim/sim-random.ts";
 import { SimTrace } from "../sim/sim-trace.ts";
-import { BundleStorage } from "./bundle-storage.ts";
 import { drawMembers } from "./draw-members.ts";
 import { GroupClients } from "./group-clients.ts";
 import { GroupFaults } from "./group-faults.ts";
@@ -18,7 +17,6 @@ import { areAtRest, leaderAtRest } from "./group-rest.ts";
 import { MemberChanges } from "./member-changes.ts";
 import { type MemberStorage, onSimDisk, type StorageParts } from "./member-storage.ts";
 import type { SessionCounts } from "./session-client.ts";
-import { SimBundles } from "./sim-bundles.ts";
 import type { SimMember } from "./sim-member.ts";
 
 export interface SimGroupOptions {
@@ -41,7 +39,7 @@ export interface SimGroupOptions {
   readonly levels?: boolean;
   /** Members delete their data and take part again, fewer than a majority at a time; who left comes back. Default false. */
   readonly removals?: boolean;
-  /** The group is one of a crowd that is seldom read, and cruises; on simulated disks of its own. Default false. */
+  /** @deprecated Ignored. */
   readonly cruises?: boolean;
 }
 
@@ -66,7 +64,6 @@ export class SimGroups {
   readonly members: readonly SimMember[];
   readonly electionMs: number;
   readonly #network: SimNetwork;
-  readonly #bundles: SimBundles;
   readonly #trace = new SimTrace();
   readonly #drain: () => Promise<void>;
   /** Draws of its own, so that a seed is the same run without snapshots, changes and sessions as ever. */
@@ -95,10 +92,6 @@ export class SimGroups {
       ordered: random.chance(0.5),
     };
     this.#network = new SimNetwork(queue, random.fork(), this.#trace, this, link);
-    const { cruises = false, levels = false, makeStorage = onSimDisk } = groupOptions;
-    this.#bundles = new SimBundles(this.#network, (id, part) =>
-      this.members[id - 1]?.runCruising(part),
-    );
     this.members = drawMembers({
       queue,
       random,
@@ -107,14 +100,10 @@ export class SimGroups {
       electionMs,
       isRetained: groupOptions.retention === true,
       areAdded: groupOptions.members === true,
-      makeStorage: cruises ? (parts) => new BundleStorage(parts) : makeStorage,
-      bundles: cruises ? this.#bundles : null,
+      makeStorage: groupOptions.makeStorage ?? onSimDisk,
       send: (message) => this.#network.send(message),
     });
     const { members } = this;
-    for (const member of cruises && !levels ? members : []) {
-      member.maxLevel = 1;
-    }
     this.#changes =
       groupOptions.members === true
         ? new MemberChanges(
@@ -124,8 +113,7 @@ export class SimGroups {
             groupOptions.removals === true,
           )
         : null;
-    const readShare = cruises ? random.pick([0.005, 0.05]) : 0.4;
-    this.#clients = new GroupClients({ queue, random, history, members, electionMs, readShare });
+    this.#clients = new GroupClients({ queue, random, history, members, electionMs });
     this.#faults = new GroupFaults({
       queue,
       random,
@@ -168,13 +156,9 @@ export class SimGroups {
     return this.#faults.diskFailures;
   }
 
-  /** Bundles that followers have stored and refused, and batches that a crash left in bundles only. */
+  /** @deprecated All counts are 0. */
   get bundles(): { stored: number; refused: number; recovered: number } {
-    const recovered = this.members.reduce(
-      (sum, { storage }) => sum + (storage instanceof BundleStorage ? storage.recovered : 0),
-      0,
-    );
-    return { ...this.#bundles.counts, recovered };
+    return { stored: 0, refused: 0, recovered: 0 };
   }
 
   get sessions(): SessionCounts {
@@ -243,8 +227,8 @@ export class SimGroups {
 
   /** Runs that mix everything have to do so; each of the others shows in its counts what it did. */
   #isExercised(): boolean {
-    const { cruises, members, sessions, snapshots } = this.#options;
-    if (cruises === true || members !== true || sessions !== true || snapshots !== true) {
+    const { members, sessions, snapshots } = this.#options;
+    if (members !== true || sessions !== true || snapshots !== true) {
       return true;
     }
     const { repeated, remembered, expired } = this.sessions;

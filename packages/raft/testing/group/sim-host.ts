@@ -5,9 +5,6 @@ import type { Member } from "../../src/entry/config-payload.ts";
 import type { MemorySnapshotStore } from "../../src/log/memory-snapshot-store.ts";
 import type { RaftLog } from "../../src/log/raft-log.ts";
 import type { SnapshotStore } from "../../src/log/snapshot-store.ts";
-import { Crowd } from "../../src/node/crowd.ts";
-import type { BundleLink } from "../../src/node/cruise/bundle-link.ts";
-import { CruisingGroups } from "../../src/node/cruise/cruising-groups.ts";
 import type { GroupHooks } from "../../src/node/group-hooks.ts";
 import type { ResolvedGroupOptions } from "../../src/node/group-options.ts";
 import { SILENT_LOGGER } from "../../src/node/logger.ts";
@@ -32,8 +29,8 @@ export interface HostParts {
   readonly send: (message: Message) => void;
   /** Where the member keeps snapshots; undefined = it takes none. */
   readonly snapshots?: MemorySnapshotStore | undefined;
-  /** Undefined = its group never cruises. */
-  readonly bundleLink?: BundleLink | undefined;
+  /** @deprecated Ignored. */
+  readonly bundleLink?: unknown;
 }
 
 /** Where a simulated member is said to be. */
@@ -48,8 +45,6 @@ export class SimHost<R> {
   #group: RaftGroup<R> | null = null;
   #receiver: TransportReceiver | null = null;
   #log: RaftLog | null = null;
-  #cruising: CruisingGroups | undefined;
-  #starts = 0;
   /** Times that it has deleted its data: others must be able to tell the runs apart. */
   #removals = 0;
 
@@ -76,7 +71,7 @@ export class SimHost<R> {
     options: ResolvedGroupOptions,
     hooks: GroupHooks = {},
   ): Promise<void> {
-    const { id, ids, queue, clock, storage, seed, send, bundleLink: link } = this.#parts;
+    const { id, ids, queue, clock, storage, seed, send } = this.#parts;
     const processClock = new ProcessClock(queue, clock);
     const log = storage.openLog(processClock);
     this.#log = log;
@@ -91,14 +86,6 @@ export class SimHost<R> {
       setMembers: () => undefined,
       unregister: () => void (this.#receiver = null),
     };
-    // Every other host works as if many groups wrote beside this one, and so lets followers lag.
-    const isCrowded = seed % 2 === 0 || link !== undefined;
-    const crowd = new Crowd(isCrowded ? 1 : Infinity);
-    const firstNumber = ++this.#starts * 2 ** 32;
-    const logger = SILENT_LOGGER;
-    this.#cruising =
-      link && new CruisingGroups({ clock: processClock, link, crowd, logger, firstNumber });
-    const { onApplied: _, ...otherHooks } = hooks;
     const group = await RaftGroup.open<R>(
       {
         groupId: 1,
@@ -109,15 +96,13 @@ export class SimHost<R> {
         snapshots: this.#openSnapshots(processClock),
         options,
         seed: seed + this.#removals,
-        ...(isCrowded ? otherHooks : hooks),
+        ...hooks,
       },
       {
         dispatcher: new Dispatcher({ clock: processClock }),
         clock: processClock,
         transport,
-        logger,
-        crowd,
-        cruising: this.#cruising,
+        logger: SILENT_LOGGER,
         drawSecret: () => (BigInt(secrets.bits()) << 32n) | BigInt(secrets.bits()),
       },
     );
@@ -173,12 +158,6 @@ export class SimHost<R> {
       throw new Error(`a message does not survive its encoding: ${fault.reason}`);
     }
     this.run(() => this.#receiver?.onMessage(decoded));
-  }
-
-  /** As `run`, for what comes of bundles. */
-  runCruising(part: (groups: CruisingGroups) => void): void {
-    const groups = this.#cruising;
-    this.run(() => groups && part(groups));
   }
 
   unreachable(peer: number): void {

@@ -1,6 +1,5 @@
 import type { ResolvedGroupOptions } from "../../src/node/group-options.ts";
 import type { SessionCallId } from "../../src/entry/session-prefix.ts";
-import type { CruisingGroups } from "../../src/node/cruise/cruising-groups.ts";
 import type { RaftGroup } from "../../src/node/raft-group.ts";
 import type { Proposal, SessionWaiter } from "../../src/node/state-machine.ts";
 import type { Message } from "../../src/core/message.ts";
@@ -116,9 +115,8 @@ export class SimMember {
     this.#host.receive(message);
   }
 
-  runCruising(part: (groups: CruisingGroups) => void): void {
-    this.#host.runCruising(part);
-  }
+  /** @deprecated Has no effect. */
+  runCruising(_part: (groups: never) => void): void {}
 
   unreachable(peer: number): void {
     this.#host.unreachable(peer);

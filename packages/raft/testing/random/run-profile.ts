@@ -184,7 +184,6 @@ function drawHost(
     askLeader: random.chance(0.5),
     blindRate: random.pick([0, 0.2]),
     sleeps: focus === "sleep" || random.chance(0.3),
-    deferRate: random.pick([0, 0, 0.9, 1]),
   };
 }
 

@@ -57,11 +57,9 @@ export class CallIntake {
 
   /** Proposes sealed writes as they are. */
   offer(sealed: readonly SealedWrites[]): void {
-    const { deferRate = 0 } = this.#node.host;
     for (const { batch, calls } of sealed) {
-      const mayDefer = deferRate > 0 && this.#random.chance(deferRate);
       this.#process.desk.addWrites(batch, calls);
-      this.#process.step({ kind: InputKind.propose, batch, mayDefer });
+      this.#process.step({ kind: InputKind.propose, batch });
     }
   }
 

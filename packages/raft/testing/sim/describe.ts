@@ -75,7 +75,7 @@ export function describeInput(input: Input): string {
     case InputKind.headDropped:
       return `log from ${input.firstIndex}`;
     case InputKind.cruised:
-      return `cruised to ${input.report.batches.at(-1)?.lastIndex ?? "nothing"}`;
+      return "cruised to nothing";
     case InputKind.heard:
       return `slept: ${JSON.stringify(input.signs)}`;
     case InputKind.unreachable:

@@ -20,7 +20,7 @@ export interface HostTiming extends ApplyTiming {
   readonly blindRate: number;
   /** Groups without work sleep, from the start of a process on. */
   readonly sleeps: boolean;
-  /** How often a write is proposed as by a host that is short of time. Default 0. */
+  /** @deprecated Ignored. */
   readonly deferRate?: number;
 }
 

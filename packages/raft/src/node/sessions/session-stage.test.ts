@@ -26,6 +26,6 @@ test("an entry gets its own result, also behind one that nobody waits for", () =
   builder.add(EntryType.normal, 1, Buffer.from("a"), 0, 1);
   builder.add(EntryType.normal, 1, Buffer.from("b"), 0, 1);
   const [batch] = builder.seal(1, 1, 0, 0) as [EntryBatch];
-  stage.settle(batch.bytes, batch, ["first", "second"], proposals);
+  stage.settle(batch, ["first", "second"], proposals);
   expect(answers).toEqual(["second@2"]);
 });

@@ -1,4 +1,4 @@
-import type { BatchBounds } from "../../entry/entry-batch.ts";
+import type { EntryBatch } from "../../entry/entry-batch.ts";
 import { EntryType, recordLength, recordType, storedBytes } from "../../entry/record.ts";
 import type { SessionCallId, SessionKey } from "../../entry/session-prefix.ts";
 import {
@@ -87,14 +87,9 @@ export class SessionStage<R> {
     }
   }
 
-  /** The batch with these records is applied: answers who waits, in the order of the entries. */
-  settle(
-    bytes: Buffer,
-    batch: BatchBounds,
-    results: readonly R[],
-    proposals: ProposalQueue<R>,
-  ): void {
-    const { term } = batch;
+  /** The batch is applied: answers who waits, in the order of the entries. */
+  settle(batch: EntryBatch, results: readonly R[], proposals: ProposalQueue<R>): void {
+    const { bytes, term } = batch;
     let next = 0;
     let session = 0;
     let index = batch.firstIndex;
