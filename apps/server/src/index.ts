@@ -2,7 +2,7 @@ export { runServer } from "./run-server.ts";
 export { ExitCode, describeExitCode } from "./exit-code.ts";
 export { formatAddress, parseAddress } from "./address.ts";
 export type { HostPort } from "./address.ts";
-export { BACKUP_COMMANDS } from "./backup/backup-service.ts";
+export { BACKUP_COMMANDS, backupParts } from "./backup/backup-service.ts";
 export { BackupDefinition } from "./gen/backup.ts";
 export type { BackupEntries, BackupHead, BackupPart } from "./gen/backup.ts";
 export { MonitorDefinition } from "./gen/monitor.ts";

@@ -58,6 +58,8 @@ export type { ForcedMembers, ForcedPlan } from "./node/forced-members.ts";
 export { renewEntries } from "./node/renew-entries.ts";
 export { renewSnapshot } from "./node/snapshots/renew-snapshot.ts";
 export type { RenewState } from "./node/snapshots/renew-snapshot.ts";
+export { replayLog } from "./node/snapshots/replay-log.ts";
+export type { StoredReplica } from "./node/snapshots/replay-log.ts";
 
 export { MemoryLog } from "./log/memory-log.ts";
 export { MemorySnapshotStore } from "./log/memory-snapshot-store.ts";

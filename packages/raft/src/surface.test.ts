@@ -68,6 +68,7 @@ describe("the package's surface", () => {
       "recordType",
       "renewEntries",
       "renewSnapshot",
+      "replayLog",
       "resolveGroupOptions",
       "scanRecords",
       "sealRecord",

@@ -51,6 +51,10 @@ export class MemberFile {
     return this.#values.get(nodeId) ?? null;
   }
 
+  get nodeIds(): number[] {
+    return [...this.#values.keys()];
+  }
+
   /** Takes effect at once and is durable soon. */
   set(nodeId: number, value: string): void {
     this.#values.set(nodeId, value);

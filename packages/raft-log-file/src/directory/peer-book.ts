@@ -42,6 +42,11 @@ export class PeerBook {
     return this.#own.start;
   }
 
+  /** The other nodes that this one has ever been connected to. */
+  get knownNodes(): number[] {
+    return this.#stores.nodeIds;
+  }
+
   knownStore(nodeId: number): string | null {
     return this.#stores.get(nodeId);
   }

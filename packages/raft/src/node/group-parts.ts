@@ -261,6 +261,8 @@ export function reusesMemory(log: RaftLog, transport: RaftTransport): boolean {
   return log.keepsNoBatches === true && transport.encodesAtOnce === true;
 }
 
-function keepsResults<R>(machine: StateMachine<R>): machine is StateMachine<R> & KeptResults<R> {
+export function keepsResults<R>(
+  machine: StateMachine<R>,
+): machine is StateMachine<R> & KeptResults<R> {
   return machine.encodeResult !== undefined && machine.decodeResult !== undefined;
 }

@@ -42,7 +42,7 @@ export async function openState<R>(config: GroupConfig<R>, deps: GroupDeps): Pro
   }
 }
 
-function targetOf<R>(
+export function targetOf<R>(
   stateMachine: GroupConfig<R>["stateMachine"],
   sessions: SessionTable,
 ): RestoreTarget | null {
