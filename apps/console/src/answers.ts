@@ -43,6 +43,9 @@ export interface GroupRow {
   readonly groupId: number;
   readonly kind: string;
   readonly voters: readonly number[];
+  readonly replicas: number;
+  /** The group is under-replicated while `replicas` is lower. */
+  readonly wantedReplicas: number;
   /** 0 for none that is known. */
   readonly leaderId: number;
   /** How many of its voters may still fail; below 0 it stands still. */
@@ -77,6 +80,8 @@ export interface Overview {
   readonly stopped: SomeGroups;
   /** Those that cannot when one more node fails. */
   readonly fragile: SomeGroups;
+  /** Those that have fewer replicas than they want. */
+  readonly underReplicated: SomeGroups;
   /** Entries that the last copy of any group lacks. */
   readonly lag: number;
   /** Those that somebody has to see to, the worst first. */
@@ -143,6 +148,7 @@ export interface Topic {
   readonly name: string;
   readonly partitions?: number;
   readonly replicas?: number;
+  readonly wantedReplicas?: number;
   readonly state?: string;
   /** What makes no sense in its entry. */
   readonly problem?: string;

@@ -25,6 +25,7 @@ export type { NodeAnswer } from "./admin/node-answers.ts";
 export { GroupDirectory } from "./admin/group-directory.ts";
 export type { AdminOptions, GroupChange, ListedGroup, NewGroup } from "./admin/group-directory.ts";
 export type { GroupEntry } from "./groups/group-entry.ts";
+export { describeUnderReplication } from "./groups/under-replication.ts";
 export { describeDifference } from "./replicas/describe-difference.ts";
 export { groupsIn, keepRestored, placeRestored, restoredValue } from "./groups/restored-groups.ts";
 export { forgetWitnesses, isWitnessEntry } from "./witness/witness-entry.ts";

@@ -12,6 +12,7 @@ import { addBackupService } from "./backup/backup-service.ts";
 import { groupOptionsOn } from "./config/group-limits.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import { ExitCode } from "./exit-code.ts";
+import type { UnderReplicatedGroup } from "./gen/groups.ts";
 import { findConsole } from "./http/console/console-files.ts";
 import { NodeHttp } from "./http/node-http.ts";
 import { NodeClient } from "./http/tree/node-client.ts";
@@ -165,6 +166,7 @@ export async function startServer(
       rights,
       topics,
       partitions,
+      underReplicated,
     } = await attempt(ExitCode.group, "cannot open the group of the configuration tree", () =>
       serveTree({
         raft,
@@ -181,7 +183,7 @@ export async function startServer(
       }),
     );
     follower = serving;
-    nodeHttp?.open(rights);
+    nodeHttp?.open(rights, underReplicated);
     await attempt(ExitCode.dataDirectory, "cannot read which groups there are", () =>
       serving.start(),
     );
@@ -261,6 +263,7 @@ async function serveTree({
   readonly rights: FreshRights;
   readonly topics: LocalTopics;
   readonly partitions: PartitionHost;
+  readonly underReplicated: () => UnderReplicatedGroup[];
 }> {
   const { group: options, storage, nodeId } = config;
   const stateMachine = new KvStateMachine();
@@ -311,7 +314,9 @@ async function serveTree({
     }
   };
   onChange(stateMachine.directory, RIGHTS, () => guard.renew());
-  addReportService(commands, nodeId, follower, new Drain(raft), check, space);
+  const underReplicated = (): UnderReplicatedGroup[] =>
+    source.underReplicated((groupId) => raft.group(groupId)?.configuration.voters ?? []);
+  addReportService(commands, nodeId, follower, new Drain(raft), check, space, underReplicated);
   addWitnessService(commands, group, stateMachine);
   addRightsService(commands, {
     group,
@@ -319,7 +324,7 @@ async function serveTree({
     security,
     logger: logger.child({ component: "audit" }),
   });
-  return { follower, rights: new FreshRights(guard, group), topics, partitions };
+  return { follower, rights: new FreshRights(guard, group), topics, partitions, underReplicated };
 }
 
 function isConfigGroup({ groupId }: { readonly groupId: number }): boolean {

@@ -1,5 +1,5 @@
 import { ClusterAdmin } from "@dt/server";
-import type { AdminStep, ClusterPicture, Risk } from "@dt/server";
+import type { AdminStep, ClusterAdminOptions, ClusterPicture, Risk } from "@dt/server";
 import { Option } from "commander";
 import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
@@ -27,14 +27,21 @@ export function withAdmin<T>(
   isRead: boolean,
   use: (admin: ClusterAdmin) => Promise<T>,
 ): Promise<T> {
-  const { stderr } = context.terminal;
-  const onStep = (step: AdminStep): void => void stderr.write(describeStep(step));
   return withClient(
     context,
     options,
-    (raft) => use(new ClusterAdmin(raft, { timeoutMs: options.timeout, onStep })),
+    (raft) => use(new ClusterAdmin(raft, adminOptions(context, options))),
     { isRead, endsRefused: true },
   );
+}
+
+/** Prints each step on the standard error. */
+export function adminOptions(
+  { terminal }: CliContext,
+  options: ConnectOptions,
+): ClusterAdminOptions {
+  const onStep = (step: AdminStep): void => void terminal.stderr.write(describeStep(step));
+  return { timeoutMs: options.timeout, onStep };
 }
 
 /** What a command shows that is needed most while no leader of the cluster's own group answers. */
@@ -100,7 +107,7 @@ export async function warn(
 const SHOWN = 10;
 
 /** `groups 1, 2, 3` */
-function nameGroups(ids: readonly number[]): string {
+export function nameGroups(ids: readonly number[]): string {
   const more = ids.length > SHOWN ? ` and ${ids.length - SHOWN} more` : "";
   return `${ids.length === 1 ? "group" : "groups"} ${ids.slice(0, SHOWN).join(", ")}${more}`;
 }

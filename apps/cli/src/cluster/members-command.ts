@@ -1,6 +1,6 @@
 import { RaftAdmin } from "@dt/raft";
 import type { Member, MemberTarget, RaftClient } from "@dt/raft";
-import { askNodes, formatAddress, KV_GROUP_ID, riskOfDeparture } from "@dt/server";
+import { askNodes, ClusterAdmin, formatAddress, KV_GROUP_ID, riskOfDeparture } from "@dt/server";
 import type { Command } from "commander";
 import { Option } from "commander";
 import type { CliContext } from "../cli-context.ts";
@@ -8,7 +8,7 @@ import { describeFailure, isCallError } from "../failure.ts";
 import { formatJson, formatTable } from "../output.ts";
 import { print } from "../terminal.ts";
 import type { Terminal } from "../terminal.ts";
-import { adminCommand, warn, withAdmin } from "./admin.ts";
+import { adminCommand, adminOptions, warn, withAdmin } from "./admin.ts";
 import type { AdminCommandOptions } from "./admin.ts";
 import { positiveInteger, withClient } from "./connect.ts";
 import { collectMembers, parseMember, parseNodeId } from "./member-argument.ts";
@@ -36,7 +36,9 @@ export function registerMemberCommands(cluster: Command, context: CliContext): v
     .argument("<id=host:port>", "the node, which runs with cluster.join", parseMember)
     .option("--observer", "it only follows, and never counts")
     .addOption(forceOption())
-    .description("add a node: it follows, catches up and, unless it is to observe, votes")
+    .description(
+      "add a node: it catches up, votes unless it is an observer, and gets missing replicas",
+    )
     .action((member: Member, options: ChangeOptions & { readonly observer?: boolean }) =>
       change(context, options, (now) => withMember(now, member, options.observer === true)),
     );
@@ -110,8 +112,28 @@ function change(
       throw error;
     }
     await warnOfPlaces(context.terminal, client, before, target);
+    if (options.force !== true) {
+      await widen(context, options, client);
+    }
     return viewAfterwards(context.terminal, () => viewMembers(client, time));
   });
+}
+
+/** The membership change has succeeded, so a failure here is a warning. */
+async function widen(
+  context: CliContext,
+  options: ChangeOptions,
+  client: RaftClient,
+): Promise<void> {
+  try {
+    await new ClusterAdmin(client, adminOptions(context, options)).widen();
+  } catch (error) {
+    const [reason = ""] = describeFailure(error).text.split("\n");
+    await print(
+      context.terminal.stderr,
+      `dt: the members have changed, but groups may still lack replicas: ${reason}\n  Run dt cluster balance to finish\n`,
+    );
+  }
 }
 
 /** Who says that a node has moved may have mistyped where to: the cluster has lost it then. */

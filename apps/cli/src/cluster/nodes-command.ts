@@ -54,7 +54,7 @@ export function registerNodeCommands(cluster: Command, context: CliContext): voi
     .option("--dry-run", "only show what would move", false)
     .option("--leaders", "move no data, only the lead of groups", false)
     .option("--every <seconds>", "do it again after so long, until Ctrl-C", positiveInteger)
-    .description("spread groups and their leaders evenly over the nodes, one after the other")
+    .description("add missing replicas, then spread groups and their leaders evenly over the nodes")
     .action((options: BalanceOptions) =>
       options.every === undefined
         ? balance(context, options)

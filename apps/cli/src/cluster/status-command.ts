@@ -1,5 +1,5 @@
 import type { RaftClient } from "@dt/raft";
-import { askNodes, describeDifference } from "@dt/server";
+import { askNodes, describeDifference, describeUnderReplication } from "@dt/server";
 import type { HostPort, NodeReport } from "@dt/server";
 import type { Command } from "commander";
 import { Option } from "commander";
@@ -8,6 +8,7 @@ import { CliExit } from "../exit-code.ts";
 import { formatJson, formatTable } from "../output.ts";
 import { print } from "../terminal.ts";
 import { registerTopCommand } from "../top/top-command.ts";
+import { nameGroups } from "./admin.ts";
 import { viewCluster } from "./cluster-view.ts";
 import type { ClusterView, NodeView } from "./cluster-view.ts";
 import { registerGroupCommands } from "./groups-command.ts";
@@ -16,6 +17,7 @@ import type { ConnectOptions } from "./connect.ts";
 import { registerMemberCommands } from "./members-command.ts";
 import { registerNodeCommands } from "./nodes-command.ts";
 import { registerPairCommands } from "./pairs-command.ts";
+import { registerReplicasCommand } from "./replicas-command.ts";
 import { registerSnapshotCommand } from "./snapshot-command.ts";
 
 const STATUS_TIMEOUT_MS = 2000;
@@ -40,6 +42,7 @@ export function registerClusterCommands(program: Command, context: CliContext): 
   registerNodeCommands(cluster, context);
   registerMemberCommands(cluster, context);
   registerGroupCommands(cluster, context);
+  registerReplicasCommand(cluster, context);
   registerPairCommands(cluster, context);
   registerTopCommand(program, context);
 }
@@ -52,9 +55,12 @@ async function showStatus(context: CliContext, options: StatusOptions): Promise<
   });
   const drained = reports.filter(({ isDrained }) => isDrained).map(({ nodeId }) => nodeId);
   const differences = reports.flatMap((report) => report.differences);
+  const underReplicated = underReplicatedIn(reports);
   const { stdout, stderr } = context.terminal;
   const isJson = options.output === "json";
-  const text = isJson ? formatJson({ ...view, drained, differences }) : formatStatus(view);
+  const text = isJson
+    ? formatJson({ ...view, drained, differences, underReplicated })
+    : formatStatus(view);
   await print(stdout, text);
   if (drained.length > 0 && !isJson) {
     const nodes = drained.map((nodeId) => `node ${nodeId}`).join(", ");
@@ -62,6 +68,9 @@ async function showStatus(context: CliContext, options: StatusOptions): Promise<
   }
   for (const difference of isJson ? [] : differences) {
     await print(stdout, `${describeDifference(difference)}\n`);
+  }
+  if (!isJson && underReplicated.length > 0) {
+    await print(stdout, formatUnderReplicated(underReplicated));
   }
   if (view.leader === null) {
     const reachable = view.nodes.filter((node) => node.isReachable).length;
@@ -83,6 +92,27 @@ async function readReports(
   });
   const answers = await askNodes(client, answering, timeoutMs);
   return answers.flatMap(({ report }) => report ?? []);
+}
+
+/** Each node reports on the whole cluster. Nodes with outdated cluster metadata are ignored. */
+function underReplicatedIn(reports: readonly NodeReport[]): NodeReport["underReplicated"] {
+  const newest = Math.max(...reports.map(({ revision }) => revision));
+  const groups = reports
+    .filter(({ revision }) => revision === newest)
+    .flatMap((report) => report.underReplicated);
+  return [...new Map(groups.map((group) => [group.groupId, group])).values()].toSorted(
+    (a, b) => a.groupId - b.groupId,
+  );
+}
+
+/** One line for each pair of counts. */
+function formatUnderReplicated(groups: NodeReport["underReplicated"]): string {
+  const byText = Map.groupBy(groups, ({ replicas, wantedReplicas }) =>
+    describeUnderReplication(replicas, wantedReplicas),
+  );
+  return [...byText]
+    .map(([text, some]) => `${nameGroups(some.map(({ groupId }) => groupId))}: ${text}\n`)
+    .join("");
 }
 
 const HEAD = ["node", "address", "role", "term", "commit", "applied", "last", "leader"];

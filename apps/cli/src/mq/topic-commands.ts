@@ -1,11 +1,12 @@
 import type { PartitionOptions, PartitionSummary } from "@dt/mq";
 import { MqError, resolvePartitionOptions } from "@dt/mq";
-import { TopicDirectory } from "@dt/server";
+import { describeUnderReplication, TopicDirectory } from "@dt/server";
 import type { ListedTopic } from "@dt/server";
 import { Option } from "commander";
 import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
+import { adminOptions } from "../cluster/admin.ts";
 import { positiveInteger, withClient, withConnectOptions } from "../cluster/connect.ts";
 import type { ConnectOptions } from "../cluster/connect.ts";
 import { formatJson, formatTable } from "../output.ts";
@@ -36,7 +37,11 @@ export function registerTopicCommands(mq: Command, context: CliContext): void {
     );
   withSettings(command("create"))
     .argument("<topic>", "its name")
-    .option("--replicas <n>", "nodes that have each message; default 3, or all", positiveInteger)
+    .option(
+      "--replicas <n>",
+      "nodes that have each message; default 3, as the cluster grows",
+      positiveInteger,
+    )
     .description("create a topic")
     .action((name: string, options: SettingFlags) => createTopic(context, name, options));
   command("list")
@@ -48,7 +53,8 @@ export function registerTopicCommands(mq: Command, context: CliContext): void {
     .action((name: string, options: TopicCommandOptions) => describeTopic(context, name, options));
   withSettings(command("alter"))
     .argument("<topic>", "its name")
-    .description("change what a topic keeps, or add partitions")
+    .option("--replicas <n>", "nodes that have each message; more or fewer", positiveInteger)
+    .description("change the retention or the replicas of a topic, or add partitions")
     .action((name: string, options: SettingFlags) => alterTopic(context, name, options));
   command("trim")
     .argument("<topic>", "its name")
@@ -88,7 +94,7 @@ function withTopics<T>(
   return withClient(
     context,
     options,
-    (raft) => use(new TopicDirectory(raft, { timeoutMs: options.timeout })),
+    (raft) => use(new TopicDirectory(raft, adminOptions(context, options))),
     { isRead, endsRefused: true },
   );
 }
@@ -112,9 +118,9 @@ async function createTopic(context: CliContext, name: string, flags: SettingFlag
 }
 
 async function alterTopic(context: CliContext, name: string, flags: SettingFlags): Promise<void> {
-  const { partitions } = flags;
+  const { partitions, replicas } = flags;
   await withTopics(context, flags, false, (topics) =>
-    topics.alter(name, { partitions, options: settingsOf(flags) }),
+    topics.alter(name, { partitions, replicas, options: settingsOf(flags) }),
   );
   await showTopic(context, name, flags);
 }
@@ -141,8 +147,10 @@ async function printTopics(
   listed: readonly ListedTopic[],
 ): Promise<void> {
   if (output === "json") {
-    const all = listed.map(({ name, entry }) =>
-      entry instanceof MqError ? { name, problem: entry.message } : { name, ...entry },
+    const all = listed.map(({ name, entry, wantedReplicas }) =>
+      entry instanceof MqError
+        ? { name, problem: entry.message }
+        : { name, ...entry, wantedReplicas },
     );
     await print(terminal.stdout, formatJson(all));
     return;
@@ -157,6 +165,12 @@ async function printTopics(
     return [name, groups.length, replicas, ...kept, state];
   });
   await print(terminal.stdout, formatTable(HEAD, rows));
+  for (const { name, entry, wantedReplicas = 0 } of listed) {
+    if (!(entry instanceof MqError) && entry.replicas < wantedReplicas) {
+      const warning = describeUnderReplication(entry.replicas, wantedReplicas);
+      await print(terminal.stderr, `dt: topic ${name}: ${warning}\n`);
+    }
+  }
 }
 
 async function describeTopic(
@@ -164,14 +178,19 @@ async function describeTopic(
   name: string,
   options: TopicCommandOptions,
 ): Promise<void> {
-  const [entry, summaries] = await withTopics(context, options, true, async (topics) => {
-    const listed = await topics.get(name);
-    return [listed.entry, await topics.summaries(listed.entry)] as const;
-  });
+  const [{ entry, wantedReplicas }, summaries] = await withTopics(
+    context,
+    options,
+    true,
+    async (topics) => {
+      const listed = await topics.get(name);
+      return [listed, await topics.summaries(listed.entry)] as const;
+    },
+  );
   const { stdout } = context.terminal;
   if (options.output === "json") {
     const partitions = summaries.map((summary, at) => ({ groupId: entry.groups[at], ...summary }));
-    await print(stdout, formatJson({ name, ...entry, partitions }));
+    await print(stdout, formatJson({ name, ...entry, wantedReplicas, partitions }));
     return;
   }
   const rows = summaries.map(({ startOffset, nextOffset, bytes }: PartitionSummary, at) => [

@@ -53,8 +53,19 @@ export interface Verdict {
   readonly text: string;
 }
 
-/** One sentence: how it is, and what the next failure would cost. */
-export function judge({ nodes, groupCount, stopped, fragile }: Overview): Verdict {
+/** The state of the cluster, what the next failure would cost, and which groups are under-replicated. */
+export function judge(overview: Overview): Verdict {
+  const { level, text } = judgeFailures(overview);
+  const { underReplicated, groupCount } = overview;
+  if (underReplicated.count === 0) {
+    return { level, text };
+  }
+  const groups = groupsText("Group", underReplicated, groupCount);
+  const warning = `${groups} ${underReplicated.count === 1 ? "has" : "have"} fewer replicas than wanted.`;
+  return { level: level === "good" ? "warning" : level, text: `${text} ${warning}` };
+}
+
+function judgeFailures({ nodes, groupCount, stopped, fragile }: Overview): Verdict {
   const silent = nodes.filter(({ reason }) => reason !== "").map(({ nodeId }) => nodeId);
   const missing =
     silent.length === 0

@@ -78,13 +78,17 @@ function TopicTable({ topics }: { readonly topics: readonly Topic[] }) {
           </tr>
         </thead>
         <tbody>
-          {topics.map(({ name, partitions, replicas, state, problem }) => (
+          {topics.map(({ name, partitions, replicas, wantedReplicas, state, problem }) => (
             <tr key={name} class={problem === undefined ? "" : "bad"}>
               <td>
                 <TopicLink name={name} />
               </td>
               <td class="number">{partitions}</td>
-              <td class="number">{replicas}</td>
+              <td class="number">
+                {(replicas ?? 0) < (wantedReplicas ?? 0)
+                  ? `${replicas} of ${wantedReplicas}`
+                  : replicas}
+              </td>
               <td>{problem ?? state}</td>
             </tr>
           ))}

@@ -1,4 +1,5 @@
 import { placeTogether } from "../groups/placing.ts";
+import { REPLICAS_WITH_WITNESS } from "../groups/wanted-replicas.ts";
 import type { ClusterAdmin } from "./cluster-admin.ts";
 import { toPlaced } from "./placed-groups.ts";
 
@@ -9,7 +10,7 @@ export interface PlacedKind {
   readonly topic?: string;
 }
 
-/** Adds groups of `size` members, spread together with their `siblings`, which are there already. Resolves with their ids. */
+/** Adds groups that want `size` replicas, on the nodes that respond, spread together with their existing `siblings`. Resolves with their ids. */
 export async function addPlacedGroups(
   cluster: ClusterAdmin,
   { kind, topic }: PlacedKind,
@@ -24,9 +25,10 @@ export async function addPlacedGroups(
   const wanted = places.map((members) => ({
     kind,
     members,
+    replicas: size,
     topic,
     // Also where a third node is down.
-    hasWitness: members.length === 2,
+    hasWitness: members.length === REPLICAS_WITH_WITNESS,
   }));
   const added = await cluster.groups.addAll(wanted);
   return added.map(({ groupId }) => groupId);

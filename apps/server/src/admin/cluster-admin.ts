@@ -3,9 +3,11 @@ import { RaftAdmin } from "@dt/raft";
 import type { Member, MemberTarget, RaftClient } from "@dt/raft";
 import { placeEvenly } from "../groups/placing.ts";
 import type { Placement, Placing } from "../groups/placing.ts";
+import { problemOfReplicas } from "../groups/wanted-replicas.ts";
 import { KV_GROUP_ID } from "../kv-group.ts";
+import { ServerError } from "../server-error.ts";
 import { drawCluster, hasVoters } from "./cluster-picture.ts";
-import type { ClusterPicture, FirstGroup, Listed, NodeRow } from "./cluster-picture.ts";
+import type { ClusterPicture, FirstGroup, GroupRow, Listed, NodeRow } from "./cluster-picture.ts";
 import {
   assertReplaced,
   idsOfPresent,
@@ -14,7 +16,7 @@ import {
   notAMember,
   pending,
 } from "./cluster-refusals.ts";
-import { nextDeparture } from "./departure.ts";
+import { MOVES, nextDeparture } from "./departure.ts";
 import type { DepartureStep } from "./departure.ts";
 import { errorCode } from "./error-code.ts";
 import { ADMIN_TIMEOUT_MS, GroupDirectory } from "./group-directory.ts";
@@ -24,6 +26,8 @@ import { askNodes, nodeService } from "./node-answers.ts";
 import { planTakeOver, takeOver } from "./forced-takeover.ts";
 import type { TakeOverPlan } from "./forced-takeover.ts";
 import { toPlaced } from "./placed-groups.ts";
+import { planReplicas, planWidening } from "./resize-plan.ts";
+import type { Resize } from "./resize-plan.ts";
 
 /** A step of a longer piece of work. */
 export type AdminStep = DepartureStep | ({ readonly kind: "place" } & Placement);
@@ -48,7 +52,7 @@ const PAUSE_MS = 100;
 const RETURN_MS = 6000;
 /** Of versions that have no other groups than that of the cluster itself. */
 const NO_DIRECTORY = "DT_RPC_UNKNOWN_COMMAND";
-const NOTHING_LISTED: Listed = { groups: [], withoutWitness: new Set() };
+const NOTHING_LISTED: Listed = { groups: [], withoutWitness: new Set(), wantedReplicas: new Map() };
 /** What a look ends with when nobody leads the group of the cluster itself. */
 const NO_LEADER: ReadonlySet<string> = new Set([
   "DT_RAFT_NO_LEADER",
@@ -123,12 +127,48 @@ export class ClusterAdmin {
     }
   }
 
-  /** Adds a node to the cluster, which runs with `cluster.join`: it follows, catches up and votes. */
+  /** Adds a node to the cluster, which runs with `cluster.join`: it follows, catches up and votes. Call `widen` afterwards. */
   async addNode(node: Member): Promise<void> {
     const { nodes } = await this.look();
     const { voters, observers } = targetWith(nodes.filter(({ nodeId }) => nodeId !== node.nodeId));
     const target = { voters: [...voters, node], observers };
     await this.#cluster.changeMembers(target, { timeoutMs: this.#timeoutMs });
+  }
+
+  /**
+   * Adds replicas to the groups that have fewer than they want, on the nodes that respond. Resolves with the groups that changed.
+   * Rejects with DT_SERVER_GROUP_PENDING for groups without a leader, and after `timeoutMs` without progress.
+   */
+  async widen(): Promise<Placement[]> {
+    const picture = await this.look();
+    const plan = planWidening(picture, this.#placing);
+    await this.#resize(picture, plan);
+    return plan.map(toPlacement);
+  }
+
+  /**
+   * Sets the wanted replica count of groups, and adds or removes replicas to match. A group stays under-replicated if too few
+   * nodes respond. Rejects with DT_SERVER_GROUP_UNKNOWN and DT_SERVER_GROUP_INVALID before any change, and as `widen`.
+   */
+  async setReplicas(groupIds: readonly number[], count: number): Promise<ClusterPicture> {
+    const picture = await this.look();
+    const rows = rowsById(picture);
+    const groups = [...new Set(groupIds)].map((groupId) => {
+      const group = rows.get(groupId);
+      if (group?.state !== "wanted") {
+        throw new ServerError({ code: "DT_SERVER_GROUP_UNKNOWN", groupId });
+      }
+      const problem =
+        groupId === KV_GROUP_ID
+          ? "its replicas are the nodes of the cluster: use dt cluster add or dt cluster remove"
+          : problemOfReplicas(count, picture.nodes.length);
+      if (problem !== null) {
+        throw new ServerError({ code: "DT_SERVER_GROUP_INVALID", groupId, problems: [problem] });
+      }
+      return group;
+    });
+    await this.#resize(picture, planReplicas(picture, groups, count, this.#placing));
+    return this.look();
   }
 
   /** The nodes that a new group should have: those that have least. */
@@ -169,9 +209,9 @@ export class ClusterAdmin {
       if (step.kind === "members") {
         await this.#cluster.changeMembers(step.target, { timeoutMs: this.#timeoutMs });
       } else if (step.kind === "groups") {
-        const { moves } = step;
+        const rows = rowsById(picture);
         await Promise.all(
-          moves.map(({ groupId, members }) => this.groups.change(groupId, { members })),
+          step.moves.map(({ groupId, members }) => this.#move(rows.get(groupId), groupId, members)),
         );
       } else if (performance.now() >= endMs) {
         throw pending(picture, step.groupIds);
@@ -183,7 +223,7 @@ export class ClusterAdmin {
 
   /**
    * Gives a node the places of others that had its address before and are gone for good, in the cluster and in all groups.
-   * Nothing happens where it has them already. Rejects as `replaceNode`.
+   * Nothing happens where it has them already. A new node also gets the missing replicas of groups. Rejects as `replaceNode`.
    */
   async takePlaces(node: Member, earlier: readonly number[]): Promise<void> {
     for (;;) {
@@ -196,17 +236,21 @@ export class ClusterAdmin {
       const target = targetWith(nodes.filter((each) => each !== before));
       await this.#cluster.changeMembers(target, { timeoutMs: this.#timeoutMs });
     }
-    if (!isKnown(await this.look(), node.nodeId)) {
+    const isNew = !isKnown(await this.look(), node.nodeId);
+    if (isNew) {
       await this.addNode(node);
     }
     for (const nodeId of earlier) {
       await this.replaceNode(nodeId, node);
     }
+    if (isNew) {
+      await this.widen();
+    }
   }
 
   /**
-   * Moves members and leaders of groups, one after the other, until `placing` finds nothing to move; resolves with what was
-   * moved. Rejects with DT_SERVER_NODES_AWAY while a node does not answer or is drained, and with DT_SERVER_GROUP_PENDING.
+   * Widens under-replicated groups. Then moves members and leaders, one after the other, until `placing` finds nothing to move.
+   * Resolves with what was moved. Rejects with DT_SERVER_NODES_AWAY while a node does not answer or is drained, and with DT_SERVER_GROUP_PENDING.
    */
   async balance({ leadersOnly = false, isTrial = false }: BalanceOptions = {}): Promise<
     Placement[]
@@ -216,7 +260,17 @@ export class ClusterAdmin {
       ({ nodes }) => nodes.some(({ isDrained }) => isDrained) || nodes.every(isHeard),
       Math.min(this.#timeoutMs, RETURN_MS),
     );
-    let placed = toPlaced(picture.groups);
+    // The usual refusal comes before any change.
+    idsOfPresent(picture);
+    const widened = leadersOnly ? [] : planWidening(picture, this.#placing);
+    if (widened.length > 0 && !isTrial) {
+      await this.#resize(picture, widened);
+      picture = await this.look();
+    }
+    const planned = new Map(widened.map(({ groupId, members }) => [groupId, members]));
+    let placed = toPlaced(
+      picture.groups.map((row) => ({ ...row, members: planned.get(row.groupId) ?? row.members })),
+    );
     for (;;) {
       const ids = idsOfPresent(picture);
       const groups = placed.map((group) => (leadersOnly ? { ...group, isFixed: true } : group));
@@ -224,7 +278,7 @@ export class ClusterAdmin {
       const text = JSON.stringify(next);
       // What does not stay where it was put is left alone.
       if (next === null || done.has(text)) {
-        return [...done.values()];
+        return [...widened.map(toPlacement), ...done.values()];
       }
       done.set(text, next);
       if (isTrial) {
@@ -285,7 +339,11 @@ export class ClusterAdmin {
     try {
       const groups = await this.groups.list({ stale });
       // A record is there before its group is, so it is looked for afterwards.
-      return { groups, withoutWitness: await this.groups.withoutWitness(groups, { stale }) };
+      const [withoutWitness, wantedReplicas] = await Promise.all([
+        this.groups.withoutWitness(groups, { stale }),
+        this.groups.wantedReplicas(groups, { stale }),
+      ]);
+      return { groups, withoutWitness, wantedReplicas };
     } catch (error) {
       if (errorCode(error) === NO_DIRECTORY) {
         return NOTHING_LISTED;
@@ -311,6 +369,64 @@ export class ClusterAdmin {
     }
   }
 
+  /** Changes the members of a group and keeps its wanted replica count. */
+  async #move(
+    row: GroupRow | undefined,
+    groupId: number,
+    members: readonly number[],
+  ): Promise<void> {
+    const isResized = row !== undefined && row.members.length !== members.length;
+    await this.groups.change(
+      groupId,
+      isResized ? { members, replicas: row.wantedReplicas } : { members },
+    );
+  }
+
+  /** Resizes a few groups at a time. A group without a leader waits, and does not hold up the others. */
+  async #resize(first: ClusterPicture, plan: readonly Resize[]): Promise<void> {
+    const waiting = new Set(plan);
+    const running = new Set<Resize>();
+    let endMs = performance.now() + this.#timeoutMs;
+    for (let picture = first; waiting.size + running.size > 0; picture = await this.look()) {
+      const rows = rowsById(picture);
+      const isLed = ({ groupId }: Resize): boolean => (rows.get(groupId)?.leaderId ?? 0) !== 0;
+      const isRemoved = ({ groupId }: Resize): boolean => rows.get(groupId)?.state !== "wanted";
+      for (const resize of [...waiting, ...running].filter(isRemoved)) {
+        waiting.delete(resize);
+        running.delete(resize);
+      }
+      const arrived = [...running].filter(
+        (each) => isLed(each) && hasVoters(rows.get(each.groupId), each.members),
+      );
+      await Promise.all(
+        arrived.map(({ groupId, hasWitness }) => this.groups.setWitness(groupId, hasWitness)),
+      );
+      arrived.forEach((resize) => running.delete(resize));
+      const next = [...waiting].filter(isLed).slice(0, MOVES - running.size);
+      const moves = next.filter(({ groupId, members }) => !hasVoters(rows.get(groupId), members));
+      if (moves.length > 0) {
+        this.#onStep({ kind: "groups", moves: moves.map(toPlacement) });
+      }
+      await Promise.all(
+        next.map(({ groupId, members, wantedReplicas: replicas }) =>
+          this.groups.change(groupId, { members, replicas }),
+        ),
+      );
+      for (const resize of next) {
+        waiting.delete(resize);
+        running.add(resize);
+      }
+      const left = [...running, ...waiting].map(({ groupId }) => groupId);
+      if (arrived.length + next.length > 0) {
+        endMs = performance.now() + this.#timeoutMs;
+      } else if (left.length > 0 && performance.now() >= endMs) {
+        throw pending(picture, left);
+      } else {
+        await sleep(PAUSE_MS);
+      }
+    }
+  }
+
   async #place({ groupId, members, leaderId }: Placement): Promise<ClusterPicture> {
     const isThere = ({ groups }: ClusterPicture): boolean => {
       const group = groups.find((each) => each.groupId === groupId);
@@ -318,7 +434,7 @@ export class ClusterAdmin {
     };
     let picture = await this.look();
     if (!isThere(picture)) {
-      await this.groups.change(groupId, { members });
+      await this.#move(rowsById(picture).get(groupId), groupId, members);
       picture = await this.until(isThere);
     }
     if (!isThere(picture)) {
@@ -333,6 +449,14 @@ export class ClusterAdmin {
     }
     return picture;
   }
+}
+
+function rowsById({ groups }: ClusterPicture): ReadonlyMap<number, GroupRow> {
+  return new Map(groups.map((group) => [group.groupId, group]));
+}
+
+function toPlacement({ groupId, members, leaderId }: Placement): Placement {
+  return { groupId, members, leaderId };
 }
 
 /** The members of a cluster that consists of these nodes. */

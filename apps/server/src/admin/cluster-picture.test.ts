@@ -2,7 +2,14 @@ import { expect, test } from "vitest";
 import { drawCluster } from "./cluster-picture.ts";
 
 const CONFIG_GROUP = { leaderId: 1, term: 1, lastIndex: 1, leaderlessMs: 0, progress: [] };
-const REPORT = { revision: 1, kinds: [], isDrained: false, differences: [], lacksSpace: false };
+const REPORT = {
+  revision: 1,
+  kinds: [],
+  isDrained: false,
+  differences: [],
+  lacksSpace: false,
+  underReplicated: [],
+};
 
 test("a group whose nodes are all silent names them, and one that has not begun yet does not", () => {
   const entry = { kind: "tree", options: {}, state: "wanted", incarnation: 1 } as const;
@@ -17,7 +24,7 @@ test("a group whose nodes are all silent names them, and one that has not begun 
   ];
   const [, silent, begins] = drawCluster(
     CONFIG_GROUP,
-    { groups, withoutWitness: new Set() },
+    { groups, withoutWitness: new Set(), wantedReplicas: new Map() },
     answers,
   ).groups;
   expect(silent?.outlook).toMatchObject({

@@ -1,5 +1,6 @@
 import type { Configuration, Member } from "@dt/raft";
 import { areSameNodes } from "../groups/next-members.ts";
+import { countReplicas, describeUnderReplication } from "../groups/under-replication.ts";
 import { KV_GROUP_ID } from "../kv-group.ts";
 import { ServerError } from "../server-error.ts";
 import type { ListedGroup } from "./group-directory.ts";
@@ -22,6 +23,10 @@ export interface GroupRow {
   readonly members: readonly number[];
   /** Those that do, as the leader says, or another node when none is known. */
   readonly voters: readonly number[];
+  /** How many nodes of the cluster have a replica, whether they are up or down. */
+  readonly replicas: number;
+  /** The group is under-replicated while `replicas` is lower. */
+  readonly wantedReplicas: number;
   /** A record of the cluster has one more vote. */
   readonly hasWitness: boolean;
   /** That record is lost: it gives no vote until there is a new one. */
@@ -80,6 +85,8 @@ export interface Listed {
   readonly groups: readonly ListedGroup[];
   /** See `GroupDirectory.withoutWitness`. */
   readonly withoutWitness: ReadonlySet<number>;
+  /** See `GroupDirectory.wantedReplicas`. */
+  readonly wantedReplicas: ReadonlyMap<number, number>;
 }
 
 /** Brings together what the directory wants and what the nodes say. */
@@ -113,6 +120,8 @@ function firstRow(first: FirstGroup, answers: readonly NodeAnswer[]): GroupRow {
     kind: "config",
     state: "wanted",
     members,
+    replicas: members.length,
+    wantedReplicas: members.length,
     lacksRecord: false,
     nodes,
     outlook: outlookOf({ ...row, recordSpare: 0, running }),
@@ -121,12 +130,13 @@ function firstRow(first: FirstGroup, answers: readonly NodeAnswer[]): GroupRow {
 }
 
 function otherRows(
-  { groups, withoutWitness }: Listed,
+  { groups, withoutWitness, wantedReplicas }: Listed,
   answers: readonly NodeAnswer[],
   config: GroupRow,
 ): GroupRow[] {
   const heard = new Set(answers.flatMap(({ nodeId, report }) => (report === null ? [] : nodeId)));
-  const cluster = { config, heard, withoutWitness };
+  const nodes = new Set(answers.map(({ nodeId }) => nodeId));
+  const cluster = { config, nodes, heard, withoutWitness, wantedReplicas };
   const wanted = new Map(groups.map((group) => [group.groupId, group]));
   const found = Map.groupBy(
     answers.flatMap(({ nodeId, report }) =>
@@ -137,14 +147,15 @@ function otherRows(
   return [...new Set([...wanted.keys(), ...found.keys()])]
     .toSorted((a, b) => a - b)
     .map((groupId) => rowOf(groupId, wanted.get(groupId), found.get(groupId) ?? [], cluster))
-    .filter(({ state, nodes }) => state !== "removed" || nodes.length > 0);
+    .filter((row) => row.state !== "removed" || row.nodes.length > 0);
 }
 
 type Found = NonNullable<NodeAnswer["report"]>["groups"][number] & { readonly nodeId: number };
 
 /** What a group depends on besides its own nodes. */
-interface Around extends Pick<Listed, "withoutWitness"> {
+interface Around extends Omit<Listed, "groups"> {
   readonly config: GroupRow;
+  readonly nodes: ReadonlySet<number>;
   readonly heard: ReadonlySet<number>;
 }
 
@@ -152,7 +163,7 @@ function rowOf(
   groupId: number,
   listed: ListedGroup | undefined,
   found: readonly Found[],
-  { config, heard, withoutWitness }: Around,
+  { config, nodes, heard, withoutWitness, wantedReplicas }: Around,
 ): GroupRow {
   const entry = listed === undefined || listed.entry instanceof ServerError ? null : listed.entry;
   // One that stood still may not know yet that another one leads.
@@ -176,17 +187,23 @@ function rowOf(
   // When all are silent, only the directory says who they are.
   const isSilent = !members.some((id) => heard.has(id));
   const outlook = outlookOf({ ...facts, voters: isSilent ? members : voters });
+  const replicas = countReplicas(members, voters, nodes);
+  const wanted = wantedReplicas.get(groupId) ?? replicas;
+  const isShort = replicas < wanted && outlook.spare >= 0;
+  const advice = outlook.advice || (isShort ? describeUnderReplication(replicas, wanted) : "");
   return {
     groupId,
     kind: entry?.kind ?? found.find(({ kind }) => kind !== "")?.kind ?? "",
     state: entry?.state ?? "unknown",
     members,
     voters,
+    replicas,
+    wantedReplicas: wanted,
     hasWitness,
     lacksRecord,
     leaderId,
     nodes: found.map(({ nodeId, phase }) => ({ nodeId, phase })),
-    outlook: entry?.state === "wanted" ? outlook : { ...outlook, advice: "" },
+    outlook: { ...outlook, advice: entry?.state === "wanted" ? advice : "" },
     problems: found
       .filter(({ reason }) => reason !== "")
       .map(({ nodeId, code, reason }) => ({ nodeId, code, reason })),

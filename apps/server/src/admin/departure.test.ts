@@ -13,7 +13,17 @@ function group(groupId: number, members: readonly number[], voters = members): G
   const kind = groupId === 1 ? "config" : "tree";
   const rest = { kind, state: "wanted", leaderId: 0, nodes: [], problems: [] } as const;
   const outlook = { term: 1, lag: 0, spare: 1, aloneMs: 0, leaderlessMs: 0, advice: "" };
-  return { groupId, members, voters, hasWitness: false, lacksRecord: false, outlook, ...rest };
+  return {
+    groupId,
+    members,
+    voters,
+    hasWitness: false,
+    lacksRecord: false,
+    replicas: members.length,
+    wantedReplicas: members.length,
+    outlook,
+    ...rest,
+  };
 }
 
 const four = { nodeId: 4, host: "10.0.0.1", port: 7004 };

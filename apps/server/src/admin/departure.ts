@@ -20,7 +20,7 @@ export interface GroupMove {
 }
 
 /** So many groups move at a time: each may send a snapshot. */
-const MOVES = 16;
+export const MOVES = 16;
 
 /**
  * What comes next so that a node leaves its cluster, and `successor` takes its place in every group; null for the successor

@@ -1,4 +1,5 @@
 import type { Member, RaftClient } from "@dt/raft";
+import { REPLICAS_WITH_WITNESS } from "../groups/wanted-replicas.ts";
 import { ServerError } from "../server-error.ts";
 import type { ClusterAdmin } from "./cluster-admin.ts";
 import { hasVoters } from "./cluster-picture.ts";
@@ -80,7 +81,8 @@ export async function takeOver(
   const { groupId, survivor, givenUp } = plan;
   const rowIn = ({ groups }: ClusterPicture): GroupRow | undefined =>
     groups.find((each) => each.groupId === groupId);
-  const { leaderId = -1, nodes = [] } = rowIn(await admin.look()) ?? {};
+  const row = rowIn(await admin.look());
+  const { leaderId = -1, nodes = [], wantedReplicas: replicas = REPLICAS_WITH_WITNESS } = row ?? {};
   const isBack = (id: number): boolean => (leaderId === 0 ? nodes.some(runs(id)) : leaderId === id);
   const back = givenUp.find(isBack);
   if (back !== undefined) {
@@ -91,7 +93,7 @@ export async function takeOver(
     await service.takeOver({ groupId });
   }
   // Whoever is given up must not come back with what others never had.
-  await admin.groups.change(groupId, { members: [survivor.nodeId] });
+  await admin.groups.change(groupId, { members: [survivor.nodeId], replicas });
   const picture = await admin.until((now) => hasVoters(rowIn(now), [survivor.nodeId]));
   if (!hasVoters(rowIn(picture), [survivor.nodeId])) {
     throw pending(picture, [groupId]);
@@ -101,7 +103,7 @@ export async function takeOver(
     return picture;
   }
   const members = [survivor.nodeId, next];
-  await admin.groups.change(groupId, { members });
+  await admin.groups.change(groupId, { members, replicas });
   return admin.until((now) => hasVoters(rowIn(now), members));
 }
 

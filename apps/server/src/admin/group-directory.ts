@@ -13,8 +13,10 @@ import {
   GROUPS,
 } from "../groups/group-entry.ts";
 import type { GroupEntry } from "../groups/group-entry.ts";
+import { needsTopicCount, topicCounts, wantedReplicas } from "../groups/wanted-replicas.ts";
 import { KV_GROUP_ID } from "../kv-group.ts";
 import { ServerError } from "../server-error.ts";
+import { TOPICS } from "../topics/topic-entry.ts";
 import { ClusterWitnessStore } from "../witness/cluster-witness-store.ts";
 import { witnessesOf, witnessKey, WITNESSES } from "../witness/witness-entry.ts";
 import { checkNewGroup, hasBegun, isEnding } from "./new-group-check.ts";
@@ -37,6 +39,8 @@ export interface NewGroup {
   readonly kind: string;
   /** The nodes that vote in it. */
   readonly members: readonly number[];
+  /** The wanted replica count. `ClusterAdmin.widen` adds the replicas that are missing. Default: the number of `members`. */
+  readonly replicas?: number | undefined;
   readonly options?: GroupOptions | undefined;
   /** The topic of `@dt/mq` that it is a part of. */
   readonly topic?: string | undefined;
@@ -48,6 +52,8 @@ export interface NewGroup {
 export interface GroupChange {
   /** The nodes that are to vote in it. */
   readonly members?: readonly number[];
+  /** The wanted replica count. Default: the number of `members` if that changes, otherwise the count that the group has. */
+  readonly replicas?: number;
   /** All of them: those that are left out are as the kind and the servers have them. */
   readonly options?: GroupOptions;
 }
@@ -55,6 +61,12 @@ export interface GroupChange {
 export interface AdminOptions {
   /** Milliseconds that a call may take, or a step of several. Default 10 000. */
   readonly timeoutMs?: number;
+}
+
+interface StoredValue {
+  readonly key: string;
+  readonly value: Buffer;
+  readonly revision: number;
 }
 
 export const ADMIN_TIMEOUT_MS = 10_000;
@@ -84,22 +96,37 @@ export class GroupDirectory {
   /** All of them, the removed ones included, by id; with `stale` as any node knows them, also while nobody leads the cluster. */
   async list({ stale = false }: Pick<ReadOptions, "stale"> = {}): Promise<ListedGroup[]> {
     const groups: ListedGroup[] = [];
-    for (let startAfter = ""; ;) {
-      const page = await this.#tree.list(GROUPS, {
-        stale,
-        ...(startAfter === "" ? {} : { startAfter }),
-      });
+    for (const { key, value, revision } of await this.#valuesIn(GROUPS, stale)) {
+      const groupId = groupIdOf(key);
+      if (groupId !== null) {
+        groups.push({ groupId, entry: this.#decode(groupId, value), revision });
+      }
+    }
+    this.#forgetOthers(groups);
+    return groups.toSorted((a, b) => a.groupId - b.groupId);
+  }
+
+  /** The wanted replica count of each group that `list` returned, by id. `stale` as for `list`. */
+  async wantedReplicas(
+    listed: readonly ListedGroup[],
+    { stale = false }: Pick<ReadOptions, "stale"> = {},
+  ): Promise<ReadonlyMap<number, number>> {
+    const topics = listed.some(needsTopicCount) ? await this.#valuesIn(TOPICS, stale) : [];
+    return wantedReplicas(listed, topicCounts(topics));
+  }
+
+  async #valuesIn(parent: string, stale: ReadOptions["stale"] = false): Promise<StoredValue[]> {
+    const values: StoredValue[] = [];
+    for (let startAfter: string | undefined; ;) {
+      const page = await this.#tree.list(parent, { stale, startAfter });
       for (const { key, node } of page.entries) {
-        const groupId = groupIdOf(key);
-        if (groupId !== null && node.kind === "value") {
-          const { modRevision: revision, value } = node;
-          groups.push({ groupId, entry: this.#decode(groupId, value), revision });
+        if (node.kind === "value") {
+          values.push({ key, value: node.value, revision: node.modRevision });
         }
       }
-      startAfter = page.entries.at(-1)?.key ?? "";
-      if (!page.hasMore || startAfter === "") {
-        this.#forgetOthers(groups);
-        return groups.toSorted((a, b) => a.groupId - b.groupId);
+      startAfter = page.entries.at(-1)?.key;
+      if (!page.hasMore || startAfter === undefined) {
+        return values;
       }
     }
   }
@@ -235,7 +262,32 @@ export class GroupDirectory {
       if (entry.state === "removed") {
         throw new ServerError({ code: "DT_SERVER_GROUP_UNKNOWN", groupId });
       }
-      return checkGroupEntry(groupId, { ...entry, ...change });
+      const { length } = change.members ?? entry.members;
+      const resized = length === entry.members.length ? {} : { replicas: length };
+      return checkGroupEntry(groupId, { ...entry, ...resized, ...change });
+    });
+  }
+
+  /**
+   * Gives a group a witness, or has it give up its witness. Call it only after the group has got the members that go with that: a
+   * node takes the witness for one of the initial members until the group's log has a membership change. Rejects as `change`.
+   */
+  async setWitness(groupId: number, hasWitness: boolean): Promise<ListedGroup> {
+    return this.#edit(groupId, async (entry) => {
+      const { witness, ...rest } = entry;
+      if (entry.state === "removed") {
+        throw new ServerError({ code: "DT_SERVER_GROUP_UNKNOWN", groupId });
+      }
+      if (hasWitness === (witness !== undefined)) {
+        return null;
+      }
+      if (witness !== undefined) {
+        // The record stays until the group is removed: the leader needs its vote to remove the witness.
+        return { ...rest, retiredWitness: witness };
+      }
+      const next = { ...entry, witness: (entry.retiredWitness ?? FIRST_WITNESS) - 1 };
+      await this.#createWitness(groupId, next);
+      return next;
     });
   }
 
@@ -248,7 +300,7 @@ export class GroupDirectory {
       entry.state === "removed" ? null : { ...entry, state: "removed" },
     );
     const { entry } = removed;
-    if (!(entry instanceof ServerError) && entry.witness !== undefined) {
+    if (!(entry instanceof ServerError) && (entry.witness ?? entry.retiredWitness) !== undefined) {
       // This life of the group is over for good: nobody may be elected in it any more.
       const { incarnation } = entry;
       await this.#tree.delete(witnessesOf({ groupId, incarnation }), { recursive: true });
@@ -357,7 +409,7 @@ export class GroupDirectory {
   /** `edit` returns null for an entry that stays as it is. */
   async #edit(
     groupId: number,
-    edit: (entry: GroupEntry) => GroupEntry | null,
+    edit: (entry: GroupEntry) => GroupEntry | null | Promise<GroupEntry | null>,
   ): Promise<ListedGroup> {
     for (;;) {
       const before = await this.get(groupId);
@@ -367,7 +419,7 @@ export class GroupDirectory {
       if (before.entry instanceof ServerError) {
         throw before.entry;
       }
-      const entry = edit(before.entry);
+      const entry = await edit(before.entry);
       if (entry === null) {
         return before;
       }
@@ -403,13 +455,14 @@ export class GroupDirectory {
 /** `previous` is the life that was removed before; null for none. */
 function newEntry(
   groupId: number,
-  { kind, members, options = {}, topic, hasWitness = false }: NewGroup,
+  { kind, members, replicas = members.length, options = {}, topic, hasWitness = false }: NewGroup,
   previous: number | null,
 ): GroupEntry {
   return checkGroupEntry(groupId, {
     kind,
     members,
     founders: members,
+    replicas,
     options,
     state: "wanted",
     // No life that a restored directory has forgotten has the same number.

@@ -16,6 +16,7 @@ function answer(nodeId: number, groupIds: readonly number[] = [], revision = 10)
     isDrained: false,
     differences: [],
     lacksSpace: false,
+    underReplicated: [],
   };
   return { nodeId, report, reason: "" };
 }

@@ -2,7 +2,10 @@ import { KvClient } from "@dt/kv";
 import type { KvNode } from "@dt/kv";
 import { decodeOffset, decodeSummary, encodeOffset, MqCommand, MqError } from "@dt/mq";
 import type { PartitionOptions, PartitionSummary } from "@dt/mq";
+import { RaftAdmin } from "@dt/raft";
 import type { RaftClient } from "@dt/raft";
+import { countReplicas } from "../groups/under-replication.ts";
+import { DEFAULT_REPLICAS, problemOfReplicas } from "../groups/wanted-replicas.ts";
 import { KV_GROUP_ID } from "../kv-group.ts";
 import { ServerError } from "../server-error.ts";
 import { COORDINATOR_KIND, COORDINATORS, encodeCoordinators } from "../topics/coordinators.ts";
@@ -23,6 +26,8 @@ export interface ListedTopic {
   readonly entry: TopicEntry | MqError;
   /** Of the last write to the entry. */
   readonly revision: number;
+  /** The wanted replica count of its partitions. `entry.replicas` is what the partition with the fewest replicas has. */
+  readonly wantedReplicas?: number;
 }
 
 export interface TopicPage {
@@ -39,7 +44,7 @@ export interface NewTopic {
   readonly name: string;
   /** Default 1: then all of its messages are in order. */
   readonly partitions?: number | undefined;
-  /** Nodes that have each partition. Default 3, or as many as there are. */
+  /** Nodes that have each partition. Default 3: in a smaller cluster, the topic gets further replicas as nodes are added. */
   readonly replicas?: number | undefined;
   readonly options?: Partial<PartitionOptions> | undefined;
 }
@@ -47,13 +52,14 @@ export interface NewTopic {
 export interface TopicChange {
   /** More than there are. Keys may then belong to other partitions than before. */
   readonly partitions?: number | undefined;
+  /** The wanted replica count of every partition, see `ClusterAdmin.setReplicas`. */
+  readonly replicas?: number | undefined;
   /** Those that are left out stay. */
   readonly options?: Partial<PartitionOptions> | undefined;
 }
 
 /** What the directory gives at once. */
 const PAGE_SIZE = 1000;
-const DEFAULT_REPLICAS = 3;
 const MAX_PARTITIONS = 10_000;
 const COORDINATOR_COUNT = 3;
 /** What a question gets in time from a partition that has no leader yet, or from a node that has much to begin. */
@@ -94,7 +100,7 @@ export class TopicDirectory {
         const name = key.slice(TOPICS.length + 1);
         const listed = name.toLowerCase().includes(wanted) ? toListed(name, node) : null;
         if (listed !== null && topics.length === limit) {
-          return { topics, hasMore: true };
+          return { topics: await this.#withReplicas(topics), hasMore: true };
         }
         if (listed !== null) {
           topics.push(listed);
@@ -102,13 +108,48 @@ export class TopicDirectory {
       }
       startAfter = page.entries.at(-1)?.key;
       if (!page.hasMore || startAfter === undefined) {
-        return { topics, hasMore: false };
+        return { topics: await this.#withReplicas(topics), hasMore: false };
       }
     }
   }
 
   /** Rejects with DT_MQ_TOPIC_UNKNOWN, and with DT_MQ_TOPIC_INVALID for an entry that makes no sense. */
   async get(name: string): Promise<KnownTopic> {
+    const known = await this.#get(name);
+    const [counted = known] = await this.#withReplicas([known]);
+    return counted;
+  }
+
+  /** Takes the replica counts from the groups: a restore, a recovery or a removed node changes them, and not the topic's entry. */
+  async #withReplicas<T extends ListedTopic>(topics: readonly T[]): Promise<T[]> {
+    if (topics.length === 0) {
+      return [];
+    }
+    const [listed, { configuration }] = await Promise.all([
+      this.#cluster.groups.list(),
+      new RaftAdmin(this.#raft, KV_GROUP_ID).status({ timeoutMs: this.#timeoutMs }),
+    ]);
+    const wanted = await this.#cluster.groups.wantedReplicas(listed);
+    const nodes = new Set(configuration?.members.map(({ nodeId }) => nodeId));
+    const counts = new Map<number, number>();
+    for (const { groupId, entry } of listed) {
+      if (!(entry instanceof ServerError)) {
+        counts.set(groupId, countReplicas(entry.members, [], nodes));
+      }
+    }
+    return topics.map((topic) => {
+      const { entry } = topic;
+      if (entry instanceof MqError || entry.groups.length === 0) {
+        return topic;
+      }
+      const replicas = Math.min(...entry.groups.map((id) => counts.get(id) ?? entry.replicas));
+      const wantedReplicas = Math.max(...entry.groups.map((id) => wanted.get(id) ?? replicas));
+      return { ...topic, entry: { ...entry, replicas }, wantedReplicas };
+    });
+  }
+
+  /** With the entry as it is stored. */
+  async #get(name: string): Promise<KnownTopic> {
     const listed = await this.#find(name);
     if (listed === null) {
       throw new MqError({ code: "DT_MQ_TOPIC_UNKNOWN", topic: name });
@@ -122,7 +163,8 @@ export class TopicDirectory {
   /** Resolves when each partition has a leader. */
   async create({ name, partitions = 1, replicas, options = {} }: NewTopic): Promise<TopicEntry> {
     const { nodes } = await this.#cluster.look();
-    const size = replicas ?? Math.min(DEFAULT_REPLICAS, nodes.length);
+    const wanted = replicas ?? DEFAULT_REPLICAS;
+    const size = replicas ?? Math.min(wanted, nodes.length);
     const entry = checkTopicEntry(name, { groups: [], replicas: size, options, state: "creating" });
     checkCounts(name, partitions, size, nodes.length);
     const before = await this.#find(name);
@@ -136,7 +178,7 @@ export class TopicDirectory {
     if (revision === null) {
       throw new MqError({ code: "DT_MQ_TOPIC_EXISTS", topic: name });
     }
-    const created = await this.#make(name, entry, revision, partitions, nodes.length).catch(
+    const created = await this.#make(name, entry, revision, partitions, wanted).catch(
       async (error: unknown) => {
         // What is left of it would be in the way of the next try. Where that fails as well, the first reason is the better one.
         await this.#discardEntry(name, entry, revision).catch(() => {});
@@ -153,12 +195,12 @@ export class TopicDirectory {
     entry: TopicEntry,
     revision: number,
     partitions: number,
-    nodeCount: number,
+    wantedReplicas: number,
   ): Promise<TopicEntry> {
     // They are for all topics: the first one may be less important than those to come.
-    await this.#ensureCoordinators(Math.min(DEFAULT_REPLICAS, nodeCount));
+    await this.#ensureCoordinators();
     const partition = { kind: PARTITION_KIND, topic: name };
-    const groups = await addPlacedGroups(this.#cluster, partition, partitions, entry.replicas);
+    const groups = await addPlacedGroups(this.#cluster, partition, partitions, wantedReplicas);
     const created = { ...entry, groups, state: "ready" } as const;
     if ((await this.#store(name, created, revision)) === null) {
       // Somebody has removed it meanwhile, and may have missed these. There may be another one of that name by now.
@@ -168,9 +210,12 @@ export class TopicDirectory {
     return created;
   }
 
-  /** Other options are in force at once; further partitions when it resolves. */
-  async alter(name: string, { partitions, options = {} }: TopicChange): Promise<TopicEntry> {
-    const { entry } = await this.get(name);
+  /** Other options are in force at once; further partitions and another replica count when it resolves. */
+  async alter(
+    name: string,
+    { partitions, replicas, options = {} }: TopicChange,
+  ): Promise<TopicEntry> {
+    const { entry, wantedReplicas = entry.replicas } = await this.get(name);
     const missing = (partitions ?? entry.groups.length) - entry.groups.length;
     if (entry.state !== "ready") {
       throw invalid(name, `it is ${entry.state}`);
@@ -178,8 +223,19 @@ export class TopicDirectory {
     if (missing < 0) {
       throw invalid(name, `partitions: it has ${entry.groups.length}, and none can be taken away`);
     }
-    checkTopicEntry(name, { ...entry, options: { ...entry.options, ...options } });
+    checkTopicEntry(name, {
+      ...entry,
+      replicas: wantedReplicas,
+      options: { ...entry.options, ...options },
+    });
     checkCounts(name, partitions ?? 1, entry.replicas, Infinity);
+    if (replicas !== undefined) {
+      const problem = problemOfReplicas(replicas, (await this.#cluster.look()).nodes.length);
+      if (problem !== null) {
+        throw invalid(name, problem);
+      }
+      await this.#cluster.setReplicas(entry.groups, replicas);
+    }
     const groups =
       missing === 0
         ? []
@@ -187,7 +243,7 @@ export class TopicDirectory {
             this.#cluster,
             { kind: PARTITION_KIND, topic: name },
             missing,
-            entry.replicas,
+            replicas ?? wantedReplicas,
             entry.groups,
           );
     for (;;) {
@@ -201,20 +257,22 @@ export class TopicDirectory {
       const added = groups.slice(0, Math.max(0, (partitions ?? 0) - before.groups.length));
       const changed = checkTopicEntry(name, {
         ...before,
+        replicas: replicas ?? before.replicas,
         options: { ...before.options, ...options },
         groups: [...before.groups, ...added],
       });
       if ((await this.#store(name, changed, revision)) !== null) {
         await this.#discard(groups.slice(added.length));
         await this.#whenLed(changed);
-        return changed;
+        const [counted] = await this.#withReplicas([{ name, entry: changed, revision }]);
+        return counted?.entry ?? changed;
       }
     }
   }
 
   /** Has every node delete the messages of a topic. */
   async delete(name: string): Promise<void> {
-    await this.#delete(await this.get(name));
+    await this.#delete(await this.#get(name));
   }
 
   async #delete({ name, entry, revision }: KnownTopic): Promise<void> {
@@ -222,7 +280,7 @@ export class TopicDirectory {
     const since =
       entry.state === "removing" ? revision : await this.#store(name, removing, revision);
     if (since === null) {
-      const now = await this.get(name);
+      const now = await this.#get(name);
       const [first] = entry.groups;
       // Another first partition is that of another topic: somebody else has deleted the one that was meant.
       return first === undefined || first === now.entry.groups[0] ? this.#delete(now) : undefined;
@@ -248,7 +306,7 @@ export class TopicDirectory {
 
   /** Lets the messages before an offset go; resolves with the offset that the partition begins with since. */
   async trim(name: string, partition: number, offset: number): Promise<number> {
-    const { entry } = await this.get(name);
+    const { entry } = await this.#get(name);
     const groupId = entry.groups[partition];
     if (groupId === undefined) {
       throw new MqError({ code: "DT_MQ_PARTITION_UNKNOWN", topic: name, partition });
@@ -291,7 +349,7 @@ export class TopicDirectory {
   }
 
   /** Those who keep the consumer groups begin with the first topic. */
-  async #ensureCoordinators(size: number): Promise<void> {
+  async #ensureCoordinators(): Promise<void> {
     if ((await this.#tree.get(COORDINATORS)) !== null) {
       return;
     }
@@ -299,7 +357,7 @@ export class TopicDirectory {
       this.#cluster,
       { kind: COORDINATOR_KIND },
       COORDINATOR_COUNT,
-      size,
+      DEFAULT_REPLICAS,
     );
     const result = await whenKnown(this.#timeoutMs, () =>
       this.#tree.cas(COORDINATORS, { revision: 0 }, encodeCoordinators(groups)),

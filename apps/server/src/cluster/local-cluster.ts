@@ -76,7 +76,7 @@ export class Cluster {
     return node;
   }
 
-  /** Adds a node while the others run; resolves when it votes. The directory remembers it. */
+  /** Adds a node while the others run; resolves when it votes and has the missing replicas of groups. The directory remembers it. */
   async addNode(): Promise<ClusterNode> {
     let highestId = 0;
     await this.#administrate(async (_, raft) => {
@@ -88,7 +88,10 @@ export class Cluster {
     const node = await this.#startAfter(highestId);
     const { nodes } = this.#remembered;
     this.#remember([...nodes, { ...placeOf(node), joins: true }], node.nodeId);
-    await this.#administrate((admin) => admin.addNode(placeOf(node)));
+    await this.#administrate(async (admin) => {
+      await admin.addNode(placeOf(node));
+      await admin.widen();
+    });
     return node;
   }
 

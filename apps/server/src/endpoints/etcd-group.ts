@@ -5,12 +5,12 @@ import * as z from "zod";
 import { addPlacedGroups } from "../admin/add-placed-groups.ts";
 import { ClusterAdmin } from "../admin/cluster-admin.ts";
 import { FLAT_KIND } from "../groups/flat-kind.ts";
+import { DEFAULT_REPLICAS } from "../groups/wanted-replicas.ts";
 import { KV_GROUP_ID } from "../kv-group.ts";
 
 /** Where the directory of the cluster names the group whose keys clients of etcd see. */
 const PLACE = "etcd/store";
 const ENTRY = z.object({ group: z.int().min(2) });
-const REPLICAS = 3;
 const BEGIN_MS = 10_000;
 const LOOK_MS = 20;
 
@@ -45,9 +45,7 @@ export class EtcdGroup {
       return ENTRY.parse(JSON.parse(node.value.toString())).group;
     }
     const cluster = new ClusterAdmin(raft);
-    const { nodes } = await cluster.look();
-    const size = Math.min(REPLICAS, nodes.length);
-    const [group = 0] = await addPlacedGroups(cluster, { kind: FLAT_KIND }, 1, size);
+    const [group = 0] = await addPlacedGroups(cluster, { kind: FLAT_KIND }, 1, DEFAULT_REPLICAS);
     try {
       await this.#begin(raft, group);
     } catch (error) {

@@ -25,8 +25,12 @@ const ENTRY = z
     members: nodeIds,
     /** The nodes that the group began with; never changed. Where it is missing, all of them wait to be added. */
     founders: nodeIds.optional(),
+    /** The wanted replica count, which may exceed `members`. Earlier versions store none: see `wantedReplicas`. */
+    replicas: z.int().min(1).optional(),
     /** The third vote of a group with two members: the id of a witness, which is no node. */
     witness: z.int().min(1).max(MAX_ID).optional(),
+    /** The last witness that the group gave up. Its id cannot be used again. */
+    retiredWitness: z.int().min(1).max(MAX_ID).optional(),
     /** Options of `@dt/raft` for this group, over those of its kind and of each server. */
     options: z.record(z.string(), z.union([z.number(), z.boolean()])).default({}),
     /** `removed`: its data is deleted. */

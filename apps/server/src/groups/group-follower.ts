@@ -38,6 +38,8 @@ export interface GroupReport {
 }
 
 const RETRY_MS = 1000;
+/** As the witness of a membership change, it removes the one that the group has. */
+const NO_WITNESS = 0;
 
 /**
  * Has a node run the groups that the directory gives to it. It looks whenever something may have changed, compares all that
@@ -325,8 +327,10 @@ export class GroupFollower {
   }
 
   /** Takes the next step from the voters that a group has to those that the directory wants. */
-  #changeMembers(followed: FollowedGroup, { members, witness: wanted }: GroupEntry): void {
+  #changeMembers(followed: FollowedGroup, entry: GroupEntry): void {
     const { group, groupId } = followed;
+    const { members, retiredWitness } = entry;
+    const wanted = entry.witness ?? (retiredWitness === undefined ? undefined : NO_WITNESS);
     const witness = nextWitness(group?.configuration ?? {}, wanted);
     const next = group === null ? null : this.#nextReplicas(group.configuration, members, witness);
     if (followed.change !== null && !areSameNodes(followed.change.wanted, members)) {
@@ -348,7 +352,9 @@ export class GroupFollower {
         // One thing at a time: the witness is replaced when the replicas are right.
         const isThere = areSameNodes(replicasOf(group.configuration), members);
         const target = { voters, observers: [], ...(isThere ? { witness } : {}) };
-        await group.changeMembers(target, { mayReturn: true, signal: abort.signal });
+        // An idle witness looks silent, so raft would reject leaving one replica with it. The leader calls on it when needed.
+        const force = !isThere && next.length === 1 && isPair(group.configuration);
+        await group.changeMembers(target, { force, mayReturn: true, signal: abort.signal });
         const ids = voters.map(({ nodeId }) => nodeId);
         this.#parts.logger.info({ groupId, voters: ids }, "the members of a group have changed");
         this.look();
@@ -431,8 +437,17 @@ function nextStepOf(
   leaderId: number,
 ): readonly number[] | null {
   const replicas = replicasOf(configuration);
-  const isOther = witness !== undefined && configuration.witnesses?.includes(witness) === false;
+  const { witnesses = [] } = configuration;
+  const isOther =
+    witness === NO_WITNESS
+      ? witnesses.length > 0
+      : witness !== undefined && !witnesses.includes(witness);
   return nextMembers(replicas, members, leaderId) ?? (isOther ? replicas : null);
+}
+
+/** Two replicas and a witness. */
+function isPair(configuration: Configuration): boolean {
+  return replicasOf(configuration).length === 2 && configuration.voters.length === 3;
 }
 
 /** Who votes and has the log. */

@@ -1,10 +1,13 @@
 import { valuesIn } from "@dt/kv";
 import type { KvStateMachine } from "@dt/kv";
 import type { Configuration, Member, RaftError, RaftGroup } from "@dt/raft";
+import type { UnderReplicatedGroup } from "../gen/groups.ts";
 import { KV_GROUP_ID } from "../kv-group.ts";
 import { ServerError } from "../server-error.ts";
 import { decodeGroupEntry, groupIdOf, GROUPS } from "./group-entry.ts";
 import type { SeenEntry } from "./next-step.ts";
+import { countReplicas } from "./under-replication.ts";
+import { wantedReplicasIn } from "./wanted-replicas.ts";
 
 /** What a node learns from the directory of its cluster. */
 export interface DirectorySource {
@@ -24,6 +27,8 @@ export class LocalDirectory implements DirectorySource {
   readonly #stateMachine: KvStateMachine;
   #entries: ReadonlyMap<number, SeenEntry> = new Map();
   #seenRevision = -1;
+  /** Null after `#entries` has changed. */
+  #wanted: ReadonlyMap<number, number> | null = null;
   #seenConfiguration: Configuration | null = null;
 
   constructor(group: Pick<RaftGroup, "read" | "configuration">, stateMachine: KvStateMachine) {
@@ -38,6 +43,7 @@ export class LocalDirectory implements DirectorySource {
   entries(): ReadonlyMap<number, SeenEntry> {
     if (this.revision !== this.#seenRevision) {
       this.#entries = this.#read();
+      this.#wanted = null;
       this.#seenRevision = this.revision;
     }
     return this.#entries;
@@ -69,6 +75,23 @@ export class LocalDirectory implements DirectorySource {
     return entry === undefined || entry instanceof ServerError || entry.state === "removed"
       ? []
       : members.filter(({ nodeId }) => entry.members.includes(nodeId));
+  }
+
+  /** All groups of the cluster that have fewer replicas than they want. `votersOf` is empty for a group that does not run here. */
+  underReplicated(votersOf: (groupId: number) => readonly number[]): UnderReplicatedGroup[] {
+    const groups = Array.from(this.entries(), ([groupId, { entry }]) => ({ groupId, entry }));
+    const wanted = (this.#wanted ??= wantedReplicasIn(this.#stateMachine.directory, groups));
+    const nodes = new Set(this.#group.configuration.members.map(({ nodeId }) => nodeId));
+    return groups
+      .flatMap(({ groupId, entry }) => {
+        if (entry instanceof ServerError || entry.state === "removed") {
+          return [];
+        }
+        const replicas = countReplicas(entry.members, votersOf(groupId), nodes);
+        const wantedReplicas = wanted.get(groupId) ?? replicas;
+        return replicas < wantedReplicas ? [{ groupId, replicas, wantedReplicas }] : [];
+      })
+      .toSorted((a, b) => a.groupId - b.groupId);
   }
 
   /** Decodes only what has changed. */

@@ -21,6 +21,7 @@ export function addReportService(
   drain: Drain,
   check: Pick<ReplicaCheck, "differences">,
   space: Pick<TreeSpace, "isLow">,
+  underReplicated: () => NodeReport["underReplicated"],
 ): void {
   const report = async (): Promise<NodeReport> => ({
     nodeId,
@@ -30,6 +31,7 @@ export function addReportService(
     isDrained: drain.isOn,
     differences: [...check.differences],
     lacksSpace: space.isLow,
+    underReplicated: underReplicated(),
   });
   const service = {
     report,

@@ -6,6 +6,7 @@ import type { DataDirectory } from "@dt/raft-log-file";
 import type { Logger } from "pino";
 import type { HttpConfig, ServerConfig } from "../config/server-config.ts";
 import { KV_GROUP_ID } from "../kv-group.ts";
+import type { MetricSources } from "../metrics/node-metrics.ts";
 import type { FreshRights } from "../rights/fresh-rights.ts";
 import type { ReplicaCheck } from "../replicas/replica-check.ts";
 import type { Security } from "../security/security.ts";
@@ -38,6 +39,8 @@ export class NodeHttp {
   readonly #tree: TreeRoutes;
   readonly #admission: Admission;
   readonly #client: NodeClient;
+  /** Empty until the config group is open. */
+  #underReplicated: MetricSources["underReplicated"] = () => [];
 
   /** `client` calls the cluster in the name of the node. */
   constructor(
@@ -76,6 +79,7 @@ export class NodeHttp {
       directory,
       validities: () => this.#security.validities,
       check,
+      underReplicated: () => this.#underReplicated(),
     });
     if (this.#http.console) {
       this.monitor.copies = new LoadCopies(raft.nodeId, this.#client, raft);
@@ -84,7 +88,8 @@ export class NodeHttp {
   }
 
   /** This node knows who may do what: it can serve the tree. */
-  open(rights: FreshRights): void {
+  open(rights: FreshRights, underReplicated: MetricSources["underReplicated"]): void {
+    this.#underReplicated = underReplicated;
     this.#tree.open(rights);
     this.#admission.open(rights);
   }

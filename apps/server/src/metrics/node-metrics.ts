@@ -1,10 +1,12 @@
 import type { RaftServer } from "@dt/raft";
 import type { DataDirectory } from "@dt/raft-log-file";
 import { RpcMetrics } from "@dt/rpc";
+import type { UnderReplicatedGroup } from "../gen/groups.ts";
 import type { CertificateValidity } from "../security/certificate-validity.ts";
 import { commandName } from "./command-names.ts";
 import type { ReplicaCheck } from "../replicas/replica-check.ts";
 import { DiskSpace } from "./disk-space.ts";
+import { gauge } from "./family.ts";
 import type { Family } from "./family.ts";
 import { logMetrics } from "./log-metrics.ts";
 import { LoopDelay } from "./loop-delay.ts";
@@ -20,6 +22,7 @@ export interface MetricSources {
   readonly directory: Pick<DataDirectory, "path" | "sharedSyncs">;
   readonly validities: () => readonly CertificateValidity[];
   readonly check: Pick<ReplicaCheck, "differences">;
+  readonly underReplicated: () => readonly UnderReplicatedGroup[];
 }
 
 /**
@@ -33,7 +36,8 @@ export class NodeMetrics {
   readonly #queue = new QueueMetrics();
   #disk: DiskSpace | null = null;
 
-  async collect({ raft, directory, validities, check }: MetricSources): Promise<Family[]> {
+  async collect(sources: MetricSources): Promise<Family[]> {
+    const { raft, directory, validities, check, underReplicated } = sources;
     const { calls, meter } = this;
     this.#disk ??= new DiskSpace(directory.path);
     const groups = raft.groups();
@@ -43,6 +47,7 @@ export class NodeMetrics {
     ]);
     return [
       ...raftMetrics({ groups, transport: raft.transport, check }, meter),
+      ...replicaMetrics(underReplicated()),
       ...this.#queue.collect(groups),
       ...log,
       ...rpc,
@@ -54,4 +59,22 @@ export class NodeMetrics {
   close(): void {
     this.#loop.close();
   }
+}
+
+function replicaMetrics(groups: readonly UnderReplicatedGroup[]): Family[] {
+  return [
+    gauge(
+      "dt_cluster_under_replicated_groups",
+      "Groups of the cluster that have fewer replicas than they want.",
+      [{ labels: {}, value: groups.length }],
+    ),
+    gauge(
+      "dt_cluster_missing_replicas",
+      "Replicas that an under-replicated group lacks.",
+      groups.map(({ groupId, replicas, wantedReplicas }) => ({
+        labels: { group: groupId },
+        value: wantedReplicas - replicas,
+      })),
+    ),
+  ];
 }

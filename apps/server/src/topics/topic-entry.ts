@@ -11,7 +11,7 @@ const NAME = /^[A-Za-z0-9._-]{1,249}$/u;
 const ENTRY = z.looseObject({
   /** The group of each partition, in their order. */
   groups: z.array(z.int().min(2)),
-  /** How many nodes have each partition, and get further ones. */
+  /** The replica count at the last create or alter. The entries of the groups have the current and the wanted count. */
   replicas: z.int().min(1),
   /** Of `@dt/mq`; those that are left out have their defaults. */
   options: z.record(z.string(), z.union([z.number(), z.null()])).default({}),

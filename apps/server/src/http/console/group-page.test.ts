@@ -8,6 +8,8 @@ const groups = Array.from({ length: 1000 }, (_, at): GroupRow => {
     groupId,
     kind: groupId === 1 ? "config" : "partition",
     voters: groupId === 500 ? [2, 3, 4] : [1, 2, 3],
+    replicas: 3,
+    wantedReplicas: 3,
     leaderId: 2,
     spare: groupId === 700 ? 0 : 1,
     outlook: { lag: 0, advice: "" },

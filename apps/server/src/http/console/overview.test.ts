@@ -8,7 +8,14 @@ function node(nodeId: number, reason: string): NodeRow {
 }
 
 function group(groupId: number, spare: number, lag = 0): GroupRow {
-  const row = { kind: "partition", voters: [1, 2, 3], leaderId: 1, problems: [] };
+  const row = {
+    kind: "partition",
+    voters: [1, 2, 3],
+    replicas: 3,
+    wantedReplicas: 3,
+    leaderId: 1,
+    problems: [],
+  };
   return { ...row, groupId, spare, outlook: { lag, advice: "" } };
 }
 

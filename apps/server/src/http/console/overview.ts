@@ -26,6 +26,7 @@ export function overviewOf(
     groupCount: groups.length,
     stopped: nameSome(idsOf(groups.filter(({ spare }) => spare < 0))),
     fragile: nameSome(idsOf(groups.filter(({ spare }) => spare === 0))),
+    underReplicated: nameSome(idsOf(groups.filter((each) => each.replicas < each.wantedReplicas))),
     lag: groups.reduce((most, { outlook }) => Math.max(most, outlook.lag), 0),
     needy: needy
       .toSorted((a, b) => a.spare - b.spare || a.groupId - b.groupId)

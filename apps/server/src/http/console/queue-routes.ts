@@ -137,10 +137,16 @@ async function describeQueue(client: NodeClient, wanted: WantedNames): Promise<Q
     [consumer.group, ...consumer.topics].some((name) => name.toLowerCase().includes(text)),
   );
   return {
-    topics: topics.map(({ name, entry }) =>
+    topics: topics.map(({ name, entry, wantedReplicas }) =>
       entry instanceof MqError
         ? { name, problem: entry.message }
-        : { name, partitions: entry.groups.length, replicas: entry.replicas, state: entry.state },
+        : {
+            name,
+            partitions: entry.groups.length,
+            replicas: entry.replicas,
+            wantedReplicas: wantedReplicas ?? entry.replicas,
+            state: entry.state,
+          },
     ),
     hasMoreTopics: hasMore,
     consumers: furthestBehind(found, wanted.consumers),

@@ -1,0 +1,60 @@
+import { ClusterAdmin, TopicDirectory } from "@dt/server";
+import { Option } from "commander";
+import type { Command } from "commander";
+import type { CliContext } from "../cli-context.ts";
+import { CliError } from "../cli-error.ts";
+import { adminCommand, adminOptions, warn } from "./admin.ts";
+import { positiveInteger, withClient } from "./connect.ts";
+import { printRows } from "./groups-command.ts";
+import type { SureOptions } from "./groups-command.ts";
+
+interface ReplicasOptions extends SureOptions {
+  readonly group?: readonly number[];
+  readonly topic?: string;
+}
+
+export function registerReplicasCommand(cluster: Command, context: CliContext): void {
+  adminCommand(cluster, "set-replicas")
+    .argument("<count>", "the wanted number of replicas", positiveInteger)
+    .addOption(
+      new Option("--group <ids>", "the groups, separated by commas")
+        .argParser((text) => text.split(",").map((id) => positiveInteger(id.trim())))
+        .conflicts("topic"),
+    )
+    .option("--topic <name>", "all partitions of this topic")
+    .option("--yes", "do not ask", false)
+    .description("change the replica count of groups or of a topic; rerun to resume")
+    .action((count: number, options: ReplicasOptions) => setReplicas(context, count, options));
+}
+
+async function setReplicas(
+  context: CliContext,
+  count: number,
+  options: ReplicasOptions,
+): Promise<void> {
+  const { group, topic } = options;
+  if (group === undefined && topic === undefined) {
+    throw new CliError({ code: "DT_CLI_USAGE", message: "pass --group or --topic" });
+  }
+  const rows = await withClient(
+    context,
+    options,
+    async (raft) => {
+      const admin = new ClusterAdmin(raft, adminOptions(context, options));
+      const topics = new TopicDirectory(raft, adminOptions(context, options));
+      const ids = topic === undefined ? (group ?? []) : (await topics.get(topic)).entry.groups;
+      const look = async () =>
+        (await admin.look()).groups.filter(({ groupId }) => ids.includes(groupId));
+      const fragile = (await look())
+        .filter(({ kind, replicas }) => count === 1 && replicas > 1 && kind !== "config")
+        .map(({ groupId }) => groupId);
+      await warn(context, "after this", { stopped: [], fragile }, options.yes);
+      await (topic === undefined
+        ? admin.setReplicas(ids, count)
+        : topics.alter(topic, { replicas: count }));
+      return look();
+    },
+    { endsRefused: true },
+  );
+  await printRows(context, options, rows);
+}
