@@ -6,11 +6,10 @@ import { createHash } from "node:crypto";
 import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { constants, tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { chooseNode } from "./choose-node.mjs";
-import { pruneBuild } from "./prune-build.mjs";
+import { restoreImports } from "./relative-imports.mjs";
+import { root, workspaces } from "./workspaces.mjs";
 
-const root = fileURLToPath(new URL("..", import.meta.url));
 const binDir = join(root, "node_modules", ".bin");
 const stampFile = join(root, "node_modules", ".boot-stamp");
 const repeatedSignalMs = 1_000;
@@ -20,6 +19,7 @@ const env = {
   PATH: binDir + delimiter + process.env.PATH,
   DO_NOT_TRACK: "1",
   DT_BOOT: "1",
+  TURBO_TELEMETRY_DISABLED: "1",
   npm_config_loglevel: "error",
   npm_config_update_notifier: "false",
 };
@@ -27,22 +27,31 @@ const env = {
 /** A named command; the name is what a failure is reported under. */
 const step = (name, command, ...args) => ({ name, command, args });
 
+// One compiler process builds all packages faster than turbo does with one process for each.
 const build = [
   step("gen", "pnpm", "--recursive", "--silent", "run", "gen"),
   step("build", "tsc", "-b"),
-  { name: "prune", action: () => pruneBuild(root) },
+  step("prune", "node", "scripts/prune-build.mjs", ...workspaces),
   step("console", "vite", "build", "apps/console", "--logLevel", "warn"),
-  step("bundle", "node", "scripts/bundle.mjs"),
+  step("bundle", "node", "scripts/bundle.mjs", "apps/cli", "apps/server"),
 ];
-const checks = [
-  step("layers", "node", "tools/dist/src/layers/main.js"),
-  step("lint", "oxlint"),
-  step("format", "oxfmt", "--check"),
-];
+const layers = step("layers", "node", "tools/dist/src/layers/main.js");
+const formatting = step("format", "oxfmt", "--check");
+const checks = [layers, step("lint", "oxlint"), formatting];
+// The root manifest names no workspaces, so without --skip-infer turbo sees a single package.
+const turbo = (...turboArgs) => step("turbo", "turbo", "--skip-infer", "run", ...turboArgs);
 
 const commands = {
   start: (args) => [...build, step("start", "dt", "dev", "--nodes", "3", ...args)],
   build: () => build,
+  // Arguments go to turbo: more tasks, or a filter. The layer check needs @dt/tools with any filter.
+  check: (args) => [
+    turbo("lint", "test:unit", ...args),
+    step("tools", "tsc", "-b", "tools"),
+    layers,
+    step("lint", "oxlint", "scripts", "vitest.config.ts"),
+    formatting,
+  ],
   lint: () => [...build, ...checks],
   format: () => [step("format", "oxfmt")],
   publint: () => [
@@ -104,24 +113,18 @@ async function runAll(steps) {
     process.stderr.write(`dt: ${problem}\n`);
     return { failed: "install", status: 1 };
   }
+  // An interrupted `npm pack` leaves relative imports in the build.
+  restoreImports();
   for (const next of steps()) {
     if (stopSignal !== null) {
       return { failed: next.name, status: signalStatus(stopSignal) };
     }
-    const status = await runStep(next);
+    const status = await run(next.command, next.args);
     if (status !== 0) {
       return { failed: next.name, status };
     }
   }
   return { failed: null, status: 0 };
-}
-
-async function runStep(next) {
-  if (next.action !== undefined) {
-    next.action();
-    return 0;
-  }
-  return run(next.command, next.args);
 }
 
 /** Installs when the lockfile or a manifest is not the one of the last install. */
@@ -149,12 +152,8 @@ async function installWhenChanged() {
 }
 
 function manifestHash() {
-  const files = ["package.json", "pnpm-lock.yaml", "pnpm-workspace.yaml", "tools/package.json"];
-  for (const group of ["packages", "apps"]) {
-    for (const entry of readdirSync(join(root, group)).toSorted()) {
-      files.push(`${group}/${entry}/package.json`);
-    }
-  }
+  const manifests = workspaces.map((workspace) => join(workspace, "package.json"));
+  const files = ["package.json", "pnpm-lock.yaml", "pnpm-workspace.yaml", ...manifests];
   const hash = createHash("sha256");
   for (const file of files) {
     const path = join(root, file);

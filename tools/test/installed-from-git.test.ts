@@ -1,10 +1,11 @@
 import { execFileSync, spawn, spawnSync } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { freePorts } from "@dt/raft/testing";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { expectServerWithAllPorts, untilPrinted } from "./start-server.kit.ts";
 
 /** Each builds everything anew, as a user's machine does. */
 vi.setConfig({ testTimeout: 900_000 });
@@ -42,6 +43,8 @@ describe.runIf(existsSync(join(root, ".git")))("installed from git", () => {
     run("npm", "init", "-y");
     const [installer = "", ...installArgs] = INSTALLERS[by];
     run(installer, ...installArgs, `git+file://${root}`);
+    const installed = join(project, "node_modules", "dt");
+    expect(globSync("{packages,apps}/**/*.{test,kit}.*", { cwd: installed })).toEqual([]);
 
     const layers = LAYERS.map((name) => `import "dt/${name}";`).join("\n");
     writeFileSync(join(project, "layers.mjs"), layers);
@@ -60,7 +63,7 @@ describe.runIf(existsSync(join(root, ".git")))("installed from git", () => {
     const ended = new Promise((resolve) => {
       dev.once("exit", resolve);
     });
-    await untilPrinted(dev.stdout, "The cluster serves");
+    await untilPrinted("The cluster serves", dev.stdout);
     run(dt, "kv", "put", "app/greeting", "hello", ...endpoints);
     expect(run(dt, "kv", "get", "app/greeting", ...endpoints)).toContain("hello");
     run(dt, "mq", "topic", "create", "orders", ...endpoints);
@@ -69,6 +72,8 @@ describe.runIf(existsSync(join(root, ".git")))("installed from git", () => {
     expect(run(process.execPath, "order.mts", String(port)).trim()).toBe(stored);
     dev.kill("SIGINT");
     expect(await ended).toBe(0);
+
+    await expectServerWithAllPorts(join(installed, "apps/cli/bin/dt.mjs"), env);
   });
 
   test("a command in a clone that is not built yet says so, and builds nothing beside npm start", () => {
@@ -88,17 +93,4 @@ function readmeExample(directory = ""): string {
   const readme = readFileSync(join(root, directory, "README.md"), "utf8");
   const program = /```ts\n([\s\S]*?)```/u.exec(readme)?.[1] ?? "";
   return program.replaceAll('"@dt/', '"dt/');
-}
-
-function untilPrinted(output: NodeJS.ReadableStream, wanted: string): Promise<void> {
-  return new Promise((resolve, reject) => {
-    let text = "";
-    output.on("data", (chunk: Buffer) => {
-      text += chunk.toString();
-      if (text.includes(wanted)) {
-        resolve();
-      }
-    });
-    output.once("end", () => reject(new Error(`it ended with: ${text}`)));
-  });
 }

@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import {
   copyFileSync,
   cpSync,
+  existsSync,
   mkdirSync,
   mkdtempSync,
   readFileSync,
@@ -17,23 +18,26 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { freePorts } from "@dt/raft/testing";
 import { afterAll, beforeAll, describe, test } from "vitest";
+import { expectServerWithAllPorts } from "./start-server.kit.ts";
 
 const root = fileURLToPath(new URL("../../../", import.meta.url));
-const PACKAGES = ["codec", "fiber", "rpc", "raft", "raft-log-file", "kv", "mq"];
+const PACKAGES = readdirSync(join(root, "packages"));
+const APPS = readdirSync(join(root, "apps"));
 
 /** What a user gets: each package packed as it would be published, unpacked outside of the workspace. */
 let scratch = "";
 
 interface Manifest {
   readonly dependencies?: Readonly<Record<string, string>>;
+  readonly optionalDependencies?: Readonly<Record<string, string>>;
 }
 
 beforeAll(() => {
   scratch = mkdtempSync(join(tmpdir(), "dt-pack-"));
-  for (const name of PACKAGES) {
+  for (const name of [...PACKAGES, ...APPS]) {
     pack(name);
   }
-}, 120_000);
+}, 300_000);
 
 afterAll(() => {
   rmSync(scratch, { recursive: true, force: true });
@@ -43,11 +47,22 @@ function pack(name: string): void {
   const directory = join(scratch, "packed", name);
   mkdirSync(directory, { recursive: true });
   execFileSync(join(root, "node_modules/.bin/pnpm"), ["pack", "--pack-destination", directory], {
-    cwd: join(root, "packages", name),
+    cwd: sourceOf(name),
     stdio: "pipe",
   });
   const [tarball = ""] = readdirSync(directory);
-  execFileSync("tar", ["-xzf", join(directory, tarball), "-C", directory]);
+  const target = unpacked(name);
+  mkdirSync(target, { recursive: true });
+  execFileSync("tar", ["-xzf", join(directory, tarball), "-C", target, "--strip-components=1"]);
+}
+
+function sourceOf(name: string): string {
+  return join(root, APPS.includes(name) ? "apps" : "packages", name);
+}
+
+/** As with pnpm, each package has its own node_modules, which it shares with links to its dependencies. */
+function unpacked(name: string): string {
+  return join(scratch, "packed", name, "node_modules", "@dt", name);
 }
 
 /**
@@ -63,20 +78,23 @@ function project(
   mkdirSync(join(directory, "node_modules", "@dt"), { recursive: true });
   writeFileSync(join(directory, "package.json"), JSON.stringify({ type: "module" }));
   for (const name of direct) {
-    const source = join(scratch, "packed", name, "package");
+    const source = unpacked(name);
     symlinkSync(source, join(directory, "node_modules", "@dt", name));
   }
   for (const name of names) {
-    const nodeModules = join(scratch, "packed", name, "package", "node_modules");
-    mkdirSync(join(nodeModules, "@dt"), { recursive: true });
-    for (const [dependency, range] of Object.entries(manifest(name).dependencies ?? {})) {
+    const nodeModules = join(scratch, "packed", name, "node_modules");
+    const { dependencies, optionalDependencies } = manifest(name);
+    for (const [dependency, range] of Object.entries({
+      ...dependencies,
+      ...optionalDependencies,
+    })) {
       const own = dependency.startsWith("@dt/") ? dependency.slice(4) : null;
       assert.ok(own === null || names.includes(own), `${name} needs ${dependency}`);
       assert.doesNotMatch(range, /workspace|catalog/, `${name} -> ${dependency}`);
       const target =
         own === null
-          ? realpathSync(join(root, "packages", name, "node_modules", dependency))
-          : join(scratch, "packed", own, "package");
+          ? realpathSync(join(sourceOf(name), "node_modules", dependency))
+          : unpacked(own);
       const place = join(nodeModules, dependency);
       mkdirSync(dirname(place), { recursive: true });
       symlinkIfMissing(target, place);
@@ -96,7 +114,7 @@ function symlinkIfMissing(target: string, path: string): void {
 }
 
 function manifest(name: string): Manifest {
-  const path = join(scratch, "packed", name, "package", "package.json");
+  const path = join(unpacked(name), "package.json");
   return JSON.parse(readFileSync(path, "utf8")) as Manifest;
 }
 
@@ -110,7 +128,7 @@ function run(directory: string, file: string, ...args: string[]): string {
 
 /** The first TypeScript block below "## Example" of a package's README. */
 function readmeExample(name: string): string {
-  const readme = readFileSync(join(scratch, "packed", name, "package", "README.md"), "utf8");
+  const readme = readFileSync(join(unpacked(name), "README.md"), "utf8");
   const example = readme.slice(readme.indexOf("## Example"));
   const code = /```ts\n([\s\S]*?)```/.exec(example)?.[1];
   assert.ok(code, `the README of ${name} has an example`);
@@ -120,10 +138,10 @@ function readmeExample(name: string): string {
 describe("packed packages", () => {
   test("carry code, types, README and licence, and no tests or sources", () => {
     for (const name of PACKAGES) {
-      const files = readdirSync(join(scratch, "packed", name, "package"), {
+      const files = readdirSync(unpacked(name), {
         recursive: true,
         encoding: "utf8",
-      }).filter((file) => !file.startsWith("node_modules"));
+      });
       for (const wanted of ["package.json", "README.md", "LICENSE", "dist/src/index.js"]) {
         assert.ok(files.includes(wanted), `${name}: ${wanted}`);
       }
@@ -133,6 +151,16 @@ describe("packed packages", () => {
       );
       assert.deepEqual(strange, [], name);
     }
+  });
+
+  test("each can be imported, and their dt serves the console, etcd and Kafka", async () => {
+    const directory = project("server-user", [...PACKAGES, ...APPS]);
+    const imports = [...PACKAGES, "server"].map((name) => `import "@dt/${name}";`);
+    writeFileSync(join(directory, "layers.js"), imports.join("\n"));
+    run(directory, "layers.js");
+    // `dt log` reads this file.
+    assert.ok(existsSync(join(unpacked("raft"), "proto", "raft.proto")));
+    await expectServerWithAllPorts(join(unpacked("cli"), "bin", "dt.mjs"));
   });
 
   test("the example of @dt/rpc runs and has its types where @dt/rpc alone can be imported", () => {

@@ -36,7 +36,7 @@ export const IMPORT_TABLE: ImportTable = {
     pureAreas: ["core"],
   },
   "raft-log-file": { imports: ["codec", "fiber", "raft"] },
-  kv: { imports: ["codec", "fiber", "rpc", "raft"] },
+  kv: { imports: ["codec", "rpc", "raft"] },
   mq: { imports: ["codec", "rpc", "raft"] },
   "kv-etcd": { imports: ["kv"] },
   "mq-kafka": { imports: ["codec", "rpc", "raft", "mq"] },

@@ -56,7 +56,7 @@ export function violationsInRepository(files: Record<string, string>): string[] 
     ...packageFiles("packages/rpc", { dependencies: ["codec"] }),
     ...packageFiles("packages/raft", { dependencies: ["codec", "fiber", "rpc"] }),
     ...packageFiles("packages/raft-log-file", { dependencies: ["codec", "fiber", "raft"] }),
-    ...packageFiles("packages/kv", { dependencies: ["codec", "fiber", "rpc", "raft"] }),
+    ...packageFiles("packages/kv", { dependencies: ["codec", "rpc", "raft"] }),
     ...files,
   });
 }

@@ -1,0 +1,19 @@
+// The `prepack` and `postpack` scripts of the root. In a checkout, they build it and switch the build to relative imports
+// while it is packed. Anywhere else, `prepare` makes the build.
+import { execFileSync } from "node:child_process";
+import { existsSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { packingMarker, restoreImports, useRelativeImports } from "./relative-imports.mjs";
+import { root } from "./workspaces.mjs";
+
+if (process.argv[2] === "after") {
+  restoreImports();
+} else if (existsSync(join(root, "node_modules", ".boot-stamp"))) {
+  // Standard output is reserved for the name of the tarball.
+  execFileSync(process.execPath, ["scripts/boot.mjs", "build"], {
+    cwd: root,
+    stdio: ["ignore", process.stderr, "inherit"],
+  });
+  writeFileSync(packingMarker, "");
+  useRelativeImports();
+}

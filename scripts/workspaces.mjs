@@ -1,0 +1,14 @@
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+
+export const root = fileURLToPath(new URL("..", import.meta.url));
+
+/** The directories of the packages and apps, relative to the root. */
+export const products = ["packages", "apps"].flatMap((group) =>
+  readdirSync(join(root, group))
+    .toSorted()
+    .map((name) => join(group, name)),
+);
+
+export const workspaces = [...products, "tools"];
