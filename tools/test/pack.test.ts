@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import {
+  appendFileSync,
   copyFileSync,
   cpSync,
   existsSync,
@@ -170,7 +171,22 @@ describe("packed packages", () => {
     mkdirSync(join(directory, "node_modules", "@types"));
     const types = realpathSync(join(root, "node_modules/@types/node"));
     symlinkSync(types, join(directory, "node_modules/@types/node"));
-    const flags = ["--noEmit", "--strict", "--module", "nodenext", "--target", "es2023"];
+    // A library emits declarations, so the compiler must be able to name the types that it infers.
+    appendFileSync(
+      join(directory, "example.ts"),
+      `import type { Handler } from "@dt/rpc";
+      export const parts = (...[r]: Parameters<Handler>) =>
+        [r, r.context, r.connection, r.connection.commands, r.connection.streams] as const;`,
+    );
+    const flags = [
+      "--noEmit",
+      "--declaration",
+      "--strict",
+      "--module",
+      "nodenext",
+      "--target",
+      "es2023",
+    ];
     execFileSync(join(root, "node_modules/.bin/tsc"), [...flags, "--types", "node", "example.ts"], {
       cwd: directory,
     });

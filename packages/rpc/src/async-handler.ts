@@ -2,8 +2,8 @@ import { CodecError } from "@dt/codec";
 import { OptionCheck } from "./option-check.ts";
 import { Status } from "./status.ts";
 import type { RequestRefusalCode } from "./answer-code.ts";
-import type { AsyncHandler, Handler } from "./command-table.ts";
-import type { IncomingRequest } from "./incoming-request.ts";
+import type { AsyncHandler, Handler } from "./api.ts";
+import type { IncomingRequest } from "./api.ts";
 
 /**
  * A handler that resolves with the body of the reply, and gets a copy of that of the request. It may also answer

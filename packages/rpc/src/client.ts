@@ -30,16 +30,17 @@ import type { Callback } from "./callback.ts";
 import type { CallCompletion, Decode, Encode } from "./call-completion.ts";
 import type { ConnectOptions } from "./connect-waiters.ts";
 import type { CallParent } from "./call-parent.ts";
-import type { CloseOptions } from "./lifecycle.ts";
+import type { CloseOptions } from "./api.ts";
 import type { AsyncOnHandshake } from "./handshake.ts";
 import type { CallChain } from "./interceptor/call-chain.ts";
 import type { Interceptor } from "./interceptor/interceptor.ts";
 import type { RequestChain } from "./interceptor/request-chain.ts";
 import type { Logger } from "./logger.ts";
 import type { ClientOptions, ResolvedClientOptions } from "./options.ts";
-import type { RequestOptions } from "./service/request-bytes.ts";
+import type { RequestOptions } from "./api.ts";
 import type { PeerInfo } from "./peer.ts";
 import type { ClientTls } from "./tls/tls-options.ts";
+import type * as api from "./api.ts";
 
 export interface ClientDeps {
   readonly logger?: Logger;
@@ -58,7 +59,7 @@ export interface ClientDeps {
  * Handlers registered on `commands` and `groups` serve what the other side sends.
  */
 export class RpcClient {
-  readonly commands: CommandTable = new CommandTable();
+  readonly commands: api.CommandTable = new CommandTable();
   readonly groups: GroupDispatcher = new GroupDispatcher();
   readonly counters: Counters;
   readonly #options: ResolvedClientOptions;
@@ -70,12 +71,12 @@ export class RpcClient {
   readonly #outcome: Outcome;
   readonly #backoff: Backoff;
   readonly #address: string;
-  readonly #connectListeners: Listeners<[connection: Connection]>;
+  readonly #connectListeners: Listeners<[connection: api.Connection]>;
   readonly #disconnectListeners: Listeners<[error: RpcError | null]>;
   readonly #failureListeners: Listeners<[error: RpcError]>;
   /** The connection in use and those whose peer has said goodbye. */
-  readonly #connections = new Set<Connection>();
-  #connection: Connection | null = null;
+  readonly #connections = new Set<api.Connection>();
+  #connection: api.Connection | null = null;
   /** Null without TLS. */
   #secureContext: SecureContext | null;
   #dial: Dial | null = null;
@@ -124,7 +125,7 @@ export class RpcClient {
   }
 
   /** The connection in use; null while there is none. */
-  get connection(): Connection | null {
+  get connection(): api.Connection | null {
     return this.#connection;
   }
 
@@ -161,7 +162,7 @@ export class RpcClient {
    * Called for each new connection, before anything the peer sends on it is handled. One that fails ends the
    * connection: DT_RPC_LISTENER.
    */
-  onConnect(listener: Callback<[connection: Connection]>): void {
+  onConnect(listener: Callback<[connection: api.Connection]>): void {
     this.#connectListeners.add(listener);
   }
 
@@ -326,7 +327,7 @@ export class RpcClient {
    * The peer says goodbye, or the connection is gone; whichever comes first starts the next
    * attempt.
    */
-  #onLost(connection: Connection, error: RpcError | null): void {
+  #onLost(connection: api.Connection, error: RpcError | null): void {
     if (this.#connection !== connection) {
       return;
     }

@@ -1,34 +1,16 @@
 import { FIRST_USER_COMMAND, MAX_COMMAND } from "./frame.ts";
 import { OptionCheck } from "./option-check.ts";
 import type { Encode } from "./call-completion.ts";
-import type { IncomingRequest } from "./incoming-request.ts";
-
-/**
- * Handles one request or one-way. body[start, end) is a view into the receive buffer, valid until
- * the handler returns: copy what is kept. The answer may be given then or later through `request`;
- * when the handler throws before that, the caller gets what a ServiceError says, INVALID for a CodecError, and
- * else INTERNAL.
- */
-export type Handler = (request: IncomingRequest, body: Buffer, start: number, end: number) => void;
-
-/**
- * As Handler, and it takes its time: the body is valid until the promise settles, and what it rejects with
- * counts as what it throws.
- */
-export type AsyncHandler = (
-  request: IncomingRequest,
-  body: Buffer,
-  start: number,
-  end: number,
-) => Promise<void>;
+import type { IncomingRequest } from "./api.ts";
+import type * as api from "./api.ts";
+import type { AsyncHandler, Handler } from "./api.ts";
 
 /** Numbers of one page of a table. */
 const PAGE_BITS = 6;
 const PAGE_MASK = (1 << PAGE_BITS) - 1;
 const NO_HANDLERS: readonly null[] = Array.from({ length: 1 << PAGE_BITS }, () => null);
 
-/** Handlers by command number. May be changed while traffic flows. */
-export class CommandTable {
+export class CommandTable implements api.CommandTable {
   /** Pages of handlers: methods have high numbers with nothing between them, and a process may have thousands of tables. */
   readonly #pages: (readonly (Handler | null)[])[] = [];
   /** What was found last: of thousands of tables, no page is in the processor's caches. */
@@ -36,16 +18,8 @@ export class CommandTable {
   #lastHandler: Handler | null = null;
   /** Null until there is one. */
   #names: Map<number, string> | null = null;
-  /**
-   * Writes what goes with the good answers of this table to whoever asks for it (`ASKS_NOTE`), such as where they come from;
-   * null for nothing.
-   */
   note: Encode<IncomingRequest> | null = null;
 
-  /**
-   * `command` is 16 to 65535 and has no handler yet. `name` is what logs, metrics and spans call it, besides its
-   * number.
-   */
   on(command: number, handler: Handler | AsyncHandler, name: string | null = null): this {
     if (!Number.isInteger(command) || command < FIRST_USER_COMMAND || command > MAX_COMMAND) {
       throw new RangeError(
@@ -83,12 +57,10 @@ export class CommandTable {
     return this.#lastHandler;
   }
 
-  /** The name that `on` was given, such as "examples.chat.Chat/Join"; null without one. */
   nameOf(command: number): string | null {
     return this.#names?.get(command) ?? null;
   }
 
-  /** The names alone, for requests that were taken before. */
   withoutHandlers(): CommandTable {
     const table = new CommandTable();
     table.#names = this.#names;

@@ -18,36 +18,30 @@ import { SocketReader } from "./socket-reader.ts";
 import type { CallCompletion, Decode, Encode } from "./call-completion.ts";
 import type { CallParent } from "./call-parent.ts";
 import type { Callback } from "./callback.ts";
-import type { CommandTable } from "./command-table.ts";
+import type { CommandTable } from "./api.ts";
 import type { CallChain } from "./interceptor/call-chain.ts";
-import type { CloseListener, CloseOptions } from "./lifecycle.ts";
+import type { CloseListener, CloseOptions } from "./api.ts";
 import type { PeerInfo } from "./peer.ts";
 import type { Verdict } from "./permissions.ts";
 import type { ReceiverEvents } from "./receiver-events.ts";
-import type { RequestOptions } from "./service/request-bytes.ts";
+import type { RequestOptions } from "./api.ts";
 import type { StreamOpening } from "./extension.ts";
 import type { StreamWindow } from "./stream/stream.ts";
 import type { Streams } from "./stream/streams.ts";
 import type { PipelineDeps } from "./pipeline.ts";
 import type { Status } from "./status.ts";
-
-/** A one-way of this side reached no handler. */
-export type NackListener = (groupId: number, status: Status, command: number) => void;
+import type * as api from "./api.ts";
+import type { NackListener } from "./api.ts";
 
 export interface ConnectionDeps extends PipelineDeps {
   /** The peer takes no new calls; what is under way still ends. */
-  readonly onLeaving: (connection: Connection) => void;
+  readonly onLeaving: (connection: api.Connection) => void;
   /** Null without interceptors of calls. */
   readonly callChain: CallChain | null;
 }
 
-/**
- * One connection after its handshake. Both sides are alike: each may call, send one-ways and
- * answer. Connections are made by RpcServer and RpcClient.
- */
-export class Connection {
+export class Connection implements api.Connection {
   readonly peer: PeerInfo;
-  /** For the user: whatever belongs to this connection. */
   context: unknown = null;
   readonly #deps: ConnectionDeps;
   readonly #callChain: CallChain | null;
@@ -80,55 +74,39 @@ export class Connection {
     reader.start();
   }
 
-  /** The handlers of this side for what the peer sends without a group. */
   get commands(): CommandTable {
     return this.#deps.commands;
   }
 
-  /** Whether new calls are taken. */
   get isOpen(): boolean {
     return this.#pipeline.state === ConnectionState.open;
   }
 
-  /** What one side of a stream takes ahead, by the options. */
   get streamWindow(): StreamWindow {
     const { streamWindowMessages, streamWindowBytes } = this.#deps.options;
     return { messages: streamWindowMessages, bytes: streamWindowBytes };
   }
 
-  /** The streams of this connection. */
   get streams(): Streams {
     return this.#pipeline.streams;
   }
 
-  /** Bytes that this process holds for the peer to read. */
   get bufferedBytes(): number {
     return this.#pipeline.out.bufferedBytes;
   }
 
-  /** Calls of this side that have not ended. */
   get pendingCalls(): number {
     return this.#pipeline.calls.count;
   }
 
-  /** Requests of the peer that have no answer yet. */
   get inFlightRequests(): number {
     return this.#pipeline.inFlight.requests;
   }
 
-  /**
-   * Whether the peer may send this command to this group, 0 for none. Every request was asked about before
-   * it reached its handler: this is for a handler that carries out another command in its name. False where
-   * `authorize` is async: ask `allowsLater`.
-   */
   allows(command: number, groupId: number): boolean {
     return this.#pipeline.intake.judge(command, groupId) === true;
   }
 
-  /**
-   * As `allows`; a promise where `authorize` is async. Answers come in the order of the questions. A ServiceError that
-   * `authorize` has thrown is thrown here, too: a handler that does not catch it answers with it.
-   */
   allowsLater(command: number, groupId: number): boolean | Promise<boolean> {
     const verdict = this.#pipeline.intake.judge(command, groupId);
     if (!isPromise(verdict) && (this.#verdicts === null || this.#verdicts.isEmpty)) {
@@ -140,12 +118,6 @@ export class Connection {
     return promise.then(isYes);
   }
 
-  /**
-   * Calls the peer. `groupId` 0 is no group; `timeoutMs` 0 is no deadline. The argument is encoded
-   * before it returns, or later when the call has to wait for a permit: leave it unchanged until
-   * the promise settles. With a `parent`, which an IncomingRequest is, the call has at most the time
-   * that is left of it and carries its trace on. Rejects with an RpcError.
-   */
   call<A, T>(
     command: number,
     groupId: number,
@@ -163,9 +135,6 @@ export class Connection {
     return completion.promise;
   }
 
-  /**
-   * Sends bytes or a text and resolves with the bytes of the reply: `call` without codecs. Rejects with an RpcError.
-   */
   request(
     command: number,
     body: Uint8Array | string = "",
@@ -174,10 +143,6 @@ export class Connection {
     return requestBytes(this, command, body, options);
   }
 
-  /**
-   * As `call`, without a promise. `completion` may be called before it returns. Returns what
-   * `cancel` takes, 0 when the call has ended already.
-   */
   start<A>(
     command: number,
     groupId: number,
@@ -208,7 +173,6 @@ export class Connection {
     return 0;
   }
 
-  /** As `start`; with an `opening` the request opens a stream. For `Streams`. */
   startExtended<A>(
     command: number,
     groupId: number,
@@ -249,31 +213,18 @@ export class Connection {
     return calls.start(command, groupId, limitMs, encode, argument, outcome, extension);
   }
 
-  /**
-   * Gives up a call that `start` has returned: it fails with DT_RPC_CANCELLED, `reason` as its cause,
-   * and the peer is told. Nothing happens when it has ended.
-   */
   cancel(call: number, reason: unknown): void {
     if (call !== 0) {
       this.streams.cancel(call, reason);
     }
   }
 
-  /**
-   * As `cancel`, for every call whose completion `isMeant` picks. For calls of a program without interceptors, which
-   * have completions of their own.
-   */
   cancelEach(isMeant: (completion: CallCompletion) => boolean, reason: unknown): void {
     for (const call of this.#pipeline.calls.find(isMeant)) {
       this.cancel(call, reason);
     }
   }
 
-  /**
-   * Sends a message that has no answer. Returns false, and sends nothing, when the connection is
-   * not open, too many bytes wait to be read by the peer, or it knows no groups and this is for
-   * one. Throws what `encode` throws, DT_RPC_TOO_LARGE, and a RangeError for what is no command or group.
-   */
   oneWay<A>(command: number, groupId: number, encode: Encode<A>, argument: A): boolean {
     const { state, out, maxPeerFrameBytes, maxGroupId } = this.#pipeline;
     const hasRoom = out.bufferedBytes < this.#deps.options.maxSendBufferBytes;
@@ -303,10 +254,6 @@ export class Connection {
     return true;
   }
 
-  /**
-   * Aborted when this side begins to close the connection, as an RpcServer does with all of its own: a stream that
-   * would go on for ever ends then, within `drainMs`.
-   */
   get stopping(): AbortSignal {
     this.#stopping ??= new AbortController();
     if (!this.#stopping.signal.aborted && this.#lifecycle.isEnding) {
@@ -315,7 +262,6 @@ export class Connection {
     return this.#stopping.signal;
   }
 
-  /** Called when one-ways are taken again after `oneWay` has returned false because too many bytes waited. */
   onWritable(listener: Callback<[]>): void {
     const { counters, errorLog } = this.#deps;
     this.#writableListeners ??= new Listeners("onWritable", counters, errorLog);
@@ -326,16 +272,10 @@ export class Connection {
     this.#lifecycle.onClose(listener);
   }
 
-  /** One that fails ends the connection: DT_RPC_LISTENER. */
   onNack(listener: Callback<Parameters<NackListener>>): void {
     this.#nackListeners.add(listener);
   }
 
-  /**
-   * Closes in good order: takes nothing new, tells the peer, waits up to `drainMs` for the calls
-   * and requests under way and for the peer to leave, sends what is buffered. Calls that are left
-   * fail with DT_RPC_CLOSED.
-   */
   close(options: CloseOptions = {}): Promise<void> {
     const closed = this.#lifecycle.close(options);
     if (this.#stopping !== null) {
@@ -349,12 +289,10 @@ export class Connection {
     return this.close();
   }
 
-  /** A function of the program has failed to take what this connection told it. */
   readonly onListenerFailed = (cause: unknown): void => {
     this.destroy(new RpcError({ code: "DT_RPC_LISTENER" }, { cause }));
   };
 
-  /** Closes at once. Calls fail with DT_RPC_CONNECTION_LOST and this error as its cause. */
   destroy(error: RpcError): void {
     this.#lifecycle.destroy(error);
   }

@@ -7,6 +7,7 @@ import { shown } from "./option-check.ts";
 import { ServiceError } from "./service/service-error.ts";
 import { Status } from "./status.ts";
 import type { RequestRefusalCode } from "./answer-code.ts";
+import type * as api from "./api.ts";
 
 export const GroupState = { running: 0, draining: 1, removed: 2 } as const;
 export type GroupState = (typeof GroupState)[keyof typeof GroupState];
@@ -17,7 +18,7 @@ export type GroupState = (typeof GroupState)[keyof typeof GroupState];
  */
 export class Group {
   readonly id: number;
-  table: CommandTable;
+  table: api.CommandTable;
   state: GroupState = GroupState.running;
   /** Of performance.now(), when the last frame for the group arrived. */
   lastActivityMs = 0;
@@ -28,7 +29,7 @@ export class Group {
   /** Made when it is first asked for. */
   #stopping: AbortController | null = null;
 
-  constructor(id: number, table: CommandTable, nowMs: number) {
+  constructor(id: number, table: api.CommandTable, nowMs: number) {
     this.id = id;
     this.table = table;
     this.lastActivityMs = nowMs;
@@ -84,7 +85,7 @@ export class GroupDispatcher {
    * `groupId` is 1 to 2^32-1 and not registered. Group 0 is the server's or client's own command
    * table.
    */
-  register(groupId: number, table: CommandTable): void {
+  register(groupId: number, table: api.CommandTable): void {
     if (!Number.isInteger(groupId) || groupId < 1 || groupId > MAX_GROUP_ID) {
       throw new RangeError(`group id ${groupId} is not within 1..2^32-1`);
     }

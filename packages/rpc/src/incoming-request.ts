@@ -7,15 +7,16 @@ import { ServiceError } from "./service/service-error.ts";
 import { encodeTyped } from "./service/typed-message.ts";
 import { Status } from "./status.ts";
 import type { RequestRefusalCode } from "./answer-code.ts";
-import type { Handler } from "./command-table.ts";
+import type { Handler } from "./api.ts";
 import type { Encode } from "./call-completion.ts";
-import type { Connection } from "./connection.ts";
+import type { Connection } from "./api.ts";
 import type { Group } from "./group-dispatcher.ts";
 import type { RequestExtension, StreamOpening } from "./extension.ts";
-import type { RequestContext } from "./interceptor/request-context.ts";
-import type { RequestTally } from "./interceptor/request-tally.ts";
+import type { RequestContext } from "./api.ts";
 import type { Replies } from "./replies.ts";
 import type { ByteWriter } from "@dt/codec";
+import type * as api from "./api.ts";
+import type { AnswerCounter } from "./api.ts";
 
 function encodeNothing(): void {}
 
@@ -26,36 +27,19 @@ function encodeBytes(writer: ByteWriter, bytes: Uint8Array): void {
   writer.bytes(bytes);
 }
 
-/**
- * A request or one-way from the peer. It is answered once, during the handler or later; a second
- * answer is an error of the program and throws. An answer that can no longer arrive, because the
- * connection has closed or the caller's time is over, is dropped and counted, and so is every
- * answer to a one-way.
- */
-export class IncomingRequest {
+export class IncomingRequest implements api.IncomingRequest {
   readonly connection: Connection;
   readonly command: number;
-  /** 0 for none. */
   readonly groupId: number;
   readonly seq: number;
   readonly isOneWay: boolean;
-  /** When the caller stops waiting, as performance.now() of this process; 0 for never. */
   readonly deadlineMs: number;
-  /** Size of the frame, which is what the receiver's byte limit counts. */
   readonly frameBytes: number;
-  /**
-   * The W3C traceparent that the request carries, or that of the span an interceptor has started
-   * for it. Calls that are made with this request as their parent carry it on.
-   */
   traceparent: string | null;
-  /** What the peer said it takes at first, when the request opens a stream. */
   readonly stream: StreamOpening | null;
-  /** Writes what the caller wants to have with a good answer; null for nothing. */
-  readonly note: Encode<IncomingRequest> | null;
-  /** Where the answer is reported to; null without interceptors. */
+  readonly note: Encode<api.IncomingRequest> | null;
   context: RequestContext | null = null;
-  /** Where the answer is counted, with the time at which the request was read; null when nobody counts. */
-  tally: RequestTally | null = null;
+  tally: AnswerCounter | null = null;
   startedMs = 0;
   readonly #replies: Replies;
   readonly #group: Group | null;
@@ -88,13 +72,11 @@ export class IncomingRequest {
     this.#group = group;
   }
 
-  /** The name that the command was registered with, as a typed method is; null without one. */
   get commandName(): string | null {
     const table = this.#group === null ? this.connection.commands : this.#group.table;
     return table.nameOf(this.command);
   }
 
-  /** Aborted when the group that is called retires; null for a request to none. */
   get groupStopping(): AbortSignal | null {
     return this.#group === null ? null : this.#group.stopping;
   }
@@ -113,21 +95,16 @@ export class IncomingRequest {
     this.#replies.ok(this, encodeNothing, undefined);
   }
 
-  /** The bytes are copied before it returns. */
   replyBytes(bytes: Uint8Array): void {
     this.#answer();
     this.#replies.ok(this, encodeBytes, bytes);
   }
 
-  /** `status` is not ok. `code` is what callers match on, `message` is for people. */
   fail(status: Status, code: string, message: string): void {
     this.#answer();
     this.#replies.error(this, status, code, message, null, undefined);
   }
 
-  /**
-   * As `fail`, with a typed detail of at most 64 KiB that the caller finds in `RpcError.detail`.
-   */
   failWith<A>(
     status: Status,
     code: string,
@@ -139,10 +116,6 @@ export class IncomingRequest {
     this.#replies.error(this, status, code, message, encodeDetail, argument);
   }
 
-  /**
-   * Answers with what has gone wrong. A ServiceError is answered as it says. Of everything else the caller reads no
-   * more than INTERNAL, and it is logged and counted here. After the answer nothing is sent.
-   */
   reject(given: unknown): void {
     const error = this.#asStop(given);
     if (!(error instanceof ServiceError)) {
@@ -165,10 +138,6 @@ export class IncomingRequest {
     }
   }
 
-  /**
-   * Lets another handler answer it: one that fails, also later, fails the request. For a handler that carries out
-   * another command in the name of its own.
-   */
   handleBy(handler: Handler, body: Buffer, start: number, end: number): void {
     try {
       const result: unknown = handler(this, body, start, end);
@@ -191,12 +160,10 @@ export class IncomingRequest {
     return reason instanceof ServiceError ? reason : error;
   }
 
-  /** Logs and counts what a handler has thrown. */
   report(error: unknown): void {
     this.#replies.report(this, error, "a handler failed");
   }
 
-  /** Gives the request up without an answer: its caller waits no more. */
   drop(): void {
     this.#answer();
     this.#replies.drop(this);

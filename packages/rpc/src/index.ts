@@ -1,20 +1,43 @@
+import type * as api from "./api.ts";
+import { Connection as ConnectionClass } from "./connection.ts";
+import { CommandTable as CommandTableClass } from "./command-table.ts";
+import { IncomingRequest as IncomingRequestClass } from "./incoming-request.ts";
+
+/** The class `C`, typed as a constructor of the interface `T` that it implements. */
+interface ClassOf<C extends new (...args: never[]) => T, T> {
+  new (...args: ConstructorParameters<C>): T;
+  readonly prototype: T;
+}
+
+// Each name is an interface as a type, and the class that implements it as a value.
+export type Connection = api.Connection;
+export const Connection: ClassOf<typeof ConnectionClass, Connection> = ConnectionClass;
+export type CommandTable = api.CommandTable;
+export const CommandTable: ClassOf<typeof CommandTableClass, CommandTable> = CommandTableClass;
+export type IncomingRequest = api.IncomingRequest;
+export const IncomingRequest: ClassOf<typeof IncomingRequestClass, IncomingRequest> =
+  IncomingRequestClass;
+// The compiler needs a name for each interface itself to write inferred types into a user's declaration files.
+export type {
+  CommandTable as CommandTableApi,
+  Connection as ConnectionApi,
+  IncomingRequest as IncomingRequestApi,
+} from "./api.ts";
+
 // For users.
 export { RpcClient } from "./client.ts";
 export type { ClientDeps } from "./client.ts";
 export type { ConnectOptions } from "./connect-waiters.ts";
-export type { RequestOptions } from "./service/request-bytes.ts";
+export type { RequestOptions } from "./api.ts";
 export { RpcServer } from "./server.ts";
 export type { ConnectionListener, ServerDeps } from "./server.ts";
 export type { Callback } from "./callback.ts";
-export { Connection } from "./connection.ts";
-export type { NackListener } from "./connection.ts";
+export type { NackListener } from "./api.ts";
 export { ASKS_NOTE } from "./call-parent.ts";
 export type { CallParent } from "./call-parent.ts";
-export type { CloseListener, CloseOptions } from "./lifecycle.ts";
-export { CommandTable } from "./command-table.ts";
-export type { AsyncHandler, Handler } from "./command-table.ts";
+export type { CloseListener, CloseOptions } from "./api.ts";
+export type { AsyncHandler, Handler } from "./api.ts";
 export { GroupDispatcher } from "./group-dispatcher.ts";
-export { IncomingRequest } from "./incoming-request.ts";
 export { asyncHandler } from "./async-handler.ts";
 export type { CallCompletion, Decode, Encode } from "./call-completion.ts";
 // Of @dt/codec, so that users of this package alone can name the types of its functions.
@@ -24,7 +47,8 @@ export type { RpcFault } from "./errors.ts";
 export type { AnswerCode } from "./answer-code.ts";
 export { Status, statusName } from "./status.ts";
 export { DEFAULTS } from "./options.ts";
-export type { Address, ClientOptions, ConnectionOptions, ServerOptions } from "./options.ts";
+export type { ClientOptions, ConnectionOptions, ServerOptions } from "./options.ts";
+export type { Address } from "./peer.ts";
 export { anonymousAuth } from "./auth/anonymous.ts";
 export type { AsyncAuthorize, Authorize } from "./auth/authorize.ts";
 export { certificateAuth, certificateCredentials } from "./auth/certificate.ts";
@@ -89,17 +113,18 @@ export type {
   TrafficRecorderOptions,
 } from "./recording/traffic-recorder.ts";
 export { parseTraceparent } from "./traceparent.ts";
-export type { RequestContext } from "./interceptor/request-context.ts";
+export type { RequestContext } from "./api.ts";
 export type { CallContext } from "./interceptor/call-context.ts";
 export type { AcceptedStream } from "./stream/accepted-stream.ts";
 export type { Stream } from "./stream/stream.ts";
 export type { StreamConsumer, StreamWindow } from "./stream/stream.ts";
 export type { Streams } from "./stream/streams.ts";
-export type { CancelTarget } from "./stream/stream-table.ts";
+export type { CancelTarget } from "./stream/accepted-stream.ts";
 // Typed services.
 export { addService } from "./service/add-service.ts";
 export type { ServiceOptions } from "./service/add-service.ts";
-export type { Channel, MethodCallOptions } from "./service/call-options.ts";
+export type { Channel } from "./service/call-options.ts";
+export type { MethodCallOptions } from "./call-options.ts";
 export { createClient } from "./service/create-client.ts";
 export type {
   CreateClientOptions,

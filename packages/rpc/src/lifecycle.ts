@@ -12,17 +12,7 @@ import type { RpcFault } from "./errors.ts";
 import type { Pipeline, PipelineDeps } from "./pipeline.ts";
 import type { SocketReader } from "./socket-reader.ts";
 import type { Status } from "./status.ts";
-
-/** Null when one of the sides closed the connection and nothing was under way at the other. */
-export type CloseListener = (error: RpcError | null) => void;
-
-export interface CloseOptions {
-  /**
-   * How long to wait for what is under way, in milliseconds; Infinity is 24 days, NaN a RangeError.
-   * Default 0.
-   */
-  readonly drainMs?: number;
-}
+import type { CloseOptions } from "./api.ts";
 
 /** After the peer's goodbye, what is under way may take so long. */
 const GOAWAY_DRAIN_MS = 60_000;

@@ -6,7 +6,7 @@ import { describeAddress } from "./options.ts";
 import { isAddressInUse, isRefused, listenError } from "./socket-error.ts";
 import type { Server, Socket } from "node:net";
 import type { Logger } from "./logger.ts";
-import type { Address } from "./options.ts";
+import type { Address } from "./peer.ts";
 
 /** A listening socket. */
 export class Listener {

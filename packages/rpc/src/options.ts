@@ -11,6 +11,7 @@ import type { ClientCredentials } from "./auth/mechanism.ts";
 import type { ServerAuthOptions } from "./auth/server-auth.ts";
 import type { Identity } from "./peer.ts";
 import type { ClientTls, ServerTls } from "./tls/tls-options.ts";
+import type { Address } from "./peer.ts";
 
 /** Settings of each connection of a server or client. */
 export interface ConnectionOptions {
@@ -79,9 +80,6 @@ export interface ConnectionOptions {
    */
   peerTimeoutMs?: number;
 }
-
-/** Where a server listens or a client connects: TCP, or the path of a unix socket. */
-export type Address = { readonly host: string; readonly port: number } | { readonly path: string };
 
 export interface ServerOptions extends ConnectionOptions {
   /** Connections at a time; more are closed at once. 1 to 2^20. Default 65 536. */

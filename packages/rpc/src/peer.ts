@@ -42,3 +42,6 @@ export interface Refusal {
   readonly code: string;
   readonly message: string;
 }
+
+/** Where a server listens or a client connects: TCP, or the path of a unix socket. */
+export type Address = { readonly host: string; readonly port: number } | { readonly path: string };

@@ -1,8 +1,7 @@
 // Hot path: per call. Bench: bench/echo.bench.ts. No closures, no promises, no Map.
-import type { CallCompletion } from "./call-completion.ts";
+import type { CallCompletion, Encode } from "./call-completion.ts";
 import type { DeadlineEntry } from "./deadline-wheel.ts";
 import type { RequestExtension } from "./extension.ts";
-import type { WaitingCall } from "./waiting-calls.ts";
 
 /** The slot of a call. Slots are made when the ring grows and used again for call after call. */
 export class PendingCall implements DeadlineEntry {
@@ -31,6 +30,36 @@ export class PendingCall implements DeadlineEntry {
 
   onDeadline(): void {
     this.#onDeadline(this);
+  }
+}
+
+/** A call that waits for a permit: what is needed to encode it later. */
+export class WaitingCall {
+  readonly call: PendingCall;
+  readonly command: number;
+  readonly groupId: number;
+  /** Of performance.now(), 0 for none. */
+  readonly deadlineMs: number;
+  // The two stay together, so the argument is always of the type that the function takes.
+  readonly encode: Encode<unknown>;
+  readonly argument: unknown;
+  previous: WaitingCall | null = null;
+  next: WaitingCall | null = null;
+
+  constructor(
+    call: PendingCall,
+    command: number,
+    groupId: number,
+    deadlineMs: number,
+    encode: Encode<unknown>,
+    argument: unknown,
+  ) {
+    this.call = call;
+    this.command = command;
+    this.groupId = groupId;
+    this.deadlineMs = deadlineMs;
+    this.encode = encode;
+    this.argument = argument;
   }
 }
 

@@ -6,7 +6,7 @@ import type { RequestRefusalCode } from "./answer-code.ts";
 import type { Encode } from "./call-completion.ts";
 import type { Counters } from "./counters.ts";
 import type { ErrorLog } from "./error-log.ts";
-import type { IncomingRequest } from "./incoming-request.ts";
+import type { IncomingRequest } from "./api.ts";
 import type { Permits } from "./permits.ts";
 import type { SendBuffer } from "./send-buffer.ts";
 

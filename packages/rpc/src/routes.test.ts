@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { CommandTable, type Handler } from "./command-table.ts";
+import { CommandTable } from "./command-table.ts";
+import { type Handler } from "./api.ts";
 import { GroupDispatcher } from "./group-dispatcher.ts";
 import { Routes } from "./routes.ts";
 import { Status } from "./status.ts";

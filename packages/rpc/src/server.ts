@@ -19,19 +19,21 @@ import { addService } from "./service/add-service.ts";
 import { Listener } from "./listener.ts";
 import type { Socket } from "node:net";
 import type { Callback } from "./callback.ts";
-import type { CloseOptions } from "./lifecycle.ts";
+import type { CloseOptions } from "./api.ts";
 import type { AsyncOnHandshake } from "./handshake.ts";
 import type { CallChain } from "./interceptor/call-chain.ts";
 import type { Interceptor } from "./interceptor/interceptor.ts";
 import type { RequestChain } from "./interceptor/request-chain.ts";
 import type { Logger } from "./logger.ts";
-import type { Address, ResolvedServerOptions, ServerOptions } from "./options.ts";
+import type { ResolvedServerOptions, ServerOptions } from "./options.ts";
+import type { Address } from "./peer.ts";
 import type { ServiceOptions } from "./service/add-service.ts";
 import type { ServiceDefinition } from "./service/service-definition.ts";
 import type { ServiceImplementation } from "./service/service-implementation.ts";
 import type { RpcError } from "./errors.ts";
 import type { PeerInfo } from "./peer.ts";
 import type { ServerTls } from "./tls/tls-options.ts";
+import type * as api from "./api.ts";
 
 export interface ServerDeps {
   readonly logger?: Logger;
@@ -41,12 +43,12 @@ export interface ServerDeps {
   readonly onHandshake?: AsyncOnHandshake;
 }
 
-export type ConnectionListener = (connection: Connection) => void;
+export type ConnectionListener = (connection: api.Connection) => void;
 
 /** Accepts connections and serves the commands and groups registered on it. */
 export class RpcServer {
   /** Handlers of group 0. */
-  readonly commands: CommandTable = new CommandTable();
+  readonly commands: api.CommandTable = new CommandTable();
   readonly groups: GroupDispatcher = new GroupDispatcher();
   readonly counters: Counters = new Counters();
   readonly #options: ResolvedServerOptions;
@@ -56,8 +58,8 @@ export class RpcServer {
   readonly #callChain: CallChain | null;
   readonly #arrivals: Arrivals;
   readonly #listener: Listener;
-  readonly #connections = new Set<Connection>();
-  readonly #listeners: Listeners<[connection: Connection]>;
+  readonly #connections = new Set<api.Connection>();
+  readonly #listeners: Listeners<[connection: api.Connection]>;
   readonly #refusalListeners: Listeners<[error: RpcError]>;
   /** Set once `close` was called. */
   #closing: Promise<void> | null = null;
@@ -83,7 +85,7 @@ export class RpcServer {
     this.#listener = new Listener(take, refuseForFiles, this.#logger);
   }
 
-  get connections(): ReadonlySet<Connection> {
+  get connections(): ReadonlySet<api.Connection> {
     return this.#connections;
   }
 

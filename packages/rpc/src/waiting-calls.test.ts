@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { PendingCalls } from "./pending-calls.ts";
-import { WaitingCall, WaitingCalls } from "./waiting-calls.ts";
+import { WaitingCalls } from "./waiting-calls.ts";
+import { WaitingCall } from "./pending-calls.ts";
 
 function create(): { queue: WaitingCalls; items: WaitingCall[] } {
   const pending = new PendingCalls(() => {});

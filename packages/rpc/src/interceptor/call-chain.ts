@@ -2,7 +2,7 @@
 import { isPromise } from "../is-promise.ts";
 import { CallContext } from "./call-context.ts";
 import type { CallCompletion } from "../call-completion.ts";
-import type { Connection } from "../connection.ts";
+import type { Connection } from "../api.ts";
 import type { Counters } from "../counters.ts";
 import type { ErrorLog } from "../error-log.ts";
 import type { Interceptor } from "./interceptor.ts";

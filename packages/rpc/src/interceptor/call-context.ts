@@ -1,9 +1,12 @@
 import type { CallCompletion } from "../call-completion.ts";
-import type { Connection } from "../connection.ts";
+import type { Connection } from "../api.ts";
 import type { RpcError } from "../errors.ts";
-import type { CallChain } from "./call-chain.ts";
 
 const NOTHING: Buffer = Buffer.alloc(0);
+
+interface Chain {
+  leave(context: CallContext): void;
+}
 
 /**
  * One call on its way through the interceptors: it stands between the call and its completion. It
@@ -30,7 +33,7 @@ export class CallContext implements CallCompletion {
   start = 0;
   end = 0;
   readonly #completion: CallCompletion;
-  readonly #chain: CallChain;
+  readonly #chain: Chain;
 
   constructor(
     connection: Connection,
@@ -39,7 +42,7 @@ export class CallContext implements CallCompletion {
     timeoutMs: number,
     traceparent: string | null,
     completion: CallCompletion,
-    chain: CallChain,
+    chain: Chain,
   ) {
     this.connection = connection;
     this.command = command;

@@ -1,8 +1,8 @@
 import type { Callback } from "../callback.ts";
-import type { IncomingRequest } from "../incoming-request.ts";
+import type { IncomingRequest } from "../api.ts";
 import type { Status } from "../status.ts";
 import type { CallContext } from "./call-context.ts";
-import type { RequestContext } from "./request-context.ts";
+import type { RequestContext } from "../api.ts";
 
 /** Sees the requests of the peer and the answers of this side. */
 export interface RequestInterceptor {

@@ -4,7 +4,7 @@ import { Status, statusName } from "../status.ts";
 import type { Logger } from "../logger.ts";
 import type { CallContext } from "./call-context.ts";
 import type { Interceptor } from "./interceptor.ts";
-import type { RequestContext } from "./request-context.ts";
+import type { RequestContext } from "../api.ts";
 
 export interface LoggingOptions {
   /** What takes at least so long, in milliseconds, is logged as a warning. Default 1000. */

@@ -4,9 +4,9 @@ import { OptionCheck } from "../option-check.ts";
 import { Status, statusName } from "../status.ts";
 import { BUCKET_SECONDS, LatencyHistogram } from "./latency-histogram.ts";
 import type { CallContext } from "./call-context.ts";
-import type { IncomingRequest } from "../incoming-request.ts";
+import type { IncomingRequest } from "../api.ts";
 import type { Interceptor } from "./interceptor.ts";
-import type { RequestContext } from "./request-context.ts";
+import type { RequestContext } from "../api.ts";
 
 export interface MetricsOptions {
   /** What the names of the metrics begin with. Default "dt_rpc". */

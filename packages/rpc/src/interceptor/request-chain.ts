@@ -5,8 +5,9 @@ import { RequestContext } from "./request-context.ts";
 import { isCounting, RequestTally } from "./request-tally.ts";
 import type { Counters } from "../counters.ts";
 import type { ErrorLog } from "../error-log.ts";
-import type { IncomingRequest } from "../incoming-request.ts";
+import type { IncomingRequest } from "../api.ts";
 import type { Interceptor } from "./interceptor.ts";
+import type * as api from "../api.ts";
 
 /** Reading the clock takes a good part of what an answer does. */
 const ANSWERS_PER_CLOCK_READ = 64;
@@ -87,7 +88,7 @@ export class RequestChain {
     return !request.isAnswered;
   }
 
-  leave(context: RequestContext): void {
+  leave(context: api.RequestContext): void {
     context.endedMs = this.#clock();
     for (let index = this.#interceptors.length - 1; index >= 0; index--) {
       try {
@@ -114,7 +115,7 @@ export class RequestChain {
     return this.#nowMs;
   }
 
-  #failed(error: unknown, context: RequestContext): void {
+  #failed(error: unknown, context: api.RequestContext): void {
     this.#counters.interceptorErrors++;
     const { command } = context.request;
     this.#errorLog.report(error, { command }, "an interceptor failed");

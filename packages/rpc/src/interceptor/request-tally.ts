@@ -1,7 +1,7 @@
 // Hot path with metrics: per request. No closures, no promises, no objects.
 import type { Counters } from "../counters.ts";
 import type { ErrorLog } from "../error-log.ts";
-import type { IncomingRequest } from "../incoming-request.ts";
+import type { IncomingRequest } from "../api.ts";
 import type { Status } from "../status.ts";
 import type { Interceptor } from "./interceptor.ts";
 

@@ -6,7 +6,7 @@ import type { RpcError } from "../errors.ts";
 import type { Status } from "../status.ts";
 import type { CallContext } from "./call-context.ts";
 import type { Interceptor } from "./interceptor.ts";
-import type { RequestContext } from "./request-context.ts";
+import type { RequestContext } from "../api.ts";
 
 /** One request or call as a part of a trace. */
 export interface Span {

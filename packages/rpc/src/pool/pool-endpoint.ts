@@ -1,7 +1,7 @@
 import { Status } from "../status.ts";
 import type { RpcClient } from "../client.ts";
 import type { RpcError } from "../errors.ts";
-import type { Address } from "../options.ts";
+import type { Address } from "../peer.ts";
 
 export interface HealthOptions {
   /** Calls without a useful answer in a row before the endpoint is left out. */

@@ -11,12 +11,13 @@ import { PoolEndpoint } from "./pool-endpoint.ts";
 import type { CallCompletion, Decode, Encode } from "../call-completion.ts";
 import type { ClientDeps } from "../client.ts";
 import type { CallParent } from "../call-parent.ts";
-import type { Connection } from "../connection.ts";
-import type { CloseOptions } from "../lifecycle.ts";
-import type { Address, ClientOptions } from "../options.ts";
+import type { Connection } from "../api.ts";
+import type { CloseOptions } from "../api.ts";
+import type { ClientOptions } from "../options.ts";
+import type { Address } from "../peer.ts";
 import type { ClientTls } from "../tls/tls-options.ts";
 import type { ConnectOptions } from "../connect-waiters.ts";
-import type { RequestOptions } from "../service/request-bytes.ts";
+import type { RequestOptions } from "../api.ts";
 import type { PoolRouter } from "./pool-call.ts";
 
 export interface PoolOptions extends Omit<ClientOptions, "address"> {

@@ -1,7 +1,7 @@
 // Hot path: per request and reply. No closures, no promises.
 import { RpcError } from "../errors.ts";
 import type { RequestInterceptor } from "../interceptor/interceptor.ts";
-import type { RequestContext } from "../interceptor/request-context.ts";
+import type { RequestContext } from "../api.ts";
 import { TrafficRecorder } from "./traffic-recorder.ts";
 import type { RecordingSink, RecordingStats, TrafficRecorderOptions } from "./traffic-recorder.ts";
 

@@ -6,9 +6,9 @@ import { Kind, remainingMicros } from "../frame.ts";
 import { recordBytes, writeRecord, writeRecordingHeader } from "./recorded-frame.ts";
 import { OptionCheck } from "../option-check.ts";
 import type { FileHandle } from "node:fs/promises";
-import type { Connection } from "../connection.ts";
+import type { Connection } from "../api.ts";
 import type { RequestInterceptor } from "../interceptor/interceptor.ts";
-import type { RequestContext } from "../interceptor/request-context.ts";
+import type { RequestContext } from "../api.ts";
 
 /** Where a recording goes. */
 export interface RecordingSink {

@@ -4,7 +4,7 @@ import { methodCommands } from "./method-command.ts";
 import { streamHandler } from "./served-stream.ts";
 import { unaryHandler } from "./served-unary.ts";
 import type { MessageCodec } from "@dt/codec";
-import type { CommandTable } from "../command-table.ts";
+import type { CommandTable } from "../api.ts";
 import type { MethodCommands } from "./method-command.ts";
 import type { ServiceDefinition } from "./service-definition.ts";
 import type { ServiceImplementation } from "./service-implementation.ts";

@@ -1,14 +1,12 @@
 import { checkCreateClient } from "./check-service.ts";
 import { MessageQueue } from "./message-queue.ts";
-import { methodCommands } from "./method-command.ts";
+import { methodCommands, type MethodCommands } from "./method-command.ts";
 import { StreamCall } from "./stream-call.ts";
-import { callUnary } from "./unary-call.ts";
+import { callUnary, type CalledMethod } from "./unary-call.ts";
 import type { MessageCodec } from "@dt/codec";
-import { NO_OPTIONS, checkCallOptions } from "./call-options.ts";
-import { LateResponses } from "./late-responses.ts";
+import { NO_OPTIONS, checkCallOptions, type MethodCallOptions } from "../call-options.ts";
 import { hasToWait, waitForConnection } from "./wait-for-connection.ts";
-import type { Channel, MethodCallOptions } from "./call-options.ts";
-import type { MethodCommands } from "./method-command.ts";
+import type { Channel } from "./call-options.ts";
 import type {
   MethodDefinition,
   MethodKey,
@@ -16,7 +14,6 @@ import type {
   ResponseOf,
   ServiceDefinition,
 } from "./service-definition.ts";
-import type { CalledMethod } from "./unary-call.ts";
 
 export interface CreateClientOptions<D extends ServiceDefinition> {
   /** The group that serves it; 0 for none. Default 0. */
@@ -151,3 +148,33 @@ function failedResponses(error: unknown): MessageQueue<unknown> {
 }
 
 function ignore(): void {}
+
+/** The responses of a call that begins when there is a connection. */
+class LateResponses implements Responses<unknown> {
+  readonly #responses: Promise<Responses<unknown>>;
+  readonly #giveUp: () => void;
+
+  /** `responses` never rejects: a call that cannot begin says so where it is read. */
+  constructor(responses: Promise<Responses<unknown>>, giveUp: () => void) {
+    this.#responses = responses;
+    this.#giveUp = giveUp;
+  }
+
+  async next(): Promise<IteratorResult<unknown, undefined>> {
+    return (await this.#responses).next();
+  }
+
+  async return(): Promise<IteratorResult<unknown, undefined>> {
+    this.#giveUp();
+    await (await this.#responses).return?.();
+    return { value: undefined, done: true };
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.return();
+  }
+}

@@ -1,14 +1,9 @@
-import { checkCallOptions } from "./call-options.ts";
+import { checkCallOptions } from "../call-options.ts";
 import { argumentError } from "../call-arguments.ts";
 import { RAW } from "./typed-message.ts";
 import { callUnary } from "./unary-call.ts";
-import type { Channel, MethodCallOptions } from "./call-options.ts";
-
-/** Of one call of `request`. */
-export interface RequestOptions extends MethodCallOptions {
-  /** The group that serves it; 0 for none. Default 0. */
-  readonly groupId?: number;
-}
+import type { RequestOptions } from "../api.ts";
+import type { Channel } from "./call-options.ts";
 
 const encoder = new TextEncoder();
 

@@ -4,9 +4,9 @@ import { MessageQueue } from "./message-queue.ts";
 import { ServiceContext } from "./service-context.ts";
 import { TypedMessage, decodeTyped, encodeTyped } from "./typed-message.ts";
 import type { MessageCodec } from "@dt/codec";
-import type { Handler } from "../command-table.ts";
+import type { Handler } from "../api.ts";
 import type { RpcError } from "../errors.ts";
-import type { IncomingRequest } from "../incoming-request.ts";
+import type { IncomingRequest } from "../api.ts";
 import type { AcceptedStream } from "../stream/accepted-stream.ts";
 import type { StreamConsumer, StreamWindow } from "../stream/stream.ts";
 

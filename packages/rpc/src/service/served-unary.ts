@@ -4,7 +4,7 @@ import { ServiceContext } from "./service-context.ts";
 import { TypedMessage, decodeTyped, encodeTyped } from "./typed-message.ts";
 import type { MessageCodec } from "@dt/codec";
 import type { AnswerCode } from "../answer-code.ts";
-import type { Handler } from "../command-table.ts";
+import type { Handler } from "../api.ts";
 
 export type UnaryFunction = (request: unknown, context: ServiceContext) => unknown;
 

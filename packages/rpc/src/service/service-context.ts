@@ -3,11 +3,11 @@ import { processWheel } from "../deadline-wheel.ts";
 import { withoutStack } from "../errors.ts";
 import type { AbortListener } from "../abort-listeners.ts";
 import type { CallParent } from "../call-parent.ts";
-import type { Connection } from "../connection.ts";
+import type { Connection } from "../api.ts";
 import type { DeadlineEntry } from "../deadline-wheel.ts";
 import type { RpcError } from "../errors.ts";
-import type { IncomingRequest } from "../incoming-request.ts";
-import type { CancelTarget } from "../stream/stream-table.ts";
+import type { IncomingRequest } from "../api.ts";
+import type { CancelTarget } from "../stream/accepted-stream.ts";
 
 /**
  * What a method's implementation knows about its call. As `parent` of other calls it gives them the

@@ -4,7 +4,8 @@ import { TypedMessage, decodeTyped, encodeTyped } from "./typed-message.ts";
 import type { MessageCodec } from "@dt/codec";
 import type { CallCompletion } from "../call-completion.ts";
 import type { RpcError } from "../errors.ts";
-import type { Channel, MethodCallOptions } from "./call-options.ts";
+import type { Channel } from "./call-options.ts";
+import type { MethodCallOptions } from "../call-options.ts";
 
 /** How a method is called, whose types are checked elsewhere. */
 export interface CalledMethod {

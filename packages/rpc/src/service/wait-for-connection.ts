@@ -2,7 +2,8 @@ import { timeWithin } from "../call-parent.ts";
 import { RpcError } from "../errors.ts";
 import { ServiceContext } from "./service-context.ts";
 import type { ConnectOptions } from "../connect-waiters.ts";
-import type { Channel, MethodCallOptions } from "./call-options.ts";
+import type { Channel } from "./call-options.ts";
+import type { MethodCallOptions } from "../call-options.ts";
 
 /** What a client and a pool have that a connection has not. */
 interface Connecting {

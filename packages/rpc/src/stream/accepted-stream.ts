@@ -8,10 +8,32 @@ import type { Encode } from "../call-completion.ts";
 import type { DeadlineEntry, DeadlineWheel } from "../deadline-wheel.ts";
 import type { RpcError } from "../errors.ts";
 import type { StreamOpening } from "../extension.ts";
-import type { IncomingRequest } from "../incoming-request.ts";
-import type { CancelTarget } from "./stream-table.ts";
-import type { Streams } from "./streams.ts";
+import type { StreamHost } from "./stream.ts";
 import type { StreamConsumer, StreamWindow } from "./stream.ts";
+
+/** Hears that the caller of a request has given up, or that the connection has ended. */
+export interface CancelTarget {
+  onCancel(error: RpcError): void;
+}
+
+/** The part of an `IncomingRequest` that its stream uses. */
+export interface StreamRequest {
+  readonly seq: number;
+  readonly deadlineMs: number;
+  readonly stream: StreamOpening | null;
+  readonly isAnswered: boolean;
+  reply<A>(encode: Encode<A>, argument: A): void;
+  fail(status: Status, code: string, message: string): void;
+  failWith<A>(status: Status, code: string, message: string, detail: Encode<A>, argument: A): void;
+  reject(error: unknown): void;
+  report(error: unknown): void;
+  drop(): void;
+}
+
+interface Host extends StreamHost {
+  tellAborted(consumer: StreamConsumer, reason: RpcError): void;
+  forgetAccepted(seq: number, stream: AcceptedStream): void;
+}
 
 /**
  * A stream of the side that was asked for it. Its answer ends it; so do the caller's cancellation and
@@ -22,9 +44,9 @@ export class AcceptedStream implements CancelTarget, DeadlineEntry {
   previousEntry: DeadlineEntry | null = null;
   nextEntry: DeadlineEntry | null = null;
   readonly stream: Stream;
-  readonly #streams: Streams;
+  readonly #streams: Host;
   readonly #wheel: DeadlineWheel;
-  readonly #request: IncomingRequest;
+  readonly #request: StreamRequest;
   readonly #consumer: StreamConsumer;
   /** This side has a window for them. */
   readonly takesMessages: boolean;
@@ -33,9 +55,9 @@ export class AcceptedStream implements CancelTarget, DeadlineEntry {
   #hasEnded = false;
 
   constructor(
-    streams: Streams,
+    streams: Host,
     wheel: DeadlineWheel,
-    request: IncomingRequest,
+    request: StreamRequest,
     window: StreamWindow,
     consumer: StreamConsumer,
   ) {

@@ -2,19 +2,23 @@ import { Stream } from "./stream.ts";
 import { StreamSide } from "./stream-frames.ts";
 import type { CallCompletion } from "../call-completion.ts";
 import type { RpcError } from "../errors.ts";
-import type { Streams } from "./streams.ts";
+import type { StreamHost } from "./stream.ts";
 import type { StreamConsumer, StreamWindow } from "./stream.ts";
+
+interface Host extends StreamHost {
+  forgetOpened(seq: number): void;
+}
 
 /** A stream of the side that has opened it: stands between its call and the caller's completion. */
 export class OpenedStream implements CallCompletion {
-  readonly #streams: Streams;
+  readonly #streams: Host;
   readonly #window: StreamWindow;
   readonly #consumer: StreamConsumer;
   readonly #completion: CallCompletion;
   #stream: Stream | null = null;
 
   constructor(
-    streams: Streams,
+    streams: Host,
     window: StreamWindow,
     consumer: StreamConsumer,
     completion: CallCompletion,

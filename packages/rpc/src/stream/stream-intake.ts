@@ -9,24 +9,33 @@ import type { AnswerCode } from "../answer-code.ts";
 import type { BadBody } from "../compression/compressed-body.ts";
 import type { Counters } from "../counters.ts";
 import type { OutgoingCalls } from "../outgoing-calls.ts";
-import type { RequestIntake } from "../request-intake.ts";
 import type { OpenedStream } from "./opened-stream.ts";
 import type { StreamTable } from "./stream-table.ts";
-import type { Streams } from "./streams.ts";
+import type { StreamHost } from "./stream.ts";
+import type { RpcError } from "../errors.ts";
+
+export interface CancellableRequests {
+  /** Cancels a request that has not reached its handler. Returns false if there is none. */
+  cancel(seq: number): boolean;
+}
+
+interface Host extends StreamHost {
+  giveUp(seq: number, error: RpcError): void;
+}
 
 /** Takes the frames of streams that the peer sends, each to its stream. */
 export class StreamIntake {
-  readonly #streams: Streams;
+  readonly #streams: Host;
   readonly #table: StreamTable;
   readonly #calls: OutgoingCalls;
-  readonly #requests: RequestIntake;
+  readonly #requests: CancellableRequests;
   readonly #counters: Counters;
 
   constructor(
-    streams: Streams,
+    streams: Host,
     table: StreamTable,
     calls: OutgoingCalls,
-    requests: RequestIntake,
+    requests: CancellableRequests,
     counters: Counters,
   ) {
     this.#streams = streams;

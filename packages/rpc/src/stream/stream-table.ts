@@ -1,12 +1,6 @@
 import { StreamSide } from "./stream-frames.ts";
-import type { RpcError } from "../errors.ts";
-import type { AcceptedStream } from "./accepted-stream.ts";
+import type { AcceptedStream, CancelTarget } from "./accepted-stream.ts";
 import type { OpenedStream } from "./opened-stream.ts";
-
-/** Hears that the caller of a request has given up, or that the connection has ended. */
-export interface CancelTarget {
-  onCancel(error: RpcError): void;
-}
 
 /**
  * The streams of one connection, and the requests whose cancellation is listened for, by the seq of

@@ -4,7 +4,8 @@ import { Command, HEADER_BYTES, ONE_WAY_BYTE } from "../frame.ts";
 import { StreamSide } from "./stream-frames.ts";
 import type { AnswerCode } from "../answer-code.ts";
 import type { Encode } from "../call-completion.ts";
-import type { Streams } from "./streams.ts";
+import type { SendBuffer } from "../send-buffer.ts";
+import type { StreamFrames } from "./stream-frames.ts";
 
 /**
  * What one side does with what the other sends. None of it is called after the stream's end. What any
@@ -35,6 +36,16 @@ export interface StreamWindow {
   readonly bytes: number;
 }
 
+/** What a stream needs from the `Streams` of its connection. */
+export interface StreamHost {
+  readonly out: SendBuffer;
+  readonly frames: StreamFrames;
+  readonly maxMessageBytes: number;
+  hasRoom(stream: Stream): boolean;
+  tell(consumer: StreamConsumer, event: "onEnd" | "onWritable"): void;
+  onViolation(stream: Stream, violation: AnswerCode, fact: string): void;
+}
+
 const MAX_CREDIT = 0xffff_ffff;
 
 /**
@@ -47,7 +58,7 @@ export class Stream {
   /** The seq of the request that has opened it. */
   readonly id: number;
   readonly side: StreamSide;
-  readonly #streams: Streams;
+  readonly #streams: StreamHost;
   readonly #consumer: StreamConsumer;
   /** What this side takes; zeros when it takes no messages. */
   readonly #window: StreamWindow;
@@ -68,7 +79,7 @@ export class Stream {
   #isOver = false;
 
   constructor(
-    streams: Streams,
+    streams: StreamHost,
     id: number,
     side: StreamSide,
     window: StreamWindow,

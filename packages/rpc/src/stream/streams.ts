@@ -11,23 +11,37 @@ import { StreamTable } from "./stream-table.ts";
 import type { AnswerCode } from "../answer-code.ts";
 import type { CallCompletion, Encode } from "../call-completion.ts";
 import type { CallParent } from "../call-parent.ts";
-import type { Connection } from "../connection.ts";
 import type { Counters } from "../counters.ts";
 import type { DeadlineWheel } from "../deadline-wheel.ts";
 import type { ErrorLog } from "../error-log.ts";
-import type { IncomingRequest } from "../incoming-request.ts";
 import type { OutgoingCalls } from "../outgoing-calls.ts";
-import type { RequestIntake } from "../request-intake.ts";
 import type { SendBuffer } from "../send-buffer.ts";
 import type { RpcError } from "../errors.ts";
-import type { CancelTarget } from "./stream-table.ts";
+import type { CancelTarget } from "./accepted-stream.ts";
 import type { Stream, StreamConsumer, StreamWindow } from "./stream.ts";
+import type { StreamRequest } from "./accepted-stream.ts";
+import type { CancellableRequests } from "./stream-intake.ts";
+
+/** The part of a `Connection` that its streams use. */
+interface StreamConnection {
+  startExtended<A>(
+    command: number,
+    groupId: number,
+    timeoutMs: number,
+    encode: Encode<A>,
+    argument: A,
+    completion: CallCompletion,
+    parent: CallParent | null,
+    opening: StreamWindow,
+  ): number;
+  onListenerFailed(cause: unknown): void;
+}
 
 export interface StreamsDeps {
-  readonly connection: Connection;
+  readonly connection: StreamConnection;
   readonly out: SendBuffer;
   readonly calls: OutgoingCalls;
-  readonly requests: RequestIntake;
+  readonly requests: CancellableRequests;
   readonly counters: Counters;
   readonly errorLog: ErrorLog;
   readonly wheel: DeadlineWheel;
@@ -129,7 +143,7 @@ export class Streams {
    * request has been answered.
    */
   accept(
-    request: IncomingRequest,
+    request: StreamRequest,
     window: StreamWindow,
     consumer: StreamConsumer,
   ): AcceptedStream | null {

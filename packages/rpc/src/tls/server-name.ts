@@ -1,7 +1,7 @@
 import { isIP } from "node:net";
 import { domainToASCII } from "node:url";
 import { shown } from "../option-check.ts";
-import type { Address } from "../options.ts";
+import type { Address } from "../peer.ts";
 import type { ClientTls } from "./tls-options.ts";
 
 const LAST_DOT = /\.$/u;
