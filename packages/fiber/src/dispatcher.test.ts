@@ -5,7 +5,7 @@ import type { BufferPool } from "./buffer-pool.ts";
 import type { Clock, TimerHandle } from "./clock.ts";
 import { Dispatcher } from "./dispatcher.ts";
 import { FiberCondition } from "./fiber-condition.ts";
-import type { FiberGen } from "./fiber-gen.ts";
+import type { FiberGen } from "./parking.ts";
 import { PerfKind } from "./perf-callback.ts";
 import { sleep, yieldNow } from "./sleep.ts";
 import { VirtualClock } from "./virtual-clock.ts";

@@ -5,26 +5,21 @@ import { resolveDispatcherOptions } from "./dispatcher-options.ts";
 import type { DispatcherOptions } from "./dispatcher-options.ts";
 import { FiberError } from "./fiber-error.ts";
 import { FiberGroup } from "./fiber-group.ts";
-import type { FiberGroupOptions } from "./group-options.ts";
+import type { FiberGroupOptions } from "./api.ts";
 import { PerfKind } from "./perf-callback.ts";
 import type { PerfCallback } from "./perf-callback.ts";
-import { runningFiber, setRunningFiber } from "./running-fiber.ts";
+import { runningFiber, setRunningFiber } from "./parking.ts";
 import type { Runnable, SchedulingPolicy } from "./scheduling-policy.ts";
+import type * as api from "./api.ts";
 
-/**
- * Runs the fibers of its groups on the thread that made it. When something becomes ready it asks
- * the clock for one turn; the turn runs whatever is ready, and becomes ready meanwhile, until
- * nothing is left or `turnBudget` runnables have run. Then timers and I/O get their chance.
- */
-export class Dispatcher {
+export class Dispatcher implements api.Dispatcher {
   readonly name: string;
   readonly clock: Clock;
-  /** Where its fibers take working buffers from. */
   readonly buffers: BufferPool;
   readonly #policy: SchedulingPolicy;
   readonly #perf: PerfCallback | null;
   readonly #turnBudget: number;
-  readonly #groups = new Set<FiberGroup>();
+  readonly #groups = new Set<api.FiberGroup>();
   readonly #onTurn = (): void => this.#runTurn();
   readonly #failures: Error[] = [];
   #isTurnAsked = false;
@@ -43,13 +38,11 @@ export class Dispatcher {
     this.#turnBudget = resolved.turnBudget;
   }
 
-  /** The groups that have not ended. */
-  get groups(): readonly FiberGroup[] {
+  get groups(): readonly api.FiberGroup[] {
     return [...this.#groups];
   }
 
-  /** Makes a group. It lives until its shutdown is requested. */
-  group(name: string, options: FiberGroupOptions = {}): FiberGroup {
+  group(name: string, options: FiberGroupOptions = {}): api.FiberGroup {
     if (this.#closing !== null) {
       throw new FiberError({ code: "DT_FIBER_DISPATCHER_CLOSED", dispatcher: this.name });
     }
@@ -58,10 +51,6 @@ export class Dispatcher {
     return group;
   }
 
-  /**
-   * Requests the shutdown of all groups; resolves when they have ended. Rejects with what made one fail (an
-   * AggregateError for several), at once, also when others have not ended: `whenEnded` tells when they have.
-   */
   close(): Promise<void> {
     if (this.#closing === null) {
       const { promise, resolve, reject } = Promise.withResolvers<void>();
@@ -83,12 +72,10 @@ export class Dispatcher {
     return this.#closing;
   }
 
-  /** Resolves when `close` was called and every group has ended, also by an error. Never rejects. */
   whenEnded(): Promise<void> {
     return this.#ended.promise;
   }
 
-  /** For fibers and groups: `runnable` can go on. */
   enqueue(runnable: Runnable): void {
     this.#policy.push(runnable);
     if (!this.#isTurnAsked) {
@@ -97,7 +84,6 @@ export class Dispatcher {
     }
   }
 
-  /** For groups: one has failed; `isSeen` tells whether somebody waited for its end. */
   report(failure: Error, isSeen: boolean): void {
     if (this.#endClosing !== null) {
       this.#failures.push(failure);
@@ -110,8 +96,7 @@ export class Dispatcher {
     }
   }
 
-  /** For groups: this one has ended. */
-  removeEnded(group: FiberGroup): void {
+  removeEnded(group: api.FiberGroup): void {
     this.#groups.delete(group);
     this.#endClosingWhenDone();
   }

@@ -1,10 +1,11 @@
 import { FiberError } from "./fiber-error.ts";
 import { beginWait } from "./begin-wait.ts";
-import type { FiberOp } from "./fiber-gen.ts";
+import type { FiberOp } from "./parking.ts";
 import type { WaitFinisher } from "./parking.ts";
 import { RingQueue } from "./ring-queue.ts";
 import { WaitList } from "./wait-list.ts";
 import type { WaitTarget } from "./wait-list.ts";
+import type { Parking } from "./parking.ts";
 
 /**
  * A bounded queue between any code of the thread and fibers. Items come out in the order they went
@@ -14,8 +15,8 @@ export class FiberChannel<T extends NonNullable<unknown>> {
   readonly name: string;
   readonly capacity: number;
   readonly #items: RingQueue<T>;
-  readonly #takers = new WaitList();
-  readonly #putters = new WaitList();
+  readonly #takers = new WaitList<Parking>();
+  readonly #putters = new WaitList<Parking>();
   readonly #takeTarget: WaitTarget;
   readonly #putTarget: WaitTarget;
   #isClosed = false;

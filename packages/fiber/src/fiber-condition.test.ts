@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 
 import { World, codeOf } from "../test/world.ts";
 import { FiberCondition } from "./fiber-condition.ts";
-import type { FiberGen } from "./fiber-gen.ts";
+import type { FiberGen } from "./parking.ts";
 import { sleep } from "./sleep.ts";
 
 function startWaiter(world: World, name: string, condition: FiberCondition, timeoutMs?: number) {

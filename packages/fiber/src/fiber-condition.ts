@@ -1,9 +1,10 @@
 // Hot path: per park and wake. Bench: bench/switch.bench.ts. No closures, no promises.
 import { FiberError } from "./fiber-error.ts";
 import { beginWait } from "./begin-wait.ts";
-import type { FiberOp } from "./fiber-gen.ts";
+import type { FiberOp } from "./parking.ts";
 import { WaitList } from "./wait-list.ts";
 import type { WaitTarget } from "./wait-list.ts";
+import type { Parking } from "./parking.ts";
 
 /**
  * A place to wait for a change of shared state. A signal is not remembered: check the state, then
@@ -11,7 +12,7 @@ import type { WaitTarget } from "./wait-list.ts";
  */
 export class FiberCondition implements WaitTarget {
   readonly name: string;
-  readonly #waiters = new WaitList();
+  readonly #waiters = new WaitList<Parking>();
 
   constructor(name = "unnamed") {
     this.name = name;

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { World, codeOf } from "../test/world.ts";
 import { Dispatcher } from "./dispatcher.ts";
 import { FiberFuture } from "./fiber-future.ts";
-import type { FiberGen } from "./fiber-gen.ts";
+import type { FiberGen } from "./parking.ts";
 import { VirtualClock } from "./virtual-clock.ts";
 
 function* valueOf<T>(future: FiberFuture<T>): FiberGen<T> {

@@ -1,9 +1,10 @@
 import { FiberError } from "./fiber-error.ts";
 import { beginWait } from "./begin-wait.ts";
 import { THROW_ON_TIMEOUT } from "./parking.ts";
-import type { FiberOp, FiberWait } from "./fiber-gen.ts";
+import type { FiberOp, FiberWait } from "./parking.ts";
 import { WaitList } from "./wait-list.ts";
 import type { WaitTarget } from "./wait-list.ts";
+import type { Parking } from "./parking.ts";
 
 /** Called once with the outcome of a future. Must not throw. */
 export interface FutureListener<T> {
@@ -22,7 +23,7 @@ const FAILED = 2;
  */
 export class FiberFuture<T> implements WaitTarget {
   readonly name: string;
-  readonly #waiters = new WaitList();
+  readonly #waiters = new WaitList<Parking>();
   #listeners: FutureListener<T>[] | null = null;
   #state = PENDING;
   #value: T | undefined = undefined;

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 
 import { World, codeOf } from "../test/world.ts";
 import { FiberFuture } from "./fiber-future.ts";
-import type { FiberGen } from "./fiber-gen.ts";
+import type { FiberGen } from "./parking.ts";
 import { formatDump } from "./group-dump.ts";
 import { sleep, sleepUntilShutdown } from "./sleep.ts";
 

@@ -1,17 +1,20 @@
 import type { Clock } from "./clock.ts";
-import type { Dispatcher } from "./dispatcher.ts";
+import type { Dispatcher } from "./api.ts";
 import { FiberError } from "./fiber-error.ts";
 import { FiberFuture } from "./fiber-future.ts";
 import { Fiber } from "./fiber.ts";
-import type { FiberOptions } from "./fiber-options.ts";
+import type { FiberOptions } from "./api.ts";
 import type { GroupDump } from "./group-dump.ts";
 import { resolveGroupOptions } from "./group-options.ts";
-import type { FiberGroupOptions, ResolvedGroupOptions } from "./group-options.ts";
-import type { FiberGen } from "./fiber-gen.ts";
+import type { ResolvedGroupOptions } from "./group-options.ts";
+import type { FiberGroupOptions } from "./api.ts";
+import type { FiberGen } from "./parking.ts";
 import { TaskQueue } from "./task-queue.ts";
 import { uncaughtError } from "./uncaught-error.ts";
 import { fiberFrames } from "./virtual-stack.ts";
 import { WaitList } from "./wait-list.ts";
+import type * as api from "./api.ts";
+import type { Parking } from "./parking.ts";
 
 const RUNNING = 0;
 /** Shutdown was requested. */
@@ -21,23 +24,14 @@ const ENDING = 2;
 const ENDED = 3;
 const STAGE_NAMES = ["running", "stopping", "ending", "ended"] as const;
 
-/**
- * Fibers that belong together and share state: only they, and the tasks posted to the group, touch
- * it, one at a time. Made by `Dispatcher.group`.
- */
-export class FiberGroup {
+export class FiberGroup implements api.FiberGroup {
   readonly name: string;
   readonly dispatcher: Dispatcher;
   readonly clock: Clock;
-  /**
-   * Completes when the group has ended. Fails with the error that nobody handled (an AggregateError for several): at
-   * once, also when other fibers of the group go on.
-   */
   readonly shutdownFuture: FiberFuture<void>;
-  /** For sleepUntilShutdown: fibers to wake when the shutdown is requested. */
-  readonly shutdownWaiters = new WaitList();
+  readonly shutdownWaiters = new WaitList<Parking>();
   readonly #options: ResolvedGroupOptions;
-  readonly #fibers = new Set<Fiber>();
+  readonly #fibers = new Set<api.Fiber>();
   readonly #tasks: TaskQueue;
   /** Not reported yet. */
   #failures: FiberError[] = [];
@@ -54,12 +48,10 @@ export class FiberGroup {
     this.#tasks = new TaskQueue(this, this.#options.priority);
   }
 
-  /** True from the request of the shutdown on. */
   get isShutdown(): boolean {
     return this.#stage >= STOPPING;
   }
 
-  /** True while the daemons are being ended, and after. */
   get isEnding(): boolean {
     return this.#stage >= ENDING;
   }
@@ -68,7 +60,6 @@ export class FiberGroup {
     return this.#stage === ENDED;
   }
 
-  /** Starts a fiber; it first runs in a later turn. Throws DT_FIBER_GROUP_ENDED. */
   start<T>(name: string, body: () => FiberGen<T>, options: FiberOptions = {}): Fiber<T> {
     this.#refuseEnded();
     const isDaemon = options.daemon ?? false;
@@ -86,20 +77,12 @@ export class FiberGroup {
     return fiber;
   }
 
-  /**
-   * Starts a fiber for a caller outside of fibers. What it returns or throws goes to the promise
-   * and nowhere else; a group that has ended rejects with DT_FIBER_GROUP_ENDED.
-   */
   run<T>(name: string, body: () => FiberGen<T>): Promise<T> {
     return new Promise<T>((resolve, reject) => {
       this.start(name, body).result.listen({ onValue: resolve, onError: reject });
     });
   }
 
-  /**
-   * Queues a function to be run between the group's fibers. It will run: the group does not end
-   * before. Throws DT_FIBER_GROUP_ENDED or DT_FIBER_TASKS_FULL when it will not.
-   */
   post(task: () => void): void {
     this.#refuseEnded();
     if (this.#tasks.size >= this.#options.maxQueuedTasks) {
@@ -112,10 +95,6 @@ export class FiberGroup {
     this.#tasks.push(task);
   }
 
-  /**
-   * Asks the fibers to come to an end: wakes those in `sleepUntilShutdown`. The group ends when
-   * all fibers but daemons have ended and no task is queued.
-   */
   requestShutdown(): void {
     if (this.#stage !== RUNNING) {
       return;
@@ -128,7 +107,6 @@ export class FiberGroup {
     this.endIfDone();
   }
 
-  /** Every fiber that has not ended, and what it waits for. */
   dump(): GroupDump {
     const fibers = [];
     for (const { name, isDaemon, state, waitingFor } of this.#fibers) {
@@ -142,20 +120,17 @@ export class FiberGroup {
     };
   }
 
-  /** For fibers: one has ended. */
-  removeEnded(fiber: Fiber): void {
+  removeEnded(fiber: api.Fiber): void {
     if (this.#fibers.delete(fiber) && !fiber.isDaemon) {
       this.#userFiberCount -= 1;
     }
     this.endIfDone();
   }
 
-  /** For the task queue: a posted function threw. */
   reportTaskError(error: unknown): void {
     this.reportUncaught(uncaughtError(this.name, "(task)", fiberFrames(error), error));
   }
 
-  /** For fibers: an error nobody caught. */
   reportUncaught(error: FiberError): void {
     const onError = this.#options.onError;
     if (onError === null) {
@@ -197,7 +172,6 @@ export class FiberGroup {
     }
   }
 
-  /** For fibers and tasks: takes the next step towards the end if it is due. */
   endIfDone(): void {
     if (this.#stage === STOPPING && this.#userFiberCount === 0 && this.#tasks.isIdle) {
       this.#stage = ENDING;

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { World, codeOf, codeOfError } from "../test/world.ts";
 import { FiberCondition } from "./fiber-condition.ts";
 import type { FiberFuture } from "./fiber-future.ts";
-import type { FiberGen } from "./fiber-gen.ts";
+import type { FiberGen } from "./parking.ts";
 import { sleep, yieldNow } from "./sleep.ts";
 
 test("an interrupt ends a wait with a coded error, runs finally, and takes back timer and place", () => {

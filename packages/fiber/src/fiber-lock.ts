@@ -1,10 +1,11 @@
 import { beginWait } from "./begin-wait.ts";
 import { FiberError } from "./fiber-error.ts";
-import type { FiberGen, FiberOp } from "./fiber-gen.ts";
-import type { Fiber } from "./fiber.ts";
-import { requireFiber } from "./running-fiber.ts";
+import type { FiberGen, FiberOp } from "./parking.ts";
+import type { WaitingFiber } from "./parking.ts";
+import { requireFiber } from "./parking.ts";
 import { WaitList } from "./wait-list.ts";
 import type { WaitTarget } from "./wait-list.ts";
+import type { Parking } from "./parking.ts";
 
 /**
  * Keeps a piece of work that waits in the middle from being entered twice. Fair: the lock is
@@ -12,8 +13,8 @@ import type { WaitTarget } from "./wait-list.ts";
  */
 export class FiberLock implements WaitTarget {
   readonly name: string;
-  readonly #waiters = new WaitList();
-  #owner: Fiber | null = null;
+  readonly #waiters = new WaitList<Parking>();
+  #owner: WaitingFiber | null = null;
 
   constructor(name = "unnamed") {
     this.name = name;
@@ -79,7 +80,7 @@ export class FiberLock implements WaitTarget {
     return `lock ${this.name} held by ${this.#owner?.name ?? "nobody"}`;
   }
 
-  #grant(fiber: Fiber): void {
+  #grant(fiber: WaitingFiber): void {
     this.#owner = fiber;
     fiber.noteLockHeld(this.name);
   }

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { World, codeOfError } from "../test/world.ts";
 import { FiberCondition } from "./fiber-condition.ts";
 import { FiberFuture } from "./fiber-future.ts";
-import type { FiberGen, FiberWait } from "./fiber-gen.ts";
+import type { FiberGen, FiberWait } from "./parking.ts";
 import { sleep, yieldNow } from "./sleep.ts";
 
 test("yielding anything but a wait throws at that place", () => {

@@ -1,10 +1,11 @@
 import { beginWait } from "./begin-wait.ts";
 import { FiberError } from "./fiber-error.ts";
-import type { FiberOp } from "./fiber-gen.ts";
-import type { Fiber } from "./fiber.ts";
-import { requireFiber } from "./running-fiber.ts";
+import type { FiberOp } from "./parking.ts";
+import type { WaitingFiber } from "./parking.ts";
+import { requireFiber } from "./parking.ts";
 import { WaitList } from "./wait-list.ts";
 import type { WaitTarget } from "./wait-list.ts";
+import type { Parking } from "./parking.ts";
 
 const READ = "read";
 const WRITE = "write";
@@ -15,9 +16,9 @@ const WRITE = "write";
  */
 export class FiberReadWriteLock implements WaitTarget {
   readonly name: string;
-  readonly #waiters = new WaitList(() => this.#grantWaiting());
-  readonly #readers = new Set<Fiber>();
-  #writer: Fiber | null = null;
+  readonly #waiters = new WaitList<Parking>(() => this.#grantWaiting());
+  readonly #readers = new Set<WaitingFiber>();
+  #writer: WaitingFiber | null = null;
 
   constructor(name = "unnamed") {
     this.name = name;
@@ -99,7 +100,7 @@ export class FiberReadWriteLock implements WaitTarget {
     }
   }
 
-  #isHeldBy(fiber: Fiber): boolean {
+  #isHeldBy(fiber: WaitingFiber): boolean {
     return this.#writer === fiber || this.#readers.has(fiber);
   }
 

@@ -2,28 +2,21 @@
 import type { Clock } from "./clock.ts";
 import { FiberError } from "./fiber-error.ts";
 import { FiberFuture } from "./fiber-future.ts";
-import type { FiberGroup } from "./fiber-group.ts";
+import type { FiberGroup } from "./api.ts";
 import { Parking } from "./parking.ts";
-import type { FiberGen, FiberOp, FiberWait } from "./fiber-gen.ts";
-import { runningFiber, setRunningFiber } from "./running-fiber.ts";
-import type { Runnable } from "./scheduling-policy.ts";
+import type { FiberGen, FiberOp, FiberWait } from "./parking.ts";
+import { runningFiber, setRunningFiber } from "./parking.ts";
 import { uncaughtError } from "./uncaught-error.ts";
 import { fiberFrames } from "./virtual-stack.ts";
+import type { FiberState } from "./group-dump.ts";
+import type * as api from "./api.ts";
 
-export type FiberState = "ready" | "running" | "waiting" | "ended";
-
-/**
- * One line of execution: a generator that runs until it waits, and is resumed by its dispatcher.
- * Made by `FiberGroup.start`.
- */
-export class Fiber<T = unknown> implements Runnable {
+export class Fiber<T = unknown> implements api.Fiber<T> {
   readonly name: string;
   readonly group: FiberGroup;
   readonly isDaemon: boolean;
   readonly priority: number;
-  /** The return value of the body, or the error that ended it. */
   readonly result: FiberFuture<T>;
-  /** For the primitives: the one wait this fiber can be in. */
   readonly parking: Parking;
   readonly #body: () => FiberGen<T>;
   #gen: FiberGen<T> | null;
@@ -72,7 +65,6 @@ export class Fiber<T = unknown> implements Runnable {
     return this.#state === "ended";
   }
 
-  /** What this fiber waits for, in words; null when it does not wait. */
   get waitingFor(): string | null {
     return this.parking.describe();
   }
@@ -85,12 +77,10 @@ export class Fiber<T = unknown> implements Runnable {
     return this.#isInterruptPending;
   }
 
-  /** For the parking: a daemon of an ending group is unwound where it waits next. */
   get isToBeCancelled(): boolean {
     return this.isDaemon && !this.#isCancelled && this.group.isEnding;
   }
 
-  /** Waits until this fiber has ended; returns its value or throws its error. */
   join(timeoutMs: number = Infinity): FiberOp<T> {
     if (runningFiber === this) {
       throw new FiberError({
@@ -102,11 +92,6 @@ export class Fiber<T = unknown> implements Runnable {
     return this.result.wait(timeoutMs);
   }
 
-  /**
-   * Throws DT_FIBER_INTERRUPTED, with `reason` as its cause, in the wait this fiber is in, or, when
-   * it does not wait, in the next one it begins. A wake-up already under way is not taken back.
-   * False when the fiber has ended.
-   */
   interrupt(reason?: unknown): boolean {
     if (this.#state === "ended") {
       return false;
@@ -119,7 +104,6 @@ export class Fiber<T = unknown> implements Runnable {
     return true;
   }
 
-  /** For the dispatcher: runs this fiber until it waits or ends. */
   run(): void {
     this.#state = "running";
     setRunningFiber(this);
@@ -150,13 +134,11 @@ export class Fiber<T = unknown> implements Runnable {
     this.#end(value);
   }
 
-  /** For the parking: the wait is over, the fiber can go on. */
   makeReady(): void {
     this.#state = "ready";
     this.group.dispatcher.enqueue(this);
   }
 
-  /** For the group: unwinds this daemon through its finally blocks when it waits, or will wait. */
   cancel(): void {
     if (this.parking.isParked) {
       this.#resumesByReturn = true;
@@ -165,7 +147,6 @@ export class Fiber<T = unknown> implements Runnable {
     }
   }
 
-  /** For the parking: the error of an interrupt, made where the fiber stands. */
   takeInterrupt(): FiberError {
     const cause = this.#interruptReason;
     this.#isInterruptPending = false;
@@ -179,13 +160,11 @@ export class Fiber<T = unknown> implements Runnable {
     return error;
   }
 
-  /** For the parking: an error made elsewhere is about to be thrown in this fiber. */
   noteRethrow(error: unknown, frames: string): void {
     this.#rethrownError = error;
     this.#rethrownFrames = frames;
   }
 
-  /** For the locks: a fiber must not end holding one. */
   noteLockHeld(lock: string): void {
     this.#heldLocks.push(lock);
   }
@@ -294,6 +273,6 @@ export class Fiber<T = unknown> implements Runnable {
 }
 
 /** `yield* join(fiber)` is `yield* fiber.join()`. */
-export function join<T>(fiber: Fiber<T>, timeoutMs: number = Infinity): FiberOp<T> {
+export function join<T>(fiber: api.Fiber<T>, timeoutMs: number = Infinity): FiberOp<T> {
   return fiber.join(timeoutMs);
 }

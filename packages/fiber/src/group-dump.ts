@@ -1,4 +1,4 @@
-import type { FiberState } from "./fiber.ts";
+export type FiberState = "ready" | "running" | "waiting" | "ended";
 
 /** The state of a group at one moment; plain data. */
 export interface GroupDump {

@@ -1,17 +1,5 @@
 import { FiberError } from "./fiber-error.ts";
-import type { FiberGroup } from "./fiber-group.ts";
-
-export interface FiberGroupOptions {
-  /**
-   * Gets each error that no fiber or promise waits for, as DT_FIBER_UNCAUGHT. The group then goes on.
-   * Default null: the group shuts down and its shutdownFuture fails with that error.
-   */
-  readonly onError?: ((error: FiberError, group: FiberGroup) => void) | null;
-  /** For `PriorityPolicy`: 0 high, 1 normal, 2 low. Default 1. */
-  readonly priority?: number;
-  /** Tasks that may be queued by `post`; one more throws DT_FIBER_TASKS_FULL. Default 100 000. */
-  readonly maxQueuedTasks?: number;
-}
+import type { FiberGroupOptions } from "./api.ts";
 
 export type ResolvedGroupOptions = Readonly<Required<FiberGroupOptions>>;
 

@@ -1,12 +1,52 @@
 // Hot path: per park and wake. Bench: bench/switch.bench.ts. No closures, no promises.
-import type { TimerHandle } from "./clock.ts";
+import type { Clock, TimerHandle } from "./clock.ts";
 import { FiberError } from "./fiber-error.ts";
-import type { FiberWait } from "./fiber-gen.ts";
-import type { Fiber } from "./fiber.ts";
-import { runningFiber } from "./running-fiber.ts";
 import { currentFrames } from "./virtual-stack.ts";
 import { WaitNode } from "./wait-list.ts";
 import type { WaitList, WaitTarget } from "./wait-list.ts";
+
+/** What a fiber yields while it waits. Only the primitives of this package make one. */
+export type FiberWait = Parking;
+
+/** The body of a fiber, or a part of one called with `yield*`. */
+export type FiberGen<T> = Generator<FiberWait, T, unknown>;
+
+/**
+ * A wait that has begun and must be consumed with `yield*` at once. It is the fiber's own,
+ * reused object: keep the result, never the wait.
+ */
+export type FiberOp<T> = Iterable<FiberWait, T, unknown>;
+
+/** The part of a fiber that waits and locks use. */
+export interface WaitingFiber {
+  readonly name: string;
+  readonly clock: Clock;
+  readonly parking: Parking;
+  readonly group: { readonly isShutdown: boolean; readonly shutdownWaiters: WaitList<Parking> };
+  readonly hasPendingInterrupt: boolean;
+  readonly isToBeCancelled: boolean;
+  makeReady(): void;
+  takeInterrupt(): FiberError;
+  noteRethrow(error: unknown, frames: string): void;
+  noteLockHeld(lock: string): void;
+  noteLockReleased(lock: string): void;
+}
+
+/** The fiber whose code runs at this moment; null outside of fibers. */
+export let runningFiber: WaitingFiber | null = null;
+
+/** For the dispatcher only. */
+export function setRunningFiber(fiber: WaitingFiber | null): void {
+  runningFiber = fiber;
+}
+
+/** The running fiber; throws DT_FIBER_OUTSIDE_FIBER without one. */
+export function requireFiber(operation: string): WaitingFiber {
+  if (runningFiber === null) {
+    throw new FiberError({ code: "DT_FIBER_OUTSIDE_FIBER", operation });
+  }
+  return runningFiber;
+}
 
 /** Computes the result of a wait when its fiber is resumed, not when it is woken. */
 export interface WaitFinisher {
@@ -39,12 +79,12 @@ const INTERRUPTED = 3;
  * allocates nothing: node, outcome and result objects belong to the fiber for life.
  */
 export class Parking<T = unknown> implements Iterator<FiberWait, T, unknown> {
-  readonly fiber: Fiber;
+  readonly fiber: WaitingFiber;
   readonly #pendingResult: { done: false; value: FiberWait };
   readonly #doneResult: { done: true; value: T };
-  readonly #node: WaitNode;
+  readonly #node: WaitNode<Parking>;
   /** Nodes after the first one, for a wait on several lists; filled on first use. */
-  readonly #moreNodes: WaitNode[];
+  readonly #moreNodes: WaitNode<Parking>[];
   #phase: number;
   #outcome: number;
   #value: unknown;
@@ -56,12 +96,12 @@ export class Parking<T = unknown> implements Iterator<FiberWait, T, unknown> {
   #onTimer: (() => void) | null;
   #nodeCount: number;
 
-  constructor(fiber: Fiber) {
+  constructor(fiber: WaitingFiber) {
     this.fiber = fiber;
     this.#pendingResult = { done: false, value: this };
     // The value is set before the object is handed out; see next().
     this.#doneResult = { done: true, value: undefined as T };
-    this.#node = new WaitNode(this);
+    this.#node = new WaitNode<Parking>(this);
     this.#moreNodes = [];
     this.#phase = IDLE;
     this.#outcome = RETURNED;
@@ -141,11 +181,11 @@ export class Parking<T = unknown> implements Iterator<FiberWait, T, unknown> {
   }
 
   /** Queues this wait in `list`; the node's payload is `payload`. */
-  enlist(list: WaitList, payload: unknown): void {
+  enlist(list: WaitList<Parking>, payload: unknown): void {
     const count = this.#nodeCount;
     let node = this.#node;
     if (count > 0) {
-      node = this.#moreNodes[count - 1] ?? new WaitNode(this);
+      node = this.#moreNodes[count - 1] ?? new WaitNode<Parking>(this);
       this.#moreNodes[count - 1] = node;
     }
     this.#nodeCount = count + 1;

@@ -1,5 +1,5 @@
 import { beginWait } from "./begin-wait.ts";
-import type { FiberOp } from "./fiber-gen.ts";
+import type { FiberOp } from "./parking.ts";
 import type { WaitTarget } from "./wait-list.ts";
 
 const SLEEP: WaitTarget = { describeWait: () => "time to pass" };

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 
 import { World, codeOf, codeOfError } from "../test/world.ts";
 import { FiberFuture } from "./fiber-future.ts";
-import type { FiberGen } from "./fiber-gen.ts";
+import type { FiberGen } from "./parking.ts";
 import { sleep, sleepUntilShutdown, yieldNow } from "./sleep.ts";
 
 test("an uncaught error shuts the group down and fails its shutdownFuture", () => {

@@ -1,5 +1,4 @@
 // Hot path: per park and wake. Bench: bench/switch.bench.ts. No closures, no allocation.
-import type { Parking } from "./parking.ts";
 
 /** What a fiber can wait for; dumps and timeout errors quote it. */
 export interface WaitTarget {
@@ -7,15 +6,15 @@ export interface WaitTarget {
 }
 
 /** The place of one parked fiber in one wait list. Reused for all waits of that fiber. */
-export class WaitNode {
-  readonly parking: Parking;
+export class WaitNode<P> {
+  readonly parking: P;
   /** What the waiter left for whoever wakes it: its meaning is the list owner's business. */
   payload: unknown;
-  list: WaitList | null;
-  prev: WaitNode | null;
-  next: WaitNode | null;
+  list: WaitList<P> | null;
+  prev: WaitNode<P> | null;
+  next: WaitNode<P> | null;
 
-  constructor(parking: Parking) {
+  constructor(parking: P) {
     this.parking = parking;
     this.payload = undefined;
     this.list = null;
@@ -25,10 +24,10 @@ export class WaitNode {
 }
 
 /** Parked fibers in the order they came; any of them can leave from the middle. */
-export class WaitList {
+export class WaitList<P> {
   readonly #onLeave: (() => void) | null;
-  #head: WaitNode | null = null;
-  #tail: WaitNode | null = null;
+  #head: WaitNode<P> | null = null;
+  #tail: WaitNode<P> | null = null;
 
   /** `onLeave` is called after a waiter gave up: its time was up or it was interrupted. */
   constructor(onLeave: (() => void) | null = null) {
@@ -40,11 +39,11 @@ export class WaitList {
   }
 
   /** The node that has waited longest. */
-  get head(): WaitNode | null {
+  get head(): WaitNode<P> | null {
     return this.#head;
   }
 
-  append(node: WaitNode): void {
+  append(node: WaitNode<P>): void {
     const tail = this.#tail;
     node.list = this;
     node.prev = tail;
@@ -57,7 +56,7 @@ export class WaitList {
     this.#tail = node;
   }
 
-  remove(node: WaitNode): void {
+  remove(node: WaitNode<P>): void {
     const prev = node.prev;
     const next = node.next;
     if (prev === null) {
