@@ -1,4 +1,4 @@
-import type { KvResult } from "./state-machine.ts";
+import type { KvResult } from "./tree-writer.ts";
 
 /**
  * A result as a session keeps it: u8 kind, then numbers as big-endian doubles, because refusals are below 0.

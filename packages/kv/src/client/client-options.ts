@@ -4,8 +4,6 @@ import type { KvHeader } from "../command/header.ts";
 import { FLAG_LEASES, FLAG_REPLICA, FLAG_STALE } from "../command/numbers.ts";
 import type { SortField } from "../command/range.ts";
 import type { ChannelCallOptions } from "./channel.ts";
-import { toKvError } from "./client-check.ts";
-import { describeArgument } from "./describe-argument.ts";
 
 export interface KvClientOptions {
   /** The raft group that holds the tree. */
@@ -106,24 +104,6 @@ export interface PutOptions extends LeaseOption {
 /** Asks a `put` or `delete` for what was there before. */
 export interface PreviousOption {
   readonly previous: true;
-}
-
-/** How each kind of call is made when it has no options of its own. */
-export interface CallKinds {
-  readonly write: ChannelCallOptions;
-  readonly read: ChannelCallOptions;
-  readonly readAnywhere: ChannelCallOptions;
-}
-
-export function callKinds({ timeoutMs, session = false }: KvClientOptions): CallKinds {
-  const timeout = timeoutMs === undefined ? {} : { timeoutMs };
-  const shared = { ...timeout, toError: toKvError, describe: describeArgument };
-  const read = { ...shared, idempotent: true };
-  return {
-    write: { ...shared, idempotent: false, session },
-    read,
-    readAnywhere: { ...read, anyMember: true },
-  };
 }
 
 /** `kind` with what the call itself asks for. */

@@ -5,8 +5,28 @@ import type { KvError } from "../errors.ts";
 import { Answers } from "./answers.ts";
 import type { ChannelCallOptions, KvChannel } from "./channel.ts";
 import { badOptions } from "./client-check.ts";
-import { callKinds, withOwn } from "./client-options.ts";
-import type { CallKinds, KvCallOptions, KvClientOptions, ReadOptions } from "./client-options.ts";
+import { withOwn } from "./client-options.ts";
+import type { KvCallOptions, KvClientOptions, ReadOptions } from "./client-options.ts";
+import { toKvError } from "./client-check.ts";
+import { describeArgument } from "./describe-argument.ts";
+
+/** How each kind of call is made when it has no options of its own. */
+export interface CallKinds {
+  readonly write: ChannelCallOptions;
+  readonly read: ChannelCallOptions;
+  readonly readAnywhere: ChannelCallOptions;
+}
+
+function callKinds({ timeoutMs, session = false }: KvClientOptions): CallKinds {
+  const timeout = timeoutMs === undefined ? {} : { timeoutMs };
+  const shared = { ...timeout, toError: toKvError, describe: describeArgument };
+  const read = { ...shared, idempotent: true };
+  return {
+    write: { ...shared, idempotent: false, session },
+    read,
+    readAnywhere: { ...read, anyMember: true },
+  };
+}
 
 /** Makes the calls of a client to the tree that its options name. */
 export class GroupCalls {

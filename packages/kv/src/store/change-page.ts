@@ -12,9 +12,6 @@ const HIGH = 2 ** 32;
 /** A record of so many bytes lies in a slab, with a lease or without. */
 const SLAB_RECORD_BYTES = PLACE_MAX_BYTES - LEASE_BYTES;
 
-/** In place of the number of a change. */
-export const NO_CHANGE = -1;
-
 /**
  * Some changes of a history, one to a slot. Their numbers lie in typed arrays: as objects the changes of some minutes would
  * keep the garbage collector busy.

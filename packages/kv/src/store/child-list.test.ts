@@ -4,8 +4,9 @@ import { toByteKey } from "./byte-key.ts";
 import type { ByteKey } from "./byte-key.ts";
 import { ChildList } from "./child-list.ts";
 import { ValueNode } from "./node.ts";
+import type { Node } from "./node.ts";
 
-function keysOf(list: ChildList, after: ByteKey | null): string[] {
+function keysOf(list: ChildList<Node>, after: ByteKey | null): string[] {
   const keys: string[] = [];
   const walk = list.walk(after);
   for (let node = walk.next(); node !== null; node = walk.next()) {
@@ -18,8 +19,8 @@ function nodeOf(name: string): ValueNode {
   return new ValueNode(toByteKey(name));
 }
 
-function listOf(names: readonly string[]): ChildList {
-  const list = new ChildList();
+function listOf(names: readonly string[]): ChildList<Node> {
+  const list = new ChildList<Node>();
   for (const name of names) {
     list.insert(nodeOf(name));
   }
@@ -51,8 +52,8 @@ describe("a list of children", () => {
   });
 
   it("has an end when it is empty", () => {
-    expect(keysOf(new ChildList(), null)).toEqual([]);
-    expect(keysOf(new ChildList(), toByteKey("a"))).toEqual([]);
+    expect(keysOf(new ChildList<Node>(), null)).toEqual([]);
+    expect(keysOf(new ChildList<Node>(), toByteKey("a"))).toEqual([]);
   });
 
   it("stays what a sorted array would be", () => {
@@ -60,7 +61,7 @@ describe("a list of children", () => {
     const step = fc.record({ name, isInsert: fc.boolean() });
     fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), name, (steps, after) => {
-        const list = new ChildList();
+        const list = new ChildList<Node>();
         const nodes = new Map<string, ValueNode>();
         for (const each of steps) {
           const node = nodes.get(each.name);
@@ -86,7 +87,7 @@ describe("a list of children", () => {
 
   it("stays in order when whole leaves between others are emptied", () => {
     const nodes = numbered.map(nodeOf);
-    const list = new ChildList();
+    const list = new ChildList<Node>();
     for (const node of nodes) {
       list.insert(node);
     }
@@ -102,7 +103,7 @@ describe("a list of children", () => {
 
   it("can be emptied and filled again", () => {
     const nodes = numbered.map(nodeOf);
-    const list = new ChildList();
+    const list = new ChildList<Node>();
     for (const node of nodes) {
       list.insert(node);
     }

@@ -1,22 +1,21 @@
 // Hot path: per created key. Bench: bench/store.bench.ts. No closures.
 import type { ByteKey } from "./byte-key.ts";
-import type { Node } from "./node.ts";
 
 /** Children in one leaf, at most. Half of it is what an insertion moves on average in a full leaf. */
 const LEAF_MAX = 256;
 
 /** Nodes in the order of their keys. The keys stand here too, so that a search touches no node. */
-interface Leaf {
+interface Leaf<N> {
   readonly keys: ByteKey[];
-  readonly nodes: Node[];
+  readonly nodes: N[];
 }
 
 /**
  * The children of one directory in the byte order of their keys: a list of sorted leaves, none empty. Inserting
  * and removing cost a search and a move within one leaf, however many children there are.
  */
-export class ChildList {
-  readonly #leaves: Leaf[] = [];
+export class ChildList<N extends { readonly key: ByteKey }> {
+  readonly #leaves: Leaf<N>[] = [];
   #count = 0;
 
   get count(): number {
@@ -24,14 +23,14 @@ export class ChildList {
   }
 
   /** Null when no child has this key. */
-  find(key: ByteKey): Node | null {
+  find(key: ByteKey): N | null {
     const leaf = this.#leaves[this.#leafOf(key)];
     const node = leaf?.nodes[lowerBound(leaf.keys, key)];
     return node?.key === key ? node : null;
   }
 
   /** Adds a node whose key comes after all others; false when it does not. */
-  append(node: Node): boolean {
+  append(node: N): boolean {
     const leaves = this.#leaves;
     const { key } = node;
     const leaf = leaves[leaves.length - 1];
@@ -53,7 +52,7 @@ export class ChildList {
   }
 
   /** The caller has made sure that no child has this key. */
-  insert(node: Node): void {
+  insert(node: N): void {
     const leaves = this.#leaves;
     const { key } = node;
     const leafAt = this.#leafOf(key);
@@ -84,9 +83,9 @@ export class ChildList {
   }
 
   /** The node is one of the children. */
-  remove(node: Node): void {
+  remove(node: N): void {
     const leafAt = this.#leafOf(node.key);
-    const { keys, nodes } = this.#leaves[leafAt] as Leaf;
+    const { keys, nodes } = this.#leaves[leafAt] as Leaf<N>;
     const at = lowerBound(keys, node.key);
     keys.splice(at, 1);
     nodes.splice(at, 1);
@@ -97,7 +96,7 @@ export class ChildList {
   }
 
   /** Walks all children, or those after `key`. The list must not change meanwhile. */
-  walk(after: ByteKey | null): ChildWalk {
+  walk(after: ByteKey | null): ChildWalk<N> {
     const leafAt = after === null ? 0 : this.#leafOf(after);
     const keys = this.#leaves[leafAt]?.keys;
     if (after === null || keys === undefined) {
@@ -114,7 +113,7 @@ export class ChildList {
     let high = leaves.length - 1;
     while (low < high) {
       const middle = (low + high + 1) >>> 1;
-      if (((leaves[middle] as Leaf).keys[0] as ByteKey) <= key) {
+      if (((leaves[middle] as Leaf<N>).keys[0] as ByteKey) <= key) {
         low = middle;
       } else {
         high = middle - 1;
@@ -125,19 +124,19 @@ export class ChildList {
 }
 
 /** One pass over a ChildList. */
-export class ChildWalk {
-  readonly #leaves: readonly Leaf[];
+export class ChildWalk<N> {
+  readonly #leaves: readonly Leaf<N>[];
   #leafAt: number;
   #at: number;
 
-  constructor(leaves: readonly Leaf[], leafAt: number, at: number) {
+  constructor(leaves: readonly Leaf<N>[], leafAt: number, at: number) {
     this.#leaves = leaves;
     this.#leafAt = leafAt;
     this.#at = at;
   }
 
   /** Null when there is no further child. */
-  next(): Node | null {
+  next(): N | null {
     for (;;) {
       const leaf = this.#leaves[this.#leafAt];
       if (leaf === undefined) {

@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { readKey, ROOT_KEY } from "./byte-key.ts";
 import { slotOf } from "./change-log.ts";
 import type { ChangeLog } from "./change-log.ts";
-import { NO_CHANGE } from "./change-page.ts";
+import { NO_CHANGE } from "./node.ts";
 import { DirectoryNode, ValueNode } from "./node.ts";
 import type { Node } from "./node.ts";
 import type { RecordSpace } from "./record-space.ts";
 import { readModRevision } from "./record.ts";
 import type { RemovedNodes } from "./removed-nodes.ts";
-import type { Tree } from "./tree.ts";
+import type { LiveTree } from "./tree-reader.ts";
 
 /** One change as a snapshot has it. */
 export interface RestoredChange {
@@ -31,7 +31,7 @@ export interface RestoredChange {
  * known when it comes, as the record before the next one. Throws for changes that cannot have led to the tree.
  */
 export class HistoryRestore {
-  readonly #tree: Tree;
+  readonly #tree: LiveTree;
   readonly #log: ChangeLog;
   readonly #removed: RemovedNodes;
   readonly #records: RecordSpace;
@@ -46,7 +46,7 @@ export class HistoryRestore {
   #number: number;
   #revision: number;
 
-  constructor(tree: Tree, log: ChangeLog, removed: RemovedNodes, records: RecordSpace) {
+  constructor(tree: LiveTree, log: ChangeLog, removed: RemovedNodes, records: RecordSpace) {
     this.#tree = tree;
     this.#log = log;
     this.#removed = removed;

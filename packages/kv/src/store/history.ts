@@ -1,7 +1,7 @@
 // Hot path: per write. Bench: bench/store.bench.ts. No closures.
 import { ChangeCursor } from "./change-cursor.ts";
 import { ChangeLog, slotOf } from "./change-log.ts";
-import { NO_CHANGE } from "./change-page.ts";
+import { NO_CHANGE } from "./node.ts";
 import type { ChangePage } from "./change-page.ts";
 import { oldVersion } from "./node.ts";
 import { CHANGE_BYTES, DEFAULT_LIMITS } from "./history-limits.ts";

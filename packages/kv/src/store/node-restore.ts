@@ -5,20 +5,20 @@ import type { KeyIndex } from "./key-index.ts";
 import { DirectoryNode, ValueNode } from "./node.ts";
 import type { Node } from "./node.ts";
 import type { RecordSpace } from "./record-space.ts";
-import type { Tree } from "./tree.ts";
+import type { LiveTree } from "./tree-reader.ts";
 
 /**
  * Puts nodes back into an empty tree, each with the record that it had. Any order will do; that of a walk, a directory
  * before what is in it, is the quick one: it needs no search.
  */
 export class NodeRestore {
-  readonly #tree: Tree;
+  readonly #tree: LiveTree;
   readonly #nodes: KeyIndex;
   readonly #records: RecordSpace;
   /** The root, and the directories down to that of the last node. */
   readonly #path: DirectoryNode[];
 
-  constructor(tree: Tree, nodes: KeyIndex, records: RecordSpace) {
+  constructor(tree: LiveTree, nodes: KeyIndex, records: RecordSpace) {
     this.#tree = tree;
     this.#nodes = nodes;
     this.#records = records;

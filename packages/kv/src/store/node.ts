@@ -1,6 +1,5 @@
 import type { ByteKey } from "./byte-key.ts";
 import { ChildList } from "./child-list.ts";
-import { NO_CHANGE } from "./change-page.ts";
 import { NO_RECORD } from "./record-space.ts";
 import {
   readCreatedMs,
@@ -10,6 +9,9 @@ import {
   readVersion,
   RECORD_HEAD_BYTES,
 } from "./record.ts";
+
+/** In place of the number of a change. */
+export const NO_CHANGE = -1;
 
 /** What the tree holds under a key. A value stays a value, and a directory a directory, until it is deleted. */
 export type Node = ValueNode | DirectoryNode;
@@ -86,7 +88,7 @@ export class ValueNode extends TreeNode {
 
 /** Writes below a directory leave its own revision and version as they are. */
 export class DirectoryNode extends TreeNode {
-  readonly children: ChildList = new ChildList();
+  readonly children: ChildList<Node> = new ChildList<Node>();
 }
 
 /** What `node` was while it had the record buf[start, end). */

@@ -1,6 +1,6 @@
 // Hot path: per write. Bench: bench/store.bench.ts. No closures; a small record allocates nothing.
-import type { Node } from "./node.ts";
 import { hasLease, LEASE_BYTES, RECORD_HEAD_BYTES, writeNewHead, writeNextHead } from "./record.ts";
+import type { RecordHolder } from "./record.ts";
 
 /** The first slab of a size, and the largest ones: each is twice as large as the one before. */
 const FIRST_SLAB_BYTES = 4096;
@@ -32,7 +32,7 @@ export class RecordSpace {
 
   /** Gives a node without a record its first one. The value is a copy of source[start, end). */
   create(
-    node: Node,
+    node: RecordHolder,
     revision: number,
     timestampMs: number,
     source: Buffer,
@@ -48,7 +48,7 @@ export class RecordSpace {
 
   /** Gives a node without a record a copy of source[start, end), a whole record. */
   restore(
-    node: Node,
+    node: RecordHolder,
     source: Buffer,
     start: number,
     end: number,
@@ -63,7 +63,7 @@ export class RecordSpace {
    * releases it.
    */
   replace(
-    node: Node,
+    node: RecordHolder,
     revision: number,
     timestampMs: number,
     source: Buffer,
@@ -87,7 +87,7 @@ export class RecordSpace {
     }
   }
 
-  #take(node: Node, recordBytes: number, lease: bigint | null): void {
+  #take(node: RecordHolder, recordBytes: number, lease: bigint | null): void {
     const bytes = lease === null ? recordBytes : LEASE_BYTES + recordBytes;
     const sizeClass = classOf(bytes);
     if (sizeClass === OWN_BUFFER) {
@@ -125,7 +125,7 @@ class SizeClass {
     this.#placeBytes = placeBytes;
   }
 
-  take(node: Node): void {
+  take(node: RecordHolder): void {
     if (this.#freeCount > 0) {
       this.#freeCount--;
       node.recordBuf = this.#freeSlabs.pop() as Buffer;

@@ -85,3 +85,10 @@ export function writeNextHead(
   writeUint64(buf, at + VERSION_AT, readVersion(old, oldAt) + 1);
   writeUint64(buf, at + UPDATED_MS_AT, timestampMs);
 }
+
+/** The location of a node's record: recordBuf[recordStart, recordEnd). */
+export interface RecordHolder {
+  recordBuf: Buffer;
+  recordStart: number;
+  recordEnd: number;
+}

@@ -10,7 +10,7 @@ import type { Node } from "./node.ts";
  */
 export class RemovedNodes {
   readonly #rules: KeyRules;
-  readonly #lists = new Map<ByteKey, ChildList>();
+  readonly #lists = new Map<ByteKey, ChildList<Node>>();
 
   constructor(rules: KeyRules) {
     this.#rules = rules;
@@ -28,7 +28,7 @@ export class RemovedNodes {
     const parent = this.#rules.parentOf(node.key);
     let list = this.#lists.get(parent);
     if (list === undefined) {
-      list = new ChildList();
+      list = new ChildList<Node>();
       this.#lists.set(parent, list);
     }
     list.insert(node);
@@ -45,7 +45,7 @@ export class RemovedNodes {
   }
 
   /** Those of one directory, or those behind `after`; null when there are none. */
-  walk(directory: ByteKey, after: ByteKey | null): ChildWalk | null {
+  walk(directory: ByteKey, after: ByteKey | null): ChildWalk<Node> | null {
     return this.#lists.get(directory)?.walk(after) ?? null;
   }
 }

@@ -6,16 +6,16 @@ import { DirectoryNode, ValueNode } from "./node.ts";
 import type { Node } from "./node.ts";
 import type { RemovedNodes } from "./removed-nodes.ts";
 import type { NodeWalk, TreeReader } from "./tree-reader.ts";
-import type { Tree } from "./tree.ts";
+import type { LiveTree } from "./tree-reader.ts";
 
 /** A tree as it was after one revision. The history still has what was changed since then. */
 export class TreeAt implements TreeReader {
   readonly rules: KeyRules;
   readonly revision: number;
-  readonly #tree: Tree;
+  readonly #tree: LiveTree;
   readonly #removed: RemovedNodes;
 
-  constructor(tree: Tree, removed: RemovedNodes, revision: number) {
+  constructor(tree: LiveTree, removed: RemovedNodes, revision: number) {
     this.#tree = tree;
     this.#removed = removed;
     this.rules = tree.rules;
@@ -44,12 +44,12 @@ export class PinnedTree implements TreeReader {
   readonly rules: KeyRules;
   readonly revision: number;
   readonly root: DirectoryNode;
-  readonly #tree: Tree;
+  readonly #tree: LiveTree;
   readonly #view: TreeAt;
   readonly #era: number;
   readonly #pin: Pin;
 
-  constructor(tree: Tree, removed: RemovedNodes, hasHistory: boolean) {
+  constructor(tree: LiveTree, removed: RemovedNodes, hasHistory: boolean) {
     this.rules = tree.rules;
     this.revision = tree.revision;
     this.root = tree.root;

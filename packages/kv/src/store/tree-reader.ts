@@ -1,6 +1,8 @@
 import type { ByteKey } from "./byte-key.ts";
 import type { KeyRules } from "./key-rules.ts";
 import type { DirectoryNode, Node } from "./node.ts";
+import type { History } from "./history.ts";
+import type { Leases } from "./leases.ts";
 
 /** A tree as somebody reads it: as it is, or as it was after one revision. */
 export interface TreeReader {
@@ -17,4 +19,13 @@ export interface NodeWalk {
    * revision that is read: passing over it takes time, too.
    */
   next(): Node | null;
+}
+
+/** The current tree, as its views of past revisions and its restore steps use it. */
+export interface LiveTree extends TreeReader {
+  readonly root: DirectoryNode;
+  readonly history: History;
+  readonly leases: Leases;
+  readonly era: number;
+  findAt(buf: Buffer, start: number, end: number): Node | null;
 }

@@ -3,7 +3,7 @@ import { WatchItem } from "../command/watch-message.ts";
 import type { Refusal } from "../refusal.ts";
 import type { Tree } from "../store/tree.ts";
 import type { ChangeBatch } from "./change-batch.ts";
-import { Feed } from "./feed.ts";
+import { Feed } from "./watch.ts";
 import type { MessageWriter } from "./message-writer.ts";
 import { StateQueue } from "./state-queue.ts";
 import type { Place, Watch } from "./watch.ts";

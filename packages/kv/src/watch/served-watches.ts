@@ -15,7 +15,7 @@ import type { ChangeBatch } from "./change-batch.ts";
 import { FeedSender } from "./feed-sender.ts";
 import { MessageWriter } from "./message-writer.ts";
 import { Watch } from "./watch.ts";
-import type { WatchHub } from "./watch-hub.ts";
+import type { WatchHub, WatchSubscriber } from "./watch-hub.ts";
 import { WatchOutbox } from "./watch-outbox.ts";
 
 /** Watches that are given up in one turn, when a stream with many of them ends. */
@@ -32,7 +32,7 @@ export interface WatchParts {
 }
 
 /** The watches of one client, over one stream: takes the messages that begin and end them. */
-export class ServedWatches {
+export class ServedWatches implements WatchSubscriber {
   readonly #parts: WatchParts;
   readonly #request: IncomingRequest;
   readonly #accepted: AcceptedStream;

@@ -1,15 +1,14 @@
 // Hot path: `#run`, per turn in which entries were applied. Bench: bench/watch.bench.ts. No promises.
 import type { ReadWaiter } from "@dt/raft";
-import type { PeerInfo } from "@dt/rpc";
 import type { GroupHandle } from "../server/group-handle.ts";
 import type { ByteKey } from "../store/byte-key.ts";
 import type { ChangeCursor, History, HistoryListener } from "../store/history.ts";
 import type { Tree } from "../store/tree.ts";
 import { ChangeBatch } from "./change-batch.ts";
-import type { ServedWatches } from "./served-watches.ts";
 import { placesOf } from "./watch.ts";
 import type { Place, Watch } from "./watch.ts";
 import { WatchIndex } from "./watch-index.ts";
+import type { PeerInfo } from "@dt/rpc";
 
 /** Changes are given to the streams when so many bytes have been collected. */
 const BATCH_BYTES = 256 << 10;
@@ -24,6 +23,19 @@ const TURN_MS = 5;
 const LOOK_MS = 5000;
 /** A replica that was not told for so long whether it has everything asks its leader. */
 const MAX_AGE_MS = 10_000;
+
+/** The watches of one client stream, as the hub calls them. */
+export interface WatchSubscriber {
+  readonly isLate: boolean;
+  readonly peer: PeerInfo;
+  take(place: number, revision: number): boolean;
+  flush(batch: ChangeBatch): void;
+  hurry(): void;
+  fallBehind(revision: number, place: number): void;
+  advance(batch: ChangeBatch): void;
+  mark(revision: number): void;
+  leave(): void;
+}
 
 /**
  * Gives the changes of a tree to those who watch them. It follows the history behind the entries that are applied, so nobody
@@ -41,14 +53,14 @@ export class WatchHub implements HistoryListener {
   readonly #callbacks = new WatchIndex<() => void>();
   readonly #called: (() => void)[] = [];
   /** Which streams want which keys. */
-  readonly #index = new WatchIndex<ServedWatches>();
-  readonly #streams = new Set<ServedWatches>();
+  readonly #index = new WatchIndex<WatchSubscriber>();
+  readonly #streams = new Set<WatchSubscriber>();
   /** Streams that have something to catch up with. */
-  readonly #late = new Set<ServedWatches>();
+  readonly #late = new Set<WatchSubscriber>();
   readonly #batch = new ChangeBatch();
   readonly #lateBatch = new ChangeBatch();
-  readonly #found: ServedWatches[] = [];
-  #touched: ServedWatches[] = [];
+  readonly #found: WatchSubscriber[] = [];
+  #touched: WatchSubscriber[] = [];
   /** Null while nobody watches. */
   #cursor: ChangeCursor | null = null;
   /** The first revision that was not given to everybody. */
@@ -69,7 +81,7 @@ export class WatchHub implements HistoryListener {
     return this.#streams.size > 0;
   }
 
-  add(stream: ServedWatches): void {
+  add(stream: WatchSubscriber): void {
     this.#begin();
     if (this.#streams.size === 0) {
       this.#timer = setInterval(this.#look, LOOK_MS);
@@ -78,7 +90,7 @@ export class WatchHub implements HistoryListener {
     this.#streams.add(stream);
   }
 
-  remove(stream: ServedWatches): void {
+  remove(stream: WatchSubscriber): void {
     this.#streams.delete(stream);
     this.#late.delete(stream);
     if (this.#streams.size === 0) {
@@ -102,23 +114,23 @@ export class WatchHub implements HistoryListener {
   }
 
   /** From now on `stream` gets the changes of these keys. */
-  want({ text, isPrefix }: Place, stream: ServedWatches): void {
+  want({ text, isPrefix }: Place, stream: WatchSubscriber): void {
     this.#index.add(text, isPrefix, stream);
   }
 
-  unwant({ text, isPrefix }: Place, stream: ServedWatches): void {
+  unwant({ text, isPrefix }: Place, stream: WatchSubscriber): void {
     this.#index.remove(text, isPrefix, stream);
   }
 
   /** Whose streams want the key. */
   watchersOf(key: ByteKey): PeerInfo[] {
-    const found: ServedWatches[] = [];
+    const found: WatchSubscriber[] = [];
     this.#index.collect(key, found);
     return Array.from(new Set(found), ({ peer }) => peer);
   }
 
   /** The stream has something to catch up with. */
-  late(stream: ServedWatches): void {
+  late(stream: WatchSubscriber): void {
     this.#late.add(stream);
     this.#schedule();
   }
@@ -262,7 +274,7 @@ export class WatchHub implements HistoryListener {
     this.#batch.clear();
   }
 
-  #postpone(streams: readonly ServedWatches[], revision: number, place: number): void {
+  #postpone(streams: readonly WatchSubscriber[], revision: number, place: number): void {
     for (const stream of streams) {
       stream.fallBehind(revision, place);
     }
