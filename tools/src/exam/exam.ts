@@ -1,4 +1,4 @@
-import type { HistoricalBug } from "./historical-bugs.ts";
+import type { HistoricalBug } from "./bug.ts";
 import { PatchedCopy } from "./patched-copy.ts";
 
 /** The seed whose run showed a bug. */

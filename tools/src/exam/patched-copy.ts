@@ -11,7 +11,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import type * as Testing from "@dt/raft/testing";
-import type { Patch } from "./historical-bugs.ts";
+import type { Patch } from "./bug.ts";
 
 /** The built package: the folder above `dist/testing/index.js`. */
 const PACKAGE = fileURLToPath(new URL("../../", import.meta.resolve("@dt/raft/testing")));

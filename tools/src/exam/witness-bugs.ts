@@ -1,4 +1,4 @@
-import type { HistoricalBug, Patch } from "./historical-bugs.ts";
+import type { HistoricalBug, Patch } from "./bug.ts";
 
 /** What goes wrong in groups of two nodes whose third vote is a record. */
 export const WITNESS_BUGS: readonly HistoricalBug[] = [

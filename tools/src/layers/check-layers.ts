@@ -1,9 +1,10 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { checkCycles } from "./check-cycles.ts";
 import { checkManifests } from "./check-manifests.ts";
 import { checkSource } from "./check-source.ts";
-import { IMPORT_TABLE, type ImportTable } from "./import-table.ts";
-import { readSourceFacts } from "./source-facts.ts";
+import { IMPORT_TABLE, WORKSPACES_WITH_CYCLES, type ImportTable } from "./import-table.ts";
+import { readSourceFacts, type ImportSite } from "./source-facts.ts";
 import type { Violation } from "./violation.ts";
 import { readWorkspaces } from "./workspace.ts";
 
@@ -18,11 +19,16 @@ export function checkLayers(root: string, table: ImportTable = IMPORT_TABLE): La
   const violations = checkManifests(workspaces, table);
   let sourceCount = 0;
   for (const workspace of workspaces) {
+    const graph = new Map<string, readonly ImportSite[]>();
     for (const path of workspace.sources) {
       const file = join(root, workspace.dir, path);
       const facts = readSourceFacts(file, readFileSync(file, "utf8"));
       violations.push(...checkSource(workspace, path, facts, table));
-      sourceCount += 1;
+      graph.set(`${workspace.dir}/${path}`, facts.imports);
+    }
+    sourceCount += graph.size;
+    if (!WORKSPACES_WITH_CYCLES.includes(workspace.dir)) {
+      violations.push(...checkCycles(graph));
     }
   }
   return { sourceCount, violations };

@@ -41,3 +41,13 @@ export const IMPORT_TABLE: ImportTable = {
   "kv-etcd": { imports: ["kv"] },
   "mq-kafka": { imports: ["codec", "rpc", "raft", "mq"] },
 };
+
+/** These still have import cycles and are exempt from that check. Remove one when its cycles are gone; add none. */
+export const WORKSPACES_WITH_CYCLES: readonly string[] = [
+  "packages/raft",
+  "packages/mq",
+  "apps/bench",
+  "apps/cli",
+  "apps/console",
+  "apps/server",
+];

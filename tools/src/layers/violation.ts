@@ -3,6 +3,7 @@ export type Rule =
   | "deep-import"
   | "dependency"
   | "import"
+  | "import-cycle"
   | "package-escape"
   | "parse"
   | "purity"

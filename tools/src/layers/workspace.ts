@@ -83,11 +83,11 @@ function readReferences(root: string, dir: string): Located[] {
 
 function listSources(root: string, dir: string): string[] {
   const found: string[] = [];
-  for (const folder of ["src", "test", "bench", "examples"]) {
+  for (const folder of ["src", "test", "testing", "bench", "examples"]) {
     const path = join(root, dir, folder);
     if (existsSync(path)) {
       for (const entry of readdirSync(path, { recursive: true, encoding: "utf8" })) {
-        if (entry.endsWith(".ts") && !entry.endsWith(".d.ts")) {
+        if (/\.tsx?$/.test(entry) && !entry.endsWith(".d.ts")) {
           found.push(posix.join(folder, entry.replaceAll("\\", "/")));
         }
       }
