@@ -11,10 +11,19 @@ import { verifyBackup } from "./verify.ts";
 export function registerBackupCommands(program: Command, context: CliContext): void {
   const backup = program
     .command("backup")
-    .description("save a running cluster to a file, and make a new cluster from it");
+    .description("save a running or stopped cluster to a file, and make a new cluster from it");
   withConnectOptions(backup.command("save"))
     .description("copy all groups, with every write acknowledged before, to one file")
     .argument("<file>", "file to make; must not exist")
+    .addOption(
+      new Option(
+        "--data <dir>",
+        "read the data directory of a stopped node; repeat it for each node",
+      )
+        .argParser((directory, before: readonly string[]) => [...before, directory])
+        .default([], "ask the running cluster")
+        .conflicts("endpoints"),
+    )
     .option(
       "--without <groups>",
       "groups to leave out, by id or kind, separated by commas",
@@ -31,7 +40,7 @@ export function registerBackupCommands(program: Command, context: CliContext): v
     .action((file, options) => saveBackup(context, file, options));
   backup
     .command("verify")
-    .description("read a backup whole, as a restore does, and print what it holds")
+    .description("read a backup whole, as a restore does, and print what it holds and lacks")
     .argument("<file>", "file that save made")
     .addOption(outputOption())
     .action((file, options) => verifyBackup(context, file, options));

@@ -15,6 +15,8 @@ import { print } from "../terminal.ts";
 import { firstRevision, newHistory, readHistory } from "./history.ts";
 import { checkNew, makeDataDirectory } from "./new-directory.ts";
 import type { NewGroupData, NewPart } from "./new-directory.ts";
+import { describeOmissions, NEVER_SAVED } from "./omissions.ts";
+import type { Omissions } from "./omissions.ts";
 import { firstConfiguration, formatMembers } from "./restored-members.ts";
 import { joined, RenewedLog } from "./saved-log.ts";
 import { surveyBackup } from "./survey.ts";
@@ -66,6 +68,7 @@ export async function restoreBackup(
       keys: tree.nodes,
       revision: tree.revision + distanceOf(tree, historyId),
       groups: groups.map(({ groupId }) => groupId),
+      ...survey.omissions,
     };
     await print(
       terminal.stdout,
@@ -163,13 +166,15 @@ function checkNode({ cluster, history, members, node }: RestoreOptions): void {
 function describe(
   file: string,
   { cluster, data, members, node, history: given }: RestoreOptions,
-  { history, keys, groups }: { history: string; keys: number; groups: readonly number[] },
+  done: Omissions & { history: string; keys: number; groups: readonly number[] },
 ): string {
+  const { history, keys, groups } = done;
   const lines = [`restored ${keys} keys as node ${node} of cluster ${cluster}, history ${history}`];
   const [, ...others] = groups;
   if (others.length > 0) {
     lines.push(`with ${others.length === 1 ? "group" : "groups"} ${others.join(", ")}`);
   }
+  lines.push(`${describeOmissions("not restored", done)}${NEVER_SAVED}`.trimEnd());
   const nodes = members.filter(({ nodeId }) => nodeId !== node);
   if (given === undefined && nodes.length > 0) {
     const alike = `--cluster ${quote(cluster)} --members ${formatMembers(members)} --history ${history}`;

@@ -1,84 +1,65 @@
 import { access, open, rename, rm } from "node:fs/promises";
 import type { FileHandle } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
-import type { ClientOptions } from "@dt/rpc";
-import { KV_GROUP_ID } from "@dt/server";
-import type { BackupHead, HostPort } from "@dt/server";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
 import { CallFailure } from "../cluster/call-failure.ts";
 import { withClient } from "../cluster/connect.ts";
 import type { ConnectOptions } from "../cluster/connect.ts";
 import { resolveSecurity } from "../cluster/security-options.ts";
-import type { TimeLimit } from "../cluster/time-limit.ts";
-import { adviceOn, nameCall } from "../failure.ts";
+import { CliExit } from "../exit-code.ts";
+import { adviceOn } from "../failure.ts";
+import { findDataDirectory } from "../log/data-directory.ts";
 import { formatJson } from "../output.ts";
-import { writeEnd, writeEntries, writeSnapshotFile } from "../snapshot/snapshot-file.ts";
-import type { SavedHead } from "../snapshot/snapshot-file.ts";
+import { SnapshotFile } from "../snapshot/snapshot-file.ts";
 import { print } from "../terminal.ts";
-import type { Terminal } from "../terminal.ts";
+import { BackupWriter } from "./backup-writer.ts";
+import type { SavedCluster } from "./backup-writer.ts";
 import { syncDirectory } from "./new-directory.ts";
-import { findOtherGroups } from "./other-groups.ts";
-import type { FoundGroups, LeftOut } from "./other-groups.ts";
-import { PartProgress } from "./part-progress.ts";
-import { firstToSend, isPassing } from "./sending-node.ts";
-import type { Wanted } from "./sending-node.ts";
+import { byTopic, describeOmissions, messagesOf, NEVER_SAVED } from "./omissions.ts";
+import type { LeftOutMessages } from "./omissions.ts";
+import { saveRunning } from "./running-cluster.ts";
+import { isPassing } from "./sending-node.ts";
+import { saveStopped, UNREADABLE_GROUP } from "./stopped-cluster.ts";
+import { readPartition } from "./survey.ts";
+import type { WantedGroups } from "./wanted-groups.ts";
 
-export interface SaveOptions extends ConnectOptions {
-  readonly without: readonly string[];
-  readonly messages: readonly string[];
+export interface SaveOptions extends ConnectOptions, WantedGroups {
+  /** Data directories of stopped nodes; none for a running cluster. */
+  readonly data: readonly string[];
   readonly output: "table" | "json";
 }
 
-interface SavedGroup {
-  readonly groupId: number;
-  readonly kind: string;
-  /** That it is a partition of; else null. */
-  readonly topic: string | null;
-  readonly hasMessages: boolean;
-  readonly index: number;
-  readonly bytes: number;
-}
-
-/** What a backup has become. */
-interface SavedCluster {
-  readonly head: BackupHead;
-  readonly groups: readonly SavedGroup[];
-  readonly leftOut: readonly LeftOut[];
-}
-
 const ADVICE =
-  "see the state of the cluster: dt cluster status. One that has no leader any more has snapshots in its data directories: dt snapshot save DIR FILE";
+  "see the state of the cluster: dt cluster status. If it has lost its majority, stop the nodes and save their data directories: dt backup save FILE --data DIR (dt snapshot save copies one group only)";
 
-/** Copies all groups of a running cluster to a file, which is there whole or not at all. */
+/** Copies all groups of a cluster to a file, which is there whole or not at all. Exits with 1 if a wanted group is unreadable. */
 export async function saveBackup(
   context: CliContext,
   file: string,
   options: SaveOptions,
 ): Promise<void> {
   const { terminal } = context;
-  const rpc = resolveSecurity(options, terminal);
   const path = resolve(terminal.cwd, file);
   const unfinished = `${path}.part`;
   const handle = await openNew(path, unfinished).catch((cause: Error) => {
     throw new CliError({ code: "DT_CLI_FILE", file, reason: cause.message }, { cause });
   });
   try {
-    const writer = new BackupWriter(handle, terminal, rpc);
-    const saved = await withClient(
-      context,
-      options,
-      (client, { addresses }, time) =>
-        writer.writeAll(addresses, () => findOtherGroups(client, time, options), time),
-      { isRead: true, endsRefused: true },
-    );
+    const writer = new BackupWriter(handle, terminal);
+    const saved = await writeGroups(context, writer, options);
+    await writer.end();
     await rename(unfinished, path);
     await syncDirectory(dirname(path));
+    const messages = await findLeftOutMessages(path, saved);
     await print(
       terminal.stdout,
-      options.output === "json" ? formatJson(toJson(saved)) : describe(saved),
+      options.output === "json" ? formatJson(toJson(saved, messages)) : describe(saved),
     );
-    await print(terminal.stderr, describeMissing(saved));
+    await print(terminal.stderr, describeMissing(saved, messages));
+    if (saved.leftOut.some(({ reason }) => reason === UNREADABLE_GROUP)) {
+      context.exitCode = CliExit.failed;
+    }
   } catch (error) {
     await rm(unfinished, { force: true });
     if (error instanceof CallFailure && adviceOn(error.cause) === null && isPassing(error.cause)) {
@@ -88,6 +69,25 @@ export async function saveBackup(
   } finally {
     await handle.close();
   }
+}
+
+function writeGroups(
+  context: CliContext,
+  writer: BackupWriter,
+  options: SaveOptions,
+): Promise<SavedCluster> {
+  const { terminal } = context;
+  if (options.data.length > 0) {
+    const paths = options.data.map((name) => findDataDirectory(terminal.cwd, name));
+    return saveStopped(writer, paths, options);
+  }
+  const rpc = resolveSecurity(options, terminal);
+  return withClient(
+    context,
+    options,
+    (client, { addresses }, time) => saveRunning(writer, { client, addresses, rpc, time }, options),
+    { isRead: true, endsRefused: true },
+  );
 }
 
 /** What an interrupted save has left is written over. */
@@ -100,104 +100,35 @@ async function openNew(path: string, unfinished: string): Promise<FileHandle> {
     throw new Error("it exists already");
   }
   await rm(unfinished, { force: true });
-  return open(unfinished, "wx", 0o600);
+  return open(unfinished, "ax", 0o600);
 }
 
-/** Writes the groups one behind the other, that of the configuration tree and the directory first. */
-class BackupWriter {
-  readonly #handle: FileHandle;
-  readonly #terminal: Terminal;
-  readonly #rpc: Omit<ClientOptions, "address">;
-  #parts = 0;
-
-  constructor(handle: FileHandle, terminal: Terminal, rpc: Omit<ClientOptions, "address">) {
-    this.#handle = handle;
-    this.#terminal = terminal;
-    this.#rpc = rpc;
-  }
-
-  async writeAll(
-    addresses: readonly HostPort[],
-    findOthers: () => Promise<FoundGroups>,
-    time: TimeLimit,
-  ): Promise<SavedCluster> {
-    let others: FoundGroups = { groups: [], leftOut: [] };
-    const tree = { groupId: KV_GROUP_ID, withLog: false };
-    const { head } = await this.#write(addresses, tree, time, async () => {
-      // Asked when the directory is copied: what it has is there by now.
-      others = await findOthers();
-      return others.groups.length > 0;
-    });
-    const groups: SavedGroup[] = [];
-    const leftOut = [...others.leftOut];
-    for (const group of others.groups) {
-      const { groupId, kind, topic, nodes, withLog } = group;
-      time.renew();
-      try {
-        const { head: newest, bytes } = await this.#write(nodes, group, time);
-        const hasMessages = topic !== null && withLog;
-        groups.push({ groupId, kind, topic, hasMessages, index: newest.index, bytes });
-      } catch (error) {
-        if (nameCall(error).code !== "DT_RAFT_NO_SNAPSHOTS") {
-          throw error;
-        }
-        leftOut.push({ groupId, kind, reason: "it takes no snapshots" });
+/** Counts them in the saved snapshots, so the numbers are those that a restore reports. */
+async function findLeftOutMessages(
+  path: string,
+  { groups }: SavedCluster,
+): Promise<LeftOutMessages[]> {
+  const topics = new Map(
+    groups.map((each) => [each.groupId, each.hasMessages ? null : each.topic]),
+  );
+  const file = await SnapshotFile.open(path);
+  try {
+    const partitions: LeftOutMessages[] = [];
+    for (const { newest } of file.others) {
+      const topic = topics.get(newest.head.groupId) ?? null;
+      if (topic !== null) {
+        partitions.push(messagesOf(topic, (await readPartition(newest.content())).state));
       }
     }
-    if (others.groups.length > 0) {
-      await writeEnd(this.#handle, this.#parts);
-    }
-    return { head, groups, leftOut };
-  }
-
-  /** Resolves with the head of the newest snapshot, and the bytes of all that was sent. */
-  async #write(
-    addresses: readonly HostPort[],
-    wanted: Wanted,
-    time: TimeLimit,
-    hasOthers: () => Promise<boolean> = async () => false,
-  ): Promise<{ readonly head: BackupHead; readonly bytes: number }> {
-    const { groupId } = wanted;
-    const sending = await firstToSend(addresses, wanted, this.#rpc, time);
-    let newest: BackupHead | null = null;
-    let bytes = 0;
-    let progress: PartProgress | null = null;
-    try {
-      for await (const part of sending.parts) {
-        progress ??= new PartProgress(this.#terminal, groupId, part);
-        const content = progress.watch(part);
-        if ("head" in part) {
-          newest = part.head;
-          const more = (await hasOthers()) ? { hasOthers: true } : {};
-          await writeSnapshotFile(this.#handle, { ...toSaved(groupId, newest), ...more }, content);
-          bytes += newest.byteLength;
-        } else {
-          const { endIndex: _endIndex, ...entries } = part.entries;
-          await writeEntries(this.#handle, { groupId, ...entries }, content);
-          bytes += entries.byteLength;
-        }
-        this.#parts++;
-      }
-    } finally {
-      progress?.stop();
-      await sending.close();
-    }
-    if (newest === null) {
-      throw new Error(`the node has sent no snapshot of group ${groupId}`);
-    }
-    return { head: newest, bytes };
+    return byTopic(partitions);
+  } finally {
+    await file.close();
   }
 }
 
-function toSaved(groupId: number, head: BackupHead): SavedHead {
-  const { clusterId, historyId, nodeId: _node, endIndex: _end, membership, ...rest } = head;
-  const meta = { ...rest, membership: Buffer.from(membership) };
-  return { groupId, meta, origin: { clusterId, historyId } };
-}
-
-function toJson({ head, groups, leftOut }: SavedCluster): object {
+function toJson({ head, ...rest }: SavedCluster, leftOutMessages: LeftOutMessages[]): object {
   const { clusterId: cluster, historyId: history, index, byteLength: bytes, nodeId: node } = head;
-  return { cluster, history, node, index, bytes, groups, leftOut };
+  return { cluster, history, node, index, bytes, ...rest, leftOutMessages };
 }
 
 function describe({ head, groups }: SavedCluster): string {
@@ -206,21 +137,16 @@ function describe({ head, groups }: SavedCluster): string {
     const messages = hasMessages ? `, messages of topic ${topic}` : "";
     return `with group ${groupId}, ${bytes} bytes${messages}\n`;
   });
-  return `saved cluster ${clusterId} as of index ${index}, ${byteLength} bytes, from node ${nodeId}\n${others.join("")}`;
+  return `saved cluster ${clusterId} as of index ${index}, ${byteLength} bytes, from node ${nodeId}\n${others.join("")}${NEVER_SAVED}`;
 }
 
-/** What somebody may expect in a backup who has not read about it. */
-function describeMissing({ groups, leftOut }: SavedCluster): string {
-  const lines = leftOut.map(
-    ({ groupId, kind, reason }) =>
-      `not in the backup: group ${groupId} (${kind || "?"}): ${reason}`,
-  );
+function describeMissing(saved: SavedCluster, leftOutMessages: LeftOutMessages[]): string {
   const topics = new Set(
-    groups.flatMap(({ topic, hasMessages }) => (topic === null || hasMessages ? [] : [topic])),
+    saved.groups.flatMap(({ topic, hasMessages }) =>
+      topic === null || hasMessages ? [] : [topic],
+    ),
   );
-  if (topics.size > 0) {
-    const names = [...topics].join(",");
-    lines.push(`not in the backup: messages, which are saved with --messages ${names}`);
-  }
-  return lines.map((line) => `${line}\n`).join("");
+  const advice = `messages, which are saved with --messages ${[...topics].join(",")}`;
+  const omissions = { ...saved, leftOutMessages };
+  return describeOmissions("not in the backup", omissions, topics.size === 0 ? [] : [advice]);
 }

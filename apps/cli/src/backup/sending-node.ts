@@ -85,7 +85,7 @@ async function* continued<T>(first: T, rest: AsyncIterable<T>): AsyncGenerator<T
   yield* rest;
 }
 
-async function* partsOf(messages: AsyncGenerator<BackupPart>): AsyncGenerator<SentPart> {
+export async function* partsOf(messages: AsyncGenerator<BackupPart>): AsyncGenerator<SentPart> {
   try {
     for (let next = await messages.next(); next.done !== true; next = await messages.next()) {
       const { head, entries } = next.value;

@@ -5,11 +5,14 @@ import type { TreeSurvey } from "@dt/kv";
 import { PartitionState } from "@dt/mq";
 import { renewSnapshot } from "@dt/raft";
 import { groupsIn, KV_GROUP_ID, PARTITION_KIND } from "@dt/server";
+import type { GroupEntry } from "@dt/server";
 import { CliError } from "../cli-error.ts";
 import { startProgress } from "../progress.ts";
 import { watched } from "../snapshot/save.ts";
 import type { SavedGroup, SavedPart, SnapshotFile } from "../snapshot/snapshot-file.ts";
 import type { Terminal } from "../terminal.ts";
+import { byTopic, messagesOf, nameGroup, UNKNOWN_GROUP } from "./omissions.ts";
+import type { LeftOutMessages, NamedGroup, Omissions } from "./omissions.ts";
 import { joined, SavedLog } from "./saved-log.ts";
 
 /** What a backup holds of one group. */
@@ -29,6 +32,8 @@ export interface PartitionSurvey {
   readonly messages: number;
   /** The next message gets it. */
   readonly nextOffset: number;
+  /** Null if its messages were saved. */
+  readonly leftOut: LeftOutMessages | null;
 }
 
 /** What a backup holds. */
@@ -38,6 +43,7 @@ export interface BackupSurvey {
   readonly others: readonly SurveyedGroup[];
   /** SHA-256 of all snapshots. */
   readonly digest: Buffer;
+  readonly omissions: Omissions;
 }
 
 /** Reads a backup whole and checks it as nodes do that are restored from it. Rejects with DT_CLI_FILE. */
@@ -57,17 +63,18 @@ export async function surveyBackup(
     hashed(watched(part.content(), progress), hash);
   try {
     const saved = { newest: first, parts: [first] };
-    const { tree, ...rest } = await surveyGroup(saved, "tree", read);
+    const { tree, ...rest } = await surveyGroup(saved, { kind: "tree", topic: null }, read);
     if (tree === null) {
       throw broken(file, "it holds no tree");
     }
-    const kinds = groupsIn(tree.directory);
+    const entries = groupsIn(tree.directory);
     const groups: SurveyedGroup[] = [];
     for (const group of others) {
-      const kind = kinds.get(group.newest.head.groupId)?.kind ?? "";
-      groups.push(await surveyGroup(group, kind, read));
+      const { groupId } = group.newest.head;
+      groups.push(await surveyGroup(group, nameGroup(groupId, entries.get(groupId)), read));
     }
-    return { first: { ...rest, tree }, others: groups, digest: hash.digest() };
+    const omissions = findOmissions(entries, rest.saved, groups);
+    return { first: { ...rest, tree }, others: groups, digest: hash.digest(), omissions };
   } catch (error) {
     throw error instanceof CliError ? error : broken(file, String(error), error);
   } finally {
@@ -75,9 +82,36 @@ export async function surveyBackup(
   }
 }
 
+/** Compares the groups of a file with those that its cluster metadata names. */
+function findOmissions(
+  entries: ReadonlyMap<number, GroupEntry>,
+  first: SavedGroup,
+  others: readonly SurveyedGroup[],
+): Omissions {
+  const heads = others.map(({ saved }) => saved.newest.head);
+  const ids = new Set(heads.map(({ groupId }) => groupId));
+  const missing = [...entries]
+    .filter(([groupId]) => !ids.has(groupId))
+    .map(([groupId, entry]) => ({ ...nameGroup(groupId, entry), reason: "it was not saved" }));
+  const unknown = [...ids]
+    .filter((groupId) => !entries.has(groupId))
+    .map((groupId) => ({ ...nameGroup(groupId, undefined), reason: UNKNOWN_GROUP }));
+  return {
+    leftOut: [...missing, ...unknown].toSorted((a, b) => a.groupId - b.groupId),
+    leftOutMessages: byTopic(others.flatMap(({ partition }) => partition?.leftOut ?? [])),
+    warnings: [first.newest.head, ...heads].flatMap(({ groupId, warning }) =>
+      warning === undefined ? [] : [{ groupId, message: warning }],
+    ),
+  };
+}
+
 type Read = (part: SavedPart) => AsyncGenerator<Buffer>;
 
-async function surveyGroup(saved: SavedGroup, kind: string, read: Read): Promise<SurveyedGroup> {
+async function surveyGroup(
+  saved: SavedGroup,
+  { kind, topic }: Omit<NamedGroup, "groupId">,
+  read: Read,
+): Promise<SurveyedGroup> {
   const { newest, parts } = saved;
   const log = new SavedLog();
   for (const part of parts.slice(0, -1)) {
@@ -89,21 +123,33 @@ async function surveyGroup(saved: SavedGroup, kind: string, read: Read): Promise
     }
   }
   log.meet(newest.head.meta);
+  if (kind === PARTITION_KIND) {
+    const { state, level } = await readPartition(read(newest));
+    const { nextOffset, startOffset } = state;
+    const partition =
+      parts.length === 1
+        ? { messages: 0, nextOffset, leftOut: messagesOf(topic ?? "?", state) }
+        : { messages: nextOffset - startOffset, nextOffset, leftOut: null };
+    return { saved, level, tree: null, partition };
+  }
   let tree: TreeSurvey | null = null;
-  let partition: PartitionSurvey | null = null;
   const level = await surveySnapshot(read(newest), async (chunks, itsLevel) => {
     if (kind === "tree" || kind === "flat") {
       tree = await surveyTree(chunks, itsLevel, kind === "flat");
-    } else if (kind === PARTITION_KIND) {
-      const state = new PartitionState();
-      await state.restoreSnapshot(chunks);
-      const { nextOffset, startOffset } = state;
-      partition = { messages: parts.length === 1 ? 0 : nextOffset - startOffset, nextOffset };
     } else {
       await drain(chunks);
     }
   });
-  return { saved, level, tree, partition };
+  return { saved, level, tree, partition: null };
+}
+
+/** The state in the snapshot of a partition, and the level of its group. */
+export async function readPartition(
+  content: AsyncGenerator<Buffer>,
+): Promise<{ readonly state: PartitionState; readonly level: number }> {
+  const state = new PartitionState();
+  const level = await surveySnapshot(content, (chunks) => state.restoreSnapshot(chunks));
+  return { state, level };
 }
 
 /** Resolves with its level. `look` reads the state to its end. */

@@ -4,6 +4,7 @@ import type { CliContext } from "../cli-context.ts";
 import { formatJson, formatTable } from "../output.ts";
 import { SnapshotFile } from "../snapshot/snapshot-file.ts";
 import { print } from "../terminal.ts";
+import { describeOmissions, NEVER_SAVED } from "./omissions.ts";
 import { surveyBackup } from "./survey.ts";
 import type { BackupSurvey } from "./survey.ts";
 
@@ -11,7 +12,7 @@ interface VerifyOptions {
   readonly output: "table" | "json";
 }
 
-/** Prints what a backup holds when all of it is good. */
+/** Prints what an intact backup holds, and what it lacks. */
 export async function verifyBackup(
   { terminal }: CliContext,
   file: string,
@@ -26,7 +27,7 @@ export async function verifyBackup(
   }
 }
 
-function describe({ first, others }: BackupSurvey) {
+function describe({ first, others, omissions }: BackupSurvey) {
   const { meta, origin } = first.saved.newest.head;
   const entries = groupsIn(first.tree.directory);
   return {
@@ -45,14 +46,16 @@ function describe({ first, others }: BackupSurvey) {
       messages: partition?.messages ?? null,
       bytes: parts.reduce((sum, { byteLength }) => sum + byteLength, 0),
     })),
+    state: omissions.leftOut.length + omissions.warnings.length === 0 ? "good" : "incomplete",
+    ...omissions,
   };
 }
 
 function format(found: ReturnType<typeof describe>): string {
-  const { cluster, time, index, keys, revision, bytes, groups } = found;
+  const { cluster, time, index, keys, revision, bytes, groups, state, warnings } = found;
   const tree = formatTable(
     ["cluster", "time", "index", "keys", "revision", "bytes", "state"],
-    [[cluster || "?", time, index, keys, revision, bytes, "good"]],
+    [[cluster || "?", time, index, keys, revision, bytes, state]],
   );
   const rows = groups.map((group) => [
     group.groupId,
@@ -61,8 +64,9 @@ function format(found: ReturnType<typeof describe>): string {
     group.keys ?? "-",
     group.messages ?? "-",
     group.bytes,
-    "good",
+    warnings.some(({ groupId }) => groupId === group.groupId) ? "incomplete" : "good",
   ]);
   const head = ["group", "kind", "index", "keys", "messages", "bytes", "state"];
-  return rows.length === 0 ? tree : `${tree}\n${formatTable(head, rows)}`;
+  const tables = rows.length === 0 ? tree : `${tree}\n${formatTable(head, rows)}`;
+  return `${tables}\n${describeOmissions("not in the backup", found)}${NEVER_SAVED}`;
 }

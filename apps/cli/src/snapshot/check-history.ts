@@ -18,11 +18,16 @@ export interface SnapshotTarget {
  */
 export async function checkHistory(
   file: string,
-  { meta, origin }: SavedHead,
+  { meta, origin, isReplayed }: SavedHead,
   { identity, log, state }: SnapshotTarget,
 ): Promise<void> {
   const refuse = (reason: string): CliError =>
     new CliError({ code: "DT_CLI_OTHER_HISTORY", file, reason });
+  if (isReplayed === true) {
+    throw refuse(
+      "it was saved from a stopped cluster, and may include entries that were not committed",
+    );
+  }
   const history = identity.historyId?.toString("hex") ?? "";
   if (origin !== undefined && origin.clusterId !== identity.clusterId) {
     throw refuse(`it is of cluster ${origin.clusterId}, the node of ${identity.clusterId}`);

@@ -1,10 +1,12 @@
 import { resolve } from "node:path";
 import { DataDirectory, nodeFileSystem, readIdentity } from "@dt/raft-log-file";
+import { describeOmissions, nameGroup } from "../backup/omissions.ts";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
 import { CliExit } from "../exit-code.ts";
 import { checkHistory } from "./check-history.ts";
 import { findDataDirectory } from "../log/data-directory.ts";
+import { formatJson } from "../output.ts";
 import { startProgress } from "../progress.ts";
 import { print } from "../terminal.ts";
 import { watched } from "./save.ts";
@@ -12,6 +14,7 @@ import { SnapshotFile } from "./snapshot-file.ts";
 
 interface RestoreOptions {
   readonly yes: boolean;
+  readonly output: "table" | "json";
 }
 
 /**
@@ -22,7 +25,7 @@ export async function restoreSnapshot(
   context: CliContext,
   name: string,
   file: string,
-  { yes }: RestoreOptions,
+  { yes, output }: RestoreOptions,
 ): Promise<void> {
   const { cwd, stdout, stderr } = context.terminal;
   const directory = findDataDirectory(cwd, name);
@@ -42,10 +45,21 @@ export async function restoreSnapshot(
     progress.stop();
     await saved.close();
   }
-  const what = `snapshot ${meta.id} of group ${groupId}, index ${meta.index}, ${meta.byteLength} bytes`;
+  const { id, index, byteLength: bytes } = meta;
+  const leftOut = saved.others.map(({ newest }) => ({
+    ...nameGroup(newest.head.groupId, undefined),
+    reason: "only dt backup restore restores the other groups of a file",
+  }));
+  const omissions = { leftOut, leftOutMessages: [], warnings: [] };
+  const what = `snapshot ${id} of group ${groupId}, index ${index}, ${bytes} bytes`;
+  const done = yes
+    ? `restored ${what}\n`
+    : `${what} is good; nothing was changed, do it with --yes\n`;
   await print(
     stdout,
-    yes ? `restored ${what}\n` : `${what} is good; nothing was changed, do it with --yes\n`,
+    output === "json"
+      ? formatJson({ groupId, id, index, bytes, isRestored: yes, ...omissions })
+      : `${done}${describeOmissions("not restored", omissions)}`,
   );
 }
 

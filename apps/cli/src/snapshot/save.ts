@@ -1,5 +1,5 @@
-import { open, rm } from "node:fs/promises";
-import { resolve } from "node:path";
+import { glob, open, readFile, rm } from "node:fs/promises";
+import { join, resolve } from "node:path";
 import {
   inspectSnapshots,
   nodeFileSystem,
@@ -7,16 +7,24 @@ import {
   readStoredSnapshot,
   SnapshotError,
 } from "@dt/raft-log-file";
+import type { GroupEntry } from "@dt/server";
+import { describeOmissions, nameGroup } from "../backup/omissions.ts";
+import type { LeftOut } from "../backup/omissions.ts";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
 import { findDataDirectory } from "../log/data-directory.ts";
+import { formatJson } from "../output.ts";
 import { type Progress, startProgress } from "../progress.ts";
 import { print } from "../terminal.ts";
 import { writeSnapshotFile } from "./snapshot-file.ts";
 
+const ADVICE =
+  "a snapshot holds no messages and no jobs; to save all groups of a stopped cluster: dt backup save FILE --data DIR --messages all\n";
+
 interface SaveOptions {
   readonly group: number;
   readonly id?: string;
+  readonly output: "table" | "json";
 }
 
 /** Copies a snapshot to a file, each block checked; the file is gone when that fails. */
@@ -24,7 +32,7 @@ export async function saveSnapshot(
   { terminal }: CliContext,
   name: string,
   file: string,
-  { group, id }: SaveOptions,
+  { group, id, output }: SaveOptions,
 ): Promise<void> {
   const directory = findDataDirectory(terminal.cwd, name);
   const { snapshots } = await inspectSnapshots(directory);
@@ -34,6 +42,9 @@ export async function saveSnapshot(
   if (found === undefined) {
     throw new SnapshotError({ code: "DT_SNAPSHOT_NOT_FOUND", id: id ?? `of group ${group}` });
   }
+  const leftOut = await otherGroups(directory, group, snapshots);
+  const { meta } = found;
+  const warning = `writes after index ${meta.index} are missing: this is a copy of a stored snapshot`;
   const path = resolve(terminal.cwd, file);
   const handle = await open(path, "wx", 0o600).catch((cause: Error) => {
     throw new CliError({ code: "DT_CLI_FILE", file, reason: cause.message }, { cause });
@@ -46,7 +57,11 @@ export async function saveSnapshot(
       identity === null
         ? undefined
         : { clusterId: identity.clusterId, historyId: identity.historyId?.toString("hex") ?? "" };
-    await writeSnapshotFile(handle, { ...found, origin }, watched(content, progress));
+    await writeSnapshotFile(
+      handle,
+      { groupId: group, meta, origin, warning },
+      watched(content, progress),
+    );
   } catch (error) {
     await rm(path, { force: true });
     throw error;
@@ -54,11 +69,46 @@ export async function saveSnapshot(
     await handle.close();
     progress.stop();
   }
-  const { index, byteLength } = found.meta;
+  const { index, byteLength: bytes } = meta;
+  const omissions = {
+    leftOut,
+    leftOutMessages: [],
+    warnings: [{ groupId: group, message: warning }],
+  };
   await print(
     terminal.stdout,
-    `saved snapshot ${found.meta.id} of group ${group}, index ${index}, ${byteLength} bytes\n`,
+    output === "json"
+      ? formatJson({ groupId: group, id: meta.id, index, bytes, ...omissions })
+      : `saved snapshot ${meta.id} of group ${group}, index ${index}, ${bytes} bytes\n`,
   );
+  await print(terminal.stderr, `${describeOmissions("not in the file", omissions)}${ADVICE}`);
+}
+
+/** Reads no log and no snapshot: the node may be running. */
+async function otherGroups(
+  directory: string,
+  savedId: number,
+  snapshots: readonly { readonly groupId: number }[],
+): Promise<LeftOut[]> {
+  const entries = await storedEntries(directory);
+  const ids = new Set([...snapshots.map(({ groupId }) => groupId), ...entries.keys()]);
+  ids.delete(savedId);
+  const reason = "a snapshot holds one group";
+  return [...ids]
+    .toSorted((a, b) => a - b)
+    .map((groupId) => ({ ...nameGroup(groupId, entries.get(groupId)), reason }));
+}
+
+/** The groups that a server has recorded in its directory. A record that cannot be read only costs the group its description. */
+async function storedEntries(directory: string): Promise<Map<number, GroupEntry | undefined>> {
+  const entries = new Map<number, GroupEntry | undefined>();
+  for await (const path of glob("[1-9]*/group.json", { cwd: directory })) {
+    const entry = await readFile(join(directory, path), "utf8")
+      .then((text) => (JSON.parse(text) as { entry?: GroupEntry }).entry)
+      .catch(() => undefined);
+    entries.set(Number.parseInt(path, 10), entry);
+  }
+  return entries;
 }
 
 /** Tells how far the content is. */

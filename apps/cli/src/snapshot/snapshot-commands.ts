@@ -25,11 +25,14 @@ export function registerSnapshotCommands(program: Command, context: CliContext):
     .action((directory, options) => verifySnapshots(context, directory, options));
   snapshot
     .command("save")
-    .description("copy a snapshot, checked, to one file")
+    .description(
+      "copy one snapshot of one group, checked, to a file; dt backup save takes all groups",
+    )
     .argument("<dir>", "data directory")
     .argument("<file>", "file to make; must not exist")
     .option("--group <id>", "raft group", positiveInteger, KV_GROUP_ID)
     .option("--id <id>", "which one; the newest without it")
+    .addOption(outputOption())
     .action((directory, file, options) => saveSnapshot(context, directory, file, options));
   snapshot
     .command("restore")
@@ -37,6 +40,7 @@ export function registerSnapshotCommands(program: Command, context: CliContext):
     .argument("<dir>", "data directory")
     .argument("<file>", "file that save made")
     .option("--yes", "do it", false)
+    .addOption(outputOption())
     .action((directory, file, options) => restoreSnapshot(context, directory, file, options));
 }
 

@@ -25,6 +25,10 @@ export interface SavedHead {
   readonly origin?: SavedOrigin | undefined;
   /** Snapshots of other groups follow. */
   readonly hasOthers?: boolean | undefined;
+  /** Why the group may lack acknowledged writes. */
+  readonly warning?: string | undefined;
+  /** The snapshot was made from the log of a stopped node, and may include entries that were not committed. */
+  readonly isReplayed?: boolean | undefined;
 }
 
 /** Whose state it is. */
@@ -45,11 +49,11 @@ export interface SavedEntries {
 /** Writes a snapshot where the file ends; it is synced when the promise resolves. */
 export async function writeSnapshotFile(
   handle: FileHandle,
-  { groupId, meta, origin, hasOthers }: SavedHead,
+  { groupId, meta, ...notes }: SavedHead,
   content: AsyncIterable<Buffer>,
 ): Promise<void> {
   const membership = meta.membership.toString("base64");
-  await writePart(handle, MAGIC, { groupId, ...meta, membership, origin, hasOthers }, content);
+  await writePart(handle, MAGIC, { groupId, ...meta, membership, ...notes }, content);
 }
 
 /** As `writeSnapshotFile`, for records of the log. */
@@ -159,13 +163,11 @@ async function readPart(handle: FileHandle, path: string, at: number): Promise<S
 }
 
 function toHead(bytes: Buffer): SavedHead {
-  const { groupId, membership, origin, hasOthers, ...rest } = JSON.parse(bytes.toString()) as Omit<
-    SnapshotMeta,
-    "membership"
-  > &
-    Omit<SavedHead, "meta"> & { membership: string };
+  const { groupId, membership, origin, hasOthers, warning, isReplayed, ...rest } = JSON.parse(
+    bytes.toString(),
+  ) as Omit<SnapshotMeta, "membership"> & Omit<SavedHead, "meta"> & { membership: string };
   const meta = { ...rest, membership: Buffer.from(membership, "base64") };
-  return { groupId, meta, origin, hasOthers };
+  return { groupId, meta, origin, hasOthers, warning, isReplayed };
 }
 
 /** What a file has of one group. */

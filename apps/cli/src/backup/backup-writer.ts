@@ -1,0 +1,110 @@
+import type { FileHandle } from "node:fs/promises";
+import type { BackupHead } from "@dt/server";
+import { writeEnd, writeEntries, writeSnapshotFile } from "../snapshot/snapshot-file.ts";
+import type { SavedHead } from "../snapshot/snapshot-file.ts";
+import type { Terminal } from "../terminal.ts";
+import type { GroupWarning, LeftOut, NamedGroup } from "./omissions.ts";
+import { PartProgress } from "./part-progress.ts";
+import type { SentPart } from "./sending-node.ts";
+
+export interface WrittenGroup {
+  /** Of its newest snapshot. */
+  readonly head: BackupHead;
+  /** Of all its parts. */
+  readonly bytes: number;
+}
+
+/** A group besides the config group, as `save` reports it. */
+export interface ReportedGroup extends NamedGroup {
+  readonly hasMessages: boolean;
+  readonly index: number;
+  readonly bytes: number;
+}
+
+/** The result of a save. */
+export interface SavedCluster {
+  /** Of the config group. */
+  readonly head: BackupHead;
+  readonly groups: readonly ReportedGroup[];
+  readonly leftOut: readonly LeftOut[];
+  readonly warnings: readonly GroupWarning[];
+}
+
+/** Stored with each snapshot of a group. */
+export type HeadNotes = Pick<SavedHead, "hasOthers" | "warning" | "isReplayed">;
+
+/** Appends groups to a file that is open for appending. The config group comes first. */
+export class BackupWriter {
+  readonly #handle: FileHandle;
+  readonly #terminal: Terminal;
+  #parts = 0;
+  #hasOthers = false;
+
+  constructor(handle: FileHandle, terminal: Terminal) {
+    this.#handle = handle;
+    this.#terminal = terminal;
+  }
+
+  /** Writes one group. If that fails, the file is as it was before. `notes` is called when a snapshot has begun to arrive. */
+  async write(
+    groupId: number,
+    parts: AsyncIterable<SentPart>,
+    notes: () => HeadNotes | Promise<HeadNotes> = () => ({}),
+  ): Promise<WrittenGroup> {
+    const { size } = await this.#handle.stat();
+    let head: BackupHead | null = null;
+    let bytes = 0;
+    let count = 0;
+    let progress: PartProgress | null = null;
+    try {
+      for await (const part of parts) {
+        progress ??= new PartProgress(this.#terminal, groupId, part);
+        const content = progress.watch(part);
+        if ("head" in part) {
+          head = part.head;
+          const saved = { ...toSaved(groupId, head), ...(await notes()) };
+          this.#hasOthers ||= saved.hasOthers === true;
+          await writeSnapshotFile(this.#handle, saved, content);
+          bytes += head.byteLength;
+        } else {
+          const { endIndex: _endIndex, ...entries } = part.entries;
+          await writeEntries(this.#handle, { groupId, ...entries }, content);
+          bytes += entries.byteLength;
+        }
+        count++;
+      }
+      if (head === null) {
+        throw new Error(`the node has sent no snapshot of group ${groupId}`);
+      }
+    } catch (error) {
+      await this.#handle.truncate(size);
+      this.#hasOthers &&= size > 0;
+      throw error;
+    } finally {
+      progress?.stop();
+    }
+    this.#parts += count;
+    return { head, bytes };
+  }
+
+  /** Completes the file after the last group. */
+  async end(): Promise<void> {
+    if (this.#hasOthers) {
+      await writeEnd(this.#handle, this.#parts);
+    }
+  }
+}
+
+export function reportGroup(
+  { groupId, kind, topic }: NamedGroup,
+  withLog: boolean,
+  { head, bytes }: WrittenGroup,
+): ReportedGroup {
+  return { groupId, kind, topic, hasMessages: topic !== null && withLog, index: head.index, bytes };
+}
+
+function toSaved(groupId: number, head: BackupHead): SavedHead {
+  const { clusterId, historyId, nodeId: _node, endIndex: _end, membership, ...rest } = head;
+  const meta = { ...rest, membership: Buffer.from(membership) };
+  return { groupId, meta, origin: { clusterId, historyId } };
+}

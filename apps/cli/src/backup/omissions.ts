@@ -1,0 +1,111 @@
+import type { PartitionState } from "@dt/mq";
+import type { GroupEntry } from "@dt/server";
+
+/** A group, as reports name it. */
+export interface NamedGroup {
+  readonly groupId: number;
+  /** Empty where it is not known. */
+  readonly kind: string;
+  /** The topic that the group is a partition of; else null. */
+  readonly topic: string | null;
+}
+
+/** A group that a backup does not have. */
+export interface LeftOut extends NamedGroup {
+  readonly reason: string;
+}
+
+/** The messages of a topic, or of one of its partitions, that a backup does not have. */
+export interface LeftOutMessages {
+  readonly topic: string;
+  readonly messages: number;
+  /** Jobs are messages: those that wait, are delayed or are running are lost with them. */
+  readonly pendingJobs: readonly { readonly queue: string; readonly jobs: number }[];
+}
+
+export interface GroupWarning {
+  readonly groupId: number;
+  readonly message: string;
+}
+
+/** What a backup lacks. Every command that writes or reads one prints these fields in its JSON. */
+export interface Omissions {
+  readonly leftOut: readonly LeftOut[];
+  readonly leftOutMessages: readonly LeftOutMessages[];
+  readonly warnings: readonly GroupWarning[];
+}
+
+export const NEVER_SAVED =
+  "never in a backup: earlier values of keys, client sessions, and the nodes' configuration, certificates and users\n";
+
+export const UNKNOWN_GROUP = "the directory does not know it";
+
+const CONTENTS: Readonly<Record<string, string>> = {
+  flat: "keys of etcd clients",
+  consumers: "offsets of consumer groups",
+};
+
+export function nameGroup(groupId: number, entry: GroupEntry | undefined): NamedGroup {
+  const topic = entry?.["topic"];
+  return { groupId, kind: entry?.kind ?? "", topic: typeof topic === "string" ? topic : null };
+}
+
+/** What is lost when a partition is restored without its log. */
+export function messagesOf(topic: string, state: PartitionState): LeftOutMessages {
+  return {
+    topic,
+    messages: state.nextOffset - state.startOffset,
+    pendingJobs: state
+      .queueSummaries()
+      .map(({ queue, left, open }) => ({ queue, jobs: left + open })),
+  };
+}
+
+/** Adds up the partitions of each topic, and drops empty topics and queues. */
+export function byTopic(partitions: readonly LeftOutMessages[]): LeftOutMessages[] {
+  const topics = Map.groupBy(partitions, ({ topic }) => topic);
+  return Array.from(topics, ([topic, all]) => {
+    const jobs = all.flatMap(({ pendingJobs }) => pendingJobs).filter((each) => each.jobs > 0);
+    const queues = Map.groupBy(jobs, ({ queue }) => queue);
+    return {
+      topic,
+      messages: sum(all.map(({ messages }) => messages)),
+      pendingJobs: Array.from(queues, ([queue, parts]) => ({
+        queue,
+        jobs: sum(parts.map((each) => each.jobs)),
+      })),
+    };
+  }).filter(({ messages }) => messages > 0);
+}
+
+/** One line for each omission, after `prefix`. `messageLines` replaces the lines that count messages. */
+export function describeOmissions(
+  prefix: string,
+  { leftOut, leftOutMessages, warnings }: Omissions,
+  messageLines: readonly string[] = leftOutMessages.map(
+    ({ topic, messages }) => `${counted(messages, "message")} of topic ${topic}`,
+  ),
+): string {
+  const groups = leftOut.map(({ groupId, kind, topic, reason }) => {
+    const content = topic === null ? CONTENTS[kind] : `a partition of topic ${topic}`;
+    const held = content === undefined ? "" : `; it holds ${content}`;
+    return `group ${groupId} (${kind || "?"}): ${reason}${held}`;
+  });
+  const jobs = leftOutMessages.flatMap(({ topic, pendingJobs }) =>
+    pendingJobs.map(
+      (each) => `${counted(each.jobs, "pending job")} of queue ${each.queue} in topic ${topic}`,
+    ),
+  );
+  return [
+    ...[...groups, ...messageLines, ...jobs].map((line) => `${prefix}: ${line}\n`),
+    ...warnings.map(({ groupId, message }) => `warning: group ${groupId}: ${message}\n`),
+  ].join("");
+}
+
+function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? "" : "s"}`;
+}
+
+function sum(counts: readonly number[]): number {
+  return counts.reduce((total, count) => total + count, 0);
+}

@@ -1,0 +1,101 @@
+import { MqError } from "@dt/mq";
+import type { RaftClient } from "@dt/raft";
+import type { ClientOptions } from "@dt/rpc";
+import { ClusterAdmin, KV_GROUP_ID, TopicDirectory } from "@dt/server";
+import type { HostPort } from "@dt/server";
+import type { TimeLimit } from "../cluster/time-limit.ts";
+import { nameCall } from "../failure.ts";
+import { reportGroup } from "./backup-writer.ts";
+import type { BackupWriter, HeadNotes, ReportedGroup, SavedCluster } from "./backup-writer.ts";
+import { UNKNOWN_GROUP } from "./omissions.ts";
+import type { NamedGroup } from "./omissions.ts";
+import { firstToSend } from "./sending-node.ts";
+import type { Wanted } from "./sending-node.ts";
+import { chooseGroups } from "./wanted-groups.ts";
+import type { ChosenGroups, WantedGroups } from "./wanted-groups.ts";
+
+export interface RunningCluster {
+  readonly client: RaftClient;
+  readonly addresses: readonly HostPort[];
+  readonly rpc: Omit<ClientOptions, "address">;
+  readonly time: TimeLimit;
+}
+
+interface RunningGroup extends NamedGroup {
+  /** The nodes that have it. */
+  readonly nodes: readonly HostPort[];
+}
+
+/** Asks the nodes for every wanted group. Rejects with DT_MQ_TOPIC_UNKNOWN and with the errors of calls. */
+export async function saveRunning(
+  writer: BackupWriter,
+  { client, addresses, rpc, time }: RunningCluster,
+  wanted: WantedGroups,
+): Promise<SavedCluster> {
+  const copy = async (
+    nodes: readonly HostPort[],
+    group: Wanted,
+    notes?: () => Promise<HeadNotes>,
+  ) => {
+    const sending = await firstToSend(nodes, group, rpc, time);
+    try {
+      return await writer.write(group.groupId, sending.parts, notes);
+    } finally {
+      await sending.close();
+    }
+  };
+  let others: ChosenGroups<RunningGroup> = { groups: [], leftOut: [] };
+  const { head } = await copy(addresses, { groupId: KV_GROUP_ID, withLog: false }, async () => {
+    // The snapshot has been taken, so this list has every group that its metadata names.
+    others = await findGroups(client, time.leftMs(), wanted);
+    return others.groups.length > 0 ? { hasOthers: true } : {};
+  });
+  const groups: ReportedGroup[] = [];
+  const leftOut = [...others.leftOut];
+  for (const group of others.groups) {
+    time.renew();
+    try {
+      groups.push(reportGroup(group, group.withLog, await copy(group.nodes, group)));
+    } catch (error) {
+      if (nameCall(error).code !== "DT_RAFT_NO_SNAPSHOTS") {
+        throw error;
+      }
+      const { groupId, kind, topic } = group;
+      leftOut.push({ groupId, kind, topic, reason: "it takes no snapshots" });
+    }
+  }
+  return { head, groups, leftOut, warnings: [] };
+}
+
+async function findGroups(
+  client: RaftClient,
+  timeoutMs: number,
+  wanted: WantedGroups,
+): Promise<ChosenGroups<RunningGroup>> {
+  const topics = await new TopicDirectory(client, { timeoutMs }).list();
+  const topicOf = new Map(
+    topics.flatMap(({ name, entry }) =>
+      entry instanceof MqError ? [] : entry.groups.map((groupId) => [groupId, name] as const),
+    ),
+  );
+  const { nodes, groups } = await new ClusterAdmin(client, { timeoutMs }).look();
+  const others = groups
+    .filter(({ groupId, state }) => groupId !== KV_GROUP_ID && state !== "removed")
+    .map(({ groupId, kind, state, voters, members }) => {
+      const ids = voters.length > 0 ? voters : members;
+      return {
+        groupId,
+        kind,
+        topic: topicOf.get(groupId) ?? null,
+        isKnown: state !== "unknown",
+        nodes: nodes.filter(({ nodeId }) => ids.includes(nodeId)),
+      };
+    });
+  const known = others.filter(({ isKnown }) => isKnown);
+  const names = topics.map(({ name }) => name);
+  const chosen = chooseGroups(known, names, wanted);
+  const unknown = others
+    .filter(({ isKnown }) => !isKnown)
+    .map(({ groupId, kind, topic }) => ({ groupId, kind, topic, reason: UNKNOWN_GROUP }));
+  return { groups: chosen.groups, leftOut: [...chosen.leftOut, ...unknown] };
+}

@@ -1,0 +1,223 @@
+import type { KvStateMachine } from "@dt/kv";
+import { decodeConfigPayload } from "@dt/raft";
+import type { SnapshotMeta } from "@dt/raft";
+import { LogError, openReadOnly, SnapshotError } from "@dt/raft-log-file";
+import type { DataDirectory } from "@dt/raft-log-file";
+import { groupsIn, KV_GROUP_ID } from "@dt/server";
+import type { GroupEntry } from "@dt/server";
+import { CliError } from "../cli-error.ts";
+import { reportGroup } from "./backup-writer.ts";
+import type { BackupWriter, ReportedGroup, SavedCluster, WrittenGroup } from "./backup-writer.ts";
+import { nameGroup, UNKNOWN_GROUP } from "./omissions.ts";
+import type { GroupWarning, LeftOut } from "./omissions.ts";
+import { compare, StoppedReplica } from "./stopped-replica.ts";
+import { chooseGroups } from "./wanted-groups.ts";
+import type { ChosenGroups, WantedGroups } from "./wanted-groups.ts";
+
+/** The reason for a group that was wanted and could not be saved. */
+export const UNREADABLE_GROUP = "none of the directories has a readable snapshot or log of it";
+
+interface StoppedNode {
+  readonly data: DataDirectory;
+  readonly groupIds: ReadonlySet<number>;
+}
+
+interface StoppedGroup {
+  readonly groupId: number;
+  readonly entry: Pick<GroupEntry, "kind" | "incarnation" | "members" | "founders">;
+  readonly withLog: boolean;
+}
+
+interface Candidate {
+  readonly replica: StoppedReplica;
+  readonly snapshot: SnapshotMeta;
+}
+
+/**
+ * Saves each wanted group from the directory that has its most up-to-date log, and changes no directory. Rejects with
+ * DT_LOG_IN_USE for a node that runs, DT_CLI_USAGE for directories that do not belong together, and DT_MQ_TOPIC_UNKNOWN.
+ */
+export async function saveStopped(
+  writer: BackupWriter,
+  paths: readonly string[],
+  wanted: WantedGroups,
+): Promise<SavedCluster> {
+  await using views = new AsyncDisposableStack();
+  const nodes: StoppedNode[] = [];
+  for (const path of paths) {
+    const { data } = views.use(await openReadOnly(path));
+    nodes.forEach((other) => checkSameCluster(other.data, data));
+    nodes.push({ data, groupIds: new Set(await data.groups()) });
+  }
+  return await new StoppedCluster(writer, nodes).save(wanted);
+}
+
+function checkSameCluster(one: DataDirectory, other: DataDirectory): void {
+  const [a, b] = [one.identity, other.identity];
+  let problem: string | null = null;
+  if (a.clusterId !== b.clusterId) {
+    problem = `belong to different clusters, ${a.clusterId} and ${b.clusterId}`;
+  } else if (a.historyId?.toString("hex") !== b.historyId?.toString("hex")) {
+    problem = "belong to different histories: a backup was restored in between";
+  } else if (a.nodeId === b.nodeId) {
+    problem = `both belong to node ${a.nodeId}`;
+  }
+  if (problem !== null) {
+    const message = `${one.path} and ${other.path} ${problem}`;
+    throw new CliError({ code: "DT_CLI_USAGE", message });
+  }
+}
+
+class StoppedCluster {
+  readonly #writer: BackupWriter;
+  readonly #nodes: readonly StoppedNode[];
+  readonly #warnings: GroupWarning[] = [];
+
+  constructor(writer: BackupWriter, nodes: readonly StoppedNode[]) {
+    this.#writer = writer;
+    this.#nodes = nodes;
+  }
+
+  async save(wanted: WantedGroups): Promise<SavedCluster> {
+    let entries: ReadonlyMap<number, GroupEntry> = new Map();
+    let others: ChosenGroups<ReturnType<typeof toGroup>> = { groups: [], leftOut: [] };
+    const first = await this.#saveGroup(this.#configGroup(), ({ stateMachine }) => {
+      entries = groupsIn((stateMachine as KvStateMachine).directory);
+      const all = Array.from(entries, toGroup);
+      const topics = all.map(({ topic }) => topic);
+      others = chooseGroups(all, topics, wanted);
+      return others.groups.length > 0;
+    });
+    if (first === null) {
+      const file = this.#nodes.map(({ data }) => data.path).join(", ");
+      const reasons = this.#warnings.map(({ message }) => message);
+      const reason = [`group ${KV_GROUP_ID}: ${UNREADABLE_GROUP}`, ...reasons].join("; ");
+      throw new CliError({ code: "DT_CLI_FILE", file, reason });
+    }
+    const groups: ReportedGroup[] = [];
+    const leftOut: LeftOut[] = [...others.leftOut];
+    for (const group of others.groups) {
+      const written = await this.#saveGroup(group);
+      if (written === null) {
+        leftOut.push({ ...nameGroup(group.groupId, group.entry), reason: UNREADABLE_GROUP });
+      } else {
+        groups.push(reportGroup(group, group.withLog, written));
+      }
+    }
+    for (const groupId of new Set(this.#nodes.flatMap(({ groupIds }) => [...groupIds]))) {
+      if (groupId !== KV_GROUP_ID && !entries.has(groupId)) {
+        leftOut.push({ ...nameGroup(groupId, undefined), reason: UNKNOWN_GROUP });
+      }
+    }
+    return { head: first.head, groups, leftOut, warnings: this.#warnings };
+  }
+
+  /** Its initial members are only in the nodes' configuration files. The nodes that these directories know stand for them. */
+  #configGroup(): StoppedGroup {
+    const known = this.#nodes.flatMap(({ data }) => [
+      data.identity.nodeId,
+      ...data.peers.knownNodes,
+    ]);
+    const entry = { kind: "tree", incarnation: 1, members: [...new Set(known)] };
+    return { groupId: KV_GROUP_ID, entry, withLog: false };
+  }
+
+  /** Null if no replica can be read. `hasOthers` gets the replica that is about to be written. */
+  async #saveGroup(
+    group: StoppedGroup,
+    hasOthers: (replica: StoppedReplica) => boolean = () => false,
+  ): Promise<WrittenGroup | null> {
+    const { groupId, entry, withLog } = group;
+    await using open = new AsyncDisposableStack();
+    const replicas: StoppedReplica[] = [];
+    for (const { data } of this.#nodes.filter(({ groupIds }) => groupIds.has(groupId))) {
+      try {
+        const replica = await StoppedReplica.open(data, groupId, entry);
+        replicas.push(open.adopt(replica, () => replica.close()));
+      } catch (error) {
+        this.#skip(groupId, data.identity.nodeId, error);
+      }
+    }
+    const usable = new Set(replicas.toSorted((a, b) => compare(b.end, a.end)));
+    for (let best; (best = await this.#newest(groupId, usable)) !== null;) {
+      const { replica, snapshot } = best;
+      const warning = possibleLoss(group, best, replicas);
+      const notes = { isReplayed: true, warning, hasOthers: hasOthers(replica) };
+      try {
+        const parts = replica.parts(snapshot, withLog);
+        const written = await this.#writer.write(groupId, parts, () => notes);
+        if (warning !== undefined) {
+          this.#warnings.push({ groupId, message: warning });
+        }
+        return written;
+      } catch (error) {
+        if (!(error instanceof LogError || error instanceof SnapshotError)) {
+          throw error;
+        }
+        this.#skip(groupId, replica.nodeId, error);
+        usable.delete(replica);
+      }
+    }
+    return null;
+  }
+
+  /** `usable` has the most up-to-date log first. Another replica is only replayed if damage has cut that log short. */
+  async #newest(groupId: number, usable: Set<StoppedReplica>): Promise<Candidate | null> {
+    let best: Candidate | null = null;
+    for (const replica of usable) {
+      if (best !== null && compare(replica.end, best.snapshot) <= 0) {
+        break;
+      }
+      try {
+        const snapshot = await replica.snapshot();
+        if (snapshot !== null && (best === null || compare(snapshot, best.snapshot) > 0)) {
+          best = { replica, snapshot };
+        }
+      } catch (error) {
+        this.#skip(groupId, replica.nodeId, error);
+        usable.delete(replica);
+      }
+    }
+    return best;
+  }
+
+  #skip(groupId: number, nodeId: number, error: unknown): void {
+    const reason = error instanceof Error ? error.message : String(error);
+    this.#warnings.push({
+      groupId,
+      message: `the replica of node ${nodeId} was skipped: ${reason}`,
+    });
+  }
+}
+
+function toGroup([groupId, entry]: readonly [number, GroupEntry]) {
+  return { ...nameGroup(groupId, entry), entry };
+}
+
+/**
+ * Why a snapshot may lack acknowledged writes. It has all of them if it could win an election: a majority of the voters has no
+ * more up-to-date log. A witness has no log to compare, so a group with a witness needs both replicas.
+ */
+function possibleLoss(
+  { entry }: StoppedGroup,
+  { replica, snapshot }: Candidate,
+  replicas: readonly StoppedReplica[],
+): string | undefined {
+  const { voters, nextVoters } =
+    snapshot.membershipIndex === 0
+      ? { voters: entry.founders ?? entry.members, nextVoters: [] }
+      : decodeConfigPayload(snapshot.membership);
+  const covered = replicas
+    .filter(({ end, isEndKnown }) => isEndKnown && compare(end, snapshot) <= 0)
+    .map(({ nodeId }) => nodeId);
+  const hasMajority = (ids: readonly number[]): boolean =>
+    ids.length === 0 || 2 * ids.filter((id) => covered.includes(id)).length > ids.length;
+  if (hasMajority(voters) && hasMajority(nextVoters)) {
+    return undefined;
+  }
+  const cause =
+    replica.stateMachine === null
+      ? `dt cannot replay the log of kind ${entry.kind}`
+      : `no majority of its replicas was read intact (intact: ${covered.map((id) => `node ${id}`).join(", ") || "none"})`;
+  return `acknowledged writes after index ${snapshot.index} may be missing: ${cause}`;
+}

@@ -1,0 +1,240 @@
+import { createHash } from "node:crypto";
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { KvClient } from "@dt/kv";
+import { asJob, MqClient } from "@dt/mq";
+import { RaftClient } from "@dt/raft";
+import { GroupDirectory, prepareCluster } from "@dt/server";
+import type { Cluster } from "@dt/server";
+import { beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
+import type { Omissions } from "../src/backup/omissions.ts";
+import { CliExit } from "../src/exit-code.ts";
+import { QUICK, shareCluster } from "./cluster.kit.ts";
+import { restore } from "./restored.kit.ts";
+import { dt as run } from "./run-dt.kit.ts";
+import type { Finished } from "./run-dt.kit.ts";
+
+vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
+
+const { cluster: old, directory } = await shareCluster(QUICK);
+/** Only node 2 has it. */
+const FLAT = { groupId: 50, flat: true };
+const JOBS = { topic: "orders", messages: 4, pendingJobs: [{ queue: "mail", jobs: 3 }] };
+
+let whileRunning: Finished;
+let live: Finished;
+
+function dt(...argv: readonly string[]): Promise<Finished> {
+  return run(argv, { cwd: directory });
+}
+
+async function json(...argv: readonly string[]): Promise<Omissions & { state: string }> {
+  return JSON.parse((await dt(...argv, "-o", "json")).stdout) as Omissions & { state: string };
+}
+
+async function ask(cluster: Cluster, ...argv: readonly string[]): Promise<Finished> {
+  const done = await dt(...argv, "--endpoints", cluster.endpoints, "--timeout", "60000");
+  expect(done.code, `${argv.join(" ")}: ${done.stderr}`).toBe(CliExit.ok);
+  return done;
+}
+
+function data(...nodeIds: readonly number[]): string[] {
+  return nodeIds.flatMap((id) => ["--data", old.node(id).dataDir]);
+}
+
+function filesIn(path: string): string[] {
+  const entries = readdirSync(path, { recursive: true, withFileTypes: true });
+  return entries.filter((each) => each.isFile()).map((each) => join(each.parentPath, each.name));
+}
+
+function fingerprint(): string[] {
+  const files = old.nodes.flatMap(({ dataDir }) => filesIn(dataDir));
+  const hash = (file: string): string =>
+    createHash("sha1").update(readFileSync(file)).digest("hex");
+  return files.map((file) => (file.endsWith("reserve") ? file : `${file} ${hash(file)}`));
+}
+
+/** A copy of a node's directory, in which the entry with this text is damaged. */
+function damaged(nodeId: number, text: string): string[] {
+  const copy = join(directory, `damaged-${nodeId}-${text}`);
+  cpSync(old.node(nodeId).dataDir, copy, {
+    recursive: true,
+    filter: (path) => !/(?:reserve|\.sock|LOCK.*)$/u.test(path),
+  });
+  for (const file of filesIn(copy)) {
+    const bytes = readFileSync(file);
+    const at = bytes.indexOf(text);
+    if (at >= 0) {
+      writeFileSync(file, bytes.fill("?", at, at + 1));
+    }
+  }
+  return ["--data", copy];
+}
+
+async function restored(file: string): Promise<Cluster> {
+  const options = { directory: join(directory, `${file}.new`), nodeCount: 1, settings: QUICK };
+  const cluster = await prepareCluster(options);
+  onTestFinished(() => cluster.close());
+  await restore(file, cluster, cluster.clusterId, directory);
+  await cluster.start();
+  await cluster.waitUntilServing();
+  return cluster;
+}
+
+/** Node 1 misses the last writes. No group has a snapshot with them, and all nodes are killed. */
+beforeAll(async () => {
+  await using raft = new RaftClient({ endpoints: old.nodes, timeoutMs: 60_000 });
+  await ask(old, "mq", "topic", "create", "orders");
+  await new GroupDirectory(raft).add({ groupId: FLAT.groupId, kind: "flat", members: [2] });
+  const mq = new MqClient(raft);
+  {
+    await using producer = mq.producer();
+    await producer.send("orders", { value: "done" });
+    const worker = mq.worker("mail", "orders");
+    await worker.run(() => void setImmediate(() => void worker.close()));
+    await worker.close();
+    await producer.send("orders", asJob({ value: "delayed" }, { delayMs: 3_600_000 }));
+    await producer.send("orders", { value: "early-message" });
+    await producer.send("orders", { value: "waiting" });
+  }
+  live = await ask(old, "backup", "save", "live.backup", "--without", "flat", "-o", "json");
+  whileRunning = await dt("backup", "save", "running.backup", ...data(1));
+  await old.node(1).kill("SIGKILL");
+  await ask(old, "mq", "seek", "billing", "orders", "--to", "2");
+  await new KvClient(raft, FLAT).put("/leader", "db-1");
+  for (const value of ["first-value", "second-value", "last-value"]) {
+    await ask(old, "kv", "put", "late", value, "--exactly-once");
+  }
+  await Promise.all([old.node(2).kill("SIGKILL"), old.node(3).kill("SIGKILL")]);
+});
+
+describe("dt backup save --data", () => {
+  it("saves every acknowledged write of every group, and changes no directory", async () => {
+    const before = fingerprint();
+    const saved = await dt("backup", "save", "all.backup", ...data(1, 2, 3), "--messages", "all");
+    expect(saved).toMatchObject({ code: CliExit.ok, stderr: "" });
+    expect(fingerprint()).toEqual(before);
+    expect(await json("backup", "verify", "all.backup")).toMatchObject({
+      state: "good",
+      leftOut: [],
+      leftOutMessages: [],
+      warnings: [],
+    });
+
+    const cluster = await restored("all.backup");
+    expect((await ask(cluster, "kv", "get", "late")).stdout).toBe("last-value");
+    await using raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: 60_000 });
+    expect(await new KvClient(raft, FLAT).get("/leader")).toMatchObject({
+      value: Buffer.from("db-1"),
+    });
+    const { stdout: messages } = await ask(cluster, "mq", "consume", "orders");
+    expect(messages).toBe("done\ndelayed\nearly-message\nwaiting\n");
+    const { stdout: offsets } = await ask(
+      cluster,
+      "mq",
+      "group",
+      "describe",
+      "billing",
+      "-o",
+      "json",
+    );
+    expect(JSON.parse(offsets)).toMatchObject({ partitions: [{ offset: 2 }] });
+  });
+
+  it("names the groups that the directories lack, and those that may lack writes", async () => {
+    const saved = await dt("backup", "save", "one.backup", ...data(1), "--messages", "all");
+    expect(saved.code).toBe(CliExit.failed);
+    expect(saved.stderr).toContain("not in the backup: group 50 (flat)");
+    expect(saved.stderr).toMatch(/warning: group 1: acknowledged writes .* may be missing/u);
+    const verified = await json("backup", "verify", "one.backup");
+    expect(verified).toMatchObject({ state: "incomplete", leftOut: [{ groupId: 50 }] });
+    // The config group, three coordinators and the partition.
+    expect(verified.warnings).toHaveLength(5);
+    expect((await json("backup", "save", "two.backup", ...data(1, 2))).warnings).toEqual([]);
+  });
+
+  it("takes a group from another directory where one replica is damaged", async () => {
+    const nodes = [...damaged(2, "early-message"), ...damaged(3, "second-value")];
+    const saved = await json("backup", "save", "mended.backup", ...nodes, "--messages", "all");
+    expect(saved.leftOut).toEqual([]);
+    const cluster = await restored("mended.backup");
+    expect((await ask(cluster, "kv", "get", "late")).stdout).toBe("last-value");
+    expect((await ask(cluster, "mq", "consume", "orders")).stdout).toContain("early-message");
+  });
+
+  it("saves the entries before the damage where no replica is intact, and warns", async () => {
+    const saved = await json(
+      "backup",
+      "save",
+      "cut.backup",
+      ...damaged(2, "second-value"),
+      ...data(1),
+    );
+    expect(saved.warnings).toMatchObject([{ groupId: 1 }]);
+    const cluster = await restored("cut.backup");
+    expect((await ask(cluster, "kv", "get", "late")).stdout).toBe("first-value");
+  });
+
+  it("rejects a running node, a node named twice and an unknown topic, and leaves no file", async () => {
+    expect(whileRunning.stderr).toContain("DT_LOG_IN_USE");
+    const save = ["backup", "save", "running.backup"];
+    expect((await dt(...save, ...data(1, 1))).stderr).toContain("both belong to node 1");
+    const unknown = await dt(...save, ...data(1), "--messages", "order");
+    expect(unknown.stderr).toContain("DT_MQ_TOPIC_UNKNOWN");
+    expect(readdirSync(directory).filter((name) => name.startsWith("running"))).toEqual([]);
+  });
+
+  it("makes a file that cannot put uncommitted entries into a node of the old cluster", async () => {
+    await dt("backup", "save", "replayed.backup", ...data(2, 3));
+    const [, copy = ""] = damaged(3, "nothing");
+    await dt("log", "adopt", copy, "--yes");
+    const { stderr } = await dt("snapshot", "restore", copy, "replayed.backup", "--yes");
+    expect(stderr).toContain("DT_CLI_OTHER_HISTORY");
+  });
+});
+
+describe("what was left out", () => {
+  const expected = { leftOut: [{ groupId: 50, kind: "flat" }], leftOutMessages: [JOBS] };
+  const lines = /: group 50 \(flat\).*etcd.*\n.*orders\n.*: 3 pending jobs of queue mail/u;
+
+  it("is listed by the save of a running and of a stopped cluster", async () => {
+    expect(JSON.parse(live.stdout)).toMatchObject(expected);
+    expect(live.stderr).toMatch(lines);
+    const stopped = await dt(
+      "backup",
+      "save",
+      "few.backup",
+      ...data(2, 3),
+      "--without",
+      "50",
+      "-o",
+      "json",
+    );
+    expect(stopped.code).toBe(CliExit.ok);
+    expect(JSON.parse(stopped.stdout)).toMatchObject(expected);
+    expect(stopped.stderr).toMatch(lines);
+  });
+
+  it("is listed by verify and restore", async () => {
+    expect(await json("backup", "verify", "live.backup")).toMatchObject(expected);
+    expect((await dt("backup", "verify", "live.backup")).stdout).toMatch(lines);
+    const place = ["--data", "listed", "--cluster", "c", "--node", "1", "--members", "1=a:1"];
+    expect(await json("backup", "restore", "live.backup", ...place)).toMatchObject(expected);
+    expect(existsSync(join(directory, "listed"))).toBe(true);
+    rmSync(join(directory, "listed"), { recursive: true });
+    expect((await dt("backup", "restore", "live.backup", ...place)).stdout).toMatch(lines);
+  });
+
+  it("is listed by dt snapshot, and verify does not call its file good", async () => {
+    const holder = old.nodes.find(
+      ({ dataDir }) => readdirSync(join(dataDir, "1", "snapshot")).length > 0,
+    );
+    const saved = await dt("snapshot", "save", holder?.dataDir ?? "", "tree.snapshot");
+    expect(saved.stderr).toContain("a partition of topic orders");
+    const verified = await dt("backup", "verify", "tree.snapshot");
+    expect(verified.stdout).toMatch(/ incomplete$/mu);
+    expect(verified.stdout).toContain("a partition of topic orders");
+    const checked = await json("snapshot", "restore", old.node(1).dataDir, "live.backup");
+    expect(checked.leftOut).toHaveLength(4);
+  });
+});
