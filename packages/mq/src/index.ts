@@ -1,13 +1,14 @@
 // For users: the client.
 export { MqClient } from "./client/mq-client.ts";
-export type { MqClientOptions } from "./client/mq-client.ts";
+export type { MqClientOptions } from "./client/client-options.ts";
 export type { ChannelCallOptions, MqChannel } from "./client/channel.ts";
 export type { Producer } from "./client/producer.ts";
 export type { ProducerOptions } from "./client/producer-options.ts";
-export type { Message } from "./client/topic-sender.ts";
+export type { Message, MessageInput } from "./client/message.ts";
 export type { BytesInput } from "./batch/batch-writer.ts";
 export type { Delivery, StoredRun } from "./delivery.ts";
-export type { Consumer, PartitionChoice } from "./client/consumer.ts";
+export type { Consumer } from "./client/consumer.ts";
+export type { PartitionChoice } from "./client/partition-choice.ts";
 export type { ConsumerOptions } from "./client/consumer-options.ts";
 export type { GroupConsumer, RefusedPosition, RunOptions } from "./client/group-consumer.ts";
 export { ConsumerGroups } from "./client/consumer-groups.ts";

@@ -5,10 +5,11 @@ import { print } from "../terminal.ts";
 import type { Terminal } from "../terminal.ts";
 import type { ConsumeOptions } from "./consume.ts";
 import { formatMessage } from "./format-message.ts";
+import { reportRetries } from "./report-retries.ts";
 
 /** Prints messages as a member of a consumer group, which remembers them, until it is stopped. */
 export async function consumeAsMember(
-  { stdout }: Terminal,
+  { stdout, stderr }: Terminal,
   mq: MqClient,
   topic: string,
   group: string,
@@ -19,26 +20,21 @@ export async function consumeAsMember(
       "a consumer group shares the partitions out, and begins at no offset; dt mq seek moves it";
     throw new CliError({ code: "DT_CLI_USAGE", message });
   }
-  const member = mq.group(group, topic, { from });
-  let closing: Promise<void> | null = null;
-  const close = (): Promise<void> => (closing ??= member.close());
+  const member = mq.group(group, topic, { from, onError: reportRetries(stderr) });
+  // The `finally` block awaits the result.
+  const close = (): void => void member.close().catch(() => {});
   const stop = new StopSignal();
-  stop.signal.addEventListener("abort", () => void close());
+  stop.signal.addEventListener("abort", close);
   let left = count;
   try {
     for await (const message of member) {
-      if (left === 0) {
-        break;
-      }
       await print(stdout, Buffer.concat(formatMessage(message, output)));
-      left--;
-      if (left === 0) {
-        // The group remembers a message when the loop asks for the next one.
-        setImmediate(() => void close());
+      if (--left === 0) {
+        // A break would leave this message unfinished, and the group would deliver it again.
+        close();
       }
     }
   } finally {
-    await close();
-    stop.release();
+    await member.close().finally(() => stop.release());
   }
 }

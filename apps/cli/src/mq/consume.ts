@@ -7,6 +7,7 @@ import type { ConnectOptions } from "../cluster/connect.ts";
 import { print } from "../terminal.ts";
 import { consumeAsMember } from "./consume-as-member.ts";
 import { formatMessage } from "./format-message.ts";
+import { failOnOutage, reportRetries } from "./report-retries.ts";
 
 type From = Place | { readonly offset: number };
 
@@ -62,7 +63,8 @@ export function consume(
         return;
       }
       const partitions = partition === undefined ? {} : { partitions: [partition] };
-      using consumer = mq.consumer(topic, { from, ...partitions });
+      const onError = follow ? reportRetries(context.terminal.stderr) : failOnOutage;
+      using consumer = mq.consumer(topic, { from, onError, ...partitions });
       await consumer.open();
       // Messages that come meanwhile are for the next call.
       const ends = follow ? [] : (await mq.describe(topic)).map(({ nextOffset }) => nextOffset);
@@ -78,7 +80,7 @@ export function tail(context: CliContext, topic: string, options: TailOptions): 
     options,
     async (raft) => {
       const mq = new MqClient(raft);
-      using consumer = mq.consumer(topic);
+      using consumer = mq.consumer(topic, { onError: reportRetries(context.terminal.stderr) });
       const partitions = await mq.describe(topic);
       await Promise.all(
         partitions.map(({ startOffset, nextOffset }, partition) => {

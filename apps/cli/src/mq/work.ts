@@ -38,7 +38,8 @@ export async function work(
     context,
     options,
     async (raft) => {
-      const worker = new MqClient(raft).worker(queue, topic, {
+      const mq = new MqClient(raft);
+      const worker = mq.worker(queue, topic, {
         maxTries: tries,
         retryMs: retry,
         tags: tag,
@@ -52,6 +53,8 @@ export async function work(
           stderr.write(`${String(error)}\n`);
         },
       });
+      // The worker would retry forever, and at the start a wrong address is more likely than an outage.
+      await mq.topics();
       const stop = new StopSignal();
       stop.signal.addEventListener("abort", () => void worker.close());
       try {

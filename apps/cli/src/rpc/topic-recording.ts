@@ -1,6 +1,7 @@
 import { open } from "node:fs/promises";
 import type { MqClient, ReceivedMessage } from "@dt/mq";
 import { CliError } from "../cli-error.ts";
+import { failOnOutage } from "../mq/report-retries.ts";
 
 /**
  * Writes a recording to a file that stands in a topic: by its name, or the newest one there. Rejects with DT_CLI_FILE when there
@@ -48,7 +49,7 @@ async function* messagesIn(
   mq: MqClient,
   topic: string,
 ): AsyncGenerator<readonly ReceivedMessage[]> {
-  using consumer = mq.consumer(topic, { from: "earliest" });
+  using consumer = mq.consumer(topic, { from: "earliest", onError: failOnOutage });
   await consumer.open();
   const ends = (await mq.describe(topic)).map(({ nextOffset }) => nextOffset);
   const isOver = (): boolean =>

@@ -1,7 +1,9 @@
 import { JobHeader } from "../batch/job-headers.ts";
 import { MAX_PAUSE_MS } from "../command/work.ts";
-import { MqError } from "../errors.ts";
-import type { Message } from "./topic-sender.ts";
+import { checkIntegers, rejectProblems, withDefaults } from "./check-options.ts";
+import { checkMessage, isBytesInput } from "./message.ts";
+import type { Message, MessageInput } from "./message.ts";
+import { ReceivedMessage } from "./received-message.ts";
 
 /** What work queues are to know of a message. */
 export interface JobOptions {
@@ -13,21 +15,39 @@ export interface JobOptions {
   readonly id?: string;
 }
 
+const DEFAULTS: { readonly [K in keyof JobOptions]-?: Required<JobOptions>[K] | null } = {
+  delayMs: null,
+  tag: null,
+  id: null,
+};
+
 /** The message with headers that say it. Throws DT_MQ_OPTIONS. */
-export function asJob(message: Message, { delayMs, tag, id }: JobOptions): Message {
+export function asJob(input: MessageInput, options: JobOptions): Message {
+  const error = checkMessage(input);
+  if (error !== null) {
+    throw error;
+  }
+  const problems: string[] = [];
+  const { delayMs, tag, id } = withDefaults(options, DEFAULTS, problems);
   const headers: Record<string, string> = {};
-  if (delayMs !== undefined) {
-    if (!(Number.isInteger(delayMs) && delayMs >= 0 && delayMs <= MAX_PAUSE_MS)) {
-      const problems = [`delayMs: ${String(delayMs)} is not an integer within 0..${MAX_PAUSE_MS}`];
-      throw new MqError({ code: "DT_MQ_OPTIONS", problems });
+  if (delayMs !== null) {
+    checkIntegers({ delayMs }, { delayMs: [0, MAX_PAUSE_MS] }, problems);
+    headers[JobHeader.deliverAt] = String(Date.now() + Number(delayMs));
+  }
+  for (const [name, value] of [
+    ["tag", tag],
+    ["id", id],
+  ] as const) {
+    if (isBytesInput(value)) {
+      headers[JobHeader[name]] = value;
+    } else if (value !== null) {
+      problems.push(`${name}: is not a string`);
     }
-    headers[JobHeader.deliverAt] = String(Date.now() + delayMs);
   }
-  if (tag !== undefined) {
-    headers[JobHeader.tag] = tag;
-  }
-  if (id !== undefined) {
-    headers[JobHeader.id] = id;
-  }
-  return { ...message, headers: { ...message.headers, ...headers } };
+  rejectProblems(problems);
+  const message: Message = isBytesInput(input) ? { value: input } : input;
+  // A received message has getters, which a spread does not copy.
+  const fields =
+    message instanceof ReceivedMessage ? { key: message.key, value: message.value } : message;
+  return { ...fields, headers: { ...message.headers, ...headers } };
 }

@@ -11,6 +11,8 @@ import { decodeJson, encodeJson } from "../group/group-request.ts";
 import type { DeleteReply, GroupDescription } from "../group/group-request.ts";
 import { refusalReason } from "../refusal.ts";
 import type { MqChannel } from "./channel.ts";
+import { resolveClientOptions } from "./client-options.ts";
+import { checkSeek } from "./partition-choice.ts";
 import { toMqError } from "./to-mq-error.ts";
 import { TopicBook } from "./topic-book.ts";
 
@@ -41,8 +43,9 @@ export class ConsumerGroups {
   readonly #channel: MqChannel;
   readonly #topics: TopicBook;
 
-  /** `channel` is a `RaftClient` of @dt/raft; `groupId` the group that keeps the topics. */
-  constructor(channel: MqChannel, { groupId = 1 }: { readonly groupId?: number } = {}) {
+  /** `channel` is a `RaftClient` of @dt/raft; `groupId` the group that keeps the topics. Throws DT_MQ_OPTIONS. */
+  constructor(channel: MqChannel, options: { readonly groupId?: number } = {}) {
+    const { groupId } = resolveClientOptions(channel, options);
     this.#channel = channel;
     this.#topics = new TopicBook(channel, groupId);
   }
@@ -76,6 +79,7 @@ export class ConsumerGroups {
     to: Place | { readonly offset: number },
     partition?: number,
   ): Promise<{ readonly partition: number; readonly offset: number }[]> {
+    checkSeek(to, partition === undefined ? { topic } : { topic, partition });
     const { groupIds } = await this.#topics.find(topic);
     if (partition !== undefined && groupIds[partition] === undefined) {
       throw new MqError({ code: "DT_MQ_PARTITION_UNKNOWN", topic, partition });

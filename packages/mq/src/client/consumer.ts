@@ -6,31 +6,19 @@ import { MqCommand } from "../command/numbers.ts";
 import { decodeOffset } from "../command/offset.ts";
 import { MqError } from "../errors.ts";
 import type { MqChannel } from "./channel.ts";
+import { checkFunction, rejectProblems, withDefaults } from "./check-options.ts";
 import { resolveConsumerOptions } from "./consumer-options.ts";
 import type { ConsumerOptions, ResolvedConsumerOptions } from "./consumer-options.ts";
 import { Fetcher } from "./fetcher.ts";
 import { MessageIterator } from "./message-iterator.ts";
 import type { MessageRun } from "./message-iterator.ts";
+import { OutageRetry } from "./outage.ts";
+import { checkChoice, checkSeek, isChosen } from "./partition-choice.ts";
+import type { PartitionChoice } from "./partition-choice.ts";
 import { PartitionPosition } from "./partition-position.ts";
 import type { ReceivedMessage } from "./received-message.ts";
 import { toMqError } from "./to-mq-error.ts";
 import type { TopicBook } from "./topic-book.ts";
-
-/** Which partitions a call is about. Default: all of the consumer. */
-export interface PartitionChoice {
-  readonly topic?: string;
-  readonly partition?: number;
-}
-
-export function isChosen(
-  part: { readonly topic: string; readonly partition: number },
-  { topic, partition }: PartitionChoice,
-): boolean {
-  return (
-    (topic === undefined || part.topic === topic) &&
-    (partition === undefined || part.partition === partition)
-  );
-}
 
 /** Partitions and topics that were added meanwhile are found after this time. */
 const REFRESH_MS = 30_000;
@@ -45,12 +33,13 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
   readonly #names: readonly string[];
   readonly #options: ResolvedConsumerOptions;
   readonly #fetcher: Fetcher;
+  readonly #closing = new AbortController();
+  readonly #retry: OutageRetry;
   #positions: PartitionPosition[] = [];
   #opening: Promise<void> | null = null;
   /** The position that is asked first for messages, so that each has its turn. */
   #next = 0;
   #error: Error | null = null;
-  #isClosed = false;
   #wake: (() => void) | null = null;
   #looking: NodeJS.Timeout | null = null;
 
@@ -65,18 +54,19 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
     this.#topics = topics;
     this.#names = names;
     this.#options = resolveConsumerOptions(names, options);
-    this.#fetcher = new Fetcher(channel, codecs, this.#options.fetchBytes, {
+    this.#retry = new OutageRetry(this.#options.onError, this.#closing.signal);
+    this.#fetcher = new Fetcher(channel, codecs, this.#options.fetchBytes, this.#retry, {
       onReady: () => this.#tell(),
       onFailed: (error) => this.#fail(error),
       onGone: (position) => {
         this.#positions = this.#positions.filter((each) => each !== position);
         this.#fetcher.follow(this.#positions);
-        this.#open("earliest").catch((error: Error) => this.#fail(error));
+        this.#retry.run(() => this.#open("earliest")).catch((error: Error) => this.#fail(error));
       },
     });
   }
 
-  /** Finds the partitions and where to begin. Reading does it, too. */
+  /** Finds the partitions and where to begin. Reading does it, too, and retries during an outage; this call rejects then. */
   open(): Promise<void> {
     this.#opening ??= this.#begin().catch((error: unknown) => {
       // The next loop tries again.
@@ -112,9 +102,16 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
 
   /**
    * Calls `handle` for one message after the other, until the consumer is closed. Rejects with what it throws; that message
-   * comes again.
+   * comes again. It has no options: only groups and workers have `concurrency`.
    */
-  async run(handle: (message: ReceivedMessage) => Promise<void> | void): Promise<void> {
+  async run(
+    handle: (message: ReceivedMessage) => Promise<void> | void,
+    options: Readonly<Record<string, never>> = {},
+  ): Promise<void> {
+    const problems: string[] = [];
+    checkFunction("handler", handle, problems);
+    withDefaults(options, {}, problems);
+    rejectProblems(problems);
     for await (const run of this.#runs()) {
       for (const message of run.messages) {
         if (run.isOver) {
@@ -144,6 +141,7 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
 
   /** Goes on at another place. */
   async seek(to: Place | { readonly offset: number }, choice: PartitionChoice = {}): Promise<void> {
+    checkSeek(to, choice);
     await this.open();
     await Promise.all(
       this.#chosen(choice).map(async (position) => {
@@ -155,7 +153,7 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
 
   /** Ends the loop. Idempotent. */
   close(): void {
-    this.#isClosed = true;
+    this.#closing.abort();
     clearInterval(this.#looking ?? undefined);
     this.#fetcher.close();
     this.#tell();
@@ -165,12 +163,18 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
     this.close();
   }
 
+  get #isClosed(): boolean {
+    return this.#closing.signal.aborted;
+  }
+
   async *#runs(): AsyncGenerator<ConsumerRun, void, void> {
-    await this.open();
-    if (this.#positions.length === 0) {
-      // What there is by now was not there before.
-      await this.#open("earliest");
-    }
+    await this.#retry.runUntilClosed(async () => {
+      await this.open();
+      if (this.#positions.length === 0) {
+        // What there is by now was not there before.
+        await this.#open("earliest");
+      }
+    });
     this.#fetcher.look();
     while (!this.#isClosed) {
       const run = this.#take();
@@ -244,6 +248,7 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
   }
 
   #chosen(choice: PartitionChoice): PartitionPosition[] {
+    checkChoice(choice);
     return this.#positions.filter((each) => isChosen(each, choice));
   }
 

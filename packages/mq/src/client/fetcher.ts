@@ -5,6 +5,8 @@ import type { Fetched, FetchedPart } from "../command/fetch.ts";
 import { MqCommand } from "../command/numbers.ts";
 import { MqError } from "../errors.ts";
 import type { MqChannel } from "./channel.ts";
+import { isOutage } from "./outage.ts";
+import type { OutageRetry } from "./outage.ts";
 import type { PartitionPosition } from "./partition-position.ts";
 import { readMessages } from "./read-messages.ts";
 import { isGone, toMqError } from "./to-mq-error.ts";
@@ -17,7 +19,7 @@ const ANSWER_MS = 30_000;
 export interface FetcherEvents {
   /** A partition has messages that are ready. */
   readonly onReady: () => void;
-  onFailed(error: Error): void;
+  readonly onFailed: (error: Error) => void;
   /** The messages where a position stands are gone: it is moved to the first that is left. Without it, that is a failure. */
   onTrimmed?(position: PartitionPosition, startOffset: number): void;
   /** The cluster has the partition no more: its topic was deleted, and there may be another one of that name. */
@@ -32,6 +34,7 @@ export class Fetcher {
   readonly #channel: MqChannel;
   readonly #codecs: BatchCodecs;
   readonly #fetchBytes: number;
+  readonly #retry: OutageRetry;
   readonly #events: FetcherEvents;
   readonly #closing = new AbortController();
   #positions: readonly PartitionPosition[] = [];
@@ -39,10 +42,17 @@ export class Fetcher {
   /** Answers with messages so far. */
   #served = 0;
 
-  constructor(channel: MqChannel, codecs: BatchCodecs, fetchBytes: number, events: FetcherEvents) {
+  constructor(
+    channel: MqChannel,
+    codecs: BatchCodecs,
+    fetchBytes: number,
+    retry: OutageRetry,
+    events: FetcherEvents,
+  ) {
     this.#channel = channel;
     this.#codecs = codecs;
     this.#fetchBytes = fetchBytes;
+    this.#retry = retry;
     this.#events = events;
   }
 
@@ -128,6 +138,15 @@ export class Fetcher {
         this.look();
       }
     } catch (error) {
+      if (isOutage(error) && !this.#closing.signal.aborted) {
+        // Ask for each partition separately, so that one without a leader does not block the others.
+        positions.forEach((position) => (position.nodeId = 0));
+        await this.#retry
+          .backOff(error)
+          .then(() => this.look(), this.#events.onFailed)
+          .finally(end);
+        return;
+      }
       // It goes on when the program does.
       end();
       const [asked] = positions;

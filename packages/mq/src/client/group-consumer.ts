@@ -1,5 +1,7 @@
 // Hot path: per message. Bench: apps/bench mq.
+import { AsyncLocalStorage } from "node:async_hooks";
 import { randomUUID } from "node:crypto";
+import { RaftError } from "@dt/raft";
 import type { BatchCodecs } from "../batch/compression.ts";
 import { encodeFind } from "../command/find.ts";
 import type { Place } from "../command/find.ts";
@@ -12,14 +14,17 @@ import type { GroupPosition } from "../group/consumer-group.ts";
 import { decodeJson, encodeJson } from "../group/group-request.ts";
 import type { CommitReply, GroupDescription, Shares } from "../group/group-request.ts";
 import type { ChannelCallOptions, MqChannel } from "./channel.ts";
-import { isChosen } from "./consumer.ts";
-import type { PartitionChoice } from "./consumer.ts";
+import { checkFunction, rejectProblems, withDefaults } from "./check-options.ts";
 import { Fetcher } from "./fetcher.ts";
 import { resolveGroupOptions } from "./group-options.ts";
 import type { GroupConsumerOptions } from "./group-options.ts";
 import { GroupPart } from "./group-part.ts";
+import { GroupStart } from "./group-start.ts";
 import { MessageIterator } from "./message-iterator.ts";
 import type { MessageRun } from "./message-iterator.ts";
+import { isOutage, OutageRetry } from "./outage.ts";
+import { checkChoice, checkSeek, isChosen } from "./partition-choice.ts";
+import type { PartitionChoice } from "./partition-choice.ts";
 import type { ReceivedMessage } from "./received-message.ts";
 import { isDenied, isGone, toMqError } from "./to-mq-error.ts";
 import type { TopicBook } from "./topic-book.ts";
@@ -28,6 +33,11 @@ const NO_SHARES: Shares = { version: 0, held: [], revoked: [] };
 const RETRY_MS = 200;
 /** For an answer, beyond what the group waits for news. */
 const ANSWER_MS = 10_000;
+/** How long `close()` waits for the body of a `for await` loop, which may itself be waiting for `close()`. */
+const LOOP_WAIT_MS = 10_000;
+
+/** The member whose `run` has called the current handler. */
+const handling = new AsyncLocalStorage<GroupConsumer>();
 
 export interface RunOptions {
   /** Messages that are dealt with at the same time; those with the same key one after the other. Default 1. */
@@ -54,7 +64,19 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   readonly #names: readonly string[];
   readonly #options: Required<GroupConsumerOptions>;
   readonly #fetcher: Fetcher;
+  readonly #start: GroupStart;
   readonly #parts = new Map<PartitionName, GroupPart>();
+  /** Start offsets that are not committed yet, by raft group. A retry after an outage must not find later ones. */
+  readonly #startOffsets = new Map<number, number>();
+  /** Aborted when a closing member has no running handler any more, which ends its heartbeats. */
+  readonly #leaving = new AbortController();
+  /** Runs of messages that the program holds at the moment. */
+  #activeRuns = 0;
+  /** Calls of `run` in progress. */
+  #runCalls = 0;
+  #onIdle: (() => void) | null = null;
+  /** A call of `close()` may resolve before the member has left, so the loop waits for that. */
+  #isLoopClosing = false;
   #shares = NO_SHARES;
   #next = 0;
   #error: Error | null = null;
@@ -81,7 +103,9 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     this.#topics = topics;
     this.#names = names;
     this.#options = resolveGroupOptions(group, names, options);
-    this.#fetcher = new Fetcher(channel, codecs, this.#options.fetchBytes, {
+    this.#start = new GroupStart(this.#options.from, names);
+    const retry = new OutageRetry(this.#options.onError, this.#leaving.signal);
+    this.#fetcher = new Fetcher(channel, codecs, this.#options.fetchBytes, retry, {
       onReady: () => this.#tell(),
       onFailed: (error) => this.#fail(error),
       // The group was away for longer than messages are kept.
@@ -136,7 +160,26 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
    */
   async run(
     handle: (message: ReceivedMessage) => Promise<void> | void,
-    { concurrency = 1 }: RunOptions = {},
+    options: RunOptions = {},
+  ): Promise<void> {
+    const problems: string[] = [];
+    checkFunction("handler", handle, problems);
+    const { concurrency } = withDefaults(options, { concurrency: 1 }, problems);
+    if (!(Number.isFinite(concurrency) && concurrency >= 0)) {
+      problems.push(`concurrency: ${String(concurrency)} is not a positive integer`);
+    }
+    rejectProblems(problems);
+    this.#runCalls++;
+    try {
+      await handling.run(this, () => this.#run(handle, concurrency));
+    } finally {
+      this.#runCalls--;
+    }
+  }
+
+  async #run(
+    handle: (message: ReceivedMessage) => Promise<void> | void,
+    concurrency: number,
   ): Promise<void> {
     if (concurrency <= 1) {
       for await (const message of this) {
@@ -203,6 +246,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
 
   /** Goes on at another place in partitions that this member has. */
   async seek(to: Place | { readonly offset: number }, choice: PartitionChoice = {}): Promise<void> {
+    checkSeek(to, choice);
     await Promise.all(
       this.#chosen(choice).map(async (part) => {
         const isOffset = typeof to !== "string" && "offset" in to;
@@ -213,12 +257,31 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   }
 
   /**
-   * Commits, leaves the group, so that the others take over at once, and ends the loop. A member with an `instanceId` does not
-   * leave: it has its partitions again when it is back within `sessionTimeoutMs`. Idempotent.
+   * Stops delivery, waits for running handlers, commits and leaves the group, so that the others take over at once. A member with an
+   * `instanceId` does not leave: it has its partitions again when it is back within `sessionTimeoutMs`. Idempotent.
+   *
+   * The promise resolves earlier where it could deadlock: at once inside a handler of `run`, and after 10 seconds if the body of a
+   * `for await` loop is still busy. The member keeps its partitions in both cases, and `run` or the loop ends after it has left.
    */
   close(): Promise<void> {
     this.#closed ??= this.#close();
-    return this.#closed;
+    const isInHandler = handling.getStore() === this;
+    if (this.#activeRuns === 0 || (this.#runCalls > 0 && !isInHandler)) {
+      return this.#closed;
+    }
+    this.#isLoopClosing = true;
+    const result = this.#closeEarly(this.#closed, isInHandler ? 0 : LOOP_WAIT_MS);
+    // A caller that does not wait gets the error from its loop.
+    result.catch(() => {});
+    return result;
+  }
+
+  /** Waits at most `waitMs` for the running handlers. If they are still running then, it only commits. */
+  async #closeEarly(closed: Promise<void>, waitMs: number): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const timer = setTimeout(resolve, waitMs);
+    await Promise.race([closed, promise]).finally(() => clearTimeout(timer));
+    await (this.#activeRuns > 0 ? this.commit() : closed);
   }
 
   async #close(): Promise<void> {
@@ -228,6 +291,10 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     await Promise.resolve();
     this.#fetcher.close();
     this.#tell();
+    if (this.#activeRuns > 0) {
+      await new Promise<void>((resolve) => (this.#onIdle = resolve));
+    }
+    this.#leaving.abort();
     this.#waiting?.abort();
     clearInterval(this.#commitTimer ?? undefined);
     if (this.#following !== null) {
@@ -249,12 +316,14 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
 
   async *#runs(): AsyncGenerator<GroupRun, void, void> {
     this.open();
+    this.#fetcher.look();
     while (!this.#isClosed) {
       const part = this.#takeReady();
       if (part !== null) {
         const messages = part.take() ?? [];
         const end = part.offset;
         this.#fetcher.look();
+        this.#activeRuns++;
         try {
           yield new GroupRun(part, messages, this.#finish);
         } finally {
@@ -263,19 +332,26 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
             this.#waiting?.abort();
           }
           this.#fetcher.look();
+          if (--this.#activeRuns === 0) {
+            this.#onIdle?.();
+          }
+          if (this.#isLoopClosing) {
+            await this.#closed;
+          }
         }
       } else if (this.#error === null) {
         await new Promise<void>((resolve) => (this.#wake = resolve));
       } else {
         const error = this.#error;
         // Every later loop ends with that one, too.
-        this.#error = isFenced(error) ? error : null;
+        this.#error = isFinal(error) ? error : null;
         throw error;
       }
     }
   }
 
   #chosen(choice: PartitionChoice): GroupPart[] {
+    checkChoice(choice);
     return [...this.#parts.values()].filter((part) => isChosen(part, choice));
   }
 
@@ -301,7 +377,8 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   /** Stays a member, and has the partitions that the group gives. */
   async #follow(): Promise<void> {
     let heardMs = performance.now();
-    while (!this.#isClosed) {
+    // A closing member keeps its partitions while its handlers run, but it does not join again.
+    while (!this.#leaving.signal.aborted && (this.#isMember || !this.#isClosed)) {
       try {
         const shares = this.#isMember ? await this.#heartbeat() : await this.#join();
         this.#isMember = true;
@@ -314,9 +391,9 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
           // Others may read the partitions by now. Whether it is still a member the group says.
           this.#shares = NO_SHARES;
           this.#drop([...this.#parts.keys()]);
+          this.#fetcher.follow([]);
         }
-        if (isFenced(error)) {
-          // To join again would put out whoever has its name by then.
+        if (isFinal(error)) {
           this.#fetcher.close();
           this.#error = error;
           this.#tell();
@@ -327,17 +404,29 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
           // A commit that is still under way must not count when it has the same partition again.
           this.#memberId = randomUUID();
         }
-        if ((error instanceof MqError && !isOut) || isDenied(error)) {
-          this.#fail(error as Error);
-        }
-        if (!isOut && this.#waiting?.signal.aborted !== true) {
+        if (!isOut) {
+          this.#report(error);
           await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
         }
       }
     }
   }
 
-  #join(): Promise<Shares> {
+  /** A rejected request ends the loop. Any other failure is passed to `onError`. */
+  #report(error: unknown): void {
+    if (error instanceof MqError || (isDenied(error) && !isOutage(error))) {
+      this.#fail(error as Error);
+      return;
+    }
+    try {
+      this.#options.onError(error);
+    } catch (thrown) {
+      this.#fail(thrown as Error);
+    }
+  }
+
+  async #join(): Promise<Shares> {
+    await this.#start.prepare(this.#topics);
     const { instanceId, clientId, sessionTimeoutMs, forgetAfterMs } = this.#options;
     const { memberId, group } = this;
     const topics = this.#names;
@@ -363,7 +452,9 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     const released = revoked.filter(isFree);
     await this.#commit(released.flatMap((name) => this.#parts.get(name) ?? []));
     this.#drop(released);
-    const waitMs = released.length > 0 ? 0 : Math.floor(this.#options.sessionTimeoutMs / 3);
+    // A handler may have ended during the commit, or the member may be leaving by now.
+    const isUrgent = this.#leaving.signal.aborted || revoked.some(isFree);
+    const waitMs = isUrgent ? 0 : Math.floor(this.#options.sessionTimeoutMs / 3);
     this.#waiting = new AbortController();
     const { signal } = this.#waiting;
     const request = { group, memberId, version, released, waitMs };
@@ -387,18 +478,27 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     const isKept = (name: PartitionName): boolean =>
       shares.held.includes(name) || shares.revoked.includes(name);
     this.#drop([...this.#parts.keys()].filter((name) => !isKept(name)));
-    const added = shares.held.filter((name) => !this.#parts.has(name));
-    if (added.length > 0) {
-      const committed = await this.#committed();
-      const parts = await Promise.all(added.map((name) => this.#openPart(name, committed)));
-      for (const part of parts) {
-        if (part !== null) {
-          this.#parts.set(part.name, part);
-        }
+    // A partition that is revoked before it was opened gets its start position too, because the next owner would find a later one.
+    const owned = this.#start.needsCommit ? [...shares.held, ...shares.revoked] : shares.held;
+    const added = owned.filter((name) => !this.#parts.has(name));
+    if (added.length > 0 && !this.#isClosed) {
+      for (const part of await this.#openParts(added)) {
+        part.isRevoked = this.#isClosed || shares.revoked.includes(part.name);
+        this.#parts.set(part.name, part);
       }
     }
     this.#fetcher.follow([...this.#parts.values()].filter(({ isRevoked }) => !isRevoked));
     this.#tell();
+  }
+
+  /** Resolves when the start positions are committed, with the partitions that this member still owns. */
+  async #openParts(names: readonly PartitionName[]): Promise<GroupPart[]> {
+    const committed = await this.#committed();
+    const opened = await Promise.all(names.map((name) => this.#openPart(name, committed)));
+    const parts = opened.filter((part) => part !== null);
+    const refused = await this.#commit(parts);
+    this.#startOffsets.clear();
+    return parts.filter(({ name }) => !refused.includes(name));
   }
 
   /** Null for one of a deleted topic that only a pattern has named. */
@@ -410,9 +510,8 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     if (!this.#names.includes(topic) && (await this.#isDeleted(topic))) {
       return null;
     }
-    const position = committed.get(name);
     try {
-      return await this.#place(topic, partition, position);
+      return await this.#place(topic, partition, committed);
     } catch (error) {
       const isOld = error instanceof MqError && error.code === "DT_MQ_PARTITION_UNKNOWN";
       if (!isOld && !isGone(error)) {
@@ -421,7 +520,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
       // There are more partitions by now, or another topic of that name.
       this.#topics.forget(topic);
       const isDeleted = !this.#names.includes(topic) && (await this.#isDeleted(topic));
-      return isDeleted ? null : this.#place(topic, partition, position);
+      return isDeleted ? null : this.#place(topic, partition, committed);
     }
   }
 
@@ -429,18 +528,25 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   async #place(
     topic: string,
     partition: number,
-    position: GroupPosition | undefined,
+    committed: ReadonlyMap<PartitionName, GroupPosition>,
   ): Promise<GroupPart> {
     const { groupIds } = await this.#topics.find(topic);
     const groupId = groupIds[partition];
     if (groupId === undefined) {
       throw new MqError({ code: "DT_MQ_PARTITION_UNKNOWN", topic, partition });
     }
-    const offset =
-      position !== undefined && (position.groupId ?? groupId) === groupId
-        ? position.offset
-        : await this.#find(groupId, this.#options.from);
-    return new GroupPart(topic, partition, groupId, offset);
+    const { place, metadata } = this.#start.resolve(topic, groupId, committed);
+    const position = committed.get(partitionName(topic, partition));
+    if (position !== undefined && (position.groupId ?? groupId) === groupId) {
+      return new GroupPart(topic, partition, groupId, position.offset, metadata);
+    }
+    const offset = this.#startOffsets.get(groupId) ?? (await this.#find(groupId, place));
+    const part = new GroupPart(topic, partition, groupId, offset, metadata);
+    if (this.#start.needsCommit) {
+      this.#startOffsets.set(groupId, offset);
+      part.committedOffset = null;
+    }
+    return part;
   }
 
   async #isDeleted(topic: string): Promise<boolean> {
@@ -479,9 +585,9 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
       return [];
     }
     const offsets = due.map(({ doneOffset }) => doneOffset);
-    const positions = due.map(({ name, groupId }, at) => [
+    const positions = due.map(({ name, groupId, metadata }, at) => [
       name,
-      { offset: offsets[at], metadata: "", groupId },
+      { offset: offsets[at], metadata, groupId },
     ]);
     const { group, memberId } = this;
     const request = { group, memberId, positions };
@@ -575,6 +681,11 @@ function isUnknown(error: unknown): boolean {
 /** A newer member has its name. */
 function isFenced(error: unknown): error is MqError {
   return error instanceof MqError && error.code === "DT_MQ_MEMBER_FENCED";
+}
+
+/** The member cannot continue: its channel is closed, or joining again would fence whoever has its name by then. */
+function isFinal(error: unknown): error is Error {
+  return isFenced(error) || (error instanceof RaftError && error.code === "DT_RAFT_CLIENT_CLOSED");
 }
 
 /** Messages with the same key of a partition share one; those without a key go anywhere. */

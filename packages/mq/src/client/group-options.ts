@@ -1,8 +1,19 @@
 import type { Place } from "../command/find.ts";
-import { MqError } from "../errors.ts";
+import {
+  checkFunction,
+  checkIntegers,
+  checkTopics,
+  isPlace,
+  rejectProblems,
+  withDefaults,
+} from "./check-options.ts";
+import { warnOfOutage } from "./outage.ts";
 
 export interface GroupConsumerOptions {
-  /** Where the group begins in a partition that it has never read: `earliest`, `latest` or `{ timestampMs }`. Default `earliest`. */
+  /**
+   * Where the group starts in a partition without a committed offset: `earliest`, `latest` or `{ timestampMs }`. With `latest`, a
+   * partition that is created after the group's start is read from its first message. Default `earliest`.
+   */
   readonly from?: Place;
   /**
    * A name that this member keeps over restarts: it has its partitions again at once when it is back within
@@ -19,6 +30,11 @@ export interface GroupConsumerOptions {
   readonly forgetAfterMs?: number;
   /** About how much a request brings, at most 4 MiB; twice that is held for each node. Default 1 MiB. */
   readonly fetchBytes?: number;
+  /**
+   * Called when a request fails because the cluster is unavailable. The consumer keeps retrying until it is closed; an error thrown here
+   * ends its loop instead. Default: a process warning, at most one a minute.
+   */
+  readonly onError?: (error: unknown) => void;
 }
 
 const DEFAULTS: Required<GroupConsumerOptions> = {
@@ -29,7 +45,15 @@ const DEFAULTS: Required<GroupConsumerOptions> = {
   commitEveryMs: 1000,
   forgetAfterMs: 7 * 24 * 3_600_000,
   fetchBytes: 1 << 20,
+  onError: warnOfOutage,
 };
+
+const RANGES = {
+  sessionTimeoutMs: [100, 3_600_000],
+  commitEveryMs: [0, 3_600_000],
+  forgetAfterMs: [1, Number.MAX_SAFE_INTEGER],
+  fetchBytes: [1, 0x4000_0000],
+} as const;
 
 /** Throws DT_MQ_OPTIONS with every problem. */
 export function resolveGroupOptions(
@@ -37,35 +61,23 @@ export function resolveGroupOptions(
   topics: readonly string[],
   input: GroupConsumerOptions,
 ): Required<GroupConsumerOptions> {
-  const problems = Object.keys(input)
-    .filter((name) => !Object.hasOwn(DEFAULTS, name))
-    .map((name) => `${name}: unknown option`);
-  const options = { ...DEFAULTS, ...input };
-  const { sessionTimeoutMs, commitEveryMs, forgetAfterMs, fetchBytes } = options;
+  const problems: string[] = [];
+  const options = withDefaults(input, DEFAULTS, problems);
   if (typeof group !== "string" || group === "" || group.length > 249) {
     problems.push("group: 1 to 249 characters");
   }
-  if (topics.length === 0) {
-    problems.push("topics: empty");
+  checkTopics(topics, problems);
+  const { from } = options;
+  if (!isPlace(from) || (typeof from === "object" && "offset" in from)) {
+    problems.push("from: is none of earliest, latest, { timestampMs }");
   }
   for (const name of ["instanceId", "clientId"] as const) {
     if (typeof options[name] !== "string" || options[name].length > 249) {
       problems.push(`${name}: no text of up to 249 characters`);
     }
   }
-  const numbers = [
-    ["sessionTimeoutMs", sessionTimeoutMs, 100, 3_600_000],
-    ["commitEveryMs", commitEveryMs, 0, 3_600_000],
-    ["forgetAfterMs", forgetAfterMs, 1, Number.MAX_SAFE_INTEGER],
-    ["fetchBytes", fetchBytes, 1, 0x4000_0000],
-  ] as const;
-  for (const [name, value, min, max] of numbers) {
-    if (!Number.isInteger(value) || value < min || value > max) {
-      problems.push(`${name}: ${String(value)} is not an integer within ${min}..${max}`);
-    }
-  }
-  if (problems.length > 0) {
-    throw new MqError({ code: "DT_MQ_OPTIONS", problems });
-  }
-  return options;
+  checkIntegers(options, RANGES, problems);
+  checkFunction("onError", options.onError, problems);
+  rejectProblems(problems);
+  return { ...options, from: structuredClone(from) };
 }

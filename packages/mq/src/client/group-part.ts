@@ -7,17 +7,20 @@ export class GroupPart extends PartitionPosition {
   readonly name: PartitionName;
   /** It belongs to somebody else soon: no further messages of it are handed out. */
   isRevoked = false;
-  /** As the group knows it. */
-  committedOffset: number;
+  /** As the group knows it; null for a start position that has yet to be committed. */
+  committedOffset: number | null;
+  /** Sent with each commit. */
+  readonly metadata: string;
   /** Offsets of messages that were handed out, ascending; those that were dealt with among them are negative, less one. */
   #handed: number[] = [];
   #doneOffset: number;
   #running = 0;
 
-  constructor(topic: string, partition: number, groupId: number, offset: number) {
+  constructor(topic: string, partition: number, groupId: number, offset: number, metadata: string) {
     super(topic, partition, groupId, offset);
     this.name = partitionName(topic, partition);
     this.committedOffset = offset;
+    this.metadata = metadata;
     this.#doneOffset = offset;
   }
 

@@ -1,6 +1,8 @@
 import type { BytesInput } from "../batch/batch-writer.ts";
 import { JobHeader } from "../batch/job-headers.ts";
+import type { Delivery } from "../delivery.ts";
 import type { Job } from "./job.ts";
+import type { OutageRetry } from "./outage.ts";
 import { partitionOf } from "./partitioner.ts";
 import type { Producer } from "./producer.ts";
 import type { ReceivedMessage } from "./received-message.ts";
@@ -19,17 +21,20 @@ export class JobHandler {
   readonly #options: ResolvedWorkerOptions;
   readonly #producer: Producer;
   readonly #topics: TopicBook;
+  readonly #retry: OutageRetry;
 
   constructor(
     handle: WorkHandler,
     options: ResolvedWorkerOptions,
     producer: Producer,
     topics: TopicBook,
+    retry: OutageRetry,
   ) {
     this.#handle = handle;
     this.#options = options;
     this.#producer = producer;
     this.#topics = topics;
+    this.#retry = retry;
   }
 
   /** Resolves with the pause until the next try, or null when the message is done. */
@@ -52,8 +57,12 @@ export class JobHandler {
     }
     if (mayBury && job.tries >= maxTries) {
       try {
-        await this.#bury(deadLetterTopic, part, message, job, reason);
-        return null;
+        const stored = await this.#retry.run(() =>
+          this.#bury(deadLetterTopic, part, message, job, reason),
+        );
+        if (stored !== null) {
+          return null;
+        }
       } catch (error) {
         this.#options.onError(error);
       }
@@ -71,7 +80,7 @@ export class JobHandler {
     { key, value, headers, topic: from, partition, offset }: ReceivedMessage,
     { tries }: Job,
     reason: string,
-  ): Promise<void> {
+  ): Promise<Delivery> {
     // The raft group distinguishes a topic from a deleted one of the same name.
     const id = `dead-letter/${from}/${partition}/${offset}/${groupId}/${queue}`;
     // A worker may die before it can say that the message is here. Queues know the one that comes then by its id, in the same partition.
@@ -86,6 +95,6 @@ export class JobHandler {
       "dead-letter-tries": String(tries),
       "dead-letter-reason": reason.toWellFormed().slice(0, 1000),
     };
-    await this.#producer.send(topic, { key, value, headers: all, partition: place });
+    return this.#producer.send(topic, { key, value, headers: all, partition: place });
   }
 }

@@ -1,5 +1,5 @@
 import { MAX_PAUSE_MS } from "../command/work.ts";
-import { MqError } from "../errors.ts";
+import { checkIntegers, rejectProblems } from "./check-options.ts";
 
 /** What a worker can do about a message while it handles it. */
 export class Job {
@@ -32,10 +32,9 @@ export class Job {
    * DT_MQ_OPTIONS.
    */
   retryIn(pauseMs: number): void {
-    if (!(Number.isInteger(pauseMs) && pauseMs >= 0 && pauseMs <= MAX_PAUSE_MS)) {
-      const problems = [`pauseMs: ${String(pauseMs)} is not an integer within 0..${MAX_PAUSE_MS}`];
-      throw new MqError({ code: "DT_MQ_OPTIONS", problems });
-    }
+    const problems: string[] = [];
+    checkIntegers({ pauseMs }, { pauseMs: [0, MAX_PAUSE_MS] }, problems);
+    rejectProblems(problems);
     this.#pauseMs = pauseMs;
   }
 

@@ -1,14 +1,14 @@
 import type { ByteWriter } from "@dt/codec";
 import { BatchCodecs } from "../batch/compression.ts";
-import type { BatchCodec } from "../batch/compression.ts";
 import { decodeSummary } from "../command/describe.ts";
 import type { PartitionSummary } from "../command/describe.ts";
 import { MqCommand } from "../command/numbers.ts";
 import { decodeOffset } from "../command/offset.ts";
 import type { QueueSummary } from "../command/work.ts";
-import { MqError } from "../errors.ts";
 import { decodeJson } from "../group/group-request.ts";
 import type { MqChannel } from "./channel.ts";
+import { resolveClientOptions } from "./client-options.ts";
+import type { MqClientOptions } from "./client-options.ts";
 import { Consumer } from "./consumer.ts";
 import type { ConsumerOptions } from "./consumer-options.ts";
 import { GroupConsumer } from "./group-consumer.ts";
@@ -20,13 +20,6 @@ import { TopicBook } from "./topic-book.ts";
 import { Worker } from "./worker.ts";
 import type { WorkerOptions } from "./worker-options.ts";
 
-export interface MqClientOptions {
-  /** The group that keeps the topics. Default 1, that of a `dt` cluster. */
-  readonly groupId?: number;
-  /** Others than those of Node, gzip and zstd. */
-  readonly codecs?: readonly BatchCodec[];
-}
-
 /** Sends and reads messages. All that it makes shares the connections of one channel, and is closed before that. */
 export class MqClient {
   readonly #channel: MqChannel;
@@ -34,11 +27,8 @@ export class MqClient {
   readonly #codecs: BatchCodecs;
 
   /** `channel` is a `RaftClient` of @dt/raft. Throws DT_MQ_OPTIONS. */
-  constructor(channel: MqChannel, { groupId = 1, codecs = [] }: MqClientOptions = {}) {
-    if (typeof channel?.call !== "function") {
-      const problems = ["channel: has no call(), as the RaftClient of @dt/raft does"];
-      throw new MqError({ code: "DT_MQ_OPTIONS", problems });
-    }
+  constructor(channel: MqChannel, options: MqClientOptions = {}) {
+    const { groupId, codecs } = resolveClientOptions(channel, options);
     this.#channel = channel;
     this.#topics = new TopicBook(channel, groupId);
     this.#codecs = new BatchCodecs(codecs);
@@ -52,7 +42,7 @@ export class MqClient {
 
   /** Reads one topic or several, without a group. Throws DT_MQ_OPTIONS. */
   consumer(topics: string | readonly string[], options: ConsumerOptions = {}): Consumer {
-    const names = typeof topics === "string" ? [topics] : topics;
+    const names = [topics].flat();
     return new Consumer(this.#channel, this.#topics, this.#codecs, names, options);
   }
 
@@ -64,7 +54,7 @@ export class MqClient {
     topics: string | readonly string[],
     options: GroupConsumerOptions = {},
   ): GroupConsumer {
-    const names = typeof topics === "string" ? [topics] : topics;
+    const names = [topics].flat();
     return new GroupConsumer(this.#channel, this.#topics, this.#codecs, group, names, options);
   }
 
@@ -73,7 +63,7 @@ export class MqClient {
    * DT_MQ_OPTIONS.
    */
   worker(queue: string, topics: string | readonly string[], options: WorkerOptions = {}): Worker {
-    const names = typeof topics === "string" ? [topics] : topics;
+    const names = [topics].flat();
     return new Worker(this.#channel, this.#topics, this.#codecs, queue, names, options);
   }
 

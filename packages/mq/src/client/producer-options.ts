@@ -1,5 +1,5 @@
 import type { BatchCodecs } from "../batch/compression.ts";
-import { MqError } from "../errors.ts";
+import { checkIntegers, rejectProblems, withDefaults } from "./check-options.ts";
 import type { ResolvedProducerOptions } from "./producer-parts.ts";
 
 export interface ProducerOptions {
@@ -23,14 +23,14 @@ export interface ProducerOptions {
   readonly timeoutMs?: number;
 }
 
-const DEFAULTS = {
+const DEFAULTS: Required<ProducerOptions> = {
   lingerMs: 0,
   batchBytes: 512 << 10,
   maxBufferedBytes: 32 << 20,
   compression: "none",
   idempotent: true,
   timeoutMs: 30_000,
-} as const;
+};
 
 const MAX_MS = 0x7fff_ffff;
 /** Smallest and largest of each number. */
@@ -46,16 +46,9 @@ export function resolveProducerOptions(
   input: ProducerOptions,
   codecs: BatchCodecs,
 ): ResolvedProducerOptions & { readonly timeoutMs: number } {
-  const problems = Object.keys(input)
-    .filter((name) => !Object.hasOwn(DEFAULTS, name))
-    .map((name) => `${name}: unknown option`);
-  const options = { ...DEFAULTS, ...input };
-  for (const [name, [min, max]] of Object.entries(RANGES)) {
-    const value = options[name as keyof typeof RANGES];
-    if (!(Number.isInteger(value) && value >= min && value <= max)) {
-      problems.push(`${name}: ${String(value)} is not an integer within ${min}..${max}`);
-    }
-  }
+  const problems: string[] = [];
+  const options = withDefaults(input, DEFAULTS, problems);
+  checkIntegers(options, RANGES, problems);
   if (typeof options.idempotent !== "boolean") {
     problems.push(`idempotent: ${String(options.idempotent)} is not a boolean`);
   }
@@ -64,8 +57,6 @@ export function resolveProducerOptions(
     const known = ["none", ...codecs.names].join(", ");
     problems.push(`compression: ${String(options.compression)} is none of ${known}`);
   }
-  if (problems.length > 0) {
-    throw new MqError({ code: "DT_MQ_OPTIONS", problems });
-  }
+  rejectProblems(problems);
   return Object.freeze({ ...options, codec });
 }

@@ -1,14 +1,16 @@
 // Hot path: per message. Bench: apps/bench mq. No closures, and the one promise that the caller wants.
+import type { BytesInput } from "../batch/batch-writer.ts";
 import type { Delivery, StoredRun } from "../delivery.ts";
 import { MqError } from "../errors.ts";
 import type { MqChannel } from "./channel.ts";
+import { checkMessage, isBytesInput } from "./message.ts";
+import type { MessageInput } from "./message.ts";
 import type { BulkSend, Sender, SettleOne } from "./outgoing-batch.ts";
 import type { ProducerParts, ResolvedProducerOptions } from "./producer-parts.ts";
 import { SendBuffers } from "./send-buffers.ts";
 import { toMqError } from "./to-mq-error.ts";
 import type { TopicBook } from "./topic-book.ts";
 import { refuseOne, TopicSender } from "./topic-sender.ts";
-import type { Message } from "./topic-sender.ts";
 
 /** Partitions that were added meanwhile get messages after this time. */
 const REFRESH_MS = 60_000;
@@ -22,6 +24,8 @@ export class Producer {
   #lastName = "";
   #last: TopicSender | null = null;
   readonly #refresh: NodeJS.Timeout;
+  /** Reused for each message that is given as a bare value. */
+  readonly #bare: { value: BytesInput | null } = { value: null };
   #isClosed = false;
 
   constructor(
@@ -42,9 +46,14 @@ export class Producer {
 
   /**
    * Sends one message; resolves with its place when it is stored for good. `mayHaveExecuted` of the error says whether it may
-   * be there all the same. Await it, or look at many promises together: then messages travel in batches.
+   * be there all the same. Await it, or look at many promises together: then messages travel in batches. The message is
+   * copied before this returns. Rejects with DT_MQ_OPTIONS for input that is not a message.
    */
-  send(topic: string, message: Message): Promise<Delivery> {
+  send(topic: string, message: MessageInput): Promise<Delivery> {
+    const error = checkTopic(topic) ?? checkMessage(message);
+    if (error !== null) {
+      return Promise.reject(error);
+    }
     const promise = new Promise<Delivery>(capture);
     this.#add(topic, message, captured as SettleOne);
     return promise;
@@ -52,9 +61,13 @@ export class Producer {
 
   /**
    * Sends many messages with one promise; resolves with the runs in which they are stored. When only some of them are, it
-   * rejects with DT_MQ_INCOMPLETE.
+   * rejects with DT_MQ_INCOMPLETE. If an element is not a message, it rejects with DT_MQ_OPTIONS and sends nothing.
    */
-  sendBatch(topic: string, messages: readonly Message[]): Promise<readonly StoredRun[]> {
+  sendBatch(topic: string, messages: readonly MessageInput[]): Promise<readonly StoredRun[]> {
+    const error = checkTopic(topic) ?? checkMessages(messages);
+    if (error !== null) {
+      return Promise.reject(error);
+    }
     return new Promise((resolve, reject) => {
       const send = new ManyMessages(messages.length, resolve, reject);
       const nowMs = Date.now();
@@ -80,7 +93,7 @@ export class Producer {
     return this.close();
   }
 
-  #add(topic: string, message: Message, sender: Sender, nowMs: number = Date.now()): void {
+  #add(topic: string, message: MessageInput, sender: Sender, nowMs: number = Date.now()): void {
     if (this.#isClosed) {
       refuseOne(sender, new MqError({ code: "DT_MQ_CLOSED" }));
       return;
@@ -89,7 +102,13 @@ export class Producer {
       this.#lastName = topic;
       this.#last = this.#senders.get(topic) ?? this.#open(topic);
     }
-    this.#last.add(message, sender, nowMs);
+    if (isBytesInput(message)) {
+      this.#bare.value = message;
+      this.#last.add(this.#bare, sender, nowMs);
+      this.#bare.value = null;
+    } else {
+      this.#last.add(message, sender, nowMs);
+    }
   }
 
   #open(topic: string): TopicSender {
@@ -126,6 +145,23 @@ export class Producer {
   #resume(): void {
     this.#senders.forEach((sender) => sender.resume());
   }
+}
+
+function checkTopic(topic: unknown): MqError | null {
+  return typeof topic === "string"
+    ? null
+    : new MqError({ code: "DT_MQ_OPTIONS", problems: ["topic: is not a string"] });
+}
+
+function checkMessages(messages: unknown): MqError | null {
+  if (!Array.isArray(messages)) {
+    return new MqError({ code: "DT_MQ_OPTIONS", problems: ["messages: is not an array"] });
+  }
+  let error: MqError | null = null;
+  for (let at = 0; at < messages.length && error === null; at++) {
+    error = checkMessage(messages[at], at);
+  }
+  return error;
 }
 
 let captured: unknown;

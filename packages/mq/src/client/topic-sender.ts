@@ -1,19 +1,14 @@
 // Hot path: per message. Bench: apps/bench mq. No closures, no promises.
-import type { RecordInput } from "../batch/batch-writer.ts";
 import { JobHeader } from "../batch/job-headers.ts";
 import { checkTimestamp } from "../batch/timestamp.ts";
 import type { TopicInfo } from "../command/topics.ts";
 import { MqError } from "../errors.ts";
+import { copiedBytes, copyMessage } from "./message.ts";
+import type { Message } from "./message.ts";
 import type { Sender } from "./outgoing-batch.ts";
 import { partitionOf } from "./partitioner.ts";
 import { PartitionSender } from "./partition-sender.ts";
 import type { ProducerParts } from "./producer-parts.ts";
-
-/** A message to send. */
-export interface Message extends RecordInput {
-  /** Where it goes. Default: by its key, else by its id as a job, else where others without one go at the moment. */
-  readonly partition?: number | undefined;
-}
 
 /** Somebody waits until so many messages have been released. */
 interface HeldMark {
@@ -22,12 +17,15 @@ interface HeldMark {
 }
 
 interface HeldMessage {
+  /** A copy: the caller may reuse its buffers as soon as `send` returns. */
   readonly message: Message;
+  readonly bytes: number;
   readonly sender: Sender;
 }
 
-/** Messages that wait: each takes the memory of its caller. */
+/** Limits of the messages that wait outside batches. */
 const MAX_HELD = 500_000;
+const MAX_HELD_BYTES = 1 << 30;
 
 /** Gives each message of a topic to the partition that it belongs to. */
 export class TopicSender {
@@ -39,6 +37,7 @@ export class TopicSender {
   /** Wait until the partitions are known or there is room for them: those from `#firstHeld` on. */
   #held: HeldMessage[] = [];
   #firstHeld = 0;
+  #heldBytes = 0;
   /** What messages get that find too many waiting. One for all: a program that sends too much has no time for their stacks. */
   #refusal: MqError | null = null;
   /** Messages that have left `#held` so far. */
@@ -69,6 +68,7 @@ export class TopicSender {
     const held = this.#held;
     const first = this.#firstHeld;
     this.#held = [];
+    this.#heldBytes = 0;
     this.#firstHeld = 0;
     for (let at = first; at < held.length; at++) {
       refuseOne((held[at] as HeldMessage).sender, error);
@@ -80,10 +80,12 @@ export class TopicSender {
   add(message: Message, sender: Sender, nowMs: number): void {
     const heldCount = this.#held.length - this.#firstHeld;
     if (heldCount > 0 || this.#partitions.length === 0 || this.#parts.buffers.isFull) {
-      if (heldCount < MAX_HELD) {
-        this.#held.push({ message, sender });
+      if (heldCount < MAX_HELD && this.#heldBytes < MAX_HELD_BYTES) {
+        const bytes = copiedBytes(message);
+        this.#heldBytes += bytes;
+        this.#held.push({ message: copyMessage(message), bytes, sender });
       } else {
-        this.#refusal ??= new MqError({ code: "DT_MQ_PRODUCER_FULL", messages: MAX_HELD });
+        this.#refusal ??= new MqError({ code: "DT_MQ_PRODUCER_FULL", messages: heldCount });
         refuseOne(sender, this.#refusal);
       }
     } else {
@@ -100,7 +102,8 @@ export class TopicSender {
       this.#partitions.length > 0 &&
       !this.#parts.buffers.isFull
     ) {
-      const { message, sender } = this.#held[this.#firstHeld++] as HeldMessage;
+      const { message, bytes, sender } = this.#held[this.#firstHeld++] as HeldMessage;
+      this.#heldBytes -= bytes;
       this.#released++;
       this.#place(message, sender, nowMs);
     }

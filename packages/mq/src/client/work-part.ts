@@ -14,7 +14,7 @@ import { isGone, toMqError } from "./to-mq-error.ts";
 
 const WAIT_MS = 10_000;
 /** A node has this time beyond what it waits. */
-const ANSWER_MS = 30_000;
+const ANSWER_MS = 10_000;
 
 interface Outcome {
   readonly job: SettledJob;
@@ -32,6 +32,8 @@ export class WorkPart implements MessageSource {
   isReady = true;
   /** Messages are there, and too many others have to be done first. */
   isFull = false;
+  /** Outcomes that failed to reach the partition. A take before them could return the same jobs with an expired lease. */
+  unsent = 0;
   readonly #channel: MqChannel;
   readonly #outcomes: Outcome[] = [];
   #isGone = false;

@@ -1,5 +1,12 @@
 import { MAX_PAUSE_MS, MAX_TAGS } from "../command/work.ts";
-import { MqError } from "../errors.ts";
+import {
+  checkFunction,
+  checkIntegers,
+  checkTopics,
+  rejectProblems,
+  withDefaults,
+} from "./check-options.ts";
+import { warnOfOutage } from "./outage.ts";
 
 export interface WorkerOptions {
   /**
@@ -19,17 +26,20 @@ export interface WorkerOptions {
   /** Gets the messages that failed too often. Default none: then they are tried for ever. */
   readonly deadLetterTopic?: string;
   /**
-   * Is told why a message has failed, and with DT_MQ_JOBS_FULL why there are no further ones for a while. What it throws ends the
-   * worker as soon as its other messages are dealt with; this one stays in the queue.
+   * Called when a job fails, when the queue is full (DT_MQ_JOBS_FULL), and when a request fails because the cluster is unavailable.
+   * An error thrown here ends the worker after its other jobs; the failed job stays in the queue. Default: a process warning for an
+   * unavailable cluster, at most one a minute.
    */
   readonly onError?: (error: unknown) => void;
 }
 
 export type ResolvedWorkerOptions = Required<Omit<WorkerOptions, "deadLetterTopic">> & {
   readonly deadLetterTopic: string | null;
+  /** The user's `onError`, or a warning if there is none. */
+  readonly onOutage: (error: unknown) => void;
 };
 
-const DEFAULTS: ResolvedWorkerOptions = {
+const DEFAULTS: Omit<ResolvedWorkerOptions, "onOutage"> = {
   leaseMs: 30_000,
   tags: [],
   retryMs: 1000,
@@ -50,16 +60,12 @@ export function resolveWorkerOptions(
   topics: readonly string[],
   input: WorkerOptions,
 ): ResolvedWorkerOptions {
-  const problems = Object.keys(input)
-    .filter((name) => !Object.hasOwn(DEFAULTS, name))
-    .map((name) => `${name}: unknown option`);
-  const options = { ...DEFAULTS, ...input };
+  const problems: string[] = [];
+  const options = withDefaults(input, DEFAULTS, problems);
   if (typeof queue !== "string" || queue === "" || queue.length > 249) {
     problems.push("queue: 1 to 249 characters");
   }
-  if (topics.length === 0) {
-    problems.push("topics: empty");
-  }
+  checkTopics(topics, problems);
   if (
     !Array.isArray(options.tags) ||
     options.tags.length > MAX_TAGS ||
@@ -67,20 +73,13 @@ export function resolveWorkerOptions(
   ) {
     problems.push(`tags: no list of up to ${MAX_TAGS} texts of up to 249 characters`);
   }
-  for (const [name, [min, max]] of Object.entries(RANGES)) {
-    const value = options[name as keyof typeof RANGES];
-    if (!(Number.isInteger(value) && value >= min && value <= max)) {
-      problems.push(`${name}: ${String(value)} is not an integer within ${min}..${max}`);
-    }
-  }
-  if (options.deadLetterTopic !== null && topics.includes(options.deadLetterTopic)) {
+  checkIntegers(options, RANGES, problems);
+  if (options.deadLetterTopic !== null && typeof options.deadLetterTopic !== "string") {
+    problems.push("deadLetterTopic: is not a string");
+  } else if (options.deadLetterTopic !== null && topics.includes(options.deadLetterTopic)) {
     problems.push("deadLetterTopic: is one of the topics");
   }
-  if (typeof options.onError !== "function") {
-    problems.push("onError: is no function");
-  }
-  if (problems.length > 0) {
-    throw new MqError({ code: "DT_MQ_OPTIONS", problems });
-  }
-  return { ...options, tags: [...new Set(options.tags)] };
+  checkFunction("onError", options.onError, problems);
+  rejectProblems(problems);
+  return { ...options, tags: [...new Set(options.tags)], onOutage: input.onError ?? warnOfOutage };
 }

@@ -1,12 +1,14 @@
 // Hot path: per message. Bench: apps/bench mq.
 import type { BatchCodecs } from "../batch/compression.ts";
 import { MAX_TAKE } from "../command/work.ts";
-import type { GivenBytes, GivenJob } from "../command/work.ts";
+import type { GivenBytes, GivenJob, SettledJob } from "../command/work.ts";
 import { MqError } from "../errors.ts";
 import type { MqChannel } from "./channel.ts";
+import { checkFunction, rejectProblems, withDefaults } from "./check-options.ts";
 import { Job } from "./job.ts";
 import { JobHandler } from "./job-handler.ts";
 import type { WorkHandler } from "./job-handler.ts";
+import { isOutage, OutageRetry } from "./outage.ts";
 import { Producer } from "./producer.ts";
 import { resolveProducerOptions } from "./producer-options.ts";
 import { readGiven } from "./read-given.ts";
@@ -45,6 +47,7 @@ export class Worker {
   /** Takes, handlers and their outcomes. */
   readonly #tasks = new Set<Promise<void>>();
   readonly #closing = new AbortController();
+  readonly #retry: OutageRetry;
   /** Messages that can be taken now. */
   #free = 0;
   /** Null until it runs. */
@@ -68,20 +71,21 @@ export class Worker {
     this.#codecs = codecs;
     this.#names = names;
     this.#options = resolveWorkerOptions(queue, names, options);
+    this.#retry = new OutageRetry(this.#options.onOutage, this.#closing.signal);
   }
 
   /**
-   * Handles messages until the worker is closed, at most `concurrency` at a time, by default one. Rejects with what keeps it from
-   * going on, when the messages that it has are dealt with.
+   * Handles messages until the worker is closed, at most `concurrency` at a time, by default one. It reports an outage and
+   * keeps retrying. Any other error rejects after the running jobs have ended.
    */
-  async run(
-    handle: WorkHandler,
-    { concurrency = 1 }: { readonly concurrency?: number } = {},
-  ): Promise<void> {
+  async run(handle: WorkHandler, options: { readonly concurrency?: number } = {}): Promise<void> {
+    const problems: string[] = [];
+    checkFunction("handler", handle, problems);
+    const { concurrency } = withDefaults(options, { concurrency: 1 }, problems);
     if (!Number.isInteger(concurrency) || concurrency < 1) {
-      const problems = [`concurrency: ${String(concurrency)} is not a positive integer`];
-      throw new MqError({ code: "DT_MQ_OPTIONS", problems });
+      problems.push(`concurrency: ${String(concurrency)} is not a positive integer`);
     }
+    rejectProblems(problems);
     if (this.#running !== null || this.#closing.signal.aborted) {
       throw new MqError({ code: "DT_MQ_CLOSED" });
     }
@@ -90,7 +94,7 @@ export class Worker {
       this.#topics,
       resolveProducerOptions({}, this.#codecs),
     );
-    this.#handler = new JobHandler(handle, this.#options, producer, this.#topics);
+    this.#handler = new JobHandler(handle, this.#options, producer, this.#topics, this.#retry);
     this.#free = concurrency;
     this.#running = this.#run(producer);
     await this.#running;
@@ -114,7 +118,7 @@ export class Worker {
     const keeping = setInterval(() => this.#keep(), keepMs);
     const looking = setInterval(() => void this.#open().catch(() => {}), REFRESH_MS).unref();
     try {
-      await this.#open();
+      await this.#retry.runUntilClosed(() => this.#open());
       if (!this.#closing.signal.aborted) {
         await stopped;
       }
@@ -162,10 +166,12 @@ export class Worker {
   readonly #turn = (): void => {
     this.#isDue = false;
     this.#parts.forEach((part) => part.flush());
-    if (this.#closing.signal.aborted || this.#error !== null) {
+    if (this.#closing.signal.aborted) {
       return;
     }
-    const ready = [...this.#parts.values()].filter(({ isReady }) => isReady);
+    const ready = [...this.#parts.values()].filter(
+      ({ isReady, unsent }) => isReady && unsent === 0,
+    );
     for (const [at, part] of ready.entries()) {
       const count = Math.min(MAX_TAKE, Math.ceil(this.#free / (ready.length - at)));
       if (count > 0) {
@@ -190,13 +196,15 @@ export class Worker {
       part.isFull = false;
     } catch (error) {
       if (isGone(error)) {
-        await this.#lose(part);
+        this.#lose(part);
         return;
       }
-      if (!(error instanceof MqError && error.code === "DT_MQ_JOBS_FULL")) {
+      if (isOutage(error)) {
+        // The wait that follows holds no job slot, so the other partitions continue.
+        await this.#retry.backOff(error);
+      } else if (!(error instanceof MqError && error.code === "DT_MQ_JOBS_FULL")) {
         throw error;
-      }
-      if (!part.isFull) {
+      } else if (!part.isFull) {
         part.isFull = true;
         this.#options.onError(error);
       }
@@ -218,12 +226,14 @@ export class Worker {
 
   async #wait(part: WorkPart): Promise<void> {
     try {
-      await part.wait(this.#closing.signal).catch((error: unknown) => {
-        // Whoever takes messages there hears that it is gone, too.
-        if (!isGone(error)) {
-          throw error;
-        }
-      });
+      await this.#retry
+        .run(() => part.wait(this.#closing.signal))
+        .catch((error: unknown) => {
+          // Whoever takes messages there hears that it is gone, too.
+          if (!isGone(error)) {
+            throw error;
+          }
+        });
       part.isReady = true;
       this.#look();
     } catch (error) {
@@ -233,11 +243,11 @@ export class Worker {
     }
   }
 
-  /** The topic of the partition was deleted, and there may be another one of that name. Rejects with DT_MQ_TOPIC_UNKNOWN. */
-  async #lose(part: WorkPart): Promise<void> {
+  /** The topic of the partition was deleted, and there may be another one of that name. If not, the worker ends with DT_MQ_TOPIC_UNKNOWN. */
+  #lose(part: WorkPart): void {
     this.#parts.delete(part.groupId);
     part.end();
-    await this.#open();
+    this.#start(this.#retry.runUntilClosed(() => this.#open()));
   }
 
   async #deal(part: WorkPart, { offset, tries }: GivenJob, given: GivenMessages): Promise<void> {
@@ -255,7 +265,29 @@ export class Worker {
     this.#held.delete(held);
     this.#free++;
     this.#look();
-    await part.settle({ offset, tries, pauseMs });
+    const outcome = { offset, tries, pauseMs };
+    try {
+      await part.settle(outcome);
+    } catch (error) {
+      await this.#settleAgain(part, outcome, error);
+    }
+  }
+
+  /** A worker that is closed during an outage gives up. The job is then redelivered after its lease. */
+  async #settleAgain(part: WorkPart, outcome: SettledJob, error: unknown): Promise<void> {
+    part.unsent++;
+    try {
+      await this.#retry.backOff(error);
+      if (!this.#closing.signal.aborted) {
+        await this.#retry.run(() => {
+          this.#look();
+          return part.settle(outcome);
+        });
+      }
+    } finally {
+      part.unsent--;
+      this.#look();
+    }
   }
 
   /** Says that the messages of this worker are still its own. */
@@ -264,7 +296,8 @@ export class Worker {
     for (const { part, offset, job } of this.#held) {
       part.settle({ offset, tries: job.tries, pauseMs: leaseMs }).then(
         (isOwn) => (isOwn ? undefined : job.lose()),
-        () => {}, // What is wrong shows when it takes messages.
+        // The next interval renews the lease again. Errors other than an outage surface in the next take.
+        (error: unknown) => (isOutage(error) ? this.#start(this.#retry.backOff(error)) : undefined),
       );
     }
     this.#look();
@@ -272,6 +305,7 @@ export class Worker {
 
   #fail(error: Error): void {
     this.#error ??= error;
+    this.#closing.abort();
     this.#stop();
   }
 }

@@ -1,0 +1,12 @@
+import { nameCall } from "../failure.ts";
+import type { Terminal } from "../terminal.ts";
+
+/** The `onError` of a command that runs until it is stopped. */
+export function reportRetries(stderr: Terminal["stderr"]): (error: unknown) => void {
+  return (error) => void stderr.write(`${nameCall(error).message}; retrying\n`);
+}
+
+/** The `onError` of a command that has an end: it fails instead of waiting for the cluster. */
+export function failOnOutage(error: unknown): never {
+  throw error;
+}
