@@ -29,6 +29,14 @@ export { describeUnderReplication } from "./groups/under-replication.ts";
 export { describeDifference } from "./replicas/describe-difference.ts";
 export { groupsIn, keepRestored, placeRestored, restoredValue } from "./groups/restored-groups.ts";
 export { forgetWitnesses, isWitnessEntry } from "./witness/witness-entry.ts";
+export { GroupRecords } from "./groups/group-records.ts";
+export {
+  groupEntriesIn,
+  isMetadataEntry,
+  putGroupEntry,
+  recoveredEntry,
+  restartedEntry,
+} from "./groups/recovered-groups.ts";
 export { registerGroupKind } from "./groups/group-kinds.ts";
 export type { GroupKind, GroupMake } from "./groups/group-kinds.ts";
 export { TopicDirectory } from "./admin/topic-directory.ts";
