@@ -142,6 +142,7 @@ function digestPeer(peer: Peer, parts: (number | string | boolean)[]): void {
   );
   parts.push(
     peer.maxLevel,
+    peer.voteLevel,
     peer.askedReadToken,
     peer.answerMs,
     ...peer.clocks.values(),

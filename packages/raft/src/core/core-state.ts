@@ -64,6 +64,8 @@ export interface CoreConfig {
    * one may.
    */
   readonly firstLeader?: NodeId;
+  /** See `initialLevel`. Without it a new group begins at level 0. */
+  readonly assumedLevel?: number | undefined;
 }
 
 /** Work space of quorum questions. It carries nothing from one to the next, so all cores share it. */

@@ -154,6 +154,9 @@ export function onVoteReply(s: CoreState, reply: VoteReply): void {
     return;
   }
   noteWallClock(s, peer, reply.wallMs);
+  if (s.config.assumedLevel !== undefined && s.log.lastIndex === 0) {
+    peer.voteLevel = reply.level ?? 0;
+  }
   if (s.isOutAt(reply.removedAtIndex)) {
     s.removedAtIndex = Math.max(s.removedAtIndex, reply.removedAtIndex);
     becomeFollower(s, Math.max(s.term, reply.term), 0);

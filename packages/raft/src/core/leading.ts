@@ -10,7 +10,7 @@ import type { Peer } from "./progress.ts";
 import { renewLease } from "./lease.ts";
 import { isQuorumWith, reachedByQuorum } from "./quorum.ts";
 import { isReadable } from "./readable.ts";
-import { raiseLevel } from "./raise-level.ts";
+import { appendLevel, initialLevel, raiseLevel } from "./raise-level.ts";
 import { confirm, grantReads } from "./reads.ts";
 import { answerAsker, NOT_CONFIRMED, sendHeartbeat } from "./remote-reads.ts";
 import { onAppendReply, onPeerAlive } from "./replication.ts";
@@ -26,7 +26,7 @@ const NO_PAYLOAD = Buffer.alloc(0);
 /** Heartbeats are no further apart, in intervals, however much else is sent. */
 export const MOST_INTERVALS = 4;
 
-/** Won the election: announces itself with an empty entry, which also commits what came before. */
+/** Won the election: appends an empty entry, which also commits what came before. A new group may begin with its level instead. */
 export function becomeLeader(s: CoreState): void {
   s.role = Role.leader;
   s.leaderId = s.id;
@@ -46,6 +46,11 @@ export function becomeLeader(s: CoreState): void {
   }
   renewLease(s);
   s.logClock.startAfter(s.log.lastStampMs, s.nowMs);
+  const level = initialLevel(s);
+  if (level > 0) {
+    appendLevel(s, level);
+    return;
+  }
   const stampMs = nextStamp(s);
   const { lastChain } = s.log;
   appendOwn(

@@ -47,6 +47,8 @@ export interface VoteReply {
   readonly removedAtIndex: number;
   /** Trailing. The sender's wall clock; 0 = unknown. */
   readonly wallMs?: number;
+  /** Trailing. The highest level that the sender supports; 0 = none or unknown. */
+  readonly level?: number | undefined;
 }
 
 /** Entries after (prevIndex, prevTerm); empty `batches` is a probe. */

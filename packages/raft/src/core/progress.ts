@@ -90,6 +90,8 @@ export class Peer {
   sinceMs = -1;
   /** The highest level that it goes along with, as it said in this term. */
   maxLevel = 0;
+  /** The highest level that it reported in a vote response while this node's log was empty; -1 = none. See `initialLevel`. */
+  voteLevel = -1;
   /** Its wall clock minus this node's monotonic one; NaN = it never said. */
   wallOffsetMs: number = NaN;
   inflight: Inflight = new Inflight();
@@ -213,6 +215,7 @@ export class Peer {
     copy.heardMs = this.heardMs;
     copy.sinceMs = this.sinceMs;
     copy.maxLevel = this.maxLevel;
+    copy.voteLevel = this.voteLevel;
     copy.wallOffsetMs = this.wallOffsetMs;
     copy.inflight = this.inflight.clone();
     return copy;

@@ -13,7 +13,6 @@ import { nextStamp } from "./stamp.ts";
  */
 export function raiseLevel(s: CoreState): void {
   const { maxLevel = 0 } = s.options;
-  const { version = "" } = s.config;
   const leastLevel = s.peers.some((peer) => peer.witness !== null) ? WITNESS_LEVEL : 0;
   let level = maxLevel;
   for (const peer of s.peers) {
@@ -26,6 +25,29 @@ export function raiseLevel(s: CoreState): void {
   if (level <= s.levels.level || !isReadable(s) || s.transferTo !== 0) {
     return;
   }
+  appendLevel(s, level);
+}
+
+/**
+ * The level that the first leader of a group writes as its first entry; 0 for none. A member that responded to the election
+ * counts with the level that it reported, which is 0 for a version that reports none. The others count with `assumedLevel`.
+ */
+export function initialLevel(s: CoreState): number {
+  const { assumedLevel } = s.config;
+  if (assumedLevel === undefined || s.log.lastIndex > 0) {
+    return 0;
+  }
+  let level = s.options.maxLevel ?? 0;
+  for (const peer of s.peers) {
+    if (peer.witness === null) {
+      level = Math.min(level, peer.voteLevel < 0 ? assumedLevel : peer.voteLevel);
+    }
+  }
+  return level;
+}
+
+export function appendLevel(s: CoreState, level: number): void {
+  const { version = "" } = s.config;
   const index = s.log.lastIndex + 1;
   const payload = encodeLevel({ level, version });
   const { lastChain } = s.log;

@@ -94,7 +94,8 @@ function voteReply(
   granted: boolean,
   removedAtIndex: number,
 ): VoteReply {
-  return { kind, from: s.id, to, term, granted, removedAtIndex, wallMs: s.wallMs };
+  const level = s.options.maxLevel;
+  return { kind, from: s.id, to, term, granted, removedAtIndex, wallMs: s.wallMs, level };
 }
 
 function replyKind({ kind }: VoteRequest): VoteReply["kind"] {

@@ -48,6 +48,8 @@ export interface GroupConfig<R> extends GroupHooks {
   readonly storeRun?: StoreRun | undefined;
   /** As in `ServedGroup`. */
   readonly firstLeader?: NodeId | undefined;
+  /** As in `ServedGroup`. */
+  readonly assumedLevel?: number | undefined;
   readonly options: ResolvedGroupOptions;
   /** Seeds the election timeouts; different on every node. */
   readonly seed: number;

@@ -100,6 +100,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
         version: softwareVersion(),
         seed: config.seed,
         firstLeader: config.firstLeader ?? 0,
+        assumedLevel: config.assumedLevel,
       },
       deps.clock.nowMs(),
     );

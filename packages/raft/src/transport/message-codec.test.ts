@@ -34,6 +34,7 @@ const message: fc.Arbitrary<Message> = fc.oneof(
     granted: fc.boolean(),
     removedAtIndex: u64,
     wallMs: time,
+    level: fc.nat({ max: 100 }),
   }),
   fc
     .record({
@@ -148,7 +149,7 @@ function withoutTail(value: Message): Message {
       return { ...value, ...unknown, promiseMs: 0, isCommitAwaited: false };
     case MessageKind.preVoteReply:
     case MessageKind.voteReply:
-      return { ...value, wallMs: 0 };
+      return { ...value, wallMs: 0, level: 0 };
     case MessageKind.snapshotChunk:
       return { ...value, level: 0 };
     default:

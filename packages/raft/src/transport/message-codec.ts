@@ -96,6 +96,8 @@ export function encodeWithTail(
     writeDouble(writer, message.isCommitAwaited === true ? 1 : 0);
   } else if (message.kind === MessageKind.append || message.kind === MessageKind.heartbeat) {
     writeDouble(writer, message.commitTerm ?? 0);
+  } else if (message.kind === MessageKind.preVoteReply || message.kind === MessageKind.voteReply) {
+    writeDouble(writer, message.level ?? 0);
   }
 }
 
@@ -337,6 +339,7 @@ function decodeFixed(
         granted: buf.readUInt8(at) === 1,
         removedAtIndex: readUint64(buf, at + 1),
         wallMs: tailNumber(buf, tailAt, end, 0),
+        level: tailNumber(buf, tailAt, end, 16),
       };
     case MessageKind.appendReply:
       return {

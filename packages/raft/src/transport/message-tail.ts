@@ -19,6 +19,7 @@ import { HEADER_BYTES } from "./message-head.ts";
  * snapshot chunk:         0  8  level
  * all, behind these:      8  incarnation of the group
  * reply to an append:    32  8  1 = somebody waits at the sender for what is committed
+ * replies to votes:      16  8  highest level that the sender supports
  * append:                24  8  term of the entry at the commit index
  * heartbeat:             32  8  the same
  * ```
@@ -29,9 +30,9 @@ import { HEADER_BYTES } from "./message-head.ts";
  */
 export const TAIL_BYTES: Record<MessageKind, number> = {
   [MessageKind.preVote]: 8,
-  [MessageKind.preVoteReply]: 16,
+  [MessageKind.preVoteReply]: 24,
   [MessageKind.vote]: 8,
-  [MessageKind.voteReply]: 16,
+  [MessageKind.voteReply]: 24,
   [MessageKind.append]: 32,
   [MessageKind.appendReply]: 40,
   [MessageKind.heartbeat]: 40,

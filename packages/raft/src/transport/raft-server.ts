@@ -238,6 +238,7 @@ export class RaftServer {
         witness: served.witness,
         storeRun: this.#storeRun(),
         firstLeader: served.firstLeader,
+        assumedLevel: served.assumedLevel,
         options,
         seed: randomInt(1, 2 ** 31),
         onFailed: served.onFailed,

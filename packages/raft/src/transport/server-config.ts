@@ -46,6 +46,12 @@ export interface ServedGroup<R> extends GroupHooks {
    * timeout. Only for a group that begins with this call. One that ran before may have promised its leader to wait.
    */
   readonly firstLeader?: NodeId | undefined;
+  /**
+   * Lets a new group work at a feature level from its first entry. Members that do not respond to the first election are assumed
+   * to support this level; one that does not is rejected with DT_RAFT_LEVEL when it connects. By default a group begins at level 0,
+   * and its level rises when all members have responded.
+   */
+  readonly assumedLevel?: number | undefined;
   /** Called once when the group stops by itself, because its log or its state machine failed. */
   readonly onFailed?: (error: RaftError) => void;
 }

@@ -181,6 +181,7 @@ export class GroupCluster {
   readonly hooksOf = new Map<NodeId, GroupHooks>();
   /** The third vote of a group of two nodes. */
   witness: GroupWitness | undefined = undefined;
+  assumedLevel: number | undefined = undefined;
 
   constructor(size: number, options: GroupOptions = {}) {
     this.#options = options;
@@ -341,6 +342,7 @@ export class GroupCluster {
         log: node.log,
         snapshots: node.snapshots,
         witness: this.witness,
+        assumedLevel: this.assumedLevel,
         storeRun: { storeId: node.storeId, starts: node.starts },
         options: resolveGroupOptions({
           ...DEFAULT_GROUP_OPTIONS,
