@@ -1,10 +1,10 @@
 import { createHash } from "node:crypto";
-import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { KvClient } from "@dt/kv";
 import { asJob, MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
-import { GroupDirectory, prepareCluster } from "@dt/server";
+import { formatAddress, GroupDirectory, prepareCluster } from "@dt/server";
 import type { Cluster } from "@dt/server";
 import { beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { Omissions } from "../src/backup/omissions.ts";
@@ -139,6 +139,18 @@ describe("dt backup save --data", () => {
       "json",
     );
     expect(JSON.parse(offsets)).toMatchObject({ partitions: [{ offset: 2 }] });
+
+    // The topic had three replicas. It reports the one that it has now, and gets more with each node.
+    const topics = async (): Promise<unknown> =>
+      JSON.parse((await ask(cluster, "mq", "topic", "list", "-o", "json")).stdout);
+    expect(await topics()).toMatchObject([{ replicas: 1, wantedReplicas: 3 }]);
+    for (const replicas of [2, 3]) {
+      const joining = await cluster.startJoining();
+      await ask(cluster, "cluster", "add", `${replicas}=${formatAddress(joining)}`);
+      expect(await topics()).toMatchObject([{ replicas, wantedReplicas: 3 }]);
+    }
+    await cluster.node(1).kill("SIGKILL");
+    expect((await ask(cluster, "mq", "consume", "orders")).stdout).toBe(messages);
   });
 
   it("names the groups that the directories lack, and those that may lack writes", async () => {
@@ -219,8 +231,10 @@ describe("what was left out", () => {
     expect(await json("backup", "verify", "live.backup")).toMatchObject(expected);
     expect((await dt("backup", "verify", "live.backup")).stdout).toMatch(lines);
     const place = ["--data", "listed", "--cluster", "c", "--node", "1", "--members", "1=a:1"];
-    expect(await json("backup", "restore", "live.backup", ...place)).toMatchObject(expected);
-    expect(existsSync(join(directory, "listed"))).toBe(true);
+    expect(await json("backup", "restore", "live.backup", ...place)).toMatchObject({
+      ...expected,
+      underReplicated: Array.from({ length: 4 }, () => ({ replicas: 1, wantedReplicas: 3 })),
+    });
     rmSync(join(directory, "listed"), { recursive: true });
     expect((await dt("backup", "restore", "live.backup", ...place)).stdout).toMatch(lines);
   });

@@ -19,6 +19,7 @@ describe("the history of a restore", () => {
     for (const other of [
       { ...RESTORED, digest: Buffer.alloc(32, 2) },
       { ...RESTORED, cluster: "other" },
+      { ...RESTORED, groups: [[2, { members: [1] }]] },
       { ...RESTORED, members: parseMembers("1=a:1,2=b:3") },
     ]) {
       expect(() => readHistory(text, other)).toThrow("began with another file");

@@ -9,6 +9,8 @@ export interface RestoredCluster {
   readonly digest: Buffer;
   readonly cluster: string;
   readonly members: readonly Member[];
+  /** The other groups as they are placed on the members. Another version may place them differently. */
+  readonly groups?: readonly unknown[];
 }
 
 /** 6 bytes of time, 6 random ones, 4 that follow from them and from the restored cluster. */
@@ -40,7 +42,7 @@ export function readHistory(text: string, restored: RestoredCluster): Buffer {
     throw new CliError({ code: "DT_CLI_USAGE", message });
   }
   if (!complete(history.subarray(0, TIME_BYTES + RANDOM_BYTES), restored).equals(history)) {
-    const message = `history ${text} began with another file, --cluster or --members: give every node the same`;
+    const message = `history ${text} began with another file, --cluster or --members: give every node the same, and use one version of dt`;
     throw new CliError({ code: "DT_CLI_USAGE", message });
   }
   return history;
@@ -55,8 +57,11 @@ export function firstRevision(history: Buffer, revision: number): number {
   return Math.max(fromTime, revision + LEAST_DISTANCE);
 }
 
-function complete(start: Buffer, { digest, cluster, members }: RestoredCluster): Buffer {
-  const facts = JSON.stringify([cluster, formatMembers(members)]);
+function complete(
+  start: Buffer,
+  { digest, cluster, members, groups = [] }: RestoredCluster,
+): Buffer {
+  const facts = JSON.stringify([cluster, formatMembers(members), ...groups]);
   const check = createHash("sha256").update(start).update(digest).update(facts).digest();
   return Buffer.concat([start, check.subarray(0, 4)]);
 }

@@ -24,6 +24,20 @@ import type { BackupSurvey, SurveyedGroup } from "./survey.ts";
 
 const CHUNK_BYTES = 64 << 10;
 
+interface UnderReplicated {
+  readonly groupId: number;
+  readonly replicas: number;
+  readonly wantedReplicas: number;
+}
+
+/** What `describe` needs of the result. */
+interface Restored extends Omissions {
+  readonly history: string;
+  readonly keys: number;
+  readonly groups: readonly number[];
+  readonly underReplicated: readonly UnderReplicated[];
+}
+
 interface RestoreOptions {
   readonly data: string;
   readonly cluster: string;
@@ -49,12 +63,17 @@ export async function restoreBackup(
   const saved = await SnapshotFile.open(resolve(terminal.cwd, file));
   try {
     const survey = await surveyBackup(file, saved, terminal);
-    const restored = { digest: survey.digest, cluster, members };
+    const placed = placeRestored(
+      survey.first.tree.directory,
+      members.map(({ nodeId }) => nodeId),
+      new Set(survey.others.map((group) => group.saved.newest.head.groupId)),
+    );
+    const restored = { digest: survey.digest, cluster, members, groups: [...placed] };
     const historyId =
       options.history === undefined
         ? newHistory(restored, Date.now())
         : readHistory(options.history, restored);
-    const groups = groupsOf(survey, historyId, options);
+    const groups = groupsOf(survey, placed, historyId, options);
     await makeDataDirectory(
       { path: directory, clusterId: cluster, nodeId: node, historyId },
       groups,
@@ -68,6 +87,7 @@ export async function restoreBackup(
       keys: tree.nodes,
       revision: tree.revision + distanceOf(tree, historyId),
       groups: groups.map(({ groupId }) => groupId),
+      underReplicated: underReplicated(placed),
       ...survey.omissions,
     };
     await print(
@@ -82,12 +102,10 @@ export async function restoreBackup(
 /** Those that the node gets, in places that are the same whichever node is restored. */
 function groupsOf(
   { first, others }: BackupSurvey,
+  placed: ReadonlyMap<number, GroupEntry>,
   historyId: Buffer,
   { members, node }: RestoreOptions,
 ): NewGroupData[] {
-  const saved = new Set(others.map((group) => group.saved.newest.head.groupId));
-  const ids = members.map(({ nodeId }) => nodeId);
-  const placed = placeRestored(first.tree.directory, ids, saved);
   const edit = (key: string): Buffer | null => restoredValue(placed, key);
   const own = others.flatMap((group) => {
     const entry = placed.get(group.saved.newest.head.groupId);
@@ -95,6 +113,14 @@ function groupsOf(
     return entry?.members.includes(node) ? [newGroup(group, historyId, voters, entry)] : [];
   });
   return [newGroup(first, historyId, members, null, edit), ...own];
+}
+
+function underReplicated(placed: ReadonlyMap<number, GroupEntry>): UnderReplicated[] {
+  return Array.from(placed, ([groupId, { members, replicas = members.length }]) => ({
+    groupId,
+    replicas: members.length,
+    wantedReplicas: replicas,
+  })).filter(({ replicas, wantedReplicas }) => replicas < wantedReplicas);
 }
 
 function newGroup(
@@ -166,13 +192,19 @@ function checkNode({ cluster, history, members, node }: RestoreOptions): void {
 function describe(
   file: string,
   { cluster, data, members, node, history: given }: RestoreOptions,
-  done: Omissions & { history: string; keys: number; groups: readonly number[] },
+  done: Restored,
 ): string {
   const { history, keys, groups } = done;
   const lines = [`restored ${keys} keys as node ${node} of cluster ${cluster}, history ${history}`];
   const [, ...others] = groups;
   if (others.length > 0) {
     lines.push(`with ${others.length === 1 ? "group" : "groups"} ${others.join(", ")}`);
+  }
+  if (done.underReplicated.length > 0) {
+    const ids = done.underReplicated.map(({ groupId }) => groupId).join(", ");
+    lines.push(
+      `groups with fewer replicas than wanted, until dt cluster add brings more nodes: ${ids}`,
+    );
   }
   lines.push(`${describeOmissions("not restored", done)}${NEVER_SAVED}`.trimEnd());
   const nodes = members.filter(({ nodeId }) => nodeId !== node);

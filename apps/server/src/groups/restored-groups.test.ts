@@ -19,7 +19,7 @@ const ENTRY = { kind: "tree", founders: [7, 8, 9], members: [7, 8, 9], incarnati
 it("spreads the groups of other nodes evenly, and lets only those without data begin anew", () => {
   const directory = directoryWith({
     2: { ...ENTRY, state: "wanted" },
-    3: { ...ENTRY, state: "wanted", members: [7] },
+    3: { ...ENTRY, state: "wanted", members: [7], founders: [7] },
     4: { ...ENTRY, state: "removed" },
     5: { ...ENTRY, state: "wanted", members: [7, 8], witness: 1000 },
   });
@@ -34,4 +34,22 @@ it("spreads the groups of other nodes evenly, and lets only those without data b
   expect(restoredValue(placed, "groups/4")).toBeNull();
   // What a witness knew when the backup was made would have nodes of the old cluster elect the wrong one.
   expect(restoredValue(placed, "witnesses/2/1/4294967295")).toHaveLength(0);
+});
+
+it("keeps the wanted replica count in a smaller cluster, and reaches it in a larger one", () => {
+  const single = { ...ENTRY, state: "wanted", members: [7], founders: [7] };
+  const directory = directoryWith({
+    2: { ...ENTRY, state: "wanted" },
+    3: { ...single, replicas: 3 },
+    4: { ...single, replicas: 1 },
+    5: { ...single, replicas: 2, members: [7, 8], witness: 1000 },
+  });
+  const countsOn = (nodes: readonly number[]): string[] =>
+    Array.from(
+      placeRestored(directory, nodes, new Set([2, 3, 4, 5])).values(),
+      ({ members, replicas }) => `${members.length} of ${replicas}`,
+    );
+  expect(countsOn([1])).toEqual(["1 of 3", "1 of 3", "1 of 1", "1 of 3"]);
+  expect(countsOn([1, 2, 3, 4])).toEqual(["3 of 3", "3 of 3", "1 of 1", "3 of 3"]);
+  expect(placeRestored(directory, [1], new Set()).get(5)).toMatchObject({ retiredWitness: 1000 });
 });

@@ -6,6 +6,7 @@ import { ServerError } from "../server-error.ts";
 import { decodeGroupEntry, encodeGroupEntry, groupIdOf, GROUPS } from "./group-entry.ts";
 import type { GroupEntry } from "./group-entry.ts";
 import { GroupRecords } from "./group-records.ts";
+import { REPLICAS_WITH_WITNESS, wantedReplicasIn } from "./wanted-replicas.ts";
 import { isWitnessKey, NO_RECORD } from "../witness/witness-entry.ts";
 
 /** The groups that a directory wants, by id. */
@@ -23,7 +24,8 @@ export function groupsIn(directory: KvStateMachine["directory"]): ReadonlyMap<nu
 
 /**
  * The groups of a directory that is restored into a cluster of other nodes, spread evenly over these: the same for every node
- * that is restored from it. Those in `saved` have data, and the others begin anew.
+ * that is restored from it. Each gets its wanted replica count, as far as there are nodes. Those in `saved` have data, and the
+ * others begin anew.
  */
 export function placeRestored(
   directory: KvStateMachine["directory"],
@@ -33,14 +35,22 @@ export function placeRestored(
   const loads = new Map(nodes.map((id) => [id, 0]));
   const loadOf = (id: number): number => loads.get(id) ?? 0;
   const placed = new Map<number, GroupEntry>();
+  const wanted = wantedReplicasIn(directory);
   for (const [groupId, entry] of groupsIn(directory)) {
+    const { founders: _founders, witness, ...kept } = entry;
+    const count = wanted.get(groupId) ?? entry.members.length;
+    // The records of a witness are of the old cluster: a third member takes its place.
+    const replicas = witness !== undefined && count === REPLICAS_WITH_WITNESS ? count + 1 : count;
     const members = [...loads.keys()]
       .toSorted((a, b) => loadOf(a) - loadOf(b) || a - b)
-      .slice(0, entry.members.length + (entry.witness === undefined ? 0 : 1))
+      .slice(0, replicas)
       .toSorted((a, b) => a - b);
     members.forEach((id) => loads.set(id, loadOf(id) + 1));
-    // The records of a witness are of the old cluster: a third member takes its place.
-    const { founders: _founders, witness: _witness, ...rest } = entry;
+    const rest = {
+      ...kept,
+      replicas,
+      ...(witness === undefined ? {} : { retiredWitness: witness }),
+    };
     // A node that has lost its part of the data waits for the others instead of beginning without it.
     placed.set(groupId, { ...rest, members, ...(saved.has(groupId) ? {} : { founders: members }) });
   }
