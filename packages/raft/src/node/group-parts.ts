@@ -170,6 +170,7 @@ export function makeGroupParts<R>(
     sessions,
     standing,
     signal,
+    transport,
     drawSecret,
   });
   const reads = new ReadStage({ core, clock, applies, standing, signal, options, waiters });

@@ -21,7 +21,11 @@ import type { ProposalQueue } from "./proposal-queue.ts";
 import { CallProposal, handleCall, presentCall, SessionCall } from "./sessions/session-call.ts";
 import type { SessionStage } from "./sessions/session-stage.ts";
 import type { Proposal, SessionWaiter } from "./state-machine.ts";
+import type { RaftTransport } from "./transport.ts";
 import type { TurnSignal } from "./turn-signal.ts";
+
+/** Up to this size, a write is not compared with the limits of the other members. */
+const SMALL_PAYLOAD_BYTES = 4096;
 
 export interface ProposalParts<R> {
   readonly groupId: number;
@@ -34,6 +38,7 @@ export interface ProposalParts<R> {
   readonly sessions: SessionStage<R> | null;
   readonly standing: GroupStanding;
   readonly signal: TurnSignal;
+  readonly transport: Pick<RaftTransport, "maxPayloadBytes">;
   readonly drawSecret: () => bigint;
 }
 
@@ -207,7 +212,7 @@ export class ProposalStage<R> {
   }
 
   #refuse(payloadBytes: number): RaftError | null {
-    const { core, options, standing } = this.#parts;
+    const { core, options, standing, transport } = this.#parts;
     const { maxEntryBytes, maxPendingProposals, maxPendingBytes } = options;
     const pending = this.#queue.count;
     const pendingBytes = this.#queue.byteLength;
@@ -217,12 +222,16 @@ export class ProposalStage<R> {
     if (core.role !== Role.leader && this.#heldUntilMs === 0) {
       return standing.notLeader;
     }
-    if (payloadBytes > maxEntryBytes) {
-      return new RaftError({
-        code: "DT_RAFT_ENTRY_TOO_LARGE",
-        payloadBytes,
-        maxPayloadBytes: maxEntryBytes,
-      });
+    // An entry that a member cannot receive would block all later entries on their way to it.
+    const maxPayloadBytes =
+      payloadBytes > SMALL_PAYLOAD_BYTES
+        ? Math.min(
+            maxEntryBytes,
+            transport.maxPayloadBytes?.(core.configuration.members) ?? Infinity,
+          )
+        : maxEntryBytes;
+    if (payloadBytes > maxPayloadBytes) {
+      return new RaftError({ code: "DT_RAFT_ENTRY_TOO_LARGE", payloadBytes, maxPayloadBytes });
     }
     if (pending >= maxPendingProposals || pendingBytes + payloadBytes > maxPendingBytes) {
       return new RaftError({ code: "DT_RAFT_PROPOSALS_FULL", pending, pendingBytes });

@@ -39,5 +39,7 @@ export interface RaftTransport {
   setLevel?(groupId: number, level: number): void;
   /** The highest level that a node knows, member or not; null when it cannot be asked. Never rejects. */
   levelOf?(member: Member): Promise<number | null>;
+  /** The largest payload of an entry that all these members can receive, as far as their limits are known. Default: any. */
+  maxPayloadBytes?(members: readonly Member[]): number;
   unregister(groupId: number): void;
 }

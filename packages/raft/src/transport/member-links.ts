@@ -36,6 +36,8 @@ export interface MemberLink {
   readonly sinceMs: number;
   /** What the node announced in its newest handshake: bits of `Feature`. */
   features: number;
+  /** The largest frame that the node receives; Infinity before the first connection. */
+  maxFrameBytes: number;
   /** The highest level that it announced there. */
   level: number;
   /** Of no group: it called, and is answered. */
@@ -292,10 +294,20 @@ export class MemberLinks {
     const client = connect();
     const urgent = connect();
     const sinceMs = performance.now();
-    const link: MemberLink = { member, client, urgent, sinceMs, features: 0, level: 0, isGuest };
+    const link: MemberLink = {
+      member,
+      client,
+      urgent,
+      sinceMs,
+      features: 0,
+      level: 0,
+      maxFrameBytes: Infinity,
+      isGuest,
+    };
     /** Whichever of both connects first: what goes there has to be as the node reads it. */
     const meet = (connection: Connection): void => {
       link.features = featuresOf(connection.peer.capabilities);
+      link.maxFrameBytes = connection.peer.limits.maxFrameBytes;
       link.level = levelOf(connection.peer.capabilities);
       this.#hearRefusals(peer, connection);
     };

@@ -31,6 +31,7 @@ import { decodeMessageBody, encodeMessageBody, encodeWithTail } from "./message-
 import { incarnationOf } from "./message-tail.ts";
 import { Feature } from "./peer-features.ts";
 import { decodeLeaderHint } from "./status-codec.ts";
+import { FRAME_OVERHEAD_BYTES } from "./server-check.ts";
 
 const FETCH_TIMEOUT_MS = 10_000;
 
@@ -183,6 +184,14 @@ export class RpcTransport implements RaftTransport {
       this.counters.dropped++;
     }
     return isSent;
+  }
+
+  maxPayloadBytes(members: readonly Member[]): number {
+    let frameBytes = Infinity;
+    for (const { nodeId } of members) {
+      frameBytes = Math.min(frameBytes, this.#links.to(nodeId)?.maxFrameBytes ?? Infinity);
+    }
+    return frameBytes - FRAME_OVERHEAD_BYTES;
   }
 
   sendBeat(to: NodeId, beat: Beat): void {

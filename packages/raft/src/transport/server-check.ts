@@ -4,7 +4,7 @@ import type { ResolvedGroupOptions } from "../node/group-options.ts";
 
 const MAX_GROUP_ID = 0xffff_ffff;
 /** Headers of a frame and of the message in it, a session's prefix and a snapshot's members, with room to spare. */
-const FRAME_OVERHEAD_BYTES = 4096;
+export const FRAME_OVERHEAD_BYTES = 4096;
 
 /** Throws DT_RAFT_OPTIONS with what is wrong with the limits of a host's snapshots. */
 export function checkSnapshotLimits(limits: {
