@@ -1,4 +1,5 @@
 import { verifyLogs } from "@dt/raft-log-file";
+import { KV_GROUP_ID } from "@dt/server";
 
 export interface LogComparison {
   /** Entries that are equal, byte for byte, in all copies. */
@@ -10,8 +11,8 @@ export interface LogComparison {
 }
 
 /**
- * Compares the logs of stopped nodes. Up to `committedIndex` they have to be equal; behind it, entries of different
- * leaders may stand that nobody was promised.
+ * Compares the logs of stopped nodes. Committed entries must be equal, and the copies of the config group must reach
+ * `committedIndex`. Uncommitted entries of different leaders may differ.
  */
 export async function compareLogs(
   dataDirectories: readonly string[],
@@ -34,7 +35,7 @@ export async function compareLogs(
     }
     if (difference !== null && (difference.kind === "content" || difference.isCommitted)) {
       problems.push(`group ${groupId}: different ${difference.kind} at index ${difference.index}`);
-    } else if (equalTo < committedIndex) {
+    } else if (groupId === KV_GROUP_ID && equalTo < committedIndex) {
       problems.push(`group ${groupId}: equal to ${equalTo}, committed to ${committedIndex}`);
     }
   }

@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import type { KvClient } from "@dt/kv";
-import { prepareCluster } from "@dt/server";
+import { KvClient } from "@dt/kv";
+import { GroupDirectory, prepareCluster } from "@dt/server";
 import type { Cluster, ClusterNode } from "@dt/server";
-import { pause, runClosedLoop } from "./closed-loop.ts";
+import { type Operation, pause, runClosedLoop } from "./closed-loop.ts";
 import { describeEnvironment } from "./environment.ts";
 import { KvLoad } from "./kv-load.ts";
 import { KvTarget } from "./kv-target.ts";
@@ -20,6 +20,8 @@ export interface UpgradeOptions {
   readonly inFlight: number;
   readonly valueSize: number;
   readonly keys: number;
+  /** Groups that share the keys and the writes in flight, the config group included. Default 1. */
+  readonly groups?: number;
   /** The `dt.mjs` of the build that the cluster begins with. */
   readonly from: string;
   readonly onProgress: (line: string) => void;
@@ -68,7 +70,7 @@ export async function runUpgrade(options: UpgradeOptions): Promise<UpgradeResult
 }
 
 async function upgrade(cluster: Cluster, options: UpgradeOptions): Promise<UpgradeResult> {
-  const { nodes, inFlight, valueSize, keys, from, onProgress } = options;
+  const { nodes, inFlight, valueSize, keys, groups = 1, from, onProgress } = options;
   const { endpoints } = cluster;
   const after = fileURLToPath(new URL("main.js", import.meta.resolve("@dt/server")));
   const target = await KvTarget.open({ nodes, endpoints, directory: "", nodeFlags: [] });
@@ -83,10 +85,15 @@ async function upgrade(cluster: Cluster, options: UpgradeOptions): Promise<Upgra
     }
   };
   try {
-    const ledger = new WriteLedger(keys);
-    const load = new KvLoad(target.kv, keys, inFlight, valueSize, ledger);
-    const result = await runClosedLoop(load.operation("put"), {
-      inFlight,
+    const slots = Math.ceil(inFlight / groups);
+    const loads = (await treesOf(target, cluster, groups)).map((tree) => {
+      const ledger = new WriteLedger(Math.max(slots, Math.ceil(keys / groups)));
+      return { ledger, load: new KvLoad(tree, ledger.keyCount, slots, valueSize, ledger) };
+    });
+    const puts = loads.map(({ load }) => load.operation("put"));
+    const put: Operation = (slot) => (puts[slot % groups] as Operation)(Math.floor(slot / groups));
+    const result = await runClosedLoop(put, {
+      inFlight: slots * groups,
       warmUpMs: WARM_UP_MS,
       measureMs: 0,
       onError: (error) => void problems.push(String(error)),
@@ -103,7 +110,9 @@ async function upgrade(cluster: Cluster, options: UpgradeOptions): Promise<Upgra
       },
     });
     await untilAllKnow(target.kv);
-    problems.push(...(await load.verify(ledger)));
+    for (const { load, ledger } of loads) {
+      problems.push(...(await load.verify(ledger)));
+    }
     const committedIndex = await target.settle(SETTLE_MS);
     await cluster.close();
     const logs = await compareLogs(
@@ -114,7 +123,7 @@ async function upgrade(cluster: Cluster, options: UpgradeOptions): Promise<Upgra
     const { opsPerSec, errors, p50Us, p99Us, p999Us, maxUs, longestGapMs } = result;
     const report = {
       workload: "kv put while nodes are upgraded",
-      config: { nodes, inFlight, valueSize, keys },
+      config: { nodes, groups, inFlight, valueSize, keys },
       opsPerSec,
       p50Us,
       p99Us,
@@ -124,7 +133,7 @@ async function upgrade(cluster: Cluster, options: UpgradeOptions): Promise<Upgra
       environment: describeEnvironment("fsync"),
       extra: {
         longestGapMs,
-        acknowledgedWrites: ledger.acknowledgedCount,
+        acknowledgedWrites: loads.reduce((sum, { ledger }) => sum + ledger.acknowledgedCount, 0),
         equalLogEntries: logs.equalEntries,
       },
     };
@@ -132,6 +141,23 @@ async function upgrade(cluster: Cluster, options: UpgradeOptions): Promise<Upgra
   } finally {
     await target.close();
   }
+}
+
+/** The tree of the config group, and those of new groups on all nodes. */
+async function treesOf(target: KvTarget, cluster: Cluster, count: number): Promise<KvClient[]> {
+  if (count === 1) {
+    return [target.kv];
+  }
+  const members = cluster.nodes.map(({ nodeId }) => nodeId);
+  const directory = new GroupDirectory(target.raft, { timeoutMs: SETTLE_MS });
+  const added = await directory.addAll(
+    Array.from({ length: count - 1 }, () => ({ kind: "tree", members })),
+  );
+  const trees = added.map(
+    ({ groupId }) => new KvClient(target.raft, { groupId, timeoutMs: SETTLE_MS }),
+  );
+  await Promise.all(trees.map(untilAllKnow));
+  return [target.kv, ...trees];
 }
 
 function useBuild({ configFile }: ClusterNode, main: string): void {

@@ -16,6 +16,7 @@ interface UpgradeFlags {
   readonly from: string;
   readonly nodes: number;
   readonly keys: number;
+  readonly groups: number;
   readonly inFlight: number;
   readonly valueSize: number;
   readonly dir: string;
@@ -28,6 +29,7 @@ export function upgradeCommand(): Command {
     .requiredOption("--from <commit>", "the commit that it begins with; it is built first")
     .option("--nodes <n>", "server processes", positive, 3)
     .option("--keys <n>", "different keys", positive, 20_000)
+    .option("--groups <n>", "groups that share the load; bdf1e77 has only one", positive, 1)
     .option("--in-flight <n>", "writes under way", positive, 200)
     .option("--value-size <bytes>", "bytes of a value", valueBytes, 256)
     .option("--dir <path>", "where to keep the data; on a real disk", defaultDirectory())

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 
-export const RELEASED = "bdf1e771c005fae493a6bb5283f2080bf2688c55";
+export const RELEASES: readonly string[] = ["bdf1e77", "a21dfb20"];
 
 const runFile = promisify(execFile);
 const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));

@@ -1,29 +1,169 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { type ChildProcess, fork } from "node:child_process";
+import { once } from "node:events";
+import { copyFileSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { RaftClient } from "@dt/raft";
+import { freePorts } from "@dt/raft/testing";
+import { afterAll, expect, onTestFinished, test, type TestContext } from "vitest";
 import { runUpgrade } from "../src/upgrade-bench.ts";
-import { buildReleased, RELEASED } from "./released-build.kit.ts";
+import type { CountersOptions } from "./counters-server.kit.ts";
+import { buildReleased, RELEASES } from "./released-build.kit.ts";
 
-test("a cluster of the released version is upgraded node by node: no call of either version fails, and nothing acknowledged is lost", async ({
-  skip,
-}) => {
-  const directory = mkdtempSync(join(tmpdir(), "dt-released-"));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
-  const from = await buildReleased(RELEASED, join(directory, "build"));
-  if (from === null) {
-    skip(`the history of the repository, with commit ${RELEASED.slice(0, 7)}, is not here`);
-    return;
+/** Enough for a21dfb20 to store its entries in bundles. */
+const GROUPS = 100;
+const ADD = 256;
+const PATIENCE_MS = 60_000;
+const PROGRAM = fileURLToPath(new URL("counters-server.kit.js", import.meta.url));
+
+const scratch = mkdtempSync(join(tmpdir(), "dt-released-"));
+afterAll(() => rmSync(scratch, { recursive: true, force: true }));
+const builds = new Map<string, Promise<string | null>>();
+
+/** The `dt.mjs` of a release, which is built once. */
+async function programOf(release: string, { skip }: TestContext): Promise<string> {
+  const build = builds.get(release) ?? buildReleased(release, join(scratch, release));
+  builds.set(release, build);
+  return (
+    (await build) ?? skip(`the history of the repository, with commit ${release}, is not here`)
+  );
+}
+
+async function start(program: string, options: CountersOptions): Promise<ChildProcess> {
+  const server = fork(program, [JSON.stringify(options)], { execArgv: [] });
+  onTestFinished(() => kill(server));
+  await once(server, "message");
+  return server;
+}
+
+async function kill(server: ChildProcess): Promise<void> {
+  if (server.kill("SIGKILL")) {
+    await once(server, "exit");
   }
-  const { report, problems } = await runUpgrade({
-    nodes: 3,
-    directory,
-    inFlight: 20,
-    valueSize: 256,
-    keys: 1000,
-    from,
-    onProgress: () => {},
-  });
-  expect(problems).toEqual([]);
-  expect(report.extra["acknowledgedWrites"]).toBeGreaterThan(100);
-});
+}
+
+async function ask(server: ChildProcess, question: "counts" | "cruising"): Promise<unknown> {
+  server.send(question);
+  const [answer] = (await once(server, "message")) as [unknown];
+  return answer;
+}
+
+/** Keeps one call under way in each group until `stop`. Each answer has to be the count before it plus one. */
+function countUp(client: RaftClient): { counts: number[]; stop(): Promise<unknown> } {
+  const counts = Array.from({ length: GROUPS }, () => 0);
+  let isOver = false;
+  const done = Promise.all(
+    counts.map(async (_, i) => {
+      for (let next = 1; !isOver; next++) {
+        const count = await client.call(
+          ADD,
+          i + 1,
+          (writer, value: number) => writer.u32(value),
+          next,
+          (body, at) => body.readUInt32BE(at),
+          { session: true },
+        );
+        expect(count).toBe(next);
+        counts[i] = count;
+      }
+    }),
+  );
+  done.catch(() => {}); // Whoever stops it hears.
+  return {
+    counts,
+    stop: () => {
+      isOver = true;
+      return done;
+    },
+  };
+}
+
+const UPGRADES = [
+  ["bdf1e77", "one node"],
+  ["a21dfb20", "one node"],
+  ["a21dfb20", "all nodes"],
+] as const;
+
+test.for(RELEASES)(
+  "a cluster of %s is upgraded node by node: no call of either version fails, and nothing acknowledged is lost",
+  { timeout: 300_000 },
+  async (release, context) => {
+    const { report, problems } = await runUpgrade({
+      nodes: 3,
+      directory: scratch,
+      inFlight: 20,
+      valueSize: 256,
+      keys: 1000,
+      groups: release === "bdf1e77" ? 1 : 10,
+      from: await programOf(release, context),
+      onProgress: () => {},
+    });
+    expect(problems).toEqual([]);
+    expect(report.extra["acknowledgedWrites"]).toBeGreaterThan(100);
+  },
+);
+
+test.for(UPGRADES)(
+  "many busy groups of %s are upgraded after a crash of %s: each write counts once, on every node",
+  { timeout: 300_000 },
+  async ([release, crashed], context) => {
+    const dt = await programOf(release, context);
+    const directory = mkdtempSync(join(scratch, "data-"));
+    // There it finds the packages of that version.
+    const released = join(dirname(dt), "..", "..", "bench", "counters-server.mjs");
+    copyFileSync(PROGRAM, released);
+    const ports = await freePorts(3);
+    const members = ports.map((port, i) => ({ nodeId: i + 1, host: "127.0.0.1", port }));
+    const optionsOf = (nodeId: number): CountersOptions => {
+      return {
+        nodeId,
+        members,
+        path: join(directory, String(nodeId)),
+        groups: GROUPS,
+        command: ADD,
+      };
+    };
+    const servers = await Promise.all(
+      members.map(({ nodeId }) => start(released, optionsOf(nodeId))),
+    );
+    const client = new RaftClient({ endpoints: members, timeoutMs: PATIENCE_MS });
+    onTestFinished(() => client.close());
+
+    const load = countUp(client);
+    const allWrite = async (): Promise<void> => {
+      const wanted = load.counts.map((count) => count + 50);
+      const late = (): number => load.counts.filter((count, i) => count < (wanted[i] ?? 0)).length;
+      await expect.poll(late, { timeout: PATIENCE_MS }).toBe(0);
+    };
+    const untilBundling = async (): Promise<void> => {
+      if (release === "a21dfb20") {
+        const cruising = (): Promise<unknown> => ask(servers[0] as ChildProcess, "cruising");
+        await expect.poll(cruising, { timeout: PATIENCE_MS }).toBeGreaterThan(GROUPS / 2);
+      }
+    };
+    const upgrade = async (i: number): Promise<void> => {
+      await kill(servers[i] as ChildProcess);
+      servers[i] = await start(PROGRAM, optionsOf(i + 1));
+    };
+    try {
+      await allWrite();
+      await untilBundling();
+      if (crashed === "all nodes") {
+        await Promise.all(servers.map(kill));
+        await Promise.all(servers.map((_, i) => upgrade(i)));
+        await allWrite();
+      } else {
+        for (const i of servers.keys()) {
+          await upgrade(i);
+          await allWrite();
+        }
+      }
+    } finally {
+      await load.stop();
+    }
+    for (const server of servers) {
+      await expect.poll(() => ask(server, "counts"), { timeout: PATIENCE_MS }).toEqual(load.counts);
+    }
+  },
+);
