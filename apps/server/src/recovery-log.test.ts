@@ -1,6 +1,6 @@
 import { pino } from "pino";
 import { expect, it } from "vitest";
-import { logRecovery } from "./recovery-log.ts";
+import { logRecoveredDamage, logRecovery } from "./recovery-log.ts";
 
 it("says how far a long recovery is, every two seconds, and nothing of a short one", () => {
   const lines: string[] = [];
@@ -21,4 +21,14 @@ it("says how far a long recovery is, every two seconds, and nothing of a short o
     [9, 6300],
   ]);
   expect(said[0]).toMatchObject({ groupId: 7, segments: 10, msg: "recovering the log" });
+});
+
+it("warns of damaged groups and unreadable files, and is silent after a clean recovery", () => {
+  const lines: unknown[] = [];
+  const logger = pino({}, { write: (line: string) => void lines.push(JSON.parse(line)) });
+  const damage = { damagedGroups: [4], brokenFiles: ["/data/journal-0.1.broken"] };
+  logRecoveredDamage(logger, null);
+  logRecoveredDamage(logger, { copied: 9, damagedGroups: [], brokenFiles: [] });
+  logRecoveredDamage(logger, { copied: 9, ...damage });
+  expect(lines).toMatchObject([{ level: 40, ...damage }]);
 });

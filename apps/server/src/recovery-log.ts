@@ -1,8 +1,16 @@
-import type { RecoveryProgress } from "@dt/raft-log-file";
+import type { DataDirectory, RecoveryProgress } from "@dt/raft-log-file";
 import type { Logger } from "pino";
 
 /** A recovery that takes longer than this says how far it is, and again each time as much has passed. */
 const PAUSE_MS = 2000;
+
+/** Logs the groups that lack entries after a crash, and the copies of files that recovery could not read. */
+export function logRecoveredDamage(logger: Logger, recovered: DataDirectory["recovered"]): void {
+  const { damagedGroups = [], brokenFiles = [] } = recovered ?? {};
+  if (damagedGroups.length > 0 || brokenFiles.length > 0) {
+    logger.warn({ damagedGroups, brokenFiles }, "recovery could not read all data");
+  }
+}
 
 /** Logs a long recovery; a short one says nothing. */
 export function logRecovery(

@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import type { Done, FileSystem, StoredFile } from "./file-system.ts";
-import { errorNumber } from "./log-error.ts";
+import type { Done, FileSystem, OpenMode, StoredFile } from "./file-system.ts";
+import { errorNumber, LogError } from "./log-error.ts";
 
 /** Writes `[start, end)` of `from`, going on after a short write until everything is taken. */
 export function writeAll(
@@ -140,7 +140,9 @@ export async function readSmallFile(fileSystem: FileSystem, path: string): Promi
     const file = await fileSystem.open(path, "read");
     try {
       const content = Buffer.alloc(await file.size());
-      await readInto(file, content, 0, content.length, 0);
+      await readInto(file, content, 0, content.length, 0).catch((cause: unknown) => {
+        throw new LogError({ code: "DT_LOG_IO", file: path, operation: "read" }, { cause });
+      });
       return content;
     } finally {
       await file.close();
@@ -150,6 +152,21 @@ export async function readSmallFile(fileSystem: FileSystem, path: string): Promi
       return null;
     }
     throw error;
+  }
+}
+
+/** Opens a file for the duration of `use`. */
+export async function withFile<T>(
+  fileSystem: FileSystem,
+  path: string,
+  use: (file: StoredFile) => Promise<T>,
+  mode: OpenMode = "read",
+): Promise<T> {
+  const file = await fileSystem.open(path, mode);
+  try {
+    return await use(file);
+  } finally {
+    await file.close();
   }
 }
 

@@ -1,7 +1,6 @@
 import type { DamagedRange, EntryBatch, LogState, RaftLog, Write } from "@dt/raft";
 import type { LogCounters } from "./append/log-counters.ts";
-import { appendBundled } from "./bundles/append-bundled.ts";
-import { readBundled, removeBundled } from "./bundles/bundled-file.ts";
+import { importBundledFile, readBundled, removeBundled } from "./bundles/bundled-file.ts";
 import type { StatusFile } from "./directory/status-file.ts";
 import { closeAll } from "./file-io.ts";
 import type { FileSystem } from "./file-system.ts";
@@ -132,7 +131,11 @@ export class FileLog implements RaftLog {
 
   /** The log has everything again, or what it lacks is given up: from now on `lostEnd` is null, durably. */
   async confirmEnd(): Promise<void> {
-    await removeMark(this.#fileSystem, this.#location.directory);
+    const { status } = this.#parts ?? this.#damaged ?? {};
+    if (status === undefined) {
+      throw this.#closed();
+    }
+    await removeMark(this.#fileSystem, this.#location.directory, status);
     this.#lostEnd = null;
   }
 
@@ -229,13 +232,10 @@ export class FileLog implements RaftLog {
     const identity: LogIdentity = { groupId, storeId };
     const fileSystem = this.#fileSystem;
     const use = { journalLife: this.#journal?.life ?? 0, incarnation: this.#incarnation };
+    await importBundledFile(fileSystem, directory, identity);
     const opened = await openLog(fileSystem, directory, identity, this.#options, use);
     const mark = await readMark(fileSystem, directory);
-    const bundled = await readBundled(fileSystem, directory);
-    // Until it is repaired, a damaged log cannot tell what it has behind its end.
-    const isEndOpen = bundled !== null && (opened.damaged.length > 0 || bundled.batches === null);
-    const lost = mark ?? (isEndOpen ? { file: bundled.file, offset: 0 } : null);
-    this.#lostEnd = lost === null ? null : { file: lost.file, offset: lost.offset };
+    this.#lostEnd = mark === null ? null : { file: mark.file, offset: mark.offset };
     this.#recovery = opened.report;
     if (opened.damaged.length > 0) {
       this.#damaged = new DamagedLog(fileSystem, opened, this.#options.readerFiles);
@@ -255,9 +255,6 @@ export class FileLog implements RaftLog {
       if (segment !== segments.last && !segment.isHinted) {
         this.#parts.hints.write(segment);
       }
-    }
-    if (bundled !== null) {
-      await appendBundled(fileSystem, directory, bundled, this.#parts);
     }
     return this.#stateOf(status, segments);
   }

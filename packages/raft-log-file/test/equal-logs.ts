@@ -1,7 +1,10 @@
+import { type LogState, scanRecords } from "@dt/raft";
 import { expect } from "vitest";
+import type { FileLog } from "../src/file-log.ts";
 import { verifyLogs } from "../src/inspect/verify-logs.ts";
 import { FaultyDisk } from "../src/testing/index.ts";
 import { type Member, pathOf } from "./cluster-member.ts";
+import { type EntryMaker, readRecords } from "./entry-maker.ts";
 
 /** Stops the members and compares their logs of these groups, byte by byte; each has more than 80 entries. */
 export async function expectEqual(
@@ -30,4 +33,31 @@ export async function expectEqual(
     expect(each.copies.map((copy) => copy.damage)).toEqual([null, null, null]);
     expect(each.equalTo).toBeGreaterThan(80);
   }
+}
+
+/** Fills the gaps of an opened log with the entries that `maker` made, as a peer would. */
+export async function fillGaps(
+  log: FileLog,
+  opened: LogState,
+  maker: EntryMaker,
+): Promise<LogState> {
+  let state = opened;
+  for (const { firstIndex, lastIndex, prevChain } of opened.damaged ?? []) {
+    const bytes = Buffer.concat(maker.records.slice(firstIndex - 1, lastIndex));
+    state = await log.repair(
+      scanRecords(bytes, 0, bytes.length, firstIndex - 1, 0, prevChain).batches,
+    );
+  }
+  return state;
+}
+
+/** Expects that a log holds exactly the entries that `maker` made. */
+export async function expectEntries(
+  log: FileLog,
+  state: LogState,
+  maker: EntryMaker,
+): Promise<void> {
+  expect([state.lastIndex, state.damaged, log.lostEnd]).toEqual([maker.lastIndex, undefined, null]);
+  const records = await readRecords(log, state.lastIndex);
+  expect(Buffer.concat(records).equals(Buffer.concat(maker.records))).toBe(true);
 }

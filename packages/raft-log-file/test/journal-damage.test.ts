@@ -89,16 +89,46 @@ describe("G4 damage to the journal", () => {
     await data.close();
   });
 
-  test("to all of the header refuses the directory and changes nothing", async () => {
+  test.each([
+    ["all of the header", 0, 4096],
+    ["salt and checksum of the header", 44, 64],
+  ])("to %s loses nothing", async (_where, start, end) => {
+    const { disk, models } = await crashed();
+    disk.damage("/data/journal-0", (content) => content.fill(0, start, end));
+    const { data } = await reopened(disk, models);
+    expect(data.recovered?.damagedGroups).toEqual([]);
+    await data.close();
+  });
+
+  test.each<[string, (content: Buffer) => Buffer]>([
+    ["everything after the store id", (content) => content.fill(1, 28, 8192)],
+    ["the file's length", (content) => content.subarray(0, 10_000)],
+  ])("to %s marks every log and keeps the file", async (_where, damage) => {
+    const { disk, models } = await crashed();
+    disk.damage("/data/journal-0", damage);
+    const content = disk.contentOf("/data/journal-0");
+    await using data = await openOn(disk, ROOMY);
+    expect(data.recovered?.damagedGroups).toEqual(models.map((_, i) => i + 1));
+    expect(data.recovered?.brokenFiles).toEqual(["/data/journal-0.1.broken"]);
+    expect(disk.contentOf("/data/journal-0.1.broken").equals(content)).toBe(true);
+  });
+
+  test("to one entry keeps a copy of the frames, and at most four such copies", async () => {
     const { disk } = await crashed();
-    disk.damage("/data/journal-0", (content) => content.fill(0, 0, 512));
-    const before = disk.paths();
-    await expect(openOn(disk, ROOMY)).rejects.toMatchObject({
-      code: "DT_LOG_CORRUPT",
-      fault: { file: "/data/journal-0", offset: 0 },
-    });
-    expect(disk.paths()).toEqual(before);
-    expect(disk.openFiles).toBe(0);
+    disk.damage("/data/journal-0", damageGroup4);
+    const content = disk.contentOf("/data/journal-0");
+    for (const number of [8, 9, 10, 11]) {
+      disk.plant(`/data/journal-0.${number}.broken`, Buffer.alloc(1));
+    }
+    await using data = await openOn(disk, ROOMY);
+    expect(data.recovered?.brokenFiles).toEqual(["/data/journal-0.12.broken"]);
+    const copy = disk.contentOf("/data/journal-0.12.broken");
+    expect(copy.length).toBeLessThan(content.length);
+    expect(Buffer.concat([copy], content.length).equals(content)).toBe(true);
+    const numbers = disk
+      .paths()
+      .flatMap((path) => /^\/data\/journal-0\.(\d+)/.exec(path)?.[1] ?? []);
+    expect(numbers).toEqual(["10", "11", "12", "9"]);
   });
 
   test.each([

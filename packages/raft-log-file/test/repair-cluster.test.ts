@@ -1,6 +1,13 @@
 import type { RaftError, RaftGroup } from "@dt/raft";
 import { describe, expect, test } from "vitest";
-import { type Member, statusOf, stoppedCluster, until, write } from "./cluster-member.ts";
+import {
+  type Member,
+  startedCluster,
+  statusOf,
+  stoppedCluster,
+  until,
+  write,
+} from "./cluster-member.ts";
 import { expectEqual } from "./equal-logs.ts";
 
 describe("a member with damaged entries", () => {
@@ -17,6 +24,21 @@ describe("a member with damaged entries", () => {
     const index = await write(members, 1, 1);
     await until(() => members.every((each) => statusOf(each, 1).appliedIndex >= index));
     await expectEqual(members, [1]);
+  });
+
+  test("fetches the entries of a last segment that was deleted after a power cut", async () => {
+    const members = await startedCluster([1]);
+    const [a, b, c] = members as [Member, Member, Member];
+    const { lastIndex } = statusOf(b, 1);
+    await b.losePower();
+    await Promise.all([a.stop(), c.stop()]);
+    b.disk.lose(b.disk.paths().findLast((path) => path.endsWith(".log")) as string);
+    const starting = b.start(members, [1]);
+    await until(() => b.groups.size > 0 || b.server?.rpc.groups.exists(1) === true);
+    expect(b.groups.size).toBe(0);
+    await Promise.all([a.start(members, [1]), c.start(members, [1])]);
+    expect(await starting).toEqual([]);
+    expect(statusOf(b, 1).lastIndex).toBeGreaterThanOrEqual(lastIndex);
   });
 
   test("D7 repairs from the one that has them, and members repair each other", async () => {

@@ -233,6 +233,20 @@ describe("entries that were damaged", () => {
     }
   });
 
+  test("dropped entries stay in .broken files", async () => {
+    const { disk, maker } = await someLog();
+    const file = damageEntry(disk, maker, 7);
+    disk.lose(file.replace(/log$/, "idx"));
+    const damaged = Buffer.from(maker.records[6] as Buffer);
+    damaged.writeUInt8(damaged.readUInt8(60) ^ 1, 60);
+    const { log } = await openOn(disk);
+    expect((await log.cutDamage()).lastIndex).toBe(6);
+    const copies = disk.paths().filter((path) => path.endsWith(".broken"));
+    const kept = Buffer.concat(copies.map((path) => disk.contentOf(path)));
+    const dropped = [damaged, ...maker.records.slice(7)];
+    expect(dropped.filter((record) => !kept.includes(record))).toEqual([]);
+  });
+
   test.each([4, 9, 19])(
     "D9 what came for entry 2 stays when entry %i and all behind it are dropped",
     async (dropped) => {

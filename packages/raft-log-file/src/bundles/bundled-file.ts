@@ -1,56 +1,54 @@
 import { join } from "node:path";
 import { crc32 } from "@dt/codec";
-import { type EntryBatch, ItemCursor } from "@dt/raft";
-import { readSmallFile, removeIfThere, writeSmallFile } from "../file-io.ts";
+import { readSmallFile, removeIfThere } from "../file-io.ts";
 import type { FileSystem } from "../file-system.ts";
+import type { LogIdentity } from "../format/log-identity.ts";
+import { keepBrokenFile } from "../recover/broken-file.ts";
+import { markDamage } from "../sync/damage-mark.ts";
+import { BundledEntries } from "./bundled-entries.ts";
+import { importEntries } from "./import-entries.ts";
 
-/** In a group's directory: its items of the bundles that a crash has left, oldest first, and the crc-32 of them all. */
+/** Release a21dfb20 moved a group's bundle items to this file after a crash, until it opened the group's log. */
 const NAME = "bundled";
 const CRC_BYTES = 4;
 
-export interface Bundled {
-  readonly file: string;
-  /** Null when the file is damaged. */
-  readonly batches: readonly EntryBatch[] | null;
-}
-
-/** Durably. */
-export async function writeBundled(
+/** Returns the content of the group's `bundled` file, or null if it has none. */
+export function readBundled(
   fileSystem: FileSystem,
   groupDirectory: string,
-  items: readonly Buffer[],
-): Promise<void> {
-  const content = Buffer.concat([...items, Buffer.alloc(CRC_BYTES)]);
-  const end = content.length - CRC_BYTES;
-  content.writeUInt32BE(crc32(content, 0, end), end);
-  await writeSmallFile(fileSystem, groupDirectory, NAME, content);
+): Promise<Buffer | null> {
+  return readSmallFile(fileSystem, join(groupDirectory, NAME));
 }
 
-/** Null for a group without the file. */
-export async function readBundled(
-  fileSystem: FileSystem,
-  groupDirectory: string,
-): Promise<Bundled | null> {
-  const path = join(groupDirectory, NAME);
-  const content = await readSmallFile(fileSystem, path);
-  return content === null ? null : { file: path, batches: batchesOf(content) };
-}
-
-/** Durably. */
+/** The removal is durable. */
 export async function removeBundled(fileSystem: FileSystem, groupDirectory: string): Promise<void> {
   await removeIfThere(fileSystem, join(groupDirectory, NAME));
   await fileSystem.syncDirectory(groupDirectory);
 }
 
-function batchesOf(content: Buffer): EntryBatch[] | null {
-  const end = content.length - CRC_BYTES;
-  if (end < 0 || crc32(content, 0, end) !== content.readUInt32BE(end)) {
-    return null;
+/** Moves the entries of a `bundled` file, if there is one, into the group's closed log. Rejects as `FileLog.open` does. */
+export async function importBundledFile(
+  fileSystem: FileSystem,
+  groupDirectory: string,
+  identity: LogIdentity,
+): Promise<void> {
+  const content = await readBundled(fileSystem, groupDirectory);
+  if (content === null) {
+    return;
   }
-  const batches: EntryBatch[] = [];
-  const items = new ItemCursor(content, 0, end);
-  while (items.next()) {
-    batches.push(items.batch());
+  const { groupId } = identity;
+  const entries = new BundledEntries(new Set([groupId]));
+  const end = Math.max(0, content.length - CRC_BYTES);
+  const isIntact = end > 0 && crc32(content, 0, end) === content.readUInt32BE(end);
+  entries.addBundle(join(groupDirectory, NAME), content, 0, end, isIntact);
+  await importEntries(fileSystem, groupDirectory, identity, entries.runs.get(groupId) ?? []);
+  const lost = entries.lostEndOf(groupId);
+  if (lost !== null) {
+    await markDamage(fileSystem, groupDirectory, { ...lost, index: 0, isEndLost: true });
   }
-  return items.isAtEnd ? batches : null;
+  if (entries.hasUnreadable) {
+    await keepBrokenFile(fileSystem, groupDirectory, NAME);
+  } else {
+    await removeBundled(fileSystem, groupDirectory);
+  }
 }

@@ -3,7 +3,7 @@ import { join } from "node:path";
 
 /** What a node makes in its data directory, and what systems put there. */
 const OWN_NAME =
-  /^(identity|peers|LOCK|journal-(0|1|life)|bundles(-life)?|[1-9]\d*|.*\.tmp|lost\+found)$/;
+  /^(identity|peers|LOCK|journal-(0|1|life)|bundles(-life)?|[1-9]\d*|.*\.(tmp|broken)|lost\+found)$/;
 const OTHERS = 0o077;
 
 /**

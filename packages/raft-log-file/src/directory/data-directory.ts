@@ -1,5 +1,5 @@
 import { dirname, join, resolve } from "node:path";
-import { shareOutBundles } from "../bundles/share-out-bundles.ts";
+import { migrateBundles } from "../bundles/migrate-bundles.ts";
 import { DirectoryLock } from "./directory-lock.ts";
 import { DirectoryLog } from "./directory-log.ts";
 import { closeAll } from "../file-io.ts";
@@ -234,12 +234,16 @@ async function recoverShared(
   storeId: Buffer,
 ): Promise<JournalReport | null> {
   const report = await replayJournal(fileSystem, path, storeId);
-  const ended = await shareOutBundles(fileSystem, path, storeId);
-  if (ended === null) {
+  const bundles = await migrateBundles(fileSystem, path, storeId);
+  if (bundles === null) {
     return report;
   }
-  const { copied = 0, damagedGroups = [] } = report ?? {};
-  return { copied, damagedGroups: [...new Set([...damagedGroups, ...ended])] };
+  const { copied = 0, damagedGroups = [], brokenFiles = [] } = report ?? {};
+  return {
+    copied,
+    damagedGroups: [...new Set([...damagedGroups, ...bundles.damagedGroups])],
+    brokenFiles: [...brokenFiles, ...bundles.brokenFiles],
+  };
 }
 
 /**
@@ -265,6 +269,7 @@ async function findOrMake(
   const { clusterId, nodeId, historyId = null } = options;
   const found = await readStoredIdentity(fileSystem, path);
   if (found === null) {
+    await requireNoData(fileSystem, path);
     const made = newIdentity(clusterId, nodeId, historyId);
     await writeIdentity(fileSystem, path, made);
     return made;
@@ -272,6 +277,19 @@ async function findOrMake(
   checkOwner(path, found, clusterId, nodeId, historyId);
   checkOriginal(path, found);
   return found;
+}
+
+/** A new identity would disown the data that is here. Throws DT_LOG_CORRUPT then. */
+async function requireNoData(fileSystem: FileSystem, path: string): Promise<void> {
+  const names = await fileSystem.list(path);
+  const hasData =
+    names.some((name) => /^(peers|journal-(0|1|life)|bundles(-life)?)$/.test(name)) ||
+    (await storedGroups(fileSystem, path)).length > 0;
+  if (hasData) {
+    const reason = "the identity is missing in a directory with data";
+    const file = join(path, "identity");
+    throw new LogError({ code: "DT_LOG_CORRUPT", file, offset: 0, index: 0, reason });
+  }
 }
 
 function checkOptions(options: DataDirectoryOptions): void {

@@ -1,10 +1,10 @@
 import { crc32, readUint64, writeUint64 } from "@dt/codec";
 import type { HeardCommit } from "@dt/raft";
 import { join } from "node:path";
-import { readInto, removeIfThere, writeFrom } from "../file-io.ts";
+import { readInto, readSmallFile, removeIfThere, writeFrom } from "../file-io.ts";
 import type { FileSystem, StoredFile } from "../file-system.ts";
 import type { LogIdentity } from "../format/log-identity.ts";
-import { errorNumber } from "../log-error.ts";
+import { errorNumber, isOutOfSpace } from "../log-error.ts";
 import { FileCache } from "../read/file-cache.ts";
 
 const NAME = "heard-commit";
@@ -56,7 +56,11 @@ export class HeardCommitFile {
     identity: LogIdentity,
   ): Promise<HeardCommitFile> {
     const path = join(groupDirectory, NAME);
-    return new HeardCommitFile(files, path, identity, await read(fileSystem, path, identity));
+    const found = await read(fileSystem, path, identity);
+    if (found === null) {
+      await createEmpty(fileSystem, groupDirectory);
+    }
+    return new HeardCommitFile(files, path, identity, found ?? NOTHING);
   }
 
   get latest(): HeardCommit {
@@ -116,6 +120,26 @@ export function removeHeardCommit(fileSystem: FileSystem, groupDirectory: string
   return removeIfThere(fileSystem, join(groupDirectory, NAME));
 }
 
+/** The file is created after the status, so it shows that the group had one. */
+export async function hasHeardCommit(
+  fileSystem: FileSystem,
+  groupDirectory: string,
+): Promise<boolean> {
+  return (await readSmallFile(fileSystem, join(groupDirectory, NAME))) !== null;
+}
+
+/** See `hasHeardCommit`. A log also opens on a full disk. */
+async function createEmpty(fileSystem: FileSystem, groupDirectory: string): Promise<void> {
+  try {
+    await (await fileSystem.open(join(groupDirectory, NAME), "create")).close();
+    await fileSystem.syncDirectory(groupDirectory);
+  } catch (error) {
+    if (!(error instanceof Error && isOutOfSpace(error))) {
+      throw error;
+    }
+  }
+}
+
 async function openOrCreate(fileSystem: FileSystem, path: string): Promise<StoredFile> {
   try {
     return await fileSystem.open(path, "write");
@@ -127,11 +151,12 @@ async function openOrCreate(fileSystem: FileSystem, path: string): Promise<Store
   }
 }
 
+/** Null if the file is missing. */
 async function read(
   fileSystem: FileSystem,
   path: string,
   identity: LogIdentity,
-): Promise<HeardCommit> {
+): Promise<HeardCommit | null> {
   let file: StoredFile;
   try {
     file = await fileSystem.open(path, "write"); // Unlike one for reading, it does not wait until files are free.
@@ -139,7 +164,7 @@ async function read(
     if (errorNumber(error) !== "ENOENT") {
       throw error;
     }
-    return NOTHING;
+    return null;
   }
   try {
     const bytes = Buffer.alloc(FILE_BYTES);

@@ -10,17 +10,22 @@ const MAX_GROUP_ID = 0xffff_ffff;
 /** Looked at together: a data directory may have many thousands. */
 const WIDTH = 32;
 
+/** The ids of all group directories in a data directory, ascending. */
+export async function groupDirectories(fileSystem: FileSystem, path: string): Promise<number[]> {
+  const ids = (await fileSystem.list(path)).filter((name) => NAME.test(name)).map(Number);
+  return ids.filter((id) => id <= MAX_GROUP_ID).toSorted((a, b) => a - b);
+}
+
 /** The groups of a data directory whose log was made and not removed, ascending. */
 export async function storedGroups(fileSystem: FileSystem, path: string): Promise<number[]> {
-  const names = (await fileSystem.list(path)).filter((name) => NAME.test(name));
-  const ids = names.map(Number).filter((id) => id <= MAX_GROUP_ID);
+  const ids = await groupDirectories(fileSystem, path);
   const found: number[] = [];
   for (let at = 0; at < ids.length; at += WIDTH) {
     const some = ids.slice(at, at + WIDTH);
     const isThere = await Promise.all(some.map((id) => hasLog(fileSystem, join(path, `${id}`))));
     found.push(...some.filter((_, i) => isThere[i]));
   }
-  return found.toSorted((a, b) => a - b);
+  return found;
 }
 
 async function hasLog(fileSystem: FileSystem, directory: string): Promise<boolean> {

@@ -124,6 +124,7 @@ describe("a status slot", () => {
       isRemoved: false,
       removedEnd: { index: 0, term: 0 },
       incarnation: 1,
+      isEndLost: false,
     },
   };
   const SLOT_BODY = bytes(
@@ -183,6 +184,7 @@ describe("a status slot", () => {
     expect(decodeSlot(block.fill(0, 88), 0, "f")?.status).toMatchObject({
       removedEnd: { index: 0, term: 0 },
       incarnation: 1,
+      isEndLost: false,
     });
   });
 

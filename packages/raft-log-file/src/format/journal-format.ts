@@ -63,11 +63,6 @@ export function decodeJournalHeader(
   };
 }
 
-/** Of a header that is damaged: what its frames can be seeded with, unless both it and its crc are. */
-export function journalSeeds(block: Buffer): readonly number[] {
-  return [block.readUInt32BE(HEADER_CRC_AT), crc32(block, 0, HEADER_CRC_AT)];
-}
-
 /** Whether a block begins as every header of a store does. */
 export function startsHeader(block: Buffer, storeId: Buffer): boolean {
   const found = block.subarray(12, 12 + STORE_ID_BYTES);
@@ -96,6 +91,7 @@ const HEAD_BYTES = 24;
 const EXTENT_BYTES = 48;
 const EXTENT_BYTES_V1 = 40;
 const TRAILER_BYTES = 16;
+const CRC_POLYNOMIAL = 0xedb8_8320;
 
 /** Sizes of what tells of an extent, by version, the newest first. */
 export const journalExtentBytes: readonly number[] = [EXTENT_BYTES, EXTENT_BYTES_V1];
@@ -159,9 +155,22 @@ export function sealFrame(
   into.writeUInt32BE(crc32(into, end - TRAILER_BYTES, end - 4, seed), end - 4);
 }
 
-/** Whether a frame begins at `at`, whole or not. */
-export function startsFrame(bytes: Buffer, at: number): boolean {
-  return bytes.readUInt32BE(at) === FRAME_MARKER;
+/** The seed that the trailer of the frame at `at` was written with; null if the frame's length is impossible. */
+export function seedOfFrame(bytes: Buffer, at: number): number | null {
+  const frameBytes = at + HEAD_BYTES <= bytes.length ? bytes.readUInt32BE(at + 20) : 0;
+  const end = at + frameBytes;
+  if (frameBytes < JOURNAL_BLOCK_BYTES || end > bytes.length) {
+    return null;
+  }
+  // Every step of CRC-32 is reversible: this runs it backwards from the stored checksum.
+  let state = ~bytes.readUInt32BE(end - 4);
+  for (let i = end - 5; i >= end - TRAILER_BYTES; i--) {
+    for (let bit = 0; bit < 8; bit++) {
+      state = state < 0 ? ((state ^ CRC_POLYNOMIAL) << 1) | 1 : state << 1;
+    }
+    state ^= bytes.readUInt8(i);
+  }
+  return ~state >>> 0;
 }
 
 export interface JournalFrame {

@@ -16,6 +16,8 @@ const REMOVED_AT = LIFE_AT + LIFE_BYTES;
 const END_AT = REMOVED_AT + 4;
 const INCARNATION_AT = END_AT + 16;
 const LATER_CRC_AT = INCARNATION_AT + 8;
+/** A flag that is encoded like the one at REMOVED_AT. */
+const END_LOST_AT = LATER_CRC_AT + 4;
 
 const FIRST_INCARNATION = 1;
 
@@ -38,6 +40,8 @@ export interface Status {
   readonly removedEnd: RemovedEnd;
   /** Of the group, see `RaftLog.setIncarnation`. */
   readonly incarnation: number;
+  /** Repeats the `damaged` mark, so that the loss of that file does not make the log look complete. */
+  readonly isEndLost: boolean;
 }
 
 export const INITIAL_STATUS: Status = {
@@ -49,6 +53,7 @@ export const INITIAL_STATUS: Status = {
   isRemoved: false,
   removedEnd: { index: 0, term: 0 },
   incarnation: FIRST_INCARNATION,
+  isEndLost: false,
 };
 
 export interface StatusSlot {
@@ -82,6 +87,7 @@ export function encodeSlot(slot: StatusSlot, into: Buffer, at: number): void {
     writeUint64(into, at + INCARNATION_AT, status.incarnation);
     into.writeUInt32BE(crcBefore(into, at, LATER_CRC_AT), at + LATER_CRC_AT);
   }
+  into.writeUInt32BE(status.isEndLost ? crcBefore(into, at, END_LOST_AT) : 0, at + END_LOST_AT);
 }
 
 /** Of a slot up to `offset`; never 0. */
@@ -127,6 +133,7 @@ export function decodeSlot(bytes: Buffer, at: number, file: string): StatusSlot 
         index: readUint64(bytes, at + END_AT + 8),
       },
       incarnation: readUint64(bytes, at + INCARNATION_AT) || FIRST_INCARNATION,
+      isEndLost: bytes.readUInt32BE(at + END_LOST_AT) === crcBefore(bytes, at, END_LOST_AT),
     },
   };
 }

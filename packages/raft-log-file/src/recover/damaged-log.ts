@@ -1,15 +1,18 @@
 import type { DamagedRange, EntryBatch } from "@dt/raft";
-import { dirname } from "node:path";
+import { basename, dirname } from "node:path";
+import { hintPath } from "../directory/log-directory.ts";
 import type { StatusFile } from "../directory/status-file.ts";
+import { removeIfThere, withFile } from "../file-io.ts";
 import type { FileSystem } from "../file-system.ts";
 import type { Status } from "../format/status-slot.ts";
 import { LogError } from "../log-error.ts";
 import { FileCache } from "../read/file-cache.ts";
 import { LogReader } from "../read/log-reader.ts";
 import { SegmentList } from "../segment/segment-list.ts";
+import { keepBrokenFile } from "./broken-file.ts";
 import type { DamageSite, SegmentLimit } from "./damage.ts";
 import type { OpenedLog } from "./open-log.ts";
-import { type FilledGap, rebuildSegment } from "./rebuild-segment.ts";
+import { type FilledGap, keepBroken, rebuildSegment } from "./rebuild-segment.ts";
 
 /**
  * A log with gaps, open for reading what is good and for getting the gaps filled. Nothing on the disk
@@ -68,13 +71,13 @@ export class DamagedLog {
   }
 
   /**
-   * Drops the first gap that is not filled and everything behind it: nobody else ever had it. Gaps before it are
-   * filled. Afterwards the log can be opened. A crash on the way leaves the gap, or a log that ends before it; a
+   * Drops the first gap that is not filled and everything behind it: nobody else ever had it. The dropped bytes stay in
+   * `.broken` files. Gaps before it are filled. Afterwards the log can be opened. A crash on the way leaves the gap, or a log that ends before it; a
    * gap that was filled is filled then, or still there: what follows it proves it.
    */
   async cut(): Promise<void> {
     const at = this.#sites.findIndex((site) => this.#nextIndex(site) <= site.lastIndex);
-    const { segment, firstIndex, prevChain } = this.#sites[at] as DamageSite;
+    const { segment, firstIndex, prevChain, offset } = this.#sites[at] as DamageSite;
     const filled = this.#sites.slice(0, at);
     await this.#files.clear();
     for (const each of new Set(filled.map((site) => site.segment))) {
@@ -82,16 +85,27 @@ export class DamagedLog {
         await this.#rebuild(filled.filter((site) => site.segment === each));
       }
     }
+    const dropped = { file: segment.path, offset, endOffset: segment.endOffset };
+    await withFile(this.#fileSystem, segment.path, (file) =>
+      keepBroken(this.#fileSystem, file, dropped),
+    );
     if (this.status.status.markIndex >= firstIndex) {
       // The mark must not outlive the entries that it vouches for.
       await this.#clearMark();
     }
     const { all } = this.segments;
-    const behind = all.slice(all.indexOf(segment) + 1).reverse();
-    // First what is superseded by those behind it: it would be the log again.
-    for (const path of [...this.#superseded, ...behind.map((each) => each.path)]) {
-      await this.#fileSystem.remove(path);
-      await this.#fileSystem.syncDirectory(dirname(path));
+    const directory = dirname(segment.path);
+    const later = all.slice(all.indexOf(segment) + 1).reverse();
+    // Superseded segments go first, or they would become the log again. A hint would claim that a successor was lost.
+    for (const path of [
+      ...this.#superseded,
+      ...[segment, ...later].map((each) => hintPath(each.path)),
+    ]) {
+      await removeIfThere(this.#fileSystem, path);
+      await this.#fileSystem.syncDirectory(directory);
+    }
+    for (const { path } of later) {
+      await keepBrokenFile(this.#fileSystem, directory, basename(path));
     }
     const limit = { index: firstIndex, chain: prevChain };
     const gaps = filled.filter((site) => site.segment === segment);

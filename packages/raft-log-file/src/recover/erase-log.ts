@@ -30,7 +30,7 @@ export async function eraseLog(
   // Before anything is made: the disk may be full.
   await removeSegments(fileSystem, path);
   await firstSegment(fileSystem, path, identity, options);
-  await removeMark(fileSystem, directory);
+  await removeMark(fileSystem, directory, status);
   await status.change(({ hardState: { term, vote }, removedEnd, incarnation }) => ({
     ...INITIAL_STATUS,
     hardState: { term, vote, commitIndex: 0 },

@@ -1,7 +1,9 @@
 import { dirname } from "node:path";
+import { hasHeardCommit } from "../directory/heard-commit-file.ts";
 import {
   type DirectoryListing,
   ensureDirectory,
+  hintPath,
   listSegments,
   segmentsPath,
   statusPath,
@@ -14,12 +16,12 @@ import { errorNumber, LogError } from "../log-error.ts";
 import type { ResolvedFileLogOptions } from "../options.ts";
 import type { Segment } from "../segment/segment.ts";
 import { hasSnapshots } from "../snapshot/snapshot-directory.ts";
-import { requireUnmarked } from "../sync/damage-mark.ts";
+import { markDamage, requireUnmarked } from "../sync/damage-mark.ts";
 import type { DamageSite } from "./damage.ts";
 import { eraseLog } from "./erase-log.ts";
 import { firstSegment } from "./first-segment.ts";
 import { corrupt, type RecoveredEnd } from "./recover-segment.ts";
-import { type Recovered, recover } from "./recovery.ts";
+import { hadSuccessor, type Recovered, recover } from "./recovery.ts";
 import { repair } from "./repair.ts";
 
 /** What `FileLog.open` found and did, for the log of the program. */
@@ -80,6 +82,13 @@ export async function openLog(
     const recovering = { useHints: true, headIndex, onProgress: options.onRecovery };
     const recovered = await recover(fileSystem, path, listing, identity, recovering);
     const lost = await lostEnd(fileSystem, directory, status?.status ?? null, recovered);
+    const last = recovered.segments.at(-1);
+    if (status !== null && last !== undefined && (await hadSuccessor(fileSystem, last))) {
+      const place = { file: last.path, offset: last.endOffset, index: 0, isEndLost: true };
+      await markDamage(fileSystem, directory, place, status);
+      await fileSystem.remove(hintPath(last.path));
+      await fileSystem.syncDirectory(path);
+    }
     const damaged = [...recovered.damaged, ...(lost === null ? [] : [lost])];
     if (status !== null && damaged.length > 0) {
       const { segments } = recovered;
@@ -129,13 +138,16 @@ async function takeIncarnation(
 }
 
 /**
- * Of a group without entries and status. A log comes before its first snapshot: where there is one, term and vote
- * are lost, and a new log would give the vote again. Throws DT_LOG_CORRUPT then.
+ * For a group without entries and status. The status is created before snapshots and `heard-commit`. If one of those exists, term
+ * and vote are lost, and a new log could vote twice in a term. Throws DT_LOG_CORRUPT then.
  */
 async function requireNoState(fileSystem: FileSystem, directory: string): Promise<void> {
   if (await hasSnapshots(fileSystem, directory)) {
     const reason = "the log is missing beside snapshots of its group";
     throw corrupt(statusPath(directory), 0, 0, reason);
+  }
+  if (await hasHeardCommit(fileSystem, directory)) {
+    throw corrupt(statusPath(directory), 0, 0, "the status of a log that was in use is missing");
   }
 }
 

@@ -80,10 +80,10 @@ function batchesUpTo(batches: readonly EntryBatch[], limit: number): EntryBatch[
 }
 
 /** Keeps what stands in a gap, for whoever wants to know what happened. */
-async function keepBroken(
+export async function keepBroken(
   fileSystem: FileSystem,
   from: StoredFile,
-  { file, offset, endOffset }: DamageSite,
+  { file, offset, endOffset }: Pick<DamageSite, "file" | "offset" | "endOffset">,
 ): Promise<void> {
   const name = `${basename(file)}.${String(offset).padStart(10, "0")}${BROKEN_SUFFIX}`;
   const path = join(dirname(file), name);
@@ -102,7 +102,7 @@ async function keepBroken(
 }
 
 /** Writes flushes one behind the other into a new file. */
-class FlushWriter {
+export class FlushWriter {
   readonly header: Buffer = Buffer.alloc(SEGMENT_HEADER_BYTES);
   readonly #file: StoredFile;
   #segment: Segment | null = null;

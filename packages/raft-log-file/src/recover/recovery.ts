@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { type DirectoryListing, hintPath } from "../directory/log-directory.ts";
-import { readInto } from "../file-io.ts";
-import type { FileSystem, StoredFile } from "../file-system.ts";
+import { readInto, withFile } from "../file-io.ts";
+import type { FileSystem } from "../file-system.ts";
 import { decodeHint, type IndexHint } from "../format/index-hint.ts";
 import { checkIdentity, type LogIdentity } from "../format/log-identity.ts";
 import { decodeSegmentHeader, SEGMENT_HEADER_BYTES } from "../format/segment-header.ts";
@@ -129,6 +129,11 @@ export function resolve(
   return { live, superseded };
 }
 
+/** A segment gets its index hint only after its successor is durable. A last segment with a hint has therefore lost one. */
+export async function hadSuccessor(fileSystem: FileSystem, segment: Segment): Promise<boolean> {
+  return (await readHint(fileSystem, segment)) !== null;
+}
+
 /** Null for one that is missing, wrong, or cannot be read: the records tell the same. */
 async function readHint(fileSystem: FileSystem, segment: Segment): Promise<IndexHint | null> {
   try {
@@ -139,18 +144,5 @@ async function readHint(fileSystem: FileSystem, segment: Segment): Promise<Index
     });
   } catch {
     return null;
-  }
-}
-
-async function withFile<T>(
-  fileSystem: FileSystem,
-  path: string,
-  use: (file: StoredFile) => Promise<T>,
-): Promise<T> {
-  const file = await fileSystem.open(path, "read");
-  try {
-    return await use(file);
-  } finally {
-    await file.close();
   }
 }

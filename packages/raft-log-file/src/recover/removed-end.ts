@@ -5,7 +5,7 @@ import type { LogIdentity } from "../format/log-identity.ts";
 import type { Status } from "../format/status-slot.ts";
 import { readMark } from "../sync/damage-mark.ts";
 import { lostEnd } from "./open-log.ts";
-import { recover } from "./recovery.ts";
+import { hadSuccessor, recover } from "./recovery.ts";
 
 /**
  * Where a log ends that is about to be removed: other members may count on its entries. Null where that cannot be told, since
@@ -27,7 +27,7 @@ export async function findEnd(
       (await lostEnd(fileSystem, directory, status, recovered)) === null &&
       (await readMark(fileSystem, directory)) === null;
     const last = recovered.segments.at(-1);
-    return isWhole && last !== undefined
+    return isWhole && last !== undefined && !(await hadSuccessor(fileSystem, last))
       ? { index: last.nextIndex - 1, term: last.lastTerm }
       : null;
   } catch {

@@ -1,5 +1,6 @@
+import { dirname } from "node:path";
 import { hintPath } from "../directory/log-directory.ts";
-import { removeIfThere, writeFrom } from "../file-io.ts";
+import { removeIfThere, syncFile, writeFrom } from "../file-io.ts";
 import type { FileSystem } from "../file-system.ts";
 import { encodeHint } from "../format/index-hint.ts";
 import type { Segment } from "./segment.ts";
@@ -38,8 +39,11 @@ export class HintWriter {
     const file = await this.#fileSystem.open(path, "create");
     try {
       await writeFrom(file, bytes, 0, bytes.length, 0);
+      // The hint is also the evidence that the segment has a successor: see `hadSuccessor`.
+      await syncFile(file);
     } finally {
       await file.close();
     }
+    await this.#fileSystem.syncDirectory(dirname(path));
   }
 }

@@ -1,7 +1,10 @@
 import { join } from "node:path";
+import { statusPath } from "../directory/log-directory.ts";
+import { readStatus, StatusFile } from "../directory/status-file.ts";
 import { readSmallFile, removeIfThere, writeSmallFile } from "../file-io.ts";
 import type { FileSystem } from "../file-system.ts";
-import { LogError } from "../log-error.ts";
+import type { StatusSlot } from "../format/status-slot.ts";
+import { errorNumber, LogError } from "../log-error.ts";
 
 const NAME = "damaged";
 
@@ -18,19 +21,26 @@ export interface DamagedPlace {
 export type LostEnd = Pick<DamagedPlace, "file" | "offset">;
 
 /**
- * Leaves a mark in a group's directory: its log must not be opened, although what is left of it looks like
- * a torn end. The mark goes with the directory, when the replica is restored from its peers.
+ * Marks a group whose log lacks acknowledged entries although it looks complete. The mark is a file and a flag in the status;
+ * either one is enough. Pass `status` if the log is open.
  */
 export async function markDamage(
   fileSystem: FileSystem,
   groupDirectory: string,
   place: DamagedPlace,
+  status?: StatusFile,
 ): Promise<void> {
-  if ((await readMark(fileSystem, groupDirectory)) !== null) {
-    return;
+  if ((await readSmallFile(fileSystem, join(groupDirectory, NAME))) === null) {
+    const content = Buffer.from(`${JSON.stringify(place)}\n`);
+    await writeSmallFile(fileSystem, groupDirectory, NAME, content);
   }
-  const content = Buffer.from(`${JSON.stringify(place)}\n`);
-  await writeSmallFile(fileSystem, groupDirectory, NAME, content);
+  const slot = await slotOf(fileSystem, groupDirectory);
+  if (slot?.status.isEndLost === false) {
+    const path = statusPath(groupDirectory);
+    const file = status ?? (await StatusFile.open(fileSystem, path, slot.identity));
+    await file.change((before) => ({ ...before, isEndLost: true }));
+    await file.close();
+  }
 }
 
 /** Throws DT_LOG_CORRUPT for a group with a mark, unless it is for the end of its log. */
@@ -49,7 +59,14 @@ export function markError({ file, offset, index }: DamagedPlace): LogError {
   return new LogError({ code: "DT_LOG_CORRUPT", reason, file, offset, index });
 }
 
-export async function removeMark(fileSystem: FileSystem, groupDirectory: string): Promise<void> {
+export async function removeMark(
+  fileSystem: FileSystem,
+  groupDirectory: string,
+  status: StatusFile,
+): Promise<void> {
+  if (status.status.isEndLost) {
+    await status.change((before) => ({ ...before, isEndLost: false }));
+  }
   await removeIfThere(fileSystem, join(groupDirectory, NAME));
   await fileSystem.syncDirectory(groupDirectory);
 }
@@ -61,7 +78,23 @@ export async function readMark(
 ): Promise<DamagedPlace | null> {
   const path = join(groupDirectory, NAME);
   const content = await readSmallFile(fileSystem, path);
-  return content === null ? null : parse(content.toString(), path);
+  if (content !== null) {
+    return parse(content.toString(), path);
+  }
+  const isEndLost = (await slotOf(fileSystem, groupDirectory))?.status.isEndLost === true;
+  return isEndLost ? { file: path, offset: 0, index: 0, isEndLost } : null;
+}
+
+/** Null for a status that is missing or damaged: opening the log reports that. */
+async function slotOf(fileSystem: FileSystem, groupDirectory: string): Promise<StatusSlot | null> {
+  try {
+    return await readStatus(fileSystem, statusPath(groupDirectory));
+  } catch (error) {
+    if (error instanceof LogError || errorNumber(error) === "ENOENT") {
+      return null;
+    }
+    throw error;
+  }
 }
 
 /** The mark counts whatever is in it. */

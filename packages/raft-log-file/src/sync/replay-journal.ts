@@ -1,8 +1,7 @@
 import { crc32 } from "@dt/codec";
-import { join } from "node:path";
-import { segmentsPath, statusPath } from "../directory/log-directory.ts";
-import { readStatus } from "../directory/status-file.ts";
-import { readInto, syncFile, writeFrom } from "../file-io.ts";
+import { basename, join } from "node:path";
+import { segmentsPath } from "../directory/log-directory.ts";
+import { readInto, readSmallFile, syncFile, writeFrom } from "../file-io.ts";
 import type { FileSystem, StoredFile } from "../file-system.ts";
 import {
   decodeJournalHeader,
@@ -15,12 +14,13 @@ import {
 } from "../format/journal-format.ts";
 import { decodeSegmentHeader, SEGMENT_HEADER_BYTES } from "../format/segment-header.ts";
 import { errorNumber, isOutOfSpace, LogError } from "../log-error.ts";
+import { keepBrokenFile } from "../recover/broken-file.ts";
 import { segmentName } from "../segment/segment.ts";
 import { keepAcknowledgedEnd } from "./acknowledged-end.ts";
 import { type DamagedPlace, markDamage } from "./damage-mark.ts";
-import { damagedFrame, type FoundHeader, guessHeader } from "./damaged-header.ts";
+import { type FoundHeader, guessHeader } from "./damaged-header.ts";
 import { JOURNAL_NAMES, removeJournal } from "./journal-file.ts";
-import { readJournalLife } from "./journal-life.ts";
+import { groupsOpenIn, readJournalLife, removeJournalLife } from "./journal-life.ts";
 
 /** What was found in a journal and done with it. */
 export interface JournalReport {
@@ -28,7 +28,12 @@ export interface JournalReport {
   readonly copied: number;
   /** Groups whose bytes are damaged both in the journal and in their segment: their logs open as damaged ones. */
   readonly damagedGroups: readonly number[];
+  /** Paths of the copies of files that could not be read completely. */
+  readonly brokenFiles: readonly string[];
 }
+
+/** Copies that are kept of each journal file. Every power cut can leave a torn frame. */
+const KEPT_COPIES = 4;
 
 interface StoredJournal extends FoundHeader {
   readonly path: string;
@@ -45,14 +50,18 @@ export async function replayJournal(
   directory: string,
   storeId: Buffer,
 ): Promise<JournalReport | null> {
-  const { journals, isThere, headed } = await readJournals(fileSystem, directory, storeId);
+  const { journals, isThere, incomplete, unreadable } = await readJournals(
+    fileSystem,
+    directory,
+    storeId,
+  );
   const life = await readJournalLife(fileSystem, directory);
   if (!isThere && life === null) {
     return null;
   }
   const frames = journals.map((journal, i) => framesOf(journal, journals[i + 1]));
   const copy = (): Promise<Copied> => copyFrames(fileSystem, directory, journals, frames);
-  const { copied, ends, lost } = await copy().catch(async (error: unknown) => {
+  const { copied, ends, lost, skipped } = await copy().catch(async (error: unknown) => {
     if (!(error instanceof Error && isOutOfSpace(error))) {
       throw error;
     }
@@ -68,12 +77,22 @@ export async function replayJournal(
       await markDamage(fileSystem, group, place);
     }
   }
-  const gone = life === null ? -1 : headed.slice(0, life.files).indexOf(false);
-  const file = join(directory, JOURNAL_NAMES[gone] ?? "");
+  const file = incomplete.find(
+    (path) => JOURNAL_NAMES.indexOf(basename(path)) < (life?.files ?? 0),
+  );
   const ended =
-    life === null || gone < 0 ? [] : await markEnds(fileSystem, directory, life.id, file);
+    life === null || file === undefined ? [] : await markEnds(fileSystem, directory, life.id, file);
+  await removeJournalLife(fileSystem, directory);
+  const brokenFiles: string[] = [];
+  for (const path of new Set([...unreadable, ...skipped])) {
+    brokenFiles.push(await keepBrokenFile(fileSystem, directory, basename(path), KEPT_COPIES));
+    const end = frames[journals.findIndex((journal) => journal.path === path)]?.at(-1)?.end;
+    if (end !== undefined && !unreadable.includes(path)) {
+      await cutFile(fileSystem, brokenFiles.at(-1) as string, end);
+    }
+  }
   await removeJournal(fileSystem, directory);
-  return { copied, damagedGroups: [...new Set([...lost.keys(), ...ended])] };
+  return { copied, damagedGroups: [...new Set([...lost.keys(), ...ended])], brokenFiles };
 }
 
 interface Copied {
@@ -82,6 +101,8 @@ interface Copied {
   /** Of each group: the last flush that had been synced, and the first that is lost. */
   readonly ends: ReadonlyMap<number, Extent>;
   readonly lost: ReadonlyMap<number, DamagedPlace>;
+  /** Journal files with a flush that is damaged, or whose segment has a damaged header. */
+  readonly skipped: ReadonlySet<string>;
 }
 
 /** Brings what the frames of each journal hold to the segments, durably. */
@@ -91,7 +112,8 @@ async function copyFrames(
   journals: readonly StoredJournal[],
   frames: readonly (readonly JournalFrame[])[],
 ): Promise<Copied> {
-  const segments = new Map<string, OpenSegment | null>();
+  const segments = new Map<string, FoundSegment>();
+  const skipped = new Set<string>();
   const ends = new Map<number, Extent>();
   const lost = new Map<number, DamagedPlace>();
   let copied = 0;
@@ -104,14 +126,18 @@ async function copyFrames(
           const content = journal.bytes.subarray(at, at + extent.length);
           at += extent.length;
           const segment = await openSegment(fileSystem, directory, extent, segments);
-          if (segment === null) {
+          const isIntact = crc32(content, 0, content.length) === extent.crc;
+          if (segment === "damaged" || (segment !== "gone" && !isIntact)) {
+            skipped.add(journal.path);
+          }
+          if (typeof segment === "string") {
             continue;
           }
           const { groupId, position: offset, firstIndex: index } = extent;
           if (!isLast) {
             ends.set(groupId, extent);
           }
-          if (crc32(content, 0, content.length) === extent.crc) {
+          if (isIntact) {
             await writeFrom(segment.file, content, 0, content.length, offset);
             copied++;
           } else if (!isLast && !lost.has(groupId) && !(await holds(segment.file, extent))) {
@@ -122,16 +148,18 @@ async function copyFrames(
       }
     }
     for (const segment of segments.values()) {
-      if (segment !== null) {
+      if (typeof segment !== "string") {
         await syncFile(segment.file);
       }
     }
   } finally {
     for (const segment of segments.values()) {
-      await segment?.file.close();
+      if (typeof segment !== "string") {
+        await segment.file.close();
+      }
     }
   }
-  return { copied, ends, lost };
+  return { copied, ends, lost, skipped };
 }
 
 /** Gives back the space that a journal's file has behind its frames. */
@@ -152,76 +180,76 @@ async function cutFile(fileSystem: FileSystem, path: string, bytes: number): Pro
   }
 }
 
-/**
- * A file of the journal is gone, or what it held: nothing tells which flushes those were. Every log that could have had some
- * there may lack entries behind its last one. A program of an earlier version that had it open since has cleared its number.
- * `life` is that of the process that wrote the file; null when it is not known.
- */
-export async function markEnds(
+/** Marks every log that may have had flushes in a lost journal file. `life` is the id of the process that wrote the file. */
+async function markEnds(
   fileSystem: FileSystem,
   directory: string,
   life: number | null,
   file: string,
 ): Promise<number[]> {
-  const groupIds: number[] = [];
-  for (const name of (await fileSystem.list(directory)).filter((each) => /^[1-9]\d*$/.test(each))) {
-    const group = join(directory, name);
-    const ofLog = await lifeOf(fileSystem, group);
-    if (life === null ? ofLog !== 0 : ofLog === life) {
-      await markDamage(fileSystem, group, { file, offset: 0, index: 0, isEndLost: true });
-      groupIds.push(Number(name));
-    }
+  const groupIds = await groupsOpenIn(fileSystem, directory, life);
+  for (const groupId of groupIds) {
+    const place = { file, offset: 0, index: 0, isEndLost: true };
+    await markDamage(fileSystem, join(directory, String(groupId)), place);
   }
   return groupIds;
 }
 
-/** 0 for a group without a status that can be read: its log says what is wrong. */
-async function lifeOf(fileSystem: FileSystem, groupDirectory: string): Promise<number> {
-  try {
-    return (await readStatus(fileSystem, statusPath(groupDirectory))).status.journalLife;
-  } catch (error) {
-    if (error instanceof LogError || errorNumber(error) === "ENOENT") {
-      return 0;
-    }
-    throw error;
-  }
+interface JournalFiles {
+  /** Those of this store, the older one first. */
+  readonly journals: readonly StoredJournal[];
+  readonly isThere: boolean;
+  /** Paths of files that are missing, or may have lost frames. */
+  readonly incomplete: readonly string[];
+  /** Those of them that still have content. */
+  readonly unreadable: readonly string[];
 }
 
-/** Whole journals of this store, the older one first; and of each file whether it begins as one does, whole or torn. */
 async function readJournals(
   fileSystem: FileSystem,
   directory: string,
   storeId: Buffer,
-): Promise<{
-  readonly journals: StoredJournal[];
-  readonly isThere: boolean;
-  readonly headed: boolean[];
-}> {
+): Promise<JournalFiles> {
   const journals: StoredJournal[] = [];
+  const incomplete: string[] = [];
+  const unreadable: string[] = [];
   let isThere = false;
-  const headed: boolean[] = [];
-  for (const name of JOURNAL_NAMES) {
-    const path = join(directory, name);
-    const file = await openIfThere(fileSystem, path, "read");
-    if (file === null) {
-      headed.push(false);
+  for (const path of JOURNAL_NAMES.map((name) => join(directory, name))) {
+    const bytes = await readSmallFile(fileSystem, path);
+    if (bytes === null) {
+      incomplete.push(path);
       continue;
     }
     isThere = true;
-    try {
-      const bytes = Buffer.allocUnsafeSlow(await file.size());
-      await readInto(file, bytes, 0, bytes.length, 0);
-      const found = decodeJournalHeader(bytes, path) ?? guessHeader(bytes, path, storeId);
-      headed.push(found !== null || startsHeader(bytes, storeId));
-      if (found !== null && found.header.storeId.equals(storeId)) {
-        journals.push({ path, bytes, ...found });
+    const found = decodeJournalHeader(bytes, path) ?? guessHeader(bytes, storeId);
+    const isOwn = found?.header.storeId.equals(storeId) === true;
+    if (isOwn) {
+      journals.push({ path, bytes, ...found });
+    }
+    const isUnused = isZero(bytes.subarray(JOURNAL_BLOCK_BYTES));
+    // A power cut can tear the header of a file that is about to get its first frame.
+    const hasHeader = isOwn || (isUnused && startsHeader(bytes, storeId));
+    if (!hasHeader || bytes.length % JOURNAL_BLOCK_BYTES !== 0) {
+      incomplete.push(path);
+      if (!isUnused) {
+        unreadable.push(path);
       }
-    } finally {
-      await file.close();
     }
   }
   journals.sort((a, b) => a.header.epoch - b.header.epoch);
-  return { journals, isThere, headed };
+  return { journals, isThere, incomplete, unreadable };
+}
+
+function isZero(bytes: Buffer): boolean {
+  return (
+    bytes.length === 0 || (bytes[0] === 0 && bytes.compare(bytes, 0, bytes.length - 1, 1) === 0)
+  );
+}
+
+/** Some of what a journal held had been acknowledged, and it cannot be told what. */
+function damagedFrame(file: string, offset: number): LogError {
+  const reason = "a frame of the journal that was acknowledged fails its checksum";
+  return new LogError({ code: "DT_LOG_CORRUPT", file, offset, index: 0, reason });
 }
 
 /** The frames of a file that were synced, and maybe one more. `next` continues it. */
@@ -278,13 +306,15 @@ interface OpenSegment {
   readonly path: string;
 }
 
-/** Null when the segment of an extent is not there any more. */
+/** A segment that was dropped or replaced is "gone". One whose header cannot be read is "damaged". */
+type FoundSegment = OpenSegment | "gone" | "damaged";
+
 async function openSegment(
   fileSystem: FileSystem,
   directory: string,
   extent: Extent,
-  segments: Map<string, OpenSegment | null>,
-): Promise<OpenSegment | null> {
+  segments: Map<string, FoundSegment>,
+): Promise<FoundSegment> {
   const group = join(directory, String(extent.groupId));
   const path = join(segmentsPath(group), segmentName(extent.segmentFirstIndex));
   const key = `${path} ${extent.seed}`;
@@ -292,12 +322,17 @@ async function openSegment(
   if (known !== undefined) {
     return known;
   }
-  const file = await openIfThere(fileSystem, path, "write");
-  const isThis = file !== null && (await seedOf(file, path)) === extent.seed;
-  if (!isThis) {
-    await file?.close();
+  const file = await openIfThere(fileSystem, path);
+  let opened: FoundSegment = "gone";
+  if (file !== null) {
+    const seed = await seedOf(file, path);
+    if (seed === extent.seed) {
+      opened = { file, path };
+    } else {
+      await file.close();
+      opened = seed === null ? "damaged" : "gone";
+    }
   }
-  const opened = isThis ? { file, path } : null;
   segments.set(key, opened);
   return opened;
 }
@@ -323,13 +358,9 @@ async function holds(file: StoredFile, { position, length, crc }: Extent): Promi
   return read === length && crc32(bytes, 0, length) === crc;
 }
 
-async function openIfThere(
-  fileSystem: FileSystem,
-  path: string,
-  mode: "read" | "write",
-): Promise<StoredFile | null> {
+async function openIfThere(fileSystem: FileSystem, path: string): Promise<StoredFile | null> {
   try {
-    return await fileSystem.open(path, mode);
+    return await fileSystem.open(path, "write");
   } catch (error) {
     if (errorNumber(error) === "ENOENT") {
       return null;
