@@ -39,7 +39,7 @@ import { CertificateWatch } from "./security/certificate-watch.ts";
 import { Security } from "./security/security.ts";
 import { addWitnessService } from "./witness/witness-service.ts";
 import { ClusterWitnessStore } from "./witness/cluster-witness-store.ts";
-import { logRecovery } from "./recovery-log.ts";
+import { logRecoveredDamage, logRecovery } from "./recovery-log.ts";
 import { ServerError } from "./server-error.ts";
 import { LocalTopics } from "./topics/local-topics.ts";
 import { PARTITION_OPTIONS } from "./topics/partition-kind.ts";
@@ -98,6 +98,7 @@ export async function startServer(
   const directory = await attempt(ExitCode.dataDirectory, "cannot use the data directory", () =>
     DataDirectory.open({ path: dataDir, clusterId, nodeId }, deps),
   );
+  logRecoveredDamage(logger, directory.recovered);
   const client = new NodeClient(
     () => {
       const known = raft.groups().find(isConfigGroup)?.configuration;

@@ -1,4 +1,4 @@
-import type { RaftError, RaftGroup } from "@dt/raft";
+import { RaftClient, type RaftError, type RaftGroup } from "@dt/raft";
 import { describe, expect, test } from "vitest";
 import {
   type Member,
@@ -39,6 +39,33 @@ describe("a member with damaged entries", () => {
     await Promise.all([a.start(members, [1]), c.start(members, [1])]);
     expect(await starting).toEqual([]);
     expect(statusOf(b, 1).lastIndex).toBeGreaterThanOrEqual(lastIndex);
+  });
+
+  test("rejects clients with an error that they retry at another node", async () => {
+    const members = await stoppedCluster([1]);
+    const [a, b, c] = members as [Member, Member, Member];
+    await b.damage(1, 40);
+    const stopped = b.server;
+    const starting = b.start(members, [1]);
+    await until(() => b.server !== stopped && b.server?.rpc.groups.exists(1) === true);
+    await b.server?.listen();
+    const endpoints = [b, a, c].map(({ port }) => ({ host: "127.0.0.1", port }));
+    await using client = new RaftClient({ endpoints, timeoutMs: 30_000 });
+    const call = (timeoutMs: number): Promise<string> =>
+      client.call(
+        256,
+        1,
+        () => {},
+        null,
+        () => "served",
+        { timeoutMs },
+      );
+    await expect(call(300)).rejects.toMatchObject({ code: "DT_RAFT_NO_LEADER" });
+    await Promise.all([starting, a.start(members, [1]), c.start(members, [1])]);
+    for (const { server } of members) {
+      server?.commands(1).on(256, (request) => request.reply(() => {}, null));
+    }
+    expect(await call(30_000)).toBe("served");
   });
 
   test("D7 repairs from the one that has them, and members repair each other", async () => {

@@ -30,6 +30,7 @@ import { MEMBER_ROLE } from "./membership-check.ts";
 import { decodeMessageBody, encodeMessageBody, encodeWithTail } from "./message-codec.ts";
 import { incarnationOf } from "./message-tail.ts";
 import { Feature } from "./peer-features.ts";
+import { StandInTable } from "./stand-in-table.ts";
 import { decodeLeaderHint } from "./status-codec.ts";
 import { FRAME_OVERHEAD_BYTES } from "./server-check.ts";
 
@@ -97,7 +98,7 @@ export class RpcTransport implements RaftTransport {
     const table = isStandIn ? new CommandTable() : this.commands(groupId);
     try {
       this.#addMessages(table, receiver);
-      this.#server.groups.register(groupId, table);
+      this.#server.groups.register(groupId, isStandIn ? new StandInTable(groupId, table) : table);
     } catch (error) {
       if (!isStandIn) {
         this.dropCommands(groupId);
