@@ -8,7 +8,8 @@ export type {
 } from "./transport/server-config.ts";
 export type { GroupStatus, RoleName, WitnessFault } from "./node/group-status.ts";
 export { RaftGroup } from "./node/raft-group.ts";
-export type { GroupConfig, GroupDeps, GroupWitness, Member } from "./node/group-config.ts";
+export type { GroupDeps, GroupWitness, Member } from "./node/group-config.ts";
+export type { GroupConfig } from "./node/raft-group.ts";
 export type { GroupHooks } from "./node/group-hooks.ts";
 export type { GroupBatches, GroupEntries, GroupEntry } from "./node/committed-entries.ts";
 export type {
@@ -120,8 +121,9 @@ export {
   sealRecord,
   storedBytes,
 } from "./entry/record.ts";
-export type { HardState, Write } from "./core/output.ts";
-export type { IoId } from "./core/input.ts";
+export type { Write } from "./core/output.ts";
+export type { HardState } from "./core/log-state.ts";
+export type { IoId } from "./core/log-state.ts";
 
 // For hosts that drive the core themselves.
 export { RaftCore } from "./core/raft-core.ts";
@@ -134,4 +136,5 @@ export { MessageKind } from "./core/message.ts";
 export type { Message, NodeId } from "./core/message.ts";
 export { DropReason, Role } from "./core/output.ts";
 export type { Output } from "./core/output.ts";
-export type { StoreBook, StoreStart } from "./transport/store-check.ts";
+export type { StoreBook } from "./transport/store-registry.ts";
+export type { StoreStart } from "./transport/store-registry.ts";

@@ -17,12 +17,14 @@ export {
 
 // The simulated cluster.
 export { SimCluster, type SimClusterOptions, SCRIPT_CORE_OPTIONS } from "./sim/sim-cluster.ts";
-export { SimNode, type NodeCounts, type NodeParts } from "./sim/sim-node.ts";
+export { SimNode, type NodeParts } from "./sim/sim-node.ts";
+export type { NodeCounts } from "./sim/sim-machine.ts";
 export { type HostTiming, PROMPT_HOST } from "./sim/host-timing.ts";
 export type { AdminCall, AdminRequest } from "./sim/admin-call.ts";
 export type { SealedWrites } from "./sim/call-intake.ts";
-export type { ProcessParts, Work } from "./sim/sim-process.ts";
-export type { StepWatch } from "./sim/step-watch.ts";
+export type { Work } from "./sim/sim-process.ts";
+export type { ProcessParts } from "./sim/sim-node.ts";
+export type { StepWatch } from "./sim/sim-node.ts";
 export {
   GOOD_LINK,
   type LinkFaults,
@@ -49,7 +51,7 @@ export {
   type RegisterCommand,
   RegisterMachine,
 } from "./sim/register-machine.ts";
-export type { ApplyTiming } from "./sim/apply-loop.ts";
+export type { ApplyTiming } from "./sim/host-timing.ts";
 
 // The rules that a run is checked against.
 export { type InvariantLimits, Invariants } from "./check/invariants.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { HardState } from "../src/core/output.ts";
+import type { HardState } from "../src/core/log-state.ts";
 import { INITIAL_CHAIN } from "../src/entry/record.ts";
 import {
   type ConformanceCase,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { LogBase } from "../src/core/log-state.ts";
-import type { HardState, Write } from "../src/core/output.ts";
+import type { LogBase, HardState } from "../src/core/log-state.ts";
+import type { Write } from "../src/core/output.ts";
 import { BatchBuilder } from "../src/entry/batch-builder.ts";
 import type { EntryBatch } from "../src/entry/entry-batch.ts";
 import { EntryType } from "../src/entry/record.ts";

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import type { HardState, Write } from "../src/core/output.ts";
+import type { Write } from "../src/core/output.ts";
+import type { HardState } from "../src/core/log-state.ts";
 import { BatchBuilder } from "../src/entry/batch-builder.ts";
 import type { EntryBatch } from "../src/entry/entry-batch.ts";
 import { EntryType, INITIAL_CHAIN } from "../src/entry/record.ts";

@@ -73,7 +73,7 @@ export const WITNESS_BUGS: readonly HistoricalBug[] = [
       replace: "true",
     },
     {
-      file: "../testing/random/wipe-faults.js",
+      file: "../testing/random/run-profile.js",
       find: "return Math.floor((voterCount - 1) / 2);",
       replace: "return 1;",
     },

@@ -1,5 +1,4 @@
-import type { ClientCall } from "./client-call.ts";
-import type { GroupRoute } from "./group-route.ts";
+import type { ClientCall, GroupRoute } from "./client-call.ts";
 
 /** Milliseconds between looks at deadlines, and at connections that may have room although no answer came. */
 const LOOK_MS = 50;

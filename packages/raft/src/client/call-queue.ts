@@ -1,12 +1,16 @@
-import type { ClientCall } from "./client-call.ts";
+/** What the queue needs of a call. */
+interface QueuedCall {
+  readonly deadlineMs: number;
+  queueSlot: number;
+}
 
 /** Below this many taken slots the array is not moved together. */
 const COMPACT_AFTER = 1024;
 
 /** Calls that wait, in the order of their start. */
-export class CallQueue {
+export class CallQueue<Call extends QueuedCall> {
   /** Null where a call was taken off. */
-  #calls: (ClientCall | null)[] = [];
+  #calls: (Call | null)[] = [];
   #head = 0;
   /** Slots that were there before the first one of the array: each call knows its own, counted from the beginning. */
   #gone = 0;
@@ -16,13 +20,13 @@ export class CallQueue {
     return this.#count;
   }
 
-  push(call: ClientCall): void {
+  push(call: Call): void {
     call.queueSlot = this.#gone + this.#calls.length;
     this.#calls.push(call);
     this.#count++;
   }
 
-  shift(): ClientCall | null {
+  shift(): Call | null {
     while (this.#head < this.#calls.length) {
       const call = this.#calls[this.#head] ?? null;
       this.#calls[this.#head++] = null;
@@ -37,7 +41,7 @@ export class CallQueue {
   }
 
   /** Gives back the call that `shift` has returned last: it stays the first. */
-  unshift(call: ClientCall): void {
+  unshift(call: Call): void {
     if (this.#head === 0) {
       this.#calls.unshift(null);
       this.#gone--;
@@ -49,7 +53,7 @@ export class CallQueue {
   }
 
   /** Takes a call off, wherever it is. */
-  remove(call: ClientCall): void {
+  remove(call: Call): void {
     const at = call.queueSlot - this.#gone;
     if (this.#calls[at] === call) {
       this.#calls[at] = null;
@@ -58,8 +62,8 @@ export class CallQueue {
   }
 
   /** Takes off and returns the calls whose deadline has passed. */
-  takeExpired(nowMs: number): ClientCall[] {
-    const expired: ClientCall[] = [];
+  takeExpired(nowMs: number): Call[] {
+    const expired: Call[] = [];
     for (let at = this.#head; at < this.#calls.length; at++) {
       const call = this.#calls[at] ?? null;
       if (call !== null && call.deadlineMs <= nowMs) {

@@ -1,19 +1,22 @@
 // Hot path: per call. No closures.
-import { ASKS_NOTE, RpcError, Status } from "@dt/rpc";
-import type { CallParent } from "@dt/rpc";
+import { ASKS_NOTE, RpcError, Status, type CallParent } from "@dt/rpc";
 import { RaftError, type RaftFault } from "../errors.ts";
 import type { StatusReply } from "../gen/raft.ts";
 import { SESSION_CALL_COMMAND } from "../transport/commands.ts";
 import { decodeLeaderHint } from "../transport/status-codec.ts";
 import { Backlogs } from "./backlogs.ts";
-import { ClientCall, HANGING } from "./client-call.ts";
-import type { CallOwner } from "./client-call.ts";
-import { GroupRoute } from "./group-route.ts";
+import {
+  ClientCall,
+  HANGING,
+  GroupRoute,
+  type CallOwner,
+  type LeaderWaiter,
+  type NodeSeeker,
+} from "./client-call.ts";
 import { LeaderSearch } from "./leader-search.ts";
 import { LeaderWatch } from "./leader-watch.ts";
 import type { Endpoint, Link } from "./link.ts";
 import type { Links } from "./links.ts";
-import type { LeaderWaiter, NodeSeeker } from "./node-seeker.ts";
 import { isLate, isUnseen, isWorthAnotherNode } from "./retry-rules.ts";
 
 /** NOT_LEADER answers in a row that one call follows before it waits for a search. */

@@ -1,11 +1,11 @@
 // Hot path: per call. No closures but the promise's own.
-import { RpcError } from "@dt/rpc";
-import type { CallCompletion, Decode, Encode } from "@dt/rpc";
+import { RpcError, type CallCompletion, type Decode, type Encode } from "@dt/rpc";
 import type { CallAbort } from "./call-abort.ts";
 import type { Answerer, CallOptions } from "./call-options.ts";
-import type { GroupRoute } from "./group-route.ts";
 import type { Link } from "./link.ts";
 import { asGroupRefusal } from "./group-refusal.ts";
+import type { RaftFault } from "../errors.ts";
+import { CallQueue } from "./call-queue.ts";
 
 /** Decides what becomes of a failed attempt. */
 export interface CallOwner {
@@ -175,4 +175,57 @@ async function rejection(error: Error): Promise<never> {
   await Promise.resolve();
   Error.captureStackTrace(error, rejection);
   throw error;
+}
+
+/** A stream that waits for a node to be opened at. */
+export interface NodeSeeker {
+  readonly route: GroupRoute;
+  /** Of performance.now(). */
+  readonly deadlineMs: number;
+  /** It need not be the leader. */
+  readonly takesAnyMember: boolean;
+  /** Where it was opened last: others go first. */
+  readonly lastLink: Link | null;
+  onNode(link: Link): void;
+  /** The deadline has passed. */
+  onExpired(): void;
+  /** No node will be found. */
+  onNoNode(fault: RaftFault): void;
+}
+
+/** What waits until the leader of its group is known. */
+export type LeaderWaiter = ClientCall | NodeSeeker;
+
+/** Where the calls of one group go. */
+export class GroupRoute {
+  readonly groupId: number;
+  /** The link to the leader, as far as known; null while it is being looked for. */
+  leader: Link | null = null;
+  /** Calls and streams that wait until the leader is known, in the order of their start. */
+  readonly waiting: Set<LeaderWaiter> = new Set();
+  /** Calls that wait for room on the connection to the leader, in the order of their start. */
+  readonly backlog: CallQueue<ClientCall> = new CallQueue();
+  isSearching = false;
+  /** Sends calls that their maker still gathers; null for none. */
+  gathered: (() => void) | null = null;
+
+  constructor(groupId: number) {
+    this.groupId = groupId;
+  }
+
+  /** What was made before a call leaves before it. */
+  sendGathered(): void {
+    const send = this.gathered;
+    if (send !== null) {
+      this.gathered = null;
+      send();
+    }
+  }
+
+  /** None of them waits any more. */
+  takeWaiting(): readonly LeaderWaiter[] {
+    const waiters = [...this.waiting];
+    this.waiting.clear();
+    return waiters;
+  }
 }

@@ -1,16 +1,19 @@
 // Hot path: per message of a stream. No closures, and no promise but the reader's own.
-import { Backoff, forgetAbort, listenForAbort, MessageQueue, RpcError, Status } from "@dt/rpc";
-import type { Responses } from "@dt/rpc";
-import { RaftError } from "../errors.ts";
-import type { RaftFault } from "../errors.ts";
-import { HANGING } from "./client-call.ts";
+import {
+  Backoff,
+  forgetAbort,
+  listenForAbort,
+  MessageQueue,
+  RpcError,
+  Status,
+  type Responses,
+} from "@dt/rpc";
+import { RaftError, type RaftFault } from "../errors.ts";
+import { HANGING, type NodeSeeker, type GroupRoute } from "./client-call.ts";
 import { asGroupRefusal } from "./group-refusal.ts";
-import type { GroupRoute } from "./group-route.ts";
 import type { Link } from "./link.ts";
-import type { NodeSeeker } from "./node-seeker.ts";
 import { isWorthReopening } from "./retry-rules.ts";
-import { StreamAttempt } from "./stream-attempt.ts";
-import type { AttemptOwner } from "./stream-attempt.ts";
+import { StreamAttempt, type AttemptOwner } from "./stream-attempt.ts";
 import type { StreamMethod } from "./stream-method.ts";
 import type { StreamOptions } from "./stream-options.ts";
 import { STREAM_ANSWER_MS } from "./stream-watch.ts";

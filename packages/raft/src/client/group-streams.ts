@@ -1,14 +1,11 @@
 import type { RpcError } from "@dt/rpc";
 import { RaftError } from "../errors.ts";
 import type { CallRouter } from "./call-router.ts";
-import type { GroupRoute } from "./group-route.ts";
-import { GroupStream } from "./group-stream.ts";
-import type { StreamHost } from "./group-stream.ts";
+import type { GroupRoute, NodeSeeker } from "./client-call.ts";
+import { GroupStream, type StreamHost } from "./group-stream.ts";
 import type { Link } from "./link.ts";
-import type { NodeSeeker } from "./node-seeker.ts";
 import type { StreamAttempt } from "./stream-attempt.ts";
-import { streamMethod } from "./stream-method.ts";
-import type { GivenMethod } from "./stream-method.ts";
+import { streamMethod, type GivenMethod } from "./stream-method.ts";
 import type { StreamOptions } from "./stream-options.ts";
 import { StreamWatch } from "./stream-watch.ts";
 

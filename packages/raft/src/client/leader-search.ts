@@ -1,8 +1,7 @@
 import { Role } from "../core/output.ts";
 import { GroupAsks, type GroupAsksEvents } from "./group-asks.ts";
-import type { GroupRoute } from "./group-route.ts";
+import type { GroupRoute, LeaderWaiter } from "./client-call.ts";
 import type { Endpoint, Link } from "./link.ts";
-import type { LeaderWaiter } from "./node-seeker.ts";
 
 const PROBE_TIMEOUT_MS = 1000;
 const FIRST_PAUSE_MS = 20;

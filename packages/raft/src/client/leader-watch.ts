@@ -1,7 +1,6 @@
 import { STATUS_COMMAND } from "../transport/commands.ts";
 import { encodeGroupIds } from "../transport/status-codec.ts";
-import { ClientCall, HANGING } from "./client-call.ts";
-import type { GroupRoute } from "./group-route.ts";
+import { ClientCall, HANGING, type GroupRoute } from "./client-call.ts";
 import type { Link } from "./link.ts";
 import type { Links } from "./links.ts";
 

@@ -1,8 +1,7 @@
 import { Role } from "../core/output.ts";
 import type { GroupStatus, StatusReply } from "../gen/raft.ts";
-import type { GroupRoute } from "./group-route.ts";
-import type { Endpoint } from "./link.ts";
-import { endpointName } from "./link.ts";
+import type { GroupRoute } from "./client-call.ts";
+import { endpointName, type Endpoint } from "./link.ts";
 
 export interface MemberWatchEvents {
   routes(): Iterable<GroupRoute>;

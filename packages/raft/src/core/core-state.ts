@@ -8,12 +8,13 @@ import { LevelTrack } from "./level-track.ts";
 import { LogClock } from "./log-clock.ts";
 import { LogView } from "./log-view.ts";
 import {
-  type ConfigEntry,
-  type Configuration,
   configurationOf,
   isJoint,
   isVoterIn,
   membersOf,
+  quorumSize,
+  type ConfigEntry,
+  type Configuration,
 } from "./membership.ts";
 import type { NodeId } from "./message.ts";
 import type { CoreOptions } from "./options.ts";
@@ -21,7 +22,6 @@ import { Outbox } from "./outbox.ts";
 import { Role } from "./output.ts";
 import { PendingReads } from "./pending-reads.ts";
 import { Peer } from "./progress.ts";
-import { quorumSize } from "./quorum.ts";
 import { nextRandom, randomBetween, seedRandom } from "./random.ts";
 import { TermRuns } from "./term-runs.ts";
 import { Witness } from "./witness.ts";

@@ -1,6 +1,6 @@
 import { type EntryBatch, sliceBatch } from "../entry/entry-batch.ts";
-import type { LogState, TermRun } from "./log-state.ts";
-import type { HardState, Write } from "./output.ts";
+import type { LogState, TermRun, HardState } from "./log-state.ts";
+import type { Write } from "./output.ts";
 
 /** What a node finds when it starts again. Immutable. */
 export interface Disk {

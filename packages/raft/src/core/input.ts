@@ -1,9 +1,10 @@
 import type { EntryBatch } from "../entry/entry-batch.ts";
 import type { ConfigRequest } from "./config-request.ts";
 import type { Message, NodeId } from "./message.ts";
-import type { SnapshotBase } from "./output.ts";
 import type { WitnessAnswer } from "./witness-record.ts";
-import type { NodeSigns } from "./sleep.ts";
+
+import type { IoId } from "./log-state.ts";
+import type { SnapshotBase } from "./output.ts";
 
 export const InputKind = {
   tick: 1,
@@ -103,11 +104,13 @@ export type Input =
   /** Messages to `peer` were lost: its connection broke or its queue overflowed. */
   | { readonly kind: typeof InputKind.unreachable; readonly peer: NodeId };
 
-/**
- * Names one write: the term in which it was issued and a sequence number that only grows. Acks are
- * released by it, never by (index, term), because a log position can be rewritten and come back.
- */
-export interface IoId {
-  readonly term: number;
-  readonly sequence: number;
+/** What beats say of another node, whose member of the group slept all that time. Times are of this node's clock. */
+export interface NodeSigns {
+  readonly id: NodeId;
+  /** When it was heard last. */
+  readonly heardMs: number;
+  /** Leader: when the newest beat was sent that it has answered; -1 = none. */
+  readonly ackedSentAtMs: number;
+  /** Follower: this node holds all that was committed at that time, if it held all when it fell asleep; 0 = not known. */
+  readonly coveredMs: number;
 }

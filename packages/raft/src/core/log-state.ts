@@ -1,5 +1,5 @@
 import type { ConfigEntry } from "./membership.ts";
-import type { HardState } from "./output.ts";
+import type { NodeId } from "./message.ts";
 
 export type { ConfigEntry } from "./membership.ts";
 
@@ -93,4 +93,22 @@ export function laterEnd(a: RemovedEnd, b: RemovedEnd): RemovedEnd {
 /** Raft paper, section 5.4.1: whether a log that ends at `a` may lack what is committed in one that ends at `b`. */
 export function endsBefore(a: RemovedEnd, b: RemovedEnd): boolean {
   return a.term < b.term || (a.term === b.term && a.index < b.index);
+}
+
+/** What a node must remember across a crash before it acts on it. */
+export interface HardState {
+  readonly term: number;
+  /** The candidate that got this node's vote in `term`; 0 = none. */
+  readonly vote: NodeId;
+  /** A lower bound of the commit index, kept as a hint: it never has to be synced. */
+  readonly commitIndex: number;
+}
+
+/**
+ * Names one write: the term in which it was issued and a sequence number that only grows. Acks are
+ * released by it, never by (index, term), because a log position can be rewritten and come back.
+ */
+export interface IoId {
+  readonly term: number;
+  readonly sequence: number;
 }

@@ -59,3 +59,8 @@ export function membersOf(membership: Membership): NodeId[] {
 export function isSameSet(a: readonly NodeId[], b: readonly NodeId[]): boolean {
   return a.length === b.length && a.every((id) => b.includes(id));
 }
+
+/** Members that make a majority of `voterCount`. */
+export function quorumSize(voterCount: number): number {
+  return (voterCount >>> 1) + 1;
+}

@@ -1,22 +1,12 @@
 import type { EntryBatch } from "../entry/entry-batch.ts";
 import type { AdminAnswer } from "./config-request.ts";
-import type { IoId } from "./input.ts";
-import type { LogBase } from "./log-state.ts";
+import type { IoId, LogBase, HardState } from "./log-state.ts";
 import type { Configuration } from "./membership.ts";
 import type { Message, NodeId, SnapshotChunk, SnapshotReply } from "./message.ts";
 import type { WitnessCall } from "./witness-record.ts";
 
 export const Role = { follower: 0, preCandidate: 1, candidate: 2, leader: 3 } as const;
 export type Role = (typeof Role)[keyof typeof Role];
-
-/** What a node must remember across a crash before it acts on it. */
-export interface HardState {
-  readonly term: number;
-  /** The candidate that got this node's vote in `term`; 0 = none. */
-  readonly vote: NodeId;
-  /** A lower bound of the commit index, kept as a hint: it never has to be synced. */
-  readonly commitIndex: number;
-}
 
 /** One change of the disk. Durable in this order: hard state, reset, truncation, entries. */
 export interface Write {

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { kthLargest, quorumSize } from "./quorum.ts";
+import { kthLargest } from "./quorum.ts";
+import { quorumSize } from "./membership.ts";
 
 test("a quorum is more than half", () => {
   expect([1, 2, 3, 4, 5, 6, 7].map(quorumSize)).toEqual([1, 2, 2, 3, 3, 4, 4]);

@@ -2,11 +2,6 @@ import type { CoreState } from "./core-state.ts";
 import type { NodeId } from "./message.ts";
 import type { Peer } from "./progress.ts";
 
-/** Members that make a majority of `voterCount`. */
-export function quorumSize(voterCount: number): number {
-  return (voterCount >>> 1) + 1;
-}
-
 /**
  * The k-th largest of the first `count` values, k from 1: what at least k members have reached.
  * Sorts them in place; groups are small, so insertion beats anything that allocates.

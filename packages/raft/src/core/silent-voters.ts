@@ -1,8 +1,7 @@
 import type { AdminRefusal } from "./config-request.ts";
 import type { CoreState } from "./core-state.ts";
-import { isSameSet } from "./membership.ts";
+import { isSameSet, quorumSize } from "./membership.ts";
 import type { NodeId } from "./message.ts";
-import { quorumSize } from "./quorum.ts";
 
 /**
  * Leader: why a change to the voters `next` would stop the group: too few of the present or of the next voters were heard

@@ -7,17 +7,7 @@ import { type Peer, ProgressState } from "./progress.ts";
 import { reachedByQuorum } from "./quorum.ts";
 import { isReadable } from "./readable.ts";
 import { WitnessAim } from "./witness.ts";
-
-/** What beats say of another node, whose member of the group slept all that time. Times are of this node's clock. */
-export interface NodeSigns {
-  readonly id: NodeId;
-  /** When it was heard last. */
-  readonly heardMs: number;
-  /** Leader: when the newest beat was sent that it has answered; -1 = none. */
-  readonly ackedSentAtMs: number;
-  /** Follower: this node holds all that was committed at that time, if it held all when it fell asleep; 0 = not known. */
-  readonly coveredMs: number;
-}
+import type { NodeSigns } from "./input.ts";
 
 /**
  * Leader: every member has everything and knows that it is committed, but for those that have been silent for long. Nothing

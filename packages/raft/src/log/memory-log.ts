@@ -4,8 +4,9 @@ import {
   LOG_START,
   type LogBase,
   type RemovedEnd,
+  type HardState,
 } from "../core/log-state.ts";
-import type { HardState, Write } from "../core/output.ts";
+import type { Write } from "../core/output.ts";
 import { type EntryBatch, recordOffset, sliceBatch } from "../entry/entry-batch.ts";
 import { recordLength, recordTimestamp, storedBytes } from "../entry/record.ts";
 import { configsOf } from "./batch-configs.ts";

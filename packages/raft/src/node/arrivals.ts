@@ -1,5 +1,6 @@
 // Hot path: per message. Bench: apps/bench raft. No closures, no promises.
-import { type Input, InputKind, type IoId } from "../core/input.ts";
+import { type Input, InputKind } from "../core/input.ts";
+import type { IoId } from "../core/log-state.ts";
 import type { Message } from "../core/message.ts";
 import type { RaftCore } from "../core/raft-core.ts";
 

@@ -10,7 +10,6 @@ import type { GroupHooks } from "./group-hooks.ts";
 import type { GroupMeter } from "./group-meter.ts";
 import type { ResolvedGroupOptions } from "./group-options.ts";
 import type { Logger } from "./logger.ts";
-import type { RaftGroup } from "./raft-group.ts";
 import type { NodeMemory } from "./node-memory.ts";
 import type { SnapshotSlots } from "./snapshots/snapshot-slots.ts";
 import type { Ticker } from "./ticker.ts";
@@ -27,7 +26,8 @@ export interface GroupWitness {
   readonly nodeId?: NodeId | undefined;
 }
 
-export interface GroupConfig<R> extends GroupHooks {
+/** The members of `GroupConfig` that the parts of a group read. */
+export interface BaseGroupConfig<R> extends GroupHooks {
   readonly groupId: number;
   /** Which life of its id the group is, the same on every member. Default 1. */
   readonly incarnation?: number | undefined;
@@ -55,8 +55,6 @@ export interface GroupConfig<R> extends GroupHooks {
   readonly seed: number;
   /** Called once when the group stops by itself, because its log or its state machine failed. */
   readonly onFailed?: ((error: RaftError) => void) | undefined;
-  /** Called when the group has its data, before the first message or request to it can arrive. */
-  onOpened?(group: RaftGroup<R>): void;
   /** Called once when a group that was open is closed, whoever did it. */
   readonly onClosed?: (() => void) | undefined;
 }

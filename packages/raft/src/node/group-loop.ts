@@ -1,9 +1,10 @@
 // Hot path: per turn. Bench: apps/bench raft.
 import { type Clock, type FiberGen, sleepUntilShutdown } from "@dt/fiber";
-import { InputKind, type IoId } from "../core/input.ts";
+import { InputKind } from "../core/input.ts";
+import type { IoId } from "../core/log-state.ts";
 import { type Message, MessageKind } from "../core/message.ts";
 import { type Output, Role, type SnapshotWork } from "../core/output.ts";
-import type { GroupConfig, GroupDeps } from "./group-config.ts";
+import type { BaseGroupConfig, GroupDeps } from "./group-config.ts";
 import { TurnTimes } from "./group-meter.ts";
 import type { GroupParts } from "./group-parts.ts";
 import { type GroupTicks, LOOK_BYTES } from "./group-ticks.ts";
@@ -27,7 +28,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
   #isInTurn = false;
   /** With so many bytes written the group is looked at soon. */
   #lookBytes = 0;
-  readonly #config: GroupConfig<R>;
+  readonly #config: BaseGroupConfig<R>;
   readonly #deps: GroupDeps;
   readonly #ticks: GroupTicks<R>;
   /** The group cannot go on. */
@@ -40,7 +41,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
   readonly #goOn = (): void => this.#parts.signal.give();
 
   constructor(
-    config: GroupConfig<R>,
+    config: BaseGroupConfig<R>,
     deps: GroupDeps,
     parts: GroupParts<R>,
     ticks: GroupTicks<R>,

@@ -10,7 +10,7 @@ import { ApplyStage } from "./apply-stage.ts";
 import { Arrivals } from "./arrivals.ts";
 import { DiskHandover } from "./disk-handover.ts";
 import { GroupAdmin } from "./group-admin.ts";
-import type { GroupConfig, GroupDeps } from "./group-config.ts";
+import type { BaseGroupConfig, GroupDeps } from "./group-config.ts";
 import { HookCaller } from "./group-hooks.ts";
 import { GroupStanding } from "./group-standing.ts";
 import { LevelGate } from "./level-gate.ts";
@@ -88,7 +88,7 @@ export interface GroupPartsEvents {
 
 /** Puts the parts of a group together. */
 export function makeGroupParts<R>(
-  config: GroupConfig<R>,
+  config: BaseGroupConfig<R>,
   deps: GroupDeps,
   core: RaftCore,
   opened: OpenedState,
@@ -226,7 +226,7 @@ export function makeGroupParts<R>(
 }
 
 function makeSnapshotStage<R>(
-  { groupId, incarnation, log, options, stateMachine }: GroupConfig<R>,
+  { groupId, incarnation, log, options, stateMachine }: BaseGroupConfig<R>,
   { clock, logger, transport, snapshotSlots = new SnapshotSlots() }: GroupDeps,
   { catalog, target, sessions }: OpenedState,
   parts: Pick<GroupParts<R>, "core" | "applies" | "signal" | "onInput">,

@@ -2,7 +2,7 @@ import { type Input, InputKind } from "../core/input.ts";
 import { FIRST_INCARNATION, type HeardCommit } from "../core/log-state.ts";
 import { Role } from "../core/output.ts";
 import type { RaftCore } from "../core/raft-core.ts";
-import type { GroupConfig, GroupDeps } from "./group-config.ts";
+import type { BaseGroupConfig, GroupDeps } from "./group-config.ts";
 import type { GroupParts } from "./group-parts.ts";
 import type { LiveOptions } from "./live-options.ts";
 import { GroupMemory, NodeMemory } from "./node-memory.ts";
@@ -18,7 +18,7 @@ export const LOOK_BYTES: number = 64 << 10;
 /** Lets a group know that time passes, as long as it has something to do. */
 export class GroupTicks<R> implements Sleeper, Ticking {
   readonly core: RaftCore;
-  readonly options: GroupConfig<R>["options"];
+  readonly options: BaseGroupConfig<R>["options"];
   /** Where the group sleeps meanwhile. */
   readonly sleep: GroupSleep;
   readonly #deps: GroupDeps;
@@ -39,7 +39,7 @@ export class GroupTicks<R> implements Sleeper, Ticking {
   #workCount = 0;
 
   constructor(
-    config: GroupConfig<R>,
+    config: BaseGroupConfig<R>,
     deps: GroupDeps,
     parts: GroupParts<R>,
     live: LiveOptions,

@@ -9,7 +9,7 @@ import { MemoryLog } from "../log/memory-log.ts";
 import { MemoryWitnessStore } from "../log/witness-store.ts";
 import type { LogState } from "../log/raft-log.ts";
 import { type EntryAnswer, type EntryRequest, FetchResult } from "./entry-fetch.ts";
-import type { GroupConfig, GroupDeps } from "./group-config.ts";
+import type { BaseGroupConfig, GroupDeps } from "./group-config.ts";
 import { resolveGroupOptions } from "./group-options.ts";
 import { SILENT_LOGGER } from "./logger.ts";
 import { openLog } from "./open-log.ts";
@@ -144,7 +144,7 @@ export function opening(
 ) {
   const clock = new VirtualClock();
   const ids = [1, 2];
-  const config: GroupConfig<never> = {
+  const config: BaseGroupConfig<never> = {
     groupId: 1,
     nodeId: 1,
     members: ids.map((nodeId) => ({ nodeId, host: "host", port: nodeId })),

@@ -8,7 +8,7 @@ import type { DamagedRange, LogState, RaftLog } from "../log/raft-log.ts";
 import type { SnapshotMeta } from "../log/snapshot-store.ts";
 import { type DamagedNode, isUndecided, otherVotersOf, withoutFormer } from "./damage-verdict.ts";
 import { answerFetch, type EntryAnswer, type EntryRequest, FetchResult } from "./entry-fetch.ts";
-import type { GroupConfig, GroupDeps, Member } from "./group-config.ts";
+import type { BaseGroupConfig, GroupDeps, Member } from "./group-config.ts";
 import { type EndKeeper, findEnd } from "./lost-end.ts";
 import type { TransportReceiver } from "./transport.ts";
 
@@ -25,7 +25,7 @@ const RETRY_MS = 500;
 export class LogRepair<R> implements TransportReceiver {
   readonly isStandIn = true;
   readonly incarnation: number | undefined;
-  readonly #config: GroupConfig<R>;
+  readonly #config: BaseGroupConfig<R>;
   readonly #deps: GroupDeps;
   /** This node's own, newest first. */
   readonly #snapshots: readonly SnapshotMeta[];
@@ -34,7 +34,7 @@ export class LogRepair<R> implements TransportReceiver {
   #state: LogState;
 
   constructor(
-    config: GroupConfig<R>,
+    config: BaseGroupConfig<R>,
     deps: GroupDeps,
     state: LogState,
     snapshots: readonly SnapshotMeta[],

@@ -1,7 +1,7 @@
 import { endsBefore, FIRST_INCARNATION } from "../core/log-state.ts";
 import { RaftError } from "../errors.ts";
 import type { LogState, RaftLog } from "../log/raft-log.ts";
-import type { GroupConfig, GroupDeps } from "./group-config.ts";
+import type { BaseGroupConfig, GroupDeps } from "./group-config.ts";
 import { isHopeless, LogRepair } from "./log-repair.ts";
 import type { EndKeeper } from "./lost-end.ts";
 import type { SnapshotCatalog } from "./snapshots/snapshot-catalog.ts";
@@ -11,7 +11,7 @@ import type { SnapshotCatalog } from "./snapshots/snapshot-catalog.ts";
  * is closed: at once, or with the server when other members may need what is good in it.
  */
 export async function openLog<R>(
-  config: GroupConfig<R>,
+  config: BaseGroupConfig<R>,
   deps: GroupDeps,
   catalog: SnapshotCatalog | null,
 ): Promise<LogState> {
@@ -52,7 +52,7 @@ export async function openLog<R>(
 /** Who made a new group under an old id would wait for its leader for ever. */
 function warnOfRemoval<R>(
   { lastIndex: index, termRuns, prevTerm, removedEnd }: LogState,
-  { groupId }: GroupConfig<R>,
+  { groupId }: BaseGroupConfig<R>,
   { logger }: GroupDeps,
 ): void {
   const term = termRuns.at(-1)?.term ?? prevTerm;

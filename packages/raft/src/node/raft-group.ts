@@ -17,7 +17,7 @@ import {
 } from "./committed-entries.ts";
 import { answerFetch, type EntryAnswer, type EntryRequest } from "./entry-fetch.ts";
 import type { ChangeOptions } from "./group-admin.ts";
-import type { GroupConfig, GroupDeps, Member } from "./group-config.ts";
+import type { BaseGroupConfig, GroupDeps, Member } from "./group-config.ts";
 import { type GroupParts, makeGroupParts, reusesMemory } from "./group-parts.ts";
 import { describeStatus, type GroupStatus } from "./group-status.ts";
 import { GroupLoop } from "./group-loop.ts";
@@ -36,6 +36,11 @@ import type {
   StateMachine,
 } from "./state-machine.ts";
 import type { TransportReceiver } from "./transport.ts";
+
+export interface GroupConfig<R> extends BaseGroupConfig<R> {
+  /** Called when the group has its data, before the first message or request to it can arrive. */
+  onOpened?(group: RaftGroup<R>): void;
+}
 
 /**
  * One member of one group: drives the pure core with what arrives, and does what it says. All state is touched

@@ -1,8 +1,7 @@
 import type { Clock } from "@dt/fiber";
-import type { IoId } from "../core/input.ts";
+import type { IoId } from "../core/log-state.ts";
 import type { Write } from "../core/output.ts";
-import { isNoSpace } from "../log/raft-log.ts";
-import type { RaftLog } from "../log/raft-log.ts";
+import { isNoSpace, type RaftLog } from "../log/raft-log.ts";
 import { DiskPace } from "./disk-pace.ts";
 
 export interface WriteListener {

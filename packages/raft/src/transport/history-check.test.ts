@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { PeerInfo } from "@dt/rpc";
 import { test } from "vitest";
 import { historyCapabilities, refuseHistory } from "./history-check.ts";
-import type { StoreBook } from "./store-check.ts";
+import type { StoreBook } from "./store-registry.ts";
 
 const FIRST = "a".repeat(32);
 const SECOND = "b".repeat(32);

@@ -1,8 +1,7 @@
-import { Status } from "@dt/rpc";
-import type { PeerInfo, Refusal } from "@dt/rpc";
+import { Status, type PeerInfo, type Refusal } from "@dt/rpc";
 import type { NodeId } from "../core/message.ts";
 import { comparesHistories } from "./peer-features.ts";
-import type { StoreBook } from "./store-check.ts";
+import type { StoreBook } from "./store-registry.ts";
 
 export interface OwnHistory {
   readonly nodeId: NodeId;

@@ -1,5 +1,11 @@
-import { Counters, RpcClient, Status } from "@dt/rpc";
-import type { ClientOptions, ClientTls, Connection } from "@dt/rpc";
+import {
+  Counters,
+  RpcClient,
+  Status,
+  type ClientOptions,
+  type ClientTls,
+  type Connection,
+} from "@dt/rpc";
 import type { NodeId } from "../core/message.ts";
 import type { Logger } from "../node/logger.ts";
 import type { Member } from "../node/group-config.ts";
@@ -10,7 +16,8 @@ import { type MemberRefusal, MemberRefusals } from "./member-refusals.ts";
 import { MEMBER_ROLE, refuseMember } from "./membership-check.ts";
 import { BUILD_CAPABILITIES, featuresOf, levelOf } from "./peer-features.ts";
 import { encodeLeaderHint } from "./status-codec.ts";
-import { storeCapabilities, type StoreBook } from "./store-check.ts";
+import { storeCapabilities } from "./store-check.ts";
+import type { StoreBook } from "./store-registry.ts";
 
 export interface MemberLinksConfig {
   readonly nodeId: NodeId;

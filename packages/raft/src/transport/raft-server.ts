@@ -1,15 +1,15 @@
 import { randomBytes, randomInt } from "node:crypto";
-import { Dispatcher, NodeClock } from "@dt/fiber";
-import type { Clock } from "@dt/fiber";
-import { DEFAULTS, RpcServer } from "@dt/rpc";
-import type { ClientTls, CommandTable, ServerTls } from "@dt/rpc";
+import { Dispatcher, NodeClock, type Clock } from "@dt/fiber";
+import { DEFAULTS, RpcServer, type ClientTls, type CommandTable, type ServerTls } from "@dt/rpc";
 import type { NodeId } from "../core/message.ts";
 import type { StoreRun } from "../core/witness-record.ts";
 import { RaftError } from "../errors.ts";
-import { resolveGroupOptions } from "../node/group-options.ts";
-import type { GroupOptions, ResolvedGroupOptions } from "../node/group-options.ts";
-import { SILENT_LOGGER } from "../node/logger.ts";
-import type { Logger } from "../node/logger.ts";
+import {
+  resolveGroupOptions,
+  type GroupOptions,
+  type ResolvedGroupOptions,
+} from "../node/group-options.ts";
+import { SILENT_LOGGER, type Logger } from "../node/logger.ts";
 import { RaftGroup } from "../node/raft-group.ts";
 import type { Member } from "../node/group-config.ts";
 import { NodeMemory } from "../node/node-memory.ts";
@@ -44,7 +44,8 @@ import type {
   RemoveOptions,
   ServedGroup,
 } from "./server-config.ts";
-import { storeCapabilities, type StoreBook } from "./store-check.ts";
+import { storeCapabilities } from "./store-check.ts";
+import type { StoreBook } from "./store-registry.ts";
 import { RefusalLog } from "./refusal-log.ts";
 import { RpcTransport } from "./rpc-transport.ts";
 import { decodeGroupIds, encodeStatusReply, toStatusReply } from "./status-codec.ts";

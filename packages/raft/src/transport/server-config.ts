@@ -12,7 +12,7 @@ import type { Logger } from "../node/logger.ts";
 import type { RaftGroup } from "../node/raft-group.ts";
 import type { StateMachine } from "../node/state-machine.ts";
 import type { IsMember } from "./membership-check.ts";
-import type { StoreBook } from "./store-check.ts";
+import type { StoreBook } from "./store-registry.ts";
 
 /** One group that a server takes part in. */
 export interface ServedGroup<R> extends GroupHooks {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { PeerInfo } from "@dt/rpc";
 import { test } from "vitest";
 import { refuseStart, startCapabilities } from "./start-check.ts";
-import type { StoreBook, StoreStart } from "./store-check.ts";
+import type { StoreBook, StoreStart } from "./store-registry.ts";
 
 const [A, B, C, D] = ["a", "b", "c", "d"].map((digit) => digit.repeat(16)) as [
   string,

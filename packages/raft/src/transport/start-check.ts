@@ -1,6 +1,5 @@
-import { Status } from "@dt/rpc";
-import type { PeerInfo, Refusal } from "@dt/rpc";
-import type { StoreBook, StoreStart } from "./store-check.ts";
+import { Status, type PeerInfo, type Refusal } from "@dt/rpc";
+import type { StoreBook, StoreStart } from "./store-registry.ts";
 
 /** Announce the number of a member's start, and the ids of the latest ones. */
 const NUMBER = "start:";

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import type { PeerInfo } from "@dt/rpc";
 import { test } from "vitest";
-import { refuseStore, storeCapabilities, type StoreBook } from "./store-check.ts";
+import { refuseStore, storeCapabilities } from "./store-check.ts";
+import type { StoreBook } from "./store-registry.ts";
 
 const OWN = "0".repeat(32);
 const FIRST = "a".repeat(32);

@@ -5,9 +5,8 @@ import { checkDurability } from "./durability-rule.ts";
 import { Ledger } from "./ledger.ts";
 import { type CommitAdvance, NodeWatch } from "./node-watch.ts";
 import { ensure } from "../sim/sim-failure.ts";
-import type { SimNode } from "../sim/sim-node.ts";
+import type { SimNode, StepWatch } from "../sim/sim-node.ts";
 import type { SimWitness } from "../sim/sim-witness.ts";
-import type { StepWatch } from "../sim/step-watch.ts";
 
 export interface InvariantLimits {
   readonly windowAppends: number;

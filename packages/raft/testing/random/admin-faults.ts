@@ -5,11 +5,11 @@ import type { AdminCall } from "../sim/admin-call.ts";
 import type { SimNode } from "../sim/sim-node.ts";
 import { writeToLeader } from "./bursts.ts";
 import { healLater } from "./link-faults.ts";
-import type { Nemesis } from "./nemesis.ts";
+import type { FaultContext } from "./fault-context.ts";
 import { reviveLater } from "./node-faults.ts";
 
 /** Another leader is wanted, while clients write. */
-export function handOver(nemesis: Nemesis): void {
+export function handOver(nemesis: FaultContext): void {
   const { cluster, random } = nemesis;
   const { leader } = cluster;
   if (leader !== null) {
@@ -20,7 +20,7 @@ export function handOver(nemesis: Nemesis): void {
 }
 
 /** Somebody is told to campaign, whoever leads. */
-export function campaign(nemesis: Nemesis): void {
+export function campaign(nemesis: FaultContext): void {
   const victim = nemesis.victim();
   if (victim !== null) {
     nemesis.ask(victim.id, { action: "campaign" });
@@ -28,7 +28,7 @@ export function campaign(nemesis: Nemesis): void {
 }
 
 /** Other members are wanted; the change may end by itself, be ended, be given up, or be forgotten. */
-export function changeMembers(nemesis: Nemesis): void {
+export function changeMembers(nemesis: FaultContext): void {
   const { cluster, random, profile } = nemesis;
   const { leader } = cluster;
   if (leader === null) {
@@ -58,7 +58,7 @@ export function changeMembers(nemesis: Nemesis): void {
  * One member alone is to vote; the entry that says so reaches everybody but that one, and the leader
  * loses power.
  */
-export function endOutOfReach(nemesis: Nemesis): void {
+export function endOutOfReach(nemesis: FaultContext): void {
   const { cluster, random, profile } = nemesis;
   const { leader } = cluster;
   const { voters = [], observers = [] } = leader?.core.configuration ?? {};
@@ -90,7 +90,7 @@ export function endOutOfReach(nemesis: Nemesis): void {
 }
 
 /** A change that is due: from the leader's members, one or two go another way. */
-function drawMembers({ cluster, random }: Nemesis, leader: SimNode): MemberLists {
+function drawMembers({ cluster, random }: FaultContext, leader: SimNode): MemberLists {
   const { configuration } = leader.core;
   const voters = new Set(configuration.voters);
   const observers = new Set(configuration.observers);
@@ -114,7 +114,7 @@ function drawMembers({ cluster, random }: Nemesis, leader: SimNode): MemberLists
 }
 
 /** Ends the joint configuration that the leader is in, one way or the other. */
-function endChange(nemesis: Nemesis): void {
+function endChange(nemesis: FaultContext): void {
   const { leader } = nemesis.cluster;
   if (leader !== null && isJoint(leader.core.configuration)) {
     const action = nemesis.random.chance(0.7) ? "commit" : "abort";

@@ -1,10 +1,10 @@
 import type { SimNode } from "../sim/sim-node.ts";
 import { writeToLeader } from "./bursts.ts";
-import type { Nemesis } from "./nemesis.ts";
+import type { FaultContext } from "./fault-context.ts";
 import { reviveLater } from "./node-faults.ts";
 
 /** A sync fails: the process must end without having told anybody about what was in it. */
-export function failSync(nemesis: Nemesis): void {
+export function failSync(nemesis: FaultContext): void {
   const victim = nemesis.victim();
   if (victim !== null) {
     victim.disk.failNextSync();
@@ -14,7 +14,7 @@ export function failSync(nemesis: Nemesis): void {
 }
 
 /** A bit of an entry flips, and somebody has to read it. */
-export function flipBit(nemesis: Nemesis): void {
+export function flipBit(nemesis: FaultContext): void {
   const victim = nemesis.victim();
   const lastIndex = victim?.disk.durable.lastIndex ?? 0;
   if (victim !== null && lastIndex > 0 && isSpare(nemesis)) {
@@ -24,7 +24,7 @@ export function flipBit(nemesis: Nemesis): void {
 }
 
 /** A write goes to the place of another entry. */
-export function misdirect(nemesis: Nemesis): void {
+export function misdirect(nemesis: FaultContext): void {
   const victim = nemesis.victim();
   if (victim !== null && isSpare(nemesis)) {
     victim.disk.misdirectNextWrite();
@@ -34,13 +34,13 @@ export function misdirect(nemesis: Nemesis): void {
 }
 
 /** Whether the others can go on when one more disk is damaged. */
-function isSpare({ cluster }: Nemesis): boolean {
+function isSpare({ cluster }: FaultContext): boolean {
   const good = cluster.nodes.filter(({ disk }) => !disk.durable.isDamaged).length;
   return good > cluster.invariants.quorum;
 }
 
 /** The node meets its damage when it opens its log; an operator repairs it some time later. */
-function restartDamaged(nemesis: Nemesis, victim: SimNode): void {
+function restartDamaged(nemesis: FaultContext, victim: SimNode): void {
   const electionMs = nemesis.profile.core.electionTimeoutMinMs;
   nemesis.later(0.5 * electionMs, 2 * electionMs, () => {
     if (victim.isUp) {

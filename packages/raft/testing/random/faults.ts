@@ -21,7 +21,7 @@ import {
   suspendLeader,
   usurp,
 } from "./lease-faults.ts";
-import type { Nemesis } from "./nemesis.ts";
+import type { FaultContext } from "./fault-context.ts";
 import {
   ambush,
   changeRate,
@@ -45,7 +45,7 @@ import { wipe, wipeHolders } from "./wipe-faults.ts";
 import { changeSides, cutStore, spoilStore } from "./witness-faults.ts";
 
 /** Something that goes wrong now, and is arranged to end later. */
-export type Fault = (nemesis: Nemesis) => void;
+export type Fault = (nemesis: FaultContext) => void;
 
 /** What happens in every run. */
 export const OCCASIONAL_FAULTS: readonly Fault[] = [

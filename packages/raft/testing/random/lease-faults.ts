@@ -2,10 +2,10 @@ import { MessageKind } from "../../src/core/message.ts";
 import type { SimNode } from "../sim/sim-node.ts";
 import { write } from "./bursts.ts";
 import { healLater } from "./link-faults.ts";
-import type { Nemesis } from "./nemesis.ts";
+import type { FaultContext } from "./fault-context.ts";
 
 /** A leader with the slowest clock, cut off from voters with the fastest: leases come to their end. */
-export function driftApart(nemesis: Nemesis): void {
+export function driftApart(nemesis: FaultContext): void {
   const { cluster, profile } = nemesis;
   const { leader } = cluster;
   if (leader === null) {
@@ -28,7 +28,7 @@ export function driftApart(nemesis: Nemesis): void {
  * A voter that answered the leader forgets it in a crash, while another node, which has not heard
  * the leader for long, asks for its vote.
  */
-export function forget(nemesis: Nemesis): void {
+export function forget(nemesis: FaultContext): void {
   const { cluster, profile, random } = nemesis;
   const { leader } = cluster;
   const others = cluster.nodes.filter((node) => node !== leader);
@@ -56,7 +56,7 @@ export function forget(nemesis: Nemesis): void {
  * A follower that the leader's lease counts on is told to campaign when enough others have not heard
  * the leader for long.
  */
-export function usurp(nemesis: Nemesis): void {
+export function usurp(nemesis: FaultContext): void {
   const { cluster, profile } = nemesis;
   const { leader } = cluster;
   const others = cluster.nodes.filter((node) => node !== leader);
@@ -81,7 +81,7 @@ export function usurp(nemesis: Nemesis): void {
  * What the followers answered is on its way for so long that another leader is elected and writes,
  * while the old one, which hears nothing, is asked to read.
  */
-export function answerLate(nemesis: Nemesis): void {
+export function answerLate(nemesis: FaultContext): void {
   const { cluster, profile } = nemesis;
   const { leader } = cluster;
   if (leader === null) {
@@ -105,7 +105,7 @@ export function answerLate(nemesis: Nemesis): void {
  * What a leader sent in an earlier term of its own, perhaps in an earlier life, is all that the others hear from it: they
  * answer that, while they elect another leader and it writes, and the old one is asked to read.
  */
-export function echoOldTerm(nemesis: Nemesis): void {
+export function echoOldTerm(nemesis: FaultContext): void {
   const { cluster, profile, random } = nemesis;
   const { leader } = cluster;
   if (leader === null) {
@@ -138,7 +138,7 @@ export function echoOldTerm(nemesis: Nemesis): void {
 }
 
 /** The leader's last answers come late: its lease began when it had asked, long before. */
-export function stretchLease(nemesis: Nemesis): void {
+export function stretchLease(nemesis: FaultContext): void {
   const { cluster, profile } = nemesis;
   const { leader } = cluster;
   if (leader === null) {
@@ -168,7 +168,7 @@ export function stretchLease(nemesis: Nemesis): void {
  * The machine of the leader stands still, its clocks included, until others have elected another one. It goes on with the
  * reads that waited for it, and gets more of them.
  */
-export function suspendLeader(nemesis: Nemesis): void {
+export function suspendLeader(nemesis: FaultContext): void {
   const { cluster, profile } = nemesis;
   const { leader } = cluster;
   if (leader === null || leader.isPaused) {
@@ -181,7 +181,7 @@ export function suspendLeader(nemesis: Nemesis): void {
 }
 
 function readWhileOthersWrite(
-  nemesis: Nemesis,
+  nemesis: FaultContext,
   leader: SimNode,
   fromMs: number,
   toMs: number,

@@ -1,9 +1,9 @@
 import { InputKind } from "../../src/core/input.ts";
 import { write } from "./bursts.ts";
-import type { Nemesis } from "./nemesis.ts";
+import type { FaultContext } from "./fault-context.ts";
 
 /** Two sides that do not hear each other. */
-export function split(nemesis: Nemesis): void {
+export function split(nemesis: FaultContext): void {
   const { cluster, random } = nemesis;
   const ids = cluster.nodes.map(({ id }) => id);
   const left = ids.filter(() => random.chance(0.5));
@@ -15,7 +15,7 @@ export function split(nemesis: Nemesis): void {
 }
 
 /** One node that nobody hears, that hears nobody, or both. */
-export function isolate(nemesis: Nemesis): void {
+export function isolate(nemesis: FaultContext): void {
   const victim = nemesis.victim();
   if (victim === null) {
     return;
@@ -36,7 +36,7 @@ export function isolate(nemesis: Nemesis): void {
 }
 
 /** One direction of one link. */
-export function cutOneLink(nemesis: Nemesis): void {
+export function cutOneLink(nemesis: FaultContext): void {
   const { cluster, random } = nemesis;
   const from = random.pick(cluster.nodes).id;
   const to = random.pick(cluster.nodes).id;
@@ -45,7 +45,7 @@ export function cutOneLink(nemesis: Nemesis): void {
 }
 
 /** Two sides that do not hear each other, and one node that hears both and is heard by both. */
-export function bridge(nemesis: Nemesis): void {
+export function bridge(nemesis: FaultContext): void {
   const { cluster, random } = nemesis;
   const middle = random.pick(cluster.nodes).id;
   const ids = cluster.nodes.map(({ id }) => id).filter((id) => id !== middle);
@@ -58,7 +58,7 @@ export function bridge(nemesis: Nemesis): void {
 }
 
 /** Everything between two nodes, or from one of them, waits and then comes at once. */
-export function clog(nemesis: Nemesis): void {
+export function clog(nemesis: FaultContext): void {
   const { cluster, random, profile } = nemesis;
   const from = (nemesis.victim() ?? random.pick(cluster.nodes)).id;
   const to = random.pick(
@@ -75,7 +75,7 @@ export function clog(nemesis: Nemesis): void {
 }
 
 /** One link becomes slow and loses much. */
-export function spoilLink(nemesis: Nemesis): void {
+export function spoilLink(nemesis: FaultContext): void {
   const { cluster, random, profile } = nemesis;
   const from = random.pick(cluster.nodes).id;
   const to = random.pick(cluster.nodes).id;
@@ -94,7 +94,7 @@ export function spoilLink(nemesis: Nemesis): void {
  * A leader, alone or with too few followers, that goes on taking writes and reads while the others
  * elect another one and write too.
  */
-export function strand(nemesis: Nemesis): void {
+export function strand(nemesis: FaultContext): void {
   const { cluster, profile, random } = nemesis;
   const { leader } = cluster;
   if (leader === null) {
@@ -118,7 +118,7 @@ export function strand(nemesis: Nemesis): void {
 }
 
 /** A follower that misses many writes. */
-export function lag(nemesis: Nemesis): void {
+export function lag(nemesis: FaultContext): void {
   const { cluster, random, profile } = nemesis;
   const { leader } = cluster;
   const followers = cluster.nodes.filter((node) => node !== leader);
@@ -139,7 +139,7 @@ export function lag(nemesis: Nemesis): void {
 }
 
 /** Messages of any age arrive again, and leaders hear that some were lost. */
-export function haunt({ cluster, random }: Nemesis): void {
+export function haunt({ cluster, random }: FaultContext): void {
   const { recorded } = cluster.network;
   for (let i = 0; i < 20 && recorded !== null && recorded.length > 0; i++) {
     cluster.network.inject(random.pick(recorded));
@@ -150,7 +150,7 @@ export function haunt({ cluster, random }: Nemesis): void {
   });
 }
 
-export function healLater(nemesis: Nemesis): void {
+export function healLater(nemesis: FaultContext): void {
   const electionMs = nemesis.profile.core.electionTimeoutMinMs;
   nemesis.later(0.2 * electionMs, 5 * electionMs, () => nemesis.cluster.network.heal());
 }

@@ -1,9 +1,9 @@
 import type { SimNode } from "../sim/sim-node.ts";
 import { writeToLeader } from "./bursts.ts";
-import type { Nemesis } from "./nemesis.ts";
+import type { FaultContext } from "./fault-context.ts";
 
 /** Power is cut, if possible while a write is under way. */
-export function crash(nemesis: Nemesis): void {
+export function crash(nemesis: FaultContext): void {
   const victim = nemesis.victim();
   const { cluster, random } = nemesis;
   const isQuorate = cluster.nodes.filter((node) => node.isUp).length >= cluster.invariants.quorum;
@@ -15,7 +15,12 @@ export function crash(nemesis: Nemesis): void {
 }
 
 /** Waits a while for `isTime`, then crashes the node, unless it is down already. */
-function crashWhen(nemesis: Nemesis, node: SimNode, isTime: () => boolean, tries: number): void {
+function crashWhen(
+  nemesis: FaultContext,
+  node: SimNode,
+  isTime: () => boolean,
+  tries: number,
+): void {
   if (!node.isUp) {
     return;
   }
@@ -32,7 +37,7 @@ function crashWhen(nemesis: Nemesis, node: SimNode, isTime: () => boolean, tries
  * A leader with entries that nobody else has stands still while the others replace it; it wakes up
  * to everything at once, and loses power while it drops its entries.
  */
-export function ambush(nemesis: Nemesis): void {
+export function ambush(nemesis: FaultContext): void {
   const { cluster, profile } = nemesis;
   const { leader } = cluster;
   if (leader === null || leader.isPaused) {
@@ -57,7 +62,7 @@ export function ambush(nemesis: Nemesis): void {
 }
 
 /** Every node loses power at the same instant. */
-export function crashAll(nemesis: Nemesis): void {
+export function crashAll(nemesis: FaultContext): void {
   for (const node of nemesis.cluster.nodes) {
     if (node.isUp) {
       node.crash();
@@ -66,7 +71,7 @@ export function crashAll(nemesis: Nemesis): void {
   }
 }
 
-export function stop(nemesis: Nemesis): void {
+export function stop(nemesis: FaultContext): void {
   const victim = nemesis.victim();
   if (victim !== null) {
     victim.stop();
@@ -75,7 +80,7 @@ export function stop(nemesis: Nemesis): void {
 }
 
 /** A restart that is over before anybody notices. */
-export function flip(nemesis: Nemesis): void {
+export function flip(nemesis: FaultContext): void {
   const victim = nemesis.victim();
   if (victim !== null) {
     victim.crash();
@@ -87,7 +92,7 @@ export function flip(nemesis: Nemesis): void {
  * A process that stands still for a while, with everything that arrives waiting for it; as often its whole machine, where no
  * lease counts on clocks.
  */
-export function pause(nemesis: Nemesis): void {
+export function pause(nemesis: FaultContext): void {
   if (!nemesis.profile.host.useLease && nemesis.random.chance(0.5)) {
     suspend(nemesis);
     return;
@@ -101,7 +106,7 @@ export function pause(nemesis: Nemesis): void {
 }
 
 /** A machine that stands still for a while, and whose clocks show nothing of it. */
-export function suspend(nemesis: Nemesis): void {
+export function suspend(nemesis: FaultContext): void {
   const victim = nemesis.victim();
   if (victim !== null) {
     const electionMs = nemesis.profile.core.electionTimeoutMinMs;
@@ -111,7 +116,7 @@ export function suspend(nemesis: Nemesis): void {
 }
 
 /** Timers of one process come to nothing for a while, and its sockets are read as ever. */
-export function freezeTicks(nemesis: Nemesis): void {
+export function freezeTicks(nemesis: FaultContext): void {
   const victim = nemesis.victim();
   if (victim !== null) {
     const electionMs = nemesis.profile.core.electionTimeoutMinMs;
@@ -120,7 +125,7 @@ export function freezeTicks(nemesis: Nemesis): void {
   }
 }
 
-export function slowDisk(nemesis: Nemesis): void {
+export function slowDisk(nemesis: FaultContext): void {
   const victim = nemesis.victim();
   if (victim !== null) {
     slowDown(nemesis, victim, 0.1);
@@ -128,7 +133,7 @@ export function slowDisk(nemesis: Nemesis): void {
 }
 
 /** The leader's disk is slower than the way to the followers and back, while clients write. */
-export function slowLeaderDisk(nemesis: Nemesis): void {
+export function slowLeaderDisk(nemesis: FaultContext): void {
   const { cluster, profile } = nemesis;
   const electionMs = profile.core.electionTimeoutMinMs;
   if (cluster.leader !== null) {
@@ -139,7 +144,7 @@ export function slowLeaderDisk(nemesis: Nemesis): void {
   }
 }
 
-function slowDown(nemesis: Nemesis, node: SimNode, minElections: number): void {
+function slowDown(nemesis: FaultContext, node: SimNode, minElections: number): void {
   const { random, profile } = nemesis;
   const electionMs = profile.core.electionTimeoutMinMs;
   const syncMaxMs = electionMs * random.between(minElections, 1.5);
@@ -149,18 +154,18 @@ function slowDown(nemesis: Nemesis, node: SimNode, minElections: number): void {
   });
 }
 
-export function jumpWall(nemesis: Nemesis): void {
+export function jumpWall(nemesis: FaultContext): void {
   const { cluster, random } = nemesis;
   random.pick(cluster.nodes).clock.jumpWall(random.between(-1, 1) * 86_400_000);
 }
 
-export function changeRate(nemesis: Nemesis): void {
+export function changeRate(nemesis: FaultContext): void {
   const { cluster, random, profile } = nemesis;
   const [min, max] = profile.clockRates;
   random.pick(cluster.nodes).clock.setRate(random.pick([min, max]));
 }
 
-export function reviveLater(nemesis: Nemesis, node: SimNode): void {
+export function reviveLater(nemesis: FaultContext, node: SimNode): void {
   const electionMs = nemesis.profile.core.electionTimeoutMinMs;
   nemesis.later(0, 4 * electionMs, () => {
     if (!node.isUp) {

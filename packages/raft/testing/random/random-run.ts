@@ -9,7 +9,7 @@ import { SimCluster } from "../sim/sim-cluster.ts";
 import { withoutEntropy } from "../sim/entropy-trap.ts";
 import { ensure, REJECTED } from "../sim/sim-failure.ts";
 import type { NetworkCounts } from "../sim/sim-network.ts";
-import type { NodeCounts } from "../sim/sim-node.ts";
+import type { NodeCounts } from "../sim/sim-machine.ts";
 import { SimRandom } from "../sim/sim-random.ts";
 
 /** What one random run did: proof that it was worth running. */

@@ -1,10 +1,11 @@
 import type { SimNode } from "../sim/sim-node.ts";
-import type { Nemesis } from "./nemesis.ts";
+import type { FaultContext } from "./fault-context.ts";
 import { reviveLater } from "./node-faults.ts";
-import { loseHolders, maxWiped } from "./wipe-faults.ts";
+import { loseHolders } from "./wipe-faults.ts";
+import { maxWiped } from "./run-profile.ts";
 
 /** A node deletes its log and takes part again. */
-export function removeLog(nemesis: Nemesis): void {
+export function removeLog(nemesis: FaultContext): void {
   const victim = nemesis.victim();
   if (victim === null || !isExpendable(nemesis, victim)) {
     return;
@@ -18,7 +19,7 @@ export function removeLog(nemesis: Nemesis): void {
 }
 
 /** The followers that hold the last writes delete their logs. */
-export function removeHolders(nemesis: Nemesis): void {
+export function removeHolders(nemesis: FaultContext): void {
   loseHolders(nemesis, (node) => {
     const isLost = isExpendable(nemesis, node);
     if (isLost) {
@@ -29,7 +30,7 @@ export function removeHolders(nemesis: Nemesis): void {
 }
 
 /** Whether a quorum of the others has all that it ever had: nobody else may lead. */
-function isExpendable({ cluster, profile }: Nemesis, node: SimNode): boolean {
+function isExpendable({ cluster, profile }: FaultContext, node: SimNode): boolean {
   const voters = cluster.nodes.filter(({ id }) => id <= profile.voterCount);
   const behind = voters.filter((each) => each === node || each.disk.durable.isBehindRemoved);
   return behind.length <= maxWiped(voters.length);

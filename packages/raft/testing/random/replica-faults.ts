@@ -4,12 +4,12 @@ import type { NodeId } from "../../src/core/message.ts";
 import type { SimCluster } from "../sim/sim-cluster.ts";
 import type { SimNode } from "../sim/sim-node.ts";
 import { writeToLeader } from "./bursts.ts";
-import type { Nemesis } from "./nemesis.ts";
+import type { FaultContext } from "./fault-context.ts";
 import { reviveLater } from "./node-faults.ts";
 import { putBack } from "./wipe-faults.ts";
 
 /** Other replicas are wanted in a group with a witness, or another witness, while clients write. */
-export function changeReplicas(nemesis: Nemesis): void {
+export function changeReplicas(nemesis: FaultContext): void {
   const { cluster, random } = nemesis;
   const { leader } = cluster;
   if (leader === null) {
@@ -30,7 +30,7 @@ export function changeReplicas(nemesis: Nemesis): void {
 }
 
 /** The follower of a leader that is alone loses its disk, and comes back on an empty one or an old copy. */
-export function loseReplica(nemesis: Nemesis): void {
+export function loseReplica(nemesis: FaultContext): void {
   const { cluster, random } = nemesis;
   const { leader } = cluster;
   const victim = leader === null ? null : expendable(nemesis, leader);
@@ -67,7 +67,7 @@ export function requestOf(
 }
 
 /** One replica more, fewer or another one, of those that have their disks. */
-function drawReplicas({ cluster, random }: Nemesis, configuration: Configuration) {
+function drawReplicas({ cluster, random }: FaultContext, configuration: Configuration) {
   const { witnesses = [], removed } = configuration;
   const isIntact = (id: NodeId): boolean => id <= cluster.nodes.length && !cluster.node(id).isWiped;
   const replicas = new Set(configuration.voters.filter(isIntact));
@@ -94,7 +94,7 @@ function drawReplicas({ cluster, random }: Nemesis, configuration: Configuration
 }
 
 /** The same replicas with another witness, or now and then with none. */
-function drawWitness({ cluster, random }: Nemesis, configuration: Configuration) {
+function drawWitness({ cluster, random }: FaultContext, configuration: Configuration) {
   const { voters, observers, witnesses = [] } = configuration;
   const replicas = voters.filter((id) => !witnesses.includes(id));
   // Without one the group would wait for a disk that is lost.
@@ -107,7 +107,7 @@ function drawWitness({ cluster, random }: Nemesis, configuration: Configuration)
  * The other one of two replicas, when the witness follows the leader, no change of members is under way, and the leader would
  * know the store again: nobody misses that disk. Only once: two that come back with their ids would vote for each other.
  */
-function expendable({ cluster, adminCalls }: Nemesis, leader: SimNode): SimNode | null {
+function expendable({ cluster, adminCalls }: FaultContext, leader: SimNode): SimNode | null {
   const { configuration, commitIndex, term } = leader.core;
   const { voters, witnesses = [], index } = configuration;
   const followers = cluster.witness?.followersOf(leader, term) ?? [];

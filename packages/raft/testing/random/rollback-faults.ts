@@ -2,14 +2,14 @@ import { MessageKind } from "../../src/core/message.ts";
 import type { DirectoryCopy, SimNode } from "../sim/sim-node.ts";
 import { writeToLeader } from "./bursts.ts";
 import { healLater } from "./link-faults.ts";
-import type { Nemesis } from "./nemesis.ts";
+import type { FaultContext } from "./fault-context.ts";
 
 /**
  * A running follower's directory is copied, and the copy is put back after its next crash: its count of starts is right, and
  * what it has acknowledged since is gone. Meanwhile as many others as the leader can spare hear what is committed and do not
  * get it. Then the leader is cut off: together they could elect one of them.
  */
-export function rollBack(nemesis: Nemesis): void {
+export function rollBack(nemesis: FaultContext): void {
   const { cluster, profile, random } = nemesis;
   const { leader, network } = cluster;
   const followers = cluster.nodes.filter((node) => node !== leader && node.isUp);
@@ -30,7 +30,12 @@ export function rollBack(nemesis: Nemesis): void {
 }
 
 /** Waits for the moment in which the group can notice it, at most nearly as long as the victim waits for its leader. */
-function rollBackSoon(nemesis: Nemesis, victim: SimNode, copy: DirectoryCopy, tries: number): void {
+function rollBackSoon(
+  nemesis: FaultContext,
+  victim: SimNode,
+  copy: DirectoryCopy,
+  tries: number,
+): void {
   const { cluster, profile } = nemesis;
   const isTime = isNoticeable(cluster.nodes, victim, copy);
   if (!isTime && tries > 0) {
@@ -48,7 +53,7 @@ function rollBackSoon(nemesis: Nemesis, victim: SimNode, copy: DirectoryCopy, tr
   healLater(nemesis);
 }
 
-function cutOffLeader({ cluster, random }: Nemesis): void {
+function cutOffLeader({ cluster, random }: FaultContext): void {
   const { leader, network, nodes } = cluster;
   network.heal();
   if (leader !== null && random.chance(0.8)) {

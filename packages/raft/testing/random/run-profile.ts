@@ -5,7 +5,6 @@ import { type DiskTiming, FAST_DISK } from "../sim/sim-disk.ts";
 import { GOOD_LINK, type LinkFaults } from "../sim/sim-network.ts";
 import { type HostTiming, PROMPT_HOST } from "../sim/host-timing.ts";
 import type { SimRandom } from "../sim/sim-random.ts";
-import { maxWiped } from "./wipe-faults.ts";
 
 /** The fault that a random run is for; the run is rejected when it did not happen. */
 export const FOCUSES = [
@@ -212,4 +211,9 @@ function drawDisk(random: SimRandom, focus: Focus, electionMs: number): DiskTimi
     reportLast: random.chance(0.5),
     readErrorRate: random.pick([0, 0, 0.2]),
   };
+}
+
+/** So many of the voters may lose their disks: a quorum of the others stays. */
+export function maxWiped(voterCount: number): number {
+  return Math.floor((voterCount - 1) / 2);
 }

@@ -1,16 +1,12 @@
 import type { SimNode } from "../sim/sim-node.ts";
 import { write } from "./bursts.ts";
 import { healLater } from "./link-faults.ts";
-import type { Nemesis } from "./nemesis.ts";
+import type { FaultContext } from "./fault-context.ts";
 import { reviveLater } from "./node-faults.ts";
-
-/** So many of the voters may lose their disks: a quorum of the others stays. */
-export function maxWiped(voterCount: number): number {
-  return Math.floor((voterCount - 1) / 2);
-}
+import { maxWiped } from "./run-profile.ts";
 
 /** A node loses power and its disk, and comes back with its old id, on an empty disk or an old copy of its own. */
-export function wipe(nemesis: Nemesis): void {
+export function wipe(nemesis: FaultContext): void {
   const victim = nemesis.victim();
   if (victim === null || !isExpendable(nemesis, victim)) {
     return;
@@ -23,7 +19,7 @@ export function wipe(nemesis: Nemesis): void {
   }
 }
 
-function lose({ random }: Nemesis, node: SimNode): void {
+function lose({ random }: FaultContext, node: SimNode): void {
   node.wipe();
   if (random.chance(0.5)) {
     putBack(node);
@@ -37,7 +33,7 @@ export function putBack({ disk, stores }: SimNode): void {
 }
 
 /** The followers that hold the last writes lose their disks. */
-export function wipeHolders(nemesis: Nemesis): void {
+export function wipeHolders(nemesis: FaultContext): void {
   loseHolders(nemesis, (node) => {
     const isLost = isExpendable(nemesis, node);
     if (isLost) {
@@ -51,7 +47,7 @@ export function wipeHolders(nemesis: Nemesis): void {
  * Writes reach the leader and just as many followers as it takes; these lose what they have by `loseOne`, if it returns
  * true, and hear, when they are back, all but the leader.
  */
-export function loseHolders(nemesis: Nemesis, loseOne: (node: SimNode) => boolean): void {
+export function loseHolders(nemesis: FaultContext, loseOne: (node: SimNode) => boolean): void {
   const { cluster, profile, random } = nemesis;
   const { leader } = cluster;
   const others = cluster.nodes.filter(({ id }) => id !== leader?.id && id <= profile.voterCount);
@@ -85,7 +81,7 @@ export function loseHolders(nemesis: Nemesis, loseOne: (node: SimNode) => boolea
  * Whether the group can do without the disk. Every other voter must know its store and its present start for good: the guard
  * is for nodes that met the member before it lost its disk.
  */
-function isExpendable({ cluster, profile }: Nemesis, node: SimNode): boolean {
+function isExpendable({ cluster, profile }: FaultContext, node: SimNode): boolean {
   const voters = cluster.nodes.filter(({ id }) => id <= profile.voterCount);
   const intact = voters.filter(({ isWiped }) => !isWiped);
   return (

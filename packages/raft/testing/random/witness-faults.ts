@@ -1,10 +1,10 @@
 import { write } from "./bursts.ts";
 import { healLater } from "./link-faults.ts";
-import type { Nemesis } from "./nemesis.ts";
+import type { FaultContext } from "./fault-context.ts";
 import { reviveLater } from "./node-faults.ts";
 
 /** The store of the witness is not reached, by one node or by both. */
-export function cutStore(nemesis: Nemesis): void {
+export function cutStore(nemesis: FaultContext): void {
   const { cluster, random, profile } = nemesis;
   const { witness, nodes } = cluster;
   if (witness === null) {
@@ -17,7 +17,7 @@ export function cutStore(nemesis: Nemesis): void {
 }
 
 /** Calls to the store and its answers get lost for a while, or are carried out when nobody waits for them any more. */
-export function spoilStore(nemesis: Nemesis): void {
+export function spoilStore(nemesis: FaultContext): void {
   const { cluster, random, profile } = nemesis;
   const { witness } = cluster;
   if (witness === null) {
@@ -36,7 +36,7 @@ export function spoilStore(nemesis: Nemesis): void {
 }
 
 /** The leader is left alone and goes on writing; then it fails while the other one is back, or nearly. */
-export function changeSides(nemesis: Nemesis): void {
+export function changeSides(nemesis: FaultContext): void {
   const { cluster, random, profile } = nemesis;
   const { leader } = cluster;
   const other = cluster.nodes.find((node) => node !== leader);

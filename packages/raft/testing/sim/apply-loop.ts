@@ -1,29 +1,27 @@
+import type { RaftCore } from "../../src/core/raft-core.ts";
 import type { EntryBatch } from "../../src/entry/entry-batch.ts";
 import type { EventQueue } from "./event-queue.ts";
-import { RegisterMachine } from "./register-machine.ts";
+import { type ApplyListener, RegisterMachine } from "./register-machine.ts";
 import { ensure } from "./sim-failure.ts";
-import type { SimNode } from "./sim-node.ts";
-import type { SimProcess } from "./sim-process.ts";
+import type { SimMachine } from "./sim-machine.ts";
 import type { SimRandom } from "./sim-random.ts";
 
-export interface ApplyTiming {
-  /** Longest time that applying takes; 0 applies at once. */
-  readonly applyMaxMs: number;
-  /** Bytes applied at once, at least one entry. */
-  readonly applyBytes: number;
+interface ApplyHost extends ApplyListener {
+  readonly core: RaftCore;
+  onBatchesApplied(): void;
 }
 
 /** Hands committed entries to the machine, from memory when the core has them, else from the disk. */
 export class ApplyLoop {
   readonly machine = new RegisterMachine();
-  readonly #process: SimProcess;
-  readonly #node: SimNode;
+  readonly #process: ApplyHost;
+  readonly #node: SimMachine;
   readonly #queue: EventQueue;
   readonly #random: SimRandom;
   #isBusy = false;
   #isClosed = false;
 
-  constructor(process: SimProcess, node: SimNode, queue: EventQueue, random: SimRandom) {
+  constructor(process: ApplyHost, node: SimMachine, queue: EventQueue, random: SimRandom) {
     this.#process = process;
     this.#node = node;
     this.#queue = queue;

@@ -1,12 +1,14 @@
-import { InputKind } from "../../src/core/input.ts";
+import { type Input, InputKind } from "../../src/core/input.ts";
 import { Role } from "../../src/core/output.ts";
+import type { RaftCore } from "../../src/core/raft-core.ts";
 import { BatchBuilder } from "../../src/entry/batch-builder.ts";
 import type { EntryBatch } from "../../src/entry/entry-batch.ts";
 import { EntryType } from "../../src/entry/record.ts";
 import type { ClientCall, ClientHistory } from "../check/client-history.ts";
+import type { ApplyLoop } from "./apply-loop.ts";
+import type { ClientDesk } from "./client-desk.ts";
 import { encodeCommand } from "./register-machine.ts";
-import type { SimNode } from "./sim-node.ts";
-import type { SimProcess } from "./sim-process.ts";
+import type { SimMachine } from "./sim-machine.ts";
 import type { SimRandom } from "./sim-random.ts";
 
 /** A batch and the calls whose entries it holds, one each. */
@@ -15,14 +17,21 @@ export interface SealedWrites {
   readonly calls: readonly ClientCall[];
 }
 
+interface CallHost {
+  readonly core: RaftCore;
+  readonly desk: ClientDesk;
+  readonly applier: ApplyLoop;
+  step(input: Input): void;
+}
+
 /** Turns the calls of clients into proposals and reads of the core, as a host does. */
 export class CallIntake {
-  readonly #process: SimProcess;
-  readonly #node: SimNode;
+  readonly #process: CallHost;
+  readonly #node: SimMachine;
   readonly #history: ClientHistory;
   readonly #random: SimRandom;
 
-  constructor(process: SimProcess, node: SimNode, history: ClientHistory, random: SimRandom) {
+  constructor(process: CallHost, node: SimMachine, history: ClientHistory, random: SimRandom) {
     this.#process = process;
     this.#node = node;
     this.#history = history;

@@ -1,5 +1,3 @@
-import type { ApplyTiming } from "./apply-loop.ts";
-
 /** How a process runs its core. */
 export interface HostTiming extends ApplyTiming {
   /** Local time between two ticks. */
@@ -37,3 +35,10 @@ export const PROMPT_HOST: HostTiming = {
   blindRate: 0,
   sleeps: false,
 };
+
+export interface ApplyTiming {
+  /** Longest time that applying takes; 0 applies at once. */
+  readonly applyMaxMs: number;
+  /** Bytes applied at once, at least one entry. */
+  readonly applyBytes: number;
+}

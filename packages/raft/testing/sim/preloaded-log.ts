@@ -1,4 +1,4 @@
-import type { HardState } from "../../src/core/output.ts";
+import type { HardState } from "../../src/core/log-state.ts";
 import { singleEntry } from "../../src/entry/batch-builder.ts";
 import { EntryType } from "../../src/entry/record.ts";
 import { SIM_EPOCH_MS } from "./drifting-clock.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import type { IoId } from "../../src/core/input.ts";
-import type { HardState, Write } from "../../src/core/output.ts";
+import type { IoId, HardState } from "../../src/core/log-state.ts";
+import type { Write } from "../../src/core/output.ts";
 import { singleEntry } from "../../src/entry/batch-builder.ts";
 import type { EntryBatch } from "../../src/entry/entry-batch.ts";
 import { EntryType } from "../../src/entry/record.ts";

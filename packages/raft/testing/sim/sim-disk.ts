@@ -1,6 +1,5 @@
-import type { IoId } from "../../src/core/input.ts";
-import type { LogState } from "../../src/core/log-state.ts";
-import type { HardState, Write } from "../../src/core/output.ts";
+import type { IoId, LogState, HardState } from "../../src/core/log-state.ts";
+import type { Write } from "../../src/core/output.ts";
 import type { EntryBatch } from "../../src/entry/entry-batch.ts";
 import { recordLength } from "../../src/entry/record.ts";
 import type { EventQueue } from "./event-queue.ts";

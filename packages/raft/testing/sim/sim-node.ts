@@ -14,38 +14,9 @@ import type { StoredLog } from "./stored-log.ts";
 import type { SimStoreBook } from "./sim-store-book.ts";
 import { ensure } from "./sim-failure.ts";
 import type { HostTiming } from "./host-timing.ts";
-import { type ProcessParts, SimProcess, type Work } from "./sim-process.ts";
-
-/** What happened on one node over all its runs. */
-export interface NodeCounts {
-  starts: number;
-  crashes: number;
-  stops: number;
-  pauses: number;
-  /** Times that the whole machine stood still, clocks included. */
-  suspensions: number;
-  /** Processes that ended because a sync failed. */
-  diskFailures: number;
-  /** Times that the ticks of a process stood still while it went on otherwise. */
-  tickStalls: number;
-  /** Writes lost by crashes. */
-  lostWrites: number;
-  /** Entries that lagging followers needed from the disk. */
-  logReads: number;
-  leaseReads: number;
-  /** Read tokens confirmed by a round of messages. */
-  confirmedReads: number;
-  proposeDrops: number;
-  clones: number;
-  /** Times that this node put its group to sleep. */
-  sleeps: number;
-  /** Disks lost for good. */
-  wipes: number;
-  /** Directories that were copied while their node ran, and put back before its next start. */
-  rollbacks: number;
-  /** Logs that their nodes deleted before they took part again. */
-  removals: number;
-}
+import { type ProcessPartsOf, SimProcess, type Work } from "./sim-process.ts";
+import type { NodeCounts } from "./sim-machine.ts";
+import type { StepWatchOf } from "./step-watch.ts";
 
 /** What a copy of a running node's directory holds. */
 export interface DirectoryCopy {
@@ -53,6 +24,8 @@ export interface DirectoryCopy {
   readonly heard: HeardCommit;
 }
 
+export type StepWatch = StepWatchOf<SimNode>;
+export type ProcessParts = ProcessPartsOf<SimNode>;
 export type NodeParts = Omit<ProcessParts, "node"> & {
   readonly host: HostTiming;
   readonly stores: SimStoreBook;
@@ -93,7 +66,7 @@ export class SimNode {
   /** How the process runs; may change while it does. */
   host: HostTiming;
   readonly #parts: NodeParts;
-  #process: SimProcess | null = null;
+  #process: SimProcess<SimNode> | null = null;
 
   constructor(id: NodeId, clock: DriftingClock, disk: SimDisk, parts: NodeParts) {
     this.id = id;
@@ -154,7 +127,10 @@ export class SimNode {
       return;
     }
     const heardCommit = this.heard.latest;
-    const process = new SimProcess({ ...this.#parts, node: this }, { ...state, heardCommit });
+    const process = new SimProcess<SimNode>(
+      { ...this.#parts, node: this },
+      { ...state, heardCommit },
+    );
     this.#process = process;
     this.#parts.watch.started(this);
     this.#parts.onStart(this);
@@ -285,7 +261,7 @@ export class SimNode {
     this.#running.take();
   }
 
-  get #running(): SimProcess {
+  get #running(): SimProcess<SimNode> {
     ensure(this.#process !== null, "script", () => `node ${this.id} is down`);
     return this.#process;
   }

@@ -18,15 +18,15 @@ import { describeInput, describeRole, describeWrite } from "./describe.ts";
 import type { EventQueue } from "./event-queue.ts";
 import { ensure } from "./sim-failure.ts";
 import type { RegisterCommand } from "./register-machine.ts";
-import type { SimNode } from "./sim-node.ts";
+import type { SimMachine } from "./sim-machine.ts";
 import type { SimRandom } from "./sim-random.ts";
 import type { SimTrace } from "./sim-trace.ts";
 import type { SimWitness } from "./sim-witness.ts";
-import type { StepWatch } from "./step-watch.ts";
+import type { StepWatchOf } from "./step-watch.ts";
 import { TwinCore } from "./twin-core.ts";
 
-export interface ProcessParts {
-  readonly node: SimNode;
+export interface ProcessPartsOf<Node> {
+  readonly node: Node;
   readonly voters: readonly NodeId[];
   readonly observers: readonly NodeId[];
   readonly witness: SimWitness | null;
@@ -37,7 +37,7 @@ export interface ProcessParts {
   readonly random: SimRandom;
   readonly trace: SimTrace;
   readonly history: ClientHistory;
-  readonly watch: StepWatch;
+  readonly watch: StepWatchOf<Node>;
   readonly send: (message: Message) => void;
   readonly sendBeat: (from: NodeId, to: NodeId, beat: Beat) => void;
 }
@@ -45,12 +45,12 @@ export interface ProcessParts {
 export type Work = Input | ClientCall | AdminCall;
 
 /** One run of one node, from start to death: a core with its inbox, machine and waiting clients. */
-export class SimProcess implements Sleeper {
+export class SimProcess<Node extends SimMachine> implements Sleeper {
   readonly applier: ApplyLoop;
   readonly desk: ClientDesk;
   readonly intake: CallIntake;
-  readonly #parts: ProcessParts;
-  readonly #node: SimNode;
+  readonly #parts: ProcessPartsOf<Node>;
+  readonly #node: Node;
   readonly #twin: TwinCore;
   readonly #clock: ProcessClock;
   /** Null for a process whose group never sleeps. */
@@ -64,7 +64,7 @@ export class SimProcess implements Sleeper {
   #areTicksFrozen = false;
   #isDead = false;
 
-  constructor(parts: ProcessParts, state: LogState) {
+  constructor(parts: ProcessPartsOf<Node>, state: LogState) {
     const { node, observers, options, queue, random, witness } = parts;
     this.#parts = parts;
     this.#node = node;

@@ -1,5 +1,5 @@
 import type { NodeId } from "../../src/core/message.ts";
-import type { StoreBook, StoreStart } from "../../src/transport/store-check.ts";
+import type { StoreBook, StoreStart } from "../../src/transport/store-registry.ts";
 import type { EventQueue } from "./event-queue.ts";
 import type { SimDisk } from "./sim-disk.ts";
 import type { SimRandom } from "./sim-random.ts";

@@ -6,7 +6,7 @@ import {
   type WitnessState,
 } from "../../src/core/witness-record.ts";
 import type { EventQueue } from "./event-queue.ts";
-import type { SimNode } from "./sim-node.ts";
+import type { SimMachine } from "./sim-machine.ts";
 import type { SimRandom } from "./sim-random.ts";
 import type { SimTrace } from "./sim-trace.ts";
 
@@ -106,14 +106,14 @@ export class SimWitness {
   }
 
   /** Those that have voted for this node in the term. */
-  votersFor({ stores }: SimNode, term: number): NodeId[] {
+  votersFor({ stores }: SimMachine, term: number): NodeId[] {
     return this.#idsOf(
       ({ record }) => record.term === term && record.leader?.storeId === stores.ownStore,
     );
   }
 
   /** Those that have everything that the leader of the term has durably. */
-  followersOf(leader: SimNode, term: number): NodeId[] {
+  followersOf(leader: SimMachine, term: number): NodeId[] {
     const following = this.#idsOf(({ record }) => record.index === Infinity);
     return this.votersFor(leader, term).filter((id) => following.includes(id));
   }

@@ -1,13 +1,14 @@
 import { crc32, readUint64, writeUint64 } from "@dt/codec";
 import {
-  type ConfigEntry,
   endsBefore,
   laterEnd,
   LOG_START,
+  type ConfigEntry,
   type LogBase,
   type RemovedEnd,
+  type HardState,
 } from "../../src/core/log-state.ts";
-import type { HardState, Write } from "../../src/core/output.ts";
+import type { Write } from "../../src/core/output.ts";
 import { type EntryBatch, scanRecords } from "../../src/entry/entry-batch.ts";
 import {
   EntryType,

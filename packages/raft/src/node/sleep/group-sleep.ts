@@ -1,11 +1,25 @@
-import { type Input, InputKind } from "../../core/input.ts";
+import { type Input, InputKind, type NodeSigns } from "../../core/input.ts";
 import type { NodeId } from "../../core/message.ts";
 import type { CoreOptions } from "../../core/options.ts";
 import type { RaftCore } from "../../core/raft-core.ts";
 import { Role } from "../../core/output.ts";
-import { quorumSize } from "../../core/quorum.ts";
+import { quorumSize } from "../../core/membership.ts";
 import type { SleepNotice } from "./beat.ts";
-import type { SleepingGroups } from "./sleeping-groups.ts";
+
+/** What a group needs of its node's `SleepingGroups`. */
+interface QuiescenceHost {
+  register(group: GroupSleep): void;
+  unregister(group: GroupSleep): void;
+  areAble(nodes: readonly NodeId[]): boolean;
+  add(
+    group: GroupSleep,
+    nodes: readonly NodeId[],
+    absent: readonly NodeId[],
+    notice: SleepNotice | null,
+  ): void;
+  remove(group: GroupSleep, nodes: readonly NodeId[], absent: readonly NodeId[]): void;
+  signsOf(id: NodeId, sinceMs: number): NodeSigns;
+}
 
 /** The group, as its sleep needs it. */
 export interface Sleeper {
@@ -34,7 +48,7 @@ export class GroupSleep {
   isAsleep = false;
   readonly #sleeper: Sleeper;
   /** Null where groups do not sleep. */
-  readonly #groups: SleepingGroups | null;
+  readonly #groups: QuiescenceHost | null;
   /** Since when nothing was asked of the leader, and what had been until then. */
   #quietSinceMs = 0;
   #quietAt = -1;
@@ -47,7 +61,7 @@ export class GroupSleep {
   constructor(
     { groupId, incarnation }: Pick<SleepNotice, "groupId" | "incarnation">,
     sleeper: Sleeper,
-    groups: SleepingGroups | null,
+    groups: QuiescenceHost | null,
   ) {
     this.groupId = groupId;
     this.incarnation = incarnation;

@@ -1,6 +1,6 @@
 import type { Clock, TimerHandle } from "@dt/fiber";
 import type { NodeId } from "../../core/message.ts";
-import type { NodeSigns } from "../../core/sleep.ts";
+import type { NodeSigns } from "../../core/input.ts";
 import type { Beat, SleepNotice } from "./beat.ts";
 import type { GroupSleep } from "./group-sleep.ts";
 import { Neighbour } from "./neighbour.ts";

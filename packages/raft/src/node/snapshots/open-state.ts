@@ -1,4 +1,4 @@
-import type { GroupConfig, GroupDeps } from "../group-config.ts";
+import type { BaseGroupConfig, GroupDeps } from "../group-config.ts";
 import { type LogEnd, lookAtEnd } from "../log-end.ts";
 import { openLog } from "../open-log.ts";
 import { SessionTable } from "../sessions/session-table.ts";
@@ -18,7 +18,10 @@ export interface OpenedState extends RecoveredState {
 }
 
 /** Opens a group's log and snapshots and restores its state machine; closes what it opened when it fails. */
-export async function openState<R>(config: GroupConfig<R>, deps: GroupDeps): Promise<OpenedState> {
+export async function openState<R>(
+  config: BaseGroupConfig<R>,
+  deps: GroupDeps,
+): Promise<OpenedState> {
   const { logger } = deps;
   const { groupId, log, members, nodeId, snapshots, stateMachine } = config;
   const catalog = snapshots === undefined ? null : new SnapshotCatalog(snapshots, groupId, logger);
@@ -43,7 +46,7 @@ export async function openState<R>(config: GroupConfig<R>, deps: GroupDeps): Pro
 }
 
 export function targetOf<R>(
-  stateMachine: GroupConfig<R>["stateMachine"],
+  stateMachine: BaseGroupConfig<R>["stateMachine"],
   sessions: SessionTable,
 ): RestoreTarget | null {
   return stateMachine.restoreSnapshot === undefined
