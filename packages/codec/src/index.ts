@@ -12,7 +12,7 @@ export { decodeMessage, encodeMessage } from "./message-codec.ts";
 export type { MessageCodec } from "./message-codec.ts";
 export { MessageRegistry } from "./message-registry.ts";
 export { PbParser } from "./pb-parser.ts";
-export type { PbSink } from "./pb-sink.ts";
+export type { PbSink } from "./pb-parser.ts";
 export { SLAB_POOL_DEFAULTS, SlabPool, resolveSlabPoolOptions } from "./slab-pool.ts";
 export type { SlabPoolOptions } from "./slab-pool.ts";
 export { joinInt64, joinSint64, joinUint64, readUint64, writeUint64 } from "./uint64.ts";

@@ -11,12 +11,30 @@ import { Refusal } from "./refusal.ts";
 import { decodeResult, encodeResult } from "./result-codec.ts";
 import { TreeRestore } from "./snapshot/tree-restore.ts";
 import { TreeSnapshot } from "./snapshot/tree-snapshot.ts";
-import { TwoTrees } from "./snapshot/two-trees.ts";
 import { digestTrees } from "./store/digest.ts";
 import { FLAT_KEYS } from "./store/key-rules.ts";
 import { MAX_NODES, Tree } from "./store/tree.ts";
-import { TreeWriter } from "./tree-writer.ts";
-import type { KvResult } from "./tree-writer.ts";
+import { TreeWriter, type KvResult } from "./tree-writer.ts";
+
+/** One snapshot right behind the other. Both are of the moment when they were made. */
+class TwoTrees implements SnapshotSource {
+  readonly #first: SnapshotSource;
+  readonly #second: SnapshotSource;
+
+  constructor(first: SnapshotSource, second: SnapshotSource) {
+    this.#first = first;
+    this.#second = second;
+  }
+
+  next(maxBytes: number): Buffer | null {
+    return this.#first.next(maxBytes) ?? this.#second.next(maxBytes);
+  }
+
+  close(): void {
+    this.#first.close();
+    this.#second.close();
+  }
+}
 
 export type { KvResult } from "./tree-writer.ts";
 

@@ -2,7 +2,7 @@
 import { argumentError } from "./call-arguments.ts";
 import { PromiseCall } from "./call-completion.ts";
 import { timeWithin } from "./call-parent.ts";
-import { ConnectionState } from "./connection-state.ts";
+import { ConnectionState } from "./pipeline.ts";
 import { readNack } from "./control-frames.ts";
 import { RpcError, withoutStack } from "./errors.ts";
 import { Command, ONE_WAY_BYTE, isRoute, noRoute } from "./frame.ts";

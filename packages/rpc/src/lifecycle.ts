@@ -1,4 +1,4 @@
-import { ConnectionState } from "./connection-state.ts";
+import { ConnectionState } from "./pipeline.ts";
 import { RpcError, noConnection } from "./errors.ts";
 import { drainTimeOf } from "./drain-time.ts";
 import { encodeRefusal } from "./handshake-frame.ts";

@@ -4,7 +4,7 @@ import { BUILT_IN_CAPABILITIES } from "./capabilities.ts";
 import { checkServerAuth } from "./auth/server-auth.ts";
 import { COMPRESSION_CAPABILITIES } from "./compression/algorithm.ts";
 import { OptionCheck } from "./option-check.ts";
-import { withServerName } from "./tls/server-name.ts";
+import { withServerName } from "./tls/tls-options.ts";
 import { clientContext, serverContext } from "./tls/tls-options.ts";
 import type { AsyncAuthorize } from "./auth/authorize.ts";
 import type { ClientCredentials } from "./auth/mechanism.ts";

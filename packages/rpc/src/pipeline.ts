@@ -2,7 +2,6 @@ import { Capability } from "./capabilities.ts";
 import { agreedAlgorithm } from "./compression/algorithm.ts";
 import { Compressor } from "./compression/compressed-body.ts";
 import { CompressedFrames } from "./compression/compressed-frames.ts";
-import { ConnectionState } from "./connection-state.ts";
 import { ControlFrames } from "./control-frames.ts";
 import { LENGTH_BYTES, MAX_GROUP_ID } from "./frame.ts";
 import { Outcome } from "./outcome.ts";
@@ -17,8 +16,7 @@ import { Streams } from "./stream/streams.ts";
 import { isTls } from "./tls/read-pace.ts";
 import type { Socket } from "node:net";
 import type { AsyncAuthorize } from "./auth/authorize.ts";
-import type { CommandTable } from "./api.ts";
-import type { Connection } from "./api.ts";
+import type { CommandTable, Connection } from "./api.ts";
 import type { Counters } from "./counters.ts";
 import type { DeadlineWheel } from "./deadline-wheel.ts";
 import type { ErrorLog } from "./error-log.ts";
@@ -29,6 +27,10 @@ import type { Logger } from "./logger.ts";
 import type { ResolvedConnectionOptions } from "./options.ts";
 import type { PeerInfo } from "./peer.ts";
 import type { ReceiverEvents } from "./receiver-events.ts";
+
+/** open: all works. leaving: no new calls, what is under way still ends. closed: nothing works. */
+export const ConnectionState = { open: 0, leaving: 1, closed: 2 } as const;
+export type ConnectionState = (typeof ConnectionState)[keyof typeof ConnectionState];
 
 export interface PipelineDeps {
   readonly socket: Socket;

@@ -1,8 +1,11 @@
 // Hot path: per frame. Bench: bench/echo.bench.ts. No closures, no promises, no logging.
-import { FrameDecoder } from "@dt/codec";
-import { readErrorAnswer, remoteError } from "./error-answer.ts";
-import { readNoteExtension, readRequestExtension, skipExtension } from "./extension.ts";
-import { FRAME_MEMORY } from "./frame-memory.ts";
+import { FrameDecoder, type FrameSink, type FrameMemory } from "@dt/codec";
+import {
+  readNoteExtension,
+  readRequestExtension,
+  skipExtension,
+  readErrorExtension,
+} from "./extension.ts";
 import {
   COMMAND_AT,
   Command,
@@ -26,7 +29,6 @@ import {
 } from "./frame.ts";
 import { emptyHead } from "./request-head.ts";
 import { Status, statusFromWire } from "./status.ts";
-import type { FrameSink } from "@dt/codec";
 import type { CompressedFrames } from "./compression/compressed-frames.ts";
 import type { ConnectionRefusalCode } from "./answer-code.ts";
 import type { Counters } from "./counters.ts";
@@ -34,6 +36,79 @@ import type { Outcome } from "./outcome.ts";
 import type { OutgoingCalls } from "./outgoing-calls.ts";
 import type { ReceiverEvents } from "./receiver-events.ts";
 import type { RequestIntake } from "./request-intake.ts";
+import { withoutStack, type RpcError } from "./errors.ts";
+import { areReadBytesKept } from "./read-memory.ts";
+import { LARGEST_SLAB_BYTES, acquireSlab, releaseSlab } from "./slab-classes.ts";
+
+/** Less is taken from the memory that Node shares out. */
+const MIN_SLAB_USE_BYTES = 4096;
+
+/** Given back in this turn of the event loop: as with all that was read, something of the turn may still look at them. */
+let cooling: Buffer[] = [];
+
+/** Large frames are put together in slabs: new memory for each of them keeps the garbage collector busy. */
+const FRAME_MEMORY: FrameMemory = {
+  take(bytes: number): Buffer {
+    return bytes < MIN_SLAB_USE_BYTES || bytes > LARGEST_SLAB_BYTES
+      ? Buffer.allocUnsafe(bytes)
+      : acquireSlab(bytes);
+  },
+
+  release(buf: Buffer): void {
+    if (buf.length < MIN_SLAB_USE_BYTES || buf.length > LARGEST_SLAB_BYTES || areReadBytesKept()) {
+      return;
+    }
+    if (cooling.length === 0) {
+      setImmediate(endTurn);
+    }
+    cooling.push(buf);
+  },
+};
+
+function endTurn(): void {
+  for (const buf of cooling) {
+    releaseSlab(buf);
+  }
+  cooling = [];
+}
+
+/** What an error answer says besides its status. */
+interface ErrorAnswer {
+  readonly code: string | null;
+  readonly message: string;
+  /** A copy. */
+  readonly detail: Buffer | null;
+}
+
+/**
+ * Reads the answer that is buf[start, end), a frame after its length field whose parts fit into it.
+ */
+function readErrorAnswer(buf: Buffer, flags: number, start: number, end: number): ErrorAnswer {
+  let bodyStart = start + MIN_FRAME_BYTES + ((flags & FLAG_GROUP) === 0 ? 0 : GROUP_BYTES);
+  let code: string | null = null;
+  let detail: Buffer | null = null;
+  if ((flags & FLAG_EXTENSION) !== 0) {
+    const at = bodyStart;
+    bodyStart = skipExtension(buf, at, end);
+    const extension = readErrorExtension(buf, at, bodyStart);
+    if (extension !== null) {
+      code = extension.code;
+      detail = extension.detail === null ? null : Buffer.from(extension.detail);
+    }
+  }
+  return { code, message: buf.toString("utf8", bodyStart, end), detail };
+}
+
+/** What the caller hears of an answer with this status of the wire. */
+function remoteError(status: number, { code, message, detail }: ErrorAnswer): RpcError {
+  return withoutStack({
+    code: "DT_RPC_REMOTE",
+    status: statusFromWire(status),
+    remoteCode: code,
+    remoteMessage: message,
+    detail,
+  });
+}
 
 /** Within one chunk the clock is read again after this many frames. */
 const FRAMES_PER_CLOCK_READ = 64;

@@ -1,5 +1,4 @@
 // Hot path with quotas: `plan`, per value that is written. No closures, no promises.
-import type { ByteKey } from "../store/byte-key.ts";
 import type { ChangeCursor } from "../store/change-cursor.ts";
 import type { KeyRules } from "../store/key-rules.ts";
 import { DirectoryNode, ValueNode } from "../store/node.ts";
@@ -8,7 +7,49 @@ import type { PinnedTree } from "../store/tree-at.ts";
 import type { Tree } from "../store/tree.ts";
 import { TreeWalk } from "../store/tree-walk.ts";
 import type { KvQuota } from "./quota.ts";
-import { QuotaUsage } from "./quota-usage.ts";
+import { isBelow, SLASH, toByteKey, type ByteKey } from "../store/byte-key.ts";
+
+/** What is below the directory of a quota. */
+class QuotaUsage {
+  readonly quota: KvQuota;
+  readonly directory: ByteKey;
+  keys = 0;
+  bytes = 0;
+  plannedKeys = 0;
+  plannedBytes = 0;
+
+  constructor(quota: KvQuota) {
+    this.quota = quota;
+    this.directory = toByteKey(quota.prefix);
+  }
+
+  covers(key: ByteKey): boolean {
+    // Where keys are any text, they may begin with a slash.
+    const path = key.charCodeAt(0) === SLASH ? (key.slice(1) as ByteKey) : key;
+    return isBelow(path, this.directory);
+  }
+
+  /** Why there is no room, for people. */
+  describe(): string {
+    const { prefix, maxKeys, maxBytes } = this.quota;
+    const has = `${this.keys} keys with ${this.bytes} bytes`;
+    const limits = [
+      ...(maxKeys === null ? [] : [`${maxKeys} keys`]),
+      ...(maxBytes === null ? [] : [`${maxBytes} bytes`]),
+    ];
+    return `${prefix === "" ? "the tree" : prefix} has ${has}, and may have ${limits.join(" with ")}`;
+  }
+
+  /** Whether what is planned may come. A write that makes nothing larger always may. */
+  get hasRoom(): boolean {
+    const { plannedKeys, plannedBytes } = this;
+    const { maxKeys, maxBytes } = this.quota;
+    return (
+      (plannedKeys <= 0 || maxKeys === null || this.keys + plannedKeys <= maxKeys) &&
+      (plannedBytes <= 0 || maxBytes === null || this.bytes + plannedBytes <= maxBytes)
+    );
+  }
+}
 
 /** Time for counting until something else has its turn. */
 const TURN_MS = 2;

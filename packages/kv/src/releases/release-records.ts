@@ -3,18 +3,53 @@ import { KvError } from "../errors.ts";
 import type { DraftEntryJson } from "./draft.ts";
 import type { Assignment, GrayRule, Instance } from "./gray-rule.ts";
 import {
-  hasShape,
-  isCount,
-  isLabels,
-  isRecord,
-  isText,
-  isTexts,
-  isTime,
-  optional,
-} from "./record-shape.ts";
-import type { Shape } from "./record-shape.ts";
-import { fromValueJson, hashEntries, toEntries } from "./stored-values.ts";
-import type { StoredValues, ValueJson } from "./stored-values.ts";
+  fromValueJson,
+  hashEntries,
+  toEntries,
+  type StoredValues,
+  type ValueJson,
+} from "./stored-values.ts";
+
+/** What each field of a record has to be. */
+type Shape<T> = { readonly [Field in keyof Required<T>]: (value: unknown) => boolean };
+
+function hasShape<T>(value: unknown, shape: Shape<T>): value is T {
+  return (
+    isRecord(value) &&
+    Object.entries<(field: unknown) => boolean>(shape).every(([name, isRight]) =>
+      isRight(value[name]),
+    )
+  );
+}
+
+function isText(value: unknown): value is string {
+  return typeof value === "string";
+}
+
+function isCount(value: unknown): value is number {
+  return Number.isSafeInteger(value) && (value as number) >= 0;
+}
+
+/** Milliseconds that a date can show. */
+function isTime(value: unknown): boolean {
+  return typeof value === "number" && !Number.isNaN(new Date(value).getTime());
+}
+
+function isTexts(value: unknown): boolean {
+  return Array.isArray(value) && value.every(isText);
+}
+
+function isLabels(value: unknown): boolean {
+  return isRecord(value) && Object.values(value).every(isText);
+}
+
+function optional(isRight: (value: unknown) => boolean): (value: unknown) => boolean {
+  return (value) => value === undefined || isRight(value);
+}
+
+function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
 
 /** A complete copy of a namespace, which never changes. */
 export interface Release {

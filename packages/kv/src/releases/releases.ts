@@ -6,11 +6,22 @@ import type { KvNode } from "../command/node-record.ts";
 import type { TxnOperation } from "../command/txn-request.ts";
 import { KvError } from "../errors.ts";
 import { refusalWithCode } from "../refusal.ts";
-import { applyDraft, fromEntryJson, toEntry, toEntryJson, withEntry } from "./draft.ts";
-import type { DraftEdit, DraftEntry } from "./draft.ts";
-import { checkTarget, resolveRelease } from "./gray-rule.ts";
-import type { Assignment, GrayRule, GrayTarget } from "./gray-rule.ts";
-import { conflictBetween } from "./release-conflict.ts";
+import {
+  applyDraft,
+  fromEntryJson,
+  toEntry,
+  toEntryJson,
+  withEntry,
+  type DraftEdit,
+  type DraftEntry,
+} from "./draft.ts";
+import {
+  checkTarget,
+  resolveRelease,
+  type Assignment,
+  type GrayRule,
+  type GrayTarget,
+} from "./gray-rule.ts";
 import { ReleaseKeys } from "./release-keys.ts";
 import {
   fromReleaseRecord,
@@ -21,10 +32,40 @@ import {
   readInstance,
   toRecord,
   toReleaseRecord,
+  type Release,
+  type ReleaseChange,
 } from "./release-records.ts";
-import type { Release, ReleaseChange } from "./release-records.ts";
 import type { PublishNote, ReleaseNote, ReleaseState, RunningInstance } from "./release-state.ts";
-import type { StoredValues } from "./stored-values.ts";
+import { diffValues, type StoredValues } from "./stored-values.ts";
+
+const SHOWN_KEYS = 10;
+
+/** Tells whoever comes second who was first, and which keys are not as they were seen. No values: they may be secret. */
+function conflictBetween(seen: ReleaseState, now: ReleaseState): KvError {
+  const problems: string[] = [];
+  if (now.currentRevision !== seen.currentRevision && now.current !== null) {
+    const { author, comment, kind, newest, release } = now.current;
+    const what = kind === "publish" ? `published release ${newest}` : `assigned release ${release}`;
+    const why = comment === "" ? "" : ` (${JSON.stringify(comment)})`;
+    const keys = changedKeys(seen.base?.values ?? new Map(), now.base?.values ?? new Map());
+    problems.push(`${JSON.stringify(author)} has ${what} meanwhile${why}, which changes ${keys}`);
+  } else {
+    const authors = now.draft
+      .filter(({ timeMs, key }) => !seen.draft.some((e) => e.key === key && e.timeMs === timeMs))
+      .map(({ author }) => JSON.stringify(author));
+    const who = authors.length === 0 ? "somebody" : [...new Set(authors)].join(", ");
+    problems.push(
+      `${who} has edited the draft meanwhile, which changes ${changedKeys(seen.values, now.values)}`,
+    );
+  }
+  return new KvError({ code: "DT_KV_RELEASE_CONFLICT", problems });
+}
+
+function changedKeys(before: StoredValues, after: StoredValues): string {
+  const keys = diffValues(before, after).map(({ key }) => JSON.stringify(key));
+  const more = keys.length > SHOWN_KEYS ? `, and ${keys.length - SHOWN_KEYS} more` : "";
+  return keys.length === 0 ? "no key" : `${keys.slice(0, SHOWN_KEYS).join(", ")}${more}`;
+}
 
 /** So many releases are kept, and those that somebody is to run. */
 const KEPT_RELEASES = 100;

@@ -30,24 +30,48 @@ import { readTxns } from "../command/txn-fields.ts";
 import { limited } from "../quota/limited.ts";
 import { QuotaKeeper } from "../quota/quota-keeper.ts";
 import { Refusal } from "../refusal.ts";
-import type { KvStateMachine } from "../state-machine.ts";
 import { checkKey, keyStart, readKey } from "../store/byte-key.ts";
 import type { KeyRules } from "../store/key-rules.ts";
 import type { Tree } from "../store/tree.ts";
 import { addWatchCommand } from "../watch/watch-commands.ts";
-import { ACCESS, guarded } from "./access.ts";
-import type { Access } from "./access.ts";
-import { checkGroup } from "./check-group.ts";
+import { ACCESS, guarded, type Access } from "./access.ts";
 import type { GroupHandle } from "./group-handle.ts";
 import { whileSpace } from "./growth.ts";
 import { joinedPutsHandler } from "./joined-puts.ts";
 import { leaseHandler } from "./lease-commands.ts";
-import { resolveKvServerOptions } from "./options.ts";
-import type { KvServerOptions } from "./options.ts";
+import { resolveKvServerOptions, type KvServerOptions } from "./options.ts";
 import { WriteProposal } from "./proposals.ts";
 import { WaitingBatchGet, WaitingGet, WaitingList, WaitingSearch } from "./reads.ts";
 import { allowsRange, rangeHandler } from "./range-reads.ts";
 import { refuse } from "./refuse.ts";
+import { KvError } from "../errors.ts";
+import { KvStateMachine } from "../state-machine.ts";
+
+/** The group that each state machine serves. */
+const groups = new WeakMap<KvStateMachine, GroupHandle>();
+
+/**
+ * Throws DT_KV_OPTIONS when reads would not see what writes store: the state machine is not the one that the group applies
+ * to, or another running group applies to it, too. A program may give the group a state machine of its own that hands on to
+ * `stateMachine`, and may make any number of handles that do not say what they apply to: nothing is known of these.
+ */
+function checkGroup(group: GroupHandle, stateMachine: KvStateMachine): void {
+  const problems: string[] = [];
+  if (group.stateMachine === undefined) {
+    return;
+  }
+  if (group.stateMachine instanceof KvStateMachine && group.stateMachine !== stateMachine) {
+    problems.push("stateMachine: is not the one of the group");
+  }
+  const other = groups.get(stateMachine);
+  if (other !== undefined && other !== group && (other.stopped ?? null) === null) {
+    problems.push("stateMachine: is that of another group, too; each needs one of its own");
+  }
+  if (problems.length > 0) {
+    throw new KvError({ code: "DT_KV_OPTIONS", problems });
+  }
+  groups.set(stateMachine, group);
+}
 
 type Check = (body: Buffer, start: number, end: number) => Refusal | 0;
 

@@ -1,8 +1,40 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { KvClient } from "../client/kv-client.ts";
-import { followRelease } from "../releases/follow-release.ts";
-import type { Instance } from "../releases/gray-rule.ts";
 import type { StoredValues } from "../releases/stored-values.ts";
+import { resolveRelease, type Instance } from "../releases/gray-rule.ts";
+import { ReleaseKeys } from "../releases/release-keys.ts";
+import { readChange, type Release } from "../releases/release-records.ts";
+import { Releases } from "../releases/releases.ts";
+
+/** What an instance is to run; `release` is null while there is none for it. */
+interface FollowedRelease {
+  /** Of the change that has said so. */
+  readonly revision: number;
+  readonly release: Release | null;
+}
+
+/** The release that the instance is to run, and each one that takes its place. Ends with the signal. */
+async function* followRelease(
+  kv: KvClient,
+  namespace: string,
+  instance: Instance,
+  signal: AbortSignal,
+): AsyncGenerator<FollowedRelease, void> {
+  const releases = new Releases(kv, namespace);
+  const { current } = new ReleaseKeys(namespace);
+  let release = null as Release | null;
+  for await (const { events, revision } of await kv.watch(current, { latest: true, signal })) {
+    const node = events.at(-1)?.node ?? null;
+    const number =
+      node === null ? 0 : resolveRelease(releases.namespace, readChange(current, node), instance);
+    if (number !== (release?.release ?? 0)) {
+      // It never changes, so any replica will do that has come as far.
+      const anywhere = { stale: true, minRevision: node?.modRevision ?? 0 };
+      release = number === 0 ? null : await releases.release(number, anywhere);
+    }
+    yield { revision, release };
+  }
+}
 
 const RETRY_MS = 1000;
 

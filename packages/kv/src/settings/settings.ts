@@ -5,12 +5,11 @@ import { KvError } from "../errors.ts";
 import { thisInstance } from "../releases/gray-rule.ts";
 import { InstanceRecord } from "../releases/instance-record.ts";
 import type { StoredValues } from "../releases/stored-values.ts";
-import { checkSettings } from "./settings-check.ts";
 import { SettingsDocument } from "./settings-document.ts";
-import { SettingsFile } from "./settings-file.ts";
-import type { KeptSettings } from "./settings-file.ts";
+import { SettingsFile, type KeptSettings } from "./settings-file.ts";
 import { followKeys, followPublished, SettingsLayer } from "./settings-layer.ts";
 import type { SettingsOptions } from "./settings-options.ts";
+import { describeIssue, pathOf, type SettingsSchema } from "./settings-schema.ts";
 
 /** The longest time that a timer takes. */
 const MAX_TIMER_MS = 0x7fff_ffff;
@@ -247,4 +246,24 @@ function asProblem(cause: unknown): KvError {
 
 function warn({ code, message }: KvError): void {
   process.emitWarning(message, { type: "SettingsWarning", code });
+}
+
+/**
+ * What the schema makes of a document. The store has texts only: where the schema refuses what a value reads as, it gets the
+ * other reading, such as the text `42` instead of the number. Throws DT_KV_SETTINGS_INVALID with all that is wrong.
+ */
+async function checkSettings<T>(schema: SettingsSchema<T>, document: SettingsDocument): Promise<T> {
+  const { validate } = schema["~standard"];
+  const first = await validate(document.toObject());
+  if (first.issues === undefined) {
+    return first.value;
+  }
+  const second = await validate(document.toObject(first.issues.map(pathOf)));
+  if (second.issues === undefined) {
+    return second.value;
+  }
+  // What is wrong with a value is said of its first reading.
+  const earlier = new Map(first.issues.map((issue) => [pathOf(issue).join("/"), issue]));
+  const issues = second.issues.map((issue) => earlier.get(pathOf(issue).join("/")) ?? issue);
+  throw new KvError({ code: "DT_KV_SETTINGS_INVALID", problems: issues.map(describeIssue) });
 }

@@ -1,7 +1,16 @@
 // Hot path: per operation. Bench: bench/store.bench.ts. No closures, no views.
 import { isUtf8 } from "node:buffer";
 import { Refusal } from "../refusal.ts";
-import { readLatin1 } from "./latin1.ts";
+
+/** What `toString("latin1")` ends up calling; called directly it takes a quarter less time. */
+interface Latin1Source {
+  latin1Slice(start: number, end: number): string;
+}
+
+/** buf[start, end) as a string of one character per byte. */
+function readLatin1(buf: Buffer, start: number, end: number): string {
+  return (buf as Buffer & Latin1Source).latin1Slice(start, end);
+}
 
 /** Longest key in bytes of UTF-8, a leading slash not counted. */
 export const MAX_KEY_BYTES = 8192;

@@ -1,14 +1,14 @@
 // Hot path: `#run`, per turn in which entries were applied. Bench: bench/watch.bench.ts. No promises.
 import type { ReadWaiter } from "@dt/raft";
 import type { GroupHandle } from "../server/group-handle.ts";
-import type { ByteKey } from "../store/byte-key.ts";
 import type { ChangeCursor, History, HistoryListener } from "../store/history.ts";
 import type { Tree } from "../store/tree.ts";
 import { ChangeBatch } from "./change-batch.ts";
-import { placesOf } from "./watch.ts";
-import type { Place, Watch } from "./watch.ts";
+import { placesOf, type Place, type Watch } from "./watch.ts";
 import { WatchIndex } from "./watch-index.ts";
 import type { PeerInfo } from "@dt/rpc";
+import { WatchScope } from "../command/watch-request.ts";
+import { toByteKey, type ByteKey } from "../store/byte-key.ts";
 
 /** Changes are given to the streams when so many bytes have been collected. */
 const BATCH_BYTES = 256 << 10;
@@ -329,4 +329,18 @@ export function hubOf({ history }: Tree): WatchHub {
     hubs.set(history, hub);
   }
   return hub;
+}
+
+/**
+ * Calls `listener` when something in a directory of a tree in this process has changed: once after all that was applied
+ * together. Returns what ends that.
+ */
+export function onChange(tree: Tree, directory: string, listener: () => void): () => void {
+  const key = toByteKey(directory);
+  return hubOf(tree).call({ key, scope: WatchScope.directory }, () => listener());
+}
+
+/** The clients that hear of each change of a key from this process; others may hear of it from other replicas. */
+export function watchersOf(tree: Tree, key: string): PeerInfo[] {
+  return hubOf(tree).watchersOf(toByteKey(key));
 }
