@@ -1,13 +1,13 @@
 // The public types that refer to each other: a connection has handlers, a handler gets a request, and a request has a
 // connection. The classes that implement them depend on this file and not on each other.
-import type { Encode, CallCompletion, Decode } from "./call-completion.ts";
-import type { MethodCallOptions } from "./call-options.ts";
-import type { CallParent } from "./call-parent.ts";
-import type { Callback } from "./callback.ts";
+import type { Encode, CallCompletion, Decode } from "./outgoing/call-completion.ts";
+import type { MethodCallOptions } from "./outgoing/call-options.ts";
+import type { CallParent } from "./outgoing/call-parent.ts";
+import type { Callback } from "./util/callback.ts";
 import type { RpcError } from "./errors.ts";
-import type { StreamOpening } from "./extension.ts";
-import type { PeerInfo } from "./peer.ts";
-import type { Status } from "./status.ts";
+import type { StreamOpening } from "./wire/extension.ts";
+import type { PeerInfo } from "./handshake/peer.ts";
+import type { Status } from "./wire/status.ts";
 import type { StreamWindow } from "./stream/stream.ts";
 import type { Streams } from "./stream/streams.ts";
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { RpcError, withoutStack } from "./errors.ts";
-import { Status } from "./status.ts";
+import { Status } from "./wire/status.ts";
 
 function remote(status: Status, remoteCode: string | null = null): RpcError {
   const fault = { code: "DT_RPC_REMOTE", remoteMessage: "", detail: null } as const;

@@ -1,5 +1,5 @@
-import { Status, statusName } from "./status.ts";
-import type { AnswerCode } from "./answer-code.ts";
+import { Status, statusName } from "./wire/status.ts";
+import type { AnswerCode } from "./wire/response-code.ts";
 
 /** What went wrong, with its facts. docs/errors.md lists each code with what to do about it. */
 export type RpcFault =

@@ -1,7 +1,7 @@
 import type * as api from "./api.ts";
-import { Connection as ConnectionClass } from "./connection.ts";
-import { CommandTable as CommandTableClass } from "./command-table.ts";
-import { IncomingRequest as IncomingRequestClass } from "./incoming-request.ts";
+import { Connection as ConnectionClass } from "./connection/connection.ts";
+import { CommandTable as CommandTableClass } from "./incoming/command-table.ts";
+import { IncomingRequest as IncomingRequestClass } from "./incoming/incoming-request.ts";
 
 /** The class `C`, typed as a constructor of the interface `T` that it implements. */
 interface ClassOf<C extends new (...args: never[]) => T, T> {
@@ -27,28 +27,28 @@ export type {
 // For users.
 export { RpcClient } from "./client.ts";
 export type { ClientDeps } from "./client.ts";
-export type { ConnectOptions } from "./connect-waiters.ts";
+export type { ConnectOptions } from "./connection/connect-waiters.ts";
 export type { RequestOptions } from "./api.ts";
 export { RpcServer } from "./server.ts";
 export type { ConnectionListener, ServerDeps } from "./server.ts";
-export type { Callback } from "./callback.ts";
+export type { Callback } from "./util/callback.ts";
 export type { NackListener } from "./api.ts";
-export { ASKS_NOTE } from "./call-parent.ts";
-export type { CallParent } from "./call-parent.ts";
+export { ASKS_NOTE } from "./outgoing/call-parent.ts";
+export type { CallParent } from "./outgoing/call-parent.ts";
 export type { CloseListener, CloseOptions } from "./api.ts";
 export type { AsyncHandler, Handler } from "./api.ts";
-export { GroupDispatcher } from "./group-dispatcher.ts";
-export { asyncHandler } from "./async-handler.ts";
-export type { CallCompletion, Decode, Encode } from "./call-completion.ts";
+export { GroupDispatcher } from "./incoming/group-dispatcher.ts";
+export { asyncHandler } from "./incoming/async-handler.ts";
+export type { CallCompletion, Decode, Encode } from "./outgoing/call-completion.ts";
 // Of @dt/codec, so that users of this package alone can name the types of its functions.
 export type { ByteWriter, MessageCodec } from "@dt/codec";
 export { RpcError } from "./errors.ts";
 export type { RpcFault } from "./errors.ts";
-export type { AnswerCode } from "./answer-code.ts";
-export { Status, statusName } from "./status.ts";
+export type { AnswerCode } from "./wire/response-code.ts";
+export { Status, statusName } from "./wire/status.ts";
 export { DEFAULTS } from "./options.ts";
 export type { ClientOptions, ConnectionOptions, ServerOptions } from "./options.ts";
-export type { Address } from "./peer.ts";
+export type { Address } from "./handshake/peer.ts";
 export { anonymousAuth } from "./auth/anonymous.ts";
 export type { AsyncAuthorize, Authorize } from "./auth/authorize.ts";
 export { certificateAuth, certificateCredentials } from "./auth/certificate.ts";
@@ -79,8 +79,8 @@ export type { PoolOptions } from "./pool/rpc-pool.ts";
 export type { PoolEndpoint } from "./pool/pool-endpoint.ts";
 export { readCertificates } from "./tls/pem.ts";
 export type { ClientTls, ServerTls, TlsMaterial, TlsVersion } from "./tls/tls-options.ts";
-export type { Identity, PeerInfo, PeerLimits, Refusal } from "./peer.ts";
-export type { AsyncOnHandshake, OnHandshake } from "./handshake.ts";
+export type { Identity, PeerInfo, PeerLimits, Refusal } from "./handshake/peer.ts";
+export type { AsyncOnHandshake, OnHandshake } from "./handshake/handshake.ts";
 export type {
   CallInterceptor,
   Interceptor,
@@ -112,7 +112,7 @@ export type {
   RecordingStats,
   TrafficRecorderOptions,
 } from "./recording/traffic-recorder.ts";
-export { parseTraceparent } from "./traceparent.ts";
+export { parseTraceparent } from "./wire/traceparent.ts";
 export type { RequestContext } from "./api.ts";
 export type { CallContext } from "./interceptor/call-context.ts";
 export type { AcceptedStream } from "./stream/accepted-stream.ts";
@@ -123,8 +123,8 @@ export type { CancelTarget } from "./stream/accepted-stream.ts";
 // Typed services.
 export { addService } from "./service/add-service.ts";
 export type { ServiceOptions } from "./service/add-service.ts";
-export type { Channel } from "./service/call-options.ts";
-export type { MethodCallOptions } from "./call-options.ts";
+export type { Channel } from "./service/channel.ts";
+export type { MethodCallOptions } from "./outgoing/call-options.ts";
 export { createClient } from "./service/create-client.ts";
 export type {
   CreateClientOptions,
@@ -141,19 +141,19 @@ export type {
   MethodImplementation,
   ServiceImplementation,
 } from "./service/service-implementation.ts";
-export type { Logger } from "./logger.ts";
+export type { Logger } from "./logging/logger.ts";
 export { Counters } from "./counters.ts";
 // For clients that choose the connection of each call themselves.
-export { Backoff } from "./backoff.ts";
-export { PING_COMMAND } from "./frame.ts";
+export { Backoff } from "./connection/backoff.ts";
+export { PING_COMMAND } from "./wire/frame.ts";
 export { MessagePump, sourceOf } from "./service/message-pump.ts";
 export type { PumpEvents } from "./service/message-pump.ts";
 export { MessageQueue } from "./service/message-queue.ts";
 export type { MethodKey, RequestOf, ResponseOf } from "./service/service-definition.ts";
 // For other implementations of the protocol and for tools.
-export { forgetAbort, listenForAbort } from "./abort-listeners.ts";
-export type { AbortListener } from "./abort-listeners.ts";
-export { FIRST_USER_COMMAND, HEADER_BYTES, Kind } from "./frame.ts";
-export { openFilesLimit } from "./open-files.ts";
-export { readIntoMemory } from "./read-memory.ts";
-export { PROTOCOL_MAJOR, PROTOCOL_MINOR } from "./handshake-frame.ts";
+export { forgetAbort, listenForAbort } from "./util/abort-listeners.ts";
+export type { AbortListener } from "./util/abort-listeners.ts";
+export { FIRST_USER_COMMAND, HEADER_BYTES, Kind } from "./wire/frame.ts";
+export { openFilesLimit } from "./socket/open-files.ts";
+export { readIntoMemory } from "./socket/read-memory.ts";
+export { PROTOCOL_MAJOR, PROTOCOL_MINOR } from "./handshake/handshake-frame.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { encodeAnswer } from "../src/auth-step-frame.ts";
-import { encodeAcceptance, encodeOffer } from "../src/handshake-frame.ts";
+import { encodeAnswer } from "../src/handshake/auth-step-frame.ts";
+import { encodeAcceptance, encodeOffer } from "../src/handshake/handshake-frame.ts";
 import {
   RpcClient,
   Status,

@@ -9,7 +9,7 @@ import {
   logging,
   tracing,
 } from "../src/index.ts";
-import { ASKS_NOTE } from "../src/call-parent.ts";
+import { ASKS_NOTE } from "../src/outgoing/call-parent.ts";
 import { ECHO, readText, writeText } from "./support/bodies.ts";
 import { ChatDefinition, line, plain } from "./support/chat.ts";
 import { collect } from "./support/collect.ts";

@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
-import { processWheel } from "../src/deadline-wheel.ts";
+import { processWheel } from "../src/util/deadline-wheel.ts";
 import { Status } from "../src/index.ts";
 import { ECHO, HOLD, readText, writeText } from "./support/bodies.ts";
 import { Tally, failureOf } from "./support/failure.ts";

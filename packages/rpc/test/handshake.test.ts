@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { encodeAcceptance, encodeOffer } from "../src/handshake-frame.ts";
+import { encodeAcceptance, encodeOffer } from "../src/handshake/handshake-frame.ts";
 import { RpcClient, Status } from "../src/index.ts";
 import { ECHO, readText, writeText } from "./support/bodies.ts";
 import { failureOf } from "./support/failure.ts";

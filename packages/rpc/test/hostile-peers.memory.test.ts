@@ -1,6 +1,6 @@
 import { connect } from "node:net";
 import { expect, test } from "vitest";
-import { encodeOffer } from "../src/handshake-frame.ts";
+import { encodeOffer } from "../src/handshake/handshake-frame.ts";
 import { Bystander } from "./fuzz/bystander.ts";
 import { usedBytes } from "./support/heap.ts";
 import { startServer } from "./support/pair.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { encodeOffer } from "../src/handshake-frame.ts";
+import { encodeOffer } from "../src/handshake/handshake-frame.ts";
 import { ECHO, readText, writeText } from "./support/bodies.ts";
 import { startClient, startServer } from "./support/pair.ts";
 import { RAW_IDENTITY, RAW_LIMITS, rawClient, rawConnect } from "./support/raw-peer.ts";

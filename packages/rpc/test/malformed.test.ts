@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { encodeOffer } from "../src/handshake-frame.ts";
+import { encodeOffer } from "../src/handshake/handshake-frame.ts";
 import { Status } from "../src/index.ts";
 import { ECHO, readText, writeText } from "./support/bodies.ts";
 import { failureOf } from "./support/failure.ts";

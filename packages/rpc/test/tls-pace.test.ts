@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { connect, createServer } from "node:tls";
 import { Worker } from "node:worker_threads";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { DeadlineWheel } from "../src/deadline-wheel.ts";
+import { DeadlineWheel } from "../src/util/deadline-wheel.ts";
 import { ReadPace } from "../src/tls/read-pace.ts";
 import { ECHO, HOLD, readLength, writeBytes } from "./support/bodies.ts";
 import { Authority } from "./support/certificates.ts";

@@ -1,7 +1,7 @@
 import { readdirSync } from "node:fs";
 import { connect as connectTls } from "node:tls";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { encodeOffer } from "../src/handshake-frame.ts";
+import { encodeOffer } from "../src/handshake/handshake-frame.ts";
 import {
   RpcClient,
   RpcPool,

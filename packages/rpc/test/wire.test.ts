@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { encodeAcceptance } from "../src/handshake-frame.ts";
+import { encodeAcceptance } from "../src/handshake/handshake-frame.ts";
 import { CommandTable, Status } from "../src/index.ts";
 import { ECHO, FAIL, NOTE, readText, writeText } from "./support/bodies.ts";
 import { echo, startClient, startServer } from "./support/pair.ts";

@@ -1,6 +1,6 @@
 import { TLSSocket } from "node:tls";
-import { isPromise } from "../is-promise.ts";
-import { OptionCheck } from "../option-check.ts";
+import { isPromise } from "../util/is-promise.ts";
+import { OptionCheck } from "../util/option-check.ts";
 import type { X509Certificate } from "node:crypto";
 import type {
   ClientCredentials,

@@ -1,6 +1,6 @@
 import { randomBytes, timingSafeEqual } from "node:crypto";
 import { AuthFailure } from "./mechanism.ts";
-import { OptionCheck } from "../option-check.ts";
+import { OptionCheck } from "../util/option-check.ts";
 import { saslPrep } from "./sasl-prep.ts";
 import {
   KEY_BYTES,

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { OptionCheck } from "../option-check.ts";
+import { OptionCheck } from "../util/option-check.ts";
 import { saslPrep } from "./sasl-prep.ts";
 import { KEY_BYTES, clientKeyOf, saltPassword, serverKeyOf, storedKeyOf } from "./scram-keys.ts";
 import { decodeBase64 } from "./scram-message.ts";

@@ -1,6 +1,6 @@
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
-import { isPromise } from "../is-promise.ts";
-import { OptionCheck } from "../option-check.ts";
+import { isPromise } from "../util/is-promise.ts";
+import { OptionCheck } from "../util/option-check.ts";
 import { saslPrep } from "./sasl-prep.ts";
 import { KEY_BYTES, sign, storedKeyOf, xor } from "./scram-keys.ts";
 import {

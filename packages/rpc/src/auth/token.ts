@@ -1,5 +1,5 @@
 import { createHash, timingSafeEqual } from "node:crypto";
-import { OptionCheck, shown } from "../option-check.ts";
+import { OptionCheck, shown } from "../util/option-check.ts";
 import type {
   ClientCredentials,
   ClientExchange,

@@ -1,5 +1,5 @@
 import * as zlib from "node:zlib";
-import { Capability } from "../capabilities.ts";
+import { Capability } from "../wire/capabilities.ts";
 
 /** How a body is compressed: the first byte of a compressed body. */
 export const Algorithm = { gzip: 1, zstd: 2 } as const;

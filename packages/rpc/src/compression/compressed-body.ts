@@ -1,7 +1,7 @@
-import { FLAGS_AT, FLAG_COMPRESSED, writeUint32 } from "../frame.ts";
-import { Status } from "../status.ts";
+import { FLAGS_AT, FLAG_COMPRESSED, writeUint32 } from "../wire/frame.ts";
+import { Status } from "../wire/status.ts";
 import { Algorithm, HAS_ZSTD, compress, decompress } from "./algorithm.ts";
-import type { RequestRefusalCode } from "../answer-code.ts";
+import type { RequestRefusalCode } from "../wire/response-code.ts";
 
 /**
  * The largest body that is compressed, before it is. Bodies are compressed and decompressed at once,

@@ -12,12 +12,12 @@ import {
   readInt32,
   readUint16,
   readUint32,
-} from "../frame.ts";
+} from "../wire/frame.ts";
 import { expandFrame } from "./compressed-body.ts";
 import type { Counters } from "../counters.ts";
-import type { OutgoingCalls } from "../outgoing-calls.ts";
-import type { ReceiverEvents } from "../receiver-events.ts";
-import type { RequestIntake } from "../request-intake.ts";
+import type { OutgoingCalls } from "../outgoing/outgoing-calls.ts";
+import type { ReceiverEvents } from "../connection/receiver-events.ts";
+import type { RequestIntake } from "../incoming/request-dispatcher.ts";
 import type { BadBody } from "./compressed-body.ts";
 
 /** Makes the compressed frames of one connection plain, and refuses those that cannot be read. */

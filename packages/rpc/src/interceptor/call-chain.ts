@@ -1,10 +1,10 @@
 // Hot path with interceptors: per call. No closures.
-import { isPromise } from "../is-promise.ts";
+import { isPromise } from "../util/is-promise.ts";
 import { CallContext } from "./call-context.ts";
-import type { CallCompletion } from "../call-completion.ts";
+import type { CallCompletion } from "../outgoing/call-completion.ts";
 import type { Connection } from "../api.ts";
 import type { Counters } from "../counters.ts";
-import type { ErrorLog } from "../error-log.ts";
+import type { ErrorLog } from "../logging/error-log.ts";
 import type { Interceptor } from "./interceptor.ts";
 
 /** The interceptors that the calls of one server or client pass. */

@@ -1,4 +1,4 @@
-import type { CallCompletion } from "../call-completion.ts";
+import type { CallCompletion } from "../outgoing/call-completion.ts";
 import type { Connection } from "../api.ts";
 import type { RpcError } from "../errors.ts";
 

@@ -1,6 +1,6 @@
-import type { Callback } from "../callback.ts";
+import type { Callback } from "../util/callback.ts";
 import type { IncomingRequest } from "../api.ts";
-import type { Status } from "../status.ts";
+import type { Status } from "../wire/status.ts";
 import type { CallContext } from "./call-context.ts";
 import type { RequestContext } from "../api.ts";
 

@@ -1,7 +1,7 @@
-import { checkLogger } from "../check-deps.ts";
-import { OptionCheck } from "../option-check.ts";
-import { Status, statusName } from "../status.ts";
-import type { Logger } from "../logger.ts";
+import { checkLogger } from "../util/check-deps.ts";
+import { OptionCheck } from "../util/option-check.ts";
+import { Status, statusName } from "../wire/status.ts";
+import type { Logger } from "../logging/logger.ts";
 import type { CallContext } from "./call-context.ts";
 import type { Interceptor } from "./interceptor.ts";
 import type { RequestContext } from "../api.ts";

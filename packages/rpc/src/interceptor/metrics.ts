@@ -1,7 +1,7 @@
 // Hot path with metrics: per request and call. No closures.
-import { forget } from "../is-promise.ts";
-import { OptionCheck } from "../option-check.ts";
-import { Status, statusName } from "../status.ts";
+import { forget } from "../util/is-promise.ts";
+import { OptionCheck } from "../util/option-check.ts";
+import { Status, statusName } from "../wire/status.ts";
 import { BUCKET_SECONDS, LatencyHistogram } from "./latency-histogram.ts";
 import type { CallContext } from "./call-context.ts";
 import type { IncomingRequest } from "../api.ts";

@@ -1,10 +1,10 @@
 // Hot path with interceptors: per request. No closures.
-import { isPromise } from "../is-promise.ts";
-import { afterCallback } from "../send-buffer.ts";
+import { isPromise } from "../util/is-promise.ts";
+import { afterCallback } from "../socket/send-buffer.ts";
 import { RequestContext } from "./request-context.ts";
-import { isCounting, RequestTally } from "./request-tally.ts";
+import { isCounting, RequestTally } from "./request-counters.ts";
 import type { Counters } from "../counters.ts";
-import type { ErrorLog } from "../error-log.ts";
+import type { ErrorLog } from "../logging/error-log.ts";
 import type { IncomingRequest } from "../api.ts";
 import type { Interceptor } from "./interceptor.ts";
 import type * as api from "../api.ts";

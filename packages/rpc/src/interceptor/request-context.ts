@@ -1,4 +1,4 @@
-import { Status } from "../status.ts";
+import { Status } from "../wire/status.ts";
 import type { IncomingRequest } from "../api.ts";
 import type * as api from "../api.ts";
 

@@ -1,9 +1,9 @@
 import { randomFillSync } from "node:crypto";
-import { forget, isPromise } from "../is-promise.ts";
-import { OptionCheck } from "../option-check.ts";
-import { isSampled, spanIdOf, traceIdOf } from "../traceparent.ts";
+import { forget, isPromise } from "../util/is-promise.ts";
+import { OptionCheck } from "../util/option-check.ts";
+import { isSampled, spanIdOf, traceIdOf } from "../wire/traceparent.ts";
 import type { RpcError } from "../errors.ts";
-import type { Status } from "../status.ts";
+import type { Status } from "../wire/status.ts";
 import type { CallContext } from "./call-context.ts";
 import type { Interceptor } from "./interceptor.ts";
 import type { RequestContext } from "../api.ts";

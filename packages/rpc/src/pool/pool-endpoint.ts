@@ -1,7 +1,7 @@
-import { Status } from "../status.ts";
+import { Status } from "../wire/status.ts";
 import type { RpcClient } from "../client.ts";
 import type { RpcError } from "../errors.ts";
-import type { Address } from "../peer.ts";
+import type { Address } from "../handshake/peer.ts";
 
 export interface HealthOptions {
   /** Calls without a useful answer in a row before the endpoint is left out. */

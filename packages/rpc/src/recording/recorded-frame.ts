@@ -1,6 +1,6 @@
 import { crc32, readUint64, readUtf8, utf8Length } from "@dt/codec";
 import type { ByteWriter } from "@dt/codec";
-import { Kind } from "../frame.ts";
+import { Kind } from "../wire/frame.ts";
 
 /*
  * A recording, all integers big-endian. PROTOCOL.md has the same as a table.

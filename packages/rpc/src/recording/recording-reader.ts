@@ -1,7 +1,7 @@
 import { open } from "node:fs/promises";
 import { CodecError, crc32 } from "@dt/codec";
 import { RpcError } from "../errors.ts";
-import { Kind } from "../frame.ts";
+import { Kind } from "../wire/frame.ts";
 import {
   RECORDING_HEADER_BYTES,
   RECORD_PREFIX_BYTES,

@@ -1,10 +1,10 @@
 import { hash } from "node:crypto";
-import { Kind } from "../frame.ts";
-import { OptionCheck } from "../option-check.ts";
-import { Status, statusFromWire, statusName } from "../status.ts";
+import { Kind } from "../wire/frame.ts";
+import { OptionCheck } from "../util/option-check.ts";
+import { Status, statusFromWire, statusName } from "../wire/status.ts";
 import { RecordingReader } from "./recording-reader.ts";
-import type { Callback } from "../callback.ts";
-import type { CallCompletion } from "../call-completion.ts";
+import type { Callback } from "../util/callback.ts";
+import type { CallCompletion } from "../outgoing/call-completion.ts";
 import type { RpcClient } from "../client.ts";
 import type { RpcError } from "../errors.ts";
 import type { RecordedFrame } from "./recorded-frame.ts";

@@ -2,9 +2,9 @@
 import { open } from "node:fs/promises";
 import { ByteWriter, utf8Length } from "@dt/codec";
 import { RpcError } from "../errors.ts";
-import { Kind, remainingMicros } from "../frame.ts";
+import { Kind, remainingMicros } from "../wire/frame.ts";
 import { recordBytes, writeRecord, writeRecordingHeader } from "./recorded-frame.ts";
-import { OptionCheck } from "../option-check.ts";
+import { OptionCheck } from "../util/option-check.ts";
 import type { FileHandle } from "node:fs/promises";
 import type { Connection } from "../api.ts";
 import type { RequestInterceptor } from "../interceptor/interceptor.ts";

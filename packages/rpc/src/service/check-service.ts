@@ -1,4 +1,4 @@
-import { OptionCheck } from "../option-check.ts";
+import { OptionCheck } from "../util/option-check.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 

@@ -4,9 +4,9 @@ import { methodCommands, type MethodCommands } from "./method-command.ts";
 import { StreamCall } from "./stream-call.ts";
 import { callUnary, type CalledMethod } from "./unary-call.ts";
 import type { MessageCodec } from "@dt/codec";
-import { NO_OPTIONS, checkCallOptions, type MethodCallOptions } from "../call-options.ts";
+import { NO_OPTIONS, checkCallOptions, type MethodCallOptions } from "../outgoing/call-options.ts";
 import { hasToWait, waitForConnection } from "./wait-for-connection.ts";
-import type { Channel } from "./call-options.ts";
+import type { Channel } from "./channel.ts";
 import type {
   MethodDefinition,
   MethodKey,

@@ -1,6 +1,6 @@
 import { crc32 } from "@dt/codec";
 import { RpcError } from "../errors.ts";
-import { FIRST_USER_COMMAND, MAX_COMMAND } from "../frame.ts";
+import { FIRST_USER_COMMAND, MAX_COMMAND } from "../wire/frame.ts";
 import type { MethodKey, ServiceDefinition } from "./service-definition.ts";
 
 /** The lower half of the commands is for those who choose numbers. */

@@ -1,9 +1,9 @@
-import { checkCallOptions } from "../call-options.ts";
-import { argumentError } from "../call-arguments.ts";
+import { checkCallOptions } from "../outgoing/call-options.ts";
+import { argumentError } from "../outgoing/call-arguments.ts";
 import { RAW } from "./typed-message.ts";
 import { callUnary } from "./unary-call.ts";
 import type { RequestOptions } from "../api.ts";
-import type { Channel } from "./call-options.ts";
+import type { Channel } from "./channel.ts";
 
 const encoder = new TextEncoder();
 

@@ -1,4 +1,4 @@
-import { isPromise } from "../is-promise.ts";
+import { isPromise } from "../util/is-promise.ts";
 import { MessagePump, sourceOf } from "./message-pump.ts";
 import { MessageQueue } from "./message-queue.ts";
 import { ServiceContext } from "./service-context.ts";

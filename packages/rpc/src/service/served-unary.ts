@@ -1,9 +1,9 @@
-import { isPromise } from "../is-promise.ts";
-import { Status } from "../status.ts";
+import { isPromise } from "../util/is-promise.ts";
+import { Status } from "../wire/status.ts";
 import { ServiceContext } from "./service-context.ts";
 import { TypedMessage, decodeTyped, encodeTyped } from "./typed-message.ts";
 import type { MessageCodec } from "@dt/codec";
-import type { AnswerCode } from "../answer-code.ts";
+import type { AnswerCode } from "../wire/response-code.ts";
 import type { Handler } from "../api.ts";
 
 export type UnaryFunction = (request: unknown, context: ServiceContext) => unknown;

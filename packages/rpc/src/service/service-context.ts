@@ -1,10 +1,10 @@
-import { forgetAbort, listenForAbort } from "../abort-listeners.ts";
-import { processWheel } from "../deadline-wheel.ts";
+import { forgetAbort, listenForAbort } from "../util/abort-listeners.ts";
+import { processWheel } from "../util/deadline-wheel.ts";
 import { withoutStack } from "../errors.ts";
-import type { AbortListener } from "../abort-listeners.ts";
-import type { CallParent } from "../call-parent.ts";
+import type { AbortListener } from "../util/abort-listeners.ts";
+import type { CallParent } from "../outgoing/call-parent.ts";
 import type { Connection } from "../api.ts";
-import type { DeadlineEntry } from "../deadline-wheel.ts";
+import type { DeadlineEntry } from "../util/deadline-wheel.ts";
 import type { RpcError } from "../errors.ts";
 import type { IncomingRequest } from "../api.ts";
 import type { CancelTarget } from "../stream/accepted-stream.ts";

@@ -1,5 +1,5 @@
 import { decodeMessage } from "@dt/codec";
-import { Status, errorStatus } from "../status.ts";
+import { Status, errorStatus } from "../wire/status.ts";
 import { RAW, TypedMessage } from "./typed-message.ts";
 import { RpcError } from "../errors.ts";
 import type { MessageCodec } from "@dt/codec";

@@ -1,14 +1,14 @@
 import { withoutStack } from "../errors.ts";
-import { CallSignals, connectionOf } from "./call-options.ts";
+import { CallSignals, connectionOf } from "./channel.ts";
 import { MessagePump, sourceOf } from "./message-pump.ts";
 import { MessageQueue } from "./message-queue.ts";
 import { TypedMessage, decodeTyped, encodeTyped } from "./typed-message.ts";
-import type { CallCompletion } from "../call-completion.ts";
+import type { CallCompletion } from "../outgoing/call-completion.ts";
 import type { Connection } from "../api.ts";
 import type { RpcError } from "../errors.ts";
 import type { Stream, StreamConsumer, StreamWindow } from "../stream/stream.ts";
-import type { Channel } from "./call-options.ts";
-import type { MethodCallOptions } from "../call-options.ts";
+import type { Channel } from "./channel.ts";
+import type { MethodCallOptions } from "../outgoing/call-options.ts";
 import type { CalledMethod } from "./unary-call.ts";
 
 const NO_MESSAGES: StreamWindow = { messages: 0, bytes: 0 };

@@ -1,9 +1,9 @@
-import { timeWithin } from "../call-parent.ts";
+import { timeWithin } from "../outgoing/call-parent.ts";
 import { RpcError } from "../errors.ts";
 import { ServiceContext } from "./service-context.ts";
-import type { ConnectOptions } from "../connect-waiters.ts";
-import type { Channel } from "./call-options.ts";
-import type { MethodCallOptions } from "../call-options.ts";
+import type { ConnectOptions } from "../connection/connect-waiters.ts";
+import type { Channel } from "./channel.ts";
+import type { MethodCallOptions } from "../outgoing/call-options.ts";
 
 /** What a client and a pool have that a connection has not. */
 interface Connecting {

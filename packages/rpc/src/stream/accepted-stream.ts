@@ -2,12 +2,12 @@ import { CodecError } from "@dt/codec";
 import { withoutStack } from "../errors.ts";
 import { Stream } from "./stream.ts";
 import { StreamSide } from "./stream-frames.ts";
-import { Status } from "../status.ts";
-import type { AnswerCode } from "../answer-code.ts";
-import type { Encode } from "../call-completion.ts";
-import type { DeadlineEntry, DeadlineWheel } from "../deadline-wheel.ts";
+import { Status } from "../wire/status.ts";
+import type { AnswerCode } from "../wire/response-code.ts";
+import type { Encode } from "../outgoing/call-completion.ts";
+import type { DeadlineEntry, DeadlineWheel } from "../util/deadline-wheel.ts";
 import type { RpcError } from "../errors.ts";
-import type { StreamOpening } from "../extension.ts";
+import type { StreamOpening } from "../wire/extension.ts";
 import type { StreamHost } from "./stream.ts";
 import type { StreamConsumer, StreamWindow } from "./stream.ts";
 

@@ -1,6 +1,6 @@
 import { Stream } from "./stream.ts";
 import { StreamSide } from "./stream-frames.ts";
-import type { CallCompletion } from "../call-completion.ts";
+import type { CallCompletion } from "../outgoing/call-completion.ts";
 import type { RpcError } from "../errors.ts";
 import type { StreamHost } from "./stream.ts";
 import type { StreamConsumer, StreamWindow } from "./stream.ts";

@@ -1,8 +1,8 @@
 // Hot path: per message of a stream. Bench: bench/stream.bench.ts. No closures, no promises.
 import { utf8Length } from "@dt/codec";
-import { Command, ONE_WAY_BYTE } from "../frame.ts";
-import { Status, statusFromWire } from "../status.ts";
-import type { SendBuffer } from "../send-buffer.ts";
+import { Command, ONE_WAY_BYTE } from "../wire/frame.ts";
+import { Status, statusFromWire } from "../wire/status.ts";
+import type { SendBuffer } from "../socket/send-buffer.ts";
 
 /**
  * Who sends a frame of a stream; the word of its header. With the seq, which is that of the request

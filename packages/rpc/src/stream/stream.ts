@@ -1,10 +1,10 @@
 // Hot path: per message of a stream. Bench: bench/stream.bench.ts. No closures, no promises.
 import { RpcError } from "../errors.ts";
-import { Command, HEADER_BYTES, ONE_WAY_BYTE } from "../frame.ts";
+import { Command, HEADER_BYTES, ONE_WAY_BYTE } from "../wire/frame.ts";
 import { StreamSide } from "./stream-frames.ts";
-import type { AnswerCode } from "../answer-code.ts";
-import type { Encode } from "../call-completion.ts";
-import type { SendBuffer } from "../send-buffer.ts";
+import type { AnswerCode } from "../wire/response-code.ts";
+import type { Encode } from "../outgoing/call-completion.ts";
+import type { SendBuffer } from "../socket/send-buffer.ts";
 import type { StreamFrames } from "./stream-frames.ts";
 
 /**

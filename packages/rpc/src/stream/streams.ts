@@ -1,26 +1,26 @@
 // Hot path: per message of a stream. Bench: bench/stream.bench.ts. No closures, no promises.
 import { withoutStack } from "../errors.ts";
-import { HEADER_BYTES } from "../frame.ts";
-import { isPromise } from "../is-promise.ts";
-import { Status } from "../status.ts";
+import { HEADER_BYTES } from "../wire/frame.ts";
+import { isPromise } from "../util/is-promise.ts";
+import { Status } from "../wire/status.ts";
 import { AcceptedStream } from "./accepted-stream.ts";
 import { OpenedStream } from "./opened-stream.ts";
 import { StreamFrames, StreamSide } from "./stream-frames.ts";
-import { StreamIntake } from "./stream-intake.ts";
+import { StreamIntake } from "./stream-dispatcher.ts";
 import { StreamTable } from "./stream-table.ts";
-import type { AnswerCode } from "../answer-code.ts";
-import type { CallCompletion, Encode } from "../call-completion.ts";
-import type { CallParent } from "../call-parent.ts";
+import type { AnswerCode } from "../wire/response-code.ts";
+import type { CallCompletion, Encode } from "../outgoing/call-completion.ts";
+import type { CallParent } from "../outgoing/call-parent.ts";
 import type { Counters } from "../counters.ts";
-import type { DeadlineWheel } from "../deadline-wheel.ts";
-import type { ErrorLog } from "../error-log.ts";
-import type { OutgoingCalls } from "../outgoing-calls.ts";
-import type { SendBuffer } from "../send-buffer.ts";
+import type { DeadlineWheel } from "../util/deadline-wheel.ts";
+import type { ErrorLog } from "../logging/error-log.ts";
+import type { OutgoingCalls } from "../outgoing/outgoing-calls.ts";
+import type { SendBuffer } from "../socket/send-buffer.ts";
 import type { RpcError } from "../errors.ts";
 import type { CancelTarget } from "./accepted-stream.ts";
 import type { Stream, StreamConsumer, StreamWindow } from "./stream.ts";
 import type { StreamRequest } from "./accepted-stream.ts";
-import type { CancellableRequests } from "./stream-intake.ts";
+import type { CancellableRequests } from "./stream-dispatcher.ts";
 
 /** The part of a `Connection` that its streams use. */
 interface StreamConnection {

@@ -1,7 +1,7 @@
 // Hot path: per chunk. Bench: `dt bench rpc --tls`.
 import { TLSSocket } from "node:tls";
 import type { Socket } from "node:net";
-import type { DeadlineWheel } from "../deadline-wheel.ts";
+import type { DeadlineWheel } from "../util/deadline-wheel.ts";
 
 /**
  * Three records of TLS. Less makes more turns of the event loop, and so costs; much more makes the two sides

@@ -1,6 +1,6 @@
 import { createServer } from "node:tls";
 import { RpcError } from "../errors.ts";
-import { tlsError } from "../socket-error.ts";
+import { tlsError } from "../socket/socket-error.ts";
 import { contextOptions, serverContext } from "./tls-options.ts";
 import type { Socket } from "node:net";
 import type { Server, TLSSocket } from "node:tls";

@@ -2,8 +2,8 @@ import { createSecureContext, type SecureContext, type SecureContextOptions } fr
 import { pemText, readCertificates, type Pem } from "./pem.ts";
 import { isIP } from "node:net";
 import { domainToASCII } from "node:url";
-import { shown } from "../option-check.ts";
-import type { Address } from "../peer.ts";
+import { shown } from "../util/option-check.ts";
+import type { Address } from "../handshake/peer.ts";
 
 const LAST_DOT = /\.$/u;
 const NOT_IN_A_NAME = /[[\]/?#@:\s]/u;

@@ -1,7 +1,7 @@
 import { connect, createServer } from "node:net";
 import { FrameDecoder } from "@dt/codec";
 import { onTestFinished } from "vitest";
-import { encodeAcceptance, encodeOffer } from "../../src/handshake-frame.ts";
+import { encodeAcceptance, encodeOffer } from "../../src/handshake/handshake-frame.ts";
 import { until } from "./until.ts";
 import type { FrameSink } from "@dt/codec";
 import type { AddressInfo, Socket } from "node:net";

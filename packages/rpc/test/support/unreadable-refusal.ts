@@ -1,4 +1,4 @@
-import { encodeRefusal } from "../../src/handshake-frame.ts";
+import { encodeRefusal } from "../../src/handshake/handshake-frame.ts";
 import { Status } from "../../src/index.ts";
 
 /** The refusal of a handshake whose code is no UTF-8. */

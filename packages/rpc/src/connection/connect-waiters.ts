@@ -1,0 +1,142 @@
+import { forgetAbort, listenForAbort } from "../util/abort-listeners.ts";
+import { OptionCheck } from "../util/option-check.ts";
+import { RpcError } from "../errors.ts";
+
+export interface ConnectOptions {
+  /**
+   * Milliseconds to go on through attempts that fail; Infinity until `close`. Default 0: the first one that fails is
+   * the answer.
+   */
+  readonly timeoutMs?: number;
+  /** Aborting it ends the waiting, not the attempts: DT_RPC_CANCELLED. */
+  readonly signal?: AbortSignal;
+}
+
+/**
+ * Returns the options of a `connect`, or throws DT_RPC_OPTIONS. Programs give `connect` to what calls it with arguments
+ * of its own, such as the number of an attempt: these are no options.
+ */
+export function connectOptions(options: ConnectOptions): ConnectOptions {
+  if (typeof options !== "object" || options === null) {
+    return {};
+  }
+  const check = new OptionCheck();
+  check.spelling("", options, ["timeoutMs", "signal"]);
+  const timeoutMs = options.timeoutMs ?? 0;
+  if (typeof timeoutMs !== "number" || !(timeoutMs >= 0)) {
+    check.problems.push(`timeoutMs: ${String(timeoutMs)} is not 0 or more`);
+  }
+  if ((options.signal ?? null) !== null && check.object("signal", options.signal)) {
+    check.required("signal.aborted", options.signal.aborted, "boolean");
+  }
+  check.finish();
+  return options;
+}
+
+/** The longest that a Node timer waits; it takes more for 1 ms. */
+const MAX_TIMER_MS = 2 ** 31 - 1;
+
+/** One call of `connect`. */
+class ConnectWaiter {
+  /** Goes on through attempts that fail. */
+  readonly isPatient: boolean;
+  readonly #resolve: () => void;
+  readonly #reject: (error: RpcError) => void;
+  readonly #signal: AbortSignal | null;
+  readonly #onAbort: () => void;
+  readonly #timer: NodeJS.Timeout | null;
+
+  constructor(
+    { timeoutMs = 0, signal }: ConnectOptions,
+    resolve: () => void,
+    reject: (error: RpcError) => void,
+    onTimeout: (waiter: ConnectWaiter) => void,
+    onAbort: (waiter: ConnectWaiter) => void,
+  ) {
+    this.isPatient = timeoutMs > 0;
+    this.#resolve = resolve;
+    this.#reject = reject;
+    this.#signal = signal ?? null;
+    this.#onAbort = () => onAbort(this);
+    if (this.#signal !== null) {
+      listenForAbort(this.#signal, this.#onAbort);
+    }
+    this.#timer =
+      this.isPatient && timeoutMs !== Infinity
+        ? setTimeout(() => onTimeout(this), Math.min(timeoutMs, MAX_TIMER_MS))
+        : null;
+  }
+
+  /** Null when there is a connection. */
+  settle(error: RpcError | null): void {
+    clearTimeout(this.#timer ?? undefined);
+    if (this.#signal !== null) {
+      forgetAbort(this.#signal, this.#onAbort);
+    }
+    if (error === null) {
+      this.#resolve();
+    } else {
+      this.#reject(error);
+    }
+  }
+}
+
+/** Those who wait for a connection. */
+export class ConnectWaiters {
+  readonly #address: string;
+  /** Each waiting call has one: tens of thousands are settled at once. */
+  readonly #waiters = new Set<ConnectWaiter>();
+  /** Of the last attempt. */
+  #lastError: RpcError | null = null;
+
+  constructor(address: string) {
+    this.#address = address;
+  }
+
+  /** Rejects with DT_RPC_CONNECT_TIMEOUT when the time is up, the error of the last attempt as its cause. */
+  wait(options: ConnectOptions): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const { timeoutMs = 0, signal } = options;
+      const onAbort = (waiter: ConnectWaiter): void => {
+        const fault = { code: "DT_RPC_CANCELLED", wasSent: false } as const;
+        this.#settle(waiter, new RpcError(fault, { cause: signal?.reason }));
+      };
+      const onTimeout = (waiter: ConnectWaiter): void => {
+        const fault = {
+          code: "DT_RPC_CONNECT_TIMEOUT",
+          address: this.#address,
+          timeoutMs,
+        } as const;
+        const cause = this.#lastError;
+        this.#settle(waiter, new RpcError(fault, cause === null ? {} : { cause }));
+      };
+      const waiter = new ConnectWaiter(options, resolve, reject, onTimeout, onAbort);
+      this.#waiters.add(waiter);
+      if (signal?.aborted === true) {
+        onAbort(waiter);
+      }
+    });
+  }
+
+  onConnected(): void {
+    this.#lastError = null;
+    for (const waiter of this.#waiters) {
+      this.#settle(waiter, null);
+    }
+  }
+
+  /** An attempt has failed; a final one is the answer for all. */
+  onFailed(error: RpcError, isFinal: boolean): void {
+    this.#lastError = error;
+    for (const waiter of this.#waiters) {
+      if (isFinal || !waiter.isPatient) {
+        this.#settle(waiter, error);
+      }
+    }
+  }
+
+  #settle(waiter: ConnectWaiter, error: RpcError | null): void {
+    this.#waiters.delete(waiter);
+    waiter.settle(error);
+  }
+}

@@ -1,0 +1,326 @@
+// Hot path: per call. Bench: bench/echo.bench.ts.
+import { argumentError } from "../outgoing/call-arguments.ts";
+import { PromiseCall } from "../outgoing/call-completion.ts";
+import { timeWithin } from "../outgoing/call-parent.ts";
+import { ConnectionState } from "./pipeline.ts";
+import { readNack } from "../wire/control-frames.ts";
+import { RpcError, withoutStack } from "../errors.ts";
+import { Command, ONE_WAY_BYTE, isRoute, noRoute } from "../wire/frame.ts";
+import { RequestExtension } from "../wire/extension.ts";
+import { InTurn } from "../util/ordered-queue.ts";
+import { isPromise } from "../util/is-promise.ts";
+import { Lifecycle } from "./lifecycle.ts";
+import { Listeners } from "../util/listeners.ts";
+import { Pipeline } from "./pipeline.ts";
+import { requestBytes } from "../service/request-bytes.ts";
+import { ServiceError } from "../service/service-error.ts";
+import { SocketReader } from "./socket-reader.ts";
+import type { CallCompletion, Decode, Encode } from "../outgoing/call-completion.ts";
+import type { CallParent } from "../outgoing/call-parent.ts";
+import type { Callback } from "../util/callback.ts";
+import type { CommandTable } from "../api.ts";
+import type { CallChain } from "../interceptor/call-chain.ts";
+import type { CloseListener, CloseOptions } from "../api.ts";
+import type { PeerInfo } from "../handshake/peer.ts";
+import type { Verdict } from "../incoming/permissions.ts";
+import type { ReceiverEvents } from "./receiver-events.ts";
+import type { RequestOptions } from "../api.ts";
+import type { StreamOpening } from "../wire/extension.ts";
+import type { StreamWindow } from "../stream/stream.ts";
+import type { Streams } from "../stream/streams.ts";
+import type { PipelineDeps } from "./pipeline.ts";
+import type { Status } from "../wire/status.ts";
+import type * as api from "../api.ts";
+import type { NackListener } from "../api.ts";
+
+export interface ConnectionDeps extends PipelineDeps {
+  /** The peer takes no new calls; what is under way still ends. */
+  readonly onLeaving: (connection: api.Connection) => void;
+  /** Null without interceptors of calls. */
+  readonly callChain: CallChain | null;
+}
+
+export class Connection implements api.Connection {
+  readonly peer: PeerInfo;
+  context: unknown = null;
+  readonly #deps: ConnectionDeps;
+  readonly #callChain: CallChain | null;
+  readonly #pipeline: Pipeline;
+  readonly #lifecycle: Lifecycle;
+  /** The answers of `allowsLater` that take their time. Made for the first one. */
+  #verdicts: InTurn | null = null;
+  /** Made when it is first asked for. */
+  #stopping: AbortController | null = null;
+  #writableListeners: Listeners<[]> | null = null;
+  readonly #nackListeners: Listeners<[groupId: number, status: Status, command: number]>;
+
+  /** The socket is paused and has been through the handshake. */
+  constructor(deps: ConnectionDeps) {
+    this.peer = deps.peer;
+    this.#deps = deps;
+    this.#callChain = deps.callChain;
+    this.#nackListeners = new Listeners("onNack", deps.counters, deps.errorLog);
+    const events: ReceiverEvents = {
+      onControl: (command, body, start, end) => this.#onControl(command, body, start, end),
+      onStreamFrame: (command, seq, word, body, start, end) =>
+        this.streams.intake.onFrame(command, seq, word, body, start, end),
+      onBadMessage: (seq, word, reason) => this.streams.intake.onBadMessage(seq, word, reason),
+      onViolation: (code, status, fact) => this.#lifecycle.onViolation(code, status, fact),
+      onRefusal: (status, code, message) => this.#lifecycle.onRefusal(status, code, message),
+    };
+    this.#pipeline = new Pipeline(deps, this, () => this.#lifecycle.onIdle(), events);
+    const reader = new SocketReader(deps, this.#pipeline, events, (error) => this.destroy(error));
+    this.#lifecycle = new Lifecycle(deps, this.#pipeline, reader, () => deps.onLeaving(this));
+    reader.start();
+  }
+
+  get commands(): CommandTable {
+    return this.#deps.commands;
+  }
+
+  get isOpen(): boolean {
+    return this.#pipeline.state === ConnectionState.open;
+  }
+
+  get streamWindow(): StreamWindow {
+    const { streamWindowMessages, streamWindowBytes } = this.#deps.options;
+    return { messages: streamWindowMessages, bytes: streamWindowBytes };
+  }
+
+  get streams(): Streams {
+    return this.#pipeline.streams;
+  }
+
+  get bufferedBytes(): number {
+    return this.#pipeline.out.bufferedBytes;
+  }
+
+  get pendingCalls(): number {
+    return this.#pipeline.calls.count;
+  }
+
+  get inFlightRequests(): number {
+    return this.#pipeline.inFlight.requests;
+  }
+
+  allows(command: number, groupId: number): boolean {
+    return this.#pipeline.intake.judge(command, groupId) === true;
+  }
+
+  allowsLater(command: number, groupId: number): boolean | Promise<boolean> {
+    const verdict = this.#pipeline.intake.judge(command, groupId);
+    if (!isPromise(verdict) && (this.#verdicts === null || this.#verdicts.isEmpty)) {
+      return isYes(verdict);
+    }
+    this.#verdicts ??= new InTurn();
+    const { promise, resolve } = Promise.withResolvers<Verdict>();
+    this.#verdicts.add(answerBy(verdict, resolve));
+    return promise.then(isYes);
+  }
+
+  call<A, T>(
+    command: number,
+    groupId: number,
+    timeoutMs: number,
+    encode: Encode<A>,
+    argument: A,
+    decode: Decode<T>,
+    parent: CallParent | null = null,
+  ): Promise<T> {
+    if (typeof decode !== "function") {
+      return Promise.reject(argumentError("decode", decode, "function"));
+    }
+    const completion = new PromiseCall(decode);
+    this.start(command, groupId, timeoutMs, encode, argument, completion, parent);
+    return completion.promise;
+  }
+
+  request(
+    command: number,
+    body: Uint8Array | string = "",
+    options: RequestOptions = {},
+  ): Promise<Buffer> {
+    return requestBytes(this, command, body, options);
+  }
+
+  start<A>(
+    command: number,
+    groupId: number,
+    timeoutMs: number,
+    encode: Encode<A>,
+    argument: A,
+    completion: CallCompletion,
+    parent: CallParent | null = null,
+  ): number {
+    if (parent !== null || this.#callChain !== null) {
+      return this.startExtended(
+        command,
+        groupId,
+        timeoutMs,
+        encode,
+        argument,
+        completion,
+        parent,
+        null,
+      );
+    }
+    const pipeline = this.#pipeline;
+    if (pipeline.state === ConnectionState.open) {
+      const { calls } = pipeline;
+      return calls.start(command, groupId, timeoutMs, encode, argument, completion, null);
+    }
+    pipeline.outcome.fail(completion, withoutStack(this.#lifecycle.refusal));
+    return 0;
+  }
+
+  startExtended<A>(
+    command: number,
+    groupId: number,
+    timeoutMs: number,
+    encode: Encode<A>,
+    argument: A,
+    completion: CallCompletion,
+    parent: CallParent | null,
+    opening: StreamOpening | null,
+  ): number {
+    if (parent !== null && typeof parent.deadlineMs !== "number") {
+      const error = argumentError("parent", parent, "request, nor the context of a method");
+      this.#pipeline.outcome.fail(completion, error);
+      return 0;
+    }
+    let traceparent = parent === null ? null : parent.traceparent;
+    const limitMs = parent === null ? timeoutMs : timeWithin(parent, timeoutMs);
+    let outcome = completion;
+    if (Number.isNaN(limitMs)) {
+      // Before the interceptors, who are told of an outcome of every call they have seen.
+      throw new RangeError("a timeout of NaN milliseconds");
+    }
+    if (this.#callChain !== null) {
+      const chain = this.#callChain;
+      const context = chain.enter(this, command, groupId, limitMs, traceparent, completion);
+      traceparent = context.traceparent;
+      outcome = context;
+    }
+    const pipeline = this.#pipeline;
+    if (pipeline.state !== ConnectionState.open) {
+      pipeline.outcome.fail(outcome, withoutStack(this.#lifecycle.refusal));
+      return 0;
+    }
+    const asksNote = parent !== null && parent.asksNote === true;
+    const isPlain = traceparent === null && opening === null && !asksNote;
+    const extension = isPlain ? null : new RequestExtension(traceparent, opening, asksNote);
+    const { calls } = pipeline;
+    return calls.start(command, groupId, limitMs, encode, argument, outcome, extension);
+  }
+
+  cancel(call: number, reason: unknown): void {
+    if (call !== 0) {
+      this.streams.cancel(call, reason);
+    }
+  }
+
+  cancelEach(isMeant: (completion: CallCompletion) => boolean, reason: unknown): void {
+    for (const call of this.#pipeline.calls.find(isMeant)) {
+      this.cancel(call, reason);
+    }
+  }
+
+  oneWay<A>(command: number, groupId: number, encode: Encode<A>, argument: A): boolean {
+    const { state, out, maxPeerFrameBytes, maxGroupId } = this.#pipeline;
+    const hasRoom = out.bufferedBytes < this.#deps.options.maxSendBufferBytes;
+    if (state !== ConnectionState.open || !hasRoom || groupId > maxGroupId) {
+      if (!hasRoom) {
+        this.#pipeline.onWritable ??= () => this.#writableListeners?.tell();
+      }
+      return false;
+    }
+    if (!isRoute(command, groupId)) {
+      throw noRoute(command, groupId);
+    }
+    const writer = out.begin(groupId);
+    try {
+      out.checkEncoded(encode(writer, argument));
+    } catch (error) {
+      out.abandon();
+      throw error;
+    }
+    const { frameBytes } = out;
+    if (frameBytes > maxPeerFrameBytes) {
+      out.abandon();
+      const fault = { code: "DT_RPC_TOO_LARGE", frameBytes } as const;
+      throw new RpcError({ ...fault, maxFrameBytes: maxPeerFrameBytes });
+    }
+    out.finish(ONE_WAY_BYTE, command, 0, 0);
+    return true;
+  }
+
+  get stopping(): AbortSignal {
+    this.#stopping ??= new AbortController();
+    if (!this.#stopping.signal.aborted && this.#lifecycle.isEnding) {
+      this.#stopping.abort(new RpcError({ code: "DT_RPC_CLOSED", wasSent: true }));
+    }
+    return this.#stopping.signal;
+  }
+
+  onWritable(listener: Callback<[]>): void {
+    const { counters, errorLog } = this.#deps;
+    this.#writableListeners ??= new Listeners("onWritable", counters, errorLog);
+    this.#writableListeners.add(listener);
+  }
+
+  onClose(listener: Callback<Parameters<CloseListener>>): void {
+    this.#lifecycle.onClose(listener);
+  }
+
+  onNack(listener: Callback<Parameters<NackListener>>): void {
+    this.#nackListeners.add(listener);
+  }
+
+  close(options: CloseOptions = {}): Promise<void> {
+    const closed = this.#lifecycle.close(options);
+    if (this.#stopping !== null) {
+      // Aborts it.
+      void this.stopping;
+    }
+    return closed;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  readonly onListenerFailed = (cause: unknown): void => {
+    this.destroy(new RpcError({ code: "DT_RPC_LISTENER" }, { cause }));
+  };
+
+  destroy(error: RpcError): void {
+    this.#lifecycle.destroy(error);
+  }
+
+  #onControl(command: number, body: Buffer, start: number, end: number): void {
+    if (command === Command.goaway) {
+      this.#lifecycle.onGoaway();
+    } else if (command === Command.nack) {
+      const nack = readNack(body, start, end);
+      if (nack !== null) {
+        const { groupId, status, command: refused } = nack;
+        this.#nackListeners.tellOr(this.onListenerFailed, groupId, status, refused);
+      }
+    }
+  }
+}
+
+function isYes(verdict: Verdict): boolean {
+  if (verdict instanceof ServiceError) {
+    throw verdict;
+  }
+  return verdict;
+}
+
+async function answerBy(
+  wanted: Verdict | Promise<Verdict>,
+  answer: (verdict: Verdict) => void,
+): Promise<() => void> {
+  const verdict = await wanted;
+  return () => answer(verdict);
+}

@@ -1,0 +1,314 @@
+// Hot path: per frame. Bench: bench/echo.bench.ts. No closures, no promises, no logging.
+import { FrameDecoder, type FrameSink, type FrameMemory } from "@dt/codec";
+import {
+  readNoteExtension,
+  readRequestExtension,
+  skipExtension,
+  readErrorExtension,
+} from "../wire/extension.ts";
+import {
+  COMMAND_AT,
+  Command,
+  FIRST_USER_COMMAND,
+  FLAGS_AT,
+  FLAG_COMPRESSED,
+  FLAG_EXTENSION,
+  FLAG_GROUP,
+  GROUP_BYTES,
+  HEADER_VERSION,
+  LENGTH_BYTES,
+  MIN_FRAME_BYTES,
+  ONE_WAY_BYTE,
+  REQUEST_BYTE,
+  RESPONSE_BYTE,
+  SEQ_AT,
+  WORD_AT,
+  readInt32,
+  readUint16,
+  readUint32,
+} from "../wire/frame.ts";
+import { emptyHead } from "../wire/request-header.ts";
+import { Status, statusFromWire } from "../wire/status.ts";
+import type { CompressedFrames } from "../compression/compressed-frames.ts";
+import type { ConnectionRefusalCode } from "../wire/response-code.ts";
+import type { Counters } from "../counters.ts";
+import type { Outcome } from "../outgoing/completion-runner.ts";
+import type { OutgoingCalls } from "../outgoing/outgoing-calls.ts";
+import type { ReceiverEvents } from "./receiver-events.ts";
+import type { RequestIntake } from "../incoming/request-dispatcher.ts";
+import { withoutStack, type RpcError } from "../errors.ts";
+import { areReadBytesKept } from "../socket/read-memory.ts";
+import { LARGEST_SLAB_BYTES, acquireSlab, releaseSlab } from "../socket/slab-classes.ts";
+
+/** Less is taken from the memory that Node shares out. */
+const MIN_SLAB_USE_BYTES = 4096;
+
+/** Given back in this turn of the event loop: as with all that was read, something of the turn may still look at them. */
+let cooling: Buffer[] = [];
+
+/** Large frames are put together in slabs: new memory for each of them keeps the garbage collector busy. */
+const FRAME_MEMORY: FrameMemory = {
+  take(bytes: number): Buffer {
+    return bytes < MIN_SLAB_USE_BYTES || bytes > LARGEST_SLAB_BYTES
+      ? Buffer.allocUnsafe(bytes)
+      : acquireSlab(bytes);
+  },
+
+  release(buf: Buffer): void {
+    if (buf.length < MIN_SLAB_USE_BYTES || buf.length > LARGEST_SLAB_BYTES || areReadBytesKept()) {
+      return;
+    }
+    if (cooling.length === 0) {
+      setImmediate(endTurn);
+    }
+    cooling.push(buf);
+  },
+};
+
+function endTurn(): void {
+  for (const buf of cooling) {
+    releaseSlab(buf);
+  }
+  cooling = [];
+}
+
+/** What an error answer says besides its status. */
+interface ErrorAnswer {
+  readonly code: string | null;
+  readonly message: string;
+  /** A copy. */
+  readonly detail: Buffer | null;
+}
+
+/**
+ * Reads the answer that is buf[start, end), a frame after its length field whose parts fit into it.
+ */
+function readErrorAnswer(buf: Buffer, flags: number, start: number, end: number): ErrorAnswer {
+  let bodyStart = start + MIN_FRAME_BYTES + ((flags & FLAG_GROUP) === 0 ? 0 : GROUP_BYTES);
+  let code: string | null = null;
+  let detail: Buffer | null = null;
+  if ((flags & FLAG_EXTENSION) !== 0) {
+    const at = bodyStart;
+    bodyStart = skipExtension(buf, at, end);
+    const extension = readErrorExtension(buf, at, bodyStart);
+    if (extension !== null) {
+      code = extension.code;
+      detail = extension.detail === null ? null : Buffer.from(extension.detail);
+    }
+  }
+  return { code, message: buf.toString("utf8", bodyStart, end), detail };
+}
+
+/** What the caller hears of an answer with this status of the wire. */
+function remoteError(status: number, { code, message, detail }: ErrorAnswer): RpcError {
+  return withoutStack({
+    code: "DT_RPC_REMOTE",
+    status: statusFromWire(status),
+    remoteCode: code,
+    remoteMessage: message,
+    detail,
+  });
+}
+
+/** Within one chunk the clock is read again after this many frames. */
+const FRAMES_PER_CLOCK_READ = 64;
+
+/** Cuts the incoming bytes into frames and hands each to the calls or to the intake. */
+export class Receiver implements FrameSink {
+  readonly #decoder: FrameDecoder;
+  readonly #calls: OutgoingCalls;
+  readonly #intake: RequestIntake;
+  readonly #counters: Counters;
+  readonly #outcome: Outcome;
+  readonly #events: ReceiverEvents;
+  readonly #head = emptyHead();
+  #nowMs = 0;
+  /** Frames since the clock was read; more than 0 once a chunk had one. */
+  #clockFrames = 0;
+  /** Null when compression is off, as a peer has been told. */
+  readonly #compressed: CompressedFrames | null;
+  readonly #knownFlags: number;
+
+  constructor(
+    maxFrameBytes: number,
+    calls: OutgoingCalls,
+    intake: RequestIntake,
+    counters: Counters,
+    outcome: Outcome,
+    events: ReceiverEvents,
+    compressed: CompressedFrames | null,
+  ) {
+    const options = { maxFrameBytes, minFrameBytes: MIN_FRAME_BYTES };
+    this.#decoder = new FrameDecoder(options, this, FRAME_MEMORY);
+    this.#calls = calls;
+    this.#intake = intake;
+    this.#counters = counters;
+    this.#outcome = outcome;
+    this.#events = events;
+    this.#compressed = compressed;
+    this.#knownFlags = FLAG_GROUP | FLAG_EXTENSION | (compressed === null ? 0 : FLAG_COMPRESSED);
+  }
+
+  /** Takes chunk[0, end). Returns whether it ends a frame. Throws a CodecError when one has an impossible length. */
+  push(chunk: Buffer, end: number, nowMs: number): boolean {
+    this.#nowMs = nowMs;
+    this.#clockFrames = 0;
+    this.#counters.bytesIn += end;
+    this.#decoder.push(chunk, end);
+    this.#calls.resume();
+    return this.#clockFrames > 0;
+  }
+
+  /** Drops the rest of the chunk and everything after it. */
+  stop(): void {
+    this.#decoder.stop();
+  }
+
+  onFrame(buf: Buffer, start: number, end: number): void {
+    this.#counters.framesIn++;
+    if (++this.#clockFrames > FRAMES_PER_CLOCK_READ) {
+      this.#nowMs = performance.now();
+      this.#clockFrames = 1;
+    }
+    this.#dispatch(buf, start, end);
+  }
+
+  #dispatch(buf: Buffer, start: number, end: number): void {
+    const kindByte = buf[start];
+    if (kindByte === REQUEST_BYTE || kindByte === ONE_WAY_BYTE) {
+      this.#request(kindByte === ONE_WAY_BYTE, buf, start, end);
+    } else if (kindByte === RESPONSE_BYTE) {
+      this.#response(buf, start, end);
+    } else {
+      this.#unknownKind(kindByte ?? 0);
+    }
+  }
+
+  #request(isOneWay: boolean, buf: Buffer, start: number, end: number): void {
+    const flags = buf[start + FLAGS_AT] as number;
+    const command = readUint16(buf, start + COMMAND_AT);
+    const seq = isOneWay ? 0 : readInt32(buf, start + SEQ_AT);
+    if (seq === 0 && !isOneWay) {
+      this.#violation("DT_RPC_MALFORMED_FRAME", Status.invalid, "a request with seq 0");
+      return;
+    }
+    const after = start + MIN_FRAME_BYTES;
+    const bodyStart = flags === 0 ? after : this.#bodyStart(flags, buf, after, end);
+    if (bodyStart < 0) {
+      return;
+    }
+    if (isOneWay && command < FIRST_USER_COMMAND) {
+      this.#control(command, buf, start, bodyStart, end);
+      return;
+    }
+    const hasGroup = (flags & FLAG_GROUP) !== 0;
+    const hasExtension = (flags & FLAG_EXTENSION) !== 0 && !isOneWay;
+    const micros = isOneWay ? 0 : readUint32(buf, start + WORD_AT);
+    const extensionAt = hasGroup ? after + GROUP_BYTES : after;
+    const head = this.#head;
+    head.command = command;
+    head.groupId = hasGroup ? readUint32(buf, after) : 0;
+    head.seq = seq;
+    head.deadlineMs = micros === 0 ? 0 : this.#nowMs + micros / 1000;
+    head.frameBytes = end - start + LENGTH_BYTES;
+    head.extension = hasExtension ? readRequestExtension(buf, extensionAt, bodyStart) : null;
+    if (isOneWay || this.#intake.admit(head, buf, bodyStart, end)) {
+      this.#intake.handle(head, this.#nowMs, buf, bodyStart, end);
+    }
+  }
+
+  #control(command: number, buf: Buffer, start: number, bodyStart: number, end: number): void {
+    if (command < Command.streamData || command > Command.streamCancel) {
+      this.#events.onControl(command, buf, bodyStart, end);
+      return;
+    }
+    const seq = readInt32(buf, start + SEQ_AT);
+    const word = readUint32(buf, start + WORD_AT);
+    if (!this.#events.onStreamFrame(command, seq, word, buf, bodyStart, end)) {
+      const fact = `a frame of stream ${seq} from side ${word}`;
+      this.#violation("DT_RPC_MALFORMED_FRAME", Status.invalid, fact);
+    }
+  }
+
+  #response(buf: Buffer, start: number, end: number): void {
+    const flags = buf[start + FLAGS_AT] as number;
+    const seq = readInt32(buf, start + SEQ_AT);
+    const status = readUint32(buf, start + WORD_AT);
+    let bodyStart = start + MIN_FRAME_BYTES;
+    if (flags !== 0) {
+      bodyStart = this.#bodyStart(flags, buf, bodyStart, end);
+      if (bodyStart < 0) {
+        return;
+      }
+    }
+    if (seq === 0) {
+      const { code, message } = readErrorAnswer(buf, flags, start, end);
+      this.#events.onRefusal(statusFromWire(status), code, message);
+      return;
+    }
+    if (status === Status.ok) {
+      const completion = this.#calls.settle(seq);
+      if (completion !== null) {
+        if ((flags & FLAG_EXTENSION) !== 0 && completion.onNote !== undefined) {
+          const note = readNoteExtension(buf, start + MIN_FRAME_BYTES, bodyStart);
+          if (note !== null) {
+            this.#outcome.note(completion, note);
+          }
+        }
+        this.#outcome.reply(completion, buf, bodyStart, end);
+      }
+      return;
+    }
+    // Read before the call ends: an answer that cannot be read ends the connection, and the call
+    // with it.
+    const answer = readErrorAnswer(buf, flags, start, end);
+    const completion = this.#calls.settle(seq);
+    if (completion !== null) {
+      this.#outcome.fail(completion, remoteError(status, answer));
+    }
+  }
+
+  /**
+   * Skips the optional parts that the flags announce; -1 when the frame has been dealt with, as a
+   * violation or as a compressed one.
+   */
+  #bodyStart(flags: number, buf: Buffer, after: number, end: number): number {
+    let bodyStart = after;
+    if ((flags & ~this.#knownFlags) !== 0) {
+      this.#violation("DT_RPC_UNKNOWN_FLAG", Status.notSupported, `flags ${flags}`);
+      return -1;
+    }
+    if ((flags & FLAG_GROUP) !== 0) {
+      bodyStart += GROUP_BYTES;
+    }
+    if ((flags & FLAG_EXTENSION) !== 0 && bodyStart <= end) {
+      bodyStart = skipExtension(buf, bodyStart, end);
+    }
+    if (bodyStart < 0 || bodyStart > end) {
+      this.#violation("DT_RPC_MALFORMED_FRAME", Status.invalid, "a frame ends within its header");
+      return -1;
+    }
+    if ((flags & FLAG_COMPRESSED) === 0 || this.#compressed === null) {
+      return bodyStart;
+    }
+    const plain = this.#compressed.expand(buf, after - MIN_FRAME_BYTES, bodyStart, end);
+    if (plain !== null) {
+      this.#dispatch(plain, 0, plain.length);
+    }
+    return -1;
+  }
+
+  #unknownKind(kindByte: number): void {
+    const version = kindByte >>> 4;
+    if (version === HEADER_VERSION) {
+      this.#violation("DT_RPC_MALFORMED_FRAME", Status.invalid, `frame kind ${kindByte & 15}`);
+    } else {
+      this.#violation("DT_RPC_HEADER_VERSION", Status.notSupported, `header version ${version}`);
+    }
+  }
+
+  #violation(code: ConnectionRefusalCode, status: Status, fact: string): void {
+    this.#counters.malformedFrames++;
+    this.#events.onViolation(code, status, fact);
+  }
+}

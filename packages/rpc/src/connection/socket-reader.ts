@@ -1,0 +1,127 @@
+// Hot path: per chunk. Bench: bench/echo.bench.ts. No closures, no promises.
+import { CodecError } from "@dt/codec";
+import { RpcError } from "../errors.ts";
+import { Liveness } from "./liveness.ts";
+import { readIntoMemory } from "../socket/read-memory.ts";
+import { Status } from "../wire/status.ts";
+import { ReadPace, isTls } from "../tls/read-pace.ts";
+import type { Socket } from "node:net";
+import type { Counters } from "../counters.ts";
+import type { ErrorLog } from "../logging/error-log.ts";
+import type { Pipeline, PipelineDeps } from "./pipeline.ts";
+import type { Receiver } from "./receiver.ts";
+import type { ReceiverEvents } from "./receiver-events.ts";
+import type { SendBuffer } from "../socket/send-buffer.ts";
+
+/**
+ * Reads the socket of one connection: hands each chunk to the receiver, and gives the peer up that sends
+ * nothing, or reads nothing, for too long.
+ */
+export class SocketReader {
+  readonly #socket: Socket;
+  readonly #counters: Counters;
+  readonly #errorLog: ErrorLog;
+  readonly #receiver: Receiver;
+  readonly #out: SendBuffer;
+  readonly #liveness: Liveness;
+  /** Null without TLS. */
+  readonly #pace: ReadPace | null;
+  readonly #maxReplyBacklogBytes: number;
+  readonly #events: ReceiverEvents;
+  readonly #giveUp: (error: RpcError) => void;
+  #isStopped = false;
+
+  /** The socket is paused, until `start`. `giveUp` ends the connection at once. */
+  constructor(
+    { socket, options, counters, errorLog, wheel }: PipelineDeps,
+    { receiver, out, control }: Pipeline,
+    events: ReceiverEvents,
+    giveUp: (error: RpcError) => void,
+  ) {
+    this.#socket = socket;
+    this.#counters = counters;
+    this.#errorLog = errorLog;
+    this.#receiver = receiver;
+    this.#out = out;
+    this.#events = events;
+    this.#giveUp = giveUp;
+    this.#maxReplyBacklogBytes = options.maxReplyBacklogBytes;
+    this.#liveness = new Liveness(
+      wheel,
+      options,
+      () => control.ping(),
+      (silentMs) => giveUp(new RpcError({ code: "DT_RPC_PEER_SILENT", silentMs })),
+      out,
+      (stuckMs) => this.#onSlowPeer(stuckMs),
+    );
+    this.#pace = isTls(socket) ? new ReadPace(socket, wheel) : null;
+  }
+
+  start(): void {
+    // What came with the handshake, and all that TLS reads.
+    this.#socket.on("data", this.#onData);
+    if (this.#pace === null) {
+      readIntoMemory(this.#socket, this.#onRead);
+    }
+    this.#socket.resume();
+  }
+
+  /** Takes no chunk any more, and lets the peer be silent. */
+  stop(): void {
+    this.#liveness.stop();
+    this.#isStopped = true;
+  }
+
+  readonly #onData = (chunk: Buffer): void => {
+    this.#onRead(chunk, chunk.length);
+    this.#pace?.took(chunk.length);
+  };
+
+  readonly #onRead = (bytes: Buffer, length: number): void => {
+    if (this.#isStopped) {
+      return;
+    }
+    const nowMs = performance.now();
+    try {
+      const endsFrame = this.#receiver.push(bytes, length, nowMs);
+      this.#liveness.onChunk(length, endsFrame, nowMs);
+    } catch (error) {
+      this.#onDecodeError(error);
+    }
+    if (this.#out.bufferedBytes > this.#maxBufferedBytes()) {
+      this.#onSlowPeer(0);
+    }
+  };
+
+  #onDecodeError(error: unknown): void {
+    if (!(error instanceof CodecError)) {
+      // An error of this process. The decoder has stopped, so the connection ends.
+      this.#counters.callbackErrors++;
+      this.#errorLog.report(error, {}, "what the peer sent could not be taken");
+      this.#giveUp(new RpcError({ code: "DT_RPC_LISTENER" }, { cause: error }));
+      return;
+    }
+    this.#counters.malformedFrames++;
+    if (error.code === "DT_CODEC_FRAME_TOO_LARGE") {
+      this.#events.onViolation("DT_RPC_FRAME_TOO_LARGE", Status.tooLarge, error.message);
+    } else {
+      this.#events.onViolation("DT_RPC_MALFORMED_FRAME", Status.invalid, error.message);
+    }
+  }
+
+  /**
+   * More is buffered only by a peer that sends request after request and reads nothing. One of this side's
+   * frames may be there beside it; what the peer says it takes is no measure for that.
+   */
+  #maxBufferedBytes(): number {
+    return 2 * this.#maxReplyBacklogBytes + this.#out.largestFrameBytes;
+  }
+
+  /** `stuckMs` is how long it has read nothing at all, 0 when that is not the reason. */
+  #onSlowPeer(stuckMs: number): void {
+    const { bufferedBytes } = this.#out;
+    const limitBytes = this.#maxBufferedBytes();
+    const fault = { code: "DT_RPC_SLOW_PEER", bufferedBytes, limitBytes, stuckMs } as const;
+    this.#giveUp(new RpcError(fault));
+  }
+}

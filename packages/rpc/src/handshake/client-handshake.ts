@@ -1,0 +1,109 @@
+import { AuthFailure } from "../auth/mechanism.ts";
+import { Handshake } from "./handshake.ts";
+import { encodeAnswer, readAuthStep } from "./auth-step-frame.ts";
+import { encodeOffer, readFirstFrame } from "./handshake-frame.ts";
+import { Kind } from "../wire/frame.ts";
+import type { ClientCredentials, ClientExchange } from "../auth/mechanism.ts";
+import type { HandshakeDeps } from "./handshake.ts";
+import type { AuthMessage } from "./handshake-frame.ts";
+
+export interface OfferingDeps extends HandshakeDeps {
+  /** Null for a client that needs not be known. */
+  readonly credentials: ClientCredentials | null;
+}
+
+/** The handshake of the side that connected: it speaks first. */
+export class OfferingHandshake extends Handshake {
+  readonly #credentials: ClientCredentials | null;
+  #exchange: ClientExchange | null = null;
+
+  constructor(deps: OfferingDeps) {
+    super(deps);
+    this.#credentials = deps.credentials;
+  }
+
+  override listen(): void {
+    super.listen();
+    const credentials = this.#credentials;
+    if (credentials === null) {
+      this.#offer(null);
+      return;
+    }
+    const onError = (error: unknown): void => this.#distrust(error);
+    const onExchange = (exchange: ClientExchange): void => {
+      this.#exchange = exchange;
+      const onFirst = (first: Uint8Array): void =>
+        this.#offer({ mechanism: credentials.name, data: Buffer.from(first) });
+      this.ask(() => exchange.first(), isBytes, onFirst, onError);
+    };
+    this.ask(() => credentials.start(), isObject, onExchange, onError);
+  }
+
+  #offer(auth: AuthMessage | null): void {
+    const { socket, options } = this.deps;
+    socket.write(encodeOffer(options.identity, options, auth));
+  }
+
+  protected override onFrame(frame: Buffer): void {
+    const exchange = this.#exchange;
+    const challenge = exchange === null ? null : readAuthStep(frame, Kind.request);
+    if (exchange === null || challenge === null) {
+      this.#onAnswer(frame, exchange);
+      return;
+    }
+    const { seq, data } = challenge;
+    this.ask(
+      () => exchange.step(data),
+      isBytes,
+      (answer) => void this.deps.socket.write(encodeAnswer(seq, answer)),
+      (error) => this.#distrust(error),
+    );
+  }
+
+  #onAnswer(frame: Buffer, exchange: ClientExchange | null): void {
+    const first = readFirstFrame(frame, Kind.response, this.address);
+    if (first.kind === "refusal") {
+      this.fail(first.error);
+      return;
+    }
+    if (first.kind === "violation") {
+      this.violate(first.seq, first.refusal);
+      return;
+    }
+    const { peer, auth } = first;
+    const onTrusted = (): void => this.judge(peer, 0, () => this.done(peer));
+    if (exchange === null) {
+      onTrusted();
+      return;
+    }
+    // A client that has credentials insists on their use, and on the proof that comes back.
+    this.ask(
+      () => {
+        if (auth === null || auth.mechanism !== this.#credentials?.name) {
+          throw new AuthFailure("the server has skipped the authentication");
+        }
+        return exchange.finish(auth.data);
+      },
+      () => true,
+      onTrusted,
+      (error) => this.#distrust(error),
+    );
+  }
+
+  #distrust(error: unknown): void {
+    if (error instanceof AuthFailure) {
+      this.refuseUnauthenticated(0, error.reason, error.reason);
+    } else {
+      const message = "the client could not go on with the authentication";
+      this.refuseUnauthenticated(0, String(error), message, { cause: error });
+    }
+  }
+}
+
+function isObject(answer: unknown): boolean {
+  return typeof answer === "object" && answer !== null;
+}
+
+function isBytes(answer: unknown): boolean {
+  return answer instanceof Uint8Array;
+}

@@ -1,0 +1,148 @@
+import { connect as connectSocket, isIP } from "node:net";
+import { checkServerIdentity, connect as connectTls } from "node:tls";
+import { RpcError } from "../errors.ts";
+import { OfferingHandshake } from "./client-handshake.ts";
+import { describeAddress } from "../options.ts";
+import { connectError, tlsConnectError, tlsError } from "../socket/socket-error.ts";
+import type { Socket } from "node:net";
+import type { ConnectionOptions, SecureContext } from "node:tls";
+import type { AsyncOnHandshake } from "./handshake.ts";
+import type { ResolvedClientOptions } from "../options.ts";
+import type { PeerInfo } from "./peer.ts";
+
+export interface DialDeps {
+  readonly options: ResolvedClientOptions;
+  readonly onHandshake: AsyncOnHandshake;
+  /** Null without TLS. */
+  readonly secureContext: SecureContext | null;
+  /** The socket is paused, and what follows the handshake is still in it. */
+  onDone(socket: Socket, peer: PeerInfo): void;
+  onFailed(error: RpcError): void;
+}
+
+/**
+ * One attempt to connect: socket and handshake. Exactly one of the two callbacks is called, once.
+ */
+export class Dial {
+  readonly #deps: DialDeps;
+  /** Null when none could be made. */
+  readonly #socket: Socket | null;
+  readonly #timer: NodeJS.Timeout;
+  #error: RpcError | null = null;
+
+  constructor(deps: DialDeps) {
+    this.#deps = deps;
+    this.#timer = setTimeout(this.#onTimeout, deps.options.connectTimeoutMs);
+    this.#socket = this.#open();
+  }
+
+  #open(): Socket | null {
+    const event = this.#deps.secureContext === null ? "connect" : "secureConnect";
+    try {
+      const socket = openSocket(this.#deps);
+      socket.on("error", this.#onError);
+      socket.on("close", this.#onClose);
+      return socket.on(event, () => this.#onConnect(socket));
+    } catch (error) {
+      // Such as an address that the system does not know. As for any other, the attempt fails after it has begun.
+      this.#error = connectError(describeAddress(this.#deps.options.address), error);
+      setImmediate(this.#onClose);
+      return null;
+    }
+  }
+
+  /** Gives up: `onFailed` is called with DT_RPC_CLOSED when the socket is gone. */
+  abort(): void {
+    this.#error = new RpcError({ code: "DT_RPC_CLOSED", wasSent: false });
+    this.#socket?.destroy();
+  }
+
+  readonly #onTimeout = (): void => {
+    const { address, connectTimeoutMs } = this.#deps.options;
+    this.#error = new RpcError({
+      code: "DT_RPC_CONNECT_TIMEOUT",
+      address: describeAddress(address),
+      timeoutMs: connectTimeoutMs,
+    });
+    this.#socket?.destroy();
+  };
+
+  readonly #onError = (error: Error): void => {
+    const address = describeAddress(this.#deps.options.address);
+    const isTls = this.#deps.secureContext !== null;
+    this.#error ??= isTls ? tlsConnectError(address, error) : connectError(address, error);
+  };
+
+  readonly #onClose = (): void => {
+    clearTimeout(this.#timer);
+    this.#fail(new RpcError({ code: "DT_RPC_CLOSED", wasSent: false }));
+  };
+
+  #onConnect(socket: Socket): void {
+    const { options, onHandshake } = this.#deps;
+    socket.off("error", this.#onError);
+    socket.off("close", this.#onClose);
+    new OfferingHandshake({
+      credentials: options.auth,
+      socket,
+      options,
+      onHandshake,
+      onDone: (peer) => {
+        clearTimeout(this.#timer);
+        this.#deps.onDone(socket, peer);
+      },
+      onFailed: (error) => {
+        clearTimeout(this.#timer);
+        this.#fail(this.#withoutConnection(error));
+      },
+    }).listen();
+  }
+
+  /** A socket that ends in the handshake is a connection that was not made. */
+  #withoutConnection(error: RpcError): RpcError {
+    const { fault } = error;
+    const address = describeAddress(this.#deps.options.address);
+    if (fault.code === "DT_RPC_CONNECTION_LOST") {
+      return new RpcError({ code: "DT_RPC_CONNECT", address, errno: "EOF" }, { cause: error });
+    }
+    if (fault.code !== "DT_RPC_SOCKET") {
+      return error;
+    }
+    // With TLS 1.3 a server turns a certificate down after the client is through with its handshake.
+    return fault.errno.startsWith("ERR_SSL_")
+      ? tlsError(address, error.cause)
+      : connectError(address, error.cause);
+  }
+
+  /** What this side decided counts more than what the socket reports because of it. */
+  #fail(error: RpcError): void {
+    this.#deps.onFailed(this.#error ?? error);
+  }
+}
+
+function openSocket({ options, secureContext }: DialDeps): Socket {
+  const { address, lookup, tls } = options;
+  const target = lookup === null ? address : { ...address, lookup };
+  if (secureContext === null) {
+    return connectSocket({ ...target, noDelay: true });
+  }
+  const socket = connectTls({
+    ...target,
+    secureContext,
+    // Otherwise NODE_TLS_REJECT_UNAUTHORIZED in the environment would decide.
+    rejectUnauthorized: true,
+    ...expectedName(tls?.serverName),
+  });
+  socket.setNoDelay(true);
+  return socket;
+}
+
+/** Node sends a `servername` to the server, which must not be an IP address (RFC 6066). */
+function expectedName(name: string | undefined): ConnectionOptions {
+  if (name === undefined) {
+    return {};
+  }
+  return isIP(name) === 0
+    ? { servername: name }
+    : { checkServerIdentity: (_host, certificate) => checkServerIdentity(name, certificate) };
+}

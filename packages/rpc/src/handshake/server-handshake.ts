@@ -1,0 +1,204 @@
+import { Handshake } from "./handshake.ts";
+import { encodeChallenge, readAuthStep } from "./auth-step-frame.ts";
+import { encodeAcceptance, readFirstFrame, readRefusalFrame } from "./handshake-frame.ts";
+import { Kind } from "../wire/frame.ts";
+import { AuthFailure } from "../auth/mechanism.ts";
+import { RpcError } from "../errors.ts";
+import { Status } from "../wire/status.ts";
+import type { ServerAuth } from "../auth/server-auth.ts";
+import type { AuthIdentity, ServerExchange, ServerStep } from "../auth/mechanism.ts";
+import type { ConnectionRefusalCode } from "../wire/response-code.ts";
+import type { HandshakeDeps } from "./handshake.ts";
+import type { AuthMessage } from "./handshake-frame.ts";
+import type { PeerInfo } from "./peer.ts";
+
+/** What a peer is told whatever was wrong, so that it learns nothing about users. */
+const FAILED = "the authentication failed";
+
+export interface AcceptingDeps extends HandshakeDeps {
+  /** Null lets everybody in. */
+  readonly auth: ServerAuth | null;
+}
+
+/** The handshake of the side that was connected to. */
+export class AcceptingHandshake extends Handshake {
+  readonly #auth: ServerAuth | null;
+  #helloSeq = 0;
+  #peer: PeerInfo | null = null;
+  #mechanism = "";
+  #isGuessable = true;
+  #exchange: ServerExchange | null = null;
+  #challengeSeq = 0;
+
+  constructor(deps: AcceptingDeps) {
+    super(deps);
+    this.#auth = deps.auth;
+  }
+
+  protected override onFrame(frame: Buffer): void {
+    if (this.#exchange === null) {
+      this.#onHello(frame);
+    } else {
+      this.#onAnswer(frame, this.#exchange);
+    }
+  }
+
+  #onHello(frame: Buffer): void {
+    const first = readFirstFrame(frame, Kind.request, this.address);
+    switch (first.kind) {
+      case "refusal":
+        this.fail(first.error);
+        return;
+      case "violation":
+        this.violate(first.seq, first.refusal);
+        return;
+      case "hello":
+        this.#helloSeq = first.seq;
+        this.#peer = first.peer;
+    }
+    if (this.#auth === null) {
+      this.#accept(first.peer, null);
+    } else {
+      this.#authenticate(this.#auth, first.auth);
+    }
+  }
+
+  #authenticate(auth: ServerAuth, message: AuthMessage | null): void {
+    const mechanism = auth.find(message?.mechanism ?? "");
+    if (mechanism === null) {
+      const asked = message === null ? "no credentials" : "a mechanism that is not offered";
+      this.refuseUnauthenticated(this.#helloSeq, asked, `this server takes ${auth.names}`);
+      return;
+    }
+    this.#mechanism = mechanism.name;
+    this.#isGuessable = mechanism.isGuessable ?? true;
+    this.ask(
+      () => mechanism.start({ socket: this.deps.socket }),
+      isExchange,
+      (exchange) => {
+        this.#exchange = exchange;
+        this.#step(exchange, message?.data ?? Buffer.alloc(0));
+      },
+      (error) => this.#onFailed(error),
+    );
+  }
+
+  #onAnswer(frame: Buffer, exchange: ServerExchange): void {
+    const refusal = readRefusalFrame(frame);
+    if (refusal !== null) {
+      this.fail(refusal);
+      return;
+    }
+    const answer = readAuthStep(frame, Kind.response);
+    if (answer === null || answer.seq !== this.#challengeSeq) {
+      const code: ConnectionRefusalCode = "DT_RPC_FIRST_FRAME";
+      const message = "something else than the answer to the challenge";
+      this.violate(this.#helloSeq, { status: Status.invalid, code, message });
+      return;
+    }
+    this.#step(exchange, answer.data);
+  }
+
+  #step(exchange: ServerExchange, data: Buffer): void {
+    if (this.#mustWait()) {
+      return;
+    }
+    this.ask(
+      () => exchange.step(data),
+      isStep,
+      (step) => this.#onStep(step),
+      (error) => this.#onFailed(error),
+    );
+  }
+
+  #onStep(step: ServerStep): void {
+    const peer = this.#peer;
+    // Who it is may be known by this step only, and others may have failed in the same name meanwhile.
+    if (this.#mustWait()) {
+      return;
+    }
+    if (step.kind === "challenge") {
+      this.#challengeSeq++;
+      this.deps.socket.write(encodeChallenge(this.#challengeSeq, step.data));
+    } else if (step.kind === "accept" && peer !== null) {
+      this.#accept({ ...peer, identity: frozen(step.identity) }, step.data);
+    } else if (step.kind === "reject") {
+      this.#onRejected(step.reason);
+    }
+  }
+
+  /** What a mechanism throws counts as a rejection; all but an AuthFailure is an error of this process, too. */
+  #onFailed(error: unknown): void {
+    if (error instanceof AuthFailure) {
+      this.#onRejected(error.reason);
+    } else {
+      this.#onRejected(String(error), { cause: error });
+    }
+  }
+
+  #onRejected(reason: string, options: ErrorOptions = {}): void {
+    const user = this.#limitedUser;
+    if (user !== null) {
+      this.#auth?.limit.failed(this.#host, user, performance.now());
+    }
+    this.refuseUnauthenticated(this.#helloSeq, reason, FAILED, options);
+  }
+
+  /** Refuses the peer when too many logins like this one have failed. */
+  #mustWait(): boolean {
+    const user = this.#limitedUser;
+    const waitMs =
+      user === null ? 0 : (this.#auth?.limit.waitMs(this.#host, user, performance.now()) ?? 0);
+    if (waitMs <= 0) {
+      return false;
+    }
+    const code: ConnectionRefusalCode = "DT_RPC_LOGIN_LIMIT";
+    const message = `too many failed logins of this user and address, wait ${Math.ceil(waitMs)} ms`;
+    const error = new RpcError({ code: "DT_RPC_REJECTED", reason: code, fact: this.#host });
+    this.refuse(this.#helloSeq, { status: Status.flowControl, code, message }, error);
+    return true;
+  }
+
+  /** In whose name failures count; null where there is nothing to guess, or not yet. */
+  get #limitedUser(): string | null {
+    const user = this.#exchange?.user;
+    return this.#isGuessable ? (user === undefined ? "" : user) : null;
+  }
+
+  #accept(peer: PeerInfo, lastMessage: Uint8Array | null): void {
+    this.judge(peer, this.#helloSeq, () => {
+      const { socket, options } = this.deps;
+      const data = lastMessage === null ? null : Buffer.from(lastMessage);
+      const auth = data === null ? null : { mechanism: this.#mechanism, data };
+      socket.write(encodeAcceptance(this.#helloSeq, options.identity, options, auth));
+      this.done(peer);
+    });
+  }
+
+  get #host(): string {
+    return this.deps.socket.remoteAddress ?? "unix";
+  }
+}
+
+function frozen({ kind, name }: AuthIdentity): AuthIdentity {
+  return Object.freeze({ kind, name });
+}
+
+function isExchange(answer: unknown): boolean {
+  return typeof answer === "object" && answer !== null && "step" in answer;
+}
+
+/** A proof without a proper name, such as the promise of one, proves nothing. */
+function isStep(answer: unknown): boolean {
+  const step = answer as Partial<Record<"kind" | "data" | "reason" | "identity", unknown>> | null;
+  if (typeof step !== "object" || step === null) {
+    return false;
+  }
+  if (step.kind === "reject") {
+    return true;
+  }
+  const identity = step.identity as Partial<AuthIdentity> | null | undefined;
+  const isNamed = typeof identity?.kind === "string" && typeof identity.name === "string";
+  const isKnown = step.kind === "challenge" || (step.kind === "accept" && isNamed);
+  return isKnown && step.data instanceof Uint8Array;
+}

@@ -1,0 +1,78 @@
+import { FIRST_USER_COMMAND, MAX_COMMAND } from "../wire/frame.ts";
+import { OptionCheck } from "../util/option-check.ts";
+import type { Encode } from "../outgoing/call-completion.ts";
+import type { IncomingRequest } from "../api.ts";
+import type * as api from "../api.ts";
+import type { AsyncHandler, Handler } from "../api.ts";
+
+/** Numbers of one page of a table. */
+const PAGE_BITS = 6;
+const PAGE_MASK = (1 << PAGE_BITS) - 1;
+const NO_HANDLERS: readonly null[] = Array.from({ length: 1 << PAGE_BITS }, () => null);
+
+export class CommandTable implements api.CommandTable {
+  /** Pages of handlers: methods have high numbers with nothing between them, and a process may have thousands of tables. */
+  readonly #pages: (readonly (Handler | null)[])[] = [];
+  /** What was found last: of thousands of tables, no page is in the processor's caches. */
+  #lastCommand = -1;
+  #lastHandler: Handler | null = null;
+  /** Null until there is one. */
+  #names: Map<number, string> | null = null;
+  note: Encode<IncomingRequest> | null = null;
+
+  on(command: number, handler: Handler | AsyncHandler, name: string | null = null): this {
+    if (!Number.isInteger(command) || command < FIRST_USER_COMMAND || command > MAX_COMMAND) {
+      throw new RangeError(
+        `command ${command} is not within ${FIRST_USER_COMMAND}..${MAX_COMMAND}`,
+      );
+    }
+    const check = new OptionCheck();
+    check.required("handler", handler, "function");
+    check.optional("name", name, "string");
+    check.finish();
+    if (this.find(command) !== null) {
+      throw new Error(`command ${command} has a handler already`);
+    }
+    // What calls it looks for a promise.
+    this.#put(command, handler as Handler);
+    if (name !== null) {
+      this.#names ??= new Map();
+      this.#names.set(command, name);
+    }
+    return this;
+  }
+
+  off(command: number): void {
+    if (this.find(command) !== null) {
+      this.#put(command, null);
+      this.#names?.delete(command);
+    }
+  }
+
+  find(command: number): Handler | null {
+    if (command !== this.#lastCommand) {
+      this.#lastCommand = command;
+      this.#lastHandler = this.#pages[command >>> PAGE_BITS]?.[command & PAGE_MASK] ?? null;
+    }
+    return this.#lastHandler;
+  }
+
+  nameOf(command: number): string | null {
+    return this.#names?.get(command) ?? null;
+  }
+
+  withoutHandlers(): CommandTable {
+    const table = new CommandTable();
+    table.#names = this.#names;
+    return table;
+  }
+
+  #put(command: number, handler: Handler | null): void {
+    const at = command >>> PAGE_BITS;
+    while (this.#pages.length <= at) {
+      this.#pages.push(NO_HANDLERS);
+    }
+    this.#pages[at] = (this.#pages[at] ?? NO_HANDLERS).with(command & PAGE_MASK, handler);
+    this.#lastCommand = -1;
+  }
+}

@@ -1,0 +1,184 @@
+// Hot path: per request. Bench: bench/echo.bench.ts. No closures, no promises.
+import { failRequest } from "./async-handler.ts";
+import { RpcError } from "../errors.ts";
+import { isPromise } from "../util/is-promise.ts";
+import { keepReadBytes } from "../socket/read-memory.ts";
+import { ServiceError } from "../service/service-error.ts";
+import { encodeTyped } from "../service/typed-message.ts";
+import { Status } from "../wire/status.ts";
+import type { RequestRefusalCode } from "../wire/response-code.ts";
+import type { Handler } from "../api.ts";
+import type { Encode } from "../outgoing/call-completion.ts";
+import type { Connection } from "../api.ts";
+import type { Group } from "./group-dispatcher.ts";
+import type { RequestExtension, StreamOpening } from "../wire/extension.ts";
+import type { RequestContext } from "../api.ts";
+import type { Replies } from "./replies.ts";
+import type { ByteWriter } from "@dt/codec";
+import type * as api from "../api.ts";
+import type { AnswerCounter } from "../api.ts";
+
+function encodeNothing(): void {}
+
+function encodeBytes(writer: ByteWriter, bytes: Uint8Array): void {
+  if (!(bytes instanceof Uint8Array)) {
+    throw new TypeError(`a reply of ${typeof bytes}, which is no Uint8Array`);
+  }
+  writer.bytes(bytes);
+}
+
+export class IncomingRequest implements api.IncomingRequest {
+  readonly connection: Connection;
+  readonly command: number;
+  readonly groupId: number;
+  readonly seq: number;
+  readonly isOneWay: boolean;
+  readonly deadlineMs: number;
+  readonly frameBytes: number;
+  traceparent: string | null;
+  readonly stream: StreamOpening | null;
+  readonly note: Encode<api.IncomingRequest> | null;
+  context: RequestContext | null = null;
+  tally: AnswerCounter | null = null;
+  startedMs = 0;
+  readonly #replies: Replies;
+  readonly #group: Group | null;
+  #isAnswered = false;
+
+  constructor(
+    connection: Connection,
+    replies: Replies,
+    group: Group | null,
+    command: number,
+    groupId: number,
+    seq: number,
+    isOneWay: boolean,
+    deadlineMs: number,
+    frameBytes: number,
+    extension: RequestExtension | null = null,
+  ) {
+    this.connection = connection;
+    this.command = command;
+    this.groupId = groupId;
+    this.seq = seq;
+    this.isOneWay = isOneWay;
+    this.deadlineMs = deadlineMs;
+    this.frameBytes = frameBytes;
+    this.traceparent = extension === null ? null : extension.traceparent;
+    this.stream = extension === null ? null : extension.stream;
+    this.note =
+      extension !== null && extension.asksNote && group !== null ? group.table.note : null;
+    this.#replies = replies;
+    this.#group = group;
+  }
+
+  get commandName(): string | null {
+    const table = this.#group === null ? this.connection.commands : this.#group.table;
+    return table.nameOf(this.command);
+  }
+
+  get groupStopping(): AbortSignal | null {
+    return this.#group === null ? null : this.#group.stopping;
+  }
+
+  get isAnswered(): boolean {
+    return this.#isAnswered;
+  }
+
+  reply<A>(encode: Encode<A>, argument: A): void {
+    this.#answer();
+    this.#replies.ok(this, encode, argument);
+  }
+
+  replyEmpty(): void {
+    this.#answer();
+    this.#replies.ok(this, encodeNothing, undefined);
+  }
+
+  replyBytes(bytes: Uint8Array): void {
+    this.#answer();
+    this.#replies.ok(this, encodeBytes, bytes);
+  }
+
+  fail(status: Status, code: string, message: string): void {
+    this.#answer();
+    this.#replies.error(this, status, code, message, null, undefined);
+  }
+
+  failWith<A>(
+    status: Status,
+    code: string,
+    message: string,
+    encodeDetail: Encode<A>,
+    argument: A,
+  ): void {
+    this.#answer();
+    this.#replies.error(this, status, code, message, encodeDetail, argument);
+  }
+
+  reject(given: unknown): void {
+    const error = this.#asStop(given);
+    if (!(error instanceof ServiceError)) {
+      this.report(error);
+    }
+    if (this.#isAnswered) {
+      return;
+    }
+    if (!(error instanceof ServiceError)) {
+      const code: RequestRefusalCode = "DT_RPC_HANDLER_FAILED";
+      this.fail(
+        Status.internal,
+        code,
+        "the handler failed; the log of the answering side says why",
+      );
+    } else if (error.detail === null) {
+      this.fail(error.status, error.code, error.message);
+    } else {
+      this.failWith(error.status, error.code, error.message, encodeTyped, error.detail);
+    }
+  }
+
+  handleBy(handler: Handler, body: Buffer, start: number, end: number): void {
+    try {
+      const result: unknown = handler(this, body, start, end);
+      if (isPromise(result)) {
+        keepReadBytes();
+        result.then(undefined, (error: unknown) => failRequest(this, error));
+      }
+    } catch (error) {
+      failRequest(this, error);
+    }
+  }
+
+  /** What `stopping` of a context gives as its reason, also where a function of Node has wrapped it, is an answer. */
+  #asStop(error: unknown): unknown {
+    const reason = error instanceof Error && error.name === "AbortError" ? error.cause : error;
+    if (reason instanceof RpcError && reason === this.connection.stopping.reason) {
+      const code: RequestRefusalCode = "DT_RPC_STOPPING";
+      return new ServiceError(Status.stopping, code, "this side is stopping");
+    }
+    return reason instanceof ServiceError ? reason : error;
+  }
+
+  report(error: unknown): void {
+    this.#replies.report(this, error, "a handler failed");
+  }
+
+  drop(): void {
+    this.#answer();
+    this.#replies.drop(this);
+  }
+
+  #answer(): void {
+    if (this.#isAnswered) {
+      throw new Error(`a request of command ${this.command} is answered twice`);
+    }
+    this.#isAnswered = true;
+    if (!this.isOneWay) {
+      this.#replies.release(this.frameBytes);
+      if (this.#group !== null) {
+        this.#group.release();
+      }
+    }
+  }
+}

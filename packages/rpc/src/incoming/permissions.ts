@@ -1,0 +1,60 @@
+// Hot path with `authorize`: per request. No closures, no promise where none was returned.
+import { isPromise } from "../util/is-promise.ts";
+import { ServiceError } from "../service/service-error.ts";
+import type { AuthIdentity } from "../auth/mechanism.ts";
+import type { AsyncAuthorize } from "../auth/authorize.ts";
+import type { Counters } from "../counters.ts";
+import type { ErrorLog } from "../logging/error-log.ts";
+
+/** A no may come with words for the peer. */
+export type Verdict = boolean | ServiceError;
+
+/** What the peer of one connection may send, as the program's `authorize` says. Only `true` is a yes. */
+export class Permissions {
+  readonly #authorize: AsyncAuthorize;
+  readonly #identity: AuthIdentity;
+  readonly #counters: Counters;
+  readonly #errorLog: ErrorLog;
+
+  constructor(
+    authorize: AsyncAuthorize,
+    identity: AuthIdentity,
+    counters: Counters,
+    errorLog: ErrorLog,
+  ) {
+    this.#authorize = authorize;
+    this.#identity = identity;
+    this.#counters = counters;
+    this.#errorLog = errorLog;
+  }
+
+  judge(command: number, groupId: number): Verdict | Promise<Verdict> {
+    try {
+      const answer: unknown = this.#authorize(this.#identity, command, groupId);
+      return answer === true || (isPromise(answer) && this.#judgeLater(answer, command, groupId));
+    } catch (error) {
+      return this.#failed(error, command, groupId);
+    }
+  }
+
+  async #judgeLater(
+    answer: PromiseLike<unknown>,
+    command: number,
+    groupId: number,
+  ): Promise<Verdict> {
+    try {
+      return (await answer) === true;
+    } catch (error) {
+      return this.#failed(error, command, groupId);
+    }
+  }
+
+  #failed(error: unknown, command: number, groupId: number): Verdict {
+    if (error instanceof ServiceError) {
+      return error;
+    }
+    this.#counters.handlerErrors++;
+    this.#errorLog.report(error, { command, groupId }, "the authorization failed");
+    return false;
+  }
+}

@@ -1,0 +1,224 @@
+// Hot path: per reply. Bench: bench/echo.bench.ts. No closures, no promises, no logging.
+import { FLAG_EXTENSION, HEADER_BYTES, RESPONSE_BYTE } from "../wire/frame.ts";
+import { writeErrorExtension, writeNoteExtension } from "../wire/extension.ts";
+import { Status, errorStatus } from "../wire/status.ts";
+import type { RequestRefusalCode } from "../wire/response-code.ts";
+import type { Encode } from "../outgoing/call-completion.ts";
+import type { Counters } from "../counters.ts";
+import type { ErrorLog } from "../logging/error-log.ts";
+import type { IncomingRequest } from "../api.ts";
+import type { Permits } from "../connection/permits.ts";
+import type { SendBuffer } from "../socket/send-buffer.ts";
+
+/** Longer messages of error answers are cut. */
+const MAX_MESSAGE_CHARS = 2048;
+
+export interface RepliesOptions {
+  readonly maxPeerFrameBytes: number;
+  readonly maxReplyBacklogBytes: number;
+}
+
+/** Sends the answers to the requests of one connection. */
+export class Replies {
+  readonly #out: SendBuffer;
+  readonly #inFlight: Permits;
+  readonly #counters: Counters;
+  readonly #errorLog: ErrorLog;
+  readonly #options: RepliesOptions;
+  readonly #onReleased: () => void;
+  isOpen = true;
+
+  constructor(
+    out: SendBuffer,
+    inFlight: Permits,
+    counters: Counters,
+    errorLog: ErrorLog,
+    options: RepliesOptions,
+    onReleased: () => void,
+  ) {
+    this.#out = out;
+    this.#inFlight = inFlight;
+    this.#counters = counters;
+    this.#errorLog = errorLog;
+    this.#options = options;
+    this.#onReleased = onReleased;
+  }
+
+  /** A request no longer counts against the receiver's limits. */
+  release(frameBytes: number): void {
+    this.#inFlight.giveBack(frameBytes);
+    if (this.#inFlight.requests === 0) {
+      this.#onReleased();
+    }
+  }
+
+  /** Logs and counts what has kept a handler of this side from its answer. */
+  report(request: IncomingRequest, error: unknown, message: string): void {
+    const { command, groupId } = request;
+    this.#counters.handlerErrors++;
+    this.#errorLog.report(error, { command, groupId }, message);
+  }
+
+  ok<A>(request: IncomingRequest, encode: Encode<A>, argument: A): void {
+    if (!this.#isWanted(request, Status.ok, null)) {
+      return;
+    }
+    const out = this.#out;
+    if (out.bufferedBytes > this.#options.maxReplyBacklogBytes) {
+      const message = "the replies that wait to be read are too many bytes";
+      this.refuse(
+        request.command,
+        request.seq,
+        Status.flowControl,
+        "DT_RPC_REPLY_DROPPED",
+        message,
+      );
+      this.#ended(request, Status.flowControl, "DT_RPC_REPLY_DROPPED", true);
+      return;
+    }
+    const writer = out.begin(0);
+    let noteBytes = 0;
+    try {
+      if (request.note !== null) {
+        out.addFlag(FLAG_EXTENSION);
+        writeNoteExtension(writer, request.note, request);
+        noteBytes = out.frameBytes - HEADER_BYTES;
+      }
+      out.checkEncoded(encode(writer, argument));
+    } catch (error) {
+      out.abandon();
+      this.report(request, error, "a reply could not be encoded");
+      const message = "the reply could not be encoded";
+      this.refuse(request.command, request.seq, Status.internal, "DT_RPC_REPLY_ENCODE", message);
+      this.#ended(request, Status.internal, "DT_RPC_REPLY_ENCODE", true);
+      return;
+    }
+    if (out.frameBytes > this.#options.maxPeerFrameBytes) {
+      const message = `a reply of ${out.frameBytes} bytes`;
+      out.abandon();
+      this.refuse(request.command, request.seq, Status.tooLarge, "DT_RPC_REPLY_TOO_LARGE", message);
+      this.#ended(request, Status.tooLarge, "DT_RPC_REPLY_TOO_LARGE", true);
+      return;
+    }
+    const { context, tally } = request;
+    if (tally !== null) {
+      tally.answered(request, Status.ok, null, out.nowMs());
+    }
+    if (context === null) {
+      out.finish(RESPONSE_BYTE, request.command, request.seq, Status.ok);
+      return;
+    }
+    const { buf, pos } = out.writer;
+    const start = pos - out.frameBytes + HEADER_BYTES + noteBytes;
+    if (out.compressor === null) {
+      // The bytes stay where they are until the end of the turn.
+      out.finish(RESPONSE_BYTE, request.command, request.seq, Status.ok);
+      context.replied(buf, start, pos);
+    } else {
+      const body = Buffer.from(buf.subarray(start, pos));
+      out.finish(RESPONSE_BYTE, request.command, request.seq, Status.ok);
+      context.replied(body, 0, body.length);
+    }
+  }
+
+  /** What is no status of an error counts as internal. */
+  error<A>(
+    request: IncomingRequest,
+    wantedStatus: Status,
+    wantedCode: string,
+    wantedMessage: string,
+    encodeDetail: Encode<A> | null,
+    argument: A,
+  ): void {
+    const status = errorStatus(wantedStatus);
+    const code = String(wantedCode ?? "");
+    const message = String(wantedMessage ?? "");
+    if (this.#isWanted(request, status, code)) {
+      this.#error(request.command, request.seq, status, code, message, encodeDetail, argument);
+      this.#ended(request, status, code, true);
+    }
+  }
+
+  /** The caller has given up: nothing is sent. */
+  drop(request: IncomingRequest): void {
+    this.#counters.droppedReplies++;
+    this.#ended(request, Status.timeout, "DT_RPC_CANCELLED", false);
+  }
+
+  /** An answer to a request that has no IncomingRequest, or whose answer was tried in vain. */
+  refuse(
+    command: number,
+    seq: number,
+    status: Status,
+    code: RequestRefusalCode,
+    message: string,
+  ): void {
+    this.refuseAs(command, seq, status, code, message);
+  }
+
+  /** As `refuse`, with a code of the program. */
+  refuseAs(command: number, seq: number, status: Status, code: string, message: string): void {
+    if (this.isOpen) {
+      this.#error(command, seq, status, code, message, null, undefined);
+    }
+  }
+
+  /**
+   * When the answer does not fit, the detail is left out; when that does not help, all but the
+   * status is.
+   */
+  #error<A>(
+    command: number,
+    seq: number,
+    status: Status,
+    code: string,
+    message: string,
+    encodeDetail: Encode<A> | null,
+    argument: A,
+  ): void {
+    const out = this.#out;
+    const writer = out.begin(0);
+    let fits = true;
+    try {
+      out.addFlag(FLAG_EXTENSION);
+      const result = writeErrorExtension(writer, code, encodeDetail, argument);
+      out.checkEncoded(result);
+      writer.utf8(message.slice(0, MAX_MESSAGE_CHARS).toWellFormed());
+      fits = out.frameBytes <= this.#options.maxPeerFrameBytes;
+    } catch {
+      // What an encode function throws here would only hide the error that is being reported.
+      fits = false;
+    }
+    if (fits) {
+      out.finish(RESPONSE_BYTE, command, seq, status);
+      return;
+    }
+    out.abandon();
+    if (encodeDetail !== null) {
+      this.#error(command, seq, status, code, message, null, undefined);
+    } else {
+      out.begin(0);
+      out.finish(RESPONSE_BYTE, command, seq, status);
+    }
+  }
+
+  /** Anything but an answer that was sent and is good. */
+  #ended(request: IncomingRequest, status: Status, code: string | null, isSent: boolean): void {
+    request.tally?.answered(request, status, code, this.#out.nowMs());
+    request.context?.ended(status, code, isSent);
+  }
+
+  #isWanted(request: IncomingRequest, status: Status, code: string | null): boolean {
+    if (!this.isOpen || request.isOneWay) {
+      this.#counters.droppedReplies++;
+      this.#ended(request, status, code, false);
+      return false;
+    }
+    if (request.deadlineMs > 0 && this.#out.nowMs() >= request.deadlineMs) {
+      this.#counters.expiredBeforeReply++;
+      this.#ended(request, status, code, false);
+      return false;
+    }
+    return true;
+  }
+}

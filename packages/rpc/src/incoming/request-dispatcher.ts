@@ -1,0 +1,403 @@
+// Hot path: per request. Bench: bench/echo.bench.ts. No closures, and no promise where the program returns none.
+import { failRequest } from "./async-handler.ts";
+import { Command } from "../wire/frame.ts";
+import { InTurn } from "../util/ordered-queue.ts";
+import { IncomingRequest } from "./incoming-request.ts";
+import { isPromise } from "../util/is-promise.ts";
+import { park, type ParkedRequest, ParkedRequests } from "./queued-requests.ts";
+import { keepReadBytes } from "../socket/read-memory.ts";
+import { Routes } from "./routes.ts";
+import { Status, errorStatus } from "../wire/status.ts";
+import type { CommandTable, Handler, Connection } from "../api.ts";
+import type { BadBody } from "../compression/compressed-body.ts";
+import type { ControlFrames } from "../wire/control-frames.ts";
+import type { Counters } from "../counters.ts";
+import type { GroupDispatcher } from "./group-dispatcher.ts";
+import type { RequestChain } from "../interceptor/request-chain.ts";
+import type { Permissions, Verdict } from "./permissions.ts";
+import type { Permits } from "../connection/permits.ts";
+import type { Replies } from "./replies.ts";
+import type { RequestHead } from "../wire/request-header.ts";
+import type { SendBuffer } from "../socket/send-buffer.ts";
+import { ServiceError } from "../service/service-error.ts";
+
+export interface RequestIntakeDeps {
+  readonly connection: Connection;
+  readonly commands: CommandTable;
+  readonly groups: GroupDispatcher;
+  readonly out: SendBuffer;
+  readonly control: ControlFrames;
+  readonly replies: Replies;
+  readonly inFlight: Permits;
+  readonly counters: Counters;
+  readonly maxSendBufferBytes: number;
+  /** Null without interceptors. */
+  readonly requestChain: RequestChain | null;
+  /** Null when the peer may do everything. */
+  readonly permissions: Permissions | null;
+}
+
+/** Of a request that waits. */
+interface Caller {
+  /** It has given up. */
+  isCancelled: boolean;
+}
+
+/**
+ * Takes the requests and one-ways of the peer, finds their handlers and calls them in the order of
+ * arrival. While the peer is slow to read its replies, requests are put aside; one-ways may then
+ * overtake them. What waits for an async `authorize` or interceptor holds up what comes behind it.
+ */
+export class RequestIntake {
+  readonly #deps: RequestIntakeDeps;
+  readonly #out: SendBuffer;
+  readonly #replies: Replies;
+  readonly #inFlight: Permits;
+  readonly #maxSendBufferBytes: number;
+  readonly #chain: RequestChain | null;
+  readonly #permissions: Permissions | null;
+  readonly #routes: Routes;
+  readonly #refusals: Refusals;
+  readonly #parked = new ParkedRequests();
+  readonly #inTurn = new InTurn();
+  /** The callers of the requests in `#inTurn`, for cancellations. Made for the first one. */
+  #held: Map<number, Caller> | null = null;
+  /** This side is closing: new requests are refused. */
+  isStopping = false;
+
+  constructor(deps: RequestIntakeDeps) {
+    const { commands, groups, replies, control, counters } = deps;
+    this.#deps = deps;
+    this.#out = deps.out;
+    this.#replies = replies;
+    this.#inFlight = deps.inFlight;
+    this.#maxSendBufferBytes = deps.maxSendBufferBytes;
+    this.#chain = deps.requestChain;
+    this.#permissions = deps.permissions;
+    this.#routes = new Routes(commands, groups);
+    this.#refusals = new Refusals(replies, control, counters);
+  }
+
+  /** Whether a request is to be handled now. If not it is answered, or put aside with its body, body[start, end). */
+  admit(head: RequestHead, body: Buffer, start: number, end: number): boolean {
+    const { command, seq } = head;
+    const inFlight = this.#inFlight;
+    if (command === Command.ping) {
+      this.#deps.control.pong(seq);
+    } else if (this.isStopping) {
+      this.#replies.refuse(
+        command,
+        seq,
+        Status.stopping,
+        "DT_RPC_STOPPING",
+        "this side is stopping",
+      );
+    } else if (!inFlight.hasRoom) {
+      const message = `${inFlight.requests} requests of ${inFlight.bytes} bytes are under way`;
+      this.#refusals.full(head, message);
+    } else {
+      inFlight.take(head.frameBytes);
+      if (this.#out.bufferedBytes < this.#maxSendBufferBytes && this.#parked.isEmpty) {
+        return true;
+      }
+      this.#parked.push(park(head, body, start, end));
+    }
+    return false;
+  }
+
+  /** Refuses a request whose body cannot be read. */
+  refuse(command: number, seq: number, bad: BadBody): void {
+    this.#replies.refuse(command, seq, bad.status, bad.code, bad.message);
+  }
+
+  /** Refuses a one-way whose body cannot be read. */
+  nack(groupId: number, status: Status, command: number): void {
+    this.#deps.control.nack(groupId, status, command);
+  }
+
+  /** Handles what was put aside, as far as the peer has read its replies. */
+  resume(): void {
+    while (this.#out.bufferedBytes < this.#maxSendBufferBytes) {
+      const parked = this.#parked.shift();
+      if (parked === null) {
+        return;
+      }
+      const nowMs = this.#out.nowMs();
+      if (this.#isGivenUp(parked, nowMs)) {
+        this.#replies.release(parked.frameBytes);
+      } else {
+        this.handle(parked, nowMs, parked.body, 0, parked.body.length);
+      }
+    }
+  }
+
+  /** The peer gives up a request; false unless it was put aside. */
+  cancel(seq: number): boolean {
+    const held = this.#held?.get(seq);
+    if (held === undefined) {
+      return this.#parked.cancel(seq);
+    }
+    held.isCancelled = true;
+    return true;
+  }
+
+  /** The connection has closed: what was put aside is forgotten. */
+  close(): void {
+    for (let parked = this.#parked.shift(); parked !== null; parked = this.#parked.shift()) {
+      this.#replies.release(parked.frameBytes);
+    }
+  }
+
+  /** Whether the peer may send this command to this group. */
+  judge(command: number, groupId: number): Verdict | Promise<Verdict> {
+    return this.#permissions === null || this.#permissions.judge(command, groupId);
+  }
+
+  /** A one-way, or a request that was admitted. */
+  handle(head: RequestHead, nowMs: number, body: Buffer, start: number, end: number): void {
+    const { command, groupId } = head;
+    if (this.#permissions !== null || !this.#inTurn.isEmpty) {
+      const verdict = this.judge(command, groupId);
+      if (!this.#inTurn.isEmpty || isPromise(verdict)) {
+        this.#hold(park(head, body, start, end), verdict);
+        return;
+      }
+      if (verdict !== true) {
+        this.#release(head);
+        this.#refusals.denied(head, verdict);
+        return;
+      }
+    }
+    const handler = this.#routes.find(command, groupId, nowMs);
+    if (handler === null) {
+      this.#release(head);
+      this.#refusals.unroutable(head, this.#routes.status);
+      return;
+    }
+    const request = this.#accept(head);
+    const chain = this.#chain;
+    if (chain !== null && !this.#enter(chain, handler, request, body, start, end, nowMs)) {
+      return;
+    }
+    request.handleBy(handler, body, start, end);
+  }
+
+  /** Returns whether the interceptors have let the request through at once. */
+  #enter(
+    chain: RequestChain,
+    handler: Handler,
+    request: IncomingRequest,
+    body: Buffer,
+    start: number,
+    end: number,
+    nowMs: number,
+  ): boolean {
+    try {
+      const entered = chain.enter(request, body, start, end, nowMs);
+      if (isPromise(entered)) {
+        keepReadBytes();
+        const caller: Caller = { isCancelled: false };
+        if (!request.isOneWay) {
+          this.#held ??= new Map();
+          this.#held.set(request.seq, caller);
+        }
+        this.#inTurn.add(this.#prepare(caller, handler, request, entered, body, start, end));
+      }
+      return entered === true;
+    } catch (error) {
+      failRequest(request, error);
+      return false;
+    }
+  }
+
+  /** A request that has passed `Routes.find` just now. */
+  #accept({
+    command,
+    groupId,
+    seq,
+    deadlineMs,
+    frameBytes,
+    extension,
+  }: RequestHead): IncomingRequest {
+    const { group } = this.#routes;
+    const isOneWay = seq === 0;
+    if (group !== null && !isOneWay) {
+      group.inFlight++;
+    }
+    return new IncomingRequest(
+      this.#deps.connection,
+      this.#replies,
+      group,
+      command,
+      groupId,
+      seq,
+      isOneWay,
+      deadlineMs,
+      frameBytes,
+      extension,
+    );
+  }
+
+  /** The verdict takes its time, or something before this does. Until then a one-way counts as a request. */
+  #hold(frame: ParkedRequest, verdict: Verdict | Promise<Verdict>): void {
+    const { seq, frameBytes } = frame;
+    if (seq !== 0) {
+      this.#held ??= new Map();
+      this.#held.set(seq, frame);
+    } else if (this.#inFlight.hasRoom) {
+      this.#inFlight.take(frameBytes);
+    } else {
+      this.#refusals.full(frame, "");
+      return;
+    }
+    this.#inTurn.add(this.#admit(frame, verdict));
+  }
+
+  /** What is to be done with a held frame in its turn. */
+  async #admit(frame: ParkedRequest, wanted: Verdict | Promise<Verdict>): Promise<() => void> {
+    const verdict = await wanted;
+    const nowMs = performance.now();
+    const handler = this.#handlerOf(frame, verdict, nowMs);
+    if (handler === null) {
+      this.#forget(frame.seq, frame);
+      return nothing;
+    }
+    const { body } = frame;
+    const request = this.#accept(frame);
+    const end = body.length;
+    let entered: boolean | Promise<boolean> = false;
+    try {
+      entered = this.#chain === null || this.#chain.enter(request, body, 0, end, nowMs);
+    } catch (error) {
+      failRequest(request, error);
+    }
+    return this.#prepare(frame, handler, request, entered, body, 0, end);
+  }
+
+  /** Null when the frame goes to no handler: then it has had its answer. */
+  #handlerOf(frame: ParkedRequest, verdict: Verdict, nowMs: number): Handler | null {
+    const { command, groupId, seq, frameBytes } = frame;
+    if (this.#isGivenUp(frame, nowMs)) {
+      this.#replies.release(frameBytes);
+      return null;
+    }
+    const handler = verdict === true ? this.#routes.find(command, groupId, nowMs) : null;
+    if (handler === null || seq === 0) {
+      this.#replies.release(frameBytes);
+    }
+    if (verdict !== true) {
+      this.#refusals.denied(frame, verdict);
+    } else if (handler === null) {
+      this.#refusals.unroutable(frame, this.#routes.status);
+    }
+    return handler;
+  }
+
+  /** What is to be done with a request in its turn, once its interceptors are through. */
+  async #prepare(
+    caller: Caller,
+    handler: Handler,
+    request: IncomingRequest,
+    entered: boolean | Promise<boolean>,
+    body: Buffer,
+    start: number,
+    end: number,
+  ): Promise<() => void> {
+    let isThrough = false;
+    try {
+      isThrough = await entered;
+    } catch (error) {
+      failRequest(request, error);
+    }
+    return () => {
+      this.#forget(request.seq, caller);
+      if (isThrough && !caller.isCancelled) {
+        request.handleBy(handler, body, start, end);
+      } else if (!request.isAnswered && caller.isCancelled) {
+        this.#deps.counters.cancelledBeforeHandling++;
+        request.drop();
+      }
+    };
+  }
+
+  /** The request has had its turn, or needs none. */
+  #forget(seq: number, caller: Caller): void {
+    if (this.#held?.get(seq) === caller) {
+      this.#held.delete(seq);
+    }
+  }
+
+  /** Its caller waits no more, or its connection has ended. */
+  #isGivenUp({ isCancelled, deadlineMs }: ParkedRequest, nowMs: number): boolean {
+    const { counters } = this.#deps;
+    if (isCancelled) {
+      counters.cancelledBeforeHandling++;
+      return true;
+    }
+    if (deadlineMs > 0 && nowMs >= deadlineMs) {
+      counters.expiredBeforeHandling++;
+      return true;
+    }
+    return !this.#replies.isOpen;
+  }
+
+  /** One-ways hold no place among the requests under way. */
+  #release({ seq, frameBytes }: RequestHead): void {
+    if (seq !== 0) {
+      this.#replies.release(frameBytes);
+    }
+  }
+}
+
+function nothing(): void {}
+
+/** Tells the peer of what reaches no handler: a request is answered, a one-way is nacked. */
+class Refusals {
+  readonly #replies: Replies;
+  readonly #control: ControlFrames;
+  readonly #counters: Counters;
+
+  constructor(replies: Replies, control: ControlFrames, counters: Counters) {
+    this.#replies = replies;
+    this.#control = control;
+    this.#counters = counters;
+  }
+
+  /** `status` is that of the route. */
+  unroutable({ command, groupId, seq }: RequestHead, status: Status): void {
+    const replies = this.#replies;
+    this.#counters.unroutable++;
+    if (seq === 0) {
+      this.#control.nack(groupId, status, command);
+    } else if (status === Status.groupNotFound) {
+      replies.refuse(command, seq, status, "DT_RPC_GROUP_NOT_FOUND", `no group ${groupId}`);
+    } else if (status === Status.groupStopped) {
+      replies.refuse(command, seq, status, "DT_RPC_GROUP_STOPPED", `group ${groupId} is stopping`);
+    } else {
+      replies.refuse(command, seq, status, "DT_RPC_UNKNOWN_COMMAND", `no command ${command}`);
+    }
+  }
+
+  denied({ command, groupId, seq }: RequestHead, verdict: Verdict): void {
+    this.#counters.unroutable++;
+    if (seq === 0) {
+      this.#control.nack(groupId, Status.denied, command);
+    } else if (verdict instanceof ServiceError) {
+      const { status, code, message } = verdict;
+      this.#replies.refuseAs(command, seq, errorStatus(status), String(code), message);
+    } else {
+      const message = `command ${command} is not allowed`;
+      this.#replies.refuse(command, seq, Status.denied, "DT_RPC_DENIED", message);
+    }
+  }
+
+  /** Too much is under way. */
+  full({ command, groupId, seq }: RequestHead, message: string): void {
+    this.#counters.flowControlRefusals++;
+    if (seq === 0) {
+      this.#control.nack(groupId, Status.flowControl, command);
+    } else {
+      this.#replies.refuse(command, seq, Status.flowControl, "DT_RPC_RECEIVER_FULL", message);
+    }
+  }
+}

@@ -1,0 +1,30 @@
+import { RpcError } from "../errors.ts";
+import { shown } from "../util/option-check.ts";
+
+const ORDER = "command, groupId, timeoutMs, encode, argument, decode, parent";
+
+/** A call that got a value of a wrong type, often one in the place of another. */
+export function argumentError(
+  name: string,
+  value: unknown,
+  expected: string,
+  order: string = ORDER,
+): RpcError {
+  const problems = [`${name}: ${shown(value)} is no ${expected}; the order is ${order}`];
+  return new RpcError({ code: "DT_RPC_OPTIONS", problems });
+}
+
+/** The first argument of a call that is of a wrong type; null when all are right. */
+export function wrongArgument(
+  command: unknown,
+  groupId: unknown,
+  timeoutMs: unknown,
+  encode: unknown,
+): RpcError | null {
+  for (const [name, value] of Object.entries({ command, groupId, timeoutMs })) {
+    if (typeof value !== "number") {
+      return argumentError(name, value, "number");
+    }
+  }
+  return typeof encode === "function" ? null : argumentError("encode", encode, "function");
+}

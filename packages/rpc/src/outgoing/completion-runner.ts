@@ -1,0 +1,64 @@
+// Hot path: per call. Bench: bench/echo.bench.ts.
+import { withoutStack } from "../errors.ts";
+import { isPromise } from "../util/is-promise.ts";
+import type { CallCompletion } from "./call-completion.ts";
+import type { Counters } from "../counters.ts";
+import type { ErrorLog } from "../logging/error-log.ts";
+import type { RpcError } from "../errors.ts";
+
+/**
+ * Hands outcomes to completions. What a completion throws, or rejects with, goes no further, so it harms no other
+ * call.
+ */
+export class Outcome {
+  readonly #counters: Counters;
+  readonly #errorLog: ErrorLog;
+
+  constructor(counters: Counters, errorLog: ErrorLog) {
+    this.#counters = counters;
+    this.#errorLog = errorLog;
+  }
+
+  /** A completion that fails to take it gets the reply all the same, as if there were no note. */
+  note(completion: CallCompletion, note: Buffer): void {
+    try {
+      const result: unknown = completion.onNote?.(note);
+      if (result !== undefined && isPromise(result)) {
+        result.then(undefined, (thrown: unknown) => this.#onThrown(thrown, "note"));
+      }
+    } catch (thrown) {
+      this.#onThrown(thrown, "note");
+    }
+  }
+
+  reply(completion: CallCompletion, body: Buffer, start: number, end: number): void {
+    try {
+      const result: unknown = completion.onReply(body, start, end);
+      if (result !== undefined && isPromise(result)) {
+        result.then(undefined, (error: unknown) => this.#onBadReply(completion, error));
+      }
+    } catch (error) {
+      this.#onBadReply(completion, error);
+    }
+  }
+
+  fail(completion: CallCompletion, error: RpcError): void {
+    try {
+      const result: unknown = completion.onFail(error);
+      if (result !== undefined && isPromise(result)) {
+        result.then(undefined, (thrown: unknown) => this.#onThrown(thrown, error.code));
+      }
+    } catch (thrown) {
+      this.#onThrown(thrown, error.code);
+    }
+  }
+
+  #onBadReply(completion: CallCompletion, cause: unknown): void {
+    this.fail(completion, withoutStack({ code: "DT_RPC_BAD_REPLY" }, { cause }));
+  }
+
+  #onThrown(thrown: unknown, outcome: string): void {
+    this.#counters.completionErrors++;
+    this.#errorLog.report(thrown, { outcome }, "a completion failed");
+  }
+}

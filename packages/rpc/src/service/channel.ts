@@ -1,0 +1,72 @@
+import { forgetAbort, listenForAbort } from "../util/abort-listeners.ts";
+import { RpcError, noConnection } from "../errors.ts";
+import { ServiceContext } from "./service-context.ts";
+import type { Connection } from "../api.ts";
+import type { MethodCallOptions } from "../outgoing/call-options.ts";
+
+/**
+ * Where calls go: one connection, or what knows the connection in use, as an RpcClient does. Asked
+ * for each call.
+ */
+export type Channel = Connection | { readonly connection: Connection | null };
+
+/** Throws DT_RPC_NOT_CONNECTED, or DT_RPC_CLOSED after the channel's `close`. */
+export function connectionOf(channel: Channel): Connection {
+  const connection = "connection" in channel ? channel.connection : channel;
+  if (connection === null) {
+    const isClosed = "isClosed" in channel && channel.isClosed === true;
+    throw new RpcError(noConnection(isClosed, "any peer of the channel"));
+  }
+  return connection;
+}
+
+/** What may end a call from this side: nothing, one signal, or two. */
+export class CallSignals {
+  readonly #signals: readonly AbortSignal[];
+  readonly #onAbort: (reason: unknown) => void;
+  readonly #timeoutMs: number;
+  #isListening = false;
+
+  constructor(options: MethodCallOptions, onAbort: (reason: unknown) => void) {
+    const { signal, parent } = options;
+    const both = [signal, parent instanceof ServiceContext ? parent.signal : null];
+    this.#signals = both.filter((each) => each !== undefined && each !== null);
+    this.#onAbort = onAbort;
+    this.#timeoutMs = options.timeoutMs ?? 0;
+  }
+
+  /** Throws when the call must not start: DT_RPC_CANCELLED, and a RangeError for a NaN timeout. */
+  check(): void {
+    if (Number.isNaN(this.#timeoutMs)) {
+      throw new RangeError("a timeout of NaN milliseconds");
+    }
+    for (const signal of this.#signals) {
+      if (signal.aborted) {
+        const fault = { code: "DT_RPC_CANCELLED", wasSent: false } as const;
+        throw new RpcError(fault, { cause: signal.reason });
+      }
+    }
+  }
+
+  listen(): void {
+    this.#isListening = true;
+    for (const signal of this.#signals) {
+      listenForAbort(signal, this.#listener);
+    }
+  }
+
+  /** The call has ended. */
+  forget(): void {
+    if (this.#isListening) {
+      this.#isListening = false;
+      for (const signal of this.#signals) {
+        forgetAbort(signal, this.#listener);
+      }
+    }
+  }
+
+  readonly #listener = ({ reason }: AbortSignal): void => {
+    this.forget();
+    this.#onAbort(reason);
+  };
+}
