@@ -1,4 +1,4 @@
-import type { PbSink } from "../src/pb-parser.ts";
+import type { PbSink } from "../src/protobuf/pb-parser.ts";
 
 /** Writes down what a parser reports; the parts of a field become one event. */
 export class EventLog implements PbSink {

@@ -4,9 +4,9 @@
 // text checked. `view` and `size` are not in protobufjs' public types; binary-reader.test.ts fails
 // when one of them changes.
 import protobuf from "protobufjs/minimal.js";
-import { CodecError } from "./errors.ts";
-import { joinInt64, joinSint64, joinUint64 } from "./uint64.ts";
-import { readUtf8 } from "./utf8.ts";
+import { CodecError } from "../errors.ts";
+import { joinInt64, joinSint64, joinUint64 } from "../bytes/uint64.ts";
+import { readUtf8 } from "../bytes/utf8.ts";
 
 interface ReaderBase {
   buf: Buffer;

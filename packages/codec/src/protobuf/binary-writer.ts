@@ -6,10 +6,10 @@
 // `view`, which the base caches for `buf`, and `states`, the open forks. The version is pinned, and
 // binary-writer.test.ts fails when one of them changes.
 import protobuf from "protobufjs/minimal.js";
-import type { ByteWriter } from "./byte-writer.ts";
-import { CodecError } from "./errors.ts";
-import { TWO_32, outOfRange } from "./uint64.ts";
-import { utf8Length, writeUtf8 } from "./utf8.ts";
+import type { ByteWriter } from "../bytes/byte-writer.ts";
+import { CodecError } from "../errors.ts";
+import { TWO_32, outOfRange } from "../bytes/uint64.ts";
+import { utf8Length, writeUtf8 } from "../bytes/utf8.ts";
 import { isWide, signedBits, unsignedBits, zigzagBits } from "./wide-integer.ts";
 import type { Integer } from "./wide-integer.ts";
 

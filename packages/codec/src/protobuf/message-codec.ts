@@ -1,8 +1,8 @@
 // Hot path: per message. Bench: bench/message.bench.ts.
 import { BinaryReader, EMPTY } from "./binary-reader.ts";
 import { BinaryWriter } from "./binary-writer.ts";
-import type { ByteWriter } from "./byte-writer.ts";
-import { CodecError } from "./errors.ts";
+import type { ByteWriter } from "../bytes/byte-writer.ts";
+import { CodecError } from "../errors.ts";
 
 /**
  * Turns messages of one type into bytes and back. The message objects that ts-proto generates, with

@@ -1,5 +1,5 @@
-import type { ByteWriter } from "./byte-writer.ts";
-import { CodecError } from "./errors.ts";
+import type { ByteWriter } from "../bytes/byte-writer.ts";
+import { CodecError } from "../errors.ts";
 import { type MessageCodec, decodeMessage, encodeMessage } from "./message-codec.ts";
 
 /** Type numbers are small, so that they index an array and fit into two bytes of a header. */

@@ -1,8 +1,8 @@
 import protobuf from "protobufjs/minimal.js";
 import { describe, expect, it } from "vitest";
-import { codeOf } from "../test/code-of.ts";
+import { codeOf } from "../../test/code-of.ts";
 import { BinaryWriter } from "./binary-writer.ts";
-import { ByteWriter } from "./byte-writer.ts";
+import { ByteWriter } from "../bytes/byte-writer.ts";
 
 function hex(write: (writer: BinaryWriter) => unknown): string {
   const writer = new BinaryWriter();

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { codeOf } from "../test/code-of.ts";
+import { codeOf } from "../../test/code-of.ts";
 import { joinInt64, joinSint64, joinUint64, readUint64, writeUint64 } from "./uint64.ts";
 
 const MAX = Number.MAX_SAFE_INTEGER;

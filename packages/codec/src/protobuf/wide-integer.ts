@@ -1,4 +1,4 @@
-import { outOfRange } from "./uint64.ts";
+import { outOfRange } from "../bytes/uint64.ts";
 
 /** What an integer field may be given as: generated code passes the keys of maps as strings. */
 export type Integer = number | string | bigint | { toString(): string };

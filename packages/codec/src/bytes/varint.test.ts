@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { codeOf } from "../test/code-of.ts";
+import { codeOf } from "../../test/code-of.ts";
 import { MAX_VARINT_BYTES, varintLength, writeVarint } from "./varint.ts";
 
 describe("a varint", () => {

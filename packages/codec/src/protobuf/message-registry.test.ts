@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { codeOf } from "../test/code-of.ts";
-import { Leaf, Older } from "../test/src/gen/sample.ts";
-import { ByteWriter } from "./byte-writer.ts";
+import { codeOf } from "../../test/code-of.ts";
+import { Leaf, Older } from "../../test/src/gen/sample.ts";
+import { ByteWriter } from "../bytes/byte-writer.ts";
 import { MessageRegistry } from "./message-registry.ts";
 
 describe("MessageRegistry", () => {

@@ -1,5 +1,5 @@
 import { ByteWriter } from "./byte-writer.ts";
-import { type MessageCodec, encodeMessage } from "./message-codec.ts";
+import { type MessageCodec, encodeMessage } from "../protobuf/message-codec.ts";
 
 /**
  * An outgoing body that can be written in parts, so that one larger than a send buffer never exists

@@ -1,6 +1,6 @@
 // Hot path: per field and per part. Bench: bench/pb-parser.bench.ts.
 import assert from "node:assert";
-import { CodecError } from "./errors.ts";
+import { CodecError } from "../errors.ts";
 
 /**
  * Receives the fields of one message in the order in which they arrive. Numbers come as two

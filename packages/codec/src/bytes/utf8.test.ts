@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { describe, expect, it } from "vitest";
-import { codeOf } from "../test/code-of.ts";
+import { codeOf } from "../../test/code-of.ts";
 import { isValidUtf8, readUtf8, utf8Length, writeUtf8 } from "./utf8.ts";
 
 const texts = [

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { codeOf } from "../test/code-of.ts";
+import { codeOf } from "../../test/code-of.ts";
 import { ByteReader } from "./byte-reader.ts";
 
 function over(hex: string): ByteReader {

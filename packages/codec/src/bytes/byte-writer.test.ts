@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { codeOf } from "../test/code-of.ts";
+import { codeOf } from "../../test/code-of.ts";
 import { ByteWriter } from "./byte-writer.ts";
 
 function written(writer: ByteWriter): string {

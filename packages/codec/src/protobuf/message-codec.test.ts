@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { codeOf } from "../test/code-of.ts";
-import { Leaf, Sample } from "../test/src/gen/sample.ts";
+import { codeOf } from "../../test/code-of.ts";
+import { Leaf, Sample } from "../../test/src/gen/sample.ts";
 import { BinaryReader, EMPTY } from "./binary-reader.ts";
-import { ByteWriter } from "./byte-writer.ts";
+import { ByteWriter } from "../bytes/byte-writer.ts";
 import { type MessageCodec, decodeMessage, encodeMessage } from "./message-codec.ts";
 
 const leaf: Leaf = { id: 300, name: "x" };

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { Leaf } from "../test/src/gen/sample.ts";
+import { Leaf } from "../../test/src/gen/sample.ts";
 import { ByteWriter } from "./byte-writer.ts";
 import { BytesBody, type Encodable, MessageBody, SequenceBody } from "./encodable.ts";
-import { decodeMessage } from "./message-codec.ts";
+import { decodeMessage } from "../protobuf/message-codec.ts";
 
 /** Sends a body through one small buffer, `partBytes` at a time. */
 function sendInParts(body: Encodable, partBytes: number): Buffer {

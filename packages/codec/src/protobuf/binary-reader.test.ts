@@ -1,6 +1,6 @@
 import protobuf from "protobufjs/minimal.js";
 import { describe, expect, it } from "vitest";
-import { codeOf } from "../test/code-of.ts";
+import { codeOf } from "../../test/code-of.ts";
 import { BinaryReader, EMPTY } from "./binary-reader.ts";
 
 // Ours and the two of protobufjs.

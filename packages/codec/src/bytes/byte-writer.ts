@@ -1,5 +1,5 @@
 // Hot path: per field. Bench: bench/fields.bench.ts. No closures, no allocation but growth.
-import { CodecError } from "./errors.ts";
+import { CodecError } from "../errors.ts";
 import { checkSigned, checkUnsigned, writeUint64 } from "./uint64.ts";
 import { utf8Length, writeUtf8 } from "./utf8.ts";
 import { MAX_VARINT_BYTES, varintLength, writeVarint } from "./varint.ts";

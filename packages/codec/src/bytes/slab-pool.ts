@@ -1,6 +1,6 @@
 // Hot path: per buffer. Bench: bench/slab-pool.bench.ts.
 import assert from "node:assert";
-import { OptionCheck } from "./options.ts";
+import { OptionCheck } from "../options.ts";
 
 export interface SlabPoolOptions {
   /** Size of each slab in bytes, 1..2^30. Default 64 KiB, what a socket delivers at once. */

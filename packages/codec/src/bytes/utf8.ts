@@ -1,6 +1,6 @@
 // Hot path: per string. Bench: bench/utf8.bench.ts.
 import { isUtf8 } from "node:buffer";
-import { CodecError } from "./errors.ts";
+import { CodecError } from "../errors.ts";
 
 /** Up to this many characters a loop over ASCII costs less than a call into native code. */
 const LOOP_MAX_CHARS = 16;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { codeOf } from "../test/code-of.ts";
+import { codeOf } from "../../test/code-of.ts";
 import { SLAB_POOL_DEFAULTS, SlabPool } from "./slab-pool.ts";
 
 describe("SlabPool", () => {

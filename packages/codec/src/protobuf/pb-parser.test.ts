@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { codeOf } from "../test/code-of.ts";
-import { EventLog } from "../test/event-log.ts";
+import { codeOf } from "../../test/code-of.ts";
+import { EventLog } from "../../test/event-log.ts";
 import { PbParser } from "./pb-parser.ts";
 
 function parse(hex: string): string[] {

@@ -1,6 +1,6 @@
 // Hot path: per field. Bench: bench/fields.bench.ts. No closures, no allocation but views and
 // strings.
-import { CodecError } from "./errors.ts";
+import { CodecError } from "../errors.ts";
 import { outOfRange, readUint64 } from "./uint64.ts";
 import { readUtf8 } from "./utf8.ts";
 

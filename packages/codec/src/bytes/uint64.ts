@@ -1,5 +1,5 @@
 // Hot path: per field. Bench: bench/fields.bench.ts.
-import { CodecError } from "./errors.ts";
+import { CodecError } from "../errors.ts";
 
 export const TWO_32 = 0x1_0000_0000;
 /** Exact, and a product is faster than a quotient. */
