@@ -1,14 +1,14 @@
 // The public types that refer to each other: a dispatcher has groups, a group has fibers, and each knows its owner.
 // The classes that implement them depend on this file and not on each other.
-import type { BufferPool } from "./buffer-pool.ts";
-import type { Clock } from "./clock.ts";
+import type { BufferPool } from "./scheduler/buffer-pool.ts";
+import type { Clock } from "./clock/clock.ts";
 import type { FiberError } from "./fiber-error.ts";
-import type { FiberFuture } from "./fiber-future.ts";
-import type { FiberGen, FiberOp } from "./parking.ts";
+import type { FiberFuture } from "./sync/fiber-future.ts";
+import type { FiberGen, FiberOp } from "./wait/parking.ts";
 import type { FiberState, GroupDump } from "./group-dump.ts";
-import type { Parking } from "./parking.ts";
-import type { Runnable } from "./scheduling-policy.ts";
-import type { WaitList } from "./wait-list.ts";
+import type { Parking } from "./wait/parking.ts";
+import type { Runnable } from "./scheduler/scheduling-policy.ts";
+import type { WaitList } from "./wait/wait-list.ts";
 
 /**
  * Runs the fibers of its groups on the thread that made it. When something becomes ready it asks

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 
 import { World, codeOfError } from "../test/world.ts";
-import { FiberFuture } from "./fiber-future.ts";
-import type { FiberGen } from "./parking.ts";
-import { sleep, sleepUntilShutdown, yieldNow } from "./sleep.ts";
+import { FiberFuture } from "./sync/fiber-future.ts";
+import type { FiberGen } from "./wait/parking.ts";
+import { sleep, sleepUntilShutdown, yieldNow } from "./wait/sleep.ts";
 
 test("daemons are ended last, through their finally blocks, catch blocks left out", () => {
   const world = new World();

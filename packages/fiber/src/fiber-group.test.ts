@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 
 import { World, codeOf } from "../test/world.ts";
-import { FiberFuture } from "./fiber-future.ts";
-import type { FiberGen } from "./parking.ts";
+import { FiberFuture } from "./sync/fiber-future.ts";
+import type { FiberGen } from "./wait/parking.ts";
 import { formatDump } from "./group-dump.ts";
-import { sleep, sleepUntilShutdown } from "./sleep.ts";
+import { sleep, sleepUntilShutdown } from "./wait/sleep.ts";
 
 test("a group without work lives until its shutdown is requested", () => {
   const world = new World();

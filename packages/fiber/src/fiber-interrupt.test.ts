@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 
 import { World, codeOf, codeOfError } from "../test/world.ts";
-import { FiberCondition } from "./fiber-condition.ts";
-import type { FiberFuture } from "./fiber-future.ts";
-import type { FiberGen } from "./parking.ts";
-import { sleep, yieldNow } from "./sleep.ts";
+import { FiberCondition } from "./sync/fiber-condition.ts";
+import type { FiberFuture } from "./sync/fiber-future.ts";
+import type { FiberGen } from "./wait/parking.ts";
+import { sleep, yieldNow } from "./wait/sleep.ts";
 
 test("an interrupt ends a wait with a coded error, runs finally, and takes back timer and place", () => {
   const world = new World();

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 
 import { World, codeOfError } from "../test/world.ts";
-import { FiberCondition } from "./fiber-condition.ts";
-import { FiberFuture } from "./fiber-future.ts";
-import type { FiberGen, FiberWait } from "./parking.ts";
-import { sleep, yieldNow } from "./sleep.ts";
+import { FiberCondition } from "./sync/fiber-condition.ts";
+import { FiberFuture } from "./sync/fiber-future.ts";
+import type { FiberGen, FiberWait } from "./wait/parking.ts";
+import { sleep, yieldNow } from "./wait/sleep.ts";
 
 test("yielding anything but a wait throws at that place", () => {
   const world = new World();

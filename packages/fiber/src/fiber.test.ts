@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 
 import { World, codeOf, codeOfError } from "../test/world.ts";
-import { FiberFuture } from "./fiber-future.ts";
-import type { FiberGen } from "./parking.ts";
+import { FiberFuture } from "./sync/fiber-future.ts";
+import type { FiberGen } from "./wait/parking.ts";
 import { join } from "./fiber.ts";
-import { sleep } from "./sleep.ts";
+import { sleep } from "./wait/sleep.ts";
 
 test("a body may call others with yield* and use what they return", () => {
   const world = new World();

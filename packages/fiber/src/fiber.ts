@@ -1,11 +1,11 @@
 // Hot path: per fiber switch. Bench: bench/switch.bench.ts. No closures, no promises.
-import type { Clock } from "./clock.ts";
+import type { Clock } from "./clock/clock.ts";
 import { FiberError } from "./fiber-error.ts";
-import { FiberFuture } from "./fiber-future.ts";
+import { FiberFuture } from "./sync/fiber-future.ts";
 import type { FiberGroup } from "./api.ts";
-import { Parking } from "./parking.ts";
-import type { FiberGen, FiberOp, FiberWait } from "./parking.ts";
-import { runningFiber, setRunningFiber } from "./parking.ts";
+import { Parking } from "./wait/parking.ts";
+import type { FiberGen, FiberOp, FiberWait } from "./wait/parking.ts";
+import { runningFiber, setRunningFiber } from "./wait/parking.ts";
 import { uncaughtError } from "./uncaught-error.ts";
 import { fiberFrames } from "./virtual-stack.ts";
 import type { FiberState } from "./group-dump.ts";

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 
 import { World, codeOf, codeOfError } from "../test/world.ts";
-import { FiberFuture } from "./fiber-future.ts";
-import type { FiberGen } from "./parking.ts";
-import { sleep, sleepUntilShutdown, yieldNow } from "./sleep.ts";
+import { FiberFuture } from "./sync/fiber-future.ts";
+import type { FiberGen } from "./wait/parking.ts";
+import { sleep, sleepUntilShutdown, yieldNow } from "./wait/sleep.ts";
 
 test("an uncaught error shuts the group down and fails its shutdownFuture", () => {
   const world = new World();

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 
-import { World, codeOf } from "../test/world.ts";
+import { World, codeOf } from "../../test/world.ts";
 import { FiberChannel } from "./fiber-channel.ts";
-import { yieldNow } from "./sleep.ts";
+import { yieldNow } from "../wait/sleep.ts";
 
 function startTaker(world: World, name: string, channel: FiberChannel<number>, timeoutMs?: number) {
   return world.group.start(name, function* () {

@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
 
-import { World, codeOf } from "../test/world.ts";
+import { World, codeOf } from "../../test/world.ts";
 import type { BufferPool } from "./buffer-pool.ts";
-import type { Clock, TimerHandle } from "./clock.ts";
+import type { Clock, TimerHandle } from "../clock/clock.ts";
 import { Dispatcher } from "./dispatcher.ts";
-import { FiberCondition } from "./fiber-condition.ts";
-import type { FiberGen } from "./parking.ts";
+import { FiberCondition } from "../sync/fiber-condition.ts";
+import type { FiberGen } from "../wait/parking.ts";
 import { PerfKind } from "./perf-callback.ts";
-import { sleep, yieldNow } from "./sleep.ts";
-import { VirtualClock } from "./virtual-clock.ts";
+import { sleep, yieldNow } from "../wait/sleep.ts";
+import { VirtualClock } from "../clock/virtual-clock.ts";
 
 /** Counts how often a turn was asked for. */
 class CountingClock implements Clock {

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 
-import { World, codeOf } from "../test/world.ts";
-import { Dispatcher } from "./dispatcher.ts";
+import { World, codeOf } from "../../test/world.ts";
+import { Dispatcher } from "../scheduler/dispatcher.ts";
 import { FiberFuture } from "./fiber-future.ts";
-import type { FiberGen } from "./parking.ts";
-import { VirtualClock } from "./virtual-clock.ts";
+import type { FiberGen } from "../wait/parking.ts";
+import { VirtualClock } from "../clock/virtual-clock.ts";
 
 function* valueOf<T>(future: FiberFuture<T>): FiberGen<T> {
   return yield* future.wait();

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 
-import { World, codeOf, codeOfError } from "../test/world.ts";
+import { World, codeOf, codeOfError } from "../../test/world.ts";
 import { FiberLock } from "./fiber-lock.ts";
-import { sleep } from "./sleep.ts";
+import { sleep } from "../wait/sleep.ts";
 
 test("is handed over in the order in which fibers asked", () => {
   const world = new World();

@@ -1,7 +1,7 @@
 import { UnpooledBuffers } from "./buffer-pool.ts";
 import type { BufferPool } from "./buffer-pool.ts";
-import type { Clock } from "./clock.ts";
-import { FiberError } from "./fiber-error.ts";
+import type { Clock } from "../clock/clock.ts";
+import { FiberError } from "../fiber-error.ts";
 import { FifoPolicy } from "./fifo-policy.ts";
 import type { PerfCallback } from "./perf-callback.ts";
 import type { SchedulingPolicy } from "./scheduling-policy.ts";

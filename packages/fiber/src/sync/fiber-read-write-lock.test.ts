@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 
-import { World, codeOf } from "../test/world.ts";
+import { World, codeOf } from "../../test/world.ts";
 import { FiberReadWriteLock } from "./fiber-read-write-lock.ts";
-import { sleep } from "./sleep.ts";
+import { sleep } from "../wait/sleep.ts";
 
 function startReader(world: World, name: string, lock: FiberReadWriteLock, timeoutMs?: number) {
   return world.group.start(name, function* () {

@@ -1,6 +1,6 @@
 import type { Clock, TimerHandle } from "./clock.ts";
-import { FiberError } from "./fiber-error.ts";
-import { RingQueue } from "./ring-queue.ts";
+import { FiberError } from "../fiber-error.ts";
+import { RingQueue } from "../scheduler/ring-queue.ts";
 import { Timer, TimerHeap } from "./timer-heap.ts";
 
 export interface VirtualClockOptions {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 
-import { codeOf } from "../test/world.ts";
+import { codeOf } from "../../test/world.ts";
 import { VIRTUAL_CLOCK_DEFAULTS, VirtualClock } from "./virtual-clock.ts";
 
 test("time stands still until it is moved", () => {

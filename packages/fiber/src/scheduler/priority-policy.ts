@@ -1,4 +1,4 @@
-import { FiberError } from "./fiber-error.ts";
+import { FiberError } from "../fiber-error.ts";
 import { RingQueue } from "./ring-queue.ts";
 import type { Runnable, SchedulingPolicy } from "./scheduling-policy.ts";
 

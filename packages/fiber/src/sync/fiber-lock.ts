@@ -1,11 +1,11 @@
-import { beginWait } from "./begin-wait.ts";
-import { FiberError } from "./fiber-error.ts";
-import type { FiberGen, FiberOp } from "./parking.ts";
-import type { WaitingFiber } from "./parking.ts";
-import { requireFiber } from "./parking.ts";
-import { WaitList } from "./wait-list.ts";
-import type { WaitTarget } from "./wait-list.ts";
-import type { Parking } from "./parking.ts";
+import { beginWait } from "../wait/begin-wait.ts";
+import { FiberError } from "../fiber-error.ts";
+import type { FiberGen, FiberOp } from "../wait/parking.ts";
+import type { WaitingFiber } from "../wait/parking.ts";
+import { requireFiber } from "../wait/parking.ts";
+import { WaitList } from "../wait/wait-list.ts";
+import type { WaitTarget } from "../wait/wait-list.ts";
+import type { Parking } from "../wait/parking.ts";
 
 /**
  * Keeps a piece of work that waits in the middle from being entered twice. Fair: the lock is

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 
-import { World, codeOf } from "../test/world.ts";
+import { World, codeOf } from "../../test/world.ts";
 import { FiberCondition } from "./fiber-condition.ts";
-import type { FiberGen } from "./parking.ts";
-import { sleep } from "./sleep.ts";
+import type { FiberGen } from "../wait/parking.ts";
+import { sleep } from "../wait/sleep.ts";
 
 function startWaiter(world: World, name: string, condition: FiberCondition, timeoutMs?: number) {
   return world.group.start(name, function* () {

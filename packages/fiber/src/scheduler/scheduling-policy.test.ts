@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 
-import { codeOf } from "../test/world.ts";
+import { codeOf } from "../../test/world.ts";
 import { FifoPolicy } from "./fifo-policy.ts";
 import { GroupBudgetPolicy } from "./group-budget-policy.ts";
 import { PriorityPolicy } from "./priority-policy.ts";

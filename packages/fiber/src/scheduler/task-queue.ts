@@ -1,6 +1,6 @@
-import type { FiberGroup } from "./api.ts";
+import type { FiberGroup } from "../api.ts";
 import { RingQueue } from "./ring-queue.ts";
-import { setRunningFiber } from "./parking.ts";
+import { setRunningFiber } from "../wait/parking.ts";
 import type { Runnable } from "./scheduling-policy.ts";
 
 /** Tasks run before other runnables get their chance. */

@@ -1,7 +1,7 @@
 // Hot path: per park and wake. Bench: bench/switch.bench.ts. No closures, no promises.
-import type { Clock, TimerHandle } from "./clock.ts";
-import { FiberError } from "./fiber-error.ts";
-import { currentFrames } from "./virtual-stack.ts";
+import type { Clock, TimerHandle } from "../clock/clock.ts";
+import { FiberError } from "../fiber-error.ts";
+import { currentFrames } from "../virtual-stack.ts";
 import { WaitNode } from "./wait-list.ts";
 import type { WaitList, WaitTarget } from "./wait-list.ts";
 

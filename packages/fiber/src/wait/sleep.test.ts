@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 
-import { World, codeOf } from "../test/world.ts";
+import { World, codeOf } from "../../test/world.ts";
 import { sleep, sleepUntilShutdown, yieldNow } from "./sleep.ts";
 
 test("sleeps for the time given", () => {

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 
-import { World } from "../test/world.ts";
-import { Dispatcher } from "./dispatcher.ts";
+import { World } from "../../test/world.ts";
+import { Dispatcher } from "../scheduler/dispatcher.ts";
 import { FiberFuture } from "./fiber-future.ts";
-import { NodeClock } from "./node-clock.ts";
+import { NodeClock } from "../clock/node-clock.ts";
 import { fromPromise, toPromise } from "./promise.ts";
 
 test("a fiber waits for a promise and gets its value", async () => {
