@@ -2,11 +2,11 @@
 // Run: node dist/bench/store.bench.js [keys]
 import { ByteWriter } from "@dt/codec";
 import { EntryKind } from "../src/command/numbers.ts";
-import { encodePut } from "../src/command/put.ts";
+import { encodePut } from "../src/command/write/put.ts";
 import { KvStateMachine } from "../src/state-machine.ts";
 import { toByteKey } from "../src/store/byte-key.ts";
 import { DirectoryNode } from "../src/store/node.ts";
-import { listPage } from "../src/store/page.ts";
+import { listPage } from "../src/store/query/page.ts";
 import { measure, print, printEnvironment, pseudoRandom } from "./measure.ts";
 
 const KEY_COUNT = Number(process.argv[2] ?? 100_000);

@@ -23,8 +23,8 @@ export { KvElection, KvLeadership } from "./client/locks/kv-election.ts";
 export type { KvLeader } from "./client/locks/kv-election.ts";
 export { acquireLock, KvLock, tryLock } from "./client/locks/kv-lock.ts";
 export type { LockOptions } from "./client/locks/kv-lock.ts";
-export { resolveRelease } from "./releases/gray-rule.ts";
-export type { Assignment, GrayRule, GrayTarget, Instance } from "./releases/gray-rule.ts";
+export { resolveRelease } from "./releases/canary-rule.ts";
+export type { Assignment, GrayRule, GrayTarget, Instance } from "./releases/canary-rule.ts";
 export { listNamespaces } from "./releases/list-namespaces.ts";
 export { Releases } from "./releases/releases.ts";
 export type {
@@ -45,14 +45,14 @@ export { KvWatch } from "./client/watch/kv-watch.ts";
 export type { KvChange } from "./client/watch/open-watch.ts";
 export type { WatchOptions } from "./client/watch/watch-options.ts";
 export type { KvHeader } from "./command/header.ts";
-export type { KvEvent } from "./command/watch-message.ts";
+export type { KvEvent } from "./command/watch/watch-message.ts";
 export type { KvDirectory, KvNode, KvValue } from "./command/node-record.ts";
 export type { ValueInput } from "./command/key-field.ts";
-export type { PutRequest } from "./command/put.ts";
-export type { CasExpectation, CasResult } from "./command/cas.ts";
+export type { PutRequest } from "./command/write/put.ts";
+export type { CasExpectation, CasResult } from "./command/write/cas.ts";
 export type { KeptHistory } from "./command/keep.ts";
-export type { BatchPutResult } from "./command/batch-put.ts";
-export type { BatchGetResult } from "./command/batch-get.ts";
+export type { BatchPutResult } from "./command/write/batch-put.ts";
+export type { BatchGetResult } from "./command/read/batch-get.ts";
 export type {
   Txn,
   TxnCompare,
@@ -64,18 +64,18 @@ export type {
   TxnOperation,
   TxnPut,
   TxnTarget,
-} from "./command/txn-request.ts";
-export type { BatchResult, TxnOperationResult, TxnResult } from "./command/txn-answer.ts";
+} from "./command/txn/txn-request.ts";
+export type { BatchResult, TxnOperationResult, TxnResult } from "./command/txn/txn-response.ts";
 export type { GrantOptions, KvLeases } from "./client/leases/kv-leases.ts";
 export type { HeldLease } from "./client/leases/held-leases.ts";
 export type { LeaseInfo } from "./command/lease.ts";
 export type { KeyRange } from "./command/selection.ts";
-export type { SortField } from "./command/range.ts";
-export type { CountAnswer, KvEntry, KvKey, KvPage } from "./command/list.ts";
-export { BatchPutWalk } from "./command/batch-put.ts";
+export type { SortField } from "./command/read/range.ts";
+export type { CountAnswer, KvEntry, KvKey, KvPage } from "./command/read/list.ts";
+export { BatchPutWalk } from "./command/write/batch-put.ts";
 export { KvError } from "./errors.ts";
 export type { KvFault } from "./errors.ts";
-export type { RefusalCode } from "./refusal.ts";
+export type { RefusalCode } from "./rejection.ts";
 export { KvStateMachine } from "./state-machine.ts";
 export type { KvResult } from "./state-machine.ts";
 export { addDirectoryCommands, addKvCommands } from "./server/kv-commands.ts";
@@ -84,22 +84,22 @@ export type { KvGuard, KvRight } from "./server/guard.ts";
 export type { KvQuota } from "./quota/quota.ts";
 export { onChange } from "./watch/watch-hub.ts";
 export { watchersOf } from "./watch/watch-hub.ts";
-export { valuesIn } from "./store/values-in.ts";
-export type { LocalValue } from "./store/values-in.ts";
+export { valuesIn } from "./store/query/values-in.ts";
+export type { LocalValue } from "./store/query/values-in.ts";
 export { DEFAULT_KV_SERVER_OPTIONS } from "./server/options.ts";
 export type { KvServerOptions, ResolvedKvServerOptions } from "./server/options.ts";
 export { MAX_KEY_BYTES } from "./store/byte-key.ts";
 export { MAX_VALUE_BYTES } from "./store/record.ts";
 export { MAX_NODES } from "./store/tree.ts";
-export { MAX_BATCH_BYTES, MAX_BATCH_KEYS } from "./command/batch-put.ts";
+export { MAX_BATCH_BYTES, MAX_BATCH_KEYS } from "./command/write/batch-put.ts";
 
 // For programs that speak the wire format themselves, such as benchmarks and log dumps.
 export { DIRECTORY_KINDS, directoryCommand, EntryKind, KvCommand } from "./command/numbers.ts";
-export { encodeCas } from "./command/cas.ts";
-export { encodeDelete } from "./command/delete.ts";
-export { decodeRevision, encodePut } from "./command/put.ts";
-export { decodeGetReply, encodeGet } from "./command/get.ts";
-export type { GetRequest } from "./command/get.ts";
+export { encodeCas } from "./command/write/cas.ts";
+export { encodeDelete } from "./command/write/delete.ts";
+export { decodeRevision, encodePut } from "./command/write/put.ts";
+export { decodeGetReply, encodeGet } from "./command/read/get.ts";
+export type { GetRequest } from "./command/read/get.ts";
 
 // For operators' tools.
 export { digestNext, digestPart } from "./store/part-digest.ts";

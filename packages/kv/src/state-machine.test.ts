@@ -1,11 +1,11 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { payload } from "../test/payload.ts";
-import { encodeBatchPut } from "./command/batch-put.ts";
-import { encodeCas } from "./command/cas.ts";
-import type { CasExpectation } from "./command/cas.ts";
+import { encodeBatchPut } from "./command/write/batch-put.ts";
+import { encodeCas } from "./command/write/cas.ts";
+import type { CasExpectation } from "./command/write/cas.ts";
 import { EntryKind, LARGE_VALUE_LEVEL, TXN_LEVEL } from "./command/numbers.ts";
-import { encodePut } from "./command/put.ts";
-import { Refusal } from "./refusal.ts";
+import { encodePut } from "./command/write/put.ts";
+import { Refusal } from "./rejection.ts";
 import { KvStateMachine } from "./state-machine.ts";
 import type { KvResult } from "./state-machine.ts";
 import { MAX_KEY_BYTES, toByteKey } from "./store/byte-key.ts";

@@ -7,14 +7,14 @@ import {
   HISTORY_LEVEL,
   TXN_LEVEL,
 } from "./command/numbers.ts";
-import { Refusal } from "./refusal.ts";
-import { decodeResult, encodeResult } from "./result-codec.ts";
+import { Refusal } from "./rejection.ts";
+import { decodeResult, encodeResult } from "./apply/result-codec.ts";
 import { TreeRestore } from "./snapshot/tree-restore.ts";
 import { TreeSnapshot } from "./snapshot/tree-snapshot.ts";
 import { digestTrees } from "./store/digest.ts";
 import { FLAT_KEYS } from "./store/key-rules.ts";
 import { MAX_NODES, Tree } from "./store/tree.ts";
-import { TreeWriter, type KvResult } from "./tree-writer.ts";
+import { TreeWriter, type KvResult } from "./apply/tree-writer.ts";
 
 /** One snapshot right behind the other. Both are of the moment when they were made. */
 class TwoTrees implements SnapshotSource {
@@ -36,7 +36,7 @@ class TwoTrees implements SnapshotSource {
   }
 }
 
-export type { KvResult } from "./tree-writer.ts";
+export type { KvResult } from "./apply/tree-writer.ts";
 
 const KINDS: ReadonlySet<number> = new Set(Object.values(EntryKind));
 

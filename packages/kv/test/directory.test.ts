@@ -2,7 +2,7 @@ import { RaftClient } from "@dt/raft";
 import { expect, onTestFinished, test } from "vitest";
 import { KvClient, KvStateMachine, moveRevisions, surveyTree, valuesIn } from "../src/index.ts";
 import type { KvClientOptions } from "../src/index.ts";
-import { encodePut } from "../src/command/put.ts";
+import { encodePut } from "../src/command/write/put.ts";
 import { DIRECTORY_KINDS, DIRECTORY_LEVEL, EntryKind } from "../src/command/numbers.ts";
 import { toByteKey } from "../src/store/byte-key.ts";
 import { GROUP_ID, startKvCluster } from "./kv-cluster.ts";

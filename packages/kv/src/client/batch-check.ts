@@ -1,8 +1,8 @@
-import { MAX_BATCH_BYTES, MAX_BATCH_KEYS } from "../command/batch-put.ts";
-import type { PutRequest } from "../command/put.ts";
+import { MAX_BATCH_BYTES, MAX_BATCH_KEYS } from "../command/write/batch-put.ts";
+import type { PutRequest } from "../command/write/put.ts";
 import type { KvError } from "../errors.ts";
-import { Refusal, refusalCode } from "../refusal.ts";
-import type { RefusalCode } from "../refusal.ts";
+import { Refusal, refusalCode } from "../rejection.ts";
+import type { RefusalCode } from "../rejection.ts";
 import { badKey, badValue, malformed, refusal } from "./client-check.ts";
 
 /**

@@ -1,7 +1,7 @@
 import type { Answerer } from "@dt/raft";
 import type { Decode, Encode, Responses, RpcError } from "@dt/rpc";
-import type { WatchOp } from "../command/watch-request.ts";
-import type { WATCH_SERVICE } from "../command/watch-service.ts";
+import type { WatchOp } from "../command/watch/watch-request.ts";
+import type { WATCH_SERVICE } from "../command/watch/watch-service.ts";
 
 export interface ChannelCallOptions {
   readonly timeoutMs?: number | undefined;

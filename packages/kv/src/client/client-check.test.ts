@@ -1,7 +1,7 @@
 import { RpcError, Status } from "@dt/rpc";
 import { describe, expect, it } from "vitest";
 import { payload } from "../../test/payload.ts";
-import { encodeBatchGetReply } from "../command/batch-get.ts";
+import { encodeBatchGetReply } from "../command/read/batch-get.ts";
 import type { KvChannel } from "./channel.ts";
 import { toKvError } from "./client-check.ts";
 import { KvClient } from "./kv-client.ts";

@@ -1,14 +1,14 @@
 // Hot path: per call. What can be refused without asking the server, and its answers as errors of this package.
 import { readUint64 } from "@dt/codec";
 import type { RpcError } from "@dt/rpc";
-import type { CasExpectation } from "../command/cas.ts";
+import type { CasExpectation } from "../command/write/cas.ts";
 import type { ValueInput } from "../command/key-field.ts";
 import { KvError } from "../errors.ts";
-import { isRefusalCode, Refusal, refusalCode } from "../refusal.ts";
-import { refusalReason } from "../refusal-reason.ts";
+import { isRefusalCode, Refusal, refusalCode } from "../rejection.ts";
+import { refusalReason } from "../rejection-reason.ts";
 import { MAX_KEY_BYTES } from "../store/byte-key.ts";
-import { DEFAULT_LIMITS, MAX_HISTORY_BYTES } from "../store/history-limits.ts";
-import type { HistoryLimits } from "../store/history-limits.ts";
+import { DEFAULT_LIMITS, MAX_HISTORY_BYTES } from "../store/history/history-limits.ts";
+import type { HistoryLimits } from "../store/history/history-limits.ts";
 import { MAX_VALUE_BYTES } from "../store/record.ts";
 import type { KvCallOptions } from "./client-options.ts";
 import { keyOf } from "./describe-argument.ts";

@@ -2,7 +2,7 @@ import type { Answerer } from "@dt/raft";
 import { headerOf } from "../command/header.ts";
 import type { KvHeader } from "../command/header.ts";
 import { FLAG_LEASES, FLAG_REPLICA, FLAG_STALE } from "../command/numbers.ts";
-import type { SortField } from "../command/range.ts";
+import type { SortField } from "../command/read/range.ts";
 import type { ChannelCallOptions } from "./channel.ts";
 
 export interface KvClientOptions {

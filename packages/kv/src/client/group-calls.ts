@@ -2,7 +2,7 @@
 import type { Decode, Encode } from "@dt/rpc";
 import { directoryCommand } from "../command/numbers.ts";
 import type { KvError } from "../errors.ts";
-import { Answers } from "./answers.ts";
+import { Answers } from "./response-decoder.ts";
 import type { ChannelCallOptions, KvChannel } from "./channel.ts";
 import { badOptions } from "./client-check.ts";
 import { withOwn } from "./client-options.ts";

@@ -1,8 +1,8 @@
 // Hot path: per get. No closures but the promise's own.
 import { RaftError } from "@dt/raft";
-import type { BatchGetResult } from "../command/batch-get.ts";
+import type { BatchGetResult } from "../command/read/batch-get.ts";
 import type { KvNode } from "../command/node-record.ts";
-import { refusalWithCode } from "../refusal.ts";
+import { refusalWithCode } from "../rejection.ts";
 import { refusal } from "./client-check.ts";
 import { ownError, rejection } from "./own-error.ts";
 

@@ -1,12 +1,12 @@
 // Hot path: per put. Bench: dt bench kv. No closures but the promise's own.
-import { PutBatch } from "../command/batch-put.ts";
-import { encodeJoinedPuts, MAX_JOINED_BYTES } from "../command/joined-puts.ts";
-import type { JoinedOutcome, RefusedPut } from "../command/joined-puts.ts";
+import { PutBatch } from "../command/write/batch-put.ts";
+import { encodeJoinedPuts, MAX_JOINED_BYTES } from "../command/write/joined-puts.ts";
+import type { JoinedOutcome, RefusedPut } from "../command/write/joined-puts.ts";
 import type { ValueInput } from "../command/key-field.ts";
 import { KvCommand } from "../command/numbers.ts";
 import { KvError } from "../errors.ts";
-import { refusalCode } from "../refusal.ts";
-import { refusalReason } from "../refusal-reason.ts";
+import { refusalCode } from "../rejection.ts";
+import { refusalReason } from "../rejection-reason.ts";
 import type { GroupCalls } from "./group-calls.ts";
 import { ownError, rejection } from "./own-error.ts";
 

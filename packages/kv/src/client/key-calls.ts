@@ -1,14 +1,14 @@
 // Hot path: per call.
-import { encodeBatchGet } from "../command/batch-get.ts";
-import type { BatchGetReply, BatchGetRequest } from "../command/batch-get.ts";
-import { encodeBatchPut } from "../command/batch-put.ts";
-import type { BatchPutResult } from "../command/batch-put.ts";
-import { encodeGet } from "../command/get.ts";
+import { encodeBatchGet } from "../command/read/batch-get.ts";
+import type { BatchGetReply, BatchGetRequest } from "../command/read/batch-get.ts";
+import { encodeBatchPut } from "../command/write/batch-put.ts";
+import type { BatchPutResult } from "../command/write/batch-put.ts";
+import { encodeGet } from "../command/read/get.ts";
 import type { ValueInput } from "../command/key-field.ts";
 import type { KvNode } from "../command/node-record.ts";
 import { KvCommand } from "../command/numbers.ts";
-import { encodePut } from "../command/put.ts";
-import type { PutRequest } from "../command/put.ts";
+import { encodePut } from "../command/write/put.ts";
+import type { PutRequest } from "../command/write/put.ts";
 import { KvError } from "../errors.ts";
 import { badKey, badValue } from "./client-check.ts";
 import { flagsOf } from "./client-options.ts";

@@ -1,6 +1,6 @@
 import { KvCommand } from "../command/numbers.ts";
-import { encodeRead, SORT_FIELDS } from "../command/range.ts";
-import type { KeyChoice, ReadReply, ReadRequest } from "../command/range.ts";
+import { encodeRead, SORT_FIELDS } from "../command/read/range.ts";
+import type { KeyChoice, ReadReply, ReadRequest } from "../command/read/range.ts";
 import type { Decode } from "@dt/rpc";
 import type { KvError } from "../errors.ts";
 import { badKey, badLimit, malformed } from "./client-check.ts";

@@ -1,10 +1,10 @@
 import { ByteWriter } from "@dt/codec";
-import { readTxns } from "../command/txn-fields.ts";
-import { MAX_TXN_OPERATIONS, MAX_TXNS } from "../command/txn-numbers.ts";
-import { encodeTxns } from "../command/txn-request.ts";
-import type { Txn, TxnOperation, TxnTarget } from "../command/txn-request.ts";
+import { readTxns } from "../command/txn/txn-fields.ts";
+import { MAX_TXN_OPERATIONS, MAX_TXNS } from "../command/txn/txn-numbers.ts";
+import { encodeTxns } from "../command/txn/txn-request.ts";
+import type { Txn, TxnOperation, TxnTarget } from "../command/txn/txn-request.ts";
 import type { KvError } from "../errors.ts";
-import { Refusal } from "../refusal.ts";
+import { Refusal } from "../rejection.ts";
 import type { KeyRules } from "../store/key-rules.ts";
 import { badKey, badLimit, badValue, malformed, refusal } from "./client-check.ts";
 

@@ -1,6 +1,6 @@
 import type { ByteReader, ByteWriter } from "@dt/codec";
 import type { Node } from "../store/node.ts";
-import type { KvEntry, KvKey } from "./list.ts";
+import type { KvEntry, KvKey } from "./read/list.ts";
 import {
   leasedKind,
   nodeKind,

@@ -1,5 +1,5 @@
 import type { ByteReader, ByteWriter } from "@dt/codec";
-import { Refusal } from "../refusal.ts";
+import { Refusal } from "../rejection.ts";
 import type { KeyRules } from "../store/key-rules.ts";
 import { MAX_TTL_MS, MIN_TTL_MS, NO_LEASE } from "../store/leases.ts";
 import type { Lease } from "../store/leases.ts";

@@ -1,21 +1,21 @@
 import { describe, expect, it } from "vitest";
 import { payload } from "../../test/payload.ts";
-import { Refusal } from "../refusal.ts";
+import { Refusal } from "../rejection.ts";
 import { toByteKey } from "../store/byte-key.ts";
 import { DirectoryNode, ValueNode } from "../store/node.ts";
 import { RecordSpace } from "../store/record-space.ts";
-import { decodeBatchGetReply, encodeBatchGetReply } from "./batch-get.ts";
-import { decodeBatchPutReply, encodeBatchPutReply } from "./batch-put.ts";
-import { decodeCasReply, encodeCasReply } from "./cas.ts";
-import { decodeGetReply, encodeGetReply } from "./get.ts";
+import { decodeBatchGetReply, encodeBatchGetReply } from "./read/batch-get.ts";
+import { decodeBatchPutReply, encodeBatchPutReply } from "./write/batch-put.ts";
+import { decodeCasReply, encodeCasReply } from "./write/cas.ts";
+import { decodeGetReply, encodeGetReply } from "./read/get.ts";
 import {
   decodeCountReply,
   decodeKeysReply,
   decodeListReply,
   encodeCountReply,
   encodeListReply,
-} from "./list.ts";
-import { decodeRevision, encodeRevision } from "./put.ts";
+} from "./read/list.ts";
+import { decodeRevision, encodeRevision } from "./write/put.ts";
 
 const CREATED_MS = 1_800_000_000_000;
 const space = new RecordSpace();

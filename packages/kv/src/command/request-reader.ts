@@ -1,5 +1,5 @@
 import { ByteReader, CodecError } from "@dt/codec";
-import { Refusal } from "../refusal.ts";
+import { Refusal } from "../rejection.ts";
 import { readKey } from "../store/byte-key.ts";
 import type { ByteKey } from "../store/byte-key.ts";
 import type { KeyRules } from "../store/key-rules.ts";

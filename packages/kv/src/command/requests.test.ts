@@ -1,19 +1,19 @@
 import { describe, expect, it } from "vitest";
 import { payload } from "../../test/payload.ts";
-import { Refusal } from "../refusal.ts";
+import { Refusal } from "../rejection.ts";
 import { MAX_KEY_BYTES } from "../store/byte-key.ts";
 import { TREE_KEYS } from "../store/key-rules.ts";
 import { MAX_VALUE_BYTES } from "../store/record.ts";
-import { checkBatchGet, encodeBatchGet, forEachBatchKey } from "./batch-get.ts";
-import { BatchPutWalk, encodeBatchPut, MAX_BATCH_BYTES, MAX_BATCH_KEYS } from "./batch-put.ts";
-import { checkCas, encodeCas, readCas } from "./cas.ts";
-import { checkDelete, encodeDelete } from "./delete.ts";
-import { encodeGet } from "./get.ts";
+import { checkBatchGet, encodeBatchGet, forEachBatchKey } from "./read/batch-get.ts";
+import { BatchPutWalk, encodeBatchPut, MAX_BATCH_BYTES, MAX_BATCH_KEYS } from "./write/batch-put.ts";
+import { checkCas, encodeCas, readCas } from "./write/cas.ts";
+import { checkDelete, encodeDelete } from "./write/delete.ts";
+import { encodeGet } from "./read/get.ts";
 import { encodeGrant, readLease } from "./lease.ts";
-import { encodeList, readList } from "./list.ts";
-import type { ListRequest } from "./list.ts";
-import { checkMkdir, encodeMkdir } from "./mkdir.ts";
-import { checkPut, encodePut } from "./put.ts";
+import { encodeList, readList } from "./read/list.ts";
+import type { ListRequest } from "./read/list.ts";
+import { checkMkdir, encodeMkdir } from "./write/mkdir.ts";
+import { checkPut, encodePut } from "./write/put.ts";
 
 const LIST: ListRequest = {
   directory: "/d",

@@ -2,7 +2,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { HeldLease } from "../client/leases/held-leases.ts";
 import type { KvClient } from "../client/kv-client.ts";
 import { KvError } from "../errors.ts";
-import type { Instance } from "./gray-rule.ts";
+import type { Instance } from "./canary-rule.ts";
 import { ReleaseKeys } from "./release-keys.ts";
 import { toRecord } from "./release-records.ts";
 

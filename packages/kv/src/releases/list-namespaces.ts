@@ -1,5 +1,5 @@
 import type { KvClient } from "../client/kv-client.ts";
-import type { KvKey } from "../command/list.ts";
+import type { KvKey } from "../command/read/list.ts";
 import { RELEASES_ROOT } from "./release-keys.ts";
 
 /** All namespaces that have a draft or a release, in the order of the tree. */

@@ -1,7 +1,7 @@
 import type { KvNode } from "../command/node-record.ts";
 import { KvError } from "../errors.ts";
 import type { DraftEntryJson } from "./draft.ts";
-import type { Assignment, GrayRule, Instance } from "./gray-rule.ts";
+import type { Assignment, GrayRule, Instance } from "./canary-rule.ts";
 import {
   fromValueJson,
   hashEntries,

@@ -1,5 +1,5 @@
 import type { DraftEntry } from "./draft.ts";
-import type { GrayTarget } from "./gray-rule.ts";
+import type { GrayTarget } from "./canary-rule.ts";
 import type { InstanceReport, Release, ReleaseChange } from "./release-records.ts";
 import type { StoredValues } from "./stored-values.ts";
 

@@ -3,9 +3,9 @@ import type { KvClient } from "../client/kv-client.ts";
 import { malformed, refusal } from "../client/client-check.ts";
 import type { RevisionOptions } from "../client/client-options.ts";
 import type { KvNode } from "../command/node-record.ts";
-import type { TxnOperation } from "../command/txn-request.ts";
+import type { TxnOperation } from "../command/txn/txn-request.ts";
 import { KvError } from "../errors.ts";
-import { refusalWithCode } from "../refusal.ts";
+import { refusalWithCode } from "../rejection.ts";
 import {
   applyDraft,
   fromEntryJson,
@@ -21,7 +21,7 @@ import {
   type Assignment,
   type GrayRule,
   type GrayTarget,
-} from "./gray-rule.ts";
+} from "./canary-rule.ts";
 import { ReleaseKeys } from "./release-keys.ts";
 import {
   fromReleaseRecord,

@@ -1,17 +1,17 @@
 // Hot path with a guard: per request.
 import type { Handler, IncomingRequest } from "@dt/rpc";
-import { checkBatchGet, forEachBatchKey } from "../command/batch-get.ts";
-import { BatchPutWalk } from "../command/batch-put.ts";
-import { readCas } from "../command/cas.ts";
-import { deleteKeyStart } from "../command/delete.ts";
-import { GET_FLAGS_BYTES } from "../command/get.ts";
+import { checkBatchGet, forEachBatchKey } from "../command/read/batch-get.ts";
+import { BatchPutWalk } from "../command/write/batch-put.ts";
+import { readCas } from "../command/write/cas.ts";
+import { deleteKeyStart } from "../command/write/delete.ts";
+import { GET_FLAGS_BYTES } from "../command/read/get.ts";
 import { KEY_LENGTH_BYTES, keyFieldEnd } from "../command/key-field.ts";
-import { readList } from "../command/list.ts";
-import { Refusal } from "../refusal.ts";
+import { readList } from "../command/read/list.ts";
+import { Refusal } from "../rejection.ts";
 import { keyStart, keyText } from "../store/byte-key.ts";
 import type { KeyRules } from "../store/key-rules.ts";
 import type { KvGuard, KvRight } from "./guard.ts";
-import { refuse } from "./refuse.ts";
+import { refuse } from "./reject.ts";
 import { allowsTxns } from "./txn-access.ts";
 
 /**

@@ -3,20 +3,20 @@ import { ByteWriter } from "@dt/codec";
 import { failRequest, RaftError } from "@dt/raft";
 import type { Proposal } from "@dt/raft";
 import type { Handler, IncomingRequest } from "@dt/rpc";
-import { BatchPutWalk } from "../command/batch-put.ts";
-import { encodeJoinedReply, MAX_JOINED_BYTES } from "../command/joined-puts.ts";
-import type { RefusedPut } from "../command/joined-puts.ts";
+import { BatchPutWalk } from "../command/write/batch-put.ts";
+import { encodeJoinedReply, MAX_JOINED_BYTES } from "../command/write/joined-puts.ts";
+import type { RefusedPut } from "../command/write/joined-puts.ts";
 import { KEY_LENGTH_BYTES } from "../command/key-field.ts";
 import { EntryKind, JOINED_PUTS_LEVEL } from "../command/numbers.ts";
-import type { QuotaKeeper } from "../quota/quota-keeper.ts";
-import { Refusal } from "../refusal.ts";
+import type { QuotaKeeper } from "../quota/quota-manager.ts";
+import { Refusal } from "../rejection.ts";
 import type { KvResult } from "../state-machine.ts";
 import { keyStart, readKey } from "../store/byte-key.ts";
 import type { GroupHandle } from "./group-handle.ts";
-import { leads } from "./growth.ts";
+import { leads } from "./disk-space.ts";
 import type { KvGuard } from "./guard.ts";
 import type { ResolvedKvServerOptions } from "./options.ts";
-import { refuse } from "./refuse.ts";
+import { refuse } from "./reject.ts";
 
 /** For each put of a request; null for one that may be stored. */
 type Verdicts = readonly (RefusedPut | null)[];

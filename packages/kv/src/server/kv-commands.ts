@@ -1,20 +1,20 @@
 // Hot path: per request. Bench: bench/handlers.bench.ts. No closures, no promises.
 import type { ReadWaiter } from "@dt/raft";
 import type { CommandTable, Handler, IncomingRequest } from "@dt/rpc";
-import { checkBatchGet } from "../command/batch-get.ts";
-import { BatchPutWalk } from "../command/batch-put.ts";
-import { checkCas } from "../command/cas.ts";
-import { checkDelete } from "../command/delete.ts";
+import { checkBatchGet } from "../command/read/batch-get.ts";
+import { BatchPutWalk } from "../command/write/batch-put.ts";
+import { checkCas } from "../command/write/cas.ts";
+import { checkDelete } from "../command/write/delete.ts";
 import {
   encodeFreshGetReply,
   encodeGetReply,
   encodeLeasedGetReply,
   GET_FLAGS_BYTES,
-} from "../command/get.ts";
+} from "../command/read/get.ts";
 import { noteAnswers } from "../command/header.ts";
 import { readKeep } from "../command/keep.ts";
-import { readList } from "../command/list.ts";
-import { checkMkdir } from "../command/mkdir.ts";
+import { readList } from "../command/read/list.ts";
+import { checkMkdir } from "../command/write/mkdir.ts";
 import {
   directoryCommand,
   DIRECTORY_KINDS,
@@ -25,25 +25,25 @@ import {
   FLAG_STALE,
   KvCommand,
 } from "../command/numbers.ts";
-import { checkPut } from "../command/put.ts";
-import { readTxns } from "../command/txn-fields.ts";
-import { limited } from "../quota/limited.ts";
-import { QuotaKeeper } from "../quota/quota-keeper.ts";
-import { Refusal } from "../refusal.ts";
+import { checkPut } from "../command/write/put.ts";
+import { readTxns } from "../command/txn/txn-fields.ts";
+import { limited } from "../quota/quota-check.ts";
+import { QuotaKeeper } from "../quota/quota-manager.ts";
+import { Refusal } from "../rejection.ts";
 import { checkKey, keyStart, readKey } from "../store/byte-key.ts";
 import type { KeyRules } from "../store/key-rules.ts";
 import type { Tree } from "../store/tree.ts";
 import { addWatchCommand } from "../watch/watch-commands.ts";
 import { ACCESS, guarded, type Access } from "./access.ts";
 import type { GroupHandle } from "./group-handle.ts";
-import { whileSpace } from "./growth.ts";
+import { whileSpace } from "./disk-space.ts";
 import { joinedPutsHandler } from "./joined-puts.ts";
 import { leaseHandler } from "./lease-commands.ts";
 import { resolveKvServerOptions, type KvServerOptions } from "./options.ts";
 import { WriteProposal } from "./proposals.ts";
 import { WaitingBatchGet, WaitingGet, WaitingList, WaitingSearch } from "./reads.ts";
 import { allowsRange, rangeHandler } from "./range-reads.ts";
-import { refuse } from "./refuse.ts";
+import { refuse } from "./reject.ts";
 import { KvError } from "../errors.ts";
 import { KvStateMachine } from "../state-machine.ts";
 

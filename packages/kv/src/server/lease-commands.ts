@@ -3,15 +3,15 @@ import type { RaftError, ReadWaiter } from "@dt/raft";
 import type { Handler, IncomingRequest } from "@dt/rpc";
 import { encodeLeaseInfos, encodeRemaining, LeaseAction, readLease } from "../command/lease.ts";
 import type { LeaseFields, LocalLease } from "../command/lease.ts";
-import { Refusal } from "../refusal.ts";
+import { Refusal } from "../rejection.ts";
 import { keyText } from "../store/byte-key.ts";
 import type { Lease } from "../store/leases.ts";
 import type { Tree } from "../store/tree.ts";
 import type { GroupHandle } from "./group-handle.ts";
 import type { KvGuard, KvRight } from "./guard.ts";
-import { LeaseKeeper } from "./lease-keeper.ts";
+import { LeaseKeeper } from "./lease-manager.ts";
 import { WriteProposal } from "./proposals.ts";
-import { refuse } from "./refuse.ts";
+import { refuse } from "./reject.ts";
 
 type Asked = Extract<LeaseFields, { readonly ids: readonly bigint[] }>;
 

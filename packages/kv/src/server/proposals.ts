@@ -5,12 +5,12 @@ import type { ByteWriter } from "@dt/codec";
 import { failRequest } from "@dt/raft";
 import type { Proposal, RaftError } from "@dt/raft";
 import type { IncomingRequest } from "@dt/rpc";
-import { encodeBatchPutReply } from "../command/batch-put.ts";
-import { encodeCasReply } from "../command/cas.ts";
-import { encodeRevision } from "../command/put.ts";
-import type { Refusal } from "../refusal.ts";
+import { encodeBatchPutReply } from "../command/write/batch-put.ts";
+import { encodeCasReply } from "../command/write/cas.ts";
+import { encodeRevision } from "../command/write/put.ts";
+import type { Refusal } from "../rejection.ts";
 import type { KvResult } from "../state-machine.ts";
-import { refuse } from "./refuse.ts";
+import { refuse } from "./reject.ts";
 
 /** A write that waits for its entry to be applied; answers the request with what became of it. */
 export class WriteProposal implements Proposal<KvResult> {

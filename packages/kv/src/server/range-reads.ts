@@ -3,18 +3,18 @@ import type { RaftError, ReadWaiter } from "@dt/raft";
 import { Status } from "@dt/rpc";
 import type { Handler, IncomingRequest } from "@dt/rpc";
 import { FLAG_REPLICA, FLAG_STALE } from "../command/numbers.ts";
-import { encodeRevision } from "../command/put.ts";
-import { encodeReadReply, readReadRequest } from "../command/range.ts";
-import type { ReadFields } from "../command/range.ts";
-import { Refusal, refusalCode } from "../refusal.ts";
-import { refusalReason } from "../refusal-reason.ts";
+import { encodeRevision } from "../command/write/put.ts";
+import { encodeReadReply, readReadRequest } from "../command/read/range.ts";
+import type { ReadFields } from "../command/read/range.ts";
+import { Refusal, refusalCode } from "../rejection.ts";
+import { refusalReason } from "../rejection-reason.ts";
 import { keyText } from "../store/byte-key.ts";
-import { readPage } from "../store/range-page.ts";
+import { readPage } from "../store/query/range-page.ts";
 import type { Tree } from "../store/tree.ts";
 import type { Access } from "./access.ts";
 import type { GroupHandle } from "./group-handle.ts";
 import type { ResolvedKvServerOptions } from "./options.ts";
-import { refuse } from "./refuse.ts";
+import { refuse } from "./reject.ts";
 import { allowsSelection } from "./txn-access.ts";
 
 /** Reads of keys and ranges, at any revision that the history has. */

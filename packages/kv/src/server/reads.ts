@@ -2,22 +2,22 @@
 import { failRequest } from "@dt/raft";
 import type { RaftError, ReadWaiter } from "@dt/raft";
 import type { IncomingRequest } from "@dt/rpc";
-import { BATCH_GET_HEADER_BYTES, encodeBatchGetReply } from "../command/batch-get.ts";
-import type { BatchGetOutcome } from "../command/batch-get.ts";
+import { BATCH_GET_HEADER_BYTES, encodeBatchGetReply } from "../command/read/batch-get.ts";
+import type { BatchGetOutcome } from "../command/read/batch-get.ts";
 import { KEY_LENGTH_BYTES, keyFieldEnd } from "../command/key-field.ts";
-import type { encodeGetReply } from "../command/get.ts";
-import { encodeCountReply, encodeListReply } from "../command/list.ts";
-import type { ListFields } from "../command/list.ts";
-import { Refusal } from "../refusal.ts";
+import type { encodeGetReply } from "../command/read/get.ts";
+import { encodeCountReply, encodeListReply } from "../command/read/list.ts";
+import type { ListFields } from "../command/read/list.ts";
+import { Refusal } from "../rejection.ts";
 import { checkKey, keyStart } from "../store/byte-key.ts";
 import type { ByteKey } from "../store/byte-key.ts";
 import { DirectoryNode, ValueNode } from "../store/node.ts";
 import type { Node } from "../store/node.ts";
-import { countNodes, listPage } from "../store/page.ts";
+import { countNodes, listPage } from "../store/query/page.ts";
 import { PREFETCH_KEYS, PREFETCH_MIN_NODES } from "../store/prefetch.ts";
 import type { Tree } from "../store/tree.ts";
 import type { ResolvedKvServerOptions } from "./options.ts";
-import { refuse } from "./refuse.ts";
+import { refuse } from "./reject.ts";
 
 /** A read that waits until the tree may be read. It keeps no view of the request's bytes. */
 abstract class WaitingRead implements ReadWaiter {

@@ -1,12 +1,12 @@
 import type { IncomingRequest } from "@dt/rpc";
-import { readTxns } from "../command/txn-fields.ts";
-import type { OperationFields, TxnFields } from "../command/txn-fields.ts";
-import { OperationKind } from "../command/txn-numbers.ts";
+import { readTxns } from "../command/txn/txn-fields.ts";
+import type { OperationFields, TxnFields } from "../command/txn/txn-fields.ts";
+import { OperationKind } from "../command/txn/txn-numbers.ts";
 import { keyText } from "../store/byte-key.ts";
 import type { ByteKey } from "../store/byte-key.ts";
 import type { KeyRules } from "../store/key-rules.ts";
-import { Scope } from "../store/selection.ts";
-import type { Selection } from "../store/selection.ts";
+import { Scope } from "../store/query/selection.ts";
+import type { Selection } from "../store/query/selection.ts";
 import type { KvGuard, KvRight } from "./guard.ts";
 
 type Allows = (right: KvRight, key: ByteKey, isPrefix: boolean) => boolean;

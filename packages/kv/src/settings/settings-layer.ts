@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { KvClient } from "../client/kv-client.ts";
 import type { StoredValues } from "../releases/stored-values.ts";
-import { resolveRelease, type Instance } from "../releases/gray-rule.ts";
+import { resolveRelease, type Instance } from "../releases/canary-rule.ts";
 import { ReleaseKeys } from "../releases/release-keys.ts";
 import { readChange, type Release } from "../releases/release-records.ts";
 import { Releases } from "../releases/releases.ts";

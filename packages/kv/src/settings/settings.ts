@@ -2,7 +2,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import type { KvClient } from "../client/kv-client.ts";
 import { KvError } from "../errors.ts";
-import { thisInstance } from "../releases/gray-rule.ts";
+import { thisInstance } from "../releases/canary-rule.ts";
 import { InstanceRecord } from "../releases/instance-record.ts";
 import type { StoredValues } from "../releases/stored-values.ts";
 import { SettingsDocument } from "./settings-document.ts";

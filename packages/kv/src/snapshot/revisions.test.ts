@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "vitest";
 import { EntryKind, TXN_LEVEL } from "../command/numbers.ts";
 import { KvStateMachine } from "../state-machine.ts";
-import { DEFAULT_LIMITS } from "../store/history-limits.ts";
+import { DEFAULT_LIMITS } from "../store/history/history-limits.ts";
 import { moveRevisions, surveyTree } from "./revisions.ts";
 
 /** 7 revisions; what else there is stays. */

@@ -2,8 +2,8 @@ import { ByteReader, readUint64 } from "@dt/codec";
 import { readLimits } from "../command/keep.ts";
 import { KvError } from "../errors.ts";
 import { MAX_KEY_BYTES } from "../store/byte-key.ts";
-import type { HistoryRestore } from "../store/history-restore.ts";
-import { CHANGE_BYTES } from "../store/history-limits.ts";
+import type { HistoryRestore } from "../store/history/history-restore.ts";
+import { CHANGE_BYTES } from "../store/history/history-limits.ts";
 import { Lease } from "../store/leases.ts";
 import type { NodeRestore } from "../store/node-restore.ts";
 import {

@@ -3,13 +3,13 @@ import type { SnapshotSource } from "@dt/raft";
 import { encodeLimits } from "../command/keep.ts";
 import { ROOT_KEY } from "../store/byte-key.ts";
 import type { ByteKey } from "../store/byte-key.ts";
-import type { ChangeCursor } from "../store/change-cursor.ts";
-import { hasDefaultLimits } from "../store/history-limits.ts";
+import type { ChangeCursor } from "../store/history/change-cursor.ts";
+import { hasDefaultLimits } from "../store/history/history-limits.ts";
 import type { Lease } from "../store/leases.ts";
 import { DirectoryNode } from "../store/node.ts";
 import type { Node } from "../store/node.ts";
 import { hasLease, LEASE_BYTES } from "../store/record.ts";
-import type { PinnedTree } from "../store/tree-at.ts";
+import type { PinnedTree } from "../store/history/tree-at.ts";
 import { TreeWalk } from "../store/tree-walk.ts";
 import type { Tree } from "../store/tree.ts";
 import {

@@ -1,6 +1,6 @@
 // Hot path: per operation. Bench: bench/store.bench.ts. No closures, no views.
 import { isUtf8 } from "node:buffer";
-import { Refusal } from "../refusal.ts";
+import { Refusal } from "../rejection.ts";
 
 /** What `toString("latin1")` ends up calling; called directly it takes a quarter less time. */
 interface Latin1Source {

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { hasDefaultLimits } from "./history-limits.ts";
+import { hasDefaultLimits } from "./history/history-limits.ts";
 import type { Lease } from "./leases.ts";
 import { DirectoryNode } from "./node.ts";
 import type { Node } from "./node.ts";

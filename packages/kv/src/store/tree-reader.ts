@@ -1,7 +1,7 @@
 import type { ByteKey } from "./byte-key.ts";
 import type { KeyRules } from "./key-rules.ts";
 import type { DirectoryNode, Node } from "./node.ts";
-import type { History } from "./history.ts";
+import type { History } from "./history/history.ts";
 import type { Leases } from "./leases.ts";
 
 /** A tree as somebody reads it: as it is, or as it was after one revision. */

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from "vitest";
-import { Refusal } from "../refusal.ts";
+import { Refusal } from "../rejection.ts";
 import { parentKey, toByteKey } from "./byte-key.ts";
 import { DirectoryNode, ValueNode } from "./node.ts";
 import { Tree } from "./tree.ts";

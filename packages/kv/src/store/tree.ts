@@ -1,10 +1,10 @@
 // Hot path: per operation. Bench: bench/store.bench.ts. No closures, no promises.
 import assert from "node:assert/strict";
-import { Refusal } from "../refusal.ts";
+import { Refusal } from "../rejection.ts";
 import { isKeyAt, ROOT_KEY } from "./byte-key.ts";
 import type { ByteKey } from "./byte-key.ts";
-import { HistoryRestore } from "./history-restore.ts";
-import { History } from "./history.ts";
+import { HistoryRestore } from "./history/history-restore.ts";
+import { History } from "./history/history.ts";
 import { KeyIndex } from "./key-index.ts";
 import { TREE_KEYS } from "./key-rules.ts";
 import type { KeyRules } from "./key-rules.ts";
@@ -16,8 +16,8 @@ import { NodeRestore } from "./node-restore.ts";
 import { prefetchKeys } from "./prefetch.ts";
 import { NO_RECORD, RecordSpace } from "./record-space.ts";
 import { hasLease, readLease } from "./record.ts";
-import { RemovedNodes } from "./removed-nodes.ts";
-import { PinnedTree, TreeAt } from "./tree-at.ts";
+import { RemovedNodes } from "./history/removed-nodes.ts";
+import { PinnedTree, TreeAt } from "./history/tree-at.ts";
 import type { NodeWalk, TreeReader } from "./tree-reader.ts";
 import { TreeWalk } from "./tree-walk.ts";
 

@@ -1,10 +1,10 @@
 // Hot path: per change that somebody watches. Bench: bench/watch.bench.ts. No closures, no promises.
 import { ByteWriter } from "@dt/codec";
 import { LEASED_NODE, NodeKind } from "../command/node-record.ts";
-import { writeByteKey } from "../command/watch-message.ts";
+import { writeByteKey } from "../command/watch/watch-message.ts";
 import { ROOT_KEY } from "../store/byte-key.ts";
 import type { ByteKey } from "../store/byte-key.ts";
-import type { ChangeCursor } from "../store/history.ts";
+import type { ChangeCursor } from "../store/history/history.ts";
 import { hasLease, LEASE_BYTES } from "../store/record.ts";
 
 /** Scratch memory that may be kept for the next batch; it grows with what is watched. */

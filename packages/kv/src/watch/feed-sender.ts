@@ -1,6 +1,6 @@
 // Hot path: `take` and `flush`, per change of a stream. Bench: bench/watch.bench.ts. No promises.
-import { WatchItem } from "../command/watch-message.ts";
-import type { Refusal } from "../refusal.ts";
+import { WatchItem } from "../command/watch/watch-message.ts";
+import type { Refusal } from "../rejection.ts";
 import type { Tree } from "../store/tree.ts";
 import type { ChangeBatch } from "./change-batch.ts";
 import { Feed, type Place, type Watch } from "./watch.ts";

@@ -1,7 +1,7 @@
 // Hot path: per event of a stream. Bench: bench/watch.bench.ts. No closures, no promises.
 import { ByteWriter } from "@dt/codec";
 import { leasedKind, writeLeaseField, writeRecordField } from "../command/node-record.ts";
-import { MESSAGE_OPEN, WatchItem, writeByteKey } from "../command/watch-message.ts";
+import { MESSAGE_OPEN, WatchItem, writeByteKey } from "../command/watch/watch-message.ts";
 import type { Node } from "../store/node.ts";
 import type { ChangeBatch } from "./change-batch.ts";
 import type { Watch } from "./watch.ts";

@@ -1,13 +1,13 @@
 // Hot path: `#run`, per turn in which entries were applied. Bench: bench/watch.bench.ts. No promises.
 import type { ReadWaiter } from "@dt/raft";
 import type { GroupHandle } from "../server/group-handle.ts";
-import type { ChangeCursor, History, HistoryListener } from "../store/history.ts";
+import type { ChangeCursor, History, HistoryListener } from "../store/history/history.ts";
 import type { Tree } from "../store/tree.ts";
 import { ChangeBatch } from "./change-batch.ts";
 import { placesOf, type Place, type Watch } from "./watch.ts";
 import { WatchIndex } from "./watch-index.ts";
 import type { PeerInfo } from "@dt/rpc";
-import { WatchScope } from "../command/watch-request.ts";
+import { WatchScope } from "../command/watch/watch-request.ts";
 import { toByteKey, type ByteKey } from "../store/byte-key.ts";
 
 /** Changes are given to the streams when so many bytes have been collected. */

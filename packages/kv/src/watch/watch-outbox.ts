@@ -1,7 +1,7 @@
 // Hot path: per message of a stream. Bench: bench/watch.bench.ts. No closures, no promises.
 import type { ByteWriter } from "@dt/codec";
 import type { Stream } from "@dt/rpc";
-import { MESSAGE_TORN } from "../command/watch-message.ts";
+import { MESSAGE_TORN } from "../command/watch/watch-message.ts";
 import type { MessageWriter } from "./message-writer.ts";
 
 /** The messages of a stream on their way to a client. What the client does not take yet is held; who sends must not go on then. */

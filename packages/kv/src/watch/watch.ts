@@ -3,12 +3,12 @@ import {
   WATCH_NO_PUTS,
   WATCH_PREVIOUS,
   WatchScope,
-} from "../command/watch-request.ts";
-import type { WatchFields } from "../command/watch-request.ts";
+} from "../command/watch/watch-request.ts";
+import type { WatchFields } from "../command/watch/watch-request.ts";
 import { ROOT_KEY } from "../store/byte-key.ts";
 import type { ByteKey } from "../store/byte-key.ts";
 import type { EncodedChange } from "./change-batch.ts";
-import type { ChangeCursor } from "../store/history.ts";
+import type { ChangeCursor } from "../store/history/history.ts";
 import { WatchIndex } from "./watch-index.ts";
 
 /** One watch of a stream. */

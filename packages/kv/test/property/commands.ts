@@ -1,13 +1,13 @@
 import fc from "fast-check";
-import { encodeBatchPut } from "../../src/command/batch-put.ts";
-import { encodeCas } from "../../src/command/cas.ts";
-import type { CasExpectation } from "../../src/command/cas.ts";
-import { encodeDelete } from "../../src/command/delete.ts";
+import { encodeBatchPut } from "../../src/command/write/batch-put.ts";
+import { encodeCas } from "../../src/command/write/cas.ts";
+import type { CasExpectation } from "../../src/command/write/cas.ts";
+import { encodeDelete } from "../../src/command/write/delete.ts";
 import { encodeGrant, encodeNotes, encodeRevoke, LeaseAction } from "../../src/command/lease.ts";
-import { encodeMkdir } from "../../src/command/mkdir.ts";
+import { encodeMkdir } from "../../src/command/write/mkdir.ts";
 import { EntryKind } from "../../src/command/numbers.ts";
-import { encodePut } from "../../src/command/put.ts";
-import type { PutRequest } from "../../src/command/put.ts";
+import { encodePut } from "../../src/command/write/put.ts";
+import type { PutRequest } from "../../src/command/write/put.ts";
 import { payload } from "../payload.ts";
 
 /** One write as a client asks for it. */

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { encodePut } from "../../src/command/put.ts";
+import { encodePut } from "../../src/command/write/put.ts";
 import { EntryKind } from "../../src/command/numbers.ts";
 import { KvStateMachine } from "../../src/state-machine.ts";
 import type { KvResult } from "../../src/state-machine.ts";

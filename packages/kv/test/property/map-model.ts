@@ -1,8 +1,8 @@
-import type { CasExpectation, CasResult } from "../../src/command/cas.ts";
+import type { CasExpectation, CasResult } from "../../src/command/write/cas.ts";
 import type { KvResult } from "../../src/state-machine.ts";
 import type { LeaseWrite, Write } from "./commands.ts";
-import type { PutRequest } from "../../src/command/put.ts";
-import { Refusal } from "../../src/refusal.ts";
+import type { PutRequest } from "../../src/command/write/put.ts";
+import { Refusal } from "../../src/rejection.ts";
 
 /** What the model knows of a node; `value` is null for a directory. */
 export interface ModelNode {

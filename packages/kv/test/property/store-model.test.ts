@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { KvStateMachine } from "../../src/state-machine.ts";
 import { keyText, toByteKey } from "../../src/store/byte-key.ts";
 import { DirectoryNode } from "../../src/store/node.ts";
-import { countNodes, listPage } from "../../src/store/page.ts";
+import { countNodes, listPage } from "../../src/store/query/page.ts";
 import { entryOf, keyArbitrary, writeArbitrary } from "./commands.ts";
 import type { Write } from "./commands.ts";
 import { describeNode } from "./history-model.ts";

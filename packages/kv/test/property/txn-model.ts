@@ -1,7 +1,7 @@
-import type { BatchResult, TxnOperationResult } from "../../src/command/txn-answer.ts";
+import type { BatchResult, TxnOperationResult } from "../../src/command/txn/txn-response.ts";
 import type { KeyRange } from "../../src/command/selection.ts";
-import type { Txn, TxnCompare, TxnOperation } from "../../src/command/txn-request.ts";
-import { Refusal, refusalCode } from "../../src/refusal.ts";
+import type { Txn, TxnCompare, TxnOperation } from "../../src/command/txn/txn-request.ts";
+import { Refusal, refusalCode } from "../../src/rejection.ts";
 import { compareInTreeOrder, plain } from "./map-model.ts";
 import type { MapModel, ModelNode } from "./map-model.ts";
 

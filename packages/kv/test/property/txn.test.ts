@@ -1,9 +1,9 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { EntryKind, TXN_LEVEL } from "../../src/command/numbers.ts";
-import { decodeTxns } from "../../src/command/txn-answer.ts";
-import { encodeTxns } from "../../src/command/txn-request.ts";
-import { Refusal } from "../../src/refusal.ts";
+import { decodeTxns } from "../../src/command/txn/txn-response.ts";
+import { encodeTxns } from "../../src/command/txn/txn-request.ts";
+import { Refusal } from "../../src/rejection.ts";
 import { KvStateMachine } from "../../src/state-machine.ts";
 import { payload } from "../payload.ts";
 import { entryOf, leaseEntryOf, leaseWriteArbitrary, writeArbitrary } from "./commands.ts";

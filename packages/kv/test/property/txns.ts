@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import type { Txn, TxnCompare, TxnOperation } from "../../src/command/txn-request.ts";
+import type { Txn, TxnCompare, TxnOperation } from "../../src/command/txn/txn-request.ts";
 import { keyArbitrary, leaseArbitrary, valueArbitrary } from "./commands.ts";
 
 // Versions and revisions that keys of a short test really have.

@@ -1,6 +1,6 @@
 import { MAX_LEASES } from "../../command/lease.ts";
 import { KvError } from "../../errors.ts";
-import { Refusal, refusalCode } from "../../refusal.ts";
+import { Refusal, refusalCode } from "../../rejection.ts";
 import { refusal } from "../client-check.ts";
 
 /** Renewals in the life of a lease: two may be lost. */

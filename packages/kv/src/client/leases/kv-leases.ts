@@ -10,9 +10,9 @@ import {
 } from "../../command/lease.ts";
 import type { LeaseInfo } from "../../command/lease.ts";
 import { KvCommand } from "../../command/numbers.ts";
-import { decodeRevision } from "../../command/put.ts";
+import { decodeRevision } from "../../command/write/put.ts";
 import type { KvError } from "../../errors.ts";
-import { Refusal } from "../../refusal.ts";
+import { Refusal } from "../../rejection.ts";
 import { MAX_TTL_MS, MIN_TTL_MS, NO_LEASE } from "../../store/leases.ts";
 import { malformed, refusal } from "../client-check.ts";
 import type { KvCallOptions } from "../client-options.ts";

@@ -1,5 +1,5 @@
 import type { ValueInput } from "../../command/key-field.ts";
-import type { KvEntry } from "../../command/list.ts";
+import type { KvEntry } from "../../command/read/list.ts";
 import { KvError } from "../../errors.ts";
 import type { KvClient } from "../kv-client.ts";
 import { acquireLock } from "./kv-lock.ts";

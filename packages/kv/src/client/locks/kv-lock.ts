@@ -1,5 +1,5 @@
 import type { ValueInput } from "../../command/key-field.ts";
-import type { TxnCompare } from "../../command/txn-request.ts";
+import type { TxnCompare } from "../../command/txn/txn-request.ts";
 import { KvError } from "../../errors.ts";
 import type { KvClient } from "../kv-client.ts";
 import { LockQueue } from "./lock-queue.ts";

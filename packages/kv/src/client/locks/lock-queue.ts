@@ -1,10 +1,10 @@
 import { randomBytes } from "node:crypto";
 import type { ValueInput } from "../../command/key-field.ts";
-import type { KvEntry } from "../../command/list.ts";
-import type { TxnOperationResult } from "../../command/txn-answer.ts";
-import type { TxnList, TxnPut } from "../../command/txn-request.ts";
+import type { KvEntry } from "../../command/read/list.ts";
+import type { TxnOperationResult } from "../../command/txn/txn-response.ts";
+import type { TxnList, TxnPut } from "../../command/txn/txn-request.ts";
 import { KvError } from "../../errors.ts";
-import { Refusal, refusalCode } from "../../refusal.ts";
+import { Refusal, refusalCode } from "../../rejection.ts";
 import { malformed, refusal } from "../client-check.ts";
 import type { KvClient } from "../kv-client.ts";
 import type { HeldLease } from "../leases/held-leases.ts";

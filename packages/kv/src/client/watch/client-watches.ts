@@ -1,5 +1,5 @@
 import type { Responses } from "@dt/rpc";
-import { WATCH_SERVICE } from "../../command/watch-service.ts";
+import { WATCH_SERVICE } from "../../command/watch/watch-service.ts";
 import { KvError } from "../../errors.ts";
 import type { KvChannel } from "../channel.ts";
 import { KvWatch } from "./kv-watch.ts";

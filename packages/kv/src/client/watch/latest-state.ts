@@ -1,4 +1,4 @@
-import type { KvEvent } from "../../command/watch-message.ts";
+import type { KvEvent } from "../../command/watch/watch-message.ts";
 import type { ChangeQueue } from "./change-queue.ts";
 import type { KvChange } from "./open-watch.ts";
 

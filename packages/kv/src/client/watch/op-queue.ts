@@ -1,4 +1,4 @@
-import type { WatchOp } from "../../command/watch-request.ts";
+import type { WatchOp } from "../../command/watch/watch-request.ts";
 
 /** Characters of keys in one message, at most, beyond the first. A message must fit half of the window of a stream. */
 const MAX_KEYS_LENGTH = 16 << 10;

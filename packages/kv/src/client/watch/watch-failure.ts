@@ -1,6 +1,6 @@
 import { KvError } from "../../errors.ts";
-import { Refusal, refusalCode, refusalFromWire } from "../../refusal.ts";
-import { refusalReason } from "../../refusal-reason.ts";
+import { Refusal, refusalCode, refusalFromWire } from "../../rejection.ts";
+import { refusalReason } from "../../rejection-reason.ts";
 
 /** Why the server has ended a watch. `refusal` is as on the wire. */
 export function watchFailure(refusal: number, key: string, oldestRevision: number): KvError {

@@ -4,7 +4,7 @@ import {
   WATCH_NO_PUTS,
   WATCH_PREVIOUS,
   WatchScope,
-} from "../../command/watch-request.ts";
+} from "../../command/watch/watch-request.ts";
 import type { KvError } from "../../errors.ts";
 import { badKey, badOptions, malformed } from "../client-check.ts";
 import type { KvCallOptions } from "../client-options.ts";

@@ -1,0 +1,81 @@
+import { CompareWith, Relation } from "../command/txn/txn-numbers.ts";
+import type { CompareFields } from "../command/txn/txn-fields.ts";
+import { NO_LEASE } from "../store/leases.ts";
+import { ValueNode } from "../store/node.ts";
+import type { Node } from "../store/node.ts";
+import { readLease, RECORD_HEAD_BYTES } from "../store/record.ts";
+import { Scope, walkSelection } from "../store/query/selection.ts";
+import type { TreeReader } from "../store/tree-reader.ts";
+
+/**
+ * Whether a comparison of a transaction holds, of every value that it selects; where there is none, of a key that is absent.
+ * Values to compare with are in `buf`.
+ */
+export function holds(tree: TreeReader, compare: CompareFields, buf: Buffer): boolean {
+  const { selection } = compare;
+  if (selection.scope === Scope.key) {
+    return holdsOf(tree.find(selection.key), compare, buf);
+  }
+  const walk = walkSelection(tree, selection, null);
+  let isEmpty = true;
+  for (let node = walk.next(); node !== null; node = walk.next()) {
+    if (node instanceof ValueNode) {
+      isEmpty = false;
+      if (!holdsOf(node, compare, buf)) {
+        return false;
+      }
+    }
+  }
+  return !isEmpty || holdsOf(null, compare, buf);
+}
+
+function holdsOf(node: Node | null, compare: CompareFields, buf: Buffer): boolean {
+  const { relation, target, number, lease, value } = compare;
+  switch (target) {
+    case CompareWith.exists:
+      return matches(relation, (node === null ? 0 : 1) - number);
+    case CompareWith.version:
+      return matches(relation, (node?.version ?? 0) - number);
+    case CompareWith.createRevision:
+      return matches(relation, (node?.createRevision ?? 0) - number);
+    case CompareWith.modRevision:
+      return matches(relation, (node?.modRevision ?? 0) - number);
+    case CompareWith.lease: {
+      const held = node === null ? null : readLease(node.recordBuf, node.recordStart);
+      return matches(relation, compareIds(held ?? NO_LEASE, lease));
+    }
+    default:
+      // What is not there, or a directory, has no value that could be another one.
+      return (
+        node instanceof ValueNode &&
+        matches(
+          relation,
+          node.recordBuf.compare(
+            buf,
+            value.start,
+            value.end,
+            node.recordStart + RECORD_HEAD_BYTES,
+            node.recordEnd,
+          ),
+        )
+      );
+  }
+}
+
+function compareIds(a: bigint, b: bigint): number {
+  return a < b ? -1 : a > b ? 1 : 0;
+}
+
+/** `order` is below 0 when the key has less than what it is compared with. */
+function matches(relation: number, order: number): boolean {
+  switch (relation) {
+    case Relation["="]:
+      return order === 0;
+    case Relation["!="]:
+      return order !== 0;
+    case Relation["<"]:
+      return order < 0;
+    default:
+      return order > 0;
+  }
+}

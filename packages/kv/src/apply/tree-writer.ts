@@ -1,0 +1,280 @@
+// Hot path: per applied entry. Bench: bench/store.bench.ts. No closures, no promises, no views.
+import type { EntryCursor } from "@dt/raft";
+import { BatchPutWalk } from "../command/write/batch-put.ts";
+import { readCas } from "../command/write/cas.ts";
+import type { CasResult } from "../command/write/cas.ts";
+import { checkDelete, deleteKeyStart, isRecursiveDelete } from "../command/write/delete.ts";
+import { KEY_LENGTH_BYTES, keyFieldEnd } from "../command/key-field.ts";
+import { keptBytes, readKeep } from "../command/keep.ts";
+import { checkMkdir } from "../command/write/mkdir.ts";
+import { EntryKind, HISTORY_LEVEL, LARGE_VALUE_LEVEL, TXN_LEVEL } from "../command/numbers.ts";
+import { readRequest } from "../command/request-reader.ts";
+import { readTxns } from "../command/txn/txn-fields.ts";
+import { writeLease } from "./lease-writer.ts";
+import { Refusal } from "../rejection.ts";
+import { checkKey, keyStart, readKey } from "../store/byte-key.ts";
+import { DirectoryNode } from "../store/node.ts";
+import type { Node } from "../store/node.ts";
+import { PREFETCH_KEYS, PREFETCH_MIN_NODES } from "../store/prefetch.ts";
+import { FIRST_MAX_VALUE_BYTES, MAX_VALUE_BYTES } from "../store/record.ts";
+import type { Tree } from "../store/tree.ts";
+import { TxnRunner } from "./txn-runner.ts";
+
+/**
+ * What became of an entry. For put, delete and mkdir a revision, 0 when there was nothing to do, or a Refusal; for
+ * cas its result or a Refusal; for a batch one such number per put, or a Refusal of all. For transactions the body of the
+ * answer, or a Refusal of all; also for a change of what the history keeps.
+ */
+export type KvResult = number | CasResult | readonly number[] | Buffer;
+
+/** Of the keys that are fetched ahead. */
+const bounds = new Int32Array(2 * PREFETCH_KEYS);
+const NO_NODES: readonly (Node | null)[] = [];
+
+/** Carries out entries on one tree. What cannot be carried out is refused by a result and changes nothing. */
+export class TreeWriter {
+  readonly tree: Tree;
+  /** Of the entry that is being carried out. */
+  #maxValueBytes: number = MAX_VALUE_BYTES;
+  /** What the next puts will probably find, from `#aheadAt` on, in the tree as of `#aheadEra`. */
+  #ahead = NO_NODES;
+  #aheadAt = 0;
+  #aheadEra = 0;
+
+  constructor(tree: Tree) {
+    this.tree = tree;
+  }
+
+  /** Applies one command; `kind` is an EntryKind, `level` that of the group at the entry. */
+  apply(
+    kind: number,
+    buf: Buffer,
+    start: number,
+    end: number,
+    timestampMs: number,
+    level: number,
+    term: number,
+  ): KvResult {
+    this.tree.history.isKept = level >= HISTORY_LEVEL;
+    this.#maxValueBytes = level >= LARGE_VALUE_LEVEL ? MAX_VALUE_BYTES : FIRST_MAX_VALUE_BYTES;
+    switch (kind) {
+      case EntryKind.put: {
+        const keyEnd = keyFieldEnd(buf, start, end);
+        return keyEnd < 0
+          ? Refusal.requestMalformed
+          : this.#put(buf, start + KEY_LENGTH_BYTES, keyEnd, keyEnd, end, timestampMs);
+      }
+      case EntryKind.delete:
+        return this.#delete(buf, start, end, timestampMs);
+      case EntryKind.cas:
+        return this.#cas(buf, start, end, timestampMs);
+      case EntryKind.batchPut:
+        return this.#batchPut(buf, start, end, timestampMs);
+      case EntryKind.mkdir:
+        return this.#mkdir(buf, start, end, timestampMs);
+      default:
+        return level < TXN_LEVEL
+          ? Refusal.unknownCommand
+          : this.#applyLater(kind, buf, start, end, timestampMs, term);
+    }
+  }
+
+  /** `entries` stands at a put. Prepares for it and the puts right behind it, and returns how many these are. */
+  prefetchPuts(entries: EntryCursor): number {
+    // A program may hand in a cursor of its own, or have an earlier version of the raft package.
+    if (this.tree.nodeCount < PREFETCH_MIN_NODES || typeof entries.lookAhead !== "function") {
+      return PREFETCH_KEYS;
+    }
+    const { buf } = entries;
+    const count = entries.lookAhead(bounds);
+    for (let i = 0; i < 2 * count; i += 2) {
+      const start = bounds[i] as number;
+      // What is malformed has no key.
+      const keyEnd = Math.max(start, keyFieldEnd(buf, start, bounds[i + 1] as number));
+      bounds[i] = keyStart(buf, Math.min(start + KEY_LENGTH_BYTES, keyEnd), keyEnd);
+      bounds[i + 1] = keyEnd;
+    }
+    if (count > 1) {
+      this.#prefetch(buf, count);
+    }
+    return count;
+  }
+
+  /** What begins with TXN_LEVEL. */
+  #applyLater(
+    kind: number,
+    buf: Buffer,
+    start: number,
+    end: number,
+    timestampMs: number,
+    term: number,
+  ): KvResult {
+    switch (kind) {
+      case EntryKind.txn:
+        return this.#txns(buf, start, end, timestampMs);
+      case EntryKind.lease:
+        return writeLease(this.tree, buf, start, end, timestampMs, term);
+      case EntryKind.compact:
+        return this.#compact(buf, start, end);
+      case EntryKind.keep: {
+        const change = readKeep(buf, start, end, this.tree.rules);
+        if (typeof change === "number") {
+          return change;
+        }
+        const { history } = this.tree;
+        history.keep({ ...history.limits, ...change }, timestampMs);
+        return keptBytes({ oldestRevision: history.floor, ...history.limits });
+      }
+      default:
+        return Refusal.unknownCommand;
+    }
+  }
+
+  /** Returns the floor of the history. */
+  #compact(buf: Buffer, start: number, end: number): number {
+    const { history, rules } = this.tree;
+    const revision = readRequest(buf, start, end, rules, ({ bytes }) => ({ floor: bytes.u64() }));
+    if (typeof revision === "number") {
+      return revision;
+    }
+    // One above the last write is to forget everything before now.
+    if (revision.floor > this.tree.revision + 1) {
+      return Refusal.futureRevision;
+    }
+    history.forgetBelow(revision.floor);
+    return history.floor;
+  }
+
+  #put(
+    buf: Buffer,
+    keyFieldStart: number,
+    keyEnd: number,
+    valueStart: number,
+    valueEnd: number,
+    timestampMs: number,
+  ): number {
+    if (valueEnd - valueStart > this.#maxValueBytes) {
+      return Refusal.valueTooLarge;
+    }
+    const keyFrom = keyStart(buf, keyFieldStart, keyEnd);
+    const node = this.#find(buf, keyFrom, keyEnd);
+    if (node === null) {
+      // A key that is there has been checked when it was created.
+      const refusal = checkKey(buf, keyFrom, keyEnd);
+      return refusal === 0
+        ? this.tree.create(readKey(buf, keyFrom, keyEnd), buf, valueStart, valueEnd, timestampMs)
+        : refusal;
+    }
+    return node instanceof DirectoryNode
+      ? Refusal.isDirectory
+      : this.tree.update(node, buf, valueStart, valueEnd, timestampMs);
+  }
+
+  #delete(buf: Buffer, start: number, end: number, timestampMs: number): number {
+    const refusal = checkDelete(buf, start, end);
+    return refusal === 0
+      ? this.tree.remove(
+          readKey(buf, deleteKeyStart(buf, start, end), end),
+          isRecursiveDelete(buf, start),
+          timestampMs,
+        )
+      : refusal;
+  }
+
+  #mkdir(buf: Buffer, start: number, end: number, timestampMs: number): number {
+    const refusal = checkMkdir(buf, start, end);
+    return refusal === 0
+      ? this.tree.makeDirectory(readKey(buf, keyStart(buf, start, end), end), timestampMs)
+      : refusal;
+  }
+
+  #cas(buf: Buffer, start: number, end: number, timestampMs: number): CasResult | Refusal {
+    const fields = readCas(buf, start, end);
+    if (typeof fields === "number") {
+      return fields;
+    }
+    if (end - fields.expectedEnd > this.#maxValueBytes) {
+      return Refusal.valueTooLarge;
+    }
+    const { keyStart: keyFrom, keyEnd, expectedStart, expectedEnd, revision: expected } = fields;
+    const node = this.tree.findAt(buf, keyFrom, keyEnd);
+    if (node instanceof DirectoryNode) {
+      return Refusal.isDirectory;
+    }
+    if (node === null) {
+      const refusal = checkKey(buf, keyFrom, keyEnd);
+      if (refusal !== 0) {
+        return refusal;
+      }
+      return expected === 0
+        ? swapped(
+            this.tree.create(readKey(buf, keyFrom, keyEnd), buf, expectedEnd, end, timestampMs),
+          )
+        : { isSwapped: false, modRevision: 0 };
+    }
+    const isExpected =
+      expected < 0 ? node.holds(buf, expectedStart, expectedEnd) : node.modRevision === expected;
+    return isExpected
+      ? swapped(this.tree.update(node, buf, expectedEnd, end, timestampMs))
+      : { isSwapped: false, modRevision: node.modRevision };
+  }
+
+  #txns(buf: Buffer, start: number, end: number, timestampMs: number): Buffer | Refusal {
+    const txns = readTxns(buf, start, end, this.tree.rules);
+    return typeof txns === "number" ? txns : new TxnRunner(this.tree, buf, timestampMs).run(txns);
+  }
+
+  #batchPut(
+    buf: Buffer,
+    start: number,
+    end: number,
+    timestampMs: number,
+  ): readonly number[] | Refusal {
+    const walk = new BatchPutWalk(buf, start, end);
+    const refusal = walk.check();
+    if (refusal !== 0) {
+      return refusal;
+    }
+    const outcomes: number[] = [];
+    const ahead =
+      this.tree.nodeCount < PREFETCH_MIN_NODES ? null : new BatchPutWalk(buf, start, end);
+    for (let i = 0, count = walk.count; i < count && walk.next(); i++) {
+      if (ahead !== null && i % PREFETCH_KEYS === 0) {
+        this.#prefetchBatch(buf, ahead);
+      }
+      const { keyStart: keyFrom, keyEnd, valueStart, valueEnd } = walk;
+      outcomes.push(this.#put(buf, keyFrom, keyEnd, valueStart, valueEnd, timestampMs));
+    }
+    return outcomes;
+  }
+
+  #prefetchBatch(buf: Buffer, walk: BatchPutWalk): void {
+    let count = 0;
+    for (; count < PREFETCH_KEYS && walk.next(); count++) {
+      bounds[2 * count] = keyStart(buf, walk.keyStart, walk.keyEnd);
+      bounds[2 * count + 1] = walk.keyEnd;
+    }
+    this.#prefetch(buf, count);
+  }
+
+  #prefetch(buf: Buffer, count: number): void {
+    this.#ahead = this.tree.prefetch(buf, bounds, count);
+    this.#aheadAt = 0;
+    this.#aheadEra = this.tree.era;
+  }
+
+  /** The node of the next put. */
+  #find(buf: Buffer, start: number, end: number): Node | null {
+    const ahead = this.#ahead;
+    const isAhead = ahead.length > 0 && this.#aheadEra === this.tree.era;
+    const node = isAhead ? (ahead[this.#aheadAt++] as Node | null) : null;
+    if (!isAhead || this.#aheadAt === ahead.length) {
+      this.#ahead = NO_NODES;
+    }
+    return this.tree.findAhead(node, buf, start, end);
+  }
+}
+
+function swapped(outcome: number): CasResult | Refusal {
+  return outcome < 0 ? (outcome as Refusal) : { isSwapped: true, revision: outcome };
+}

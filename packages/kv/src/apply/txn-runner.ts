@@ -1,0 +1,246 @@
+import { ByteWriter, writeUint64 } from "@dt/codec";
+import { writeEntry, writeNode } from "../command/entry.ts";
+import { encodeRangePage } from "../command/read/range.ts";
+import type { OperationFields, TxnFields } from "../command/txn/txn-fields.ts";
+import {
+  DeleteFlag,
+  MAX_TXN_ANSWER_BYTES,
+  MAX_TXN_ENTRIES,
+  OperationKind,
+  PutFlag,
+  TxnOutcome,
+} from "../command/txn/txn-numbers.ts";
+import { Refusal } from "../rejection.ts";
+import { holds } from "./comparison.ts";
+import { NO_LEASE } from "../store/leases.ts";
+import { DirectoryNode, ValueNode } from "../store/node.ts";
+import type { Node } from "../store/node.ts";
+import { readPage } from "../store/query/range-page.ts";
+import { readLease, RECORD_HEAD_BYTES } from "../store/record.ts";
+import { Scope, walkSelection } from "../store/query/selection.ts";
+import type { Selection } from "../store/query/selection.ts";
+import type { Tree } from "../store/tree.ts";
+
+type PutFields = Extract<OperationFields, { readonly kind: typeof OperationKind.put }>;
+type DeleteFields = Extract<OperationFields, { readonly kind: typeof OperationKind.delete }>;
+
+/**
+ * Carries out transactions and writes the answers, which every replica makes alike. Each is one change of the tree, or none
+ * when it is refused: what it has done until then is taken back.
+ */
+export class TxnRunner {
+  readonly #tree: Tree;
+  /** Where values are. */
+  readonly #buf: Buffer;
+  readonly #timestampMs: number;
+  readonly #writer = new ByteWriter(256);
+
+  constructor(tree: Tree, buf: Buffer, timestampMs: number) {
+    this.#tree = tree;
+    this.#buf = buf;
+    this.#timestampMs = timestampMs;
+  }
+
+  /** `u16 count`, then for each `u8 outcome · u64 revision · results`, or when it is refused the negated refusal as u8. */
+  run(txns: readonly TxnFields[]): Buffer {
+    this.#writer.u16(txns.length);
+    for (const txn of txns) {
+      this.#runOne(txn);
+    }
+    return Buffer.from(this.#writer.buf.subarray(0, this.#writer.pos));
+  }
+
+  #runOne(txn: TxnFields): void {
+    const tree = this.#tree;
+    const writer = this.#writer;
+    const begin = writer.pos;
+    tree.begin();
+    writer.u8(0);
+    writer.u64(0);
+    const refusal = this.#carryOut(txn, begin);
+    if (refusal !== 0) {
+      tree.rollBack();
+      writer.pos = begin;
+      writer.u8(TxnOutcome.refused);
+      writer.u8(-refusal);
+      return;
+    }
+    tree.commit(this.#timestampMs);
+    writeUint64(writer.buf, begin + 1, tree.revision);
+  }
+
+  /** `u8 operations`, then the result of each: `u8 kind` and what is said below. The outcome is written at `outcomeAt`. */
+  #carryOut({ compare, success, failure }: TxnFields, outcomeAt: number): Refusal | 0 {
+    const isHeld = compare.every((each) => holds(this.#tree, each, this.#buf));
+    const operations = isHeld ? success : failure;
+    const writer = this.#writer;
+    writer.buf[outcomeAt] = isHeld ? TxnOutcome.success : TxnOutcome.failure;
+    writer.u8(operations.length);
+    for (const operation of operations) {
+      writer.u8(operation.kind);
+      const refusal = this.#operate(operation);
+      if (refusal !== 0) {
+        return refusal;
+      }
+      if (this.#tree.history.hasRewritten) {
+        return Refusal.keyWrittenTwice;
+      }
+      if (writer.pos > MAX_TXN_ANSWER_BYTES) {
+        return Refusal.answerTooLarge;
+      }
+    }
+    return 0;
+  }
+
+  #operate(operation: OperationFields): Refusal | 0 {
+    const tree = this.#tree;
+    const writer = this.#writer;
+    switch (operation.kind) {
+      case OperationKind.put:
+        return this.#put(operation);
+      case OperationKind.mkdir: {
+        // `u8 made`
+        const lease = operation.lease === NO_LEASE ? null : operation.lease;
+        if (lease !== null && tree.leases.find(lease) === null) {
+          return Refusal.leaseUnknown;
+        }
+        const outcome = tree.makeDirectory(operation.key, this.#timestampMs, lease);
+        writer.u8(outcome > 0 ? 1 : 0);
+        return refusalOf(outcome);
+      }
+      case OperationKind.delete:
+        return this.#delete(operation);
+      case OperationKind.get:
+        writeNode(writer, tree.find(operation.key));
+        return 0;
+      case OperationKind.list: {
+        // As `encodeRangePage` says.
+        const { query } = operation;
+        const page = readPage(tree, query, MAX_TXN_ENTRIES, MAX_TXN_ANSWER_BYTES - writer.pos);
+        encodeRangePage(writer, page, query.isKeysOnly);
+        // There is no next page of the same moment for whoever has named more.
+        return page.hasMore && page.nodes.length < query.limit ? Refusal.answerTooLarge : 0;
+      }
+      case OperationKind.txn: {
+        // `u8 outcome`, and its own results
+        const outcomeAt = writer.pos;
+        writer.u8(0);
+        return this.#carryOut(operation.txn, outcomeAt);
+      }
+    }
+  }
+
+  /** `u8 flags (1 stored, 2 the node of before follows)` */
+  #put({ key, lease, value, flags }: PutFields): Refusal | 0 {
+    const tree = this.#tree;
+    const writer = this.#writer;
+    const node = tree.find(key);
+    if (node instanceof DirectoryNode) {
+      return Refusal.isDirectory;
+    }
+    const isStored = node === null || (flags & PutFlag.ifAbsent) === 0;
+    const isTold = (flags & PutFlag.previous) !== 0;
+    writer.u8((isStored ? 1 : 0) | (isTold ? 2 : 0));
+    if (isTold) {
+      writeNode(writer, node);
+    }
+    if (!isStored) {
+      return 0;
+    }
+    if (node === null) {
+      if ((flags & (PutFlag.keepValue | PutFlag.keepLease)) !== 0) {
+        return Refusal.keyUnknown;
+      }
+      const wanted = this.#leaseOf(lease);
+      return wanted === undefined
+        ? Refusal.leaseUnknown
+        : refusalOf(tree.create(key, this.#buf, value.start, value.end, this.#timestampMs, wanted));
+    }
+    const { recordBuf, recordStart, recordEnd } = node;
+    const wanted =
+      (flags & PutFlag.keepLease) === 0 ? this.#leaseOf(lease) : readLease(recordBuf, recordStart);
+    if (wanted === undefined) {
+      return Refusal.leaseUnknown;
+    }
+    const isKept = (flags & PutFlag.keepValue) !== 0;
+    const outcome = isKept
+      ? tree.update(
+          node,
+          recordBuf,
+          recordStart + RECORD_HEAD_BYTES,
+          recordEnd,
+          this.#timestampMs,
+          wanted,
+        )
+      : tree.update(node, this.#buf, value.start, value.end, this.#timestampMs, wanted);
+    return refusalOf(outcome);
+  }
+
+  /** Null for no lease, undefined for one that is not there. */
+  #leaseOf(id: bigint): bigint | null | undefined {
+    if (id === NO_LEASE) {
+      return null;
+    }
+    return this.#tree.leases.find(id) === null ? undefined : id;
+  }
+
+  /** `u64 deleted · u32 entries`, and these when they were asked for. */
+  #delete({ selection, flags }: DeleteFields): Refusal | 0 {
+    const tree = this.#tree;
+    const writer = this.#writer;
+    const before = tree.nodeCount;
+    const countAt = writer.pos;
+    writer.u64(0);
+    writer.u32(0);
+    const isOne = selection.scope === Scope.key;
+    const isTold = (flags & DeleteFlag.previous) !== 0;
+    const nodes = isTold || !isOne ? selectedForDelete(tree, selection) : [];
+    if (isTold) {
+      for (const node of nodes) {
+        writeEntry(writer, node, false);
+        if (writer.pos > MAX_TXN_ANSWER_BYTES) {
+          return Refusal.answerTooLarge;
+        }
+      }
+      writer.buf.writeUInt32BE(nodes.length, countAt + 8);
+    }
+    if (isOne) {
+      const isRecursive = (flags & DeleteFlag.recursive) !== 0;
+      const outcome = tree.remove(selection.key, isRecursive, this.#timestampMs);
+      if (outcome < 0) {
+        return outcome as Refusal;
+      }
+    } else {
+      for (const node of nodes) {
+        // What was in a directory went with it.
+        if (node.isInTree) {
+          tree.remove(node.key, true, this.#timestampMs);
+        }
+      }
+    }
+    writeUint64(writer.buf, countAt, before - tree.nodeCount);
+    return 0;
+  }
+}
+
+/** With what is below a directory. A range takes values only: a directory may reach beyond its end. */
+function selectedForDelete(tree: Tree, selection: Selection): readonly Node[] {
+  const { scope, key } = selection;
+  const nodes: Node[] = [];
+  const first = scope === Scope.key ? tree.find(key) : null;
+  if (first !== null) {
+    nodes.push(first);
+  }
+  const below = scope === Scope.key ? { ...selection, scope: Scope.below } : selection;
+  const walk = walkSelection(tree, below, null);
+  for (let node = walk.next(); node !== null; node = walk.next()) {
+    if (scope !== Scope.range || node instanceof ValueNode) {
+      nodes.push(node);
+    }
+  }
+  return nodes;
+}
+
+function refusalOf(outcome: number): Refusal | 0 {
+  return outcome < 0 ? (outcome as Refusal) : 0;
+}

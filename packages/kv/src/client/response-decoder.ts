@@ -1,0 +1,83 @@
+// Hot path: per call.
+import type { Decode } from "@dt/rpc";
+import { decodeBatchGetReply } from "../command/read/batch-get.ts";
+import type { BatchGetReply } from "../command/read/batch-get.ts";
+import { decodeBatchPutReply } from "../command/write/batch-put.ts";
+import type { BatchPutResult } from "../command/write/batch-put.ts";
+import { decodeCasReply } from "../command/write/cas.ts";
+import type { CasResult } from "../command/write/cas.ts";
+import { decodeGetReply } from "../command/read/get.ts";
+import { decodeJoinedReply } from "../command/write/joined-puts.ts";
+import type { JoinedOutcome } from "../command/write/joined-puts.ts";
+import { decodeCountReply, decodeKeysReply, decodeListReply } from "../command/read/list.ts";
+import type { CountAnswer, KvEntry, KvKey, KvPage } from "../command/read/list.ts";
+import type { KvNode } from "../command/node-record.ts";
+import { decodeRevision } from "../command/write/put.ts";
+import { decodeEntries, decodeKeys } from "../command/read/range.ts";
+import type { ReadReply } from "../command/read/range.ts";
+import { decodeTxns } from "../command/txn/txn-response.ts";
+import type { BatchResult } from "../command/txn/txn-response.ts";
+
+/** Decodes the answers to a client, and keeps the highest revision that they have shown. */
+export class Answers {
+  // The two that most calls need have code of their own, which is then made for their types alone.
+  readonly write: Decode<number> = (body, start, end) => {
+    const revision = decodeRevision(body, start, end);
+    this.note(revision);
+    return revision;
+  };
+  readonly node: Decode<KvNode | null> = (body, start, end) => {
+    const node = decodeGetReply(body, start, end);
+    if (node !== null) {
+      this.note(node.modRevision);
+    }
+    return node;
+  };
+  readonly cas: Decode<CasResult> = this.#noting(decodeCasReply, (result) =>
+    result.isSwapped ? result.revision : result.modRevision,
+  );
+  readonly txns: Decode<readonly BatchResult[]> = this.#noting(decodeTxns, lastRevision);
+  readonly puts: Decode<readonly BatchPutResult[]> = this.#noting(
+    decodeBatchPutReply,
+    lastRevision,
+  );
+  readonly joined: Decode<readonly JoinedOutcome[]> = this.#noting(
+    decodeJoinedReply,
+    (outcomes) => outcomes.findLast((outcome) => typeof outcome === "number") ?? 0,
+  );
+  readonly nodes: Decode<BatchGetReply> = this.#noting(decodeBatchGetReply, revisionOf);
+  readonly list: Decode<KvPage<KvEntry>> = this.#noting(decodeListReply, revisionOf);
+  readonly listedKeys: Decode<KvPage<KvKey>> = this.#noting(decodeKeysReply, revisionOf);
+  readonly count: Decode<CountAnswer> = this.#noting(decodeCountReply, revisionOf);
+  readonly entries: Decode<ReadReply<KvEntry>> = this.#noting(decodeEntries, revisionOf);
+  readonly keys: Decode<ReadReply<KvKey>> = this.#noting(decodeKeys, revisionOf);
+  #revision = 0;
+
+  get revision(): number {
+    return this.#revision;
+  }
+
+  note(revision: number): void {
+    if (revision > this.#revision) {
+      this.#revision = revision;
+    }
+  }
+
+  #noting<T>(decode: Decode<T>, revisionIn: (answer: T) => number): Decode<T> {
+    return (body, start, end) => {
+      const answer = decode(body, start, end);
+      this.note(revisionIn(answer));
+      return answer;
+    };
+  }
+}
+
+function revisionOf({ revision }: { readonly revision: number }): number {
+  return revision;
+}
+
+/** They are carried out in order. */
+function lastRevision(results: readonly (BatchPutResult | BatchResult)[]): number {
+  const last = results.findLast((result) => result.isOk);
+  return last?.isOk === true ? last.revision : 0;
+}

@@ -1,0 +1,200 @@
+import { Refusal } from "../../rejection.ts";
+import type { ByteKey } from "../../store/byte-key.ts";
+import type { KeyRules } from "../../store/key-rules.ts";
+import type { RangeQuery } from "../../store/query/range-page.ts";
+import { Scope } from "../../store/query/selection.ts";
+import type { Selection } from "../../store/query/selection.ts";
+import { readRange } from "../read/range.ts";
+import { readRequest } from "../request-reader.ts";
+import type { RequestReader, ValueRange } from "../request-reader.ts";
+import { readSelection } from "../selection.ts";
+import {
+  CompareWith,
+  MAX_TXN_OPERATIONS,
+  MAX_TXNS,
+  OperationKind,
+  Relation,
+} from "./txn-numbers.ts";
+
+/** A transaction as it was read and checked; values are still in the request. */
+export interface TxnFields {
+  readonly compare: readonly CompareFields[];
+  readonly success: readonly OperationFields[];
+  readonly failure: readonly OperationFields[];
+}
+
+export interface CompareFields {
+  readonly selection: Selection;
+  readonly relation: number;
+  readonly target: number;
+  /** What it is compared with, unless that is a lease or a value. */
+  readonly number: number;
+  readonly lease: bigint;
+  readonly value: ValueRange;
+}
+
+export type OperationFields =
+  | {
+      readonly kind: typeof OperationKind.put;
+      readonly key: ByteKey;
+      /** 0n for none. */
+      readonly lease: bigint;
+      readonly value: ValueRange;
+      /** Of PutFlag. */
+      readonly flags: number;
+    }
+  | { readonly kind: typeof OperationKind.mkdir; readonly key: ByteKey; readonly lease: bigint }
+  | {
+      readonly kind: typeof OperationKind.delete;
+      readonly selection: Selection;
+      /** Of DeleteFlag. */
+      readonly flags: number;
+    }
+  | { readonly kind: typeof OperationKind.get; readonly key: ByteKey }
+  | { readonly kind: typeof OperationKind.list; readonly query: RangeQuery }
+  | { readonly kind: typeof OperationKind.txn; readonly txn: TxnFields };
+
+const NO_VALUE: ValueRange = { start: 0, end: 0 };
+
+/** Everything that can be refused without looking at the tree is. */
+export function readTxns(
+  buf: Buffer,
+  start: number,
+  end: number,
+  rules: KeyRules,
+): readonly TxnFields[] | Refusal {
+  return readRequest(buf, start, end, rules, (reader) => {
+    const count = reader.bytes.u16();
+    if (count > MAX_TXNS) {
+      reader.refuse(Refusal.batchTooLarge);
+    }
+    const txns: TxnFields[] = [];
+    for (let i = 0; i < count; i++) {
+      const txn = readTxn(reader, 0);
+      if (operationCount(txn) > MAX_TXN_OPERATIONS) {
+        reader.refuse(Refusal.tooManyOperations);
+      }
+      writtenKeys(reader, txn);
+      txns.push(txn);
+    }
+    return txns;
+  });
+}
+
+/** `depth` transactions are around it. */
+function readTxn(reader: RequestReader, depth: number): TxnFields {
+  if (depth > MAX_TXN_OPERATIONS) {
+    reader.refuse(Refusal.tooManyOperations);
+  }
+  return {
+    compare: readAll(reader, depth, readCompare),
+    success: readAll(reader, depth, readOperation),
+    failure: readAll(reader, depth, readOperation),
+  };
+}
+
+function readAll<T>(
+  reader: RequestReader,
+  depth: number,
+  read: (reader: RequestReader, depth: number) => T,
+): readonly T[] {
+  const count = reader.bytes.u8();
+  if (count > MAX_TXN_OPERATIONS) {
+    reader.refuse(Refusal.tooManyOperations);
+  }
+  const items: T[] = [];
+  for (let i = 0; i < count; i++) {
+    items.push(read(reader, depth));
+  }
+  return items;
+}
+
+/** Operations that are carried out, at most. */
+function operationCount({ success, failure }: TxnFields): number {
+  const countOf = (operations: readonly OperationFields[]): number =>
+    operations.reduce(
+      (sum, each) => sum + 1 + (each.kind === OperationKind.txn ? operationCount(each.txn) : 0),
+      0,
+    );
+  return Math.max(countOf(success), countOf(failure));
+}
+
+/** The keys that a transaction may write. Refuses one that is there twice where both operations may be carried out. */
+function writtenKeys(reader: RequestReader, { success, failure }: TxnFields): Set<ByteKey> {
+  const all = new Set<ByteKey>();
+  for (const operations of [success, failure]) {
+    const written = new Set<ByteKey>();
+    for (const operation of operations) {
+      for (const key of keysOf(reader, operation)) {
+        if (written.has(key)) {
+          reader.refuse(Refusal.keyWrittenTwice);
+        }
+        written.add(key);
+        all.add(key);
+      }
+    }
+  }
+  return all;
+}
+
+function keysOf(reader: RequestReader, operation: OperationFields): Iterable<ByteKey> {
+  switch (operation.kind) {
+    case OperationKind.put:
+    case OperationKind.mkdir:
+      return [operation.key];
+    case OperationKind.delete:
+      return operation.selection.scope === Scope.key ? [operation.selection.key] : [];
+    case OperationKind.txn:
+      return writtenKeys(reader, operation.txn);
+    default:
+      return [];
+  }
+}
+
+function readCompare(reader: RequestReader): CompareFields {
+  const { bytes } = reader;
+  const target = bytes.u8();
+  const relation = bytes.u8();
+  const selection = readSelection(reader);
+  if (target > CompareWith.value || relation > Relation[">"]) {
+    reader.refuse(Refusal.requestMalformed);
+  }
+  return {
+    selection,
+    relation,
+    target,
+    number: target < CompareWith.lease ? bytes.u64() : 0,
+    lease: target === CompareWith.lease ? reader.id() : 0n,
+    value: target === CompareWith.value ? reader.value() : NO_VALUE,
+  };
+}
+
+function readOperation(reader: RequestReader, depth: number): OperationFields {
+  const kind = reader.bytes.u8();
+  switch (kind) {
+    case OperationKind.put: {
+      const flags = reader.bytes.u8();
+      return { kind, flags, key: reader.key(), lease: reader.id(), value: reader.value() };
+    }
+    case OperationKind.mkdir:
+      return reader.rules.hasDirectories
+        ? { kind, key: reader.key(), lease: reader.id() }
+        : reader.refuse(Refusal.notDirectory);
+    case OperationKind.delete: {
+      const flags = reader.bytes.u8();
+      const selection = readSelection(reader);
+      // What is in a directory is deleted by its prefix.
+      return selection.scope === Scope.children || selection.scope === Scope.below
+        ? reader.refuse(Refusal.requestMalformed)
+        : { kind, flags, selection };
+    }
+    case OperationKind.get:
+      return { kind, key: reader.key() };
+    case OperationKind.list:
+      return { kind, query: readRange(reader) };
+    case OperationKind.txn:
+      return { kind, txn: readTxn(reader, depth + 1) };
+    default:
+      return reader.refuse(Refusal.requestMalformed);
+  }
+}

@@ -1,0 +1,114 @@
+import type { ByteReader } from "@dt/codec";
+import { refusalCode, refusalFromWire } from "../../rejection.ts";
+import type { RefusalCode } from "../../rejection.ts";
+import { readEntry, readNode } from "../entry.ts";
+import type { KvEntry } from "../read/list.ts";
+import type { KvNode } from "../node-record.ts";
+import { decodeReply } from "../reply.ts";
+import { OperationKind, TxnOutcome } from "./txn-numbers.ts";
+
+/** What became of one operation of a transaction. */
+export type TxnOperationResult =
+  | {
+      readonly op: "put";
+      /** False: the key was there, and `ifAbsent` left it as it is. */
+      readonly isStored: boolean;
+      /** What was there before; only when it was asked for. */
+      readonly previous?: KvNode | null;
+    }
+  /** False: the directory was there. */
+  | { readonly op: "mkdir"; readonly isMade: boolean }
+  | {
+      readonly op: "delete";
+      /** Values and directories, those below others included. */
+      readonly count: number;
+      /** What was deleted, in tree order; empty unless it was asked for. */
+      readonly previous: readonly KvEntry[];
+    }
+  | { readonly op: "get"; readonly node: KvNode | null }
+  | {
+      readonly op: "list";
+      readonly entries: readonly KvEntry[];
+      readonly hasMore: boolean;
+      /** All that there is without the limit; 0 unless that was asked for. */
+      readonly count: number;
+    }
+  | {
+      readonly op: "txn";
+      readonly isSuccess: boolean;
+      readonly results: readonly TxnOperationResult[];
+    };
+
+export interface TxnResult {
+  /** Whether all comparisons held, and so `success` was carried out and not `failure`. */
+  readonly isSuccess: boolean;
+  /** Of the change that it made; of the last one before when it wrote nothing. */
+  readonly revision: number;
+  /** Of each operation that was carried out, in their order. */
+  readonly results: readonly TxnOperationResult[];
+}
+
+/** What became of one transaction of a batch. */
+export type BatchResult =
+  | ({ readonly isOk: true } & TxnResult)
+  | { readonly isOk: false; readonly code: RefusalCode };
+
+export function decodeTxns(body: Buffer, start: number, end: number): readonly BatchResult[] {
+  return decodeReply(body, start, end, (reader) =>
+    Array.from({ length: reader.u16() }, () => readOutcome(reader)),
+  );
+}
+
+function readOutcome(reader: ByteReader): BatchResult {
+  const outcome = reader.u8();
+  if (outcome === TxnOutcome.refused) {
+    return { isOk: false, code: refusalCode(refusalFromWire(reader.u8())) };
+  }
+  const revision = reader.u64();
+  return {
+    isOk: true,
+    isSuccess: outcome === TxnOutcome.success,
+    revision,
+    results: readResults(reader),
+  };
+}
+
+function readResults(reader: ByteReader): readonly TxnOperationResult[] {
+  return Array.from({ length: reader.u8() }, () => readResult(reader));
+}
+
+function readResult(reader: ByteReader): TxnOperationResult {
+  const kind = reader.u8();
+  switch (kind) {
+    case OperationKind.put: {
+      const flags = reader.u8();
+      const isStored = (flags & 1) !== 0;
+      return (flags & 2) === 0
+        ? { op: "put", isStored }
+        : { op: "put", isStored, previous: readNode(reader) };
+    }
+    case OperationKind.mkdir:
+      return { op: "mkdir", isMade: reader.u8() === 1 };
+    case OperationKind.delete: {
+      const count = reader.u64();
+      return { op: "delete", count, previous: readEntries(reader) };
+    }
+    case OperationKind.get:
+      return { op: "get", node: readNode(reader) };
+    case OperationKind.list: {
+      const hasMore = (reader.u8() & 1) !== 0;
+      const count = reader.u64();
+      return { op: "list", hasMore, count, entries: readEntries(reader) };
+    }
+    case OperationKind.txn: {
+      const isSuccess = reader.u8() === TxnOutcome.success;
+      return { op: "txn", isSuccess, results: readResults(reader) };
+    }
+    default:
+      throw new RangeError(`no operation has the number ${kind}`);
+  }
+}
+
+function readEntries(reader: ByteReader): readonly KvEntry[] {
+  return Array.from({ length: reader.u32() }, () => readEntry(reader));
+}

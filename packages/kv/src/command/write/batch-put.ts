@@ -1,0 +1,172 @@
+import { ByteWriter } from "@dt/codec";
+import type { ByteReader } from "@dt/codec";
+import { Refusal, refusalCode, refusalFromWire } from "../../rejection.ts";
+import type { RefusalCode } from "../../rejection.ts";
+import { KEY_LENGTH_BYTES, writeKeyField, writeValueInput } from "../key-field.ts";
+import type { ValueInput } from "../key-field.ts";
+import type { PutRequest } from "./put.ts";
+import { decodeReply } from "../reply.ts";
+
+/** Keys in one batch, at most. */
+export const MAX_BATCH_KEYS = 1024;
+/** Bytes of one batch of puts, at most; what a log entry of a group takes by default. */
+export const MAX_BATCH_BYTES: number = 2 << 20;
+
+const COUNT_BYTES = 2;
+const VALUE_LENGTH_BYTES = 4;
+const ITEM_HEADER_BYTES: number = KEY_LENGTH_BYTES + VALUE_LENGTH_BYTES;
+
+/** `u16 count`, then per put `u16 keyLength · key · u32 valueLength · value`. */
+export function encodeBatchPut(writer: ByteWriter, puts: readonly PutRequest[]): void {
+  writer.u16(puts.length);
+  for (const { key, value } of puts) {
+    writeItem(writer, key, value);
+  }
+}
+
+function writeItem(writer: ByteWriter, key: string, value: ValueInput): void {
+  writeKeyField(writer, key);
+  const at = writer.pos;
+  writer.u32(0);
+  writeValueInput(writer, value);
+  const end = writer.pos;
+  writer.pos = at;
+  writer.u32(end - at - VALUE_LENGTH_BYTES);
+  writer.pos = end;
+}
+
+/** The same bytes, put by put. */
+export class PutBatch {
+  readonly #items = new ByteWriter();
+  #count = 0;
+
+  get byteLength(): number {
+    return COUNT_BYTES + this.#items.pos;
+  }
+
+  add(key: string, value: ValueInput): void {
+    writeItem(this.#items, key, value);
+    this.#count++;
+  }
+
+  writeTo(writer: ByteWriter): void {
+    writer.u16(this.#count);
+    writer.range(this.#items.buf, 0, this.#items.pos);
+  }
+
+  clear(): void {
+    this.#items.reset();
+    this.#count = 0;
+  }
+}
+
+/** The items of one batch, one after the other. */
+export class BatchPutWalk {
+  readonly #buf: Buffer;
+  readonly #end: number;
+  readonly #start: number;
+  #at: number;
+  keyStart = 0;
+  keyEnd = 0;
+  valueStart = 0;
+  valueEnd = 0;
+
+  constructor(buf: Buffer, start: number, end: number) {
+    this.#buf = buf;
+    this.#start = start;
+    this.#end = end;
+    this.#at = start + COUNT_BYTES;
+  }
+
+  /** Refuses what is not a batch at all; what is wrong with one of its keys is a result of that key. */
+  check(): Refusal | 0 {
+    if (this.#end - this.#start < COUNT_BYTES) {
+      return Refusal.requestMalformed;
+    }
+    const count = this.count;
+    if (count > MAX_BATCH_KEYS || this.#end - this.#start > MAX_BATCH_BYTES) {
+      return Refusal.batchTooLarge;
+    }
+    for (let i = 0; i < count; i++) {
+      if (!this.next()) {
+        return Refusal.requestMalformed;
+      }
+    }
+    const isWhole = this.#at === this.#end;
+    this.#at = this.#start + COUNT_BYTES;
+    return isWhole ? 0 : Refusal.requestMalformed;
+  }
+
+  get count(): number {
+    return this.#buf.readUInt16BE(this.#start);
+  }
+
+  /** Moves to the next item; false when it does not lie within the buffer. */
+  next(): boolean {
+    const left = this.#end - this.#at;
+    if (left < ITEM_HEADER_BYTES) {
+      return false;
+    }
+    const buf = this.#buf;
+    const at = this.#at;
+    this.keyStart = at + KEY_LENGTH_BYTES;
+    const keyEnd = this.keyStart + (((buf[at] as number) << 8) | (buf[at + 1] as number));
+    this.keyEnd = keyEnd;
+    this.valueStart = keyEnd + VALUE_LENGTH_BYTES;
+    if (this.valueStart > this.#end) {
+      return false;
+    }
+    // By hand: the methods of Buffer check their argument, which costs more than the rest of this.
+    const length =
+      ((buf[keyEnd] as number) << 24) |
+      ((buf[keyEnd + 1] as number) << 16) |
+      ((buf[keyEnd + 2] as number) << 8) |
+      (buf[keyEnd + 3] as number);
+    if (length < 0 || length > this.#end - this.valueStart) {
+      return false;
+    }
+    this.valueEnd = this.valueStart + length;
+    this.#at = this.valueEnd;
+    return true;
+  }
+}
+
+/** What became of one put of a batch. */
+export type BatchPutResult =
+  | { readonly isOk: true; readonly revision: number }
+  | { readonly isOk: false; readonly code: RefusalCode };
+
+/** `u16 count`, then per put `u8 0 · u64 revision`, or the negated refusal as u8. */
+export function encodeBatchPutReply(writer: ByteWriter, outcomes: readonly number[]): void {
+  writer.u16(outcomes.length);
+  for (const outcome of outcomes) {
+    if (outcome < 0) {
+      writer.u8(-outcome);
+    } else {
+      writer.u8(0);
+      writer.u64(outcome);
+    }
+  }
+}
+
+export function decodeBatchPutReply(
+  body: Buffer,
+  start: number,
+  end: number,
+): readonly BatchPutResult[] {
+  return decodeReply(body, start, end, readResults);
+}
+
+function readResults(reader: ByteReader): readonly BatchPutResult[] {
+  const count = reader.u16();
+  const results: BatchPutResult[] = [];
+  for (let i = 0; i < count; i++) {
+    const negated = reader.u8();
+    results.push(
+      negated === 0
+        ? { isOk: true, revision: reader.u64() }
+        : { isOk: false, code: refusalCode(refusalFromWire(negated)) },
+    );
+  }
+  return results;
+}

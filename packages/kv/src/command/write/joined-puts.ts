@@ -1,0 +1,68 @@
+// Hot path: per put of a busy client. Bench: dt bench kv.
+import type { ByteReader, ByteWriter } from "@dt/codec";
+import { refusalFromWire } from "../../rejection.ts";
+import type { Refusal } from "../../rejection.ts";
+import type { PutBatch } from "./batch-put.ts";
+import { decodeReply } from "../reply.ts";
+
+/*
+ * The request has the body of a batch of puts, and each of them is judged as if it had come alone. One without any asks
+ * whether the group takes such requests.
+ */
+
+/** No client of this package sends more in one request. */
+export const MAX_JOINED_BYTES: number = 100 << 10;
+
+export function encodeJoinedPuts(
+  writer: ByteWriter,
+  { batch }: { readonly batch: PutBatch },
+): void {
+  batch.writeTo(writer);
+}
+
+export interface RefusedPut {
+  readonly refusal: Refusal;
+  /** Empty where there is no more to say than the refusal says. */
+  readonly reason: string;
+}
+
+/** The revision of a put, or why it has none. */
+export type JoinedOutcome = number | RefusedPut;
+
+/** `u16 count`, then per put `u8 0 · u64 revision`, or `u8 negated refusal · varint length · reason`. A number may be a Refusal. */
+export function encodeJoinedReply(writer: ByteWriter, outcomes: readonly JoinedOutcome[]): void {
+  writer.u16(outcomes.length);
+  for (const outcome of outcomes) {
+    if (typeof outcome !== "number") {
+      writer.u8(-outcome.refusal);
+      writer.lenUtf8(outcome.reason);
+    } else if (outcome < 0) {
+      writer.u8(-outcome);
+      writer.lenUtf8("");
+    } else {
+      writer.u8(0);
+      writer.u64(outcome);
+    }
+  }
+}
+
+export function decodeJoinedReply(
+  body: Buffer,
+  start: number,
+  end: number,
+): readonly JoinedOutcome[] {
+  return decodeReply(body, start, end, readOutcomes);
+}
+
+function readOutcomes(reader: ByteReader): readonly JoinedOutcome[] {
+  const outcomes: JoinedOutcome[] = [];
+  for (let left = reader.u16(); left > 0; left--) {
+    const negated = reader.u8();
+    outcomes.push(
+      negated === 0
+        ? reader.u64()
+        : { refusal: refusalFromWire(negated), reason: reader.utf8(reader.varint()) },
+    );
+  }
+  return outcomes;
+}

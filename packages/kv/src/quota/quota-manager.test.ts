@@ -1,0 +1,102 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { beforeEach, expect, it } from "vitest";
+import { payload } from "../../test/payload.ts";
+import { encodeDelete } from "../command/write/delete.ts";
+import { EntryKind } from "../command/numbers.ts";
+import { encodePut } from "../command/write/put.ts";
+import { KvStateMachine } from "../state-machine.ts";
+import { toByteKey } from "../store/byte-key.ts";
+import { QuotaKeeper } from "./quota-manager.ts";
+
+const NONE = { maxKeys: null, maxBytes: null };
+
+let stateMachine: KvStateMachine;
+let keeper: QuotaKeeper;
+
+beforeEach(() => {
+  stateMachine = new KvStateMachine();
+  keeper = new QuotaKeeper(stateMachine.tree);
+});
+
+function apply(kind: number, body: Buffer): void {
+  expect(stateMachine.apply(kind, body, 0, body.length, 1, 1)).toBeGreaterThan(0);
+}
+
+function put(key: string, value = ""): void {
+  apply(EntryKind.put, payload(encodePut, { key, value }));
+}
+
+function remove(key: string): void {
+  apply(EntryKind.delete, payload(encodeDelete, { key, isRecursive: true }));
+}
+
+/** What was counted, as a quota of nothing is exceeded by everything. */
+async function usageOf(prefix: string, by: QuotaKeeper = keeper): Promise<string> {
+  const quotas = [{ prefix, maxKeys: 0, maxBytes: null }];
+  const probe = toByteKey(prefix === "" ? "new key" : `${prefix}/new key`);
+  for (;;) {
+    const isKnown = by.begin(quotas);
+    by.plan(probe, 0);
+    if (isKnown && by.exceeded !== null) {
+      return `${by.exceeded.keys} keys, ${by.exceeded.bytes} bytes`;
+    }
+    await nextTurn();
+  }
+}
+
+it("counts values below the directory, those that were there before too", async () => {
+  for (const key of ["app/a", "app/b/c", "app2", "other"]) {
+    put(key, "12");
+  }
+  expect(await usageOf("app")).toBe("2 keys, 16 bytes");
+  expect(await usageOf("")).toBe("4 keys, 29 bytes");
+  expect(await usageOf("none")).toBe("0 keys, 0 bytes");
+});
+
+it("counts many, while others are written, and follows what changes", async () => {
+  for (let i = 0; i < 5000; i++) {
+    put(`app/${i % 7}/${i}`, "12345");
+  }
+  const counting = usageOf("app");
+  put("app/late", "1");
+  remove("app/3");
+  const left = 5000 - Math.ceil((5000 - 3) / 7) + 1;
+  expect(await counting).toMatch(new RegExp(`^${left} keys, `, "u"));
+  expect(await counting).toBe(await usageOf("app", new QuotaKeeper(stateMachine.tree)));
+});
+
+it("lets through what makes nothing larger, and what fits", async () => {
+  put("app/a", "12345");
+  const quotas = [
+    { ...NONE, prefix: "app", maxBytes: 20 },
+    { ...NONE, prefix: "", maxKeys: 2 },
+  ];
+  const exceeded = (...puts: (string | number)[]): string | null => {
+    keeper.begin(quotas);
+    for (let i = 0; i < puts.length; i += 2) {
+      keeper.plan(toByteKey(String(puts[i])), Number(puts[i + 1]));
+    }
+    return keeper.exceeded?.quota.prefix ?? null;
+  };
+  while (!keeper.begin(quotas)) {
+    await nextTurn();
+  }
+  expect(exceeded("app/a", 15)).toBeNull();
+  expect(exceeded("app/a", 16)).toBe("app");
+  expect(exceeded("app/b", 5)).toBeNull();
+  expect(exceeded("app/b", 6)).toBe("app");
+  expect(exceeded("other", 1000)).toBeNull();
+  expect(exceeded("other", 0, "more", 0)).toBe("");
+  expect(exceeded("other", 0, "other", 5)).toBeNull();
+  expect(exceeded("app/a", 1, "app/b", 9)).toBeNull();
+  // A transaction may not make the first one smaller after all.
+  keeper.begin(quotas);
+  keeper.plan(toByteKey("app/a"), 1, false);
+  keeper.plan(toByteKey("app/b"), 9, false);
+  expect(keeper.exceeded?.quota.prefix).toBe("app");
+  put("other");
+  expect(exceeded("more", 0)).toBe("");
+  expect(exceeded("other", 1000)).toBeNull();
+  remove("other");
+  expect(exceeded("more", 0)).toBeNull();
+});

@@ -1,0 +1,65 @@
+// Hot path: per write.
+import { failRequest, RaftError } from "@dt/raft";
+import type { Handler } from "@dt/rpc";
+import { LeaseAction } from "../command/lease.ts";
+import { readTxns } from "../command/txn/txn-fields.ts";
+import type { TxnFields } from "../command/txn/txn-fields.ts";
+import { OperationKind } from "../command/txn/txn-numbers.ts";
+import type { KeyRules } from "../store/key-rules.ts";
+import type { GroupHandle } from "./group-handle.ts";
+
+type Grows = (body: Buffer, start: number, end: number, rules: KeyRules) => boolean;
+
+const always: Grows = () => true;
+
+/** Whether a body can make the store larger. What is not here never does. */
+const GROWS: Readonly<Record<string, Grows>> = {
+  put: always,
+  cas: always,
+  batchPut: always,
+  mkdir: always,
+  txn: (body, start, end, rules) => {
+    const txns = readTxns(body, start, end, rules);
+    return typeof txns !== "number" && txns.some(stores);
+  },
+  lease: (body, start, end) => start < end && body[start] === LeaseAction.grant,
+};
+
+/**
+ * The handler of the command `name`. While `hasSpace` says no, it refuses what makes the store larger, with DT_RAFT_NO_SPACE:
+ * deletes, and what else helps, have the space that is left. A node that does not lead sends callers to the one that does.
+ */
+export function whileSpace(
+  group: GroupHandle,
+  hasSpace: (() => boolean) | null,
+  name: string,
+  rules: KeyRules,
+  handler: Handler,
+): Handler {
+  const grows = GROWS[name];
+  if (hasSpace === null || grows === undefined) {
+    return handler;
+  }
+  return (request, body, start, end) => {
+    if (hasSpace() || !leads(group) || !grows(body, start, end, rules)) {
+      handler(request, body, start, end);
+    } else {
+      failRequest(request, new RaftError({ code: "DT_RAFT_NO_SPACE", taken: false }));
+    }
+  };
+}
+
+/** Others answer by an old state: the leader is the one to refuse. */
+export function leads(group: GroupHandle): boolean {
+  return (group.status?.().role ?? "leader") === "leader";
+}
+
+/** Which branch is carried out is not known yet. */
+function stores({ success, failure }: TxnFields): boolean {
+  return [...success, ...failure].some(
+    (operation) =>
+      operation.kind === OperationKind.put ||
+      operation.kind === OperationKind.mkdir ||
+      (operation.kind === OperationKind.txn && stores(operation.txn)),
+  );
+}

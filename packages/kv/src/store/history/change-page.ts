@@ -1,0 +1,125 @@
+// Hot path: per write. Bench: bench/store.bench.ts. No closures.
+import type { Node } from "../node.ts";
+import { NO_RECORD, PLACE_MAX_BYTES } from "../record-space.ts";
+import { LEASE_BYTES } from "../record.ts";
+
+/** A power of two, and small: a group with hardly any writes takes little memory. */
+export const PAGE_CHANGES = 256;
+
+const REFS = 3;
+const INTS = 9;
+const HIGH = 2 ** 32;
+/** A record of so many bytes lies in a slab, with a lease or without. */
+const SLAB_RECORD_BYTES = PLACE_MAX_BYTES - LEASE_BYTES;
+
+/**
+ * Some changes of a history, one to a slot. Their numbers lie in typed arrays: as objects the changes of some minutes would
+ * keep the garbage collector busy.
+ */
+export class ChangePage {
+  /** Per slot: what was changed, null in a slot that is free; and the memory of the records that it had before and after. */
+  readonly #refs: (Node | Buffer | null)[] = emptyRefs();
+  /**
+   * Per slot: where these records begin and end, and the number of the change before to the same key; then the revision and
+   * the leader's time in milliseconds, each as two halves. Shared for the reason that `makeSlab` has.
+   */
+  readonly #ints: Int32Array = new Int32Array(new SharedArrayBuffer(4 * PAGE_CHANGES * INTS));
+
+  /** `node` has its new record, or none, in place of buf[start, end). */
+  set(
+    slot: number,
+    node: Node,
+    revision: number,
+    timestampMs: number,
+    buf: Buffer,
+    start: number,
+    end: number,
+    previous: number,
+  ): void {
+    const refs = this.#refs;
+    refs[slot * REFS] = node;
+    refs[slot * REFS + 1] = buf;
+    refs[slot * REFS + 2] = node.recordBuf;
+    const ints = this.#ints;
+    const at = slot * INTS;
+    ints[at] = start;
+    ints[at + 1] = end;
+    ints[at + 2] = node.recordStart;
+    ints[at + 3] = node.recordEnd;
+    ints[at + 4] = previous;
+    ints[at + 5] = revision / HIGH;
+    ints[at + 6] = revision;
+    ints[at + 7] = timestampMs / HIGH;
+    ints[at + 8] = timestampMs;
+  }
+
+  /** What only the slot refers to may be collected. Small records lie in slabs, which are there anyway. */
+  clear(slot: number): void {
+    this.#refs[slot * REFS] = null;
+    if (this.beforeEnd(slot) - this.beforeStart(slot) > SLAB_RECORD_BYTES) {
+      this.#refs[slot * REFS + 1] = NO_RECORD;
+    }
+    if (this.afterEnd(slot) - this.afterStart(slot) > SLAB_RECORD_BYTES) {
+      this.#refs[slot * REFS + 2] = NO_RECORD;
+    }
+  }
+
+  nodeOf(slot: number): Node {
+    return this.#refs[slot * REFS] as Node;
+  }
+
+  setNode(slot: number, node: Node): void {
+    this.#refs[slot * REFS] = node;
+  }
+
+  beforeBuf(slot: number): Buffer {
+    return this.#refs[slot * REFS + 1] as Buffer;
+  }
+
+  afterBuf(slot: number): Buffer {
+    return this.#refs[slot * REFS + 2] as Buffer;
+  }
+
+  revisionOf(slot: number): number {
+    return this.#wide(slot * INTS + 5);
+  }
+
+  timestampOf(slot: number): number {
+    return this.#wide(slot * INTS + 7);
+  }
+
+  beforeStart(slot: number): number {
+    return this.#ints[slot * INTS] as number;
+  }
+
+  /** 0 when the key was not there. */
+  beforeEnd(slot: number): number {
+    return this.#ints[slot * INTS + 1] as number;
+  }
+
+  afterStart(slot: number): number {
+    return this.#ints[slot * INTS + 2] as number;
+  }
+
+  /** 0 when the key was deleted. */
+  afterEnd(slot: number): number {
+    return this.#ints[slot * INTS + 3] as number;
+  }
+
+  setPrevious(slot: number, change: number): void {
+    this.#ints[slot * INTS + 4] = change;
+  }
+
+  previousOf(slot: number): number {
+    return this.#ints[slot * INTS + 4] as number;
+  }
+
+  #wide(at: number): number {
+    return (this.#ints[at] as number) * HIGH + ((this.#ints[at + 1] as number) >>> 0);
+  }
+}
+
+function emptyRefs(): null[] {
+  // oxlint-disable-next-line unicorn/no-new-array -- Array.from takes eight times as long.
+  return new Array<null>(PAGE_CHANGES * REFS).fill(null);
+}

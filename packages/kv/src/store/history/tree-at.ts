@@ -1,0 +1,166 @@
+import type { ByteKey } from "../byte-key.ts";
+import { ChangeCursor } from "./change-cursor.ts";
+import type { History, Pin } from "./history.ts";
+import type { KeyRules } from "../key-rules.ts";
+import { DirectoryNode, ValueNode } from "../node.ts";
+import type { Node } from "../node.ts";
+import type { RemovedNodes } from "./removed-nodes.ts";
+import type { NodeWalk, TreeReader } from "../tree-reader.ts";
+import type { LiveTree } from "../tree-reader.ts";
+
+/** A tree as it was after one revision. The history still has what was changed since then. */
+export class TreeAt implements TreeReader {
+  readonly rules: KeyRules;
+  readonly revision: number;
+  readonly #tree: LiveTree;
+  readonly #removed: RemovedNodes;
+
+  constructor(tree: LiveTree, removed: RemovedNodes, revision: number) {
+    this.#tree = tree;
+    this.#removed = removed;
+    this.rules = tree.rules;
+    this.revision = revision;
+  }
+
+  find(key: ByteKey): Node | null {
+    const node = this.#tree.find(key) ?? this.#removed.find(key);
+    return node === null ? null : versionAt(this.#tree.history, node, this.revision);
+  }
+
+  walk(directory: DirectoryNode, after: ByteKey | null): NodeWalk {
+    const { key } = directory;
+    const present = this.#tree.find(key);
+    return new WalkAt(
+      this.#tree.history,
+      this.revision,
+      present instanceof DirectoryNode ? present.children.walk(after) : null,
+      this.#removed.walk(key, after),
+    );
+  }
+}
+
+/** A tree as it was when this was made, until `close`. Throws when the tree was replaced meanwhile. */
+export class PinnedTree implements TreeReader {
+  readonly rules: KeyRules;
+  readonly revision: number;
+  readonly root: DirectoryNode;
+  readonly #tree: LiveTree;
+  readonly #view: TreeAt;
+  readonly #era: number;
+  readonly #pin: Pin;
+
+  constructor(tree: LiveTree, removed: RemovedNodes, hasHistory: boolean) {
+    this.rules = tree.rules;
+    this.revision = tree.revision;
+    this.root = tree.root;
+    this.#tree = tree;
+    this.#era = tree.era;
+    this.#view = new TreeAt(tree, removed, this.revision);
+    this.#pin = tree.history.pin(hasHistory);
+  }
+
+  /** The changes up to the revision, the last one first; none when the tree was pinned without its history. */
+  changes(): ChangesBack {
+    return new ChangesBack(this.#tree.history, this.#pin);
+  }
+
+  /** A snapshot took the place of the tree: nothing can be read any more. */
+  get isReplaced(): boolean {
+    return this.#tree.era !== this.#era;
+  }
+
+  find(key: ByteKey): Node | null {
+    this.#assertThere();
+    return this.#view.find(key);
+  }
+
+  walk(directory: DirectoryNode, after: ByteKey | null): NodeWalk {
+    this.#assertThere();
+    return this.#view.walk(directory, after);
+  }
+
+  close(): void {
+    this.#tree.history.unpin(this.#pin);
+  }
+
+  #assertThere(): void {
+    if (this.isReplaced) {
+      throw new Error("the tree was replaced while it was being read");
+    }
+  }
+}
+
+/** The changes of a pinned history, the last one first. */
+class ChangesBack {
+  readonly cursor: ChangeCursor;
+  readonly #history: History;
+  readonly #pin: Pin;
+  #number: number;
+
+  constructor(history: History, pin: Pin) {
+    this.cursor = new ChangeCursor(0, 0, 0);
+    this.#history = history;
+    this.#pin = pin;
+    this.#number = pin.end;
+  }
+
+  get left(): number {
+    return this.#number - this.#pin.begin;
+  }
+
+  /** Shows the next one in `cursor`; false when there is none. */
+  next(): boolean {
+    if (this.left === 0) {
+      return false;
+    }
+    this.#number--;
+    this.#history.show(this.cursor, this.#number);
+    return true;
+  }
+}
+
+/** What is there now and what was removed, in one order, as it was. */
+class WalkAt implements NodeWalk {
+  readonly #history: History;
+  readonly #revision: number;
+  readonly #present: NodeWalk | null;
+  readonly #removed: NodeWalk | null;
+  #nextPresent: Node | null;
+  #nextRemoved: Node | null;
+
+  constructor(
+    history: History,
+    revision: number,
+    present: NodeWalk | null,
+    removed: NodeWalk | null,
+  ) {
+    this.#history = history;
+    this.#revision = revision;
+    this.#present = present;
+    this.#removed = removed;
+    this.#nextPresent = present?.next() ?? null;
+    this.#nextRemoved = removed?.next() ?? null;
+  }
+
+  next(): Node | null {
+    const node = this.#take();
+    return node === null
+      ? null
+      : (versionAt(this.#history, node, this.#revision) ?? new ValueNode(node.key));
+  }
+
+  #take(): Node | null {
+    const present = this.#nextPresent;
+    const removed = this.#nextRemoved;
+    if (removed === null || (present !== null && present.key < removed.key)) {
+      this.#nextPresent = this.#present?.next() ?? null;
+      return present;
+    }
+    this.#nextRemoved = this.#removed?.next() ?? null;
+    return removed;
+  }
+}
+
+function versionAt(history: History, node: Node, revision: number): Node | null {
+  return node.isInTree && node.modRevision <= revision ? node : history.versionAt(node, revision);
+}
