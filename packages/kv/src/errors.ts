@@ -1,5 +1,5 @@
 import { quote } from "./client/describe-argument.ts";
-import type { RefusalCode } from "./rejection.ts";
+import type { RejectionCode } from "./rejection.ts";
 
 /** What went wrong, with the facts that belong to it. The README lists every code with what to do about it. */
 export type KvFault =
@@ -8,7 +8,7 @@ export type KvFault =
    * DT_KV_COMPACTED: the history begins there.
    */
   | {
-      readonly code: RefusalCode;
+      readonly code: RejectionCode;
       readonly reason: string;
       readonly key?: string | undefined;
       readonly oldestRevision?: number | undefined;

@@ -24,7 +24,7 @@ export type { KvLeader } from "./client/locks/kv-election.ts";
 export { acquireLock, KvLock, tryLock } from "./client/locks/kv-lock.ts";
 export type { LockOptions } from "./client/locks/kv-lock.ts";
 export { resolveRelease } from "./releases/canary-rule.ts";
-export type { Assignment, GrayRule, GrayTarget, Instance } from "./releases/canary-rule.ts";
+export type { Assignment, CanaryRule, CanaryTarget, Instance } from "./releases/canary-rule.ts";
 export { listNamespaces } from "./releases/list-namespaces.ts";
 export { Releases } from "./releases/releases.ts";
 export type {
@@ -75,12 +75,12 @@ export type { CountAnswer, KvEntry, KvKey, KvPage } from "./command/read/list.ts
 export { BatchPutWalk } from "./command/write/batch-put.ts";
 export { KvError } from "./errors.ts";
 export type { KvFault } from "./errors.ts";
-export type { RefusalCode } from "./rejection.ts";
+export type { RejectionCode } from "./rejection.ts";
 export { KvStateMachine } from "./state-machine.ts";
 export type { KvResult } from "./state-machine.ts";
 export { addDirectoryCommands, addKvCommands } from "./server/kv-commands.ts";
 export type { GroupHandle } from "./server/group-handle.ts";
-export type { KvGuard, KvRight } from "./server/guard.ts";
+export type { KvGuard, KvPermission } from "./server/guard.ts";
 export type { KvQuota } from "./quota/quota.ts";
 export { onChange } from "./watch/watch-hub.ts";
 export { watchersOf } from "./watch/watch-hub.ts";
@@ -106,3 +106,7 @@ export { digestNext, digestPart } from "./store/part-digest.ts";
 export type { PartDigest, TreePart } from "./store/part-digest.ts";
 export { moveRevisions, surveyTree } from "./snapshot/revisions.ts";
 export type { TreeSurvey } from "./snapshot/revisions.ts";
+// Earlier names of the types above.
+export type { CanaryRule as GrayRule, CanaryTarget as GrayTarget } from "./releases/canary-rule.ts";
+export type { RejectionCode as RefusalCode } from "./rejection.ts";
+export type { KvPermission as KvRight } from "./server/guard.ts";

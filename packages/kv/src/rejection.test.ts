@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { isRefusalCode, Refusal, refusalCode, refusalFromWire } from "./rejection.ts";
-import { refusalReason } from "./rejection-reason.ts";
+import { isRejectionCode, Rejection, rejectionCode, rejectionFromWire } from "./rejection.ts";
+import { rejectionReason } from "./rejection-reason.ts";
 
 describe("a refusal", () => {
   it("has the number it always had", () => {
-    expect(Refusal).toEqual({
+    expect(Rejection).toEqual({
       keyEmptySegment: -1,
       keyTooLong: -2,
       keyNotUtf8: -3,
@@ -34,18 +34,18 @@ describe("a refusal", () => {
   });
 
   it("has a code and a reason of its own", () => {
-    const all = Object.values(Refusal);
-    expect(new Set(all.map(refusalCode)).size).toBe(all.length);
-    expect(new Set(all.map(refusalReason)).size).toBe(all.length);
-    expect(all.every((refusal) => isRefusalCode(refusalCode(refusal)))).toBe(true);
-    expect(isRefusalCode("DT_KV_OPTIONS")).toBe(false);
+    const all = Object.values(Rejection);
+    expect(new Set(all.map(rejectionCode)).size).toBe(all.length);
+    expect(new Set(all.map(rejectionReason)).size).toBe(all.length);
+    expect(all.every((rejection) => isRejectionCode(rejectionCode(rejection)))).toBe(true);
+    expect(isRejectionCode("DT_KV_OPTIONS")).toBe(false);
   });
 
   it("crosses the wire as its number without the sign", () => {
-    for (const refusal of Object.values(Refusal)) {
-      expect(refusalFromWire(-refusal)).toBe(refusal);
+    for (const rejection of Object.values(Rejection)) {
+      expect(rejectionFromWire(-rejection)).toBe(rejection);
     }
-    expect(() => refusalFromWire(0)).toThrow(RangeError);
-    expect(() => refusalFromWire(99)).toThrow(RangeError);
+    expect(() => rejectionFromWire(0)).toThrow(RangeError);
+    expect(() => rejectionFromWire(99)).toThrow(RangeError);
   });
 });

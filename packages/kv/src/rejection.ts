@@ -2,7 +2,7 @@
  * Why a command was not carried out. Negative, so that one number can hold a revision or a refusal. The numbers
  * are the results of log entries and, negated, on the wire of batch replies: they never change.
  */
-export const Refusal = {
+export const Rejection = {
   keyEmptySegment: -1,
   keyTooLong: -2,
   keyNotUtf8: -3,
@@ -30,10 +30,10 @@ export const Refusal = {
   quota: -25,
 } as const;
 
-export type Refusal = (typeof Refusal)[keyof typeof Refusal];
+export type Rejection = (typeof Rejection)[keyof typeof Rejection];
 
 /** What callers match on. */
-export type RefusalCode =
+export type RejectionCode =
   | "DT_KV_KEY_EMPTY_SEGMENT"
   | "DT_KV_KEY_TOO_LONG"
   | "DT_KV_KEY_UTF8"
@@ -60,54 +60,54 @@ export type RefusalCode =
   | "DT_KV_FUTURE_REVISION"
   | "DT_KV_QUOTA";
 
-const CODES: Readonly<Record<Refusal, RefusalCode>> = {
-  [Refusal.keyEmptySegment]: "DT_KV_KEY_EMPTY_SEGMENT",
-  [Refusal.keyTooLong]: "DT_KV_KEY_TOO_LONG",
-  [Refusal.keyNotUtf8]: "DT_KV_KEY_UTF8",
-  [Refusal.valueTooLarge]: "DT_KV_VALUE_TOO_LARGE",
-  [Refusal.requestMalformed]: "DT_KV_REQUEST_MALFORMED",
-  [Refusal.batchTooLarge]: "DT_KV_BATCH_TOO_LARGE",
-  [Refusal.unknownCommand]: "DT_KV_UNKNOWN_COMMAND",
-  [Refusal.isDirectory]: "DT_KV_IS_DIRECTORY",
-  [Refusal.notDirectory]: "DT_KV_NOT_DIRECTORY",
-  [Refusal.parentIsValue]: "DT_KV_PARENT_IS_VALUE",
-  [Refusal.notEmpty]: "DT_KV_NOT_EMPTY",
-  [Refusal.isRoot]: "DT_KV_IS_ROOT",
-  [Refusal.storeFull]: "DT_KV_STORE_FULL",
-  [Refusal.compacted]: "DT_KV_COMPACTED",
-  [Refusal.tooManyWatches]: "DT_KV_TOO_MANY_WATCHES",
-  [Refusal.denied]: "DT_KV_DENIED",
-  [Refusal.keyUnknown]: "DT_KV_KEY_UNKNOWN",
-  [Refusal.keyWrittenTwice]: "DT_KV_KEY_WRITTEN_TWICE",
-  [Refusal.tooManyOperations]: "DT_KV_TOO_MANY_OPERATIONS",
-  [Refusal.answerTooLarge]: "DT_KV_ANSWER_TOO_LARGE",
-  [Refusal.leaseUnknown]: "DT_KV_LEASE_UNKNOWN",
-  [Refusal.leaseExists]: "DT_KV_LEASE_EXISTS",
-  [Refusal.leaseTtl]: "DT_KV_LEASE_TTL",
-  [Refusal.futureRevision]: "DT_KV_FUTURE_REVISION",
-  [Refusal.quota]: "DT_KV_QUOTA",
+const CODES: Readonly<Record<Rejection, RejectionCode>> = {
+  [Rejection.keyEmptySegment]: "DT_KV_KEY_EMPTY_SEGMENT",
+  [Rejection.keyTooLong]: "DT_KV_KEY_TOO_LONG",
+  [Rejection.keyNotUtf8]: "DT_KV_KEY_UTF8",
+  [Rejection.valueTooLarge]: "DT_KV_VALUE_TOO_LARGE",
+  [Rejection.requestMalformed]: "DT_KV_REQUEST_MALFORMED",
+  [Rejection.batchTooLarge]: "DT_KV_BATCH_TOO_LARGE",
+  [Rejection.unknownCommand]: "DT_KV_UNKNOWN_COMMAND",
+  [Rejection.isDirectory]: "DT_KV_IS_DIRECTORY",
+  [Rejection.notDirectory]: "DT_KV_NOT_DIRECTORY",
+  [Rejection.parentIsValue]: "DT_KV_PARENT_IS_VALUE",
+  [Rejection.notEmpty]: "DT_KV_NOT_EMPTY",
+  [Rejection.isRoot]: "DT_KV_IS_ROOT",
+  [Rejection.storeFull]: "DT_KV_STORE_FULL",
+  [Rejection.compacted]: "DT_KV_COMPACTED",
+  [Rejection.tooManyWatches]: "DT_KV_TOO_MANY_WATCHES",
+  [Rejection.denied]: "DT_KV_DENIED",
+  [Rejection.keyUnknown]: "DT_KV_KEY_UNKNOWN",
+  [Rejection.keyWrittenTwice]: "DT_KV_KEY_WRITTEN_TWICE",
+  [Rejection.tooManyOperations]: "DT_KV_TOO_MANY_OPERATIONS",
+  [Rejection.answerTooLarge]: "DT_KV_ANSWER_TOO_LARGE",
+  [Rejection.leaseUnknown]: "DT_KV_LEASE_UNKNOWN",
+  [Rejection.leaseExists]: "DT_KV_LEASE_EXISTS",
+  [Rejection.leaseTtl]: "DT_KV_LEASE_TTL",
+  [Rejection.futureRevision]: "DT_KV_FUTURE_REVISION",
+  [Rejection.quota]: "DT_KV_QUOTA",
 };
 
-const VALUES: readonly Refusal[] = Object.values(Refusal);
+const VALUES: readonly Rejection[] = Object.values(Rejection);
 const KNOWN_CODES: ReadonlySet<string> = new Set(Object.values(CODES));
 
-export function refusalCode(refusal: Refusal): RefusalCode {
-  return CODES[refusal];
+export function rejectionCode(rejection: Rejection): RejectionCode {
+  return CODES[rejection];
 }
 
-export function refusalWithCode(code: RefusalCode): Refusal {
-  return VALUES.find((value) => CODES[value] === code) as Refusal;
+export function rejectionWithCode(code: RejectionCode): Rejection {
+  return VALUES.find((value) => CODES[value] === code) as Rejection;
 }
 
 /** The refusal with this negated number. Throws a RangeError for one of a later version. */
-export function refusalFromWire(negated: number): Refusal {
-  const refusal = VALUES.find((value) => value === -negated);
-  if (refusal === undefined) {
+export function rejectionFromWire(negated: number): Rejection {
+  const rejection = VALUES.find((value) => value === -negated);
+  if (rejection === undefined) {
     throw new RangeError(`no refusal has the number ${-negated}`);
   }
-  return refusal;
+  return rejection;
 }
 
-export function isRefusalCode(code: string): code is RefusalCode {
+export function isRejectionCode(code: string): code is RejectionCode {
   return KNOWN_CODES.has(code);
 }

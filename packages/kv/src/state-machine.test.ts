@@ -5,7 +5,7 @@ import { encodeCas } from "./command/write/cas.ts";
 import type { CasExpectation } from "./command/write/cas.ts";
 import { EntryKind, LARGE_VALUE_LEVEL, TXN_LEVEL } from "./command/numbers.ts";
 import { encodePut } from "./command/write/put.ts";
-import { Refusal } from "./rejection.ts";
+import { Rejection } from "./rejection.ts";
 import { KvStateMachine } from "./state-machine.ts";
 import type { KvResult } from "./state-machine.ts";
 import { MAX_KEY_BYTES, toByteKey } from "./store/byte-key.ts";
@@ -32,8 +32,8 @@ function cas(key: string, expected: CasExpectation, value = "new"): KvResult {
 
 describe("an entry", () => {
   it("of a kind that is not known is refused", () => {
-    expect(apply(0, Buffer.from("x"))).toBe(Refusal.unknownCommand);
-    expect(apply(999, Buffer.from("x"))).toBe(Refusal.unknownCommand);
+    expect(apply(0, Buffer.from("x"))).toBe(Rejection.unknownCommand);
+    expect(apply(999, Buffer.from("x"))).toBe(Rejection.unknownCommand);
     // In a group that works at a level they never get this far.
     expect([0, 999].map((kind) => stateMachine.accepts(kind))).toEqual([false, false]);
     const kinds = Object.values(EntryKind);
@@ -44,27 +44,27 @@ describe("an entry", () => {
     const later = Object.values(EntryKind).filter((kind) => !stateMachine.accepts(kind, 0));
     expect(later).not.toHaveLength(0);
     for (const kind of later) {
-      expect(apply(kind, Buffer.alloc(2), TXN_LEVEL - 1)).toBe(Refusal.unknownCommand);
+      expect(apply(kind, Buffer.alloc(2), TXN_LEVEL - 1)).toBe(Rejection.unknownCommand);
     }
   });
 
   it.each(Object.entries(EntryKind).filter(([name]) => name !== "mkdir"))(
     "of kind %s without a body is refused",
     (_name, kind) => {
-      expect(apply(kind, Buffer.alloc(0))).toBe(Refusal.requestMalformed);
+      expect(apply(kind, Buffer.alloc(0))).toBe(Rejection.requestMalformed);
     },
   );
 
   it("that no handler has checked is checked here, whatever it would have created", () => {
     const long = "k".repeat(MAX_KEY_BYTES + 1);
-    expect(put("a//b")).toBe(Refusal.keyEmptySegment);
-    expect(put(long)).toBe(Refusal.keyTooLong);
-    expect(put("a", "v".repeat(MAX_VALUE_BYTES + 1))).toBe(Refusal.valueTooLarge);
-    expect(cas("a//b", { revision: 0 })).toBe(Refusal.keyEmptySegment);
-    expect(cas(long, { revision: 7 })).toBe(Refusal.keyTooLong);
-    expect(apply(EntryKind.mkdir, Buffer.from("a/"))).toBe(Refusal.keyEmptySegment);
-    expect(apply(EntryKind.delete, Buffer.from("\0a/"))).toBe(Refusal.keyEmptySegment);
-    expect(apply(EntryKind.put, Buffer.from([0, 1, 0xff]))).toBe(Refusal.keyNotUtf8);
+    expect(put("a//b")).toBe(Rejection.keyEmptySegment);
+    expect(put(long)).toBe(Rejection.keyTooLong);
+    expect(put("a", "v".repeat(MAX_VALUE_BYTES + 1))).toBe(Rejection.valueTooLarge);
+    expect(cas("a//b", { revision: 0 })).toBe(Rejection.keyEmptySegment);
+    expect(cas(long, { revision: 7 })).toBe(Rejection.keyTooLong);
+    expect(apply(EntryKind.mkdir, Buffer.from("a/"))).toBe(Rejection.keyEmptySegment);
+    expect(apply(EntryKind.delete, Buffer.from("\0a/"))).toBe(Rejection.keyEmptySegment);
+    expect(apply(EntryKind.put, Buffer.from([0, 1, 0xff]))).toBe(Rejection.keyNotUtf8);
     expect(stateMachine.tree.revision).toBe(0);
     expect(stateMachine.tree.nodeCount).toBe(0);
   });
@@ -78,8 +78,8 @@ describe("an entry", () => {
       value: Buffer.alloc(FIRST_MAX_VALUE_BYTES + 1),
     });
     expect(apply(EntryKind.put, body(FIRST_MAX_VALUE_BYTES), 0)).toBe(1);
-    expect(apply(EntryKind.put, body(FIRST_MAX_VALUE_BYTES + 1), 0)).toBe(Refusal.valueTooLarge);
-    expect(apply(EntryKind.cas, swap, 0)).toBe(Refusal.valueTooLarge);
+    expect(apply(EntryKind.put, body(FIRST_MAX_VALUE_BYTES + 1), 0)).toBe(Rejection.valueTooLarge);
+    expect(apply(EntryKind.cas, swap, 0)).toBe(Rejection.valueTooLarge);
     expect(apply(EntryKind.cas, swap, LARGE_VALUE_LEVEL)).toEqual({ isSwapped: true, revision: 2 });
     expect(apply(EntryKind.put, body(MAX_VALUE_BYTES), LARGE_VALUE_LEVEL)).toBe(3);
   });
@@ -97,12 +97,12 @@ describe("an entry", () => {
 describe("a put", () => {
   it("takes the next revision when it is carried out, and none when it is refused", () => {
     expect(put("a")).toBe(1);
-    expect(put("a/b")).toBe(Refusal.parentIsValue);
-    expect(put("")).toBe(Refusal.isDirectory);
-    expect(put("/")).toBe(Refusal.isDirectory);
+    expect(put("a/b")).toBe(Rejection.parentIsValue);
+    expect(put("")).toBe(Rejection.isDirectory);
+    expect(put("/")).toBe(Rejection.isDirectory);
     expect(put("a")).toBe(2);
     expect(put("b/c")).toBe(3);
-    expect(put("b")).toBe(Refusal.isDirectory);
+    expect(put("b")).toBe(Rejection.isDirectory);
     expect(put("/b/c")).toBe(4);
   });
 });
@@ -141,9 +141,9 @@ describe("a cas", () => {
 
   it("of a directory, or below a value, is refused", () => {
     put("d/a");
-    expect(cas("d", { revision: 1 })).toBe(Refusal.isDirectory);
-    expect(cas("", { revision: 0 })).toBe(Refusal.isDirectory);
-    expect(cas("d/a/b", { revision: 0 })).toBe(Refusal.parentIsValue);
+    expect(cas("d", { revision: 1 })).toBe(Rejection.isDirectory);
+    expect(cas("", { revision: 0 })).toBe(Rejection.isDirectory);
+    expect(cas("d/a/b", { revision: 0 })).toBe(Rejection.parentIsValue);
     expect(stateMachine.tree.revision).toBe(1);
   });
 });
@@ -156,11 +156,11 @@ describe("a batch of puts", () => {
     );
     expect(apply(EntryKind.batchPut, body)).toEqual([
       1,
-      Refusal.parentIsValue,
-      Refusal.keyEmptySegment,
+      Rejection.parentIsValue,
+      Rejection.keyEmptySegment,
       2,
       3,
-      Refusal.isDirectory,
+      Rejection.isDirectory,
     ]);
     expect(stateMachine.tree.revision).toBe(3);
   });
@@ -170,7 +170,7 @@ describe("a batch of puts", () => {
       { key: "a", value: "x" },
       { key: "b", value: "y" },
     ]);
-    expect(apply(EntryKind.batchPut, body.subarray(0, -1))).toBe(Refusal.requestMalformed);
+    expect(apply(EntryKind.batchPut, body.subarray(0, -1))).toBe(Rejection.requestMalformed);
     expect(stateMachine.tree.nodeCount).toBe(0);
   });
 });

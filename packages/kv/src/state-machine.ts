@@ -7,7 +7,7 @@ import {
   HISTORY_LEVEL,
   TXN_LEVEL,
 } from "./command/numbers.ts";
-import { Refusal } from "./rejection.ts";
+import { Rejection } from "./rejection.ts";
 import { decodeResult, encodeResult } from "./apply/result-codec.ts";
 import { TreeRestore } from "./snapshot/tree-restore.ts";
 import { TreeSnapshot } from "./snapshot/tree-snapshot.ts";
@@ -92,7 +92,7 @@ export class KvStateMachine implements StateMachine<KvResult> {
       }
       results.push(
         bizType > DIRECTORY_KINDS && level < DIRECTORY_LEVEL
-          ? Refusal.unknownCommand
+          ? Rejection.unknownCommand
           : this.apply(bizType, buf, start, end, timestampMs, level, term),
       );
     }

@@ -5,7 +5,7 @@ import { EntryKind, TXN_LEVEL } from "../src/command/numbers.ts";
 import { decodeTxns } from "../src/command/txn/txn-response.ts";
 import { encodeTxns } from "../src/command/txn/txn-request.ts";
 import type { Txn } from "../src/command/txn/txn-request.ts";
-import { Refusal } from "../src/rejection.ts";
+import { Rejection } from "../src/rejection.ts";
 import { KvStateMachine } from "../src/state-machine.ts";
 import { FLAT_KEYS } from "../src/store/key-rules.ts";
 import { MAX_NODES, Tree } from "../src/store/tree.ts";
@@ -108,7 +108,7 @@ it("a flat space has no directories, and takes no entries about them", () => {
   const machine = flatMachine();
   const body = payload(encodeTxns, [{ success: [{ op: "mkdir", key: "a" }] }]);
   expect(machine.apply(EntryKind.txn, body, 0, body.length, 1, TXN_LEVEL)).toBe(
-    Refusal.notDirectory,
+    Rejection.notDirectory,
   );
   expect(machine.accepts(EntryKind.txn, TXN_LEVEL)).toBe(true);
   expect(machine.accepts(EntryKind.put, TXN_LEVEL)).toBe(false);

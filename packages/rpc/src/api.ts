@@ -214,7 +214,7 @@ export interface IncomingRequest {
   /** Where the answer is reported to; null without interceptors. */
   context: RequestContext | null;
   /** Where the answer is counted, with the time at which the request was read; null when nobody counts. */
-  tally: AnswerCounter | null;
+  tally: ResponseCounter | null;
   startedMs: number;
   /** The name that the command was registered with, as a typed method is; null without one. */
   readonly commandName: string | null;
@@ -283,6 +283,6 @@ export interface RequestContext {
   ended(status: Status, code: string | null, isSent: boolean): void;
 }
 
-export interface AnswerCounter {
+export interface ResponseCounter {
   answered(request: IncomingRequest, status: Status, code: string | null, nowMs: number): void;
 }

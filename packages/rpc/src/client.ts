@@ -23,7 +23,7 @@ import { describeAddress, resolveClientOptions } from "./options.ts";
 import { Status } from "./wire/status.ts";
 import { requestBytes } from "./service/request-bytes.ts";
 import { clientContext } from "./tls/tls-options.ts";
-import { Outcome } from "./outgoing/completion-runner.ts";
+import { CompletionRunner } from "./outgoing/completion-runner.ts";
 import type { Socket } from "node:net";
 import type { SecureContext } from "node:tls";
 import type { Callback } from "./util/callback.ts";
@@ -68,7 +68,7 @@ export class RpcClient {
   readonly #onHandshake: AsyncOnHandshake;
   readonly #requestChain: RequestChain | null;
   readonly #callChain: CallChain | null;
-  readonly #outcome: Outcome;
+  readonly #outcome: CompletionRunner;
   readonly #backoff: Backoff;
   readonly #address: string;
   readonly #connectListeners: Listeners<[connection: api.Connection]>;
@@ -106,7 +106,7 @@ export class RpcClient {
     this.#failureListeners = new Listeners("onAttemptFailed", this.counters, errorLog);
     this.#requestChain = requestChain(deps.interceptors ?? [], this.counters, errorLog);
     this.#callChain = callChain(deps.interceptors ?? [], this.counters, errorLog);
-    this.#outcome = new Outcome(this.counters, errorLog);
+    this.#outcome = new CompletionRunner(this.counters, errorLog);
     const { reconnectMinMs, reconnectMaxMs, address } = this.#options;
     this.#backoff = new Backoff(reconnectMinMs, reconnectMaxMs, deps.random ?? Math.random);
     this.#address = describeAddress(address);

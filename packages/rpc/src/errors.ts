@@ -1,5 +1,5 @@
 import { Status, statusName } from "./wire/status.ts";
-import type { AnswerCode } from "./wire/response-code.ts";
+import type { ResponseCode } from "./wire/response-code.ts";
 
 /** What went wrong, with its facts. docs/errors.md lists each code with what to do about it. */
 export type RpcFault =
@@ -21,7 +21,7 @@ export type RpcFault =
       readonly source?: string | null;
     }
   | { readonly code: "DT_RPC_NO_STREAMS" }
-  | { readonly code: "DT_RPC_STREAM"; readonly violation: AnswerCode; readonly fact: string }
+  | { readonly code: "DT_RPC_STREAM"; readonly violation: ResponseCode; readonly fact: string }
   | { readonly code: "DT_RPC_SERVICE"; readonly problems: readonly string[] }
   | { readonly code: "DT_RPC_NO_GROUPS"; readonly groupId: number }
   | { readonly code: "DT_RPC_NOT_CONNECTED"; readonly address: string }
@@ -137,7 +137,7 @@ function mayHaveExecuted(fault: RpcFault): boolean {
 }
 
 /** Refusals of a stream that was under way. */
-const ENDS_OF_STREAMS: ReadonlySet<string> = new Set<AnswerCode>([
+const ENDS_OF_STREAMS: ReadonlySet<string> = new Set<ResponseCode>([
   "DT_RPC_STREAM_CREDIT",
   "DT_RPC_STREAM_DUPLICATE",
   "DT_RPC_STREAM_MESSAGE",

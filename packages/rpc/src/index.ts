@@ -44,7 +44,7 @@ export type { CallCompletion, Decode, Encode } from "./outgoing/call-completion.
 export type { ByteWriter, MessageCodec } from "@dt/codec";
 export { RpcError } from "./errors.ts";
 export type { RpcFault } from "./errors.ts";
-export type { AnswerCode } from "./wire/response-code.ts";
+export type { ResponseCode } from "./wire/response-code.ts";
 export { Status, statusName } from "./wire/status.ts";
 export { DEFAULTS } from "./options.ts";
 export type { ClientOptions, ConnectionOptions, ServerOptions } from "./options.ts";
@@ -79,7 +79,7 @@ export type { PoolOptions } from "./pool/rpc-pool.ts";
 export type { PoolEndpoint } from "./pool/pool-endpoint.ts";
 export { readCertificates } from "./tls/pem.ts";
 export type { ClientTls, ServerTls, TlsMaterial, TlsVersion } from "./tls/tls-options.ts";
-export type { Identity, PeerInfo, PeerLimits, Refusal } from "./handshake/peer.ts";
+export type { Identity, PeerInfo, PeerLimits, Rejection } from "./handshake/peer.ts";
 export type { AsyncOnHandshake, OnHandshake } from "./handshake/handshake.ts";
 export type {
   CallInterceptor,
@@ -157,3 +157,6 @@ export { FIRST_USER_COMMAND, HEADER_BYTES, Kind } from "./wire/frame.ts";
 export { openFilesLimit } from "./socket/open-files.ts";
 export { readIntoMemory } from "./socket/read-memory.ts";
 export { PROTOCOL_MAJOR, PROTOCOL_MINOR } from "./handshake/handshake-frame.ts";
+// Earlier names of the types above.
+export type { Rejection as Refusal } from "./handshake/peer.ts";
+export type { ResponseCode as AnswerCode } from "./wire/response-code.ts";

@@ -1,4 +1,4 @@
-import { Arrivals } from "./handshake/acceptor.ts";
+import { Acceptor } from "./handshake/acceptor.ts";
 import { checkDeps } from "./util/check-deps.ts";
 import { CommandTable } from "./incoming/command-table.ts";
 import { Connection } from "./connection/connection.ts";
@@ -56,7 +56,7 @@ export class RpcServer {
   readonly #errorLog: ErrorLog;
   readonly #requestChain: RequestChain | null;
   readonly #callChain: CallChain | null;
-  readonly #arrivals: Arrivals;
+  readonly #acceptor: Acceptor;
   readonly #listener: Listener;
   readonly #connections = new Set<api.Connection>();
   readonly #listeners: Listeners<[connection: api.Connection]>;
@@ -75,13 +75,13 @@ export class RpcServer {
     this.#refusalListeners = new Listeners("onRefused", this.counters, errorLog);
     this.#requestChain = requestChain(deps.interceptors ?? [], this.counters, errorLog);
     this.#callChain = callChain(deps.interceptors ?? [], this.counters, errorLog);
-    this.#arrivals = new Arrivals({
+    this.#acceptor = new Acceptor({
       options: this.#options,
       onHandshake: deps.onHandshake ?? acceptEveryone,
       onPeer: (socket, peer) => this.#onPeer(socket, peer),
       onFailed: (error) => this.#onFailed(error),
     });
-    const { take, refuseForFiles } = this.#arrivals;
+    const { take, refuseForFiles } = this.#acceptor;
     this.#listener = new Listener(take, refuseForFiles, this.#logger);
   }
 
@@ -126,7 +126,7 @@ export class RpcServer {
    * to. With TLS nothing may have been read of it. `listen` is not needed for it.
    */
   accept(socket: Socket): void {
-    this.#arrivals.take(socket);
+    this.#acceptor.take(socket);
   }
 
   /**
@@ -137,7 +137,7 @@ export class RpcServer {
     const check = new OptionCheck();
     check.object("tls", tls);
     check.finish();
-    this.#arrivals.reloadTls(tls);
+    this.#acceptor.reloadTls(tls);
   }
 
   /**
@@ -155,9 +155,9 @@ export class RpcServer {
 
   async #close(options: CloseOptions): Promise<void> {
     const stopped = this.#listener.close();
-    this.#arrivals.stop();
+    this.#acceptor.stop();
     await Promise.all([...this.#connections].map((connection) => connection.close(options)));
-    this.#arrivals.destroy();
+    this.#acceptor.destroy();
     await stopped;
   }
 

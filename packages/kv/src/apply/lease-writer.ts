@@ -1,6 +1,6 @@
 import { LeaseAction, readLease } from "../command/lease.ts";
 import type { LeaseNote } from "../command/lease.ts";
-import { Refusal } from "../rejection.ts";
+import { Rejection } from "../rejection.ts";
 import { Lease } from "../store/leases.ts";
 import type { Tree } from "../store/tree.ts";
 
@@ -24,13 +24,13 @@ export function writeLease(
   switch (fields.action) {
     case LeaseAction.grant:
       if (leases.find(fields.id) !== null) {
-        return Refusal.leaseExists;
+        return Rejection.leaseExists;
       }
       leases.add(new Lease(fields.id, fields.ttlMs, ++leases.generation));
       return 0;
     case LeaseAction.revoke: {
       const lease = leases.find(fields.id);
-      return lease === null ? Refusal.leaseUnknown : tree.endLease(lease, timestampMs);
+      return lease === null ? Rejection.leaseUnknown : tree.endLease(lease, timestampMs);
     }
     case LeaseAction.expire:
       return Math.max(
@@ -48,7 +48,7 @@ export function writeLease(
       return 0;
     }
     default:
-      return Refusal.requestMalformed;
+      return Rejection.requestMalformed;
   }
 }
 

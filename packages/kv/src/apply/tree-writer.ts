@@ -11,7 +11,7 @@ import { EntryKind, HISTORY_LEVEL, LARGE_VALUE_LEVEL, TXN_LEVEL } from "../comma
 import { readRequest } from "../command/request-reader.ts";
 import { readTxns } from "../command/txn/txn-fields.ts";
 import { writeLease } from "./lease-writer.ts";
-import { Refusal } from "../rejection.ts";
+import { Rejection } from "../rejection.ts";
 import { checkKey, keyStart, readKey } from "../store/byte-key.ts";
 import { DirectoryNode } from "../store/node.ts";
 import type { Node } from "../store/node.ts";
@@ -61,7 +61,7 @@ export class TreeWriter {
       case EntryKind.put: {
         const keyEnd = keyFieldEnd(buf, start, end);
         return keyEnd < 0
-          ? Refusal.requestMalformed
+          ? Rejection.requestMalformed
           : this.#put(buf, start + KEY_LENGTH_BYTES, keyEnd, keyEnd, end, timestampMs);
       }
       case EntryKind.delete:
@@ -74,7 +74,7 @@ export class TreeWriter {
         return this.#mkdir(buf, start, end, timestampMs);
       default:
         return level < TXN_LEVEL
-          ? Refusal.unknownCommand
+          ? Rejection.unknownCommand
           : this.#applyLater(kind, buf, start, end, timestampMs, term);
     }
   }
@@ -126,7 +126,7 @@ export class TreeWriter {
         return keptBytes({ oldestRevision: history.floor, ...history.limits });
       }
       default:
-        return Refusal.unknownCommand;
+        return Rejection.unknownCommand;
     }
   }
 
@@ -139,7 +139,7 @@ export class TreeWriter {
     }
     // One above the last write is to forget everything before now.
     if (revision.floor > this.tree.revision + 1) {
-      return Refusal.futureRevision;
+      return Rejection.futureRevision;
     }
     history.forgetBelow(revision.floor);
     return history.floor;
@@ -154,57 +154,57 @@ export class TreeWriter {
     timestampMs: number,
   ): number {
     if (valueEnd - valueStart > this.#maxValueBytes) {
-      return Refusal.valueTooLarge;
+      return Rejection.valueTooLarge;
     }
     const keyFrom = keyStart(buf, keyFieldStart, keyEnd);
     const node = this.#find(buf, keyFrom, keyEnd);
     if (node === null) {
       // A key that is there has been checked when it was created.
-      const refusal = checkKey(buf, keyFrom, keyEnd);
-      return refusal === 0
+      const rejection = checkKey(buf, keyFrom, keyEnd);
+      return rejection === 0
         ? this.tree.create(readKey(buf, keyFrom, keyEnd), buf, valueStart, valueEnd, timestampMs)
-        : refusal;
+        : rejection;
     }
     return node instanceof DirectoryNode
-      ? Refusal.isDirectory
+      ? Rejection.isDirectory
       : this.tree.update(node, buf, valueStart, valueEnd, timestampMs);
   }
 
   #delete(buf: Buffer, start: number, end: number, timestampMs: number): number {
-    const refusal = checkDelete(buf, start, end);
-    return refusal === 0
+    const rejection = checkDelete(buf, start, end);
+    return rejection === 0
       ? this.tree.remove(
           readKey(buf, deleteKeyStart(buf, start, end), end),
           isRecursiveDelete(buf, start),
           timestampMs,
         )
-      : refusal;
+      : rejection;
   }
 
   #mkdir(buf: Buffer, start: number, end: number, timestampMs: number): number {
-    const refusal = checkMkdir(buf, start, end);
-    return refusal === 0
+    const rejection = checkMkdir(buf, start, end);
+    return rejection === 0
       ? this.tree.makeDirectory(readKey(buf, keyStart(buf, start, end), end), timestampMs)
-      : refusal;
+      : rejection;
   }
 
-  #cas(buf: Buffer, start: number, end: number, timestampMs: number): CasResult | Refusal {
+  #cas(buf: Buffer, start: number, end: number, timestampMs: number): CasResult | Rejection {
     const fields = readCas(buf, start, end);
     if (typeof fields === "number") {
       return fields;
     }
     if (end - fields.expectedEnd > this.#maxValueBytes) {
-      return Refusal.valueTooLarge;
+      return Rejection.valueTooLarge;
     }
     const { keyStart: keyFrom, keyEnd, expectedStart, expectedEnd, revision: expected } = fields;
     const node = this.tree.findAt(buf, keyFrom, keyEnd);
     if (node instanceof DirectoryNode) {
-      return Refusal.isDirectory;
+      return Rejection.isDirectory;
     }
     if (node === null) {
-      const refusal = checkKey(buf, keyFrom, keyEnd);
-      if (refusal !== 0) {
-        return refusal;
+      const rejection = checkKey(buf, keyFrom, keyEnd);
+      if (rejection !== 0) {
+        return rejection;
       }
       return expected === 0
         ? swapped(
@@ -219,7 +219,7 @@ export class TreeWriter {
       : { isSwapped: false, modRevision: node.modRevision };
   }
 
-  #txns(buf: Buffer, start: number, end: number, timestampMs: number): Buffer | Refusal {
+  #txns(buf: Buffer, start: number, end: number, timestampMs: number): Buffer | Rejection {
     const txns = readTxns(buf, start, end, this.tree.rules);
     return typeof txns === "number" ? txns : new TxnRunner(this.tree, buf, timestampMs).run(txns);
   }
@@ -229,11 +229,11 @@ export class TreeWriter {
     start: number,
     end: number,
     timestampMs: number,
-  ): readonly number[] | Refusal {
+  ): readonly number[] | Rejection {
     const walk = new BatchPutWalk(buf, start, end);
-    const refusal = walk.check();
-    if (refusal !== 0) {
-      return refusal;
+    const rejection = walk.check();
+    if (rejection !== 0) {
+      return rejection;
     }
     const outcomes: number[] = [];
     const ahead =
@@ -275,6 +275,6 @@ export class TreeWriter {
   }
 }
 
-function swapped(outcome: number): CasResult | Refusal {
-  return outcome < 0 ? (outcome as Refusal) : { isSwapped: true, revision: outcome };
+function swapped(outcome: number): CasResult | Rejection {
+  return outcome < 0 ? (outcome as Rejection) : { isSwapped: true, revision: outcome };
 }

@@ -10,7 +10,7 @@ import {
   PutFlag,
   TxnOutcome,
 } from "../command/txn/txn-numbers.ts";
-import { Refusal } from "../rejection.ts";
+import { Rejection } from "../rejection.ts";
 import { holds } from "./comparison.ts";
 import { NO_LEASE } from "../store/leases.ts";
 import { DirectoryNode, ValueNode } from "../store/node.ts";
@@ -57,12 +57,12 @@ export class TxnRunner {
     tree.begin();
     writer.u8(0);
     writer.u64(0);
-    const refusal = this.#carryOut(txn, begin);
-    if (refusal !== 0) {
+    const rejection = this.#carryOut(txn, begin);
+    if (rejection !== 0) {
       tree.rollBack();
       writer.pos = begin;
       writer.u8(TxnOutcome.refused);
-      writer.u8(-refusal);
+      writer.u8(-rejection);
       return;
     }
     tree.commit(this.#timestampMs);
@@ -70,7 +70,7 @@ export class TxnRunner {
   }
 
   /** `u8 operations`, then the result of each: `u8 kind` and what is said below. The outcome is written at `outcomeAt`. */
-  #carryOut({ compare, success, failure }: TxnFields, outcomeAt: number): Refusal | 0 {
+  #carryOut({ compare, success, failure }: TxnFields, outcomeAt: number): Rejection | 0 {
     const isHeld = compare.every((each) => holds(this.#tree, each, this.#buf));
     const operations = isHeld ? success : failure;
     const writer = this.#writer;
@@ -78,21 +78,21 @@ export class TxnRunner {
     writer.u8(operations.length);
     for (const operation of operations) {
       writer.u8(operation.kind);
-      const refusal = this.#operate(operation);
-      if (refusal !== 0) {
-        return refusal;
+      const rejection = this.#operate(operation);
+      if (rejection !== 0) {
+        return rejection;
       }
       if (this.#tree.history.hasRewritten) {
-        return Refusal.keyWrittenTwice;
+        return Rejection.keyWrittenTwice;
       }
       if (writer.pos > MAX_TXN_ANSWER_BYTES) {
-        return Refusal.answerTooLarge;
+        return Rejection.answerTooLarge;
       }
     }
     return 0;
   }
 
-  #operate(operation: OperationFields): Refusal | 0 {
+  #operate(operation: OperationFields): Rejection | 0 {
     const tree = this.#tree;
     const writer = this.#writer;
     switch (operation.kind) {
@@ -102,7 +102,7 @@ export class TxnRunner {
         // `u8 made`
         const lease = operation.lease === NO_LEASE ? null : operation.lease;
         if (lease !== null && tree.leases.find(lease) === null) {
-          return Refusal.leaseUnknown;
+          return Rejection.leaseUnknown;
         }
         const outcome = tree.makeDirectory(operation.key, this.#timestampMs, lease);
         writer.u8(outcome > 0 ? 1 : 0);
@@ -119,7 +119,7 @@ export class TxnRunner {
         const page = readPage(tree, query, MAX_TXN_ENTRIES, MAX_TXN_ANSWER_BYTES - writer.pos);
         encodeRangePage(writer, page, query.isKeysOnly);
         // There is no next page of the same moment for whoever has named more.
-        return page.hasMore && page.nodes.length < query.limit ? Refusal.answerTooLarge : 0;
+        return page.hasMore && page.nodes.length < query.limit ? Rejection.answerTooLarge : 0;
       }
       case OperationKind.txn: {
         // `u8 outcome`, and its own results
@@ -131,12 +131,12 @@ export class TxnRunner {
   }
 
   /** `u8 flags (1 stored, 2 the node of before follows)` */
-  #put({ key, lease, value, flags }: PutFields): Refusal | 0 {
+  #put({ key, lease, value, flags }: PutFields): Rejection | 0 {
     const tree = this.#tree;
     const writer = this.#writer;
     const node = tree.find(key);
     if (node instanceof DirectoryNode) {
-      return Refusal.isDirectory;
+      return Rejection.isDirectory;
     }
     const isStored = node === null || (flags & PutFlag.ifAbsent) === 0;
     const isTold = (flags & PutFlag.previous) !== 0;
@@ -149,18 +149,18 @@ export class TxnRunner {
     }
     if (node === null) {
       if ((flags & (PutFlag.keepValue | PutFlag.keepLease)) !== 0) {
-        return Refusal.keyUnknown;
+        return Rejection.keyUnknown;
       }
       const wanted = this.#leaseOf(lease);
       return wanted === undefined
-        ? Refusal.leaseUnknown
+        ? Rejection.leaseUnknown
         : refusalOf(tree.create(key, this.#buf, value.start, value.end, this.#timestampMs, wanted));
     }
     const { recordBuf, recordStart, recordEnd } = node;
     const wanted =
       (flags & PutFlag.keepLease) === 0 ? this.#leaseOf(lease) : readLease(recordBuf, recordStart);
     if (wanted === undefined) {
-      return Refusal.leaseUnknown;
+      return Rejection.leaseUnknown;
     }
     const isKept = (flags & PutFlag.keepValue) !== 0;
     const outcome = isKept
@@ -185,7 +185,7 @@ export class TxnRunner {
   }
 
   /** `u64 deleted · u32 entries`, and these when they were asked for. */
-  #delete({ selection, flags }: DeleteFields): Refusal | 0 {
+  #delete({ selection, flags }: DeleteFields): Rejection | 0 {
     const tree = this.#tree;
     const writer = this.#writer;
     const before = tree.nodeCount;
@@ -199,7 +199,7 @@ export class TxnRunner {
       for (const node of nodes) {
         writeEntry(writer, node, false);
         if (writer.pos > MAX_TXN_ANSWER_BYTES) {
-          return Refusal.answerTooLarge;
+          return Rejection.answerTooLarge;
         }
       }
       writer.buf.writeUInt32BE(nodes.length, countAt + 8);
@@ -208,7 +208,7 @@ export class TxnRunner {
       const isRecursive = (flags & DeleteFlag.recursive) !== 0;
       const outcome = tree.remove(selection.key, isRecursive, this.#timestampMs);
       if (outcome < 0) {
-        return outcome as Refusal;
+        return outcome as Rejection;
       }
     } else {
       for (const node of nodes) {
@@ -241,6 +241,6 @@ function selectedForDelete(tree: Tree, selection: Selection): readonly Node[] {
   return nodes;
 }
 
-function refusalOf(outcome: number): Refusal | 0 {
-  return outcome < 0 ? (outcome as Refusal) : 0;
+function refusalOf(outcome: number): Rejection | 0 {
+  return outcome < 0 ? (outcome as Rejection) : 0;
 }

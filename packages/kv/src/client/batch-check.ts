@@ -1,9 +1,9 @@
 import { MAX_BATCH_BYTES, MAX_BATCH_KEYS } from "../command/write/batch-put.ts";
 import type { PutRequest } from "../command/write/put.ts";
 import type { KvError } from "../errors.ts";
-import { Refusal, refusalCode } from "../rejection.ts";
-import type { RefusalCode } from "../rejection.ts";
-import { badKey, badValue, malformed, refusal } from "./client-check.ts";
+import { Rejection, rejectionCode } from "../rejection.ts";
+import type { RejectionCode } from "../rejection.ts";
+import { badKey, badValue, malformed, rejection } from "./client-check.ts";
 
 /**
  * A batch without the items that no store can take. They have their refusals, and the others are sent: each item has an
@@ -12,7 +12,7 @@ import { badKey, badValue, malformed, refusal } from "./client-check.ts";
 export interface CheckedBatch<T> {
   readonly items: readonly T[];
   /** Of all items, in their order; null for those that are sent. Null when that is all of them. */
-  readonly refusals: readonly (RefusalCode | null)[] | null;
+  readonly rejections: readonly (RejectionCode | null)[] | null;
 }
 
 /** An error for what is no batch at all; it names the item. */
@@ -30,7 +30,7 @@ export function checkPuts(puts: readonly PutRequest[]): CheckedBatch<PutRequest>
   for (const { key, value } of batch.items) {
     bytes += key.length + value.length;
   }
-  return bytes > MAX_BATCH_BYTES ? refusal(Refusal.batchTooLarge) : batch;
+  return bytes > MAX_BATCH_BYTES ? rejection(Rejection.batchTooLarge) : batch;
 }
 
 /** As `checkPuts`. */
@@ -47,35 +47,35 @@ function checkItems<T>(
     return malformed(`${name} is not an array`);
   }
   if (items.length > MAX_BATCH_KEYS) {
-    return refusal(Refusal.batchTooLarge);
+    return rejection(Rejection.batchTooLarge);
   }
-  let refusals: (RefusalCode | null)[] | null = null;
+  let rejections: (RejectionCode | null)[] | null = null;
   for (let i = 0; i < items.length; i++) {
     const error = check(items[i] as T);
     if (error === null) {
       continue;
     }
     const { fault } = error;
-    if (fault.code === refusalCode(Refusal.requestMalformed)) {
+    if (fault.code === rejectionCode(Rejection.requestMalformed)) {
       return malformed(`${name}[${i}]: ${fault.reason}`, fault.key);
     }
-    refusals ??= items.map(() => null);
-    refusals[i] = fault.code as RefusalCode;
+    rejections ??= items.map(() => null);
+    rejections[i] = fault.code as RejectionCode;
   }
-  const sent = refusals === null ? items : items.filter((_item, i) => refusals[i] === null);
-  return { items: sent, refusals };
+  const sent = rejections === null ? items : items.filter((_item, i) => rejections[i] === null);
+  return { items: sent, rejections };
 }
 
 /** The outcomes of all items: those of the items that were sent, and the refusals of the others. */
 export function mergeResults<R>(
-  { refusals }: CheckedBatch<unknown>,
+  { rejections }: CheckedBatch<unknown>,
   results: readonly R[],
-): readonly (R | { readonly isOk: false; readonly code: RefusalCode })[] {
-  if (refusals === null) {
+): readonly (R | { readonly isOk: false; readonly code: RejectionCode })[] {
+  if (rejections === null) {
     return results;
   }
   let next = 0;
-  return refusals.map((code) =>
+  return rejections.map((code) =>
     code === null ? (results[next++] as R) : ({ isOk: false, code } as const),
   );
 }

@@ -4,8 +4,8 @@ import type { RpcError } from "@dt/rpc";
 import type { CasExpectation } from "../command/write/cas.ts";
 import type { ValueInput } from "../command/key-field.ts";
 import { KvError } from "../errors.ts";
-import { isRefusalCode, Refusal, refusalCode } from "../rejection.ts";
-import { refusalReason } from "../rejection-reason.ts";
+import { isRejectionCode, Rejection, rejectionCode } from "../rejection.ts";
+import { rejectionReason } from "../rejection-reason.ts";
 import { MAX_KEY_BYTES } from "../store/byte-key.ts";
 import { DEFAULT_LIMITS, MAX_HISTORY_BYTES } from "../store/history/history-limits.ts";
 import type { HistoryLimits } from "../store/history/history-limits.ts";
@@ -22,9 +22,9 @@ export function badKey(key: string): KvError | null {
   }
   // A character is a byte at least, and the leading slash does not count.
   if (key.length > MAX_KEY_BYTES + 1) {
-    return refusal(Refusal.keyTooLong, key);
+    return rejection(Rejection.keyTooLong, key);
   }
-  return key.isWellFormed() ? null : refusal(Refusal.keyNotUtf8, key);
+  return key.isWellFormed() ? null : rejection(Rejection.keyNotUtf8, key);
 }
 
 /** Anything but text and bytes has no length that could be trusted when it is copied into a frame. */
@@ -33,7 +33,7 @@ export function badValue(key: string, value: ValueInput): KvError | null {
     return malformed(`the value is neither a string nor a Uint8Array but ${nameOf(value)}`, key);
   }
   if (value.length > MAX_VALUE_BYTES) {
-    return refusal(Refusal.valueTooLarge, key);
+    return rejection(Rejection.valueTooLarge, key);
   }
   return typeof value === "string" && !value.isWellFormed()
     ? malformed("the value has a lone surrogate, which UTF-8 cannot carry", key)
@@ -101,23 +101,23 @@ export function badOptions(options: KvCallOptions | null | undefined): KvError |
 /** The refusal in an answer; any other answer is left as it is. */
 export function toKvError(error: RpcError, argument?: unknown): Error {
   const { fault } = error;
-  if (fault.code !== "DT_RPC_REMOTE" || !isRefusalCode(fault.remoteCode ?? "")) {
+  if (fault.code !== "DT_RPC_REMOTE" || !isRejectionCode(fault.remoteCode ?? "")) {
     return error;
   }
-  const code = fault.remoteCode as ReturnType<typeof refusalCode>;
+  const code = fault.remoteCode as ReturnType<typeof rejectionCode>;
   const key = keyOf(argument);
   const { remoteMessage: reason, detail } = fault;
-  const isCompacted = code === refusalCode(Refusal.compacted) && detail?.length === 8;
+  const isCompacted = code === rejectionCode(Rejection.compacted) && detail?.length === 8;
   const oldest = isCompacted ? { oldestRevision: readUint64(detail, 0) } : {};
   return new KvError({ code, reason, key, ...oldest }, { cause: error });
 }
 
-export function refusal(value: Refusal, key?: string): KvError {
-  return new KvError({ code: refusalCode(value), reason: refusalReason(value), key });
+export function rejection(value: Rejection, key?: string): KvError {
+  return new KvError({ code: rejectionCode(value), reason: rejectionReason(value), key });
 }
 
 export function malformed(reason: string, key?: string): KvError {
-  return new KvError({ code: refusalCode(Refusal.requestMalformed), reason, key });
+  return new KvError({ code: rejectionCode(Rejection.requestMalformed), reason, key });
 }
 
 /** A wrong argument in a message: what it is, not all that is in it. */

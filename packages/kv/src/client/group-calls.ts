@@ -2,7 +2,7 @@
 import type { Decode, Encode } from "@dt/rpc";
 import { directoryCommand } from "../command/numbers.ts";
 import type { KvError } from "../errors.ts";
-import { Answers } from "./response-decoder.ts";
+import { ResponseDecoder } from "./response-decoder.ts";
 import type { ChannelCallOptions, KvChannel } from "./channel.ts";
 import { badOptions } from "./client-check.ts";
 import { withOwn } from "./client-options.ts";
@@ -31,7 +31,7 @@ function callKinds({ timeoutMs, session = false }: KvClientOptions): CallKinds {
 /** Makes the calls of a client to the tree that its options name. */
 export class GroupCalls {
   readonly kinds: CallKinds;
-  readonly answers: Answers = new Answers();
+  readonly responses: ResponseDecoder = new ResponseDecoder();
   readonly #channel: KvChannel;
   readonly #groupId: number;
   readonly #isDirectory: boolean;

@@ -1,14 +1,14 @@
 // Hot path: per put. Bench: dt bench kv. No closures but the promise's own.
 import { PutBatch } from "../command/write/batch-put.ts";
 import { encodeJoinedPuts, MAX_JOINED_BYTES } from "../command/write/joined-puts.ts";
-import type { JoinedOutcome, RefusedPut } from "../command/write/joined-puts.ts";
+import type { JoinedOutcome, RejectedPut } from "../command/write/joined-puts.ts";
 import type { ValueInput } from "../command/key-field.ts";
 import { KvCommand } from "../command/numbers.ts";
 import { KvError } from "../errors.ts";
-import { refusalCode } from "../rejection.ts";
-import { refusalReason } from "../rejection-reason.ts";
+import { rejectionCode } from "../rejection.ts";
+import { rejectionReason } from "../rejection-reason.ts";
 import type { GroupCalls } from "./group-calls.ts";
-import { ownError, rejection } from "./own-error.ts";
+import { ownError, rejectWith } from "./own-error.ts";
 
 /** A request leaves with so many puts or bytes: the server works on them while the next ones come. */
 const FULL_PUTS = 128;
@@ -118,7 +118,7 @@ export class JoinedPuts {
     } catch (error) {
       // The yes may be out of date: the group's entries can have been made smaller.
       this.#isTaken = false;
-      keys.forEach((key, i) => waiting[i]?.(rejection(ownError(error as Error, request, key))));
+      keys.forEach((key, i) => waiting[i]?.(rejectWith(ownError(error as Error, request, key))));
     }
     this.#openPuts -= keys.length;
     if (SPARE.length < MAX_SPARE) {
@@ -128,13 +128,13 @@ export class JoinedPuts {
   }
 
   async #call(request: Request): Promise<readonly JoinedOutcome[]> {
-    const { answers, kinds } = this.#calls;
+    const { responses, kinds } = this.#calls;
     const outcomes = await this.#calls.call(
       null,
       KvCommand.joinedPuts,
       encodeJoinedPuts,
       request,
-      answers.joined,
+      responses.joined,
       kinds.write,
       undefined,
     );
@@ -155,7 +155,7 @@ export class JoinedPuts {
   }
 }
 
-function refused({ refusal, reason }: RefusedPut, key: string): Promise<never> {
-  const code = refusalCode(refusal);
-  return rejection(new KvError({ code, reason: reason || refusalReason(refusal), key }));
+function refused({ rejection, reason }: RejectedPut, key: string): Promise<never> {
+  const code = rejectionCode(rejection);
+  return rejectWith(new KvError({ code, reason: reason || rejectionReason(rejection), key }));
 }

@@ -40,7 +40,7 @@ export class KeyCalls {
   put(key: string, value: ValueInput, options: KvCallOptions | undefined): Promise<number> {
     const error = badKey(key) ?? badValue(key, value);
     const joined = options === undefined && error === null ? this.#puts?.join(key, value) : null;
-    const { answers, kinds } = this.#calls;
+    const { responses, kinds } = this.#calls;
     return (
       joined ??
       this.#calls.call(
@@ -48,7 +48,7 @@ export class KeyCalls {
         KvCommand.put,
         encodePut,
         { key, value },
-        answers.write,
+        responses.write,
         kinds.write,
         options,
       )
@@ -72,7 +72,7 @@ export class KeyCalls {
       KvCommand.batchPut,
       encodeBatchPut,
       puts,
-      this.#calls.answers.puts,
+      this.#calls.responses.puts,
       this.#calls.kinds.write,
       options,
     );
@@ -88,7 +88,7 @@ export class KeyCalls {
       KvCommand.batchGet,
       encodeBatchGet,
       request,
-      this.#calls.answers.nodes,
+      this.#calls.responses.nodes,
       this.#calls.readOf(options),
       options,
     );
@@ -104,7 +104,7 @@ export class KeyCalls {
       KvCommand.get,
       encodeGet,
       { key, flags: flagsOf(options) },
-      this.#calls.answers.node,
+      this.#calls.responses.node,
       this.#calls.readOf(options),
       options,
     );

@@ -22,7 +22,7 @@ import type { Txn, TxnDelete, TxnMkdir, TxnPut } from "../command/txn/txn-reques
 import { decodeRevision } from "../command/write/put.ts";
 import type { PutRequest } from "../command/write/put.ts";
 import { KvError } from "../errors.ts";
-import { Refusal, refusalWithCode } from "../rejection.ts";
+import { Rejection, rejectionWithCode } from "../rejection.ts";
 import type { HistoryLimits } from "../store/history/history-limits.ts";
 import { FLAT_KEYS, TREE_KEYS } from "../store/key-rules.ts";
 import type { KeyRules } from "../store/key-rules.ts";
@@ -35,7 +35,7 @@ import {
   badLimits,
   badValue,
   malformed,
-  refusal,
+  rejection,
 } from "./client-check.ts";
 import { encodeMade, makeTxns } from "./txn-call.ts";
 import type { MadeTxns } from "./txn-call.ts";
@@ -99,7 +99,7 @@ export class KvClient {
       command: this.#calls.numberOf(KvCommand.watch),
       groupId: options.groupId,
       timeoutMs: options.timeoutMs,
-      onRevision: (revision) => this.#calls.answers.note(revision),
+      onRevision: (revision) => this.#calls.responses.note(revision),
     });
   }
 
@@ -108,7 +108,7 @@ export class KvClient {
    * reflect all of that: they never go back.
    */
   get seenRevision(): number {
-    return this.#calls.answers.revision;
+    return this.#calls.responses.revision;
   }
 
   /** Stores a value, creating the directories above it. Resolves with the revision of the write. */
@@ -138,9 +138,13 @@ export class KvClient {
   /** Null when nothing is there. */
   get(key: string, options?: RevisionOptions): Promise<KvNode | null> {
     if (needsRange(options) || this.#isFlat) {
-      return readRange(this.#calls, { key }, options, "entries", this.#calls.answers.entries).then(
-        ({ entries }) => entries[0]?.node ?? null,
-      );
+      return readRange(
+        this.#calls,
+        { key },
+        options,
+        "entries",
+        this.#calls.responses.entries,
+      ).then(({ entries }) => entries[0]?.node ?? null);
     }
     return this.#keys.get(key, unlessIndex(options));
   }
@@ -181,7 +185,7 @@ export class KvClient {
       KvCommand.delete,
       encodeDelete,
       { key, isRecursive },
-      this.#calls.answers.write,
+      this.#calls.responses.write,
       this.#calls.kinds.write,
       unlessIndex(options),
     );
@@ -197,7 +201,7 @@ export class KvClient {
       KvCommand.mkdir,
       encodeMkdir,
       key,
-      this.#calls.answers.write,
+      this.#calls.responses.write,
       this.#calls.kinds.write,
       unlessIndex(options),
     );
@@ -215,7 +219,7 @@ export class KvClient {
       KvCommand.cas,
       encodeCas,
       { key, expected, value },
-      this.#calls.answers.cas,
+      this.#calls.responses.cas,
       this.#calls.kinds.write,
       options,
     );
@@ -231,7 +235,7 @@ export class KvClient {
       throw new KvError({ code: "DT_KV_BAD_REPLY" });
     }
     if (!result.isOk) {
-      throw refusal(refusalWithCode(result.code));
+      throw rejection(rejectionWithCode(result.code));
     }
     const { isSuccess, revision, results } = result;
     return { isSuccess, revision, results };
@@ -249,7 +253,7 @@ export class KvClient {
       KvCommand.txn,
       encodeMade,
       request,
-      this.#calls.answers.txns,
+      this.#calls.responses.txns,
       this.#calls.kinds.write,
       unlessIndex(options),
     );
@@ -267,7 +271,7 @@ export class KvClient {
     if (!("items" in batch)) {
       throw batch;
     }
-    if (batch.items.length === 0 && batch.refusals !== null) {
+    if (batch.items.length === 0 && batch.rejections !== null) {
       return mergeResults(batch, []);
     }
     return mergeResults(batch, await this.#keys.batchPut(batch.items, unlessIndex(options)));
@@ -294,7 +298,7 @@ export class KvClient {
       const reply = await this.#keys.batchGet(request, unlessIndex(options));
       if (reply.revision < minRevision) {
         if ((flags & FLAG_STALE) === 0) {
-          throw refusal(Refusal.futureRevision);
+          throw rejection(Rejection.futureRevision);
         }
         // A replica that has not come so far asks the leader.
         flags = (flags & ~FLAG_STALE) | FLAG_REPLICA;
@@ -315,8 +319,8 @@ export class KvClient {
    */
   list(range: string | KeyRange, options?: ListOptions): Promise<KvPage<KvEntry>> {
     return typeof range !== "object" && !needsRange(options)
-      ? this.#list(listRequest(range, options, false, false), this.#calls.answers.list, options)
-      : this.#page(rangeOf(range, options), options, "entries", this.#calls.answers.entries);
+      ? this.#list(listRequest(range, options, false, false), this.#calls.responses.list, options)
+      : this.#page(rangeOf(range, options), options, "entries", this.#calls.responses.entries);
   }
 
   /** As `list`, without what the nodes hold. */
@@ -324,10 +328,10 @@ export class KvClient {
     return typeof range !== "object" && !needsRange(options)
       ? this.#list(
           listRequest(range, options, true, false),
-          this.#calls.answers.listedKeys,
+          this.#calls.responses.listedKeys,
           options,
         )
-      : this.#page(rangeOf(range, options), options, "keys", this.#calls.answers.keys);
+      : this.#page(rangeOf(range, options), options, "keys", this.#calls.responses.keys);
   }
 
   /** How many nodes there are. The server goes through them, unless they are right in one directory. */
@@ -335,12 +339,12 @@ export class KvClient {
     if (typeof range !== "object" && !needsRange(options)) {
       return this.#list(
         listRequest(range, options, false, true),
-        this.#calls.answers.count,
+        this.#calls.responses.count,
         options,
       );
     }
     const chosen = rangeOf(range, options);
-    return readRange(this.#calls, chosen, options, "count", this.#calls.answers.keys).then(
+    return readRange(this.#calls, chosen, options, "count", this.#calls.responses.keys).then(
       ({ revision, count }) => ({ revision, count }),
     );
   }

@@ -22,10 +22,10 @@ export function ownError(
 }
 
 /** Rejected when the caller's `await` hangs on it: so the stack of the error leads to the line that made the call. */
-export async function rejection(error: Error): Promise<never> {
+export async function rejectWith(error: Error): Promise<never> {
   // One turn of the microtasks until the call's promise follows this one, and one until that is seen.
   await Promise.resolve();
   await Promise.resolve();
-  Error.captureStackTrace(error, rejection);
+  Error.captureStackTrace(error, rejectWith);
   throw error;
 }

@@ -19,7 +19,7 @@ import { decodeTxns } from "../command/txn/txn-response.ts";
 import type { BatchResult } from "../command/txn/txn-response.ts";
 
 /** Decodes the answers to a client, and keeps the highest revision that they have shown. */
-export class Answers {
+export class ResponseDecoder {
   // The two that most calls need have code of their own, which is then made for their types alone.
   readonly write: Decode<number> = (body, start, end) => {
     const revision = decodeRevision(body, start, end);

@@ -4,9 +4,9 @@ import { MAX_TXN_OPERATIONS, MAX_TXNS } from "../command/txn/txn-numbers.ts";
 import { encodeTxns } from "../command/txn/txn-request.ts";
 import type { Txn, TxnOperation, TxnTarget } from "../command/txn/txn-request.ts";
 import type { KvError } from "../errors.ts";
-import { Refusal } from "../rejection.ts";
+import { Rejection } from "../rejection.ts";
 import type { KeyRules } from "../store/key-rules.ts";
-import { badKey, badLimit, badValue, malformed, refusal } from "./client-check.ts";
+import { badKey, badLimit, badValue, malformed, rejection } from "./client-check.ts";
 
 /** Transactions as they are sent. */
 export interface MadeTxns {
@@ -28,7 +28,7 @@ export function makeTxns(txns: readonly Txn[], rules: KeyRules): MadeTxns | KvEr
   try {
     const error =
       txns.length > MAX_TXNS
-        ? refusal(Refusal.batchTooLarge)
+        ? rejection(Rejection.batchTooLarge)
         : firstError(txns, (txn) => checkTxn(txn, keys));
     if (error !== null) {
       return error;
@@ -37,7 +37,7 @@ export function makeTxns(txns: readonly Txn[], rules: KeyRules): MadeTxns | KvEr
     encodeTxns(writer, txns);
     const bytes = writer.buf.subarray(0, writer.pos);
     const fields = readTxns(bytes, 0, bytes.length, rules);
-    return typeof fields === "number" ? refusal(fields, keys[0]) : { keys, bytes };
+    return typeof fields === "number" ? rejection(fields, keys[0]) : { keys, bytes };
   } catch (cause) {
     // A number, an id, or a whole operation, that is none.
     return malformed(`a transaction cannot be sent: ${String(cause)}`, keys[0]);
@@ -50,7 +50,7 @@ function checkTxn(
   keys: string[],
 ): KvError | null {
   if (Math.max(compare.length, success.length, failure.length) > MAX_TXN_OPERATIONS) {
-    return refusal(Refusal.tooManyOperations);
+    return rejection(Rejection.tooManyOperations);
   }
   const badComparison = firstError(compare, (each) => {
     const key = firstKey(each);

@@ -1,6 +1,6 @@
 import { ByteWriter } from "@dt/codec";
 import type { ByteReader } from "@dt/codec";
-import { Refusal } from "../rejection.ts";
+import { Rejection } from "../rejection.ts";
 import { MAX_HISTORY_BYTES } from "../store/history/history-limits.ts";
 import type { HistoryLimits } from "../store/history/history-limits.ts";
 import type { KeyRules } from "../store/key-rules.ts";
@@ -40,14 +40,14 @@ export function readKeep(
   start: number,
   end: number,
   rules: KeyRules,
-): Partial<HistoryLimits> | Refusal {
+): Partial<HistoryLimits> | Rejection {
   return readRequest(buf, start, end, rules, (request) => {
     const { bytes: reader } = request;
     const change: Partial<HistoryLimits> = Object.fromEntries(
       NAMES.flatMap((name) => (reader.u8() === 0 ? [] : [[name, reader.u64()]])),
     );
     const { bytes = 0 } = change;
-    return bytes > MAX_HISTORY_BYTES ? request.refuse(Refusal.requestMalformed) : change;
+    return bytes > MAX_HISTORY_BYTES ? request.rejectRequest(Rejection.requestMalformed) : change;
   });
 }
 

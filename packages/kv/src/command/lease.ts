@@ -1,5 +1,5 @@
 import type { ByteReader, ByteWriter } from "@dt/codec";
-import { Refusal } from "../rejection.ts";
+import { Rejection } from "../rejection.ts";
 import type { KeyRules } from "../store/key-rules.ts";
 import { MAX_TTL_MS, MIN_TTL_MS, NO_LEASE } from "../store/leases.ts";
 import type { Lease } from "../store/leases.ts";
@@ -94,7 +94,7 @@ export function readLease(
   start: number,
   end: number,
   rules: KeyRules,
-): LeaseFields | Refusal {
+): LeaseFields | Rejection {
   return readRequest(buf, start, end, rules, readFields);
 }
 
@@ -106,10 +106,10 @@ function readFields(reader: RequestReader): LeaseFields {
       const id = reader.id();
       const ttlMs = bytes.u64();
       if (id === NO_LEASE) {
-        reader.refuse(Refusal.requestMalformed);
+        reader.rejectRequest(Rejection.requestMalformed);
       }
       return ttlMs < MIN_TTL_MS || ttlMs > MAX_TTL_MS
-        ? reader.refuse(Refusal.leaseTtl)
+        ? reader.rejectRequest(Rejection.leaseTtl)
         : { action, id, ttlMs };
     }
     case LeaseAction.revoke:
@@ -128,12 +128,12 @@ function readFields(reader: RequestReader): LeaseFields {
     case LeaseAction.list: {
       const count = bytes.u16();
       if (count > MAX_LEASES) {
-        reader.refuse(Refusal.batchTooLarge);
+        reader.rejectRequest(Rejection.batchTooLarge);
       }
       return { action, ids: Array.from({ length: count }, () => reader.id()) };
     }
     default:
-      return reader.refuse(Refusal.requestMalformed);
+      return reader.rejectRequest(Rejection.requestMalformed);
   }
 }
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { payload } from "../../test/payload.ts";
-import { Refusal } from "../rejection.ts";
+import { Rejection } from "../rejection.ts";
 import { toByteKey } from "../store/byte-key.ts";
 import { DirectoryNode, ValueNode } from "../store/node.ts";
 import { RecordSpace } from "../store/record-space.ts";
@@ -48,7 +48,7 @@ describe("a reply", () => {
     expect(payload(encodeGetReply, directory).toString("hex")).toBe(
       `02${"0000000000000002".repeat(2)}0000000000000001${times}`,
     );
-    expect(payload(encodeBatchPutReply, [5, Refusal.isDirectory]).toString("hex")).toBe(
+    expect(payload(encodeBatchPutReply, [5, Rejection.isDirectory]).toString("hex")).toBe(
       "0002000000000000000005" + "08",
     );
   });
@@ -76,7 +76,7 @@ describe("a reply", () => {
   });
 
   it("of a batch of puts has an outcome per key", () => {
-    const outcomes = [4, Refusal.parentIsValue, 5];
+    const outcomes = [4, Rejection.parentIsValue, 5];
     expect(decoded(decodeBatchPutReply, payload(encodeBatchPutReply, outcomes))).toEqual([
       { isOk: true, revision: 4 },
       { isOk: false, code: "DT_KV_PARENT_IS_VALUE" },
@@ -85,7 +85,7 @@ describe("a reply", () => {
   });
 
   it("of a batch of gets has an outcome per key", () => {
-    const outcomes = [value, null, Refusal.keyEmptySegment, directory];
+    const outcomes = [value, null, Rejection.keyEmptySegment, directory];
     const body = payload(encodeBatchGetReply, { revision: 7, outcomes, hasLeases: true });
     expect(decoded(decodeBatchGetReply, body)).toEqual({
       revision: 7,

@@ -1,5 +1,5 @@
 import { ByteReader, CodecError } from "@dt/codec";
-import { Refusal } from "../rejection.ts";
+import { Rejection } from "../rejection.ts";
 import { readKey } from "../store/byte-key.ts";
 import type { ByteKey } from "../store/byte-key.ts";
 import type { KeyRules } from "../store/key-rules.ts";
@@ -13,11 +13,11 @@ export interface ValueRange {
 
 /** Ends the reading of a request. */
 class Refused extends Error {
-  readonly refusal: Refusal;
+  readonly rejection: Rejection;
 
-  constructor(refusal: Refusal) {
+  constructor(rejection: Rejection) {
     super("the request is refused");
-    this.refusal = refusal;
+    this.rejection = rejection;
   }
 }
 
@@ -31,21 +31,21 @@ export class RequestReader {
     this.rules = rules;
   }
 
-  refuse(refusal: Refusal): never {
-    throw new Refused(refusal);
+  rejectRequest(rejection: Rejection): never {
+    throw new Refused(rejection);
   }
 
   /** `u16 length · key` */
   key(): ByteKey {
-    const { key, refusal } = this.#key();
-    return refusal === 0 ? key : this.refuse(refusal);
+    const { key, rejection } = this.#key();
+    return rejection === 0 ? key : this.rejectRequest(rejection);
   }
 
   /** The begin of a key, with a slash at the end, too. */
   keyPrefix(): ByteKey {
-    const { key, refusal } = this.#key();
-    const isOpen = refusal === Refusal.keyEmptySegment && !key.includes("//");
-    return refusal === 0 || isOpen ? key : this.refuse(refusal);
+    const { key, rejection } = this.#key();
+    const isOpen = rejection === Rejection.keyEmptySegment && !key.includes("//");
+    return rejection === 0 || isOpen ? key : this.rejectRequest(rejection);
   }
 
   /** `u32 length · value` */
@@ -54,7 +54,7 @@ export class RequestReader {
     const start = this.bytes.pos;
     this.bytes.skip(length);
     if (length > MAX_VALUE_BYTES) {
-      this.refuse(Refusal.valueTooLarge);
+      this.rejectRequest(Rejection.valueTooLarge);
     }
     return { start, end: this.bytes.pos };
   }
@@ -66,14 +66,14 @@ export class RequestReader {
     return this.bytes.buf.readBigUInt64BE(at);
   }
 
-  #key(): { readonly key: ByteKey; readonly refusal: Refusal | 0 } {
+  #key(): { readonly key: ByteKey; readonly rejection: Rejection | 0 } {
     const { bytes } = this;
     const length = bytes.u16();
     const from = bytes.pos;
     bytes.skip(length);
     const { buf, pos } = bytes;
     const start = this.rules.start(buf, from, pos);
-    return { key: readKey(buf, start, pos), refusal: this.rules.check(buf, start, pos) };
+    return { key: readKey(buf, start, pos), rejection: this.rules.check(buf, start, pos) };
   }
 }
 
@@ -84,7 +84,7 @@ export function readRequest<T>(
   end: number,
   rules: KeyRules,
   read: (reader: RequestReader) => T,
-): T | Refusal {
+): T | Rejection {
   const reader = new RequestReader(buf, start, end, rules);
   try {
     const fields = read(reader);
@@ -92,10 +92,10 @@ export function readRequest<T>(
     return fields;
   } catch (error) {
     if (error instanceof Refused) {
-      return error.refusal;
+      return error.rejection;
     }
     if (error instanceof CodecError) {
-      return Refusal.requestMalformed;
+      return Rejection.requestMalformed;
     }
     throw error;
   }

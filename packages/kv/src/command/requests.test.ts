@@ -1,11 +1,16 @@
 import { describe, expect, it } from "vitest";
 import { payload } from "../../test/payload.ts";
-import { Refusal } from "../rejection.ts";
+import { Rejection } from "../rejection.ts";
 import { MAX_KEY_BYTES } from "../store/byte-key.ts";
 import { TREE_KEYS } from "../store/key-rules.ts";
 import { MAX_VALUE_BYTES } from "../store/record.ts";
 import { checkBatchGet, encodeBatchGet, forEachBatchKey } from "./read/batch-get.ts";
-import { BatchPutWalk, encodeBatchPut, MAX_BATCH_BYTES, MAX_BATCH_KEYS } from "./write/batch-put.ts";
+import {
+  BatchPutWalk,
+  encodeBatchPut,
+  MAX_BATCH_BYTES,
+  MAX_BATCH_KEYS,
+} from "./write/batch-put.ts";
 import { checkCas, encodeCas, readCas } from "./write/cas.ts";
 import { checkDelete, encodeDelete } from "./write/delete.ts";
 import { encodeGet } from "./read/get.ts";
@@ -89,7 +94,7 @@ describe("a request", () => {
   });
 });
 
-type Check = (buf: Buffer, start: number, end: number) => Refusal | 0;
+type Check = (buf: Buffer, start: number, end: number) => Rejection | 0;
 
 const CHECKS: Readonly<Record<string, Check>> = {
   put: checkPut,
@@ -157,7 +162,7 @@ describe("the check of a request", () => {
     ["list", "00 00000000 0001 61 61"],
   ])("refuses a malformed %s: %s", (name, hex) => {
     const body = Buffer.from(hex.replaceAll(" ", ""), "hex");
-    expect(CHECKS[name]?.(body, 0, body.length)).toBe(Refusal.requestMalformed);
+    expect(CHECKS[name]?.(body, 0, body.length)).toBe(Rejection.requestMalformed);
   });
 
   it.each([
@@ -168,7 +173,7 @@ describe("the check of a request", () => {
     ["list", payload(encodeList, { ...LIST, directory: "a//b" })],
     ["list", payload(encodeList, { ...LIST, startAfter: "d//b" })],
   ])("refuses the key of a %s", (name, body) => {
-    expect(CHECKS[name]?.(body, 0, body.length)).toBe(Refusal.keyEmptySegment);
+    expect(CHECKS[name]?.(body, 0, body.length)).toBe(Rejection.keyEmptySegment);
   });
 
   it.each([
@@ -178,14 +183,14 @@ describe("the check of a request", () => {
     const largest = encode("v".repeat(MAX_VALUE_BYTES));
     const tooLarge = encode("v".repeat(MAX_VALUE_BYTES + 1));
     expect(CHECKS[name]?.(largest, 0, largest.length)).toBe(0);
-    expect(CHECKS[name]?.(tooLarge, 0, tooLarge.length)).toBe(Refusal.valueTooLarge);
+    expect(CHECKS[name]?.(tooLarge, 0, tooLarge.length)).toBe(Rejection.valueTooLarge);
   });
 
   it("accepts the longest key and none longer", () => {
     const longest = payload(encodePut, { key: `/${"k".repeat(MAX_KEY_BYTES)}`, value: "" });
     const tooLong = payload(encodePut, { key: "k".repeat(MAX_KEY_BYTES + 1), value: "" });
     expect(checkPut(longest, 0, longest.length)).toBe(0);
-    expect(checkPut(tooLong, 0, tooLong.length)).toBe(Refusal.keyTooLong);
+    expect(checkPut(tooLong, 0, tooLong.length)).toBe(Rejection.keyTooLong);
   });
 
   it("limits the keys and the bytes of a batch", () => {
@@ -197,7 +202,7 @@ describe("the check of a request", () => {
       ["batchPut", payload(encodeBatchPut, puts)],
       ["batchPut", payload(encodeBatchPut, [half, half])],
     ] as const) {
-      expect(CHECKS[name]?.(body, 0, body.length)).toBe(Refusal.batchTooLarge);
+      expect(CHECKS[name]?.(body, 0, body.length)).toBe(Rejection.batchTooLarge);
     }
     const most = payload(encodeBatchPut, puts.slice(1));
     expect(CHECKS["batchPut"]?.(most, 0, most.length)).toBe(0);
@@ -248,5 +253,5 @@ describe("the fields of a request", () => {
 
 it.each([999, 366 * 86_400_000 + 1])("a server refuses a lease of %d ms itself", (ttlMs) => {
   const body = payload(encodeGrant, { id: 1n, ttlMs });
-  expect(readLease(body, 0, body.length, TREE_KEYS)).toBe(Refusal.leaseTtl);
+  expect(readLease(body, 0, body.length, TREE_KEYS)).toBe(Rejection.leaseTtl);
 });

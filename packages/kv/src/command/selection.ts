@@ -1,5 +1,5 @@
 import type { ByteWriter } from "@dt/codec";
-import { Refusal } from "../rejection.ts";
+import { Rejection } from "../rejection.ts";
 import { ROOT_KEY } from "../store/byte-key.ts";
 import { Scope } from "../store/query/selection.ts";
 import type { Selection } from "../store/query/selection.ts";
@@ -48,6 +48,6 @@ export function readSelection(reader: RequestReader): Selection {
     case Scope.range:
       return { scope, key: reader.key(), end: reader.key() };
     default:
-      return reader.refuse(Refusal.requestMalformed);
+      return reader.rejectRequest(Rejection.requestMalformed);
   }
 }

@@ -1,10 +1,10 @@
 // Hot path with quotas: per write.
 import { Status, type Handler } from "@dt/rpc";
-import { Refusal, refusalCode } from "../rejection.ts";
+import { Rejection, rejectionCode } from "../rejection.ts";
 import type { GroupHandle } from "../server/group-handle.ts";
 import { leads } from "../server/disk-space.ts";
 import type { KvGuard } from "../server/guard.ts";
-import type { QuotaKeeper } from "./quota-manager.ts";
+import type { QuotaManager } from "./quota-manager.ts";
 import { BatchPutWalk } from "../command/write/batch-put.ts";
 import { readCas } from "../command/write/cas.ts";
 import { KEY_LENGTH_BYTES, keyFieldEnd } from "../command/key-field.ts";
@@ -13,59 +13,59 @@ import { OperationKind } from "../command/txn/txn-numbers.ts";
 import { keyStart, readKey } from "../store/byte-key.ts";
 
 /** Tells the keeper of each value that a body stores. What no handler takes stores none. */
-type WriteSizes = (keeper: QuotaKeeper, body: Buffer, start: number, end: number) => void;
+type WriteSizes = (manager: QuotaManager, body: Buffer, start: number, end: number) => void;
 
 /** Of the commands that can make a tree larger. */
 const WRITE_SIZES: Readonly<Record<string, WriteSizes>> = {
-  put(keeper, body, start, end) {
+  put(manager, body, start, end) {
     const keyEnd = keyFieldEnd(body, start, end);
     if (keyEnd >= 0) {
       const keyFrom = keyStart(body, start + KEY_LENGTH_BYTES, keyEnd);
-      keeper.plan(readKey(body, keyFrom, keyEnd), end - keyEnd);
+      manager.plan(readKey(body, keyFrom, keyEnd), end - keyEnd);
     }
   },
-  cas(keeper, body, start, end) {
+  cas(manager, body, start, end) {
     const fields = readCas(body, start, end);
     if (typeof fields !== "number") {
-      keeper.plan(readKey(body, fields.keyStart, fields.keyEnd), end - fields.expectedEnd);
+      manager.plan(readKey(body, fields.keyStart, fields.keyEnd), end - fields.expectedEnd);
     }
   },
-  batchPut(keeper, body, start, end) {
+  batchPut(manager, body, start, end) {
     const walk = new BatchPutWalk(body, start, end);
     for (let left = walk.check() === 0 ? walk.count : 0; left > 0; left--) {
       walk.next();
       const keyFrom = keyStart(body, walk.keyStart, walk.keyEnd);
-      keeper.plan(readKey(body, keyFrom, walk.keyEnd), walk.valueEnd - walk.valueStart);
+      manager.plan(readKey(body, keyFrom, walk.keyEnd), walk.valueEnd - walk.valueStart);
     }
   },
-  txn(keeper, body, start, end) {
-    const txns = readTxns(body, start, end, keeper.rules);
+  txn(manager, body, start, end) {
+    const txns = readTxns(body, start, end, manager.rules);
     if (typeof txns !== "number") {
-      txns.forEach((txn) => planTxn(keeper, txn));
+      txns.forEach((txn) => planTxn(manager, txn));
     }
   },
 };
 
 /** Which branch is carried out is not known yet: all puts count. */
-function planTxn(keeper: QuotaKeeper, { success, failure }: TxnFields): void {
+function planTxn(manager: QuotaManager, { success, failure }: TxnFields): void {
   for (const operation of [...success, ...failure]) {
-    planOperation(keeper, operation);
+    planOperation(manager, operation);
   }
 }
 
-function planOperation(keeper: QuotaKeeper, operation: OperationFields): void {
+function planOperation(manager: QuotaManager, operation: OperationFields): void {
   if (operation.kind === OperationKind.put) {
-    keeper.plan(operation.key, operation.value.end - operation.value.start, false);
+    manager.plan(operation.key, operation.value.end - operation.value.start, false);
   } else if (operation.kind === OperationKind.txn) {
-    planTxn(keeper, operation.txn);
+    planTxn(manager, operation.txn);
   }
 }
 
 /** The handler of the command `name`, for what the quotas leave room for. It is the handler itself where nothing grows. */
-export function limited(
+export function withQuota(
   group: GroupHandle,
   guard: KvGuard | null,
-  keeper: QuotaKeeper,
+  manager: QuotaManager,
   name: string,
   handler: Handler,
 ): Handler {
@@ -75,11 +75,11 @@ export function limited(
   }
   return (request, body, start, end) => {
     const quotas = guard.quotas(request.groupId);
-    if (quotas.length > 0 && leads(group) && keeper.begin(quotas)) {
-      sizes(keeper, body, start, end);
-      const { exceeded } = keeper;
+    if (quotas.length > 0 && leads(group) && manager.begin(quotas)) {
+      sizes(manager, body, start, end);
+      const { exceeded } = manager;
       if (exceeded !== null) {
-        request.fail(Status.denied, refusalCode(Refusal.quota), exceeded.describe());
+        request.fail(Status.denied, rejectionCode(Rejection.quota), exceeded.describe());
         return;
       }
     }

@@ -6,16 +6,16 @@ import { EntryKind } from "../command/numbers.ts";
 import { encodePut } from "../command/write/put.ts";
 import { KvStateMachine } from "../state-machine.ts";
 import { toByteKey } from "../store/byte-key.ts";
-import { QuotaKeeper } from "./quota-manager.ts";
+import { QuotaManager } from "./quota-manager.ts";
 
 const NONE = { maxKeys: null, maxBytes: null };
 
 let stateMachine: KvStateMachine;
-let keeper: QuotaKeeper;
+let manager: QuotaManager;
 
 beforeEach(() => {
   stateMachine = new KvStateMachine();
-  keeper = new QuotaKeeper(stateMachine.tree);
+  manager = new QuotaManager(stateMachine.tree);
 });
 
 function apply(kind: number, body: Buffer): void {
@@ -31,7 +31,7 @@ function remove(key: string): void {
 }
 
 /** What was counted, as a quota of nothing is exceeded by everything. */
-async function usageOf(prefix: string, by: QuotaKeeper = keeper): Promise<string> {
+async function usageOf(prefix: string, by: QuotaManager = manager): Promise<string> {
   const quotas = [{ prefix, maxKeys: 0, maxBytes: null }];
   const probe = toByteKey(prefix === "" ? "new key" : `${prefix}/new key`);
   for (;;) {
@@ -62,7 +62,7 @@ it("counts many, while others are written, and follows what changes", async () =
   remove("app/3");
   const left = 5000 - Math.ceil((5000 - 3) / 7) + 1;
   expect(await counting).toMatch(new RegExp(`^${left} keys, `, "u"));
-  expect(await counting).toBe(await usageOf("app", new QuotaKeeper(stateMachine.tree)));
+  expect(await counting).toBe(await usageOf("app", new QuotaManager(stateMachine.tree)));
 });
 
 it("lets through what makes nothing larger, and what fits", async () => {
@@ -72,13 +72,13 @@ it("lets through what makes nothing larger, and what fits", async () => {
     { ...NONE, prefix: "", maxKeys: 2 },
   ];
   const exceeded = (...puts: (string | number)[]): string | null => {
-    keeper.begin(quotas);
+    manager.begin(quotas);
     for (let i = 0; i < puts.length; i += 2) {
-      keeper.plan(toByteKey(String(puts[i])), Number(puts[i + 1]));
+      manager.plan(toByteKey(String(puts[i])), Number(puts[i + 1]));
     }
-    return keeper.exceeded?.quota.prefix ?? null;
+    return manager.exceeded?.quota.prefix ?? null;
   };
-  while (!keeper.begin(quotas)) {
+  while (!manager.begin(quotas)) {
     await nextTurn();
   }
   expect(exceeded("app/a", 15)).toBeNull();
@@ -90,10 +90,10 @@ it("lets through what makes nothing larger, and what fits", async () => {
   expect(exceeded("other", 0, "other", 5)).toBeNull();
   expect(exceeded("app/a", 1, "app/b", 9)).toBeNull();
   // A transaction may not make the first one smaller after all.
-  keeper.begin(quotas);
-  keeper.plan(toByteKey("app/a"), 1, false);
-  keeper.plan(toByteKey("app/b"), 9, false);
-  expect(keeper.exceeded?.quota.prefix).toBe("app");
+  manager.begin(quotas);
+  manager.plan(toByteKey("app/a"), 1, false);
+  manager.plan(toByteKey("app/b"), 9, false);
+  expect(manager.exceeded?.quota.prefix).toBe("app");
   put("other");
   expect(exceeded("more", 0)).toBe("");
   expect(exceeded("other", 1000)).toBeNull();

@@ -59,7 +59,7 @@ const LOOKS_AT_ONCE = 200;
  * Knows what is below the directories that have a quota. It counts once, in pieces, and then follows the changes. Until it has
  * counted, everything fits.
  */
-export class QuotaKeeper {
+export class QuotaManager {
   readonly #tree: Tree;
   #quotas: readonly KvQuota[] = [];
   #usages: readonly QuotaUsage[] = [];

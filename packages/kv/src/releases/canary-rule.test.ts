@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
 import { checkTarget, resolveRelease, thisInstance } from "./canary-rule.ts";
-import type { GrayTarget, Instance } from "./canary-rule.ts";
+import type { CanaryTarget, Instance } from "./canary-rule.ts";
 
 const web: Instance = { id: "web-1", addresses: ["10.0.0.7", "fd00::7"], labels: { zone: "eu" } };
 
-function isHit(target: GrayTarget, instance: Instance = web, namespace = "app"): boolean {
+function isHit(target: CanaryTarget, instance: Instance = web, namespace = "app"): boolean {
   const rules = [{ ...target, release: 2 }];
   return resolveRelease(namespace, { release: 1, rules }, instance) === 2;
 }
@@ -46,7 +46,7 @@ describe("a rule", () => {
   });
 
   it("that says nothing, or nonsense, is refused", () => {
-    const wrong: GrayTarget[] = [
+    const wrong: CanaryTarget[] = [
       {},
       { labels: {} },
       { percent: 0 },

@@ -13,7 +13,7 @@ export interface Instance {
 }
 
 /** Some of the instances: those for which everything holds that is given here. */
-export interface GrayTarget {
+export interface CanaryTarget {
   /** All of these have the instance's values. */
   readonly labels?: Readonly<Record<string, string>> | undefined;
   /** One of these is the instance's. */
@@ -22,7 +22,7 @@ export interface GrayTarget {
   readonly percent?: number | undefined;
 }
 
-export interface GrayRule extends GrayTarget {
+export interface CanaryRule extends CanaryTarget {
   readonly release: number;
 }
 
@@ -30,7 +30,7 @@ export interface GrayRule extends GrayTarget {
 export interface Assignment {
   /** 0 for none. */
   readonly release: number;
-  readonly rules: readonly GrayRule[];
+  readonly rules: readonly CanaryRule[];
 }
 
 /** The release that an instance is to run, 0 for none. Every client finds the same, since it asks nobody. */
@@ -44,7 +44,7 @@ export function resolveRelease(
 
 function matches(
   namespace: string,
-  { addresses, labels = {}, percent }: GrayTarget,
+  { addresses, labels = {}, percent }: CanaryTarget,
   instance: Instance,
 ): boolean {
   const own = new Map(Object.entries(instance.labels));
@@ -62,7 +62,7 @@ function shareOf(namespace: string, id: string): number {
 }
 
 /** Throws for a target that says nothing, or nonsense: it would hit other instances than were meant. */
-export function checkTarget({ addresses, labels, percent }: GrayTarget): void {
+export function checkTarget({ addresses, labels, percent }: CanaryTarget): void {
   const isText = (value: unknown): boolean => typeof value === "string" && value !== "";
   if (percent !== undefined && !(typeof percent === "number" && percent > 0 && percent <= 100)) {
     throw malformed(`${String(percent)} is not a number of percent above 0, up to 100`);

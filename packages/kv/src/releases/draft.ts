@@ -1,5 +1,5 @@
 import type { ValueInput } from "../command/key-field.ts";
-import { badValue, malformed, refusal } from "../client/client-check.ts";
+import { badValue, malformed, rejection } from "../client/client-check.ts";
 import { checkKey } from "../store/byte-key.ts";
 import { fromValueJson, toValueJson } from "./stored-values.ts";
 import type { StoredValues, ValueJson } from "./stored-values.ts";
@@ -60,7 +60,7 @@ export function checkedKey(key: unknown): string {
   const bytes = Buffer.from(name);
   const problem = checkKey(bytes, 0, bytes.length);
   if (problem !== 0) {
-    throw refusal(problem, key);
+    throw rejection(problem, key);
   }
   if (name === "") {
     throw malformed("the key is empty");

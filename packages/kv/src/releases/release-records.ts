@@ -1,7 +1,7 @@
 import type { KvNode } from "../command/node-record.ts";
 import { KvError } from "../errors.ts";
 import type { DraftEntryJson } from "./draft.ts";
-import type { Assignment, GrayRule, Instance } from "./canary-rule.ts";
+import type { Assignment, CanaryRule, Instance } from "./canary-rule.ts";
 import {
   fromValueJson,
   hashEntries,
@@ -99,7 +99,7 @@ interface DraftJson {
 }
 
 const NOTE = { author: isText, comment: isText, timeMs: isTime };
-const RULE: Shape<GrayRule> = {
+const RULE: Shape<CanaryRule> = {
   release: isCount,
   labels: optional(isLabels),
   addresses: optional(isTexts),

@@ -1,5 +1,5 @@
 import type { DraftEntry } from "./draft.ts";
-import type { GrayTarget } from "./canary-rule.ts";
+import type { CanaryTarget } from "./canary-rule.ts";
 import type { InstanceReport, Release, ReleaseChange } from "./release-records.ts";
 import type { StoredValues } from "./stored-values.ts";
 
@@ -11,7 +11,7 @@ export interface ReleaseNote {
 
 export interface PublishNote extends ReleaseNote {
   /** Only these instances get the release; the others keep theirs. Default: all get it, and there are no rules any more. */
-  readonly only?: GrayTarget | undefined;
+  readonly only?: CanaryTarget | undefined;
 }
 
 /** A namespace as somebody has seen it. What is changed on its grounds is refused when it has become another one. */

@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
 import type { KvClient } from "../client/kv-client.ts";
-import { malformed, refusal } from "../client/client-check.ts";
+import { malformed, rejection } from "../client/client-check.ts";
 import type { RevisionOptions } from "../client/client-options.ts";
 import type { KvNode } from "../command/node-record.ts";
 import type { TxnOperation } from "../command/txn/txn-request.ts";
 import { KvError } from "../errors.ts";
-import { refusalWithCode } from "../rejection.ts";
+import { rejectionWithCode } from "../rejection.ts";
 import {
   applyDraft,
   fromEntryJson,
@@ -19,8 +19,8 @@ import {
   checkTarget,
   resolveRelease,
   type Assignment,
-  type GrayRule,
-  type GrayTarget,
+  type CanaryRule,
+  type CanaryTarget,
 } from "./canary-rule.ts";
 import { ReleaseKeys } from "./release-keys.ts";
 import {
@@ -97,7 +97,7 @@ export class Releases {
     const keys = [this.#keys.current, this.#keys.draft];
     const [current = null, draft = null] = (await this.#kv.batchGet(keys)).map((result) => {
       if (!result.isOk) {
-        throw refusal(refusalWithCode(result.code), this.namespace);
+        throw rejection(rejectionWithCode(result.code), this.namespace);
       }
       return result.node;
     });
@@ -287,8 +287,8 @@ function checkNote({ author, comment = "" }: ReleaseNote): void {
 }
 
 /** The newest rule comes first; it takes the place of one for the same instances. */
-function withRule(rules: readonly GrayRule[], next: GrayRule): GrayRule[] {
-  const targetOf = ({ addresses, labels, percent }: GrayTarget): unknown => [
+function withRule(rules: readonly CanaryRule[], next: CanaryRule): CanaryRule[] {
+  const targetOf = ({ addresses, labels, percent }: CanaryTarget): unknown => [
     addresses,
     labels,
     percent,

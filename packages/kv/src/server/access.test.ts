@@ -6,7 +6,7 @@ import { HeldGroup } from "../../test/held-group.ts";
 import { KvClient } from "../client/kv-client.ts";
 import { KvStateMachine } from "../state-machine.ts";
 import type { KvQuota } from "../quota/quota.ts";
-import type { KvGuard, KvRight } from "./guard.ts";
+import type { KvGuard, KvPermission } from "./guard.ts";
 import { addKvCommands } from "./kv-commands.ts";
 
 /** Allows what is below `open`, and notes what it is asked. */
@@ -24,7 +24,7 @@ class OneDirectory implements KvGuard {
     return this.#quotas;
   }
 
-  allows(_request: IncomingRequest, right: KvRight, key: string): boolean {
+  allows(_request: IncomingRequest, right: KvPermission, key: string): boolean {
     this.asked.push(`${right} ${key}`);
     return key.startsWith("open");
   }

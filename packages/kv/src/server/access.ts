@@ -7,11 +7,11 @@ import { deleteKeyStart } from "../command/write/delete.ts";
 import { GET_FLAGS_BYTES } from "../command/read/get.ts";
 import { KEY_LENGTH_BYTES, keyFieldEnd } from "../command/key-field.ts";
 import { readList } from "../command/read/list.ts";
-import { Refusal } from "../rejection.ts";
+import { Rejection } from "../rejection.ts";
 import { keyStart, keyText } from "../store/byte-key.ts";
 import type { KeyRules } from "../store/key-rules.ts";
-import type { KvGuard, KvRight } from "./guard.ts";
-import { refuse } from "./reject.ts";
+import type { KvGuard, KvPermission } from "./guard.ts";
+import { rejectRequest } from "./reject.ts";
 import { allowsTxns } from "./txn-access.ts";
 
 /**
@@ -88,7 +88,7 @@ export function guarded(
     if (!guard.isOn || access(guard, request, body, start, end, rules)) {
       handler(request, body, start, end);
     } else {
-      refuse(request, Refusal.denied);
+      rejectRequest(request, Rejection.denied);
     }
   };
 }
@@ -96,7 +96,7 @@ export function guarded(
 function allowsField(
   guard: KvGuard,
   request: IncomingRequest,
-  right: KvRight,
+  right: KvPermission,
   body: Buffer,
   start: number,
   keyEnd: number,
@@ -108,7 +108,7 @@ function allowsField(
 function allows(
   guard: KvGuard,
   request: IncomingRequest,
-  right: KvRight,
+  right: KvPermission,
   body: Buffer,
   start: number,
   end: number,

@@ -29,7 +29,7 @@ const GROWS: Readonly<Record<string, Grows>> = {
  * The handler of the command `name`. While `hasSpace` says no, it refuses what makes the store larger, with DT_RAFT_NO_SPACE:
  * deletes, and what else helps, have the space that is left. A node that does not lead sends callers to the one that does.
  */
-export function whileSpace(
+export function withSpaceCheck(
   group: GroupHandle,
   hasSpace: (() => boolean) | null,
   name: string,

@@ -5,23 +5,23 @@ import type { Proposal } from "@dt/raft";
 import type { Handler, IncomingRequest } from "@dt/rpc";
 import { BatchPutWalk } from "../command/write/batch-put.ts";
 import { encodeJoinedReply, MAX_JOINED_BYTES } from "../command/write/joined-puts.ts";
-import type { RefusedPut } from "../command/write/joined-puts.ts";
+import type { RejectedPut } from "../command/write/joined-puts.ts";
 import { KEY_LENGTH_BYTES } from "../command/key-field.ts";
 import { EntryKind, JOINED_PUTS_LEVEL } from "../command/numbers.ts";
-import type { QuotaKeeper } from "../quota/quota-manager.ts";
-import { Refusal } from "../rejection.ts";
+import type { QuotaManager } from "../quota/quota-manager.ts";
+import { Rejection } from "../rejection.ts";
 import type { KvResult } from "../state-machine.ts";
 import { keyStart, readKey } from "../store/byte-key.ts";
 import type { GroupHandle } from "./group-handle.ts";
 import { leads } from "./disk-space.ts";
 import type { KvGuard } from "./guard.ts";
 import type { ResolvedKvServerOptions } from "./options.ts";
-import { refuse } from "./reject.ts";
+import { rejectRequest } from "./reject.ts";
 
 /** For each put of a request; null for one that may be stored. */
-type Verdicts = readonly (RefusedPut | null)[];
+type Verdicts = readonly (RejectedPut | null)[];
 
-const DENIED: RefusedPut = { refusal: Refusal.denied, reason: "" };
+const DENIED: RejectedPut = { rejection: Rejection.denied, reason: "" };
 
 /**
  * Judges each put of a request as if it had come alone, and proposes those that pass as one batch. It does so whatever this node
@@ -29,21 +29,21 @@ const DENIED: RefusedPut = { refusal: Refusal.denied, reason: "" };
  */
 export function joinedPutsHandler(
   group: GroupHandle,
-  keeper: QuotaKeeper,
+  manager: QuotaManager,
   { guard, hasSpace, joinPuts }: ResolvedKvServerOptions,
 ): Handler {
   return (request, body, start, end) => {
     const walk = new BatchPutWalk(body, start, end);
-    const refusal = walk.check();
-    if (refusal !== 0) {
-      refuse(request, refusal);
+    const rejection = walk.check();
+    if (rejection !== 0) {
+      rejectRequest(request, rejection);
       return;
     }
     if (walk.count === 0) {
       answerQuestion(group, joinPuts, request);
       return;
     }
-    const verdicts = guard === null ? null : judge(group, guard, keeper, request, body, walk);
+    const verdicts = guard === null ? null : judge(group, guard, manager, request, body, walk);
     const proposal = new JoinedProposal(request, verdicts);
     if (verdicts?.includes(null) === false) {
       proposal.succeed([]);
@@ -64,7 +64,7 @@ function answerQuestion(group: GroupHandle, isWanted: boolean, request: Incoming
   if (isWanted && isKnown && (group.options?.maxEntryBytes ?? Infinity) >= MAX_JOINED_BYTES) {
     request.reply(encodeJoinedReply, []);
   } else {
-    refuse(request, Refusal.unknownCommand);
+    rejectRequest(request, Rejection.unknownCommand);
   }
 }
 
@@ -72,7 +72,7 @@ function answerQuestion(group: GroupHandle, isWanted: boolean, request: Incoming
 function judge(
   group: GroupHandle,
   guard: KvGuard,
-  keeper: QuotaKeeper,
+  manager: QuotaManager,
   request: IncomingRequest,
   body: Buffer,
   walk: BatchPutWalk,
@@ -82,20 +82,20 @@ function judge(
   if (!guard.isOn && !isLimited) {
     return null;
   }
-  const verdicts: (RefusedPut | null)[] = [];
+  const verdicts: (RejectedPut | null)[] = [];
   while (walk.next()) {
     const { keyEnd, valueStart, valueEnd } = walk;
     const keyFrom = keyStart(body, walk.keyStart, keyEnd);
-    let verdict: RefusedPut | null = null;
+    let verdict: RejectedPut | null = null;
     if (
       guard.isOn &&
       !guard.allows(request, "write", body.toString("utf8", keyFrom, keyEnd), false)
     ) {
       verdict = DENIED;
-    } else if (isLimited && keeper.begin(quotas)) {
-      keeper.plan(readKey(body, keyFrom, keyEnd), valueEnd - valueStart);
-      const reason = keeper.exceeded?.describe();
-      verdict = reason === undefined ? null : { refusal: Refusal.quota, reason };
+    } else if (isLimited && manager.begin(quotas)) {
+      manager.plan(readKey(body, keyFrom, keyEnd), valueEnd - valueStart);
+      const reason = manager.exceeded?.describe();
+      verdict = reason === undefined ? null : { rejection: Rejection.quota, reason };
     }
     verdicts.push(verdict);
   }
@@ -127,7 +127,7 @@ class JoinedProposal implements Proposal<KvResult> {
 
   succeed(result: KvResult): void {
     if (typeof result === "number") {
-      refuse(this.#request, result as Refusal);
+      rejectRequest(this.#request, result as Rejection);
       return;
     }
     const applied = result as readonly number[];

@@ -114,11 +114,11 @@ describe("a write", () => {
       [kv.delete("a"), "DT_KV_NOT_EMPTY"],
       [kv.delete(""), "DT_KV_IS_ROOT"],
     ] as const;
-    const answers = Promise.allSettled(cases.map(([write]) => write));
+    const responses = Promise.allSettled(cases.map(([write]) => write));
     await group.holds(cases.length);
     group.commit();
     expect(
-      (await answers).map((answer) => answer.status === "rejected" && answer.reason.code),
+      (await responses).map((answer) => answer.status === "rejected" && answer.reason.code),
     ).toEqual(cases.map(([, code]) => code));
     expect(group.stateMachine.tree.revision).toBe(1);
   });

@@ -27,23 +27,23 @@ import {
 } from "../command/numbers.ts";
 import { checkPut } from "../command/write/put.ts";
 import { readTxns } from "../command/txn/txn-fields.ts";
-import { limited } from "../quota/quota-check.ts";
-import { QuotaKeeper } from "../quota/quota-manager.ts";
-import { Refusal } from "../rejection.ts";
+import { withQuota } from "../quota/quota-check.ts";
+import { QuotaManager } from "../quota/quota-manager.ts";
+import { Rejection } from "../rejection.ts";
 import { checkKey, keyStart, readKey } from "../store/byte-key.ts";
 import type { KeyRules } from "../store/key-rules.ts";
 import type { Tree } from "../store/tree.ts";
 import { addWatchCommand } from "../watch/watch-commands.ts";
 import { ACCESS, guarded, type Access } from "./access.ts";
 import type { GroupHandle } from "./group-handle.ts";
-import { whileSpace } from "./disk-space.ts";
+import { withSpaceCheck } from "./disk-space.ts";
 import { joinedPutsHandler } from "./joined-puts.ts";
 import { leaseHandler } from "./lease-commands.ts";
 import { resolveKvServerOptions, type KvServerOptions } from "./options.ts";
 import { WriteProposal } from "./proposals.ts";
 import { WaitingBatchGet, WaitingGet, WaitingList, WaitingSearch } from "./reads.ts";
 import { allowsRange, rangeHandler } from "./range-reads.ts";
-import { refuse } from "./reject.ts";
+import { rejectRequest } from "./reject.ts";
 import { KvError } from "../errors.ts";
 import { KvStateMachine } from "../state-machine.ts";
 
@@ -73,7 +73,7 @@ function checkGroup(group: GroupHandle, stateMachine: KvStateMachine): void {
   groups.set(stateMachine, group);
 }
 
-type Check = (body: Buffer, start: number, end: number) => Refusal | 0;
+type Check = (body: Buffer, start: number, end: number) => Rejection | 0;
 
 /**
  * Adds the commands of the store to the table of a group whose state machine is `stateMachine`. Throws
@@ -133,10 +133,10 @@ function addTreeCommands(
 ): void {
   const resolved = resolveKvServerOptions(options);
   const { guard, hasSpace } = resolved;
-  const keeper = new QuotaKeeper(tree);
+  const manager = new QuotaManager(tree);
   const add = (name: keyof typeof ACCESS, handler: Handler): void => {
-    const spared = whileSpace(group, hasSpace, name, tree.rules, handler);
-    const fitting = limited(group, guard, keeper, name, spared);
+    const spared = withSpaceCheck(group, hasSpace, name, tree.rules, handler);
+    const fitting = withQuota(group, guard, manager, name, spared);
     table.on(commandOf(KvCommand[name]), guarded(guard, ACCESS[name], tree.rules, fitting));
   };
   add("put", writeHandler(group, kinds + EntryKind.put, checkPut));
@@ -146,13 +146,13 @@ function addTreeCommands(
   add("mkdir", writeHandler(group, kinds + EntryKind.mkdir, checkMkdir));
   add("txn", writeHandler(group, kinds + EntryKind.txn, checkTxns(tree.rules)));
   if (kinds === USERS.kinds) {
-    table.on(KvCommand.joinedPuts, joinedPutsHandler(group, keeper, resolved));
+    table.on(KvCommand.joinedPuts, joinedPutsHandler(group, manager, resolved));
   }
   add("get", (request, body, start, end) => get(group, tree, request, body, start, end));
   add("batchGet", (request, body, start, end) => {
-    const refusal = checkBatchGet(body, start, end);
-    if (refusal !== 0) {
-      refuse(request, refusal);
+    const rejection = checkBatchGet(body, start, end);
+    if (rejection !== 0) {
+      rejectRequest(request, rejection);
       return;
     }
     const own = Buffer.from(body.subarray(start, end));
@@ -163,7 +163,7 @@ function addTreeCommands(
   add("list", (request, body, start, end) => {
     const fields = readList(body, start, end);
     if (typeof fields === "number") {
-      refuse(request, fields);
+      rejectRequest(request, fields);
       return;
     }
     serve(group, body[start] as number, new WaitingList(request, tree, fields, resolved));
@@ -173,18 +173,18 @@ function addTreeCommands(
     guarded(guard, allowsRange, tree.rules, rangeHandler(group, tree, resolved)),
   );
   const lease = leaseHandler(group, tree, kinds + EntryKind.lease, guard);
-  table.on(commandOf(KvCommand.lease), whileSpace(group, hasSpace, "lease", tree.rules, lease));
+  table.on(commandOf(KvCommand.lease), withSpaceCheck(group, hasSpace, "lease", tree.rules, lease));
   addWatchCommand(table, commandOf(KvCommand.watch), group, tree, resolved);
 }
 
 /** The body is the payload of the entry: it is checked and handed on as it is. */
 function writeHandler(group: GroupHandle, entryKind: number, check: Check): Handler {
   return (request: IncomingRequest, body: Buffer, start: number, end: number) => {
-    const refusal = check(body, start, end);
-    if (refusal === 0) {
+    const rejection = check(body, start, end);
+    if (rejection === 0) {
       group.propose(entryKind, body, start, end, new WriteProposal(request));
     } else {
-      refuse(request, refusal);
+      rejectRequest(request, rejection);
     }
   };
 }
@@ -198,15 +198,15 @@ function get(
   end: number,
 ): void {
   if (start === end) {
-    refuse(request, Refusal.requestMalformed);
+    rejectRequest(request, Rejection.requestMalformed);
     return;
   }
   const keyFrom = keyStart(body, start + GET_FLAGS_BYTES, end);
   const node = tree.findAt(body, keyFrom, end);
   // A key that is there has been checked when it was created.
-  const refusal = node === null ? checkKey(body, keyFrom, end) : 0;
-  if (refusal !== 0) {
-    refuse(request, refusal);
+  const rejection = node === null ? checkKey(body, keyFrom, end) : 0;
+  if (rejection !== 0) {
+    rejectRequest(request, rejection);
   } else if (hasFlag(body[start] as number, FLAG_FRESHNESS)) {
     request.reply(encodeFreshGetReply, { node, freshness: group.freshness() });
   } else if (group.canReadNow() || hasFlag(body[start] as number, FLAG_STALE)) {
@@ -245,13 +245,13 @@ function checkTxns(rules: KeyRules): Check {
   };
 }
 
-function checkCompact(_body: Buffer, start: number, end: number): Refusal | 0 {
-  return end - start === 8 ? 0 : Refusal.requestMalformed;
+function checkCompact(_body: Buffer, start: number, end: number): Rejection | 0 {
+  return end - start === 8 ? 0 : Rejection.requestMalformed;
 }
 
 /** It is about every key. */
 const allowsAll: Access = (guard, request) => guard.allows(request, "write", "", true);
 
-function checkBatchPut(body: Buffer, start: number, end: number): Refusal | 0 {
+function checkBatchPut(body: Buffer, start: number, end: number): Rejection | 0 {
   return new BatchPutWalk(body, start, end).check();
 }

@@ -3,15 +3,15 @@ import type { RaftError, ReadWaiter } from "@dt/raft";
 import type { Handler, IncomingRequest } from "@dt/rpc";
 import { encodeLeaseInfos, encodeRemaining, LeaseAction, readLease } from "../command/lease.ts";
 import type { LeaseFields, LocalLease } from "../command/lease.ts";
-import { Refusal } from "../rejection.ts";
+import { Rejection } from "../rejection.ts";
 import { keyText } from "../store/byte-key.ts";
 import type { Lease } from "../store/leases.ts";
 import type { Tree } from "../store/tree.ts";
 import type { GroupHandle } from "./group-handle.ts";
-import type { KvGuard, KvRight } from "./guard.ts";
-import { LeaseKeeper } from "./lease-manager.ts";
+import type { KvGuard, KvPermission } from "./guard.ts";
+import { LeaseManager } from "./lease-manager.ts";
 import { WriteProposal } from "./proposals.ts";
-import { refuse } from "./reject.ts";
+import { rejectRequest } from "./reject.ts";
 
 type Asked = Extract<LeaseFields, { readonly ids: readonly bigint[] }>;
 
@@ -22,15 +22,15 @@ export function leaseHandler(
   entryKind: number,
   guard: KvGuard | null,
 ): Handler {
-  const keeper = new LeaseKeeper(group, tree, entryKind);
-  const allows = (request: IncomingRequest, right: KvRight, lease: Lease | null): boolean =>
+  const manager = new LeaseManager(group, tree, entryKind);
+  const allows = (request: IncomingRequest, right: KvPermission, lease: Lease | null): boolean =>
     guard === null ||
     !guard.isOn ||
     [...(lease?.nodes ?? [])].every(({ key }) => guard.allows(request, right, keyText(key), false));
   return (request, body, start, end) => {
     const fields = readLease(body, start, end, tree.rules);
     if (typeof fields === "number") {
-      refuse(request, fields);
+      rejectRequest(request, fields);
       return;
     }
     switch (fields.action) {
@@ -39,21 +39,21 @@ export function leaseHandler(
         if (allows(request, "write", tree.leases.find(fields.id))) {
           group.propose(entryKind, body, start, end, new WriteProposal(request));
         } else {
-          refuse(request, Refusal.denied);
+          rejectRequest(request, Rejection.denied);
         }
         break;
       case LeaseAction.renew:
       case LeaseAction.list:
         serve(
           group,
-          new WaitingLeases(request, tree, fields, keeper, (lease) =>
+          new WaitingLeases(request, tree, fields, manager, (lease) =>
             allows(request, "read", lease),
           ),
         );
         break;
       default:
         // Only a leader decides that.
-        refuse(request, Refusal.requestMalformed);
+        rejectRequest(request, Rejection.requestMalformed);
     }
   };
 }
@@ -71,7 +71,7 @@ class WaitingLeases implements ReadWaiter {
   readonly #request: IncomingRequest;
   readonly #tree: Tree;
   readonly #fields: Asked;
-  readonly #keeper: LeaseKeeper;
+  readonly #manager: LeaseManager;
   readonly #mayRead: (lease: Lease) => boolean;
   readonly #arrivedMs: number = performance.now();
 
@@ -79,20 +79,20 @@ class WaitingLeases implements ReadWaiter {
     request: IncomingRequest,
     tree: Tree,
     fields: Asked,
-    keeper: LeaseKeeper,
+    manager: LeaseManager,
     mayRead: (lease: Lease) => boolean,
   ) {
     this.#request = request;
     this.#tree = tree;
     this.#fields = fields;
-    this.#keeper = keeper;
+    this.#manager = manager;
     this.#mayRead = mayRead;
   }
 
   ready(): void {
     const { action, ids } = this.#fields;
     if (action === LeaseAction.renew) {
-      this.#keeper.renew(ids, this.#arrivedMs, {
+      this.#manager.renew(ids, this.#arrivedMs, {
         succeed: (remaining) => this.#request.reply(encodeRemaining, remaining),
         fail: (error) => this.fail(error),
       });
@@ -117,6 +117,6 @@ class WaitingLeases implements ReadWaiter {
   #describe(lease: Lease, hasKeys: boolean): LocalLease {
     const { rules } = this.#tree;
     const nodes = hasKeys ? [...lease.nodes].toSorted((a, b) => rules.compare(a.key, b.key)) : [];
-    return { lease, remainingMs: this.#keeper.remainingMs(lease), nodes };
+    return { lease, remainingMs: this.#manager.remainingMs(lease), nodes };
   }
 }

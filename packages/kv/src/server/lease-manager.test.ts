@@ -5,7 +5,7 @@ import { encodeGrant, encodeRevoke } from "../command/lease.ts";
 import { EntryKind, TXN_LEVEL } from "../command/numbers.ts";
 import type { Lease } from "../store/leases.ts";
 import { toByteKey } from "../store/byte-key.ts";
-import { LeaseKeeper } from "./lease-manager.ts";
+import { LeaseManager } from "./lease-manager.ts";
 
 const ID = 7n;
 const TTL_MS = 10_000;
@@ -22,13 +22,13 @@ class LeadingGroup extends HeldGroup {
 }
 
 let group: LeadingGroup;
-let keeper: LeaseKeeper;
+let manager: LeaseManager;
 let nowMs: number;
 
 beforeEach(() => {
   group = new LeadingGroup();
   nowMs = 1000;
-  keeper = new LeaseKeeper(group, group.stateMachine.tree, EntryKind.lease, () => nowMs);
+  manager = new LeaseManager(group, group.stateMachine.tree, EntryKind.lease, () => nowMs);
 });
 
 function apply(kind: number, body: Buffer): unknown {
@@ -47,7 +47,7 @@ function lease(): Lease | null {
 function pass(ms: number): void {
   for (const endMs = nowMs + ms; nowMs < endMs;) {
     nowMs += Math.min(500, endMs - nowMs);
-    keeper.look();
+    manager.look();
     group.confirm();
     group.commitIn(TXN_LEVEL, group.term);
   }
@@ -57,14 +57,14 @@ function pass(ms: number): void {
 function passUntilEnding(): void {
   while (group.heldCount === 0) {
     nowMs += 500;
-    keeper.look();
+    manager.look();
     group.confirm();
   }
 }
 
 function renew(sinceMs: number = nowMs): readonly number[] | null {
   let answer: readonly number[] | null = null;
-  keeper.renew([ID, 8n], sinceMs, {
+  manager.renew([ID, 8n], sinceMs, {
     succeed: (remaining) => {
       answer = remaining;
     },
@@ -150,7 +150,7 @@ describe("a lease", () => {
     grant(LONG_MS);
     while (group.heldCount === 0) {
       nowMs += 500;
-      keeper.look();
+      manager.look();
       group.confirm();
     }
     expect(renew()).toBeNull();
@@ -165,11 +165,11 @@ describe("a lease", () => {
     expect(apply(EntryKind.lease, payload(encodeGrant, { id: other, ttlMs: LONG_MS }))).toBe(0);
     while (group.heldCount < 2) {
       nowMs += 500;
-      keeper.look();
+      manager.look();
     }
     let hasAnswer = false;
     const done = { succeed: () => (hasAnswer = true), fail: () => {} };
-    keeper.renew([other], nowMs, done);
+    manager.renew([other], nowMs, done);
     while (!hasAnswer) {
       group.commitIn(TXN_LEVEL, group.term);
     }
@@ -181,7 +181,7 @@ describe("a lease", () => {
     vi.useFakeTimers();
     try {
       const restored = new LeadingGroup(group.stateMachine);
-      new LeaseKeeper(restored, restored.stateMachine.tree, EntryKind.lease);
+      new LeaseManager(restored, restored.stateMachine.tree, EntryKind.lease);
       for (let passed = 0; passed <= TTL_MS + 1000; passed += 500) {
         vi.advanceTimersByTime(500);
         restored.confirm();
@@ -197,7 +197,7 @@ describe("a lease", () => {
     grant();
     pass(1000);
     nowMs += TTL_MS * 2;
-    keeper.look();
+    manager.look();
     expect(group.heldCount).toBe(0);
     expect(renew()).toEqual([TTL_MS, 0]);
     pass(TTL_MS - 1000);
@@ -224,7 +224,7 @@ describe("a lease", () => {
     grant();
     passUntilEnding();
     let answer: readonly number[] = [];
-    keeper.renew([ID], nowMs, { succeed: (remaining) => void (answer = remaining), fail() {} });
+    manager.renew([ID], nowMs, { succeed: (remaining) => void (answer = remaining), fail() {} });
     expect(answer).toEqual([0]);
   });
 

@@ -19,7 +19,7 @@ const NOTE_STEP_MS = 60_000;
  * Decides, on the node that leads, when leases end; the log carries it out. Renewals stay in memory. A new leader gives every
  * lease what the log noted last, or its whole time, so that none ends early.
  */
-export class LeaseKeeper {
+export class LeaseManager {
   readonly #group: GroupHandle;
   readonly #tree: Tree;
   /** Of the entries about leases of this tree. */

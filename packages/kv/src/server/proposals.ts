@@ -8,9 +8,9 @@ import type { IncomingRequest } from "@dt/rpc";
 import { encodeBatchPutReply } from "../command/write/batch-put.ts";
 import { encodeCasReply } from "../command/write/cas.ts";
 import { encodeRevision } from "../command/write/put.ts";
-import type { Refusal } from "../rejection.ts";
+import type { Rejection } from "../rejection.ts";
 import type { KvResult } from "../state-machine.ts";
-import { refuse } from "./reject.ts";
+import { rejectRequest } from "./reject.ts";
 
 /** A write that waits for its entry to be applied; answers the request with what became of it. */
 export class WriteProposal implements Proposal<KvResult> {
@@ -25,7 +25,7 @@ export class WriteProposal implements Proposal<KvResult> {
       if (result >= 0) {
         this.#request.reply(encodeRevision, result);
       } else {
-        refuse(this.#request, result as Refusal);
+        rejectRequest(this.#request, result as Rejection);
       }
     } else if (Buffer.isBuffer(result)) {
       this.#request.reply(writeBytes, result);

@@ -6,15 +6,15 @@ import { FLAG_REPLICA, FLAG_STALE } from "../command/numbers.ts";
 import { encodeRevision } from "../command/write/put.ts";
 import { encodeReadReply, readReadRequest } from "../command/read/range.ts";
 import type { ReadFields } from "../command/read/range.ts";
-import { Refusal, refusalCode } from "../rejection.ts";
-import { refusalReason } from "../rejection-reason.ts";
+import { Rejection, rejectionCode } from "../rejection.ts";
+import { rejectionReason } from "../rejection-reason.ts";
 import { keyText } from "../store/byte-key.ts";
 import { readPage } from "../store/query/range-page.ts";
 import type { Tree } from "../store/tree.ts";
 import type { Access } from "./access.ts";
 import type { GroupHandle } from "./group-handle.ts";
 import type { ResolvedKvServerOptions } from "./options.ts";
-import { refuse } from "./reject.ts";
+import { rejectRequest } from "./reject.ts";
 import { allowsSelection } from "./txn-access.ts";
 
 /** Reads of keys and ranges, at any revision that the history has. */
@@ -26,7 +26,7 @@ export function rangeHandler(
   return (request, body, start, end) => {
     const fields = readReadRequest(body, start, end, tree.rules);
     if (typeof fields === "number") {
-      refuse(request, fields);
+      rejectRequest(request, fields);
       return;
     }
     const waiter = new WaitingRange(request, tree, fields, options);
@@ -75,7 +75,7 @@ class WaitingRange implements ReadWaiter {
     const revision = this.#fields.revision || this.#tree.revision;
     const reader = this.#tree.at(revision);
     if (Math.max(revision, minRevision) > this.#tree.revision) {
-      refuse(this.#request, Refusal.futureRevision);
+      rejectRequest(this.#request, Rejection.futureRevision);
     } else if (reader === null) {
       refuseCompacted(this.#request, this.#tree.history.floor - 1);
     } else {
@@ -92,11 +92,11 @@ class WaitingRange implements ReadWaiter {
 }
 
 function refuseCompacted(request: IncomingRequest, oldestRevision: number): void {
-  const refusal = Refusal.compacted;
+  const rejection = Rejection.compacted;
   request.failWith(
     Status.invalid,
-    refusalCode(refusal),
-    refusalReason(refusal),
+    rejectionCode(rejection),
+    rejectionReason(rejection),
     encodeRevision,
     oldestRevision,
   );

@@ -8,7 +8,7 @@ import { KEY_LENGTH_BYTES, keyFieldEnd } from "../command/key-field.ts";
 import type { encodeGetReply } from "../command/read/get.ts";
 import { encodeCountReply, encodeListReply } from "../command/read/list.ts";
 import type { ListFields } from "../command/read/list.ts";
-import { Refusal } from "../rejection.ts";
+import { Rejection } from "../rejection.ts";
 import { checkKey, keyStart } from "../store/byte-key.ts";
 import type { ByteKey } from "../store/byte-key.ts";
 import { DirectoryNode, ValueNode } from "../store/node.ts";
@@ -17,7 +17,7 @@ import { countNodes, listPage } from "../store/query/page.ts";
 import { PREFETCH_KEYS, PREFETCH_MIN_NODES } from "../store/prefetch.ts";
 import type { Tree } from "../store/tree.ts";
 import type { ResolvedKvServerOptions } from "./options.ts";
-import { refuse } from "./reject.ts";
+import { rejectRequest } from "./reject.ts";
 
 /** A read that waits until the tree may be read. It keeps no view of the request's bytes. */
 abstract class WaitingRead implements ReadWaiter {
@@ -112,8 +112,8 @@ export class WaitingBatchGet extends WaitingRead {
         const end = bounds[2 * i + 1] as number;
         const node = tree.findAhead(ahead?.[i] ?? null, body, start, end);
         // A key that is there has been checked when it was created.
-        const refusal = node === null ? checkKey(body, start, end) : 0;
-        outcomes.push(refusal === 0 ? node : refusal);
+        const rejection = node === null ? checkKey(body, start, end) : 0;
+        outcomes.push(rejection === 0 ? node : rejection);
         bytes += node instanceof ValueNode ? node.valueLength : 0;
       }
     }
@@ -142,7 +142,7 @@ export class WaitingList extends WaitingRead {
     const { revision } = this.tree;
     const node = this.tree.find(directory);
     if (node instanceof ValueNode) {
-      refuse(this.request, Refusal.notDirectory);
+      rejectRequest(this.request, Rejection.notDirectory);
       return;
     }
     if (isCountOnly) {

@@ -1,24 +1,24 @@
 import { Status } from "@dt/rpc";
 import type { IncomingRequest } from "@dt/rpc";
-import { Refusal, refusalCode } from "../rejection.ts";
-import { refusalReason } from "../rejection-reason.ts";
+import { Rejection, rejectionCode } from "../rejection.ts";
+import { rejectionReason } from "../rejection-reason.ts";
 
 /** Answers a request with a refusal. Nothing was changed. */
-export function refuse(request: IncomingRequest, refusal: Refusal): void {
-  request.fail(refusalStatus(refusal), refusalCode(refusal), refusalReason(refusal));
+export function rejectRequest(request: IncomingRequest, rejection: Rejection): void {
+  request.fail(refusalStatus(rejection), rejectionCode(rejection), rejectionReason(rejection));
 }
 
-function refusalStatus(refusal: Refusal): Status {
-  switch (refusal) {
-    case Refusal.keyTooLong:
-    case Refusal.valueTooLarge:
-    case Refusal.batchTooLarge:
+function refusalStatus(rejection: Rejection): Status {
+  switch (rejection) {
+    case Rejection.keyTooLong:
+    case Rejection.valueTooLarge:
+    case Rejection.batchTooLarge:
       return Status.tooLarge;
-    case Refusal.unknownCommand:
+    case Rejection.unknownCommand:
       return Status.notSupported;
-    case Refusal.storeFull:
-    case Refusal.denied:
-    case Refusal.quota:
+    case Rejection.storeFull:
+    case Rejection.denied:
+    case Rejection.quota:
       return Status.denied;
     default:
       return Status.invalid;

@@ -7,9 +7,9 @@ import type { ByteKey } from "../store/byte-key.ts";
 import type { KeyRules } from "../store/key-rules.ts";
 import { Scope } from "../store/query/selection.ts";
 import type { Selection } from "../store/query/selection.ts";
-import type { KvGuard, KvRight } from "./guard.ts";
+import type { KvGuard, KvPermission } from "./guard.ts";
 
-type Allows = (right: KvRight, key: ByteKey, isPrefix: boolean) => boolean;
+type Allows = (right: KvPermission, key: ByteKey, isPrefix: boolean) => boolean;
 
 /** Everything that any branch may do, and each comparison: its outcome tells what the key holds. */
 export function allowsTxns(
@@ -51,7 +51,7 @@ function allowsOperation(operation: OperationFields, allows: Allows): boolean {
 
 export function allowsSelection(
   { scope, key, end }: Selection,
-  right: KvRight,
+  right: KvPermission,
   allows: Allows,
 ): boolean {
   return scope === Scope.range

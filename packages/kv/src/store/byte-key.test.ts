@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { Refusal } from "../rejection.ts";
+import { Rejection } from "../rejection.ts";
 import {
   checkKey,
   childOnPath,
@@ -13,14 +13,14 @@ import {
   toByteKey,
 } from "./byte-key.ts";
 
-function check(bytes: Buffer): Refusal | 0 {
+function check(bytes: Buffer): Rejection | 0 {
   // In the middle of other bytes, as a key lies in a request.
   const buf = Buffer.concat([Buffer.from("//\xff"), bytes, Buffer.from("/\xff/")]);
   const end = 4 + bytes.length;
   return checkKey(buf, keyStart(buf, 4, end), end);
 }
 
-const CASES: readonly (readonly [name: string, key: string | Buffer, outcome: Refusal | 0])[] = [
+const CASES: readonly (readonly [name: string, key: string | Buffer, outcome: Rejection | 0])[] = [
   ["the root", "", 0],
   ["only a slash, which is the root", "/", 0],
   ["one name", "a", 0],
@@ -31,17 +31,17 @@ const CASES: readonly (readonly [name: string, key: string | Buffer, outcome: Re
   ["U+FFFD, which is a character like others", "\ufffd", 0],
   ["the longest key", "k".repeat(MAX_KEY_BYTES), 0],
   ["the longest key behind a leading slash", `/${"k".repeat(MAX_KEY_BYTES)}`, 0],
-  ["one byte too many", "k".repeat(MAX_KEY_BYTES + 1), Refusal.keyTooLong],
-  ["few characters, too many bytes", "漢".repeat(MAX_KEY_BYTES / 2), Refusal.keyTooLong],
-  ["two leading slashes", "//a", Refusal.keyEmptySegment],
-  ["two slashes", "//", Refusal.keyEmptySegment],
-  ["an empty segment inside", "a//b", Refusal.keyEmptySegment],
-  ["a slash at the end", "a/", Refusal.keyEmptySegment],
-  ["a slash at the end of a path", "/a/b/", Refusal.keyEmptySegment],
-  ["a lone continuation byte", Buffer.from([0x61, 0x80]), Refusal.keyNotUtf8],
-  ["a sequence that is cut", Buffer.from([0xe6, 0xbc]), Refusal.keyNotUtf8],
-  ["an overlong slash", Buffer.from([0xc0, 0xaf]), Refusal.keyNotUtf8],
-  ["a surrogate", Buffer.from([0xed, 0xa0, 0x80]), Refusal.keyNotUtf8],
+  ["one byte too many", "k".repeat(MAX_KEY_BYTES + 1), Rejection.keyTooLong],
+  ["few characters, too many bytes", "漢".repeat(MAX_KEY_BYTES / 2), Rejection.keyTooLong],
+  ["two leading slashes", "//a", Rejection.keyEmptySegment],
+  ["two slashes", "//", Rejection.keyEmptySegment],
+  ["an empty segment inside", "a//b", Rejection.keyEmptySegment],
+  ["a slash at the end", "a/", Rejection.keyEmptySegment],
+  ["a slash at the end of a path", "/a/b/", Rejection.keyEmptySegment],
+  ["a lone continuation byte", Buffer.from([0x61, 0x80]), Rejection.keyNotUtf8],
+  ["a sequence that is cut", Buffer.from([0xe6, 0xbc]), Rejection.keyNotUtf8],
+  ["an overlong slash", Buffer.from([0xc0, 0xaf]), Rejection.keyNotUtf8],
+  ["a surrogate", Buffer.from([0xed, 0xa0, 0x80]), Rejection.keyNotUtf8],
 ];
 
 describe("a key in a request", () => {

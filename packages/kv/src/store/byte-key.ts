@@ -1,6 +1,6 @@
 // Hot path: per operation. Bench: bench/store.bench.ts. No closures, no views.
 import { isUtf8 } from "node:buffer";
-import { Refusal } from "../rejection.ts";
+import { Rejection } from "../rejection.ts";
 
 /** What `toString("latin1")` ends up calling; called directly it takes a quarter less time. */
 interface Latin1Source {
@@ -37,24 +37,24 @@ export function keyStart(buf: Buffer, start: number, end: number): number {
  * Checks buf[start, end), a key from `keyStart` on: 0 when it is well-formed. The empty key is the root. Empty
  * segments are refused, and so are a second leading slash and a slash at the end, which are empty segments too.
  */
-export function checkKey(buf: Buffer, start: number, end: number): Refusal | 0 {
+export function checkKey(buf: Buffer, start: number, end: number): Rejection | 0 {
   if (end - start > MAX_KEY_BYTES) {
-    return Refusal.keyTooLong;
+    return Rejection.keyTooLong;
   }
   let previous = SLASH;
   let seen = 0;
   for (let at = start; at < end; at++) {
     const byte = buf[at] as number;
     if (byte === SLASH && previous === SLASH) {
-      return Refusal.keyEmptySegment;
+      return Rejection.keyEmptySegment;
     }
     seen |= byte;
     previous = byte;
   }
   if (previous === SLASH && end > start) {
-    return Refusal.keyEmptySegment;
+    return Rejection.keyEmptySegment;
   }
-  return seen < 0x80 || isUtf8(buf.subarray(start, end)) ? 0 : Refusal.keyNotUtf8;
+  return seen < 0x80 || isUtf8(buf.subarray(start, end)) ? 0 : Rejection.keyNotUtf8;
 }
 
 /** The key of buf[start, end), as `keyStart` found it. It is well-formed only if `checkKey` says so. */

@@ -1,4 +1,4 @@
-import { Refusal } from "../rejection.ts";
+import { Rejection } from "../rejection.ts";
 import {
   checkKey,
   childOnPath,
@@ -20,7 +20,7 @@ export interface KeyRules {
   /** Where the key of buf[start, end) begins. */
   start(buf: Buffer, start: number, end: number): number;
   /** 0 when buf[start, end), from `start` on, is a key. */
-  check(buf: Buffer, start: number, end: number): Refusal | 0;
+  check(buf: Buffer, start: number, end: number): Rejection | 0;
   /** The directory that holds `key`. */
   parentOf(key: ByteKey): ByteKey;
   /** The same for the key buf[start, end): the key of its directory is buf[start, parentEnd). */
@@ -46,7 +46,7 @@ export const TREE_KEYS: KeyRules = {
 export const FLAT_KEYS: KeyRules = {
   hasDirectories: false,
   start: (_buf, start) => start,
-  check: (_buf, start, end) => (end - start > MAX_KEY_BYTES ? Refusal.keyTooLong : 0),
+  check: (_buf, start, end) => (end - start > MAX_KEY_BYTES ? Rejection.keyTooLong : 0),
   parentOf: () => ROOT_KEY,
   parentEnd: (_buf, start) => start,
   childOnPath: (_directory, key) => key,

@@ -7,7 +7,7 @@ const FIRST_SLAB_BYTES = 4096;
 const SLAB_BYTES = 1 << 20;
 const SHARED_MIN_BYTES = 16 << 10;
 /** Larger records get a buffer of their own. */
-export const PLACE_MAX_BYTES = 4096;
+export const SLOT_MAX_BYTES = 4096;
 /** Up to here classes are 16 bytes apart, beyond it an eighth of the power of two below. */
 const FINE_MAX_BYTES = 512;
 const CLASS_COUNT = 96;
@@ -80,10 +80,10 @@ export class RecordSpace {
 
   /** Nobody needs the record buf[start, end) any more; another one may take its place at once. */
   release(buf: Buffer, start: number, end: number): void {
-    const placeStart = hasLease(start) ? start - LEASE_BYTES : start;
-    const sizeClass = classOf(end - placeStart);
+    const slotStart = hasLease(start) ? start - LEASE_BYTES : start;
+    const sizeClass = classOf(end - slotStart);
     if (sizeClass !== OWN_BUFFER) {
-      this.#classes[sizeClass]?.release(buf, placeStart);
+      this.#classes[sizeClass]?.release(buf, slotStart);
     }
   }
 
@@ -111,7 +111,7 @@ export class RecordSpace {
 
 /** The slabs for records of one size. */
 class SizeClass {
-  readonly #placeBytes: number;
+  readonly #slotBytes: number;
   #slab: Buffer = NO_RECORD;
   #nextSlabBytes = FIRST_SLAB_BYTES;
   /** Where the next place of the slab begins. */
@@ -121,8 +121,8 @@ class SizeClass {
   readonly #freeSlabs: Buffer[] = [];
   readonly #freeStarts: number[] = [];
 
-  constructor(placeBytes: number) {
-    this.#placeBytes = placeBytes;
+  constructor(slotBytes: number) {
+    this.#slotBytes = slotBytes;
   }
 
   take(node: RecordHolder): void {
@@ -132,14 +132,14 @@ class SizeClass {
       node.recordStart = this.#freeStarts.pop() as number;
       return;
     }
-    if (this.#next + this.#placeBytes > this.#slab.length) {
+    if (this.#next + this.#slotBytes > this.#slab.length) {
       this.#slab = makeSlab(this.#nextSlabBytes);
       this.#nextSlabBytes = Math.min(SLAB_BYTES, this.#nextSlabBytes * 2);
       this.#next = 0;
     }
     node.recordBuf = this.#slab;
     node.recordStart = this.#next;
-    this.#next += this.#placeBytes;
+    this.#next += this.#slotBytes;
   }
 
   release(slab: Buffer, start: number): void {
@@ -164,7 +164,7 @@ export function classOf(bytes: number): number {
   if (bytes <= FINE_MAX_BYTES) {
     return (bytes + 15) >> 4;
   }
-  if (bytes > PLACE_MAX_BYTES) {
+  if (bytes > SLOT_MAX_BYTES) {
     return OWN_BUFFER;
   }
   const exponent = 31 - Math.clz32(bytes - 1);

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from "vitest";
-import { Refusal } from "../rejection.ts";
+import { Rejection } from "../rejection.ts";
 import { parentKey, toByteKey } from "./byte-key.ts";
 import { DirectoryNode, ValueNode } from "./node.ts";
 import { Tree } from "./tree.ts";
@@ -45,9 +45,9 @@ describe("creating", () => {
 
   it("refuses a key below a value, however deep, and changes nothing", () => {
     create("a");
-    expect(create("a/b")).toBe(Refusal.parentIsValue);
-    expect(create("a/b/c/d")).toBe(Refusal.parentIsValue);
-    expect(tree.makeDirectory(toByteKey("a/b"), 1)).toBe(Refusal.parentIsValue);
+    expect(create("a/b")).toBe(Rejection.parentIsValue);
+    expect(create("a/b/c/d")).toBe(Rejection.parentIsValue);
+    expect(tree.makeDirectory(toByteKey("a/b"), 1)).toBe(Rejection.parentIsValue);
     expect(tree.nodeCount).toBe(1);
     expect(tree.revision).toBe(1);
   });
@@ -55,11 +55,11 @@ describe("creating", () => {
   it("refuses what would make it too large, and leaves no half of a path behind", () => {
     tree = new Tree(3);
     expect(create("a/b")).toBe(1);
-    expect(create("c/d")).toBe(Refusal.storeFull);
-    expect(tree.makeDirectory(toByteKey("c/d"), 1)).toBe(Refusal.storeFull);
+    expect(create("c/d")).toBe(Rejection.storeFull);
+    expect(tree.makeDirectory(toByteKey("c/d"), 1)).toBe(Rejection.storeFull);
     expect(tree.nodeCount).toBe(2);
     expect(create("c")).toBe(2);
-    expect(create("d")).toBe(Refusal.storeFull);
+    expect(create("d")).toBe(Rejection.storeFull);
   });
 });
 
@@ -93,7 +93,7 @@ describe("a directory", () => {
 
   it("is not made where a value is", () => {
     create("a");
-    expect(tree.makeDirectory(toByteKey("a"), 1)).toBe(Refusal.notDirectory);
+    expect(tree.makeDirectory(toByteKey("a"), 1)).toBe(Rejection.notDirectory);
   });
 });
 
@@ -118,7 +118,7 @@ describe("removing", () => {
     for (const key of ["a/b/c", "a/b/d", "a/e", "ab"]) {
       create(key);
     }
-    expect(tree.remove(toByteKey("a"), false, 1000)).toBe(Refusal.notEmpty);
+    expect(tree.remove(toByteKey("a"), false, 1000)).toBe(Rejection.notEmpty);
     expect(tree.nodeCount).toBe(6);
     expect(tree.remove(toByteKey("a"), true, 1000)).toBe(5);
     expect(tree.nodeCount).toBe(1);
@@ -140,7 +140,7 @@ describe("removing", () => {
 
   it("never takes the root", () => {
     create("a");
-    expect(tree.remove(toByteKey(""), true, 1000)).toBe(Refusal.isRoot);
+    expect(tree.remove(toByteKey(""), true, 1000)).toBe(Rejection.isRoot);
     expect(tree.nodeCount).toBe(1);
   });
 

@@ -1,6 +1,6 @@
 // Hot path: per operation. Bench: bench/store.bench.ts. No closures, no promises.
 import assert from "node:assert/strict";
-import { Refusal } from "../rejection.ts";
+import { Rejection } from "../rejection.ts";
 import { isKeyAt, ROOT_KEY } from "./byte-key.ts";
 import type { ByteKey } from "./byte-key.ts";
 import { HistoryRestore } from "./history/history-restore.ts";
@@ -193,7 +193,7 @@ export class Tree implements TreeReader {
   makeDirectory(key: ByteKey, timestampMs: number, lease: bigint | null = null): number {
     const node = this.#nodes.findKey(key);
     if (node !== null) {
-      return node instanceof DirectoryNode ? 0 : Refusal.notDirectory;
+      return node instanceof DirectoryNode ? 0 : Rejection.notDirectory;
     }
     const revision = this.revision + 1;
     const made = this.#makeDirectory(key, 0, revision, timestampMs, lease);
@@ -209,14 +209,14 @@ export class Tree implements TreeReader {
    */
   remove(key: ByteKey, isRecursive: boolean, timestampMs: number): number {
     if (key === ROOT_KEY) {
-      return Refusal.isRoot;
+      return Rejection.isRoot;
     }
     const node = this.#nodes.findKey(key);
     if (node === null) {
       return 0;
     }
     if (!isRecursive && node instanceof DirectoryNode && node.children.count > 0) {
-      return Refusal.notEmpty;
+      return Rejection.notEmpty;
     }
     this.#parentOf(node).children.remove(node);
     this.#forget(node, timestampMs);
@@ -282,7 +282,7 @@ export class Tree implements TreeReader {
     revision: number,
     timestampMs: number,
     lease: bigint | null = null,
-  ): DirectoryNode | Refusal {
+  ): DirectoryNode | Rejection {
     const missing: ByteKey[] = [];
     let at = key;
     let found = this.#nodes.findKey(at);
@@ -292,10 +292,10 @@ export class Tree implements TreeReader {
       found = this.#nodes.findKey(at);
     }
     if (!(found instanceof DirectoryNode)) {
-      return Refusal.parentIsValue;
+      return Rejection.parentIsValue;
     }
     if (this.nodeCount + missing.length + moreNodes > this.#maxNodes) {
-      return Refusal.storeFull;
+      return Rejection.storeFull;
     }
     let directory = found;
     for (let i = missing.length - 1; i >= 0; i--) {

@@ -1,9 +1,9 @@
 // Hot path: `take` and `flush`, per change of a stream. Bench: bench/watch.bench.ts. No promises.
 import { WatchItem } from "../command/watch/watch-message.ts";
-import type { Refusal } from "../rejection.ts";
+import type { Rejection } from "../rejection.ts";
 import type { Tree } from "../store/tree.ts";
 import type { ChangeBatch } from "./change-batch.ts";
-import { Feed, type Place, type Watch } from "./watch.ts";
+import { Feed, type WatchedKey, type Watch } from "./watch.ts";
 import type { MessageWriter } from "./message-writer.ts";
 import type { WatchOutbox } from "./watch-outbox.ts";
 import { StateReading } from "./state-reading.ts";
@@ -72,8 +72,8 @@ export interface SenderParts {
   /** Empty between two calls. */
   readonly message: MessageWriter;
   /** The hub has to give changes of these keys to the stream from now on, or no more. */
-  readonly onWanted: (place: Place) => void;
-  readonly onUnwanted: (place: Place) => void;
+  readonly onWanted: (watched: WatchedKey) => void;
+  readonly onUnwanted: (watched: WatchedKey) => void;
   /** There is something to catch up with. */
   readonly onLate: () => void;
   /** The history has forgotten what comes next for the watch, which has ended. */
@@ -149,14 +149,14 @@ export class FeedSender {
     feed?.remove(watch, feed === this.#live ? this.#parts.onUnwanted : undefined);
   }
 
-  /** The change at `place` of the hub's batch is of a key that is watched here. Whether it is the first one of the batch. */
-  take(place: number, revision: number): boolean {
+  /** The change at `position` of the hub's batch is of a key that is watched here. Whether it is the first one of the batch. */
+  take(position: number, revision: number): boolean {
     const last = this.#pending.at(-1);
     // The same key may be watched as a key, and as a part of a directory.
-    if (this.#live.cursor !== null || revision < this.#liveFrom || last === place) {
+    if (this.#live.cursor !== null || revision < this.#liveFrom || last === position) {
       return false;
     }
-    this.#pending.push(place);
+    this.#pending.push(position);
     return last === undefined;
   }
 
@@ -166,31 +166,31 @@ export class FeedSender {
     const pending = this.#pending;
     this.#pending = [];
     let before = 0;
-    for (const place of pending) {
-      const { key, revision } = batch.at(place);
+    for (const position of pending) {
+      const { key, revision } = batch.at(position);
       if (revision !== before) {
         before = revision;
         if (message.bytes > SLICE_BYTES) {
           outbox.send(message);
         }
         if (outbox.isFull || this.#open !== null) {
-          this.fallBehind(revision, place);
+          this.fallBehind(revision, position);
           break;
         }
       }
       this.#found.length = 0;
       this.#live.index.collect(key, this.#found);
-      message.event(batch, place, this.#found);
+      message.event(batch, position, this.#found);
     }
     this.#send();
   }
 
   /**
-   * The live watches get this revision, and what follows, from the history. `place` is that of its first change in the batch
+   * The live watches get this revision, and what follows, from the history. `position` is that of its first change in the batch
    * of the hub.
    */
-  fallBehind(revision: number, place: number): void {
-    while ((this.#pending.at(-1) ?? -1) >= place) {
+  fallBehind(revision: number, position: number): void {
+    while ((this.#pending.at(-1) ?? -1) >= position) {
       this.#pending.pop();
     }
     // A later revision of the same turn may have been put off before, because it is long.
@@ -319,9 +319,9 @@ export class FeedSender {
   }
 
   /** The watch has come to its end. */
-  end(watch: Watch, refusal: Refusal): void {
+  end(watch: Watch, rejection: Rejection): void {
     const { message, tree } = this.#parts;
-    message.ended(watch.id, refusal, tree.history.floor);
+    message.ended(watch.id, rejection, tree.history.floor);
     this.#send();
   }
 

@@ -38,9 +38,9 @@ export class MessageWriter {
     this.writer.u8(0);
   }
 
-  /** The change at `place`, for those of `watches` that take it. */
-  event(batch: ChangeBatch, place: number, watches: readonly Watch[]): void {
-    const change = batch.at(place);
+  /** The change at `position`, for those of `watches` that take it. */
+  event(batch: ChangeBatch, position: number, watches: readonly Watch[]): void {
+    const change = batch.at(position);
     let count = 0;
     let wantsPrevious = false;
     for (const watch of watches) {
@@ -88,10 +88,10 @@ export class MessageWriter {
     this.writer.u64(revision);
   }
 
-  ended(id: number, refusal: number, oldestRevision: number): void {
+  ended(id: number, rejection: number, oldestRevision: number): void {
     this.writer.u8(WatchItem.ended);
     this.writer.varint(id);
-    this.writer.u8(-refusal);
+    this.writer.u8(-rejection);
     this.writer.u64(oldestRevision);
   }
 }

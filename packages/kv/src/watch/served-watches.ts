@@ -6,7 +6,7 @@ import { HISTORY_LEVEL } from "../command/numbers.ts";
 import { WatchItem } from "../command/watch/watch-message.ts";
 import { readWatchOps, WATCH_INITIAL, WatchScope } from "../command/watch/watch-request.ts";
 import type { WatchFields } from "../command/watch/watch-request.ts";
-import { Refusal, refusalCode } from "../rejection.ts";
+import { Rejection, rejectionCode } from "../rejection.ts";
 import type { GroupHandle } from "../server/group-handle.ts";
 import type { KvGuard } from "../server/guard.ts";
 import { keyText } from "../store/byte-key.ts";
@@ -54,12 +54,15 @@ export class ServedWatches implements WatchSubscriber {
       tree: parts.tree,
       outbox: this.#outbox,
       message,
-      onWanted: (place) => hub.want(place, this),
-      onUnwanted: (place) => hub.unwant(place, this),
+      onWanted: (watched) => hub.want(watched, this),
+      onUnwanted: (watched) => hub.unwant(watched, this),
       onLate: () => hub.late(this),
       // Below level 1 nothing is kept.
       onLost: (watch) =>
-        this.#refuse(watch, parts.tree.keepsHistory ? Refusal.compacted : Refusal.unknownCommand),
+        this.#rejectRequest(
+          watch,
+          parts.tree.keepsHistory ? Rejection.compacted : Rejection.unknownCommand,
+        ),
     });
     hub.add(this);
     parts.guard?.onChange.add(this.#review);
@@ -77,8 +80,8 @@ export class ServedWatches implements WatchSubscriber {
     return this.#sender.isLate;
   }
 
-  take(place: number, revision: number): boolean {
-    return !this.#isOver && this.#sender.take(place, revision);
+  take(position: number, revision: number): boolean {
+    return !this.#isOver && this.#sender.take(position, revision);
   }
 
   flush(batch: ChangeBatch): void {
@@ -90,15 +93,15 @@ export class ServedWatches implements WatchSubscriber {
   }
 
   /** What was written for the client leaves now, not when the turn is over. */
-  hurry(): void {
+  flushNow(): void {
     const { out } = this.#request.connection.streams;
     if (!out.isWaiting) {
       out.flush();
     }
   }
 
-  fallBehind(revision: number, place: number): void {
-    this.#sender.fallBehind(revision, place);
+  fallBehind(revision: number, position: number): void {
+    this.#sender.fallBehind(revision, position);
   }
 
   advance(batch: ChangeBatch): void {
@@ -117,7 +120,7 @@ export class ServedWatches implements WatchSubscriber {
   readonly #review = (): void => {
     for (const watch of this.#watches.values()) {
       if (!this.#isAllowed(watch)) {
-        this.#refuse(watch, Refusal.denied);
+        this.#rejectRequest(watch, Rejection.denied);
       }
     }
   };
@@ -202,18 +205,18 @@ export class ServedWatches implements WatchSubscriber {
     const watch = new Watch(fields);
     if (this.#watches.has(watch.id)) {
       const reason = `watch ${watch.id} was begun before`;
-      throw new ServiceError(Status.invalid, refusalCode(Refusal.requestMalformed), reason);
+      throw new ServiceError(Status.invalid, rejectionCode(Rejection.requestMalformed), reason);
     }
-    if (fields.refusal !== 0) {
-      this.#refuse(watch, fields.refusal);
+    if (fields.rejection !== 0) {
+      this.#rejectRequest(watch, fields.rejection);
     } else if (!this.#isAllowed(watch)) {
-      this.#refuse(watch, Refusal.denied);
+      this.#rejectRequest(watch, Rejection.denied);
     } else if ((group.status?.().level ?? HISTORY_LEVEL) < HISTORY_LEVEL) {
-      this.#refuse(watch, Refusal.unknownCommand);
+      this.#rejectRequest(watch, Rejection.unknownCommand);
     } else if (watch.from > 0 && watch.from < hub.history.floor) {
-      this.#refuse(watch, Refusal.compacted);
+      this.#rejectRequest(watch, Rejection.compacted);
     } else if (hub.watchCount >= maxWatches) {
-      this.#refuse(watch, Refusal.tooManyWatches);
+      this.#rejectRequest(watch, Rejection.tooManyWatches);
     } else {
       hub.watchCount++;
       this.#watches.set(watch.id, watch);
@@ -271,11 +274,11 @@ export class ServedWatches implements WatchSubscriber {
     }
   }
 
-  #refuse(watch: Watch, refusal: Refusal): void {
+  #rejectRequest(watch: Watch, rejection: Rejection): void {
     if (this.#watches.get(watch.id) === watch) {
       this.#remove(watch.id);
     }
-    this.#sender.end(watch, refusal);
+    this.#sender.end(watch, rejection);
   }
 
   /** A client that takes nothing may not ask for more. */

@@ -4,7 +4,7 @@ import type { GroupHandle } from "../server/group-handle.ts";
 import type { ChangeCursor, History, HistoryListener } from "../store/history/history.ts";
 import type { Tree } from "../store/tree.ts";
 import { ChangeBatch } from "./change-batch.ts";
-import { placesOf, type Place, type Watch } from "./watch.ts";
+import { watchedKeysOf, type WatchedKey, type Watch } from "./watch.ts";
 import { WatchIndex } from "./watch-index.ts";
 import type { PeerInfo } from "@dt/rpc";
 import { WatchScope } from "../command/watch/watch-request.ts";
@@ -28,10 +28,10 @@ const MAX_AGE_MS = 10_000;
 export interface WatchSubscriber {
   readonly isLate: boolean;
   readonly peer: PeerInfo;
-  take(place: number, revision: number): boolean;
+  take(position: number, revision: number): boolean;
   flush(batch: ChangeBatch): void;
-  hurry(): void;
-  fallBehind(revision: number, place: number): void;
+  flushNow(): void;
+  fallBehind(revision: number, position: number): void;
   advance(batch: ChangeBatch): void;
   mark(revision: number): void;
   leave(): void;
@@ -102,11 +102,11 @@ export class WatchHub implements HistoryListener {
   /** Calls `callback` after each turn in which keys of the watch have changed. Returns what ends that. */
   call(watch: Pick<Watch, "key" | "scope">, callback: () => void): () => void {
     this.#begin();
-    for (const { isPrefix, text } of placesOf(watch)) {
+    for (const { isPrefix, text } of watchedKeysOf(watch)) {
       this.#callbacks.add(text, isPrefix, callback);
     }
     return () => {
-      for (const { isPrefix, text } of placesOf(watch)) {
+      for (const { isPrefix, text } of watchedKeysOf(watch)) {
         this.#callbacks.remove(text, isPrefix, callback);
       }
       this.#end();
@@ -114,11 +114,11 @@ export class WatchHub implements HistoryListener {
   }
 
   /** From now on `stream` gets the changes of these keys. */
-  want({ text, isPrefix }: Place, stream: WatchSubscriber): void {
+  want({ text, isPrefix }: WatchedKey, stream: WatchSubscriber): void {
     this.#index.add(text, isPrefix, stream);
   }
 
-  unwant({ text, isPrefix }: Place, stream: WatchSubscriber): void {
+  unwant({ text, isPrefix }: WatchedKey, stream: WatchSubscriber): void {
     this.#index.remove(text, isPrefix, stream);
   }
 
@@ -205,7 +205,7 @@ export class WatchHub implements HistoryListener {
     if (cursor === null) {
       return true;
     }
-    let firstPlace = 0;
+    let firstPosition = 0;
     let firstByte = 0;
     while (this.history.next(cursor)) {
       const { isLastOfRevision, revision } = cursor;
@@ -227,14 +227,14 @@ export class WatchHub implements HistoryListener {
         (this.#changesSeen >= LONG_CHANGES || batch.bytes - firstByte >= LONG_BYTES)
       ) {
         this.#isLong = true;
-        this.#postpone(this.#touched, revision, firstPlace);
-        batch.cut(firstPlace);
+        this.#postpone(this.#touched, revision, firstPosition);
+        batch.cut(firstPosition);
       }
       if (isLastOfRevision || this.#isLong) {
         if (batch.bytes >= BATCH_BYTES) {
           this.#flush();
         }
-        firstPlace = batch.count;
+        firstPosition = batch.count;
         firstByte = batch.bytes;
         if (this.#changesSeen % LONG_CHANGES === 0 && performance.now() >= untilMs) {
           this.#flush();
@@ -252,9 +252,9 @@ export class WatchHub implements HistoryListener {
     return true;
   }
 
-  #give(place: number, revision: number): void {
+  #give(position: number, revision: number): void {
     for (const stream of this.#found) {
-      if (stream.take(place, revision)) {
+      if (stream.take(position, revision)) {
         this.#touched.push(stream);
       }
     }
@@ -268,15 +268,15 @@ export class WatchHub implements HistoryListener {
     }
     if (touched.length <= HASTY_STREAMS) {
       for (const stream of touched) {
-        stream.hurry();
+        stream.flushNow();
       }
     }
     this.#batch.clear();
   }
 
-  #postpone(streams: readonly WatchSubscriber[], revision: number, place: number): void {
+  #postpone(streams: readonly WatchSubscriber[], revision: number, position: number): void {
     for (const stream of streams) {
-      stream.fallBehind(revision, place);
+      stream.fallBehind(revision, position);
     }
   }
 

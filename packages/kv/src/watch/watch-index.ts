@@ -150,7 +150,7 @@ function append<T>(values: readonly T[], found: T[]): void {
 }
 
 /** Where the child is whose label begins with `first`, or would be. */
-function placeOf<T>(children: readonly Branch<T>[], first: number): number {
+function positionOf<T>(children: readonly Branch<T>[], first: number): number {
   let low = 0;
   let high = children.length;
   while (low < high) {
@@ -165,13 +165,13 @@ function placeOf<T>(children: readonly Branch<T>[], first: number): number {
 }
 
 function childAt<T>({ children }: Branch<T>, first: number): Branch<T> | null {
-  const child = children?.[placeOf(children, first)];
+  const child = children?.[positionOf(children, first)];
   return child !== undefined && child.label.charCodeAt(0) === first ? child : null;
 }
 
 function insert<T>(branch: Branch<T>, child: Branch<T>): void {
   branch.children ??= [];
-  branch.children.splice(placeOf(branch.children, child.label.charCodeAt(0)), 0, child);
+  branch.children.splice(positionOf(branch.children, child.label.charCodeAt(0)), 0, child);
 }
 
 function commonLength(label: string, text: string, at: number): number {

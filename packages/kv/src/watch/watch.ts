@@ -43,13 +43,13 @@ export class Watch {
 }
 
 /** A key or a prefix that a watch is entered for. */
-export interface Place {
+export interface WatchedKey {
   readonly text: string;
   readonly isPrefix: boolean;
 }
 
 /** A directory is itself, and what begins with its path. */
-export function placesOf({ key, scope }: Pick<Watch, "key" | "scope">): readonly Place[] {
+export function watchedKeysOf({ key, scope }: Pick<Watch, "key" | "scope">): readonly WatchedKey[] {
   if (scope !== WatchScope.directory) {
     return [{ text: key, isPrefix: scope === WatchScope.prefix }];
   }
@@ -74,24 +74,24 @@ export class Feed {
     this.cursor = cursor;
   }
 
-  /** `onNew` hears of each place where nobody has been before. */
-  add(watch: Watch, onNew: (place: Place) => void = ignore): void {
+  /** `onNew` hears of each key that had no watch before. */
+  add(watch: Watch, onNew: (watched: WatchedKey) => void = ignore): void {
     watch.feed = this;
     this.watches.add(watch);
-    for (const place of placesOf(watch)) {
-      if (this.index.add(place.text, place.isPrefix, watch)) {
-        onNew(place);
+    for (const watched of watchedKeysOf(watch)) {
+      if (this.index.add(watched.text, watched.isPrefix, watch)) {
+        onNew(watched);
       }
     }
   }
 
-  /** `onLeft` hears of each place where nobody is any more. */
-  remove(watch: Watch, onLeft: (place: Place) => void = ignore): void {
+  /** `onLeft` hears of each key that has no watch left. */
+  remove(watch: Watch, onLeft: (watched: WatchedKey) => void = ignore): void {
     watch.feed = null;
     this.watches.delete(watch);
-    for (const place of placesOf(watch)) {
-      if (this.index.remove(place.text, place.isPrefix, watch)) {
-        onLeft(place);
+    for (const watched of watchedKeysOf(watch)) {
+      if (this.index.remove(watched.text, watched.isPrefix, watch)) {
+        onLeft(watched);
       }
     }
   }

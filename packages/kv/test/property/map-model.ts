@@ -2,7 +2,7 @@ import type { CasExpectation, CasResult } from "../../src/command/write/cas.ts";
 import type { KvResult } from "../../src/state-machine.ts";
 import type { LeaseWrite, Write } from "./commands.ts";
 import type { PutRequest } from "../../src/command/write/put.ts";
-import { Refusal } from "../../src/rejection.ts";
+import { Rejection } from "../../src/rejection.ts";
 
 /** What the model knows of a node; `value` is null for a directory. */
 export interface ModelNode {
@@ -42,11 +42,11 @@ export class MapModel {
   put(key: string, value: string, nowMs: number): number {
     const old = this.nodes.get(key);
     if (key === "" || old?.value === null) {
-      return Refusal.isDirectory;
+      return Rejection.isDirectory;
     }
-    const refusal = this.#makeParents(key, nowMs);
-    if (refusal !== 0) {
-      return refusal;
+    const rejection = this.#makeParents(key, nowMs);
+    if (rejection !== 0) {
+      return rejection;
     }
     this.revision++;
     this.nodes.set(key, {
@@ -63,11 +63,11 @@ export class MapModel {
   mkdir(key: string, nowMs: number): number {
     const old = this.nodes.get(key);
     if (key === "" || old !== undefined) {
-      return key === "" || old?.value === null ? 0 : Refusal.notDirectory;
+      return key === "" || old?.value === null ? 0 : Rejection.notDirectory;
     }
-    const refusal = this.#makeParents(key, nowMs);
-    if (refusal !== 0) {
-      return refusal;
+    const rejection = this.#makeParents(key, nowMs);
+    if (rejection !== 0) {
+      return rejection;
     }
     this.revision++;
     this.nodes.set(key, directory(this.revision, nowMs));
@@ -76,14 +76,14 @@ export class MapModel {
 
   delete(key: string, isRecursive: boolean): number {
     if (key === "") {
-      return Refusal.isRoot;
+      return Rejection.isRoot;
     }
     if (!this.nodes.has(key)) {
       return 0;
     }
     const below = this.below(key, true);
     if (below.length > 0 && !isRecursive) {
-      return Refusal.notEmpty;
+      return Rejection.notEmpty;
     }
     for (const each of [key, ...below]) {
       this.nodes.delete(each);
@@ -91,10 +91,10 @@ export class MapModel {
     return ++this.revision;
   }
 
-  cas(key: string, expected: CasExpectation, value: string, nowMs: number): CasResult | Refusal {
+  cas(key: string, expected: CasExpectation, value: string, nowMs: number): CasResult | Rejection {
     const old = this.nodes.get(key);
     if (key === "" || old?.value === null) {
-      return Refusal.isDirectory;
+      return Rejection.isDirectory;
     }
     const isExpected =
       "revision" in expected
@@ -104,7 +104,7 @@ export class MapModel {
       return { isSwapped: false, modRevision: old?.modRevision ?? 0 };
     }
     const outcome = this.put(key, value, nowMs);
-    return outcome < 0 ? (outcome as Refusal) : { isSwapped: true, revision: outcome };
+    return outcome < 0 ? (outcome as Rejection) : { isSwapped: true, revision: outcome };
   }
 
   batchPut(puts: readonly PutRequest[], nowMs: number): number[] {
@@ -130,7 +130,7 @@ export class MapModel {
 
   grant(lease: bigint): number {
     if (this.leases.has(lease)) {
-      return Refusal.leaseExists;
+      return Rejection.leaseExists;
     }
     this.leases.set(lease, ++this.generation);
     return 0;
@@ -138,7 +138,7 @@ export class MapModel {
 
   revoke(lease: bigint): number {
     if (!this.leases.delete(lease)) {
-      return Refusal.leaseUnknown;
+      return Rejection.leaseUnknown;
     }
     const { revision } = this;
     const keys = [...this.nodes.keys()].filter((key) => this.nodes.get(key)?.lease === lease);
@@ -161,11 +161,11 @@ export class MapModel {
       .toSorted(compareInTreeOrder);
   }
 
-  #makeParents(key: string, nowMs: number): Refusal | 0 {
+  #makeParents(key: string, nowMs: number): Rejection | 0 {
     const names = key.split("/");
     const parents = names.slice(1).map((_, i) => names.slice(0, i + 1).join("/"));
     if (parents.some((parent) => typeof this.nodes.get(parent)?.value === "string")) {
-      return Refusal.parentIsValue;
+      return Rejection.parentIsValue;
     }
     for (const parent of parents) {
       if (!this.nodes.has(parent)) {

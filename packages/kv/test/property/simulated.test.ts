@@ -7,7 +7,7 @@ import { encodeRevision } from "../../src/command/write/put.ts";
 import { decodeTxns } from "../../src/command/txn/txn-response.ts";
 import { encodeTxns } from "../../src/command/txn/txn-request.ts";
 import type { Txn } from "../../src/command/txn/txn-request.ts";
-import { Refusal } from "../../src/rejection.ts";
+import { Rejection } from "../../src/rejection.ts";
 import { KvStateMachine } from "../../src/state-machine.ts";
 import type { KvResult } from "../../src/state-machine.ts";
 import { toByteKey } from "../../src/store/byte-key.ts";
@@ -96,7 +96,7 @@ function check(model: MapModel, step: Step, { result, term, timestampMs }: Appli
     expect(result).toBe(model.lease(step.lease, term));
   } else if ("txn" in step) {
     if (writesTwice(step.txn)) {
-      expect(result).toBe(Refusal.keyWrittenTwice);
+      expect(result).toBe(Rejection.keyWrittenTwice);
     } else {
       const answer = result as Buffer;
       const expected = [applyTxn(model, step.txn, timestampMs)];
@@ -133,7 +133,7 @@ it("answers and ends as the model, through crashes, other leaders and snapshots"
         check(model, step, applied);
         kinds.add(Object.keys(step)[0]);
       } else {
-        expect(applied.result).toBe(Refusal.unknownCommand);
+        expect(applied.result).toBe(Rejection.unknownCommand);
       }
     }
     const tree = book.last?.tree;

@@ -1,7 +1,7 @@
 import type { BatchResult, TxnOperationResult } from "../../src/command/txn/txn-response.ts";
 import type { KeyRange } from "../../src/command/selection.ts";
 import type { Txn, TxnCompare, TxnOperation } from "../../src/command/txn/txn-request.ts";
-import { Refusal, refusalCode } from "../../src/rejection.ts";
+import { Rejection, rejectionCode } from "../../src/rejection.ts";
 import { compareInTreeOrder, plain } from "./map-model.ts";
 import type { MapModel, ModelNode } from "./map-model.ts";
 
@@ -9,11 +9,11 @@ type Entry = readonly [string, ModelNode];
 
 /** Thrown to leave a transaction. */
 class Refused extends Error {
-  readonly refusal: Refusal;
+  readonly rejection: Rejection;
 
-  constructor(refusal: Refusal) {
+  constructor(rejection: Rejection) {
     super("refused");
-    this.refusal = refusal;
+    this.rejection = rejection;
   }
 }
 
@@ -33,7 +33,7 @@ export function applyTxn(model: MapModel, txn: Txn, nowMs: number): BatchResult 
     model.nodes.clear();
     before.forEach((node, key) => model.nodes.set(key, node));
     model.revision = revision;
-    return { isOk: false, code: refusalCode(error.refusal) };
+    return { isOk: false, code: rejectionCode(error.rejection) };
   }
 }
 
@@ -55,7 +55,7 @@ function carryOut(
     for (const key of new Set([...before.keys(), ...model.nodes.keys()])) {
       if (before.get(key) !== model.nodes.get(key)) {
         if (written.has(key)) {
-          throw new Refused(Refusal.keyWrittenTwice);
+          throw new Refused(Rejection.keyWrittenTwice);
         }
         written.add(key);
       }
@@ -79,7 +79,7 @@ function operate(
         return { op: "put", isStored: false, ...told };
       }
       const isRefused = key === "" || old?.value === null;
-      checked(isRefused ? Refusal.isDirectory : checkLease(model, operation.lease));
+      checked(isRefused ? Rejection.isDirectory : checkLease(model, operation.lease));
       checked(model.put(key, String(operation.value), nowMs));
       lend(model, key, operation.lease);
       return { op: "put", isStored: true, ...told };
@@ -218,7 +218,7 @@ function checkWrites({ success = [], failure = [] }: Txn): Set<string> {
             : [];
       for (const key of keys) {
         if (seen.has(key)) {
-          throw new Refused(Refusal.keyWrittenTwice);
+          throw new Refused(Rejection.keyWrittenTwice);
         }
         seen.add(key);
         all.add(key);
@@ -229,7 +229,7 @@ function checkWrites({ success = [], failure = [] }: Txn): Set<string> {
 }
 
 function checkLease(model: MapModel, lease: bigint | undefined): number {
-  return lease === undefined || model.leases.has(lease) ? 0 : Refusal.leaseUnknown;
+  return lease === undefined || model.leases.has(lease) ? 0 : Rejection.leaseUnknown;
 }
 
 function lend(model: MapModel, key: string, lease: bigint | undefined): void {
@@ -240,7 +240,7 @@ function lend(model: MapModel, key: string, lease: bigint | undefined): void {
 
 function checked(outcome: number): number {
   if (outcome < 0) {
-    throw new Refused(outcome as Refusal);
+    throw new Refused(outcome as Rejection);
   }
   return outcome;
 }

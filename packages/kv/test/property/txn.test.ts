@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { EntryKind, TXN_LEVEL } from "../../src/command/numbers.ts";
 import { decodeTxns } from "../../src/command/txn/txn-response.ts";
 import { encodeTxns } from "../../src/command/txn/txn-request.ts";
-import { Refusal } from "../../src/rejection.ts";
+import { Rejection } from "../../src/rejection.ts";
 import { KvStateMachine } from "../../src/state-machine.ts";
 import { payload } from "../payload.ts";
 import { entryOf, leaseEntryOf, leaseWriteArbitrary, writeArbitrary } from "./commands.ts";
@@ -46,7 +46,7 @@ it("transactions answer, and leave the tree, as the model says", () => {
         const result = machine.apply(EntryKind.txn, body, 0, body.length, nowMs, TXN_LEVEL);
         if (typeof result === "number") {
           // What is wrong in itself is refused with everything beside it.
-          expect(result).toBe(Refusal.keyWrittenTwice);
+          expect(result).toBe(Rejection.keyWrittenTwice);
           expect(each.txns.some(writesTwice)).toBe(true);
           expect(machine.digest()).toBe(before);
           continue;

@@ -1,7 +1,7 @@
 import { FLAGS_AT, FLAG_COMPRESSED, writeUint32 } from "../wire/frame.ts";
 import { Status } from "../wire/status.ts";
 import { Algorithm, HAS_ZSTD, compress, decompress } from "./algorithm.ts";
-import type { RequestRefusalCode } from "../wire/response-code.ts";
+import type { RequestRejectionCode } from "../wire/response-code.ts";
 
 /**
  * The largest body that is compressed, before it is. Bodies are compressed and decompressed at once,
@@ -15,7 +15,7 @@ export const COMPRESSED_HEADER_BYTES = 5;
 /** Why a compressed body cannot be read. */
 export interface BadBody {
   readonly status: Status;
-  readonly code: RequestRefusalCode;
+  readonly code: RequestRejectionCode;
   readonly message: string;
   readonly cause: unknown;
 }

@@ -17,27 +17,27 @@ import { expandFrame } from "./compressed-body.ts";
 import type { Counters } from "../counters.ts";
 import type { OutgoingCalls } from "../outgoing/outgoing-calls.ts";
 import type { ReceiverEvents } from "../connection/receiver-events.ts";
-import type { RequestIntake } from "../incoming/request-dispatcher.ts";
+import type { RequestDispatcher } from "../incoming/request-dispatcher.ts";
 import type { BadBody } from "./compressed-body.ts";
 
 /** Makes the compressed frames of one connection plain, and refuses those that cannot be read. */
 export class CompressedFrames {
   readonly #maxFrameBytes: number;
   readonly #calls: OutgoingCalls;
-  readonly #intake: RequestIntake;
+  readonly #dispatcher: RequestDispatcher;
   readonly #counters: Counters;
   readonly #events: ReceiverEvents;
 
   constructor(
     maxFrameBytes: number,
     calls: OutgoingCalls,
-    intake: RequestIntake,
+    dispatcher: RequestDispatcher,
     counters: Counters,
     events: ReceiverEvents,
   ) {
     this.#maxFrameBytes = maxFrameBytes;
     this.#calls = calls;
-    this.#intake = intake;
+    this.#dispatcher = dispatcher;
     this.#counters = counters;
     this.#events = events;
   }
@@ -63,7 +63,7 @@ export class CompressedFrames {
     const command = readUint16(buf, start + COMMAND_AT);
     const seq = readInt32(buf, start + SEQ_AT);
     if (kindByte === REQUEST_BYTE) {
-      this.#intake.refuse(command, seq, bad);
+      this.#dispatcher.refuse(command, seq, bad);
     } else if (kindByte === RESPONSE_BYTE) {
       const cause = new Error(`${bad.code}: ${bad.message}`, { cause: bad.cause });
       this.#calls.fail(seq, withoutStack({ code: "DT_RPC_BAD_REPLY" }, { cause }));
@@ -72,7 +72,7 @@ export class CompressedFrames {
     } else {
       const hasGroup = ((buf[start + FLAGS_AT] as number) & FLAG_GROUP) !== 0;
       const groupId = hasGroup ? readUint32(buf, start + MIN_FRAME_BYTES) : 0;
-      this.#intake.nack(groupId, bad.status, command);
+      this.#dispatcher.nack(groupId, bad.status, command);
     }
   }
 }

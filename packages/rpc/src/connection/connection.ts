@@ -7,7 +7,7 @@ import { readNack } from "../wire/control-frames.ts";
 import { RpcError, withoutStack } from "../errors.ts";
 import { Command, ONE_WAY_BYTE, isRoute, noRoute } from "../wire/frame.ts";
 import { RequestExtension } from "../wire/extension.ts";
-import { InTurn } from "../util/ordered-queue.ts";
+import { OrderedQueue } from "../util/ordered-queue.ts";
 import { isPromise } from "../util/is-promise.ts";
 import { Lifecycle } from "./lifecycle.ts";
 import { Listeners } from "../util/listeners.ts";
@@ -22,7 +22,7 @@ import type { CommandTable } from "../api.ts";
 import type { CallChain } from "../interceptor/call-chain.ts";
 import type { CloseListener, CloseOptions } from "../api.ts";
 import type { PeerInfo } from "../handshake/peer.ts";
-import type { Verdict } from "../incoming/permissions.ts";
+import type { Decision } from "../incoming/permissions.ts";
 import type { ReceiverEvents } from "./receiver-events.ts";
 import type { RequestOptions } from "../api.ts";
 import type { StreamOpening } from "../wire/extension.ts";
@@ -48,7 +48,7 @@ export class Connection implements api.Connection {
   readonly #pipeline: Pipeline;
   readonly #lifecycle: Lifecycle;
   /** The answers of `allowsLater` that take their time. Made for the first one. */
-  #verdicts: InTurn | null = null;
+  #decisions: OrderedQueue | null = null;
   /** Made when it is first asked for. */
   #stopping: AbortController | null = null;
   #writableListeners: Listeners<[]> | null = null;
@@ -66,7 +66,7 @@ export class Connection implements api.Connection {
         this.streams.intake.onFrame(command, seq, word, body, start, end),
       onBadMessage: (seq, word, reason) => this.streams.intake.onBadMessage(seq, word, reason),
       onViolation: (code, status, fact) => this.#lifecycle.onViolation(code, status, fact),
-      onRefusal: (status, code, message) => this.#lifecycle.onRefusal(status, code, message),
+      onRejection: (status, code, message) => this.#lifecycle.onRejection(status, code, message),
     };
     this.#pipeline = new Pipeline(deps, this, () => this.#lifecycle.onIdle(), events);
     const reader = new SocketReader(deps, this.#pipeline, events, (error) => this.destroy(error));
@@ -104,17 +104,17 @@ export class Connection implements api.Connection {
   }
 
   allows(command: number, groupId: number): boolean {
-    return this.#pipeline.intake.judge(command, groupId) === true;
+    return this.#pipeline.dispatcher.decide(command, groupId) === true;
   }
 
   allowsLater(command: number, groupId: number): boolean | Promise<boolean> {
-    const verdict = this.#pipeline.intake.judge(command, groupId);
-    if (!isPromise(verdict) && (this.#verdicts === null || this.#verdicts.isEmpty)) {
-      return isYes(verdict);
+    const decision = this.#pipeline.dispatcher.decide(command, groupId);
+    if (!isPromise(decision) && (this.#decisions === null || this.#decisions.isEmpty)) {
+      return isYes(decision);
     }
-    this.#verdicts ??= new InTurn();
-    const { promise, resolve } = Promise.withResolvers<Verdict>();
-    this.#verdicts.add(answerBy(verdict, resolve));
+    this.#decisions ??= new OrderedQueue();
+    const { promise, resolve } = Promise.withResolvers<Decision>();
+    this.#decisions.add(answerBy(decision, resolve));
     return promise.then(isYes);
   }
 
@@ -310,17 +310,17 @@ export class Connection implements api.Connection {
   }
 }
 
-function isYes(verdict: Verdict): boolean {
-  if (verdict instanceof ServiceError) {
-    throw verdict;
+function isYes(decision: Decision): boolean {
+  if (decision instanceof ServiceError) {
+    throw decision;
   }
-  return verdict;
+  return decision;
 }
 
 async function answerBy(
-  wanted: Verdict | Promise<Verdict>,
-  answer: (verdict: Verdict) => void,
+  wanted: Decision | Promise<Decision>,
+  answer: (decision: Decision) => void,
 ): Promise<() => void> {
-  const verdict = await wanted;
-  return () => answer(verdict);
+  const decision = await wanted;
+  return () => answer(decision);
 }

@@ -1,12 +1,12 @@
 import { ConnectionState } from "./pipeline.ts";
 import { RpcError, noConnection } from "../errors.ts";
 import { drainTimeOf } from "./drain-time.ts";
-import { encodeRefusal } from "../handshake/handshake-frame.ts";
+import { encodeRejection } from "../handshake/handshake-frame.ts";
 import { IdleWatch } from "./idle-watch.ts";
-import { LINGER_MS, closeWith } from "../socket/graceful-close.ts";
+import { LINGER_MS, closeGracefully } from "../socket/graceful-close.ts";
 import { Listeners } from "../util/listeners.ts";
 import { socketError } from "../socket/socket-error.ts";
-import type { ConnectionRefusalCode } from "../wire/response-code.ts";
+import type { ConnectionRejectionCode } from "../wire/response-code.ts";
 import type { Callback } from "../util/callback.ts";
 import type { RpcFault } from "../errors.ts";
 import type { Pipeline, PipelineDeps } from "./pipeline.ts";
@@ -59,16 +59,16 @@ export class Lifecycle {
 
   /** Why no call is taken, once the connection is not open any more. */
   get refusal(): RpcFault {
-    const { state, intake } = this.#pipeline;
-    return intake.isStopping || state === ConnectionState.closed
-      ? noConnection(intake.isStopping, this.#deps.peer.address)
+    const { state, dispatcher } = this.#pipeline;
+    return dispatcher.isStopping || state === ConnectionState.closed
+      ? noConnection(dispatcher.isStopping, this.#deps.peer.address)
       : { code: "DT_RPC_STOPPING" };
   }
 
   /** This side closes the connection, or it has ended. */
   get isEnding(): boolean {
-    const { state, intake } = this.#pipeline;
-    return intake.isStopping || state === ConnectionState.closed;
+    const { state, dispatcher } = this.#pipeline;
+    return dispatcher.isStopping || state === ConnectionState.closed;
   }
 
   onClose(listener: Callback<[error: RpcError | null]>): void {
@@ -81,7 +81,7 @@ export class Lifecycle {
     const drainMs = drainTimeOf(options);
     if (pipeline.state !== ConnectionState.closed) {
       pipeline.state = ConnectionState.leaving;
-      pipeline.intake.isStopping = true;
+      pipeline.dispatcher.isStopping = true;
       pipeline.control.goaway();
       const startMs = performance.now();
       await this.#idleWatch.wait(drainMs);
@@ -119,21 +119,21 @@ export class Lifecycle {
   }
 
   /** The peer has broken the protocol, and is told so. */
-  onViolation(code: ConnectionRefusalCode, status: Status, fact: string): void {
+  onViolation(code: ConnectionRejectionCode, status: Status, fact: string): void {
     const error = new RpcError({ code: "DT_RPC_PROTOCOL", violation: code, fact });
-    this.#shutDown(error, encodeRefusal(0, { status, code, message: fact }), LINGER_MS);
+    this.#shutDown(error, encodeRejection(0, { status, code, message: fact }), LINGER_MS);
   }
 
   /** The peer takes no more of this connection; what was answered before it said so is still sent. */
-  onRefusal(status: Status, remoteCode: string | null, remoteMessage: string): void {
+  onRejection(status: Status, remoteCode: string | null, remoteMessage: string): void {
     const error = new RpcError({ code: "DT_RPC_REFUSED", status, remoteCode, remoteMessage });
     this.#shutDown(error, null, LINGER_MS);
   }
 
   /** The peer sends no more. In good order this side would have closed by now. */
   #onEnd(): void {
-    const { intake, isIdle } = this.#pipeline;
-    if (intake.isStopping && isIdle) {
+    const { dispatcher, isIdle } = this.#pipeline;
+    if (dispatcher.isStopping && isIdle) {
       this.#shutDown(null, null, LINGER_MS);
       return;
     }
@@ -141,12 +141,12 @@ export class Lifecycle {
   }
 
   /** Sends what is buffered and the last words, then closes. */
-  #shutDown(error: RpcError | null, lastWords: Buffer | null, lingerMs: number): void {
+  #shutDown(error: RpcError | null, finalFrame: Buffer | null, lingerMs: number): void {
     if (this.#pipeline.state !== ConnectionState.closed) {
       this.#pipeline.out.flush();
     }
     if (this.#tearDown(error)) {
-      closeWith(this.#deps.socket, lastWords, lingerMs);
+      closeGracefully(this.#deps.socket, finalFrame, lingerMs);
     }
   }
 

@@ -4,13 +4,13 @@ import { Compressor } from "../compression/compressed-body.ts";
 import { CompressedFrames } from "../compression/compressed-frames.ts";
 import { ControlFrames } from "../wire/control-frames.ts";
 import { LENGTH_BYTES, MAX_GROUP_ID } from "../wire/frame.ts";
-import { Outcome } from "../outgoing/completion-runner.ts";
+import { CompletionRunner } from "../outgoing/completion-runner.ts";
 import { OutgoingCalls } from "../outgoing/outgoing-calls.ts";
 import { Permissions } from "../incoming/permissions.ts";
 import { Permits } from "./permits.ts";
 import { Receiver } from "./receiver.ts";
 import { Replies } from "../incoming/replies.ts";
-import { RequestIntake } from "../incoming/request-dispatcher.ts";
+import { RequestDispatcher } from "../incoming/request-dispatcher.ts";
 import { SendBuffer, afterCallback } from "../socket/send-buffer.ts";
 import { Streams } from "../stream/streams.ts";
 import { isTls } from "../tls/read-pace.ts";
@@ -61,10 +61,10 @@ export class Pipeline {
   readonly maxGroupId: number;
   readonly out: SendBuffer;
   readonly control: ControlFrames;
-  readonly outcome: Outcome;
+  readonly outcome: CompletionRunner;
   readonly calls: OutgoingCalls;
   readonly replies: Replies;
-  readonly intake: RequestIntake;
+  readonly dispatcher: RequestDispatcher;
   readonly receiver: Receiver;
   /** Requests of the peer that have no answer yet. */
   readonly inFlight: Permits;
@@ -103,7 +103,7 @@ export class Pipeline {
     );
     this.out = out;
     this.control = new ControlFrames(out, options.maxSendBufferBytes);
-    this.outcome = new Outcome(counters, errorLog);
+    this.outcome = new CompletionRunner(counters, errorLog);
     this.inFlight = new Permits(options.maxInFlightRequests, options.maxInFlightBytes);
     this.calls = new OutgoingCalls(
       out,
@@ -125,7 +125,7 @@ export class Pipeline {
       { ...options, maxPeerFrameBytes },
       onIdle,
     );
-    this.intake = new RequestIntake({
+    this.dispatcher = new RequestDispatcher({
       ...deps,
       connection,
       permissions:
@@ -137,15 +137,15 @@ export class Pipeline {
       maxSendBufferBytes: options.maxSendBufferBytes,
     });
     const { maxFrameBytes, compressAboveBytes } = options;
-    const { calls, intake, outcome } = this;
+    const { calls, dispatcher, outcome } = this;
     const compressed =
       compressAboveBytes > 0
-        ? new CompressedFrames(maxFrameBytes, calls, intake, counters, events)
+        ? new CompressedFrames(maxFrameBytes, calls, dispatcher, counters, events)
         : null;
     this.receiver = new Receiver(
       maxFrameBytes,
       calls,
-      intake,
+      dispatcher,
       counters,
       outcome,
       events,
@@ -165,7 +165,7 @@ export class Pipeline {
       connection: this.#connection,
       out: this.out,
       calls: this.calls,
-      requests: this.intake,
+      requests: this.dispatcher,
       counters,
       errorLog,
       wheel,
@@ -194,14 +194,14 @@ export class Pipeline {
     this.replies.isOpen = false;
     this.receiver.stop();
     this.out.close();
-    this.intake.close();
+    this.dispatcher.close();
     this.#streams?.close(error);
     this.calls.failAll(error === null ? "DT_RPC_CLOSED" : "DT_RPC_CONNECTION_LOST", error);
   }
 
   #onDrained(): void {
     this.calls.resume();
-    this.intake.resume();
+    this.dispatcher.resume();
     this.#streams?.resume();
     const { onWritable } = this;
     if (onWritable !== null && this.out.bufferedBytes < this.#deps.options.maxSendBufferBytes) {

@@ -1,4 +1,4 @@
-import type { ConnectionRefusalCode } from "../wire/response-code.ts";
+import type { ConnectionRejectionCode } from "../wire/response-code.ts";
 import type { BadBody } from "../compression/compressed-body.ts";
 import type { Status } from "../wire/status.ts";
 
@@ -18,7 +18,7 @@ export interface ReceiverEvents {
   /** A message of a stream that cannot be decompressed. */
   onBadMessage(seq: number, word: number, reason: BadBody): void;
   /** What follows in this connection cannot be trusted any more. */
-  onViolation(code: ConnectionRefusalCode, status: Status, fact: string): void;
+  onViolation(code: ConnectionRejectionCode, status: Status, fact: string): void;
   /** The peer has refused the connection as a whole: a response without a request. */
-  onRefusal(status: Status, code: string | null, message: string): void;
+  onRejection(status: Status, code: string | null, message: string): void;
 }

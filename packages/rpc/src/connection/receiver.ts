@@ -27,15 +27,15 @@ import {
   readUint16,
   readUint32,
 } from "../wire/frame.ts";
-import { emptyHead } from "../wire/request-header.ts";
+import { emptyHeader } from "../wire/request-header.ts";
 import { Status, statusFromWire } from "../wire/status.ts";
 import type { CompressedFrames } from "../compression/compressed-frames.ts";
-import type { ConnectionRefusalCode } from "../wire/response-code.ts";
+import type { ConnectionRejectionCode } from "../wire/response-code.ts";
 import type { Counters } from "../counters.ts";
-import type { Outcome } from "../outgoing/completion-runner.ts";
+import type { CompletionRunner } from "../outgoing/completion-runner.ts";
 import type { OutgoingCalls } from "../outgoing/outgoing-calls.ts";
 import type { ReceiverEvents } from "./receiver-events.ts";
-import type { RequestIntake } from "../incoming/request-dispatcher.ts";
+import type { RequestDispatcher } from "../incoming/request-dispatcher.ts";
 import { withoutStack, type RpcError } from "../errors.ts";
 import { areReadBytesKept } from "../socket/read-memory.ts";
 import { LARGEST_SLAB_BYTES, acquireSlab, releaseSlab } from "../socket/slab-classes.ts";
@@ -73,7 +73,7 @@ function endTurn(): void {
 }
 
 /** What an error answer says besides its status. */
-interface ErrorAnswer {
+interface ErrorResponse {
   readonly code: string | null;
   readonly message: string;
   /** A copy. */
@@ -83,7 +83,7 @@ interface ErrorAnswer {
 /**
  * Reads the answer that is buf[start, end), a frame after its length field whose parts fit into it.
  */
-function readErrorAnswer(buf: Buffer, flags: number, start: number, end: number): ErrorAnswer {
+function readErrorResponse(buf: Buffer, flags: number, start: number, end: number): ErrorResponse {
   let bodyStart = start + MIN_FRAME_BYTES + ((flags & FLAG_GROUP) === 0 ? 0 : GROUP_BYTES);
   let code: string | null = null;
   let detail: Buffer | null = null;
@@ -100,7 +100,7 @@ function readErrorAnswer(buf: Buffer, flags: number, start: number, end: number)
 }
 
 /** What the caller hears of an answer with this status of the wire. */
-function remoteError(status: number, { code, message, detail }: ErrorAnswer): RpcError {
+function remoteError(status: number, { code, message, detail }: ErrorResponse): RpcError {
   return withoutStack({
     code: "DT_RPC_REMOTE",
     status: statusFromWire(status),
@@ -117,11 +117,11 @@ const FRAMES_PER_CLOCK_READ = 64;
 export class Receiver implements FrameSink {
   readonly #decoder: FrameDecoder;
   readonly #calls: OutgoingCalls;
-  readonly #intake: RequestIntake;
+  readonly #dispatcher: RequestDispatcher;
   readonly #counters: Counters;
-  readonly #outcome: Outcome;
+  readonly #outcome: CompletionRunner;
   readonly #events: ReceiverEvents;
-  readonly #head = emptyHead();
+  readonly #head = emptyHeader();
   #nowMs = 0;
   /** Frames since the clock was read; more than 0 once a chunk had one. */
   #clockFrames = 0;
@@ -132,16 +132,16 @@ export class Receiver implements FrameSink {
   constructor(
     maxFrameBytes: number,
     calls: OutgoingCalls,
-    intake: RequestIntake,
+    dispatcher: RequestDispatcher,
     counters: Counters,
-    outcome: Outcome,
+    outcome: CompletionRunner,
     events: ReceiverEvents,
     compressed: CompressedFrames | null,
   ) {
     const options = { maxFrameBytes, minFrameBytes: MIN_FRAME_BYTES };
     this.#decoder = new FrameDecoder(options, this, FRAME_MEMORY);
     this.#calls = calls;
-    this.#intake = intake;
+    this.#dispatcher = dispatcher;
     this.#counters = counters;
     this.#outcome = outcome;
     this.#events = events;
@@ -212,8 +212,8 @@ export class Receiver implements FrameSink {
     head.deadlineMs = micros === 0 ? 0 : this.#nowMs + micros / 1000;
     head.frameBytes = end - start + LENGTH_BYTES;
     head.extension = hasExtension ? readRequestExtension(buf, extensionAt, bodyStart) : null;
-    if (isOneWay || this.#intake.admit(head, buf, bodyStart, end)) {
-      this.#intake.handle(head, this.#nowMs, buf, bodyStart, end);
+    if (isOneWay || this.#dispatcher.admit(head, buf, bodyStart, end)) {
+      this.#dispatcher.handle(head, this.#nowMs, buf, bodyStart, end);
     }
   }
 
@@ -242,8 +242,8 @@ export class Receiver implements FrameSink {
       }
     }
     if (seq === 0) {
-      const { code, message } = readErrorAnswer(buf, flags, start, end);
-      this.#events.onRefusal(statusFromWire(status), code, message);
+      const { code, message } = readErrorResponse(buf, flags, start, end);
+      this.#events.onRejection(statusFromWire(status), code, message);
       return;
     }
     if (status === Status.ok) {
@@ -261,7 +261,7 @@ export class Receiver implements FrameSink {
     }
     // Read before the call ends: an answer that cannot be read ends the connection, and the call
     // with it.
-    const answer = readErrorAnswer(buf, flags, start, end);
+    const answer = readErrorResponse(buf, flags, start, end);
     const completion = this.#calls.settle(seq);
     if (completion !== null) {
       this.#outcome.fail(completion, remoteError(status, answer));
@@ -307,7 +307,7 @@ export class Receiver implements FrameSink {
     }
   }
 
-  #violation(code: ConnectionRefusalCode, status: Status, fact: string): void {
+  #violation(code: ConnectionRejectionCode, status: Status, fact: string): void {
     this.#counters.malformedFrames++;
     this.#events.onViolation(code, status, fact);
   }

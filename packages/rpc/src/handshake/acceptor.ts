@@ -1,15 +1,15 @@
-import { AcceptingHandshake } from "./server-handshake.ts";
+import { ServerHandshake } from "./server-handshake.ts";
 import { ServerAuth } from "../auth/server-auth.ts";
 import { RpcError } from "../errors.ts";
-import { encodeRefusal } from "./handshake-frame.ts";
-import { LINGER_MS, closeWith } from "../socket/graceful-close.ts";
+import { encodeRejection } from "./handshake-frame.ts";
+import { LINGER_MS, closeGracefully } from "../socket/graceful-close.ts";
 import { Status } from "../wire/status.ts";
 import { TlsAcceptor } from "../tls/tls-acceptor.ts";
 import type { Socket } from "node:net";
-import type { ConnectionRefusalCode } from "../wire/response-code.ts";
+import type { ConnectionRejectionCode } from "../wire/response-code.ts";
 import type { AsyncOnHandshake } from "./handshake.ts";
 import type { ResolvedServerOptions } from "../options.ts";
-import type { PeerInfo, Refusal } from "./peer.ts";
+import type { PeerInfo, Rejection } from "./peer.ts";
 import type { ServerTls } from "../tls/tls-options.ts";
 
 const FULL = refusal(
@@ -31,7 +31,7 @@ const STOPPING = refusal(Status.stopping, "DT_RPC_STOPPING", "the server is stop
 /** So many turned down at a time may read why; more are cut off. */
 const MAX_LINGERING = 1024;
 
-export interface ArrivalsDeps {
+export interface AcceptorDeps {
   readonly options: ResolvedServerOptions;
   readonly onHandshake: AsyncOnHandshake;
   /** The socket is paused, and what follows the handshake is still in it. */
@@ -40,8 +40,8 @@ export interface ArrivalsDeps {
 }
 
 /** The sockets of a server from accept to the end of the handshake, and how many there are in all. */
-export class Arrivals {
-  readonly #deps: ArrivalsDeps;
+export class Acceptor {
+  readonly #deps: AcceptorDeps;
   readonly #auth: ServerAuth | null;
   readonly #acceptor: TlsAcceptor | null;
   /** Every accepted socket that is not closed, but for those turned down at the door. */
@@ -49,11 +49,11 @@ export class Arrivals {
   /** Those in the TLS handshake by their address and port, the oldest first. Unix sockets are not. */
   readonly #securing = new Map<string, Socket>();
   /** The handshakes under way, by their sockets, the oldest first. */
-  readonly #arriving = new Map<Socket, AcceptingHandshake>();
+  readonly #arriving = new Map<Socket, ServerHandshake>();
   #lingering = 0;
   #isStopping = false;
 
-  constructor(deps: ArrivalsDeps) {
+  constructor(deps: AcceptorDeps) {
     const { auth, tls, handshakeTimeoutMs } = deps.options;
     this.#deps = deps;
     this.#auth = auth === null ? null : new ServerAuth(auth);
@@ -157,7 +157,7 @@ export class Arrivals {
 
   #shake(socket: Socket): void {
     const { options, onHandshake } = this.#deps;
-    const handshake = new AcceptingHandshake({
+    const handshake = new ServerHandshake({
       socket,
       options,
       onHandshake,
@@ -176,7 +176,7 @@ export class Arrivals {
   }
 
   /** Before TLS nothing can be said that the peer would understand. */
-  #turnDown(socket: Socket, why: Refusal): void {
+  #turnDown(socket: Socket, why: Rejection): void {
     socket.on("error", ignore);
     const isMute = this.#acceptor !== null && this.#isRaw(socket);
     if (isMute || this.#lingering >= MAX_LINGERING) {
@@ -184,7 +184,7 @@ export class Arrivals {
     } else {
       this.#lingering++;
       socket.once("close", () => this.#lingering--);
-      closeWith(socket, encodeRefusal(0, why), LINGER_MS);
+      closeGracefully(socket, encodeRejection(0, why), LINGER_MS);
     }
     const { code: reason, message: fact } = why;
     this.#deps.onFailed(new RpcError({ code: "DT_RPC_REJECTED", reason, fact }));
@@ -203,6 +203,6 @@ function keyOf({ remoteAddress, remotePort }: Socket): string | null {
 /** The peer of a refused connection has no one here to tell about its errors. */
 function ignore(): void {}
 
-function refusal(status: Status, code: ConnectionRefusalCode, message: string): Refusal {
+function refusal(status: Status, code: ConnectionRejectionCode, message: string): Rejection {
   return { status, code, message };
 }

@@ -7,17 +7,17 @@ import type { ClientCredentials, ClientExchange } from "../auth/mechanism.ts";
 import type { HandshakeDeps } from "./handshake.ts";
 import type { AuthMessage } from "./handshake-frame.ts";
 
-export interface OfferingDeps extends HandshakeDeps {
+export interface ClientHandshakeDeps extends HandshakeDeps {
   /** Null for a client that needs not be known. */
   readonly credentials: ClientCredentials | null;
 }
 
 /** The handshake of the side that connected: it speaks first. */
-export class OfferingHandshake extends Handshake {
+export class ClientHandshake extends Handshake {
   readonly #credentials: ClientCredentials | null;
   #exchange: ClientExchange | null = null;
 
-  constructor(deps: OfferingDeps) {
+  constructor(deps: ClientHandshakeDeps) {
     super(deps);
     this.#credentials = deps.credentials;
   }
@@ -71,7 +71,7 @@ export class OfferingHandshake extends Handshake {
       return;
     }
     const { peer, auth } = first;
-    const onTrusted = (): void => this.judge(peer, 0, () => this.done(peer));
+    const onTrusted = (): void => this.decide(peer, 0, () => this.done(peer));
     if (exchange === null) {
       onTrusted();
       return;

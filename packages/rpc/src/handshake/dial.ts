@@ -1,7 +1,7 @@
 import { connect as connectSocket, isIP } from "node:net";
 import { checkServerIdentity, connect as connectTls } from "node:tls";
 import { RpcError } from "../errors.ts";
-import { OfferingHandshake } from "./client-handshake.ts";
+import { ClientHandshake } from "./client-handshake.ts";
 import { describeAddress } from "../options.ts";
 import { connectError, tlsConnectError, tlsError } from "../socket/socket-error.ts";
 import type { Socket } from "node:net";
@@ -82,7 +82,7 @@ export class Dial {
     const { options, onHandshake } = this.#deps;
     socket.off("error", this.#onError);
     socket.off("close", this.#onClose);
-    new OfferingHandshake({
+    new ClientHandshake({
       credentials: options.auth,
       socket,
       options,

@@ -1,7 +1,7 @@
 import { LENGTH_BYTES, MIN_FRAME_BYTES } from "../wire/frame.ts";
 import { Status } from "../wire/status.ts";
-import type { ConnectionRefusalCode } from "../wire/response-code.ts";
-import type { Refusal } from "./peer.ts";
+import type { ConnectionRejectionCode } from "../wire/response-code.ts";
+import type { Rejection } from "./peer.ts";
 
 const NOTHING: Buffer = Buffer.alloc(0);
 const TLS_ALERT = 0x15;
@@ -48,14 +48,14 @@ export class FrameCollector {
    * Returns the next frame without its length once it is complete, null before that, the refusal if
    * it is none. The frame is a view, valid until the next `push`.
    */
-  next(): Buffer | Refusal | null {
+  next(): Buffer | Rejection | null {
     const bytes = this.rest;
     if (bytes.length < LENGTH_BYTES) {
       return null;
     }
     const length = bytes.readUInt32BE(0);
     if (length < MIN_FRAME_BYTES || length > this.#leftBytes) {
-      const code: ConnectionRefusalCode = "DT_RPC_FIRST_FRAME";
+      const code: ConnectionRejectionCode = "DT_RPC_FIRST_FRAME";
       const message = isTls(bytes) ? "the peer speaks TLS" : `a first frame of ${length} bytes`;
       return { status: Status.invalid, code, message };
     }

@@ -2,7 +2,12 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { encodeAnswer, encodeChallenge, readAuthStep } from "./auth-step-frame.ts";
 import { FrameCollector } from "./frame-collector.ts";
-import { encodeAcceptance, encodeOffer, encodeRefusal, readFirstFrame } from "./handshake-frame.ts";
+import {
+  encodeAcceptance,
+  encodeOffer,
+  encodeRejection,
+  readFirstFrame,
+} from "./handshake-frame.ts";
 import { Kind } from "../wire/frame.ts";
 import { Status } from "../wire/status.ts";
 import type { Identity, PeerLimits } from "./peer.ts";
@@ -58,7 +63,7 @@ describe("the first frames", () => {
 
   test("that refuse are these bytes", () => {
     const refusal = { status: Status.denied, code: "NO", message: "why" };
-    expect(encodeRefusal(1, refusal).toString("hex")).toBe(
+    expect(encodeRejection(1, refusal).toString("hex")).toBe(
       "00000016" +
         "12" +
         "02" +
@@ -101,7 +106,7 @@ describe("the first frames", () => {
 
   test("that refuse are read back as an error", () => {
     const refusal = { status: Status.denied, code: "NO", message: "why" };
-    const first = read(encodeRefusal(1, refusal), Kind.response);
+    const first = read(encodeRejection(1, refusal), Kind.response);
     expect(first.kind === "refusal" && first.error).toMatchObject({
       code: "DT_RPC_REFUSED",
       status: Status.denied,
@@ -144,7 +149,7 @@ describe("the first frames", () => {
   });
 
   test("that refuse with a code that is no text still refuse", () => {
-    const bytes = encodeRefusal(1, { status: Status.denied, code: "NO", message: "why" });
+    const bytes = encodeRejection(1, { status: Status.denied, code: "NO", message: "why" });
     bytes[bytes.indexOf("NO")] = 0xff;
     const first = read(bytes, Kind.response);
     expect(first.kind === "refusal" && first.error).toMatchObject({

@@ -19,8 +19,8 @@ import {
 } from "../wire/frame.ts";
 import { Hello } from "../gen/handshake.ts";
 import { Status, statusFromWire } from "../wire/status.ts";
-import type { ConnectionRefusalCode } from "../wire/response-code.ts";
-import type { Identity, PeerInfo, PeerLimits, Refusal } from "./peer.ts";
+import type { ConnectionRejectionCode } from "../wire/response-code.ts";
+import type { Identity, PeerInfo, PeerLimits, Rejection } from "./peer.ts";
 
 export const PROTOCOL_MAJOR = 1;
 export const PROTOCOL_MINOR = 0;
@@ -84,7 +84,7 @@ function encodeHello(
 }
 
 /** What the connecting side gives up with in the middle of a handshake; null for any other frame. */
-export function readRefusalFrame(frame: Buffer): RpcError | null {
+export function readRejectionFrame(frame: Buffer): RpcError | null {
   const status = statusFromWire(frame.readUInt32BE(WORD_AT));
   const isRefusal =
     frame.readUInt8(0) === RESPONSE_BYTE &&
@@ -94,7 +94,7 @@ export function readRefusalFrame(frame: Buffer): RpcError | null {
 }
 
 /** An answer that turns down a handshake, or the whole connection when `seq` is 0. */
-export function encodeRefusal(seq: number, refusal: Refusal): Buffer {
+export function encodeRejection(seq: number, refusal: Rejection): Buffer {
   const writer = new ByteWriter();
   writer.ensure(HEADER_BYTES);
   writer.pos = HEADER_BYTES;
@@ -116,7 +116,7 @@ export type FirstFrame =
       readonly auth: AuthMessage | null;
     }
   | { readonly kind: "refusal"; readonly error: RpcError }
-  | { readonly kind: "violation"; readonly seq: number; readonly refusal: Refusal };
+  | { readonly kind: "violation"; readonly seq: number; readonly refusal: Rejection };
 
 /**
  * Reads the first frame of a connection, which has at least 12 bytes after its length field. A
@@ -227,7 +227,7 @@ function readCode(frame: Buffer, at: number, after: number): string | null {
 function violation(
   seq: number,
   status: Status,
-  code: ConnectionRefusalCode,
+  code: ConnectionRejectionCode,
   message: string,
 ): FirstFrame {
   return { kind: "violation", seq, refusal: { status, code, message } };

@@ -1,16 +1,16 @@
 import { RpcError } from "../errors.ts";
 import { FrameCollector } from "./frame-collector.ts";
-import { encodeRefusal } from "./handshake-frame.ts";
+import { encodeRejection } from "./handshake-frame.ts";
 import { isPromise } from "../util/is-promise.ts";
-import { LINGER_MS, closeWith } from "../socket/graceful-close.ts";
+import { LINGER_MS, closeGracefully } from "../socket/graceful-close.ts";
 import { describeAddress } from "../options.ts";
 import { ServiceError } from "../service/service-error.ts";
 import { socketError } from "../socket/socket-error.ts";
 import { Status, errorStatus } from "../wire/status.ts";
 import type { Socket } from "node:net";
-import type { ConnectionRefusalCode } from "../wire/response-code.ts";
+import type { ConnectionRejectionCode } from "../wire/response-code.ts";
 import type { ResolvedConnectionOptions } from "../options.ts";
-import type { PeerInfo, Refusal } from "./peer.ts";
+import type { PeerInfo, Rejection } from "./peer.ts";
 
 /** All that is read of a peer before it is accepted. */
 const MAX_HANDSHAKE_BYTES = 64 * 1024;
@@ -19,10 +19,10 @@ const MAX_HANDSHAKE_BYTES = 64 * 1024;
 const GIVE_UP_LINGER_MS = 10;
 
 /** Judges a peer once it has introduced itself and proved who it is: null, and nothing else, accepts it. */
-export type OnHandshake = (peer: PeerInfo) => Refusal | null;
+export type OnHandshake = (peer: PeerInfo) => Rejection | null;
 
 /** As OnHandshake; the peer waits for the answer, at most for the time of its handshake. */
-export type AsyncOnHandshake = (peer: PeerInfo) => Refusal | null | Promise<Refusal | null>;
+export type AsyncOnHandshake = (peer: PeerInfo) => Rejection | null | Promise<Rejection | null>;
 
 export function acceptEveryone(): null {
   return null;
@@ -104,10 +104,10 @@ export abstract class Handshake {
   }
 
   /** Asks the program's `onHandshake` about the peer. A peer that may not stay is told so. */
-  protected judge(peer: PeerInfo, seq: number, onAccepted: () => void): void {
+  protected decide(peer: PeerInfo, seq: number, onAccepted: () => void): void {
     this.ask(
       () => this.deps.onHandshake(peer),
-      isVerdict,
+      isDecision,
       (refusal) => {
         if (refusal === null) {
           onAccepted();
@@ -115,16 +115,16 @@ export abstract class Handshake {
           this.refuse(seq, refusal, rejectedError(refusal));
         }
       },
-      (error) => this.#onJudgeFailed(seq, error),
+      (error) => this.#onDecisionFailed(seq, error),
     );
   }
 
-  #onJudgeFailed(seq: number, cause: unknown): void {
+  #onDecisionFailed(seq: number, cause: unknown): void {
     if (cause instanceof ServiceError) {
       this.refuse(seq, cause, rejectedError(cause));
       return;
     }
-    const code: ConnectionRefusalCode = "DT_RPC_HANDSHAKE_FAILED";
+    const code: ConnectionRejectionCode = "DT_RPC_HANDSHAKE_FAILED";
     const message = "the peer could not be judged; the log of the refusing side says why";
     const error = new RpcError({ code: "DT_RPC_LISTENER" }, { cause });
     this.refuse(seq, { status: Status.internal, code, message }, error);
@@ -141,14 +141,14 @@ export abstract class Handshake {
   }
 
   /** Ends it for a reason of this side, which the peer is told. */
-  giveUp(refusal: Refusal): void {
+  giveUp(refusal: Rejection): void {
     this.refuse(0, refusal, rejectedError(refusal), GIVE_UP_LINGER_MS);
   }
 
   /** Tells the peer why, then closes. */
   protected refuse(
     seq: number,
-    refusal: Refusal,
+    refusal: Rejection,
     error: RpcError,
     lingerMs: number = LINGER_MS,
   ): void {
@@ -157,11 +157,11 @@ export abstract class Handshake {
     socket.on("error", ignore);
     const { code, message } = refusal;
     const status = errorStatus(refusal.status);
-    closeWith(socket, encodeRefusal(seq, { status, code, message }), lingerMs);
+    closeGracefully(socket, encodeRejection(seq, { status, code, message }), lingerMs);
     this.deps.onFailed(error);
   }
 
-  protected violate(seq: number, refusal: Refusal): void {
+  protected violate(seq: number, refusal: Rejection): void {
     const { code, message } = refusal;
     const error = new RpcError({ code: "DT_RPC_PROTOCOL", violation: code, fact: message });
     this.refuse(seq, refusal, error);
@@ -174,7 +174,7 @@ export abstract class Handshake {
     message: string,
     options: ErrorOptions = {},
   ): void {
-    const code: ConnectionRefusalCode = "DT_RPC_UNAUTHENTICATED";
+    const code: ConnectionRejectionCode = "DT_RPC_UNAUTHENTICATED";
     const error = new RpcError({ code, address: this.address, reason }, options);
     this.refuse(seq, { status: Status.unauthenticated, code, message }, error);
   }
@@ -227,7 +227,7 @@ export abstract class Handshake {
   readonly #onTimeout = (): void => {
     const timeoutMs = this.deps.options.handshakeTimeoutMs;
     const error = new RpcError({ code: "DT_RPC_HANDSHAKE_TIMEOUT", timeoutMs });
-    const code: ConnectionRefusalCode = "DT_RPC_HANDSHAKE_TIMEOUT";
+    const code: ConnectionRejectionCode = "DT_RPC_HANDSHAKE_TIMEOUT";
     const message = `no handshake within ${timeoutMs} ms`;
     this.refuse(0, { status: Status.timeout, code, message }, error);
   };
@@ -257,11 +257,11 @@ export abstract class Handshake {
 function ignore(): void {}
 
 /** The user's verdict on a peer as the error of this side. */
-export function rejectedError({ code: reason, message: fact }: Refusal): RpcError {
+export function rejectedError({ code: reason, message: fact }: Rejection): RpcError {
   return new RpcError({ code: "DT_RPC_REJECTED", reason, fact });
 }
 
-function isVerdict(answer: unknown): boolean {
+function isDecision(answer: unknown): boolean {
   return (
     answer === null ||
     (typeof answer === "object" &&

@@ -37,7 +37,7 @@ export interface PeerInfo extends Identity {
 }
 
 /** Why a handshake is turned down. The peer gets all three. */
-export interface Refusal {
+export interface Rejection {
   readonly status: Status;
   readonly code: string;
   readonly message: string;

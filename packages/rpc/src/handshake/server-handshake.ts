@@ -1,13 +1,13 @@
 import { Handshake } from "./handshake.ts";
 import { encodeChallenge, readAuthStep } from "./auth-step-frame.ts";
-import { encodeAcceptance, readFirstFrame, readRefusalFrame } from "./handshake-frame.ts";
+import { encodeAcceptance, readFirstFrame, readRejectionFrame } from "./handshake-frame.ts";
 import { Kind } from "../wire/frame.ts";
 import { AuthFailure } from "../auth/mechanism.ts";
 import { RpcError } from "../errors.ts";
 import { Status } from "../wire/status.ts";
 import type { ServerAuth } from "../auth/server-auth.ts";
 import type { AuthIdentity, ServerExchange, ServerStep } from "../auth/mechanism.ts";
-import type { ConnectionRefusalCode } from "../wire/response-code.ts";
+import type { ConnectionRejectionCode } from "../wire/response-code.ts";
 import type { HandshakeDeps } from "./handshake.ts";
 import type { AuthMessage } from "./handshake-frame.ts";
 import type { PeerInfo } from "./peer.ts";
@@ -15,13 +15,13 @@ import type { PeerInfo } from "./peer.ts";
 /** What a peer is told whatever was wrong, so that it learns nothing about users. */
 const FAILED = "the authentication failed";
 
-export interface AcceptingDeps extends HandshakeDeps {
+export interface ServerHandshakeDeps extends HandshakeDeps {
   /** Null lets everybody in. */
   readonly auth: ServerAuth | null;
 }
 
 /** The handshake of the side that was connected to. */
-export class AcceptingHandshake extends Handshake {
+export class ServerHandshake extends Handshake {
   readonly #auth: ServerAuth | null;
   #helloSeq = 0;
   #peer: PeerInfo | null = null;
@@ -30,7 +30,7 @@ export class AcceptingHandshake extends Handshake {
   #exchange: ServerExchange | null = null;
   #challengeSeq = 0;
 
-  constructor(deps: AcceptingDeps) {
+  constructor(deps: ServerHandshakeDeps) {
     super(deps);
     this.#auth = deps.auth;
   }
@@ -84,14 +84,14 @@ export class AcceptingHandshake extends Handshake {
   }
 
   #onAnswer(frame: Buffer, exchange: ServerExchange): void {
-    const refusal = readRefusalFrame(frame);
+    const refusal = readRejectionFrame(frame);
     if (refusal !== null) {
       this.fail(refusal);
       return;
     }
     const answer = readAuthStep(frame, Kind.response);
     if (answer === null || answer.seq !== this.#challengeSeq) {
-      const code: ConnectionRefusalCode = "DT_RPC_FIRST_FRAME";
+      const code: ConnectionRejectionCode = "DT_RPC_FIRST_FRAME";
       const message = "something else than the answer to the challenge";
       this.violate(this.#helloSeq, { status: Status.invalid, code, message });
       return;
@@ -152,7 +152,7 @@ export class AcceptingHandshake extends Handshake {
     if (waitMs <= 0) {
       return false;
     }
-    const code: ConnectionRefusalCode = "DT_RPC_LOGIN_LIMIT";
+    const code: ConnectionRejectionCode = "DT_RPC_LOGIN_LIMIT";
     const message = `too many failed logins of this user and address, wait ${Math.ceil(waitMs)} ms`;
     const error = new RpcError({ code: "DT_RPC_REJECTED", reason: code, fact: this.#host });
     this.refuse(this.#helloSeq, { status: Status.flowControl, code, message }, error);
@@ -166,7 +166,7 @@ export class AcceptingHandshake extends Handshake {
   }
 
   #accept(peer: PeerInfo, lastMessage: Uint8Array | null): void {
-    this.judge(peer, this.#helloSeq, () => {
+    this.decide(peer, this.#helloSeq, () => {
       const { socket, options } = this.deps;
       const data = lastMessage === null ? null : Buffer.from(lastMessage);
       const auth = data === null ? null : { mechanism: this.#mechanism, data };

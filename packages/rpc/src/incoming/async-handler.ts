@@ -1,7 +1,7 @@
 import { CodecError } from "@dt/codec";
 import { OptionCheck } from "../util/option-check.ts";
 import { Status } from "../wire/status.ts";
-import type { RequestRefusalCode } from "../wire/response-code.ts";
+import type { RequestRejectionCode } from "../wire/response-code.ts";
 import type { AsyncHandler, Handler } from "../api.ts";
 import type { IncomingRequest } from "../api.ts";
 
@@ -31,7 +31,7 @@ export function asyncHandler(
 export function failRequest(request: IncomingRequest, error: unknown): void {
   if (error instanceof CodecError && !request.isAnswered) {
     request.report(error);
-    const code: RequestRefusalCode = "DT_RPC_BAD_REQUEST";
+    const code: RequestRejectionCode = "DT_RPC_BAD_REQUEST";
     request.fail(Status.invalid, code, error.message);
   } else {
     request.reject(error);

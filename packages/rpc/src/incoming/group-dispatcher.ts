@@ -6,7 +6,7 @@ import { MAX_GROUP_ID } from "../wire/frame.ts";
 import { shown } from "../util/option-check.ts";
 import { ServiceError } from "../service/service-error.ts";
 import { Status } from "../wire/status.ts";
-import type { RequestRefusalCode } from "../wire/response-code.ts";
+import type { RequestRejectionCode } from "../wire/response-code.ts";
 import type * as api from "../api.ts";
 
 export const GroupState = { running: 0, draining: 1, removed: 2 } as const;
@@ -39,7 +39,7 @@ export class Group {
   get stopping(): AbortSignal {
     this.#stopping ??= new AbortController();
     if (this.state !== GroupState.running && !this.#stopping.signal.aborted) {
-      const code: RequestRefusalCode = "DT_RPC_GROUP_STOPPED";
+      const code: RequestRejectionCode = "DT_RPC_GROUP_STOPPED";
       this.#stopping.abort(new ServiceError(Status.groupStopped, code, "the group is stopping"));
     }
     return this.#stopping.signal;

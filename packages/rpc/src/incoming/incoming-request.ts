@@ -6,7 +6,7 @@ import { keepReadBytes } from "../socket/read-memory.ts";
 import { ServiceError } from "../service/service-error.ts";
 import { encodeTyped } from "../service/typed-message.ts";
 import { Status } from "../wire/status.ts";
-import type { RequestRefusalCode } from "../wire/response-code.ts";
+import type { RequestRejectionCode } from "../wire/response-code.ts";
 import type { Handler } from "../api.ts";
 import type { Encode } from "../outgoing/call-completion.ts";
 import type { Connection } from "../api.ts";
@@ -16,7 +16,7 @@ import type { RequestContext } from "../api.ts";
 import type { Replies } from "./replies.ts";
 import type { ByteWriter } from "@dt/codec";
 import type * as api from "../api.ts";
-import type { AnswerCounter } from "../api.ts";
+import type { ResponseCounter } from "../api.ts";
 
 function encodeNothing(): void {}
 
@@ -39,7 +39,7 @@ export class IncomingRequest implements api.IncomingRequest {
   readonly stream: StreamOpening | null;
   readonly note: Encode<api.IncomingRequest> | null;
   context: RequestContext | null = null;
-  tally: AnswerCounter | null = null;
+  tally: ResponseCounter | null = null;
   startedMs = 0;
   readonly #replies: Replies;
   readonly #group: Group | null;
@@ -125,7 +125,7 @@ export class IncomingRequest implements api.IncomingRequest {
       return;
     }
     if (!(error instanceof ServiceError)) {
-      const code: RequestRefusalCode = "DT_RPC_HANDLER_FAILED";
+      const code: RequestRejectionCode = "DT_RPC_HANDLER_FAILED";
       this.fail(
         Status.internal,
         code,
@@ -154,7 +154,7 @@ export class IncomingRequest implements api.IncomingRequest {
   #asStop(error: unknown): unknown {
     const reason = error instanceof Error && error.name === "AbortError" ? error.cause : error;
     if (reason instanceof RpcError && reason === this.connection.stopping.reason) {
-      const code: RequestRefusalCode = "DT_RPC_STOPPING";
+      const code: RequestRejectionCode = "DT_RPC_STOPPING";
       return new ServiceError(Status.stopping, code, "this side is stopping");
     }
     return reason instanceof ServiceError ? reason : error;

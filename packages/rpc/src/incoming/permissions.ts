@@ -7,7 +7,7 @@ import type { Counters } from "../counters.ts";
 import type { ErrorLog } from "../logging/error-log.ts";
 
 /** A no may come with words for the peer. */
-export type Verdict = boolean | ServiceError;
+export type Decision = boolean | ServiceError;
 
 /** What the peer of one connection may send, as the program's `authorize` says. Only `true` is a yes. */
 export class Permissions {
@@ -28,20 +28,20 @@ export class Permissions {
     this.#errorLog = errorLog;
   }
 
-  judge(command: number, groupId: number): Verdict | Promise<Verdict> {
+  decide(command: number, groupId: number): Decision | Promise<Decision> {
     try {
       const answer: unknown = this.#authorize(this.#identity, command, groupId);
-      return answer === true || (isPromise(answer) && this.#judgeLater(answer, command, groupId));
+      return answer === true || (isPromise(answer) && this.#decideLater(answer, command, groupId));
     } catch (error) {
       return this.#failed(error, command, groupId);
     }
   }
 
-  async #judgeLater(
+  async #decideLater(
     answer: PromiseLike<unknown>,
     command: number,
     groupId: number,
-  ): Promise<Verdict> {
+  ): Promise<Decision> {
     try {
       return (await answer) === true;
     } catch (error) {
@@ -49,7 +49,7 @@ export class Permissions {
     }
   }
 
-  #failed(error: unknown, command: number, groupId: number): Verdict {
+  #failed(error: unknown, command: number, groupId: number): Decision {
     if (error instanceof ServiceError) {
       return error;
     }

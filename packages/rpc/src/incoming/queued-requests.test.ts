@@ -1,15 +1,15 @@
 import { expect, test } from "vitest";
-import { ParkedRequests } from "./queued-requests.ts";
+import { QueuedRequests } from "./queued-requests.ts";
 
 const body = Buffer.alloc(0);
 
 test("requests leave in the order they came, however pushes and shifts alternate", () => {
-  const parked = new ParkedRequests();
+  const queued = new QueuedRequests();
   const left: number[] = [];
   let next = 0;
   for (let round = 0; round < 100; round++) {
     for (let count = 0; count < round % 7; count++) {
-      parked.push({
+      queued.push({
         command: next++,
         groupId: 0,
         seq: 0,
@@ -21,16 +21,16 @@ test("requests leave in the order they came, however pushes and shifts alternate
       });
     }
     for (let count = 0; count < round % 5; count++) {
-      const request = parked.shift();
+      const request = queued.shift();
       if (request !== null) {
         left.push(request.command);
       }
     }
-    expect(parked.isEmpty).toBe(left.length === next);
+    expect(queued.isEmpty).toBe(left.length === next);
   }
-  for (let request = parked.shift(); request !== null; request = parked.shift()) {
+  for (let request = queued.shift(); request !== null; request = queued.shift()) {
     left.push(request.command);
   }
   expect(left).toEqual(Array.from({ length: next }, (_, index) => index));
-  expect(parked.isEmpty).toBe(true);
+  expect(queued.isEmpty).toBe(true);
 });

@@ -1,7 +1,7 @@
-import type { RequestHead } from "../wire/request-header.ts";
+import type { RequestHeader } from "../wire/request-header.ts";
 
 /** A request, or a one-way, that waits for its turn. */
-export interface ParkedRequest extends RequestHead {
+export interface QueuedRequest extends RequestHeader {
   /** A copy. */
   readonly body: Buffer;
   /** Its caller has given up. */
@@ -9,27 +9,32 @@ export interface ParkedRequest extends RequestHead {
 }
 
 /** Copies body[start, end). */
-export function park(head: RequestHead, body: Buffer, start: number, end: number): ParkedRequest {
+export function copyRequest(
+  head: RequestHeader,
+  body: Buffer,
+  start: number,
+  end: number,
+): QueuedRequest {
   return { ...head, body: Buffer.from(body.subarray(start, end)), isCancelled: false };
 }
 
 /** First in, first out. The receiver's limits bound it. */
-export class ParkedRequests {
-  #requests: ParkedRequest[] = [];
+export class QueuedRequests {
+  #requests: QueuedRequest[] = [];
   #first = 0;
   /** The latest with each number, for cancellations: the peer chooses the numbers. */
-  readonly #bySeq = new Map<number, ParkedRequest>();
+  readonly #bySeq = new Map<number, QueuedRequest>();
 
   get isEmpty(): boolean {
     return this.#first === this.#requests.length;
   }
 
-  push(request: ParkedRequest): void {
+  push(request: QueuedRequest): void {
     this.#requests.push(request);
     this.#bySeq.set(request.seq, request);
   }
 
-  shift(): ParkedRequest | null {
+  shift(): QueuedRequest | null {
     const request = this.#requests[this.#first];
     if (request === undefined) {
       return null;

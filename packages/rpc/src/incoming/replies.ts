@@ -2,7 +2,7 @@
 import { FLAG_EXTENSION, HEADER_BYTES, RESPONSE_BYTE } from "../wire/frame.ts";
 import { writeErrorExtension, writeNoteExtension } from "../wire/extension.ts";
 import { Status, errorStatus } from "../wire/status.ts";
-import type { RequestRefusalCode } from "../wire/response-code.ts";
+import type { RequestRejectionCode } from "../wire/response-code.ts";
 import type { Encode } from "../outgoing/call-completion.ts";
 import type { Counters } from "../counters.ts";
 import type { ErrorLog } from "../logging/error-log.ts";
@@ -150,7 +150,7 @@ export class Replies {
     command: number,
     seq: number,
     status: Status,
-    code: RequestRefusalCode,
+    code: RequestRejectionCode,
     message: string,
   ): void {
     this.refuseAs(command, seq, status, code, message);

@@ -1,10 +1,10 @@
 // Hot path: per request. Bench: bench/echo.bench.ts. No closures, and no promise where the program returns none.
 import { failRequest } from "./async-handler.ts";
 import { Command } from "../wire/frame.ts";
-import { InTurn } from "../util/ordered-queue.ts";
+import { OrderedQueue } from "../util/ordered-queue.ts";
 import { IncomingRequest } from "./incoming-request.ts";
 import { isPromise } from "../util/is-promise.ts";
-import { park, type ParkedRequest, ParkedRequests } from "./queued-requests.ts";
+import { copyRequest, type QueuedRequest, QueuedRequests } from "./queued-requests.ts";
 import { keepReadBytes } from "../socket/read-memory.ts";
 import { Routes } from "./routes.ts";
 import { Status, errorStatus } from "../wire/status.ts";
@@ -14,14 +14,14 @@ import type { ControlFrames } from "../wire/control-frames.ts";
 import type { Counters } from "../counters.ts";
 import type { GroupDispatcher } from "./group-dispatcher.ts";
 import type { RequestChain } from "../interceptor/request-chain.ts";
-import type { Permissions, Verdict } from "./permissions.ts";
+import type { Permissions, Decision } from "./permissions.ts";
 import type { Permits } from "../connection/permits.ts";
 import type { Replies } from "./replies.ts";
-import type { RequestHead } from "../wire/request-header.ts";
+import type { RequestHeader } from "../wire/request-header.ts";
 import type { SendBuffer } from "../socket/send-buffer.ts";
 import { ServiceError } from "../service/service-error.ts";
 
-export interface RequestIntakeDeps {
+export interface RequestDispatcherDeps {
   readonly connection: Connection;
   readonly commands: CommandTable;
   readonly groups: GroupDispatcher;
@@ -48,8 +48,8 @@ interface Caller {
  * arrival. While the peer is slow to read its replies, requests are put aside; one-ways may then
  * overtake them. What waits for an async `authorize` or interceptor holds up what comes behind it.
  */
-export class RequestIntake {
-  readonly #deps: RequestIntakeDeps;
+export class RequestDispatcher {
+  readonly #deps: RequestDispatcherDeps;
   readonly #out: SendBuffer;
   readonly #replies: Replies;
   readonly #inFlight: Permits;
@@ -57,15 +57,15 @@ export class RequestIntake {
   readonly #chain: RequestChain | null;
   readonly #permissions: Permissions | null;
   readonly #routes: Routes;
-  readonly #refusals: Refusals;
-  readonly #parked = new ParkedRequests();
-  readonly #inTurn = new InTurn();
-  /** The callers of the requests in `#inTurn`, for cancellations. Made for the first one. */
+  readonly #rejections: Rejections;
+  readonly #queued = new QueuedRequests();
+  readonly #ordered = new OrderedQueue();
+  /** The callers of the requests in `#ordered`, for cancellations. Made for the first one. */
   #held: Map<number, Caller> | null = null;
   /** This side is closing: new requests are refused. */
   isStopping = false;
 
-  constructor(deps: RequestIntakeDeps) {
+  constructor(deps: RequestDispatcherDeps) {
     const { commands, groups, replies, control, counters } = deps;
     this.#deps = deps;
     this.#out = deps.out;
@@ -75,11 +75,11 @@ export class RequestIntake {
     this.#chain = deps.requestChain;
     this.#permissions = deps.permissions;
     this.#routes = new Routes(commands, groups);
-    this.#refusals = new Refusals(replies, control, counters);
+    this.#rejections = new Rejections(replies, control, counters);
   }
 
   /** Whether a request is to be handled now. If not it is answered, or put aside with its body, body[start, end). */
-  admit(head: RequestHead, body: Buffer, start: number, end: number): boolean {
+  admit(head: RequestHeader, body: Buffer, start: number, end: number): boolean {
     const { command, seq } = head;
     const inFlight = this.#inFlight;
     if (command === Command.ping) {
@@ -94,13 +94,13 @@ export class RequestIntake {
       );
     } else if (!inFlight.hasRoom) {
       const message = `${inFlight.requests} requests of ${inFlight.bytes} bytes are under way`;
-      this.#refusals.full(head, message);
+      this.#rejections.full(head, message);
     } else {
       inFlight.take(head.frameBytes);
-      if (this.#out.bufferedBytes < this.#maxSendBufferBytes && this.#parked.isEmpty) {
+      if (this.#out.bufferedBytes < this.#maxSendBufferBytes && this.#queued.isEmpty) {
         return true;
       }
-      this.#parked.push(park(head, body, start, end));
+      this.#queued.push(copyRequest(head, body, start, end));
     }
     return false;
   }
@@ -118,15 +118,15 @@ export class RequestIntake {
   /** Handles what was put aside, as far as the peer has read its replies. */
   resume(): void {
     while (this.#out.bufferedBytes < this.#maxSendBufferBytes) {
-      const parked = this.#parked.shift();
-      if (parked === null) {
+      const queued = this.#queued.shift();
+      if (queued === null) {
         return;
       }
       const nowMs = this.#out.nowMs();
-      if (this.#isGivenUp(parked, nowMs)) {
-        this.#replies.release(parked.frameBytes);
+      if (this.#isGivenUp(queued, nowMs)) {
+        this.#replies.release(queued.frameBytes);
       } else {
-        this.handle(parked, nowMs, parked.body, 0, parked.body.length);
+        this.handle(queued, nowMs, queued.body, 0, queued.body.length);
       }
     }
   }
@@ -135,7 +135,7 @@ export class RequestIntake {
   cancel(seq: number): boolean {
     const held = this.#held?.get(seq);
     if (held === undefined) {
-      return this.#parked.cancel(seq);
+      return this.#queued.cancel(seq);
     }
     held.isCancelled = true;
     return true;
@@ -143,35 +143,35 @@ export class RequestIntake {
 
   /** The connection has closed: what was put aside is forgotten. */
   close(): void {
-    for (let parked = this.#parked.shift(); parked !== null; parked = this.#parked.shift()) {
-      this.#replies.release(parked.frameBytes);
+    for (let queued = this.#queued.shift(); queued !== null; queued = this.#queued.shift()) {
+      this.#replies.release(queued.frameBytes);
     }
   }
 
   /** Whether the peer may send this command to this group. */
-  judge(command: number, groupId: number): Verdict | Promise<Verdict> {
-    return this.#permissions === null || this.#permissions.judge(command, groupId);
+  decide(command: number, groupId: number): Decision | Promise<Decision> {
+    return this.#permissions === null || this.#permissions.decide(command, groupId);
   }
 
   /** A one-way, or a request that was admitted. */
-  handle(head: RequestHead, nowMs: number, body: Buffer, start: number, end: number): void {
+  handle(head: RequestHeader, nowMs: number, body: Buffer, start: number, end: number): void {
     const { command, groupId } = head;
-    if (this.#permissions !== null || !this.#inTurn.isEmpty) {
-      const verdict = this.judge(command, groupId);
-      if (!this.#inTurn.isEmpty || isPromise(verdict)) {
-        this.#hold(park(head, body, start, end), verdict);
+    if (this.#permissions !== null || !this.#ordered.isEmpty) {
+      const decision = this.decide(command, groupId);
+      if (!this.#ordered.isEmpty || isPromise(decision)) {
+        this.#hold(copyRequest(head, body, start, end), decision);
         return;
       }
-      if (verdict !== true) {
+      if (decision !== true) {
         this.#release(head);
-        this.#refusals.denied(head, verdict);
+        this.#rejections.denied(head, decision);
         return;
       }
     }
     const handler = this.#routes.find(command, groupId, nowMs);
     if (handler === null) {
       this.#release(head);
-      this.#refusals.unroutable(head, this.#routes.status);
+      this.#rejections.unroutable(head, this.#routes.status);
       return;
     }
     const request = this.#accept(head);
@@ -201,7 +201,7 @@ export class RequestIntake {
           this.#held ??= new Map();
           this.#held.set(request.seq, caller);
         }
-        this.#inTurn.add(this.#prepare(caller, handler, request, entered, body, start, end));
+        this.#ordered.add(this.#prepare(caller, handler, request, entered, body, start, end));
       }
       return entered === true;
     } catch (error) {
@@ -218,7 +218,7 @@ export class RequestIntake {
     deadlineMs,
     frameBytes,
     extension,
-  }: RequestHead): IncomingRequest {
+  }: RequestHeader): IncomingRequest {
     const { group } = this.#routes;
     const isOneWay = seq === 0;
     if (group !== null && !isOneWay) {
@@ -239,7 +239,7 @@ export class RequestIntake {
   }
 
   /** The verdict takes its time, or something before this does. Until then a one-way counts as a request. */
-  #hold(frame: ParkedRequest, verdict: Verdict | Promise<Verdict>): void {
+  #hold(frame: QueuedRequest, decision: Decision | Promise<Decision>): void {
     const { seq, frameBytes } = frame;
     if (seq !== 0) {
       this.#held ??= new Map();
@@ -247,17 +247,17 @@ export class RequestIntake {
     } else if (this.#inFlight.hasRoom) {
       this.#inFlight.take(frameBytes);
     } else {
-      this.#refusals.full(frame, "");
+      this.#rejections.full(frame, "");
       return;
     }
-    this.#inTurn.add(this.#admit(frame, verdict));
+    this.#ordered.add(this.#admit(frame, decision));
   }
 
   /** What is to be done with a held frame in its turn. */
-  async #admit(frame: ParkedRequest, wanted: Verdict | Promise<Verdict>): Promise<() => void> {
-    const verdict = await wanted;
+  async #admit(frame: QueuedRequest, wanted: Decision | Promise<Decision>): Promise<() => void> {
+    const decision = await wanted;
     const nowMs = performance.now();
-    const handler = this.#handlerOf(frame, verdict, nowMs);
+    const handler = this.#handlerOf(frame, decision, nowMs);
     if (handler === null) {
       this.#forget(frame.seq, frame);
       return nothing;
@@ -275,20 +275,20 @@ export class RequestIntake {
   }
 
   /** Null when the frame goes to no handler: then it has had its answer. */
-  #handlerOf(frame: ParkedRequest, verdict: Verdict, nowMs: number): Handler | null {
+  #handlerOf(frame: QueuedRequest, decision: Decision, nowMs: number): Handler | null {
     const { command, groupId, seq, frameBytes } = frame;
     if (this.#isGivenUp(frame, nowMs)) {
       this.#replies.release(frameBytes);
       return null;
     }
-    const handler = verdict === true ? this.#routes.find(command, groupId, nowMs) : null;
+    const handler = decision === true ? this.#routes.find(command, groupId, nowMs) : null;
     if (handler === null || seq === 0) {
       this.#replies.release(frameBytes);
     }
-    if (verdict !== true) {
-      this.#refusals.denied(frame, verdict);
+    if (decision !== true) {
+      this.#rejections.denied(frame, decision);
     } else if (handler === null) {
-      this.#refusals.unroutable(frame, this.#routes.status);
+      this.#rejections.unroutable(frame, this.#routes.status);
     }
     return handler;
   }
@@ -328,7 +328,7 @@ export class RequestIntake {
   }
 
   /** Its caller waits no more, or its connection has ended. */
-  #isGivenUp({ isCancelled, deadlineMs }: ParkedRequest, nowMs: number): boolean {
+  #isGivenUp({ isCancelled, deadlineMs }: QueuedRequest, nowMs: number): boolean {
     const { counters } = this.#deps;
     if (isCancelled) {
       counters.cancelledBeforeHandling++;
@@ -342,7 +342,7 @@ export class RequestIntake {
   }
 
   /** One-ways hold no place among the requests under way. */
-  #release({ seq, frameBytes }: RequestHead): void {
+  #release({ seq, frameBytes }: RequestHeader): void {
     if (seq !== 0) {
       this.#replies.release(frameBytes);
     }
@@ -352,7 +352,7 @@ export class RequestIntake {
 function nothing(): void {}
 
 /** Tells the peer of what reaches no handler: a request is answered, a one-way is nacked. */
-class Refusals {
+class Rejections {
   readonly #replies: Replies;
   readonly #control: ControlFrames;
   readonly #counters: Counters;
@@ -364,7 +364,7 @@ class Refusals {
   }
 
   /** `status` is that of the route. */
-  unroutable({ command, groupId, seq }: RequestHead, status: Status): void {
+  unroutable({ command, groupId, seq }: RequestHeader, status: Status): void {
     const replies = this.#replies;
     this.#counters.unroutable++;
     if (seq === 0) {
@@ -378,12 +378,12 @@ class Refusals {
     }
   }
 
-  denied({ command, groupId, seq }: RequestHead, verdict: Verdict): void {
+  denied({ command, groupId, seq }: RequestHeader, decision: Decision): void {
     this.#counters.unroutable++;
     if (seq === 0) {
       this.#control.nack(groupId, Status.denied, command);
-    } else if (verdict instanceof ServiceError) {
-      const { status, code, message } = verdict;
+    } else if (decision instanceof ServiceError) {
+      const { status, code, message } = decision;
       this.#replies.refuseAs(command, seq, errorStatus(status), String(code), message);
     } else {
       const message = `command ${command} is not allowed`;
@@ -392,7 +392,7 @@ class Refusals {
   }
 
   /** Too much is under way. */
-  full({ command, groupId, seq }: RequestHead, message: string): void {
+  full({ command, groupId, seq }: RequestHeader, message: string): void {
     this.#counters.flowControlRefusals++;
     if (seq === 0) {
       this.#control.nack(groupId, Status.flowControl, command);

@@ -2,7 +2,7 @@
 import { isPromise } from "../util/is-promise.ts";
 import { afterCallback } from "../socket/send-buffer.ts";
 import { RequestContext } from "./request-context.ts";
-import { isCounting, RequestTally } from "./request-counters.ts";
+import { isCounting, RequestCounters } from "./request-counters.ts";
 import type { Counters } from "../counters.ts";
 import type { ErrorLog } from "../logging/error-log.ts";
 import type { IncomingRequest } from "../api.ts";
@@ -16,7 +16,7 @@ const ANSWERS_PER_CLOCK_READ = 64;
 export class RequestChain {
   readonly #interceptors: readonly Interceptor[];
   /** Null when nobody only counts. */
-  readonly #tally: RequestTally | null;
+  readonly #tally: RequestCounters | null;
   readonly #counters: Counters;
   readonly #errorLog: ErrorLog;
   /** performance.now(), read for answers that are given one right after the other. */
@@ -32,7 +32,7 @@ export class RequestChain {
   constructor(interceptors: readonly Interceptor[], counters: Counters, errorLog: ErrorLog) {
     const counting = interceptors.filter(isCounting);
     this.#interceptors = interceptors.filter((each) => !isCounting(each));
-    this.#tally = counting.length === 0 ? null : new RequestTally(counting, counters, errorLog);
+    this.#tally = counting.length === 0 ? null : new RequestCounters(counting, counters, errorLog);
     this.#counters = counters;
     this.#errorLog = errorLog;
   }

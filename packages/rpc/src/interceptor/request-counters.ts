@@ -6,7 +6,7 @@ import type { Status } from "../wire/status.ts";
 import type { Interceptor } from "./interceptor.ts";
 
 /** Tells those who only count of the requests of one server or client. */
-export class RequestTally {
+export class RequestCounters {
   readonly #atArrival: readonly Interceptor[];
   readonly #atAnswer: readonly Interceptor[];
   readonly #counters: Counters;

@@ -10,7 +10,7 @@ import type { RpcError } from "../errors.ts";
  * Hands outcomes to completions. What a completion throws, or rejects with, goes no further, so it harms no other
  * call.
  */
-export class Outcome {
+export class CompletionRunner {
   readonly #counters: Counters;
   readonly #errorLog: ErrorLog;
 

@@ -4,7 +4,7 @@ import { DeadlineWheel } from "../util/deadline-wheel.ts";
 import { ErrorLog } from "../logging/error-log.ts";
 import { withoutStack } from "../errors.ts";
 import { SILENT_LOGGER } from "../logging/logger.ts";
-import { Outcome } from "./completion-runner.ts";
+import { CompletionRunner } from "./completion-runner.ts";
 import { OutgoingCalls } from "./outgoing-calls.ts";
 import { Permits } from "../connection/permits.ts";
 import { SendBuffer } from "../socket/send-buffer.ts";
@@ -52,7 +52,7 @@ interface Fixture {
 
 function create(maxRequests: number): Fixture {
   const counters = new Counters();
-  const outcome = new Outcome(counters, new ErrorLog(SILENT_LOGGER));
+  const outcome = new CompletionRunner(counters, new ErrorLog(SILENT_LOGGER));
   const out = new SendBuffer({ write: () => true }, counters, () => {});
   const sent: string[] = [];
   const calls = new OutgoingCalls(

@@ -11,7 +11,7 @@ import type { Counters } from "../counters.ts";
 import type { DeadlineWheel } from "../util/deadline-wheel.ts";
 import type { RpcError, RpcFault } from "../errors.ts";
 import type { RequestExtension } from "../wire/extension.ts";
-import type { Outcome } from "./completion-runner.ts";
+import type { CompletionRunner } from "./completion-runner.ts";
 import type { PendingCall } from "./pending-calls.ts";
 import type { Permits } from "../connection/permits.ts";
 import type { SendBuffer } from "../socket/send-buffer.ts";
@@ -44,7 +44,7 @@ export class OutgoingCalls {
   readonly #wheel: DeadlineWheel;
   readonly #counters: Counters;
   readonly #options: OutgoingCallsOptions;
-  readonly #outcome: Outcome;
+  readonly #outcome: CompletionRunner;
   readonly #onIdle: () => void;
   readonly #pending: PendingCalls;
   readonly #waiting = new WaitingCalls();
@@ -54,7 +54,7 @@ export class OutgoingCalls {
     permits: Permits,
     wheel: DeadlineWheel,
     counters: Counters,
-    outcome: Outcome,
+    outcome: CompletionRunner,
     options: OutgoingCallsOptions,
     onIdle: () => void,
   ) {

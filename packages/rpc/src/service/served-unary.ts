@@ -3,7 +3,7 @@ import { Status } from "../wire/status.ts";
 import { ServiceContext } from "./service-context.ts";
 import { TypedMessage, decodeTyped, encodeTyped } from "./typed-message.ts";
 import type { MessageCodec } from "@dt/codec";
-import type { AnswerCode } from "../wire/response-code.ts";
+import type { ResponseCode } from "../wire/response-code.ts";
 import type { Handler } from "../api.ts";
 
 export type UnaryFunction = (request: unknown, context: ServiceContext) => unknown;
@@ -17,7 +17,7 @@ export function unaryHandler(
   return (request, body, start, end) => {
     // What nobody waits for would count against no limit and outlive its connection.
     if (request.stream !== null || request.isOneWay) {
-      const code: AnswerCode = "DT_RPC_STREAM_KIND";
+      const code: ResponseCode = "DT_RPC_STREAM_KIND";
       request.fail(Status.invalid, code, "the method is unary");
       return;
     }

@@ -8,7 +8,7 @@ export const LINGER_MS = 1000;
  * closing a socket with unread bytes would reset the connection, and the peer might never see what
  * was sent. The caller has taken its own listeners off, but for one of "error".
  */
-export function closeWith(socket: Socket, bytes: Buffer | null, lingerMs: number): void {
+export function closeGracefully(socket: Socket, bytes: Buffer | null, lingerMs: number): void {
   if (socket.destroyed) {
     return;
   }

@@ -3,7 +3,7 @@ import { withoutStack } from "../errors.ts";
 import { Stream } from "./stream.ts";
 import { StreamSide } from "./stream-frames.ts";
 import { Status } from "../wire/status.ts";
-import type { AnswerCode } from "../wire/response-code.ts";
+import type { ResponseCode } from "../wire/response-code.ts";
 import type { Encode } from "../outgoing/call-completion.ts";
 import type { DeadlineEntry, DeadlineWheel } from "../util/deadline-wheel.ts";
 import type { RpcError } from "../errors.ts";
@@ -119,7 +119,7 @@ export class AcceptedStream implements CancelTarget, DeadlineEntry {
       return;
     }
     const isMessage = cause instanceof CodecError;
-    const violation: AnswerCode = isMessage ? "DT_RPC_STREAM_MESSAGE" : "DT_RPC_HANDLER_FAILED";
+    const violation: ResponseCode = isMessage ? "DT_RPC_STREAM_MESSAGE" : "DT_RPC_HANDLER_FAILED";
     const fact = cause instanceof Error ? cause.message : String(cause);
     const error = withoutStack({ code: "DT_RPC_STREAM", violation, fact }, { cause });
     if (isMessage) {

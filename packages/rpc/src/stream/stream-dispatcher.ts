@@ -5,7 +5,7 @@ import { isPromise } from "../util/is-promise.ts";
 import { Status } from "../wire/status.ts";
 import { AcceptedStream } from "./accepted-stream.ts";
 import { StreamSide, readCancellation, readCredit } from "./stream-frames.ts";
-import type { AnswerCode } from "../wire/response-code.ts";
+import type { ResponseCode } from "../wire/response-code.ts";
 import type { BadBody } from "../compression/compressed-body.ts";
 import type { Counters } from "../counters.ts";
 import type { OutgoingCalls } from "../outgoing/outgoing-calls.ts";
@@ -24,7 +24,7 @@ interface Host extends StreamHost {
 }
 
 /** Takes the frames of streams that the peer sends, each to its stream. */
-export class StreamIntake {
+export class StreamDispatcher {
   readonly #streams: Host;
   readonly #table: StreamTable;
   readonly #calls: OutgoingCalls;
@@ -148,7 +148,7 @@ export class StreamIntake {
   #refuse(seq: number, word: number): void {
     this.#counters.lateStreamFrames++;
     const side = word === StreamSide.opener ? StreamSide.acceptor : StreamSide.opener;
-    const code: AnswerCode = "DT_RPC_UNKNOWN_STREAM";
+    const code: ResponseCode = "DT_RPC_UNKNOWN_STREAM";
     this.#streams.frames.refuse(seq, side, Status.invalid, code, "there is no such stream");
   }
 }

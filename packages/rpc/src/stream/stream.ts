@@ -2,7 +2,7 @@
 import { RpcError } from "../errors.ts";
 import { Command, HEADER_BYTES, ONE_WAY_BYTE } from "../wire/frame.ts";
 import { StreamSide } from "./stream-frames.ts";
-import type { AnswerCode } from "../wire/response-code.ts";
+import type { ResponseCode } from "../wire/response-code.ts";
 import type { Encode } from "../outgoing/call-completion.ts";
 import type { SendBuffer } from "../socket/send-buffer.ts";
 import type { StreamFrames } from "./stream-frames.ts";
@@ -43,7 +43,7 @@ export interface StreamHost {
   readonly maxMessageBytes: number;
   hasRoom(stream: Stream): boolean;
   tell(consumer: StreamConsumer, event: "onEnd" | "onWritable"): void;
-  onViolation(stream: Stream, violation: AnswerCode, fact: string): void;
+  onViolation(stream: Stream, violation: ResponseCode, fact: string): void;
 }
 
 const MAX_CREDIT = 0xffff_ffff;
@@ -230,7 +230,7 @@ export class Stream {
     }
   }
 
-  #violation(code: AnswerCode, fact: string): void {
+  #violation(code: ResponseCode, fact: string): void {
     this.#streams.onViolation(this, code, fact);
   }
 

@@ -6,9 +6,9 @@ import { Status } from "../wire/status.ts";
 import { AcceptedStream } from "./accepted-stream.ts";
 import { OpenedStream } from "./opened-stream.ts";
 import { StreamFrames, StreamSide } from "./stream-frames.ts";
-import { StreamIntake } from "./stream-dispatcher.ts";
+import { StreamDispatcher } from "./stream-dispatcher.ts";
 import { StreamTable } from "./stream-table.ts";
-import type { AnswerCode } from "../wire/response-code.ts";
+import type { ResponseCode } from "../wire/response-code.ts";
 import type { CallCompletion, Encode } from "../outgoing/call-completion.ts";
 import type { CallParent } from "../outgoing/call-parent.ts";
 import type { Counters } from "../counters.ts";
@@ -66,7 +66,7 @@ export class Streams {
   /** What fits into a frame that the peer takes. */
   readonly maxMessageBytes: number;
   /** Takes what the peer sends. */
-  readonly intake: StreamIntake;
+  readonly intake: StreamDispatcher;
   readonly #deps: StreamsDeps;
   readonly #table = new StreamTable();
   /** Streams with credit that wait for room in the send buffer. */
@@ -86,7 +86,7 @@ export class Streams {
     this.out = deps.out;
     this.frames = new StreamFrames(deps.out, deps.maxSendBufferBytes);
     const { calls, requests, counters } = deps;
-    this.intake = new StreamIntake(this, this.#table, calls, requests, counters);
+    this.intake = new StreamDispatcher(this, this.#table, calls, requests, counters);
   }
 
   /** Streams of both sides, and requests whose cancellation is listened for. */
@@ -160,7 +160,8 @@ export class Streams {
       this.onViolation(twin.stream, "DT_RPC_STREAM_DUPLICATE", "a second request with its number");
     }
     if (opening === null || twin !== undefined) {
-      const code: AnswerCode = opening === null ? "DT_RPC_STREAM_KIND" : "DT_RPC_STREAM_DUPLICATE";
+      const code: ResponseCode =
+        opening === null ? "DT_RPC_STREAM_KIND" : "DT_RPC_STREAM_DUPLICATE";
       request.fail(Status.invalid, code, "the request opens no stream");
       return null;
     }
@@ -168,7 +169,7 @@ export class Streams {
     const { size } = this.#table.accepted;
     const isReceiving = accepted.takesMessages;
     if (size >= this.#maxAccepted || (isReceiving && this.#receiving >= maxStreams)) {
-      const code: AnswerCode = "DT_RPC_TOO_MANY_STREAMS";
+      const code: ResponseCode = "DT_RPC_TOO_MANY_STREAMS";
       request.fail(Status.flowControl, code, `${size} streams are open already`);
       return null;
     }
@@ -257,7 +258,7 @@ export class Streams {
   }
 
   /** The peer has broken the rules of one stream, which ends; nothing else does. */
-  onViolation(stream: Stream, violation: AnswerCode, fact: string): void {
+  onViolation(stream: Stream, violation: ResponseCode, fact: string): void {
     this.#deps.counters.streamViolations++;
     const error = withoutStack({ code: "DT_RPC_STREAM", violation, fact });
     if (stream.side === StreamSide.acceptor) {

@@ -5,7 +5,7 @@ const NOTHING_BEFORE: Promise<void> = Promise.resolve();
  * Keeps an order among things that get ready at times of their own: each acts when it is ready and all that came
  * before it have acted.
  */
-export class InTurn {
+export class OrderedQueue {
   #waiting = 0;
   #last: Promise<void> = NOTHING_BEFORE;
 

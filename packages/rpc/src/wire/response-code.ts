@@ -2,10 +2,10 @@
  * The string codes of the answers that rpc itself gives. A caller finds them in
  * `RpcError.remoteCode`.
  */
-export type AnswerCode = RequestRefusalCode | ConnectionRefusalCode;
+export type ResponseCode = RequestRejectionCode | ConnectionRejectionCode;
 
 /** Answers to one request; the connection goes on. */
-export type RequestRefusalCode =
+export type RequestRejectionCode =
   | "DT_RPC_BAD_COMPRESSION"
   | "DT_RPC_BAD_REQUEST"
   | "DT_RPC_DENIED"
@@ -28,7 +28,7 @@ export type RequestRefusalCode =
   | "DT_RPC_UNKNOWN_STREAM";
 
 /** Refusals of a whole connection, which ends with them. */
-export type ConnectionRefusalCode =
+export type ConnectionRejectionCode =
   | "DT_RPC_CERTIFICATE"
   | "DT_RPC_FIRST_FRAME"
   | "DT_RPC_FRAME_TOO_LARGE"

@@ -1,7 +1,7 @@
 import { MAX_LEASES } from "../../command/lease.ts";
 import { KvError } from "../../errors.ts";
-import { Refusal, refusalCode } from "../../rejection.ts";
-import { refusal } from "../client-check.ts";
+import { Rejection, rejectionCode } from "../../rejection.ts";
+import { rejection } from "../client-check.ts";
 
 /** Renewals in the life of a lease: two may be lost. */
 const RENEWALS = 3;
@@ -45,7 +45,7 @@ export class HeldLease implements AsyncDisposable {
 
   /** Only for who renews it. */
   lose(): void {
-    this.#lost.abort(refusal(Refusal.leaseUnknown));
+    this.#lost.abort(rejection(Rejection.leaseUnknown));
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -146,7 +146,7 @@ export class HeldLeases {
 
 /** A lease that ended by itself needs no end. */
 function unlessGone(error: unknown): void {
-  if (!(error instanceof KvError && error.code === refusalCode(Refusal.leaseUnknown))) {
+  if (!(error instanceof KvError && error.code === rejectionCode(Rejection.leaseUnknown))) {
     throw error;
   }
 }

@@ -12,9 +12,9 @@ import type { LeaseInfo } from "../../command/lease.ts";
 import { KvCommand } from "../../command/numbers.ts";
 import { decodeRevision } from "../../command/write/put.ts";
 import type { KvError } from "../../errors.ts";
-import { Refusal } from "../../rejection.ts";
+import { Rejection } from "../../rejection.ts";
 import { MAX_TTL_MS, MIN_TTL_MS, NO_LEASE } from "../../store/leases.ts";
-import { malformed, refusal } from "../client-check.ts";
+import { malformed, rejection } from "../client-check.ts";
 import type { KvCallOptions } from "../client-options.ts";
 import type { GroupCalls } from "../group-calls.ts";
 import { HeldLeases } from "./held-leases.ts";
@@ -66,7 +66,7 @@ export class KvLeases {
       KvCommand.lease,
       encodeRevoke,
       { id },
-      this.#calls.answers.write,
+      this.#calls.responses.write,
       this.#calls.kinds.write,
       options,
     );
@@ -109,7 +109,7 @@ function badIds(ids: readonly bigint[]): KvError | null {
     return malformed("the ids are no array");
   }
   if (ids.length > MAX_LEASES) {
-    return refusal(Refusal.batchTooLarge);
+    return rejection(Rejection.batchTooLarge);
   }
   return ids.reduce<KvError | null>((error, id) => error ?? badId(id), null);
 }
@@ -123,5 +123,5 @@ export function badId(id: bigint): KvError | null {
 function badTtl(ttlMs: number): KvError | null {
   return Number.isInteger(ttlMs) && ttlMs >= MIN_TTL_MS && ttlMs <= MAX_TTL_MS
     ? null
-    : refusal(Refusal.leaseTtl);
+    : rejection(Rejection.leaseTtl);
 }

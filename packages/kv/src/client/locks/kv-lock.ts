@@ -3,7 +3,7 @@ import type { TxnCompare } from "../../command/txn/txn-request.ts";
 import { KvError } from "../../errors.ts";
 import type { KvClient } from "../kv-client.ts";
 import { LockQueue } from "./lock-queue.ts";
-import type { HeldPlace } from "./lock-queue.ts";
+import type { LockGrant } from "./lock-queue.ts";
 
 const TTL_MS = 10_000;
 
@@ -40,8 +40,8 @@ async function enter(
   { ttlMs = TTL_MS, signal, value = "" }: LockOptions = {},
   mayWait: boolean,
 ): Promise<KvLock | null> {
-  const place = await new LockQueue(kv, name).enter({ ttlMs, signal, value }, mayWait);
-  return place === null ? null : new KvLock(kv, place);
+  const grant = await new LockQueue(kv, name).enter({ ttlMs, signal, value }, mayWait);
+  return grant === null ? null : new KvLock(kv, grant);
 }
 
 /**
@@ -55,15 +55,15 @@ export class KvLock implements AsyncDisposable {
   readonly key: string;
   /** Higher than that of every holder before. */
   readonly token: number;
-  readonly #place: HeldPlace;
+  readonly #grant: LockGrant;
   readonly #lost = new AbortController();
   readonly #watching = new AbortController();
 
-  constructor(kv: KvClient, place: HeldPlace) {
-    const { key, lease, token } = place;
+  constructor(kv: KvClient, grant: LockGrant) {
+    const { key, lease, token } = grant;
     this.key = key;
     this.token = token;
-    this.#place = place;
+    this.#grant = grant;
     lease.signal.addEventListener("abort", this.#lose, { once: true });
     if (lease.signal.aborted) {
       this.#lose();
@@ -94,8 +94,8 @@ export class KvLock implements AsyncDisposable {
   /** Gives the lock to the next one. Rejects when nobody could be told: then they get it after `ttlMs`. */
   async release(): Promise<void> {
     this.#watching.abort();
-    this.#place.lease.signal.removeEventListener("abort", this.#lose);
-    await this.#place.lease.release();
+    this.#grant.lease.signal.removeEventListener("abort", this.#lose);
+    await this.#grant.lease.release();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -104,7 +104,7 @@ export class KvLock implements AsyncDisposable {
 
   readonly #lose = (): void => {
     this.#watching.abort();
-    const { key, lease } = this.#place;
+    const { key, lease } = this.#grant;
     this.#lost.abort(new KvError({ code: "DT_KV_LOCK_LOST", key }, { cause: lease.signal.reason }));
   };
 
@@ -115,7 +115,7 @@ export class KvLock implements AsyncDisposable {
       for await (const { events } of await kv.watch(this.key, { latest: true, signal })) {
         if (events[0]?.node?.createRevision !== this.token) {
           this.#lose();
-          await this.#place.lease.release();
+          await this.#grant.lease.release();
           return;
         }
       }

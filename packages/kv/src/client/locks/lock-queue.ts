@@ -4,8 +4,8 @@ import type { KvEntry } from "../../command/read/list.ts";
 import type { TxnOperationResult } from "../../command/txn/txn-response.ts";
 import type { TxnList, TxnPut } from "../../command/txn/txn-request.ts";
 import { KvError } from "../../errors.ts";
-import { Refusal, refusalCode } from "../../rejection.ts";
-import { malformed, refusal } from "../client-check.ts";
+import { Rejection, rejectionCode } from "../../rejection.ts";
+import { malformed, rejection } from "../client-check.ts";
 import type { KvClient } from "../kv-client.ts";
 import type { HeldLease } from "../leases/held-leases.ts";
 import { isCompacted } from "../watch/watch-failure.ts";
@@ -17,14 +17,14 @@ import { isCompacted } from "../watch/watch-failure.ts";
 const MARK = "@lock-";
 
 /** The first place in a queue. */
-export interface HeldPlace {
+export interface LockGrant {
   readonly key: string;
   readonly lease: HeldLease;
   /** Revision that has created the key: higher than that of every holder before. */
   readonly token: number;
 }
 
-interface Place {
+interface QueuePosition {
   readonly token: number;
   /** Whose key has to go first; null for nobody. */
   readonly ahead: string | null;
@@ -58,7 +58,7 @@ export class LockQueue {
    * Resolves when this client is the first; with null, when somebody else is and `mayWait` is false. Rejects when the signal
    * is aborted. Whoever loses the lease or the key while waiting begins anew, at the end.
    */
-  async enter(options: QueueOptions, mayWait: boolean): Promise<HeldPlace | null> {
+  async enter(options: QueueOptions, mayWait: boolean): Promise<LockGrant | null> {
     for (;;) {
       const { ttlMs, signal, value } = options;
       const id = randomBytes(8).readBigUInt64BE() >> 1n || 1n;
@@ -74,9 +74,9 @@ export class LockQueue {
       });
       const either = signal === undefined ? lease.signal : AbortSignal.any([lease.signal, signal]);
       try {
-        const place = (await joining) ?? (await this.#join(key, put, either));
-        if (place.ahead === null || (mayWait && (await this.#wait(key, place, either)))) {
-          return { key, lease, token: place.token };
+        const position = (await joining) ?? (await this.#join(key, put, either));
+        if (position.ahead === null || (mayWait && (await this.#wait(key, position, either)))) {
+          return { key, lease, token: position.token };
         }
         await lease.release();
         return null;
@@ -97,7 +97,7 @@ export class LockQueue {
   }
 
   /** A request whose answer was lost is repeated: the key is there once. */
-  async #join(key: string, put: TxnPut, signal: AbortSignal): Promise<Place> {
+  async #join(key: string, put: TxnPut, signal: AbortSignal): Promise<QueuePosition> {
     for (;;) {
       try {
         return await this.#look(key, put, signal);
@@ -111,19 +111,19 @@ export class LockQueue {
   }
 
   /** Resolves with true when it is this client's turn. */
-  async #wait(key: string, first: Place, signal: AbortSignal): Promise<true> {
-    let place = first;
-    while (place.ahead !== null) {
-      const isGone = await this.#gone(place.ahead, place.revision, signal);
-      if (isGone && place.isNext) {
+  async #wait(key: string, first: QueuePosition, signal: AbortSignal): Promise<true> {
+    let position = first;
+    while (position.ahead !== null) {
+      const isGone = await this.#gone(position.ahead, position.revision, signal);
+      if (isGone && position.isNext) {
         // Somebody may have deleted the key by hand.
         const own = await this.#kv.get(key, { signal });
-        if (own?.createRevision !== place.token) {
-          throw refusal(Refusal.leaseUnknown, key);
+        if (own?.createRevision !== position.token) {
+          throw rejection(Rejection.leaseUnknown, key);
         }
         return true;
       }
-      place = await this.#look(key, null, signal);
+      position = await this.#look(key, null, signal);
     }
     return true;
   }
@@ -143,7 +143,11 @@ export class LockQueue {
     }
   }
 
-  async #look(key: string, put: TxnPut | null, signal: AbortSignal | undefined): Promise<Place> {
+  async #look(
+    key: string,
+    put: TxnPut | null,
+    signal: AbortSignal | undefined,
+  ): Promise<QueuePosition> {
     const lists = [this.#list(1, false), this.#list(2, true)];
     const success = put === null ? lists : [put, ...lists];
     const { results, revision } = await this.#kv.txn({ success }, { signal });
@@ -161,7 +165,7 @@ export class LockQueue {
   }
 
   /** Somebody stands on both sides: all have to be looked at. */
-  async #search(key: string, signal: AbortSignal | undefined): Promise<Place> {
+  async #search(key: string, signal: AbortSignal | undefined): Promise<QueuePosition> {
     const { results, revision } = await this.#kv.txn(
       { success: [this.#list(0, false)] },
       { signal },
@@ -170,7 +174,7 @@ export class LockQueue {
     const at = entries.findIndex((entry) => isSame(entry, key));
     const own = entries[at];
     if (own === undefined) {
-      throw refusal(Refusal.leaseUnknown, key);
+      throw rejection(Rejection.leaseUnknown, key);
     }
     const ahead = entries[at - 1]?.key ?? null;
     return { token: own.node.createRevision, ahead, isNext: at === 1, revision };
@@ -189,7 +193,7 @@ function isSame(entry: KvEntry, key: string): boolean {
 
 /** Of a key that is gone, too. */
 function isUnknownLease(error: unknown): boolean {
-  return error instanceof KvError && error.code === refusalCode(Refusal.leaseUnknown);
+  return error instanceof KvError && error.code === rejectionCode(Rejection.leaseUnknown);
 }
 
 function entriesOf(result: TxnOperationResult | undefined): readonly KvEntry[] {

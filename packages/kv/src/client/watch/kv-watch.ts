@@ -73,8 +73,8 @@ export class KvWatch implements AsyncIterableIterator<KvChange, undefined> {
     this.#open = new OpenWatch(plan, this.#reader);
     this.#timer = setTimeout(
       () => {
-        const { refusal } = this.#open;
-        this.#stop(refusal ?? new RaftError({ code: "DT_RAFT_NO_LEADER", timeoutMs, tried: 0 }));
+        const { rejection } = this.#open;
+        this.#stop(rejection ?? new RaftError({ code: "DT_RAFT_NO_LEADER", timeoutMs, tried: 0 }));
       },
       Math.min(timeoutMs, MAX_TIMER_MS),
     );

@@ -33,7 +33,7 @@ export class OpenWatch {
   hasJoined = false;
   isPaused = false;
   /** Why it has not begun; it is asked for again. */
-  refusal: Error | null = null;
+  rejection: Error | null = null;
   readonly plan: WatchPlan;
   readonly reader: WatchReader;
   /** Everything up to here was given to the reader; -1 before the server has said where it begins. */

@@ -49,9 +49,9 @@ export interface WatchPlan {
 
 /** Why there can be no such watch; null when there can. */
 export function badWatch(key: string, options: WatchOptions | undefined): KvError | null {
-  const refusal = badKey(key) ?? badOptions(options);
-  if (refusal !== null || options === undefined || options === null) {
-    return refusal;
+  const rejection = badKey(key) ?? badOptions(options);
+  if (rejection !== null || options === undefined || options === null) {
+    return rejection;
   }
   const { from, only } = options;
   if (from !== undefined && !(Number.isSafeInteger(from) && from > 0)) {

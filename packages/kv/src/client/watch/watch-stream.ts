@@ -107,15 +107,15 @@ export class WatchStream implements WatchSink {
     }
   }
 
-  onEnded(id: number, refusal: number, oldestRevision: number): void {
+  onEnded(id: number, rejection: number, oldestRevision: number): void {
     const watch = this.#active(id);
     if (watch === undefined) {
       return;
     }
-    const error = watchFailure(refusal, watch.plan.key, oldestRevision);
+    const error = watchFailure(rejection, watch.plan.key, oldestRevision);
     if (error.code === "DT_KV_UNKNOWN_COMMAND") {
       // A node that has just begun does not know yet what all nodes know.
-      watch.refusal = error;
+      watch.rejection = error;
       watch.isPaused = true;
       setTimeout(() => this.resume(watch), RETRY_MS);
     } else {

@@ -1,6 +1,6 @@
 import type { ByteReader, ByteWriter } from "@dt/codec";
-import { Refusal, refusalCode, refusalFromWire } from "../../rejection.ts";
-import type { RefusalCode } from "../../rejection.ts";
+import { Rejection, rejectionCode, rejectionFromWire } from "../../rejection.ts";
+import type { RejectionCode } from "../../rejection.ts";
 import type { Node } from "../../store/node.ts";
 import { MAX_BATCH_KEYS } from "../write/batch-put.ts";
 import { KEY_LENGTH_BYTES, keyFieldEnd, writeKeyField } from "../key-field.ts";
@@ -35,22 +35,22 @@ export function encodeBatchGet(writer: ByteWriter, request: BatchGetRequest): vo
 }
 
 /** Refuses what is not a batch at all; what is wrong with one of its keys is a result of that key. */
-export function checkBatchGet(buf: Buffer, start: number, end: number): Refusal | 0 {
+export function checkBatchGet(buf: Buffer, start: number, end: number): Rejection | 0 {
   if (end - start < BATCH_GET_HEADER_BYTES) {
-    return Refusal.requestMalformed;
+    return Rejection.requestMalformed;
   }
   const count = buf.readUInt16BE(start + 1);
   if (count > MAX_BATCH_KEYS) {
-    return Refusal.batchTooLarge;
+    return Rejection.batchTooLarge;
   }
   let at = start + BATCH_GET_HEADER_BYTES;
   for (let i = 0; i < count; i++) {
     at = keyFieldEnd(buf, at, end);
     if (at < 0) {
-      return Refusal.requestMalformed;
+      return Rejection.requestMalformed;
     }
   }
-  return at === end ? 0 : Refusal.requestMalformed;
+  return at === end ? 0 : Rejection.requestMalformed;
 }
 
 /** Calls `each` with the range of every key of a checked request. */
@@ -69,7 +69,7 @@ export function forEachBatchKey(
 }
 
 /** A node, null for one that is not there, or a refusal. */
-export type BatchGetOutcome = Node | null | Refusal;
+export type BatchGetOutcome = Node | null | Rejection;
 
 /**
  * `u64 revision · u16 count`, then per key `u8 kind (0 absent, 1 value, 2 directory, 3 refused)` and the
@@ -106,7 +106,7 @@ export function encodeBatchGetReply(
 /** What was found under one key of a batch. */
 export type BatchGetResult =
   | { readonly isOk: true; readonly node: KvNode | null }
-  | { readonly isOk: false; readonly code: RefusalCode };
+  | { readonly isOk: false; readonly code: RejectionCode };
 
 export interface BatchGetReply {
   /** Revision of the tree that was read. */
@@ -135,7 +135,7 @@ function readResult(reader: ByteReader): BatchGetResult {
     case NodeKind.absent:
       return { isOk: true, node: null };
     case REFUSED:
-      return { isOk: false, code: refusalCode(refusalFromWire(reader.u8())) };
+      return { isOk: false, code: rejectionCode(rejectionFromWire(reader.u8())) };
     default:
       return { isOk: true, node: readRecordField(reader, kind) };
   }

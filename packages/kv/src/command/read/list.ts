@@ -1,5 +1,5 @@
 import type { ByteReader, ByteWriter } from "@dt/codec";
-import { Refusal } from "../../rejection.ts";
+import { Rejection } from "../../rejection.ts";
 import { checkKey, isBelow, keyStart, readKey } from "../../store/byte-key.ts";
 import type { ByteKey } from "../../store/byte-key.ts";
 import type { Page } from "../../store/query/page.ts";
@@ -60,22 +60,22 @@ export interface ListFields {
   readonly hasLeases: boolean;
 }
 
-export function readList(buf: Buffer, start: number, end: number): ListFields | Refusal {
+export function readList(buf: Buffer, start: number, end: number): ListFields | Rejection {
   const keyEnd = end - start < HEADER_BYTES ? -1 : keyFieldEnd(buf, start + HEADER_BYTES, end);
   if (keyEnd < 0) {
-    return Refusal.requestMalformed;
+    return Rejection.requestMalformed;
   }
   const flags = buf[start] as number;
   const directoryStart = keyStart(buf, start + HEADER_BYTES + KEY_LENGTH_BYTES, keyEnd);
   const afterStart = keyStart(buf, keyEnd, end);
-  const refusal = checkKey(buf, directoryStart, keyEnd) || checkKey(buf, afterStart, end);
-  if (refusal !== 0) {
-    return refusal;
+  const rejection = checkKey(buf, directoryStart, keyEnd) || checkKey(buf, afterStart, end);
+  if (rejection !== 0) {
+    return rejection;
   }
   const directory = readKey(buf, directoryStart, keyEnd);
   const startAfter = afterStart === end ? null : readKey(buf, afterStart, end);
   if (startAfter !== null && !isBelow(startAfter, directory)) {
-    return Refusal.requestMalformed;
+    return Rejection.requestMalformed;
   }
   return {
     directory,

@@ -1,5 +1,5 @@
 import type { ByteReader, ByteWriter } from "@dt/codec";
-import { Refusal } from "../../rejection.ts";
+import { Rejection } from "../../rejection.ts";
 import { ROOT_KEY } from "../../store/byte-key.ts";
 import type { KeyRules } from "../../store/key-rules.ts";
 import { SortBy } from "../../store/query/range-page.ts";
@@ -66,7 +66,7 @@ export function readRange(reader: RequestReader): RangeQuery {
   const isSorted = Object.values<number>(SortBy).includes(sortBy);
   // Only the order of the keys says what is behind one.
   if (!isSorted || (sortBy !== SortBy.key && startAfter !== ROOT_KEY)) {
-    reader.refuse(Refusal.requestMalformed);
+    reader.rejectRequest(Rejection.requestMalformed);
   }
   return {
     selection,
@@ -118,7 +118,7 @@ export function readReadRequest(
   start: number,
   end: number,
   rules: KeyRules,
-): ReadFields | Refusal {
+): ReadFields | Rejection {
   return readRequest(buf, start, end, rules, (reader) => ({
     flags: reader.bytes.u8(),
     revision: reader.bytes.u64(),

@@ -1,4 +1,4 @@
-import { Refusal } from "../../rejection.ts";
+import { Rejection } from "../../rejection.ts";
 import type { ByteKey } from "../../store/byte-key.ts";
 import type { KeyRules } from "../../store/key-rules.ts";
 import type { RangeQuery } from "../../store/query/range-page.ts";
@@ -62,17 +62,17 @@ export function readTxns(
   start: number,
   end: number,
   rules: KeyRules,
-): readonly TxnFields[] | Refusal {
+): readonly TxnFields[] | Rejection {
   return readRequest(buf, start, end, rules, (reader) => {
     const count = reader.bytes.u16();
     if (count > MAX_TXNS) {
-      reader.refuse(Refusal.batchTooLarge);
+      reader.rejectRequest(Rejection.batchTooLarge);
     }
     const txns: TxnFields[] = [];
     for (let i = 0; i < count; i++) {
       const txn = readTxn(reader, 0);
       if (operationCount(txn) > MAX_TXN_OPERATIONS) {
-        reader.refuse(Refusal.tooManyOperations);
+        reader.rejectRequest(Rejection.tooManyOperations);
       }
       writtenKeys(reader, txn);
       txns.push(txn);
@@ -84,7 +84,7 @@ export function readTxns(
 /** `depth` transactions are around it. */
 function readTxn(reader: RequestReader, depth: number): TxnFields {
   if (depth > MAX_TXN_OPERATIONS) {
-    reader.refuse(Refusal.tooManyOperations);
+    reader.rejectRequest(Rejection.tooManyOperations);
   }
   return {
     compare: readAll(reader, depth, readCompare),
@@ -100,7 +100,7 @@ function readAll<T>(
 ): readonly T[] {
   const count = reader.bytes.u8();
   if (count > MAX_TXN_OPERATIONS) {
-    reader.refuse(Refusal.tooManyOperations);
+    reader.rejectRequest(Rejection.tooManyOperations);
   }
   const items: T[] = [];
   for (let i = 0; i < count; i++) {
@@ -127,7 +127,7 @@ function writtenKeys(reader: RequestReader, { success, failure }: TxnFields): Se
     for (const operation of operations) {
       for (const key of keysOf(reader, operation)) {
         if (written.has(key)) {
-          reader.refuse(Refusal.keyWrittenTwice);
+          reader.rejectRequest(Rejection.keyWrittenTwice);
         }
         written.add(key);
         all.add(key);
@@ -157,7 +157,7 @@ function readCompare(reader: RequestReader): CompareFields {
   const relation = bytes.u8();
   const selection = readSelection(reader);
   if (target > CompareWith.value || relation > Relation[">"]) {
-    reader.refuse(Refusal.requestMalformed);
+    reader.rejectRequest(Rejection.requestMalformed);
   }
   return {
     selection,
@@ -179,13 +179,13 @@ function readOperation(reader: RequestReader, depth: number): OperationFields {
     case OperationKind.mkdir:
       return reader.rules.hasDirectories
         ? { kind, key: reader.key(), lease: reader.id() }
-        : reader.refuse(Refusal.notDirectory);
+        : reader.rejectRequest(Rejection.notDirectory);
     case OperationKind.delete: {
       const flags = reader.bytes.u8();
       const selection = readSelection(reader);
       // What is in a directory is deleted by its prefix.
       return selection.scope === Scope.children || selection.scope === Scope.below
-        ? reader.refuse(Refusal.requestMalformed)
+        ? reader.rejectRequest(Rejection.requestMalformed)
         : { kind, flags, selection };
     }
     case OperationKind.get:
@@ -195,6 +195,6 @@ function readOperation(reader: RequestReader, depth: number): OperationFields {
     case OperationKind.txn:
       return { kind, txn: readTxn(reader, depth + 1) };
     default:
-      return reader.refuse(Refusal.requestMalformed);
+      return reader.rejectRequest(Rejection.requestMalformed);
   }
 }

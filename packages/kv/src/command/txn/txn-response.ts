@@ -1,6 +1,6 @@
 import type { ByteReader } from "@dt/codec";
-import { refusalCode, refusalFromWire } from "../../rejection.ts";
-import type { RefusalCode } from "../../rejection.ts";
+import { rejectionCode, rejectionFromWire } from "../../rejection.ts";
+import type { RejectionCode } from "../../rejection.ts";
 import { readEntry, readNode } from "../entry.ts";
 import type { KvEntry } from "../read/list.ts";
 import type { KvNode } from "../node-record.ts";
@@ -51,7 +51,7 @@ export interface TxnResult {
 /** What became of one transaction of a batch. */
 export type BatchResult =
   | ({ readonly isOk: true } & TxnResult)
-  | { readonly isOk: false; readonly code: RefusalCode };
+  | { readonly isOk: false; readonly code: RejectionCode };
 
 export function decodeTxns(body: Buffer, start: number, end: number): readonly BatchResult[] {
   return decodeReply(body, start, end, (reader) =>
@@ -62,7 +62,7 @@ export function decodeTxns(body: Buffer, start: number, end: number): readonly B
 function readOutcome(reader: ByteReader): BatchResult {
   const outcome = reader.u8();
   if (outcome === TxnOutcome.refused) {
-    return { isOk: false, code: refusalCode(refusalFromWire(reader.u8())) };
+    return { isOk: false, code: rejectionCode(rejectionFromWire(reader.u8())) };
   }
   const revision = reader.u64();
   return {

@@ -53,7 +53,7 @@ export interface WatchSink {
   onBegun(id: number, revision: number): void;
   onJoined(id: number, revision: number): void;
   onBookmark(revision: number): void;
-  onEnded(id: number, refusal: number, oldestRevision: number): void;
+  onEnded(id: number, rejection: number, oldestRevision: number): void;
 }
 
 const ids: number[] = [];

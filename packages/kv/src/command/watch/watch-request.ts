@@ -1,6 +1,6 @@
 import { ByteReader, ByteWriter } from "@dt/codec";
 import type { MessageCodec } from "@dt/codec";
-import { Refusal } from "../../rejection.ts";
+import { Rejection } from "../../rejection.ts";
 import { MAX_KEY_BYTES, readKey, SLASH } from "../../store/byte-key.ts";
 import type { ByteKey } from "../../store/byte-key.ts";
 import type { KeyRules } from "../../store/key-rules.ts";
@@ -41,7 +41,7 @@ export interface WatchFields {
   readonly from: number;
   readonly key: ByteKey;
   /** Why there can be no such watch, or 0. */
-  readonly refusal: Refusal | 0;
+  readonly rejection: Rejection | 0;
 }
 
 /**
@@ -98,10 +98,10 @@ function readWatch(reader: ByteReader, op: number, id: number, rules: KeyRules):
   const end = reader.pos;
   const keyFrom = rules.start(buf, start, end);
   const isKnown = op === OP_BEGIN && scope <= WatchScope.prefix;
-  const refusal = isKnown
+  const rejection = isKnown
     ? checkWatched(rules, scope, buf, keyFrom, end)
-    : Refusal.requestMalformed;
-  return { id, scope, flags, from, key: readKey(buf, keyFrom, end), refusal };
+    : Rejection.requestMalformed;
+  return { id, scope, flags, from, key: readKey(buf, keyFrom, end), rejection };
 }
 
 /** A prefix may end with a slash, or in the middle of a name. */
@@ -111,9 +111,9 @@ function checkWatched(
   buf: Buffer,
   start: number,
   end: number,
-): Refusal | 0 {
+): Rejection | 0 {
   if (end - start > MAX_KEY_BYTES) {
-    return Refusal.keyTooLong;
+    return Rejection.keyTooLong;
   }
   const endsWithSlash = scope === WatchScope.prefix && end > start && buf[end - 1] === SLASH;
   return rules.check(buf, start, endsWithSlash ? end - 1 : end);

@@ -1,7 +1,7 @@
 import { ByteWriter } from "@dt/codec";
 import type { ByteReader } from "@dt/codec";
-import { Refusal, refusalCode, refusalFromWire } from "../../rejection.ts";
-import type { RefusalCode } from "../../rejection.ts";
+import { Rejection, rejectionCode, rejectionFromWire } from "../../rejection.ts";
+import type { RejectionCode } from "../../rejection.ts";
 import { KEY_LENGTH_BYTES, writeKeyField, writeValueInput } from "../key-field.ts";
 import type { ValueInput } from "../key-field.ts";
 import type { PutRequest } from "./put.ts";
@@ -79,22 +79,22 @@ export class BatchPutWalk {
   }
 
   /** Refuses what is not a batch at all; what is wrong with one of its keys is a result of that key. */
-  check(): Refusal | 0 {
+  check(): Rejection | 0 {
     if (this.#end - this.#start < COUNT_BYTES) {
-      return Refusal.requestMalformed;
+      return Rejection.requestMalformed;
     }
     const count = this.count;
     if (count > MAX_BATCH_KEYS || this.#end - this.#start > MAX_BATCH_BYTES) {
-      return Refusal.batchTooLarge;
+      return Rejection.batchTooLarge;
     }
     for (let i = 0; i < count; i++) {
       if (!this.next()) {
-        return Refusal.requestMalformed;
+        return Rejection.requestMalformed;
       }
     }
     const isWhole = this.#at === this.#end;
     this.#at = this.#start + COUNT_BYTES;
-    return isWhole ? 0 : Refusal.requestMalformed;
+    return isWhole ? 0 : Rejection.requestMalformed;
   }
 
   get count(): number {
@@ -134,7 +134,7 @@ export class BatchPutWalk {
 /** What became of one put of a batch. */
 export type BatchPutResult =
   | { readonly isOk: true; readonly revision: number }
-  | { readonly isOk: false; readonly code: RefusalCode };
+  | { readonly isOk: false; readonly code: RejectionCode };
 
 /** `u16 count`, then per put `u8 0 · u64 revision`, or the negated refusal as u8. */
 export function encodeBatchPutReply(writer: ByteWriter, outcomes: readonly number[]): void {
@@ -165,7 +165,7 @@ function readResults(reader: ByteReader): readonly BatchPutResult[] {
     results.push(
       negated === 0
         ? { isOk: true, revision: reader.u64() }
-        : { isOk: false, code: refusalCode(refusalFromWire(negated)) },
+        : { isOk: false, code: rejectionCode(rejectionFromWire(negated)) },
     );
   }
   return results;

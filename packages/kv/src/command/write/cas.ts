@@ -1,5 +1,5 @@
 import type { ByteReader, ByteWriter } from "@dt/codec";
-import { Refusal } from "../../rejection.ts";
+import { Rejection } from "../../rejection.ts";
 import { checkKey, keyStart } from "../../store/byte-key.ts";
 import { MAX_VALUE_BYTES } from "../../store/record.ts";
 import { KEY_LENGTH_BYTES, keyFieldEnd, writeKeyField, writeValueInput } from "../key-field.ts";
@@ -61,11 +61,11 @@ export interface CasFields {
   readonly expectedEnd: number;
 }
 
-export function readCas(buf: Buffer, start: number, end: number): CasFields | Refusal {
+export function readCas(buf: Buffer, start: number, end: number): CasFields | Rejection {
   const compare = buf[start];
   const keyEnd = start < end ? keyFieldEnd(buf, start + HEADER_BYTES, end) : -1;
   if (keyEnd < 0) {
-    return Refusal.requestMalformed;
+    return Rejection.requestMalformed;
   }
   let expectedStart = keyEnd;
   let expectedEnd = keyEnd;
@@ -77,19 +77,19 @@ export function readCas(buf: Buffer, start: number, end: number): CasFields | Re
     expectedStart = keyEnd + LENGTH_BYTES;
     expectedEnd = expectedStart + buf.readUInt32BE(keyEnd);
   } else {
-    return Refusal.requestMalformed;
+    return Rejection.requestMalformed;
   }
   if (expectedEnd > end) {
-    return Refusal.requestMalformed;
+    return Rejection.requestMalformed;
   }
   if (end - expectedEnd > MAX_VALUE_BYTES) {
-    return Refusal.valueTooLarge;
+    return Rejection.valueTooLarge;
   }
   const keyFrom = keyStart(buf, start + HEADER_BYTES + KEY_LENGTH_BYTES, keyEnd);
   return { keyStart: keyFrom, keyEnd, revision, expectedStart, expectedEnd };
 }
 
-export function checkCas(buf: Buffer, start: number, end: number): Refusal | 0 {
+export function checkCas(buf: Buffer, start: number, end: number): Rejection | 0 {
   const fields = readCas(buf, start, end);
   return typeof fields === "number" ? fields : checkKey(buf, fields.keyStart, fields.keyEnd);
 }

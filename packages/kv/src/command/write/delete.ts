@@ -1,5 +1,5 @@
 import type { ByteWriter } from "@dt/codec";
-import { Refusal } from "../../rejection.ts";
+import { Rejection } from "../../rejection.ts";
 import { checkKey, keyStart } from "../../store/byte-key.ts";
 
 const FLAG_RECURSIVE = 1;
@@ -16,9 +16,9 @@ export function encodeDelete(writer: ByteWriter, request: DeleteRequest): void {
   writer.utf8(request.key);
 }
 
-export function checkDelete(buf: Buffer, start: number, end: number): Refusal | 0 {
+export function checkDelete(buf: Buffer, start: number, end: number): Rejection | 0 {
   return start === end
-    ? Refusal.requestMalformed
+    ? Rejection.requestMalformed
     : checkKey(buf, deleteKeyStart(buf, start, end), end);
 }
 

@@ -1,7 +1,7 @@
 // Hot path: per put of a busy client. Bench: dt bench kv.
 import type { ByteReader, ByteWriter } from "@dt/codec";
-import { refusalFromWire } from "../../rejection.ts";
-import type { Refusal } from "../../rejection.ts";
+import { rejectionFromWire } from "../../rejection.ts";
+import type { Rejection } from "../../rejection.ts";
 import type { PutBatch } from "./batch-put.ts";
 import { decodeReply } from "../reply.ts";
 
@@ -20,21 +20,21 @@ export function encodeJoinedPuts(
   batch.writeTo(writer);
 }
 
-export interface RefusedPut {
-  readonly refusal: Refusal;
+export interface RejectedPut {
+  readonly rejection: Rejection;
   /** Empty where there is no more to say than the refusal says. */
   readonly reason: string;
 }
 
 /** The revision of a put, or why it has none. */
-export type JoinedOutcome = number | RefusedPut;
+export type JoinedOutcome = number | RejectedPut;
 
 /** `u16 count`, then per put `u8 0 · u64 revision`, or `u8 negated refusal · varint length · reason`. A number may be a Refusal. */
 export function encodeJoinedReply(writer: ByteWriter, outcomes: readonly JoinedOutcome[]): void {
   writer.u16(outcomes.length);
   for (const outcome of outcomes) {
     if (typeof outcome !== "number") {
-      writer.u8(-outcome.refusal);
+      writer.u8(-outcome.rejection);
       writer.lenUtf8(outcome.reason);
     } else if (outcome < 0) {
       writer.u8(-outcome);
@@ -61,7 +61,7 @@ function readOutcomes(reader: ByteReader): readonly JoinedOutcome[] {
     outcomes.push(
       negated === 0
         ? reader.u64()
-        : { refusal: refusalFromWire(negated), reason: reader.utf8(reader.varint()) },
+        : { rejection: rejectionFromWire(negated), reason: reader.utf8(reader.varint()) },
     );
   }
   return outcomes;

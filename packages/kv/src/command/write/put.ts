@@ -2,7 +2,7 @@
 import { readUint64 } from "@dt/codec";
 import type { ByteWriter } from "@dt/codec";
 import { KvError } from "../../errors.ts";
-import { Refusal } from "../../rejection.ts";
+import { Rejection } from "../../rejection.ts";
 import { checkKey, keyStart } from "../../store/byte-key.ts";
 import { MAX_VALUE_BYTES } from "../../store/record.ts";
 import { KEY_LENGTH_BYTES, keyFieldEnd, writeKeyField, writeValueInput } from "../key-field.ts";
@@ -20,13 +20,13 @@ export function encodePut(writer: ByteWriter, request: PutRequest): void {
 }
 
 /** Everything that can be refused without looking at the tree. */
-export function checkPut(buf: Buffer, start: number, end: number): Refusal | 0 {
+export function checkPut(buf: Buffer, start: number, end: number): Rejection | 0 {
   const keyEnd = keyFieldEnd(buf, start, end);
   if (keyEnd < 0) {
-    return Refusal.requestMalformed;
+    return Rejection.requestMalformed;
   }
   if (end - keyEnd > MAX_VALUE_BYTES) {
-    return Refusal.valueTooLarge;
+    return Rejection.valueTooLarge;
   }
   return checkKey(buf, keyStart(buf, start + KEY_LENGTH_BYTES, keyEnd), keyEnd);
 }

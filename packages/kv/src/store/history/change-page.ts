@@ -1,6 +1,6 @@
 // Hot path: per write. Bench: bench/store.bench.ts. No closures.
 import type { Node } from "../node.ts";
-import { NO_RECORD, PLACE_MAX_BYTES } from "../record-space.ts";
+import { NO_RECORD, SLOT_MAX_BYTES } from "../record-space.ts";
 import { LEASE_BYTES } from "../record.ts";
 
 /** A power of two, and small: a group with hardly any writes takes little memory. */
@@ -10,7 +10,7 @@ const REFS = 3;
 const INTS = 9;
 const HIGH = 2 ** 32;
 /** A record of so many bytes lies in a slab, with a lease or without. */
-const SLAB_RECORD_BYTES = PLACE_MAX_BYTES - LEASE_BYTES;
+const SLAB_RECORD_BYTES = SLOT_MAX_BYTES - LEASE_BYTES;
 
 /**
  * Some changes of a history, one to a slot. Their numbers lie in typed arrays: as objects the changes of some minutes would
