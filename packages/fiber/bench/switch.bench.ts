@@ -3,9 +3,19 @@
 import { cpus } from "node:os";
 import { getHeapStatistics } from "node:v8";
 
-import { Dispatcher, FiberChannel, FiberCondition, FiberFuture } from "../src/index.ts";
-import { NodeClock, VirtualClock, sleep, yieldNow } from "../src/index.ts";
-import type { Clock, FiberGen, FiberGroup } from "../src/index.ts";
+import {
+  Dispatcher,
+  FiberChannel,
+  FiberCondition,
+  FiberFuture,
+  NodeClock,
+  VirtualClock,
+  sleep,
+  yieldNow,
+  type Clock,
+  type FiberGen,
+  type FiberGroup,
+} from "../src/index.ts";
 
 const ROUNDS = 7;
 const SWITCHES_PER_ROUND = 1_000_000;

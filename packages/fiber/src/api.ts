@@ -4,9 +4,8 @@ import type { BufferPool } from "./scheduler/buffer-pool.ts";
 import type { Clock } from "./clock/clock.ts";
 import type { FiberError } from "./fiber-error.ts";
 import type { FiberFuture } from "./sync/fiber-future.ts";
-import type { FiberGen, FiberOp } from "./wait/parking.ts";
+import type { FiberGen, FiberOp, Parking } from "./wait/parking.ts";
 import type { FiberState, GroupDump } from "./group-dump.ts";
-import type { Parking } from "./wait/parking.ts";
 import type { Runnable } from "./scheduler/scheduling-policy.ts";
 import type { WaitList } from "./wait/wait-list.ts";
 

@@ -1,20 +1,16 @@
 import type { Clock } from "./clock/clock.ts";
-import type { Dispatcher } from "./api.ts";
+import type { Dispatcher, FiberOptions, FiberGroupOptions } from "./api.ts";
 import { FiberError } from "./fiber-error.ts";
 import { FiberFuture } from "./sync/fiber-future.ts";
 import { Fiber } from "./fiber.ts";
-import type { FiberOptions } from "./api.ts";
 import type { GroupDump } from "./group-dump.ts";
-import { resolveGroupOptions } from "./group-options.ts";
-import type { ResolvedGroupOptions } from "./group-options.ts";
-import type { FiberGroupOptions } from "./api.ts";
-import type { FiberGen } from "./wait/parking.ts";
+import { resolveGroupOptions, type ResolvedGroupOptions } from "./group-options.ts";
+import type { FiberGen, Parking } from "./wait/parking.ts";
 import { TaskQueue } from "./scheduler/task-queue.ts";
 import { uncaughtError } from "./uncaught-error.ts";
 import { fiberFrames } from "./virtual-stack.ts";
 import { WaitList } from "./wait/wait-list.ts";
 import type * as api from "./api.ts";
-import type { Parking } from "./wait/parking.ts";
 
 const RUNNING = 0;
 /** Shutdown was requested. */

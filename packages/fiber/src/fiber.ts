@@ -3,9 +3,14 @@ import type { Clock } from "./clock/clock.ts";
 import { FiberError } from "./fiber-error.ts";
 import { FiberFuture } from "./sync/fiber-future.ts";
 import type { FiberGroup } from "./api.ts";
-import { Parking } from "./wait/parking.ts";
-import type { FiberGen, FiberOp, FiberWait } from "./wait/parking.ts";
-import { runningFiber, setRunningFiber } from "./wait/parking.ts";
+import {
+  Parking,
+  runningFiber,
+  setRunningFiber,
+  type FiberGen,
+  type FiberOp,
+  type FiberWait,
+} from "./wait/parking.ts";
 import { uncaughtError } from "./uncaught-error.ts";
 import { fiberFrames } from "./virtual-stack.ts";
 import type { FiberState } from "./group-dump.ts";

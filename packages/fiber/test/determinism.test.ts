@@ -9,8 +9,8 @@ import {
   SeededPolicy,
   sleep,
   yieldNow,
+  type FiberGen,
 } from "../src/index.ts";
-import type { FiberGen } from "../src/index.ts";
 import { World } from "./world.ts";
 
 /** A busy mix of everything: what runs when depends on the policy and on the clock alone. */

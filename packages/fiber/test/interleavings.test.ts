@@ -10,8 +10,8 @@ import {
   SeededPolicy,
   sleep,
   yieldNow,
+  type FiberGen,
 } from "../src/index.ts";
-import type { FiberGen } from "../src/index.ts";
 import { World, codeOfError } from "./world.ts";
 
 const seeds = fc.integer({ min: 0, max: 2 ** 31 - 1 });

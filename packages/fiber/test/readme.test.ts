@@ -5,8 +5,12 @@ import { promisify } from "node:util";
 
 import { expect, test } from "vitest";
 
-import { DISPATCHER_DEFAULTS, GROUP_DEFAULTS, VIRTUAL_CLOCK_DEFAULTS } from "../src/index.ts";
-import type { FiberErrorCode } from "../src/index.ts";
+import {
+  DISPATCHER_DEFAULTS,
+  GROUP_DEFAULTS,
+  VIRTUAL_CLOCK_DEFAULTS,
+  type FiberErrorCode,
+} from "../src/index.ts";
 
 const packageRoot = new URL("../../", import.meta.url);
 const readme = await readFile(new URL("README.md", packageRoot), "utf8");

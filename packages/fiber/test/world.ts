@@ -1,6 +1,13 @@
-import { Dispatcher, FiberError, VirtualClock } from "../src/index.ts";
-import type { FiberErrorCode, FiberGen, FiberGroup } from "../src/index.ts";
-import type { DispatcherOptions, FiberGroupOptions } from "../src/index.ts";
+import {
+  Dispatcher,
+  FiberError,
+  VirtualClock,
+  type FiberErrorCode,
+  type FiberGen,
+  type FiberGroup,
+  type DispatcherOptions,
+  type FiberGroupOptions,
+} from "../src/index.ts";
 
 /** One dispatcher with one group on virtual time, and a list for fibers to write to. */
 export class World {

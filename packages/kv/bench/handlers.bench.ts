@@ -2,10 +2,8 @@
 // Run: node dist/bench/handlers.bench.js [keys] [depth]
 import { ByteWriter } from "@dt/codec";
 import type { Freshness, Proposal, ReadWaiter } from "@dt/raft";
-import { CommandTable, IncomingRequest } from "@dt/rpc";
-import type { Encode, Handler } from "@dt/rpc";
-import { KvStateMachine } from "../src/state-machine.ts";
-import type { KvResult } from "../src/state-machine.ts";
+import { CommandTable, IncomingRequest, type Encode, type Handler } from "@dt/rpc";
+import { KvStateMachine, type KvResult } from "../src/state-machine.ts";
 import { KvCommand } from "../src/command/numbers.ts";
 import { encodeGet } from "../src/command/read/get.ts";
 import { encodePut } from "../src/command/write/put.ts";

@@ -1,10 +1,8 @@
 // What does finding a key cost, by its bytes in the index and by a string in a Map?
 // Run: node dist/bench/key-index.bench.js [keys]
-import { readKey, toByteKey } from "../src/store/byte-key.ts";
-import type { ByteKey } from "../src/store/byte-key.ts";
+import { readKey, toByteKey, type ByteKey } from "../src/store/byte-key.ts";
 import { KeyIndex } from "../src/store/key-index.ts";
-import { ValueNode } from "../src/store/node.ts";
-import type { Node } from "../src/store/node.ts";
+import { ValueNode, type Node } from "../src/store/node.ts";
 import { measure, printEnvironment, pseudoRandom } from "./measure.ts";
 
 const KEY_COUNT = Number(process.argv[2] ?? 100_000);

@@ -3,8 +3,7 @@
 // Run: node dist/bench/watch.bench.js
 import { MemoryLog, RaftClient, RaftServer } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
-import { addKvCommands, KvClient, KvStateMachine } from "../src/index.ts";
-import type { KvWatch } from "../src/index.ts";
+import { addKvCommands, KvClient, KvStateMachine, type KvWatch } from "../src/index.ts";
 import { print, printEnvironment } from "./measure.ts";
 
 const PUTS = 100_000;

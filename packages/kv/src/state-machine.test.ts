@@ -1,13 +1,11 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { payload } from "../test/payload.ts";
 import { encodeBatchPut } from "./command/write/batch-put.ts";
-import { encodeCas } from "./command/write/cas.ts";
-import type { CasExpectation } from "./command/write/cas.ts";
+import { encodeCas, type CasExpectation } from "./command/write/cas.ts";
 import { EntryKind, LARGE_VALUE_LEVEL, TXN_LEVEL } from "./command/numbers.ts";
 import { encodePut } from "./command/write/put.ts";
 import { Rejection } from "./rejection.ts";
-import { KvStateMachine } from "./state-machine.ts";
-import type { KvResult } from "./state-machine.ts";
+import { KvStateMachine, type KvResult } from "./state-machine.ts";
 import { MAX_KEY_BYTES, toByteKey } from "./store/byte-key.ts";
 import { ValueNode } from "./store/node.ts";
 import { FIRST_MAX_VALUE_BYTES, MAX_VALUE_BYTES } from "./store/record.ts";

@@ -1,6 +1,4 @@
-import { RpcClient, RpcError, RpcServer } from "@dt/rpc";
-import type { Decode, Encode } from "@dt/rpc";
-import { CommandTable } from "@dt/rpc";
+import { RpcClient, RpcError, RpcServer, CommandTable, type Decode, type Encode } from "@dt/rpc";
 import type { ChannelCallOptions, KvChannel } from "../src/client/channel.ts";
 
 const TIMEOUT_MS = 10_000;

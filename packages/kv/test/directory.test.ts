@@ -1,12 +1,17 @@
 import { RaftClient } from "@dt/raft";
 import { expect, onTestFinished, test } from "vitest";
-import { KvClient, KvStateMachine, moveRevisions, surveyTree, valuesIn } from "../src/index.ts";
-import type { KvClientOptions } from "../src/index.ts";
+import {
+  KvClient,
+  KvStateMachine,
+  moveRevisions,
+  surveyTree,
+  valuesIn,
+  type KvClientOptions,
+} from "../src/index.ts";
 import { encodePut } from "../src/command/write/put.ts";
 import { DIRECTORY_KINDS, DIRECTORY_LEVEL, EntryKind } from "../src/command/numbers.ts";
 import { toByteKey } from "../src/store/byte-key.ts";
-import { GROUP_ID, startKvCluster } from "./kv-cluster.ts";
-import type { KvCluster } from "./kv-cluster.ts";
+import { GROUP_ID, startKvCluster, type KvCluster } from "./kv-cluster.ts";
 import { payload } from "./payload.ts";
 import { whenKnown } from "./when-known.ts";
 

@@ -1,8 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { KvClient } from "../src/client/kv-client.ts";
 import type { KvHeader } from "../src/command/header.ts";
-import { GROUP_ID, startKvCluster } from "./kv-cluster.ts";
-import type { KvCluster } from "./kv-cluster.ts";
+import { GROUP_ID, startKvCluster, type KvCluster } from "./kv-cluster.ts";
 import { whenKnown } from "./when-known.ts";
 
 let cluster: KvCluster;

@@ -1,8 +1,12 @@
-import { RaftError } from "@dt/raft";
-import type { Freshness, Proposal, RaftFault, ReadWaiter } from "@dt/raft";
+import {
+  RaftError,
+  type Freshness,
+  type Proposal,
+  type RaftFault,
+  type ReadWaiter,
+} from "@dt/raft";
 import type { GroupHandle } from "../src/server/group-handle.ts";
-import { KvStateMachine } from "../src/state-machine.ts";
-import type { KvResult } from "../src/state-machine.ts";
+import { KvStateMachine, type KvResult } from "../src/state-machine.ts";
 
 interface HeldWrite {
   readonly bizType: number;

@@ -4,8 +4,7 @@ import type { KvChannel } from "../src/client/channel.ts";
 import { KvClient } from "../src/client/kv-client.ts";
 import { KvCommand } from "../src/command/numbers.ts";
 import type { KvGuard } from "../src/server/guard.ts";
-import { GROUP_ID, startKvCluster } from "./kv-cluster.ts";
-import type { KvCluster } from "./kv-cluster.ts";
+import { GROUP_ID, startKvCluster, type KvCluster } from "./kv-cluster.ts";
 
 interface Counted {
   readonly cluster: KvCluster;

@@ -1,6 +1,5 @@
 import { setImmediate, setTimeout } from "node:timers/promises";
-import { RaftClient } from "@dt/raft";
-import type { GroupOptions } from "@dt/raft";
+import { RaftClient, type GroupOptions } from "@dt/raft";
 import { CommandTable } from "@dt/rpc";
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { KvChannel } from "../src/client/channel.ts";
@@ -14,8 +13,7 @@ import type { KvGuard } from "../src/server/guard.ts";
 import { addKvCommands } from "../src/server/kv-commands.ts";
 import type { KvServerOptions } from "../src/server/options.ts";
 import { HeldGroup } from "./held-group.ts";
-import { GROUP_ID, startKvCluster } from "./kv-cluster.ts";
-import type { KvCluster } from "./kv-cluster.ts";
+import { GROUP_ID, startKvCluster, type KvCluster } from "./kv-cluster.ts";
 
 const { put, joinedPuts, delete: remove } = KvCommand;
 /** In place of a command: joined puts without any, which ask whether the group takes them. */

@@ -4,8 +4,7 @@ import { KvClient } from "../src/client/kv-client.ts";
 import type { KvError } from "../src/errors.ts";
 import type { KvNode } from "../src/command/node-record.ts";
 import { MAX_VALUE_BYTES } from "../src/store/record.ts";
-import { GROUP_ID, startKvCluster } from "./kv-cluster.ts";
-import type { KvCluster } from "./kv-cluster.ts";
+import { GROUP_ID, startKvCluster, type KvCluster } from "./kv-cluster.ts";
 import { whenKnown } from "./when-known.ts";
 
 let cluster: KvCluster;

@@ -1,5 +1,4 @@
-import { MemoryLog, RaftClient, RaftServer } from "@dt/raft";
-import type { GroupOptions } from "@dt/raft";
+import { MemoryLog, RaftClient, RaftServer, type GroupOptions } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import type { CommandTable } from "@dt/rpc";
 import { addDirectoryCommands, addKvCommands } from "../src/server/kv-commands.ts";

@@ -1,9 +1,14 @@
 import { RaftClient } from "@dt/raft";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { acquireLock, KvClient, KvElection, tryLock } from "../src/index.ts";
-import type { KvLeader, KvLock } from "../src/index.ts";
-import { GROUP_ID, startKvCluster } from "./kv-cluster.ts";
-import type { KvCluster } from "./kv-cluster.ts";
+import {
+  acquireLock,
+  KvClient,
+  KvElection,
+  tryLock,
+  type KvLeader,
+  type KvLock,
+} from "../src/index.ts";
+import { GROUP_ID, startKvCluster, type KvCluster } from "./kv-cluster.ts";
 import { whenKnown } from "./when-known.ts";
 
 let cluster: KvCluster;

@@ -2,12 +2,12 @@ import { freePorts } from "@dt/raft/testing";
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { runSettings } from "../examples/settings.ts";
-import type { KvFault } from "../src/index.ts";
 import {
   DEFAULT_KV_SERVER_OPTIONS,
   MAX_BATCH_KEYS,
   MAX_KEY_BYTES,
   MAX_NODES,
+  type KvFault,
 } from "../src/index.ts";
 
 const folder = new URL("../../", import.meta.url);

@@ -2,12 +2,10 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { KvClient } from "../src/client/kv-client.ts";
 import type { ListOptions } from "../src/client/client-options.ts";
 import { decodeGetReply, encodeGet } from "../src/command/read/get.ts";
-import { decodeListReply, encodeList } from "../src/command/read/list.ts";
-import type { KvPage } from "../src/command/read/list.ts";
+import { decodeListReply, encodeList, type KvPage } from "../src/command/read/list.ts";
 import { KvCommand } from "../src/command/numbers.ts";
 import type { KeyRange } from "../src/command/selection.ts";
-import { GROUP_ID, startKvCluster } from "./kv-cluster.ts";
-import type { KvCluster } from "./kv-cluster.ts";
+import { GROUP_ID, startKvCluster, type KvCluster } from "./kv-cluster.ts";
 import { whenKnown } from "./when-known.ts";
 
 let cluster: KvCluster;

@@ -4,10 +4,17 @@ import { join } from "node:path";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import { KvClient, listNamespaces, openSettings, Releases } from "../src/index.ts";
-import type { DraftEdit, Instance, Settings, SettingsSchema } from "../src/index.ts";
-import { GROUP_ID, startKvCluster } from "./kv-cluster.ts";
-import type { KvCluster } from "./kv-cluster.ts";
+import {
+  KvClient,
+  listNamespaces,
+  openSettings,
+  Releases,
+  type DraftEdit,
+  type Instance,
+  type Settings,
+  type SettingsSchema,
+} from "../src/index.ts";
+import { GROUP_ID, startKvCluster, type KvCluster } from "./kv-cluster.ts";
 import { whenKnown } from "./when-known.ts";
 
 const WAIT = { timeout: 60_000, interval: 20 };

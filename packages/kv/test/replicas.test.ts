@@ -3,8 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { KvClient } from "../src/client/kv-client.ts";
 import { toByteKey } from "../src/store/byte-key.ts";
 import { DirectChannel } from "./direct-channel.ts";
-import { GROUP_ID, startKvCluster } from "./kv-cluster.ts";
-import type { KvCluster } from "./kv-cluster.ts";
+import { GROUP_ID, startKvCluster, type KvCluster } from "./kv-cluster.ts";
 
 let cluster: KvCluster;
 let kv: KvClient;

@@ -4,16 +4,18 @@ import { join } from "node:path";
 import { MemoryLog, RaftClient, RaftServer } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import { addKvCommands, KvClient, KvStateMachine, openSettings } from "../src/index.ts";
-import type {
-  KvError,
-  SchemaIssue,
-  Settings,
-  SettingsOptions,
-  SettingsSchema,
+import {
+  addKvCommands,
+  KvClient,
+  KvStateMachine,
+  openSettings,
+  type KvError,
+  type SchemaIssue,
+  type Settings,
+  type SettingsOptions,
+  type SettingsSchema,
 } from "../src/index.ts";
-import { GROUP_ID, startKvCluster } from "./kv-cluster.ts";
-import type { KvCluster } from "./kv-cluster.ts";
+import { GROUP_ID, startKvCluster, type KvCluster } from "./kv-cluster.ts";
 
 interface Web {
   readonly port: number;

@@ -2,11 +2,9 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { KvClient } from "../src/client/kv-client.ts";
 import { encodeMade } from "../src/client/txn-call.ts";
 import { KvCommand } from "../src/command/numbers.ts";
-import { encodeTxns } from "../src/command/txn/txn-request.ts";
-import type { Txn, TxnOperation } from "../src/command/txn/txn-request.ts";
+import { encodeTxns, type Txn, type TxnOperation } from "../src/command/txn/txn-request.ts";
 import { MAX_VALUE_BYTES } from "../src/store/record.ts";
-import { GROUP_ID, startKvCluster } from "./kv-cluster.ts";
-import type { KvCluster } from "./kv-cluster.ts";
+import { GROUP_ID, startKvCluster, type KvCluster } from "./kv-cluster.ts";
 import { payload } from "./payload.ts";
 import { whenKnown } from "./when-known.ts";
 

@@ -1,9 +1,7 @@
 import { RaftClient } from "@dt/raft";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
-import { KvClient } from "../src/index.ts";
-import type { KvChange } from "../src/index.ts";
-import { GROUP_ID, startKvCluster } from "./kv-cluster.ts";
-import type { KvCluster } from "./kv-cluster.ts";
+import { KvClient, type KvChange } from "../src/index.ts";
+import { GROUP_ID, startKvCluster, type KvCluster } from "./kv-cluster.ts";
 import { take } from "./read-watch.ts";
 
 /** More than one turn looks at: the write is sent in many parts. */

@@ -1,8 +1,7 @@
 import { RaftClient } from "@dt/raft";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { KvClient, onChange } from "../src/index.ts";
-import { GROUP_ID, startKvCluster } from "./kv-cluster.ts";
-import type { KvCluster } from "./kv-cluster.ts";
+import { GROUP_ID, startKvCluster, type KvCluster } from "./kv-cluster.ts";
 import { shortly, take } from "./read-watch.ts";
 import { whenKnown } from "./when-known.ts";
 

@@ -1,10 +1,8 @@
-import { MemoryLog, RaftClient, RaftServer } from "@dt/raft";
-import type { EntryCursor } from "@dt/raft";
+import { MemoryLog, RaftClient, RaftServer, type EntryCursor } from "@dt/raft";
 import { CommandTable } from "@dt/rpc";
 import { freePorts } from "@dt/raft/testing";
 import { expect, onTestFinished, test } from "vitest";
-import { addKvCommands, KvClient, KvStateMachine } from "../src/index.ts";
-import type { GroupHandle } from "../src/index.ts";
+import { addKvCommands, KvClient, KvStateMachine, type GroupHandle } from "../src/index.ts";
 
 async function startServer(): Promise<RaftServer> {
   const [port = 0] = await freePorts(1);

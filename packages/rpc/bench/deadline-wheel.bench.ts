@@ -1,8 +1,7 @@
 // What does a deadline cost that is added and removed again, as that of nearly every call is?
 //
 //   node dist/bench/deadline-wheel.bench.js
-import { DeadlineWheel } from "../src/util/deadline-wheel.ts";
-import type { DeadlineEntry } from "../src/util/deadline-wheel.ts";
+import { DeadlineWheel, type DeadlineEntry } from "../src/util/deadline-wheel.ts";
 
 const ENTRIES = 1000;
 const ROUNDS = 2000;

@@ -9,9 +9,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { RpcClient } from "../src/index.ts";
+import { RpcClient, type Address, type CallCompletion, type RpcError } from "../src/index.ts";
 import { Histogram } from "./histogram.ts";
-import type { Address, CallCompletion, RpcError } from "../src/index.ts";
 import type { ByteWriter } from "@dt/codec";
 
 const ECHO = 256;

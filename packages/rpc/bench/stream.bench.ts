@@ -3,11 +3,16 @@
 //
 //   node dist/bench/stream.bench.js [--seconds 1] [--runs 3] [--payload 128]
 import { parseArgs } from "node:util";
-import { RpcClient, RpcServer, createClient } from "../src/index.ts";
-import { ArchiveDefinition, ChatDefinition } from "../examples/src/gen/chat.ts";
+import {
+  RpcClient,
+  RpcServer,
+  createClient,
+  type RpcError,
+  type Stream,
+  type StreamConsumer,
+} from "../src/index.ts";
+import { ArchiveDefinition, ChatDefinition, type Line } from "../examples/src/gen/chat.ts";
 import type { ByteWriter } from "@dt/codec";
-import type { RpcError, Stream, StreamConsumer } from "../src/index.ts";
-import type { Line } from "../examples/src/gen/chat.ts";
 
 const PUSH = 256;
 const CALLERS = 100;

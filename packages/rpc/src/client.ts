@@ -1,8 +1,17 @@
 import { Backoff } from "./connection/backoff.ts";
 import { argumentError } from "./outgoing/call-arguments.ts";
-import { PromiseCall } from "./outgoing/call-completion.ts";
+import {
+  PromiseCall,
+  type CallCompletion,
+  type Decode,
+  type Encode,
+} from "./outgoing/call-completion.ts";
 import { checkDeps } from "./util/check-deps.ts";
-import { ConnectWaiters, connectOptions } from "./connection/connect-waiters.ts";
+import {
+  ConnectWaiters,
+  connectOptions,
+  type ConnectOptions,
+} from "./connection/connect-waiters.ts";
 import { CommandTable } from "./incoming/command-table.ts";
 import { Connection } from "./connection/connection.ts";
 import { Counters } from "./counters.ts";
@@ -14,32 +23,28 @@ import { GuardedLogger } from "./logging/guarded-logger.ts";
 import { Listeners } from "./util/listeners.ts";
 import { RpcError, noConnection, withoutStack } from "./errors.ts";
 import { GroupDispatcher } from "./incoming/group-dispatcher.ts";
-import { acceptEveryone, isFaultOfProgram } from "./handshake/handshake.ts";
-import { callChain } from "./interceptor/call-chain.ts";
-import { requestChain } from "./interceptor/request-chain.ts";
-import { SILENT_LOGGER } from "./logging/logger.ts";
+import { acceptEveryone, isFaultOfProgram, type AsyncOnHandshake } from "./handshake/handshake.ts";
+import { callChain, type CallChain } from "./interceptor/call-chain.ts";
+import { requestChain, type RequestChain } from "./interceptor/request-chain.ts";
+import { SILENT_LOGGER, type Logger } from "./logging/logger.ts";
 import { OptionCheck } from "./util/option-check.ts";
-import { describeAddress, resolveClientOptions } from "./options.ts";
+import {
+  describeAddress,
+  resolveClientOptions,
+  type ClientOptions,
+  type ResolvedClientOptions,
+} from "./options.ts";
 import { Status } from "./wire/status.ts";
 import { requestBytes } from "./service/request-bytes.ts";
-import { clientContext } from "./tls/tls-options.ts";
+import { clientContext, type ClientTls } from "./tls/tls-options.ts";
 import { CompletionRunner } from "./outgoing/completion-runner.ts";
 import type { Socket } from "node:net";
 import type { SecureContext } from "node:tls";
 import type { Callback } from "./util/callback.ts";
-import type { CallCompletion, Decode, Encode } from "./outgoing/call-completion.ts";
-import type { ConnectOptions } from "./connection/connect-waiters.ts";
 import type { CallParent } from "./outgoing/call-parent.ts";
-import type { CloseOptions } from "./api.ts";
-import type { AsyncOnHandshake } from "./handshake/handshake.ts";
-import type { CallChain } from "./interceptor/call-chain.ts";
+import type { CloseOptions, RequestOptions } from "./api.ts";
 import type { Interceptor } from "./interceptor/interceptor.ts";
-import type { RequestChain } from "./interceptor/request-chain.ts";
-import type { Logger } from "./logging/logger.ts";
-import type { ClientOptions, ResolvedClientOptions } from "./options.ts";
-import type { RequestOptions } from "./api.ts";
 import type { PeerInfo } from "./handshake/peer.ts";
-import type { ClientTls } from "./tls/tls-options.ts";
 import type * as api from "./api.ts";
 
 export interface ClientDeps {

@@ -5,8 +5,9 @@ import {
   describeAddress,
   resolveClientOptions,
   resolveServerOptions,
+  type ClientOptions,
+  type ServerOptions,
 } from "./options.ts";
-import type { ClientOptions, ServerOptions } from "./options.ts";
 
 const address = { host: "127.0.0.1", port: 1 };
 

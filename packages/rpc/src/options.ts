@@ -1,17 +1,19 @@
 import { randomBytes } from "node:crypto";
 import type { LookupFunction } from "node:net";
 import { BUILT_IN_CAPABILITIES } from "./wire/capabilities.ts";
-import { checkServerAuth } from "./auth/server-auth.ts";
+import { checkServerAuth, type ServerAuthOptions } from "./auth/server-auth.ts";
 import { COMPRESSION_CAPABILITIES } from "./compression/algorithm.ts";
 import { OptionCheck } from "./util/option-check.ts";
-import { withServerName } from "./tls/tls-options.ts";
-import { clientContext, serverContext } from "./tls/tls-options.ts";
+import {
+  withServerName,
+  clientContext,
+  serverContext,
+  type ClientTls,
+  type ServerTls,
+} from "./tls/tls-options.ts";
 import type { AsyncAuthorize } from "./auth/authorize.ts";
 import type { ClientCredentials } from "./auth/mechanism.ts";
-import type { ServerAuthOptions } from "./auth/server-auth.ts";
-import type { Identity } from "./handshake/peer.ts";
-import type { ClientTls, ServerTls } from "./tls/tls-options.ts";
-import type { Address } from "./handshake/peer.ts";
+import type { Identity, Address } from "./handshake/peer.ts";
 
 /** Settings of each connection of a server or client. */
 export interface ConnectionOptions {

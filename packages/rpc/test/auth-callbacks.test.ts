@@ -1,9 +1,14 @@
-import { certificateAuth, certificateCredentials, scramAuth } from "../src/index.ts";
+import {
+  certificateAuth,
+  certificateCredentials,
+  scramAuth,
+  type ClientCredentials,
+  type ClientExchange,
+  type ServerMechanism,
+} from "../src/index.ts";
 import { Authority } from "./support/certificates.ts";
 import { ALICE, alice, ci, tokens } from "./support/credentials.ts";
-import { outcome, testFunctions } from "./support/own-functions.ts";
-import type { ClientCredentials, ClientExchange, ServerMechanism } from "../src/index.ts";
-import type { Fn, Row } from "./support/own-functions.ts";
+import { outcome, testFunctions, type Fn, type Row } from "./support/own-functions.ts";
 
 const startTokens: Fn = (context) => tokens.start(context);
 

@@ -12,6 +12,9 @@ import {
   scramCredentials,
   tokenAuth,
   tokenCredentials,
+  type ClientCredentials,
+  type RpcError,
+  type ServerMechanism,
 } from "../src/index.ts";
 import { ECHO, NOTE, readText, writeText } from "./support/bodies.ts";
 import { alice, ci, refusalOf, scram, tokens } from "./support/credentials.ts";
@@ -20,7 +23,6 @@ import { startClient, startServer } from "./support/pair.ts";
 import { RAW_IDENTITY, RAW_LIMITS, rawConnect, rawServer } from "./support/raw-peer.ts";
 import { unreadableRefusal } from "./support/unreadable-refusal.ts";
 import { until } from "./support/until.ts";
-import type { ClientCredentials, RpcError, ServerMechanism } from "../src/index.ts";
 
 const QUICK = { reconnectMinMs: 1, reconnectMaxMs: 5 };
 

@@ -6,12 +6,12 @@ import {
   tokenAuth,
   tokenCredentials,
   tokenDigest,
+  type Handler,
 } from "../src/index.ts";
 import { ECHO, HOLD, NOTE, readText, writeText } from "./support/bodies.ts";
 import { Tally, failureOf } from "./support/failure.ts";
 import { echo, holdOn, startClient, startServer } from "./support/pair.ts";
 import { until } from "./support/until.ts";
-import type { Handler } from "../src/index.ts";
 
 const tokens = tokenAuth([{ name: "ci", sha256: tokenDigest("t0ken") }]);
 const ci = tokenCredentials("t0ken", { allowPlaintext: true });

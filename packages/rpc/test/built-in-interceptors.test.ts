@@ -1,6 +1,14 @@
-import { Registry } from "prom-client";
+import { Registry, type Metric as PromMetric } from "prom-client";
 import { describe, expect, test } from "vitest";
-import { RpcMetrics, Status, createClient, logging, tracing } from "../src/index.ts";
+import {
+  RpcMetrics,
+  Status,
+  createClient,
+  logging,
+  tracing,
+  type Interceptor,
+  type Span,
+} from "../src/index.ts";
 import { ECHO, FAIL, HOLD, NOTE, readText, writeText } from "./support/bodies.ts";
 import { ChatDefinition, line, plain } from "./support/chat.ts";
 import { collect } from "./support/collect.ts";
@@ -9,8 +17,6 @@ import { failureOf } from "./support/failure.ts";
 import { LOOPBACK, holdOn, startClient, startServer } from "./support/pair.ts";
 import { rawClient } from "./support/raw-peer.ts";
 import { until } from "./support/until.ts";
-import type { Metric as PromMetric } from "prom-client";
-import type { Interceptor, Span } from "../src/index.ts";
 
 async function startBoth(serverSide: Interceptor[], clientSide: Interceptor[] = []) {
   const { server, address } = await startServer({}, { interceptors: serverSide }, LOOPBACK);

@@ -8,16 +8,21 @@ import {
   createClient,
   logging,
   tracing,
+  type RpcError,
 } from "../src/index.ts";
 import { ASKS_NOTE } from "../src/outgoing/call-parent.ts";
 import { ECHO, readText, writeText } from "./support/bodies.ts";
-import { ChatDefinition, line, plain } from "./support/chat.ts";
+import { ChatDefinition, line, plain, type Chat } from "./support/chat.ts";
 import { collect } from "./support/collect.ts";
-import { HANDLER_FAILED, OK, outcome, testFunctions } from "./support/own-functions.ts";
+import {
+  HANDLER_FAILED,
+  OK,
+  outcome,
+  testFunctions,
+  type Fn,
+  type Row,
+} from "./support/own-functions.ts";
 import { until } from "./support/until.ts";
-import type { RpcError } from "../src/index.ts";
-import type { Chat } from "./support/chat.ts";
-import type { Fn, Row } from "./support/own-functions.ts";
 
 /** The command whose handler a test brings. */
 const OWN = 300;

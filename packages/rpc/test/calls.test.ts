@@ -1,13 +1,12 @@
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { CodecError } from "@dt/codec";
+import { CodecError, type ByteWriter } from "@dt/codec";
 import { describe, expect, test } from "vitest";
 import { Status, asyncHandler } from "../src/index.ts";
 import { ECHO, FAIL, NOTE, readLength, readText, writeBytes, writeText } from "./support/bodies.ts";
 import { failureOf } from "./support/failure.ts";
 import { holdOn, startPair } from "./support/pair.ts";
 import { until } from "./support/until.ts";
-import type { ByteWriter } from "@dt/codec";
 
 function writeBig(writer: ByteWriter, byteCount: number): void {
   writer.ensure(byteCount);

@@ -1,8 +1,14 @@
 // One of several processes that call each other's groups, while each removes and adds its own. Its parent tells it where the
 // others are, and gets what it has handled when it says that all have their answers.
-import { CommandTable, RpcClient, RpcError, RpcServer, Status } from "../src/index.ts";
+import {
+  CommandTable,
+  RpcClient,
+  RpcError,
+  RpcServer,
+  Status,
+  type Handler,
+} from "../src/index.ts";
 import { ECHO, readText, writeText } from "./support/bodies.ts";
-import type { Handler } from "../src/index.ts";
 
 /** Requests of group 0 have the short header. */
 const GROUP_IDS = [0, 1, 2, 3, 17, 18, 33, 0x10000, 0x8000_0001, 0xffff_fff1, 0xffff_fff2];

@@ -2,15 +2,20 @@ import * as zlib from "node:zlib";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { describe, expect, test } from "vitest";
 import { HAS_ZSTD } from "../src/compression/algorithm.ts";
-import { RpcMetrics, Status } from "../src/index.ts";
+import { RpcMetrics, Status, type Connection, type RequestContext } from "../src/index.ts";
 import { ECHO, NOTE, readText, writeBytes, writeText } from "./support/bodies.ts";
 import { failureOf } from "./support/failure.ts";
 import { echo, startClient, startPair, startServer } from "./support/pair.ts";
-import { RAW_IDENTITY, RAW_LIMITS, rawAccept, rawClient, rawServer } from "./support/raw-peer.ts";
+import {
+  RAW_IDENTITY,
+  RAW_LIMITS,
+  rawAccept,
+  rawClient,
+  rawServer,
+  type RawPeer,
+} from "./support/raw-peer.ts";
 import { openStream, takeStreams } from "./support/stream-log.ts";
 import { until } from "./support/until.ts";
-import type { Connection, RequestContext } from "../src/index.ts";
-import type { RawPeer } from "./support/raw-peer.ts";
 
 const ON = { compressAboveBytes: 1000 };
 const LONG = "many words that come again and again, ".repeat(500);

@@ -1,9 +1,15 @@
 import { expect, test } from "vitest";
-import { CommandTable, Status } from "../src/index.ts";
+import {
+  CommandTable,
+  Status,
+  type CallCompletion,
+  type RpcClient,
+  type RpcError,
+  type RpcServer,
+} from "../src/index.ts";
 import { ECHO, NOTE, readText, writeText } from "./support/bodies.ts";
 import { startClient, startServer } from "./support/pair.ts";
 import { until } from "./support/until.ts";
-import type { CallCompletion, RpcClient, RpcError, RpcServer } from "../src/index.ts";
 
 /** Some of them equal in their low bits, some of 32 bits. */
 const GROUP_IDS = [1, 2, 3, 17, 18, 33, 0x10000, 0x10001, 0x8000_0001, 0xffff_fff1];

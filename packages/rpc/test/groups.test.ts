@@ -1,10 +1,9 @@
 import { describe, expect, test } from "vitest";
-import { CommandTable, Status } from "../src/index.ts";
+import { CommandTable, Status, type IncomingRequest } from "../src/index.ts";
 import { ECHO, HOLD, NOTE, readText, writeText } from "./support/bodies.ts";
 import { Tally, failureOf } from "./support/failure.ts";
 import { echo, holdOn, startPair } from "./support/pair.ts";
 import { until } from "./support/until.ts";
-import type { IncomingRequest } from "../src/index.ts";
 
 describe("groups", () => {
   test("have command tables of their own", async () => {

@@ -1,14 +1,18 @@
 import { describe, expect, test } from "vitest";
 import { encodeAcceptance, encodeOffer } from "../src/handshake/handshake-frame.ts";
-import { RpcClient, Status } from "../src/index.ts";
+import { RpcClient, Status, type PeerInfo } from "../src/index.ts";
 import { ECHO, readText, writeText } from "./support/bodies.ts";
 import { failureOf } from "./support/failure.ts";
 import { startClient, startPair, startServer } from "./support/pair.ts";
-import { RAW_IDENTITY, RAW_LIMITS, rawConnect, rawServer } from "./support/raw-peer.ts";
+import {
+  RAW_IDENTITY,
+  RAW_LIMITS,
+  rawConnect,
+  rawServer,
+  type RawPeer,
+} from "./support/raw-peer.ts";
 import { unreadableRefusal } from "./support/unreadable-refusal.ts";
 import { until } from "./support/until.ts";
-import type { PeerInfo } from "../src/index.ts";
-import type { RawPeer } from "./support/raw-peer.ts";
 
 const OFFER = encodeOffer(RAW_IDENTITY, RAW_LIMITS);
 

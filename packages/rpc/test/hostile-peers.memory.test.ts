@@ -6,8 +6,7 @@ import { usedBytes } from "./support/heap.ts";
 import { startServer } from "./support/pair.ts";
 import { RAW_IDENTITY, RAW_LIMITS } from "./support/raw-peer.ts";
 import { until } from "./support/until.ts";
-import { RpcClient } from "../src/index.ts";
-import type { Address } from "../src/index.ts";
+import { RpcClient, type Address } from "../src/index.ts";
 
 const CONNECTIONS = 10_000;
 const MIB = 1024 * 1024;

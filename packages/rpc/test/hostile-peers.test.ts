@@ -2,10 +2,15 @@ import { describe, expect, test } from "vitest";
 import { encodeOffer } from "../src/handshake/handshake-frame.ts";
 import { ECHO, readText, writeText } from "./support/bodies.ts";
 import { startClient, startServer } from "./support/pair.ts";
-import { RAW_IDENTITY, RAW_LIMITS, rawClient, rawConnect } from "./support/raw-peer.ts";
+import {
+  RAW_IDENTITY,
+  RAW_LIMITS,
+  rawClient,
+  rawConnect,
+  type RawPeer,
+} from "./support/raw-peer.ts";
 import { until } from "./support/until.ts";
 import type { RpcClient } from "../src/index.ts";
-import type { RawPeer } from "./support/raw-peer.ts";
 
 const MIB = 1024 * 1024;
 const OFFER = encodeOffer(RAW_IDENTITY, RAW_LIMITS);

@@ -1,10 +1,15 @@
 import { describe, expect, test } from "vitest";
-import { Status } from "../src/index.ts";
+import {
+  Status,
+  type CallContext,
+  type Handler,
+  type Interceptor,
+  type RequestContext,
+} from "../src/index.ts";
 import { ECHO, FAIL, HOLD, NOTE, readText, writeText } from "./support/bodies.ts";
 import { Tally, failureOf } from "./support/failure.ts";
 import { LOOPBACK, holdOn, startClient, startServer } from "./support/pair.ts";
 import { until } from "./support/until.ts";
-import type { CallContext, Handler, Interceptor, RequestContext } from "../src/index.ts";
 
 interface Seen {
   readonly log: string[];

@@ -1,10 +1,9 @@
 import { describe, expect, test } from "vitest";
-import { Status, createClient, logging } from "../src/index.ts";
+import { Status, createClient, logging, type Logger, type RequestContext } from "../src/index.ts";
 import { FAIL, ECHO, readText, writeText } from "./support/bodies.ts";
 import { ChatDefinition, plain } from "./support/chat.ts";
 import { failureOf } from "./support/failure.ts";
 import { startClient, startServer } from "./support/pair.ts";
-import type { Logger, RequestContext } from "../src/index.ts";
 
 // Programs in JavaScript pass these, and they work.
 

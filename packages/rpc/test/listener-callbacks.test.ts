@@ -1,11 +1,19 @@
 import { expect, onTestFinished } from "vitest";
-import { RpcPool } from "../src/index.ts";
+import { RpcPool, type CallCompletion, type RpcError, type StreamConsumer } from "../src/index.ts";
 import { NOTE, writeText } from "./support/bodies.ts";
 import { tokens } from "./support/credentials.ts";
-import { HANDLER_FAILED, OK, outcome, outcomeOf, testFunctions } from "./support/own-functions.ts";
+import {
+  HANDLER_FAILED,
+  OK,
+  outcome,
+  outcomeOf,
+  testFunctions,
+  type Fn,
+  type Outcomes,
+  type Row,
+  type World,
+} from "./support/own-functions.ts";
 import { until } from "./support/until.ts";
-import type { CallCompletion, RpcError, StreamConsumer } from "../src/index.ts";
-import type { Fn, Outcomes, Row, World } from "./support/own-functions.ts";
 
 /** The command that opens a stream. */
 const OWN = 300;

@@ -1,10 +1,16 @@
 import { describe, expect, test } from "vitest";
-import { RpcClient, scramAuth, scramCredentials, tokenCredentials } from "../src/index.ts";
+import {
+  RpcClient,
+  scramAuth,
+  scramCredentials,
+  tokenCredentials,
+  type ServerAuthOptions,
+  type ServerMechanism,
+} from "../src/index.ts";
 import { ECHO, readText, writeText } from "./support/bodies.ts";
 import { ALICE, alice, ci, refusalOf, scram, tokens } from "./support/credentials.ts";
 import { failureOf } from "./support/failure.ts";
 import { startClient, startServer } from "./support/pair.ts";
-import type { ServerAuthOptions, ServerMechanism } from "../src/index.ts";
 
 describe("guessing", () => {
   test("is slowed down after a few failures, and 1000 of them leave nothing behind", async () => {

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { connect, createServer } from "node:net";
+import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import * as tls from "node:tls";
 import { expect, onTestFinished, test } from "vitest";
 import { Counters } from "../src/counters.ts";
@@ -7,7 +7,6 @@ import { ONE_WAY_BYTE } from "../src/wire/frame.ts";
 import { SendBuffer } from "../src/socket/send-buffer.ts";
 import { Authority } from "./support/certificates.ts";
 import { until } from "./support/until.ts";
-import type { AddressInfo, Socket } from "node:net";
 
 const ours = await Authority.create("ours");
 const certificate = await ours.issue("server");

@@ -1,11 +1,18 @@
 import { describe, expect, onTestFinished, test } from "vitest";
-import { RpcError, RpcPool, RpcServer, Status, createClient } from "../src/index.ts";
+import {
+  RpcError,
+  RpcPool,
+  RpcServer,
+  Status,
+  createClient,
+  type Address,
+  type PoolOptions,
+} from "../src/index.ts";
 import { HOLD, NOTE, readText, writeText } from "./support/bodies.ts";
 import { ChatDefinition, plain } from "./support/chat.ts";
 import { failureOf } from "./support/failure.ts";
 import { holdOn, startServer } from "./support/pair.ts";
 import { until } from "./support/until.ts";
-import type { Address, PoolOptions } from "../src/index.ts";
 
 const WHO = 300;
 const QUICK = { reconnectMinMs: 1, reconnectMaxMs: 5 };

@@ -9,13 +9,14 @@ import {
   tokenAuth,
   tokenCredentials,
   tokenDigest,
+  type Address,
+  type ClientCredentials,
 } from "../src/index.ts";
 import { failureOf } from "./support/failure.ts";
 import { LOOPBACK } from "./support/pair.ts";
 import { conversation, play, playServer } from "./support/protocol-page.ts";
 import { RAW_IDENTITY, RAW_LIMITS, rawConnect, rawServer } from "./support/raw-peer.ts";
 import { until } from "./support/until.ts";
-import type { Address, ClientCredentials } from "../src/index.ts";
 
 /** The example of RFC 7677, section 3. */
 const CLIENT_NONCE = "rOprNGfwEbeRWgbNEkqO";

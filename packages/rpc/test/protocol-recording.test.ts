@@ -4,14 +4,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ByteWriter } from "@dt/codec";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
-import { RecordingReader, TrafficRecorder } from "../src/index.ts";
+import { RecordingReader, TrafficRecorder, type RecordedFrame } from "../src/index.ts";
 import { writeRecord, writeRecordingHeader } from "../src/recording/recorded-frame.ts";
 import { createInteropServer } from "./interop/target.ts";
 import { LOOPBACK } from "./support/pair.ts";
 import { conversation } from "./support/protocol-page.ts";
 import { rawClient } from "./support/raw-peer.ts";
 import { until } from "./support/until.ts";
-import type { RecordedFrame } from "../src/index.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "dt-rpc-protocol-"));
 

@@ -1,14 +1,12 @@
 import { describe, expect, onTestFinished, test } from "vitest";
-import { RpcClient } from "../src/index.ts";
+import { RpcClient, type Address, type RpcServer } from "../src/index.ts";
 import { createInteropServer } from "./interop/target.ts";
 import { ECHO, NOTE, readText, writeText } from "./support/bodies.ts";
 import { failureOf } from "./support/failure.ts";
 import { LOOPBACK } from "./support/pair.ts";
-import { conversation, play } from "./support/protocol-page.ts";
+import { conversation, play, type Frame } from "./support/protocol-page.ts";
 import { RAW_LIMITS, rawAccept, rawConnect, rawServer } from "./support/raw-peer.ts";
 import { SMALL_WINDOW, openStream } from "./support/stream-log.ts";
-import type { Address, RpcServer } from "../src/index.ts";
-import type { Frame } from "./support/protocol-page.ts";
 
 const [HELLO] = conversation("Handshake");
 

@@ -3,8 +3,7 @@ import { access, readFile, readdir } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
-import { DEFAULTS } from "../src/index.ts";
-import type { AnswerCode, RpcFault } from "../src/index.ts";
+import { DEFAULTS, type AnswerCode, type RpcFault } from "../src/index.ts";
 
 const packageRoot = new URL("../../", import.meta.url);
 const PAGES = [

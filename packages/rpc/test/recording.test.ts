@@ -10,18 +10,16 @@ import {
   Status,
   TrafficRecorder,
   replayRecording,
+  type IncomingRequest,
+  type RecordedFrame,
+  type RecordingSink,
+  type RpcClient,
+  type RpcServer,
 } from "../src/index.ts";
 import { ECHO, FAIL, HOLD, NOTE, readText, writeText } from "./support/bodies.ts";
 import { failureOf } from "./support/failure.ts";
 import { echo, holdOn, startClient, startServer } from "./support/pair.ts";
 import { until } from "./support/until.ts";
-import type {
-  IncomingRequest,
-  RecordedFrame,
-  RecordingSink,
-  RpcClient,
-  RpcServer,
-} from "../src/index.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "dt-recording-"));
 let files = 0;

@@ -1,8 +1,7 @@
 import { expect, test } from "vitest";
-import { CommandTable } from "../src/index.ts";
+import { CommandTable, type IncomingRequest } from "../src/index.ts";
 import { ECHO, readText, writeText } from "./support/bodies.ts";
 import { startPair } from "./support/pair.ts";
-import type { IncomingRequest } from "../src/index.ts";
 
 /** What an object's hidden class follows from: the names, order and kinds of its fields. */
 function shapeOf(value: object): string {

@@ -1,9 +1,8 @@
 import { TLSSocket } from "node:tls";
 import { expect, test } from "vitest";
-import { RpcClient, anonymousAuth } from "../src/index.ts";
+import { RpcClient, anonymousAuth, type ServerMechanism } from "../src/index.ts";
 import { Authority } from "./support/certificates.ts";
 import { startClient, startServer } from "./support/pair.ts";
-import type { ServerMechanism } from "../src/index.ts";
 
 const authority = await Authority.create("ours");
 const CA = { ca: authority.cert };

@@ -1,15 +1,20 @@
 import { describe, expect, test } from "vitest";
-import { addService, createClient } from "../src/index.ts";
+import {
+  addService,
+  createClient,
+  type MethodCallOptions,
+  type RpcError,
+  type ServiceClient,
+  type ServiceContext,
+} from "../src/index.ts";
 import { writeText } from "./support/bodies.ts";
-import { ChatDefinition, command, line, linesOf, startChat } from "./support/chat.ts";
+import { ChatDefinition, command, line, linesOf, startChat, type Chat } from "./support/chat.ts";
 import { collect } from "./support/collect.ts";
 import { failureOf } from "./support/failure.ts";
 import { forever } from "./support/forever.ts";
 import { rawClient } from "./support/raw-peer.ts";
 import { until } from "./support/until.ts";
-import type { MethodCallOptions, RpcError, ServiceClient, ServiceContext } from "../src/index.ts";
 import type { Line } from "../examples/src/gen/chat.ts";
-import type { Chat } from "./support/chat.ts";
 
 describe("cancelling", () => {
   /** Waits in every method; what each has seen of its end. */

@@ -1,14 +1,11 @@
 import { CodecError } from "@dt/codec";
 import { describe, expect, test } from "vitest";
-import { RpcError, ServiceError, Status, errorDetail } from "../src/index.ts";
-import { RoomFull } from "../examples/src/gen/chat.ts";
-import { line, linesOf, startChat } from "./support/chat.ts";
+import { RpcError, ServiceError, Status, errorDetail, type RpcFault } from "../src/index.ts";
+import { RoomFull, type Line } from "../examples/src/gen/chat.ts";
+import { line, linesOf, startChat, type Chat } from "./support/chat.ts";
 import { collect, failureOfLoop } from "./support/collect.ts";
 import { failureOf } from "./support/failure.ts";
 import { FAIL, HOLD, writeText } from "./support/bodies.ts";
-import type { RpcFault } from "../src/index.ts";
-import type { Line } from "../examples/src/gen/chat.ts";
-import type { Chat } from "./support/chat.ts";
 
 describe("an error of a method", () => {
   const full = { room: "r", members: 7 };

@@ -1,11 +1,24 @@
 import { describe, expect, test } from "vitest";
-import { CommandTable, RpcClient, Status, addService, createClient } from "../src/index.ts";
-import { ChatDefinition, command, line, linesOf, plain, startChat } from "./support/chat.ts";
+import {
+  CommandTable,
+  RpcClient,
+  Status,
+  addService,
+  createClient,
+  type Connection,
+} from "../src/index.ts";
+import {
+  ChatDefinition,
+  command,
+  line,
+  linesOf,
+  plain,
+  startChat,
+  type Chat,
+} from "./support/chat.ts";
 import { collect, failureOfLoop } from "./support/collect.ts";
 import { failureOf } from "./support/failure.ts";
 import { startPair } from "./support/pair.ts";
-import type { Connection } from "../src/index.ts";
-import type { Chat } from "./support/chat.ts";
 
 describe("a typed method", () => {
   test("is called: unary, server, client and bidirectional streaming", async () => {

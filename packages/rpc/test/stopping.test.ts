@@ -1,12 +1,16 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { CommandTable, Status, addService, createClient } from "../src/index.ts";
-import { ChatDefinition, line } from "./support/chat.ts";
+import {
+  CommandTable,
+  Status,
+  addService,
+  createClient,
+  type ServiceContext,
+} from "../src/index.ts";
+import { ChatDefinition, line, type Chat } from "./support/chat.ts";
 import { failureOf } from "./support/failure.ts";
 import { forever } from "./support/forever.ts";
 import { startPair } from "./support/pair.ts";
-import type { ServiceContext } from "../src/index.ts";
-import type { Chat } from "./support/chat.ts";
 
 const A_DAY_MS = 86_400_000;
 

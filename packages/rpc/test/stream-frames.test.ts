@@ -1,10 +1,16 @@
 import { describe, expect, test } from "vitest";
-import { Status } from "../src/index.ts";
+import { Status, type RpcError } from "../src/index.ts";
 import { ECHO, readText, writeText } from "./support/bodies.ts";
 import { failureOf, Tally } from "./support/failure.ts";
-import { startPair } from "./support/pair.ts";
-import { RAW_IDENTITY, RAW_LIMITS } from "./support/raw-peer.ts";
-import { rawClient, rawServer, rawAccept } from "./support/raw-peer.ts";
+import { startPair, startClient } from "./support/pair.ts";
+import {
+  RAW_IDENTITY,
+  RAW_LIMITS,
+  rawClient,
+  rawServer,
+  rawAccept,
+  type RawPeer,
+} from "./support/raw-peer.ts";
 import {
   NO_WINDOW,
   SMALL_WINDOW,
@@ -12,10 +18,7 @@ import {
   openStream,
   takeStreams,
 } from "./support/stream-log.ts";
-import { startClient } from "./support/pair.ts";
 import { until } from "./support/until.ts";
-import type { RawPeer } from "./support/raw-peer.ts";
-import type { RpcError } from "../src/index.ts";
 
 const STREAM = 300;
 

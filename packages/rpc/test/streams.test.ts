@@ -1,14 +1,11 @@
 import { describe, expect, test } from "vitest";
-import { Status } from "../src/index.ts";
+import { Status, type Stream } from "../src/index.ts";
 import { ECHO, readText, writeText } from "./support/bodies.ts";
 import { Tally } from "./support/failure.ts";
-import { startPair } from "./support/pair.ts";
-import { RAW_LIMITS, SHORT_HEADER_IDENTITY } from "./support/raw-peer.ts";
-import { rawServer, rawAccept } from "./support/raw-peer.ts";
+import { startPair, startClient } from "./support/pair.ts";
+import { RAW_LIMITS, SHORT_HEADER_IDENTITY, rawServer, rawAccept } from "./support/raw-peer.ts";
 import { SMALL_WINDOW, StreamLog, openStream, takeStreams } from "./support/stream-log.ts";
-import { startClient } from "./support/pair.ts";
 import { until } from "./support/until.ts";
-import type { Stream } from "../src/index.ts";
 
 const STREAM = 300;
 

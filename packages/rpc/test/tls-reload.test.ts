@@ -1,12 +1,19 @@
 import { connect as connectTls } from "node:tls";
 import { describe, expect, test } from "vitest";
-import { RpcClient, RpcServer, certificateAuth, certificateCredentials } from "../src/index.ts";
+import {
+  RpcClient,
+  RpcServer,
+  certificateAuth,
+  certificateCredentials,
+  type Address,
+  type ClientTls,
+  type RpcError,
+} from "../src/index.ts";
 import { ECHO, readText, writeText } from "./support/bodies.ts";
 import { Authority } from "./support/certificates.ts";
 import { failureOf } from "./support/failure.ts";
 import { startClient, startServer } from "./support/pair.ts";
 import { until } from "./support/until.ts";
-import type { Address, ClientTls, RpcError } from "../src/index.ts";
 
 const ours = await Authority.create("ours");
 const theirs = await Authority.create("theirs");

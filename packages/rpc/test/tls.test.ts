@@ -12,6 +12,11 @@ import {
   tokenAuth,
   tokenCredentials,
   tokenDigest,
+  type Address,
+  type ClientOptions,
+  type ClientTls,
+  type RpcError,
+  type ServerOptions,
 } from "../src/index.ts";
 import { ECHO, readLength, readText, writeBytes, writeText } from "./support/bodies.ts";
 import { Authority } from "./support/certificates.ts";
@@ -19,7 +24,6 @@ import { failureOf } from "./support/failure.ts";
 import { startClient, startServer } from "./support/pair.ts";
 import { RAW_IDENTITY, RAW_LIMITS, RawPeer, rawConnect } from "./support/raw-peer.ts";
 import { until } from "./support/until.ts";
-import type { Address, ClientOptions, ClientTls, RpcError, ServerOptions } from "../src/index.ts";
 
 const ours = await Authority.create("ours");
 const theirs = await Authority.create("theirs");

@@ -10,8 +10,7 @@ import type { ByteWriter } from "../bytes/byte-writer.ts";
 import { CodecError } from "../errors.ts";
 import { TWO_32, outOfRange } from "../bytes/uint64.ts";
 import { utf8Length, writeUtf8 } from "../bytes/utf8.ts";
-import { isWide, signedBits, unsignedBits, zigzagBits } from "./wide-integer.ts";
-import type { Integer } from "./wide-integer.ts";
+import { isWide, signedBits, unsignedBits, zigzagBits, type Integer } from "./wide-integer.ts";
 
 /**
  * Up to this many characters the length of a string takes one byte, whatever the characters are.

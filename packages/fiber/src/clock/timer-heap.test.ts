@@ -1,8 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 
-import { TimerHeap } from "./timer-heap.ts";
-import type { Timer } from "./timer-heap.ts";
+import { TimerHeap, type Timer } from "./timer-heap.ts";
 
 const nothing = (): void => {};
 

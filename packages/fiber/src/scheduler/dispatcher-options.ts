@@ -1,5 +1,4 @@
-import { UnpooledBuffers } from "./buffer-pool.ts";
-import type { BufferPool } from "./buffer-pool.ts";
+import { UnpooledBuffers, type BufferPool } from "./buffer-pool.ts";
 import type { Clock } from "../clock/clock.ts";
 import { FiberError } from "../fiber-error.ts";
 import { FifoPolicy } from "./fifo-policy.ts";

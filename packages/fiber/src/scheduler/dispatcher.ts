@@ -1,13 +1,11 @@
 // Hot path: per fiber switch. Bench: bench/switch.bench.ts. No closures, no promises.
 import type { BufferPool } from "./buffer-pool.ts";
 import type { Clock } from "../clock/clock.ts";
-import { resolveDispatcherOptions } from "./dispatcher-options.ts";
-import type { DispatcherOptions } from "./dispatcher-options.ts";
+import { resolveDispatcherOptions, type DispatcherOptions } from "./dispatcher-options.ts";
 import { FiberError } from "../fiber-error.ts";
 import { FiberGroup } from "../fiber-group.ts";
 import type { FiberGroupOptions } from "../api.ts";
-import { PerfKind } from "./perf-callback.ts";
-import type { PerfCallback } from "./perf-callback.ts";
+import { PerfKind, type PerfCallback } from "./perf-callback.ts";
 import { runningFiber, setRunningFiber } from "../wait/parking.ts";
 import type { Runnable, SchedulingPolicy } from "./scheduling-policy.ts";
 import type * as api from "../api.ts";

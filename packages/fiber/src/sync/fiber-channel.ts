@@ -1,11 +1,8 @@
 import { FiberError } from "../fiber-error.ts";
 import { beginWait } from "../wait/begin-wait.ts";
-import type { FiberOp } from "../wait/parking.ts";
-import type { WaitFinisher } from "../wait/parking.ts";
+import type { FiberOp, WaitFinisher, Parking } from "../wait/parking.ts";
 import { RingQueue } from "../scheduler/ring-queue.ts";
-import { WaitList } from "../wait/wait-list.ts";
-import type { WaitTarget } from "../wait/wait-list.ts";
-import type { Parking } from "../wait/parking.ts";
+import { WaitList, type WaitTarget } from "../wait/wait-list.ts";
 
 /**
  * A bounded queue between any code of the thread and fibers. Items come out in the order they went

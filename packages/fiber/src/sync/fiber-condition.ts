@@ -1,10 +1,8 @@
 // Hot path: per park and wake. Bench: bench/switch.bench.ts. No closures, no promises.
 import { FiberError } from "../fiber-error.ts";
 import { beginWait } from "../wait/begin-wait.ts";
-import type { FiberOp } from "../wait/parking.ts";
-import { WaitList } from "../wait/wait-list.ts";
-import type { WaitTarget } from "../wait/wait-list.ts";
-import type { Parking } from "../wait/parking.ts";
+import type { FiberOp, Parking } from "../wait/parking.ts";
+import { WaitList, type WaitTarget } from "../wait/wait-list.ts";
 
 /**
  * A place to wait for a change of shared state. A signal is not remembered: check the state, then

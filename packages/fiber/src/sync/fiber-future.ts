@@ -1,10 +1,7 @@
 import { FiberError } from "../fiber-error.ts";
 import { beginWait } from "../wait/begin-wait.ts";
-import { THROW_ON_TIMEOUT } from "../wait/parking.ts";
-import type { FiberOp, FiberWait } from "../wait/parking.ts";
-import { WaitList } from "../wait/wait-list.ts";
-import type { WaitTarget } from "../wait/wait-list.ts";
-import type { Parking } from "../wait/parking.ts";
+import { THROW_ON_TIMEOUT, type FiberOp, type FiberWait, type Parking } from "../wait/parking.ts";
+import { WaitList, type WaitTarget } from "../wait/wait-list.ts";
 
 /** Called once with the outcome of a future. Must not throw. */
 export interface FutureListener<T> {

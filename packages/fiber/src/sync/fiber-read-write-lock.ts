@@ -1,11 +1,7 @@
 import { beginWait } from "../wait/begin-wait.ts";
 import { FiberError } from "../fiber-error.ts";
-import type { FiberOp } from "../wait/parking.ts";
-import type { WaitingFiber } from "../wait/parking.ts";
-import { requireFiber } from "../wait/parking.ts";
-import { WaitList } from "../wait/wait-list.ts";
-import type { WaitTarget } from "../wait/wait-list.ts";
-import type { Parking } from "../wait/parking.ts";
+import { requireFiber, type FiberOp, type WaitingFiber, type Parking } from "../wait/parking.ts";
+import { WaitList, type WaitTarget } from "../wait/wait-list.ts";
 
 const READ = "read";
 const WRITE = "write";

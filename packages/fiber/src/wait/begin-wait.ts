@@ -1,7 +1,6 @@
 // Hot path: per park and wake. Bench: bench/switch.bench.ts. No closures, no promises.
 import { FiberError } from "../fiber-error.ts";
-import type { Parking, THROW_ON_TIMEOUT } from "./parking.ts";
-import { runningFiber } from "./parking.ts";
+import { runningFiber, type Parking, type THROW_ON_TIMEOUT } from "./parking.ts";
 import type { WaitTarget } from "./wait-list.ts";
 
 /**

@@ -2,8 +2,7 @@
 import type { Clock, TimerHandle } from "../clock/clock.ts";
 import { FiberError } from "../fiber-error.ts";
 import { currentFrames } from "../virtual-stack.ts";
-import { WaitNode } from "./wait-list.ts";
-import type { WaitList, WaitTarget } from "./wait-list.ts";
+import { WaitNode, type WaitList, type WaitTarget } from "./wait-list.ts";
 
 /** What a fiber yields while it waits. Only the primitives of this package make one. */
 export type FiberWait = Parking;

@@ -1,8 +1,7 @@
 import { CompareWith, Relation } from "../command/txn/txn-numbers.ts";
 import type { CompareFields } from "../command/txn/txn-fields.ts";
 import { NO_LEASE } from "../store/leases.ts";
-import { ValueNode } from "../store/node.ts";
-import type { Node } from "../store/node.ts";
+import { ValueNode, type Node } from "../store/node.ts";
 import { readLease, RECORD_HEAD_BYTES } from "../store/record.ts";
 import { Scope, walkSelection } from "../store/query/selection.ts";
 import type { TreeReader } from "../store/tree-reader.ts";

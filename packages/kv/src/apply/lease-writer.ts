@@ -1,5 +1,4 @@
-import { LeaseAction, readLease } from "../command/lease.ts";
-import type { LeaseNote } from "../command/lease.ts";
+import { LeaseAction, readLease, type LeaseNote } from "../command/lease.ts";
 import { Rejection } from "../rejection.ts";
 import { Lease } from "../store/leases.ts";
 import type { Tree } from "../store/tree.ts";

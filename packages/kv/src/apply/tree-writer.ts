@@ -1,8 +1,7 @@
 // Hot path: per applied entry. Bench: bench/store.bench.ts. No closures, no promises, no views.
 import type { EntryCursor } from "@dt/raft";
 import { BatchPutWalk } from "../command/write/batch-put.ts";
-import { readCas } from "../command/write/cas.ts";
-import type { CasResult } from "../command/write/cas.ts";
+import { readCas, type CasResult } from "../command/write/cas.ts";
 import { checkDelete, deleteKeyStart, isRecursiveDelete } from "../command/write/delete.ts";
 import { KEY_LENGTH_BYTES, keyFieldEnd } from "../command/key-field.ts";
 import { keptBytes, readKeep } from "../command/keep.ts";
@@ -13,8 +12,7 @@ import { readTxns } from "../command/txn/txn-fields.ts";
 import { writeLease } from "./lease-writer.ts";
 import { Rejection } from "../rejection.ts";
 import { checkKey, keyStart, readKey } from "../store/byte-key.ts";
-import { DirectoryNode } from "../store/node.ts";
-import type { Node } from "../store/node.ts";
+import { DirectoryNode, type Node } from "../store/node.ts";
 import { PREFETCH_KEYS, PREFETCH_MIN_NODES } from "../store/prefetch.ts";
 import { FIRST_MAX_VALUE_BYTES, MAX_VALUE_BYTES } from "../store/record.ts";
 import type { Tree } from "../store/tree.ts";

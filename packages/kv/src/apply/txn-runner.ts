@@ -13,12 +13,10 @@ import {
 import { Rejection } from "../rejection.ts";
 import { holds } from "./comparison.ts";
 import { NO_LEASE } from "../store/leases.ts";
-import { DirectoryNode, ValueNode } from "../store/node.ts";
-import type { Node } from "../store/node.ts";
+import { DirectoryNode, ValueNode, type Node } from "../store/node.ts";
 import { readPage } from "../store/query/range-page.ts";
 import { readLease, RECORD_HEAD_BYTES } from "../store/record.ts";
-import { Scope, walkSelection } from "../store/query/selection.ts";
-import type { Selection } from "../store/query/selection.ts";
+import { Scope, walkSelection, type Selection } from "../store/query/selection.ts";
 import type { Tree } from "../store/tree.ts";
 
 type PutFields = Extract<OperationFields, { readonly kind: typeof OperationKind.put }>;

@@ -1,8 +1,7 @@
 import { MAX_BATCH_BYTES, MAX_BATCH_KEYS } from "../command/write/batch-put.ts";
 import type { PutRequest } from "../command/write/put.ts";
 import type { KvError } from "../errors.ts";
-import { Rejection, rejectionCode } from "../rejection.ts";
-import type { RejectionCode } from "../rejection.ts";
+import { Rejection, rejectionCode, type RejectionCode } from "../rejection.ts";
 import { badKey, badValue, malformed, rejection } from "./client-check.ts";
 
 /**

@@ -7,8 +7,11 @@ import { KvError } from "../errors.ts";
 import { isRejectionCode, Rejection, rejectionCode } from "../rejection.ts";
 import { rejectionReason } from "../rejection-reason.ts";
 import { MAX_KEY_BYTES } from "../store/byte-key.ts";
-import { DEFAULT_LIMITS, MAX_HISTORY_BYTES } from "../store/history/history-limits.ts";
-import type { HistoryLimits } from "../store/history/history-limits.ts";
+import {
+  DEFAULT_LIMITS,
+  MAX_HISTORY_BYTES,
+  type HistoryLimits,
+} from "../store/history/history-limits.ts";
 import { MAX_VALUE_BYTES } from "../store/record.ts";
 import type { KvCallOptions } from "./client-options.ts";
 import { keyOf } from "./describe-argument.ts";

@@ -1,6 +1,5 @@
 import type { Answerer } from "@dt/raft";
-import { headerOf } from "../command/header.ts";
-import type { KvHeader } from "../command/header.ts";
+import { headerOf, type KvHeader } from "../command/header.ts";
 import { FLAG_LEASES, FLAG_REPLICA, FLAG_STALE } from "../command/numbers.ts";
 import type { SortField } from "../command/read/range.ts";
 import type { ChannelCallOptions } from "./channel.ts";

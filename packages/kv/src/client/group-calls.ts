@@ -4,10 +4,13 @@ import { directoryCommand } from "../command/numbers.ts";
 import type { KvError } from "../errors.ts";
 import { ResponseDecoder } from "./response-decoder.ts";
 import type { ChannelCallOptions, KvChannel } from "./channel.ts";
-import { badOptions } from "./client-check.ts";
-import { withOwn } from "./client-options.ts";
-import type { KvCallOptions, KvClientOptions, ReadOptions } from "./client-options.ts";
-import { toKvError } from "./client-check.ts";
+import { badOptions, toKvError } from "./client-check.ts";
+import {
+  withOwn,
+  type KvCallOptions,
+  type KvClientOptions,
+  type ReadOptions,
+} from "./client-options.ts";
 import { describeArgument } from "./describe-argument.ts";
 
 /** How each kind of call is made when it has no options of its own. */

@@ -1,7 +1,11 @@
 // Hot path: per put. Bench: dt bench kv. No closures but the promise's own.
 import { PutBatch } from "../command/write/batch-put.ts";
-import { encodeJoinedPuts, MAX_JOINED_BYTES } from "../command/write/joined-puts.ts";
-import type { JoinedOutcome, RejectedPut } from "../command/write/joined-puts.ts";
+import {
+  encodeJoinedPuts,
+  MAX_JOINED_BYTES,
+  type JoinedOutcome,
+  type RejectedPut,
+} from "../command/write/joined-puts.ts";
 import type { ValueInput } from "../command/key-field.ts";
 import { KvCommand } from "../command/numbers.ts";
 import { KvError } from "../errors.ts";

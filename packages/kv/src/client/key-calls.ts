@@ -1,18 +1,18 @@
 // Hot path: per call.
-import { encodeBatchGet } from "../command/read/batch-get.ts";
-import type { BatchGetReply, BatchGetRequest } from "../command/read/batch-get.ts";
-import { encodeBatchPut } from "../command/write/batch-put.ts";
-import type { BatchPutResult } from "../command/write/batch-put.ts";
+import {
+  encodeBatchGet,
+  type BatchGetReply,
+  type BatchGetRequest,
+} from "../command/read/batch-get.ts";
+import { encodeBatchPut, type BatchPutResult } from "../command/write/batch-put.ts";
 import { encodeGet } from "../command/read/get.ts";
 import type { ValueInput } from "../command/key-field.ts";
 import type { KvNode } from "../command/node-record.ts";
 import { KvCommand } from "../command/numbers.ts";
-import { encodePut } from "../command/write/put.ts";
-import type { PutRequest } from "../command/write/put.ts";
+import { encodePut, type PutRequest } from "../command/write/put.ts";
 import { KvError } from "../errors.ts";
 import { badKey, badValue } from "./client-check.ts";
-import { flagsOf } from "./client-options.ts";
-import type { KvCallOptions, ReadOptions } from "./client-options.ts";
+import { flagsOf, type KvCallOptions, type ReadOptions } from "./client-options.ts";
 import type { GroupCalls } from "./group-calls.ts";
 import { JoinedGets } from "./joined-gets.ts";
 import { JoinedPuts } from "./joined-puts.ts";

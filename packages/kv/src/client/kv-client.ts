@@ -2,16 +2,19 @@ import { RaftClient } from "@dt/raft";
 import type { Decode } from "@dt/rpc";
 import type { BatchGetResult } from "../command/read/batch-get.ts";
 import type { BatchPutResult } from "../command/write/batch-put.ts";
-import { encodeCas } from "../command/write/cas.ts";
-import type { CasExpectation, CasResult } from "../command/write/cas.ts";
+import { encodeCas, type CasExpectation, type CasResult } from "../command/write/cas.ts";
 import { encodeDelete } from "../command/write/delete.ts";
-import { decodeStaleGetReply, encodeGet } from "../command/read/get.ts";
-import type { StaleNode } from "../command/read/get.ts";
+import { decodeStaleGetReply, encodeGet, type StaleNode } from "../command/read/get.ts";
 import type { ValueInput } from "../command/key-field.ts";
-import { decodeKept, encodeKeep } from "../command/keep.ts";
-import type { KeptHistory } from "../command/keep.ts";
-import { encodeList } from "../command/read/list.ts";
-import type { CountAnswer, KvEntry, KvKey, KvPage, ListRequest } from "../command/read/list.ts";
+import { decodeKept, encodeKeep, type KeptHistory } from "../command/keep.ts";
+import {
+  encodeList,
+  type CountAnswer,
+  type KvEntry,
+  type KvKey,
+  type KvPage,
+  type ListRequest,
+} from "../command/read/list.ts";
 import { encodeMkdir } from "../command/write/mkdir.ts";
 import type { KvNode } from "../command/node-record.ts";
 import { FLAG_FRESHNESS, FLAG_REPLICA, FLAG_STALE, KvCommand } from "../command/numbers.ts";
@@ -19,13 +22,11 @@ import type { ReadReply } from "../command/read/range.ts";
 import type { KeyRange } from "../command/selection.ts";
 import type { BatchResult, TxnOperationResult, TxnResult } from "../command/txn/txn-response.ts";
 import type { Txn, TxnDelete, TxnMkdir, TxnPut } from "../command/txn/txn-request.ts";
-import { decodeRevision } from "../command/write/put.ts";
-import type { PutRequest } from "../command/write/put.ts";
+import { decodeRevision, type PutRequest } from "../command/write/put.ts";
 import { KvError } from "../errors.ts";
 import { Rejection, rejectionWithCode } from "../rejection.ts";
 import type { HistoryLimits } from "../store/history/history-limits.ts";
-import { FLAT_KEYS, TREE_KEYS } from "../store/key-rules.ts";
-import type { KeyRules } from "../store/key-rules.ts";
+import { FLAT_KEYS, TREE_KEYS, type KeyRules } from "../store/key-rules.ts";
 import type { KvChannel } from "./channel.ts";
 import { checkKeys, checkPuts, mergeResults } from "./batch-check.ts";
 import {
@@ -37,20 +38,19 @@ import {
   malformed,
   rejection,
 } from "./client-check.ts";
-import { encodeMade, makeTxns } from "./txn-call.ts";
-import type { MadeTxns } from "./txn-call.ts";
-import { flagsOf } from "./client-options.ts";
-import type {
-  CountOptions,
-  DeleteOptions,
-  KvCallOptions,
-  KvClientOptions,
-  LeaseOption,
-  ListOptions,
-  PreviousOption,
-  PutOptions,
-  ReadOptions,
-  RevisionOptions,
+import { encodeMade, makeTxns, type MadeTxns } from "./txn-call.ts";
+import {
+  flagsOf,
+  type CountOptions,
+  type DeleteOptions,
+  type KvCallOptions,
+  type KvClientOptions,
+  type LeaseOption,
+  type ListOptions,
+  type PreviousOption,
+  type PutOptions,
+  type ReadOptions,
+  type RevisionOptions,
 } from "./client-options.ts";
 import { needsRange, readRange } from "./range-call.ts";
 import { GroupCalls } from "./group-calls.ts";
@@ -58,8 +58,7 @@ import { KeyCalls } from "./key-calls.ts";
 import { KvLeases } from "./leases/kv-leases.ts";
 import { ClientWatches } from "./watch/client-watches.ts";
 import type { KvWatch } from "./watch/kv-watch.ts";
-import { badWatch } from "./watch/watch-options.ts";
-import type { WatchOptions } from "./watch/watch-options.ts";
+import { badWatch, type WatchOptions } from "./watch/watch-options.ts";
 
 /** What a write with `previous: true` resolves with. */
 export interface Replaced<T> {

@@ -1,11 +1,15 @@
 import { KvCommand } from "../command/numbers.ts";
-import { encodeRead, SORT_FIELDS } from "../command/read/range.ts";
-import type { KeyChoice, ReadReply, ReadRequest } from "../command/read/range.ts";
+import {
+  encodeRead,
+  SORT_FIELDS,
+  type KeyChoice,
+  type ReadReply,
+  type ReadRequest,
+} from "../command/read/range.ts";
 import type { Decode } from "@dt/rpc";
 import type { KvError } from "../errors.ts";
 import { badKey, badLimit, malformed } from "./client-check.ts";
-import { flagsOf } from "./client-options.ts";
-import type { ListOptions } from "./client-options.ts";
+import { flagsOf, type ListOptions } from "./client-options.ts";
 import type { GroupCalls } from "./group-calls.ts";
 
 /** Whether the options ask for something that the first commands of this package do not know. */

@@ -1,22 +1,23 @@
 // Hot path: per call.
 import type { Decode } from "@dt/rpc";
-import { decodeBatchGetReply } from "../command/read/batch-get.ts";
-import type { BatchGetReply } from "../command/read/batch-get.ts";
-import { decodeBatchPutReply } from "../command/write/batch-put.ts";
-import type { BatchPutResult } from "../command/write/batch-put.ts";
-import { decodeCasReply } from "../command/write/cas.ts";
-import type { CasResult } from "../command/write/cas.ts";
+import { decodeBatchGetReply, type BatchGetReply } from "../command/read/batch-get.ts";
+import { decodeBatchPutReply, type BatchPutResult } from "../command/write/batch-put.ts";
+import { decodeCasReply, type CasResult } from "../command/write/cas.ts";
 import { decodeGetReply } from "../command/read/get.ts";
-import { decodeJoinedReply } from "../command/write/joined-puts.ts";
-import type { JoinedOutcome } from "../command/write/joined-puts.ts";
-import { decodeCountReply, decodeKeysReply, decodeListReply } from "../command/read/list.ts";
-import type { CountAnswer, KvEntry, KvKey, KvPage } from "../command/read/list.ts";
+import { decodeJoinedReply, type JoinedOutcome } from "../command/write/joined-puts.ts";
+import {
+  decodeCountReply,
+  decodeKeysReply,
+  decodeListReply,
+  type CountAnswer,
+  type KvEntry,
+  type KvKey,
+  type KvPage,
+} from "../command/read/list.ts";
 import type { KvNode } from "../command/node-record.ts";
 import { decodeRevision } from "../command/write/put.ts";
-import { decodeEntries, decodeKeys } from "../command/read/range.ts";
-import type { ReadReply } from "../command/read/range.ts";
-import { decodeTxns } from "../command/txn/txn-response.ts";
-import type { BatchResult } from "../command/txn/txn-response.ts";
+import { decodeEntries, decodeKeys, type ReadReply } from "../command/read/range.ts";
+import { decodeTxns, type BatchResult } from "../command/txn/txn-response.ts";
 
 /** Decodes the answers to a client, and keeps the highest revision that they have shown. */
 export class ResponseDecoder {

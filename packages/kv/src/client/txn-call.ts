@@ -1,8 +1,12 @@
 import { ByteWriter } from "@dt/codec";
 import { readTxns } from "../command/txn/txn-fields.ts";
 import { MAX_TXN_OPERATIONS, MAX_TXNS } from "../command/txn/txn-numbers.ts";
-import { encodeTxns } from "../command/txn/txn-request.ts";
-import type { Txn, TxnOperation, TxnTarget } from "../command/txn/txn-request.ts";
+import {
+  encodeTxns,
+  type Txn,
+  type TxnOperation,
+  type TxnTarget,
+} from "../command/txn/txn-request.ts";
 import type { KvError } from "../errors.ts";
 import { Rejection } from "../rejection.ts";
 import type { KeyRules } from "../store/key-rules.ts";

@@ -8,8 +8,8 @@ import {
   readRecordField,
   writeLeaseField,
   writeRecordField,
+  type KvNode,
 } from "./node-record.ts";
-import type { KvNode } from "./node-record.ts";
 
 /** `u8 kind (0 absent, 1 value, 2 directory)` and for one that is there `u32 length · record`, with 16 added `· u64 lease`. */
 export function writeNode(writer: ByteWriter, node: Node | null): void {

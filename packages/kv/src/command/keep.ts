@@ -1,8 +1,6 @@
-import { ByteWriter } from "@dt/codec";
-import type { ByteReader } from "@dt/codec";
+import { ByteWriter, type ByteReader } from "@dt/codec";
 import { Rejection } from "../rejection.ts";
-import { MAX_HISTORY_BYTES } from "../store/history/history-limits.ts";
-import type { HistoryLimits } from "../store/history/history-limits.ts";
+import { MAX_HISTORY_BYTES, type HistoryLimits } from "../store/history/history-limits.ts";
 import type { KeyRules } from "../store/key-rules.ts";
 import { decodeReply } from "./reply.ts";
 import { readRequest } from "./request-reader.ts";

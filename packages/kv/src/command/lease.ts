@@ -1,12 +1,10 @@
 import type { ByteReader, ByteWriter } from "@dt/codec";
 import { Rejection } from "../rejection.ts";
 import type { KeyRules } from "../store/key-rules.ts";
-import { MAX_TTL_MS, MIN_TTL_MS, NO_LEASE } from "../store/leases.ts";
-import type { Lease } from "../store/leases.ts";
+import { MAX_TTL_MS, MIN_TTL_MS, NO_LEASE, type Lease } from "../store/leases.ts";
 import type { Node } from "../store/node.ts";
 import { decodeReply } from "./reply.ts";
-import { readRequest } from "./request-reader.ts";
-import type { RequestReader } from "./request-reader.ts";
+import { readRequest, type RequestReader } from "./request-reader.ts";
 
 /**
  * The first byte of a request, and of an entry: only the first four are entries, and of these only the first two are what

@@ -3,8 +3,7 @@
 import { Buffer } from "node:buffer";
 import type { ByteReader, ByteWriter } from "@dt/codec";
 import { KvError } from "../errors.ts";
-import { ValueNode } from "../store/node.ts";
-import type { Node } from "../store/node.ts";
+import { ValueNode, type Node } from "../store/node.ts";
 import {
   hasLease,
   LEASE_BYTES,

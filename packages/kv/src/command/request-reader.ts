@@ -1,7 +1,6 @@
 import { ByteReader, CodecError } from "@dt/codec";
 import { Rejection } from "../rejection.ts";
-import { readKey } from "../store/byte-key.ts";
-import type { ByteKey } from "../store/byte-key.ts";
+import { readKey, type ByteKey } from "../store/byte-key.ts";
 import type { KeyRules } from "../store/key-rules.ts";
 import { MAX_VALUE_BYTES } from "../store/record.ts";
 

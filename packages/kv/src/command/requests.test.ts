@@ -15,8 +15,7 @@ import { checkCas, encodeCas, readCas } from "./write/cas.ts";
 import { checkDelete, encodeDelete } from "./write/delete.ts";
 import { encodeGet } from "./read/get.ts";
 import { encodeGrant, readLease } from "./lease.ts";
-import { encodeList, readList } from "./read/list.ts";
-import type { ListRequest } from "./read/list.ts";
+import { encodeList, readList, type ListRequest } from "./read/list.ts";
 import { checkMkdir, encodeMkdir } from "./write/mkdir.ts";
 import { checkPut, encodePut } from "./write/put.ts";
 

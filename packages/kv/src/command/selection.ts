@@ -1,8 +1,7 @@
 import type { ByteWriter } from "@dt/codec";
 import { Rejection } from "../rejection.ts";
 import { ROOT_KEY } from "../store/byte-key.ts";
-import { Scope } from "../store/query/selection.ts";
-import type { Selection } from "../store/query/selection.ts";
+import { Scope, type Selection } from "../store/query/selection.ts";
 import { writeKeyField } from "./key-field.ts";
 import type { RequestReader } from "./request-reader.ts";
 

@@ -1,6 +1,11 @@
 import { describe, expect, it } from "vitest";
-import { checkTarget, resolveRelease, thisInstance } from "./canary-rule.ts";
-import type { CanaryTarget, Instance } from "./canary-rule.ts";
+import {
+  checkTarget,
+  resolveRelease,
+  thisInstance,
+  type CanaryTarget,
+  type Instance,
+} from "./canary-rule.ts";
 
 const web: Instance = { id: "web-1", addresses: ["10.0.0.7", "fd00::7"], labels: { zone: "eu" } };
 

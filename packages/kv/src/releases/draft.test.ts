@@ -1,8 +1,13 @@
 import { describe, expect, it } from "vitest";
-import { applyDraft, checkedKey, toEntry, withEntry } from "./draft.ts";
-import type { DraftEdit, DraftEntry } from "./draft.ts";
-import { diffValues } from "./stored-values.ts";
-import type { StoredValues } from "./stored-values.ts";
+import {
+  applyDraft,
+  checkedKey,
+  toEntry,
+  withEntry,
+  type DraftEdit,
+  type DraftEntry,
+} from "./draft.ts";
+import { diffValues, type StoredValues } from "./stored-values.ts";
 
 function valuesOf(values: Readonly<Record<string, string | null>>): StoredValues {
   return new Map(

@@ -1,8 +1,7 @@
 import type { ValueInput } from "../command/key-field.ts";
 import { badValue, malformed, rejection } from "../client/client-check.ts";
 import { checkKey } from "../store/byte-key.ts";
-import { fromValueJson, toValueJson } from "./stored-values.ts";
-import type { StoredValues, ValueJson } from "./stored-values.ts";
+import { fromValueJson, toValueJson, type StoredValues, type ValueJson } from "./stored-values.ts";
 
 /**
  * A change of what the next release has. Each takes the place of everything at the key and below it, as a line of a document

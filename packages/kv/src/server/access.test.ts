@@ -1,7 +1,6 @@
 import type { IncomingRequest } from "@dt/rpc";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import { openLink } from "../../test/direct-channel.ts";
-import type { Link } from "../../test/direct-channel.ts";
+import { openLink, type Link } from "../../test/direct-channel.ts";
 import { HeldGroup } from "../../test/held-group.ts";
 import { KvClient } from "../client/kv-client.ts";
 import { KvStateMachine } from "../state-machine.ts";

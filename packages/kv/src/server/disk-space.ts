@@ -2,8 +2,7 @@
 import { failRequest, RaftError } from "@dt/raft";
 import type { Handler } from "@dt/rpc";
 import { LeaseAction } from "../command/lease.ts";
-import { readTxns } from "../command/txn/txn-fields.ts";
-import type { TxnFields } from "../command/txn/txn-fields.ts";
+import { readTxns, type TxnFields } from "../command/txn/txn-fields.ts";
 import { OperationKind } from "../command/txn/txn-numbers.ts";
 import type { KeyRules } from "../store/key-rules.ts";
 import type { GroupHandle } from "./group-handle.ts";

@@ -1,11 +1,13 @@
 // Hot path: per request of a busy client. Bench: dt bench kv. No promises.
 import { ByteWriter } from "@dt/codec";
-import { failRequest, RaftError } from "@dt/raft";
-import type { Proposal } from "@dt/raft";
+import { failRequest, RaftError, type Proposal } from "@dt/raft";
 import type { Handler, IncomingRequest } from "@dt/rpc";
 import { BatchPutWalk } from "../command/write/batch-put.ts";
-import { encodeJoinedReply, MAX_JOINED_BYTES } from "../command/write/joined-puts.ts";
-import type { RejectedPut } from "../command/write/joined-puts.ts";
+import {
+  encodeJoinedReply,
+  MAX_JOINED_BYTES,
+  type RejectedPut,
+} from "../command/write/joined-puts.ts";
 import { KEY_LENGTH_BYTES } from "../command/key-field.ts";
 import { EntryKind, JOINED_PUTS_LEVEL } from "../command/numbers.ts";
 import type { QuotaManager } from "../quota/quota-manager.ts";

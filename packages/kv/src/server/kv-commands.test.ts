@@ -1,7 +1,6 @@
 import { RpcError, Status } from "@dt/rpc";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { openLink } from "../../test/direct-channel.ts";
-import type { Link } from "../../test/direct-channel.ts";
+import { openLink, type Link } from "../../test/direct-channel.ts";
 import { HeldGroup } from "../../test/held-group.ts";
 import { KvClient } from "../client/kv-client.ts";
 import { KvCommand } from "../command/numbers.ts";

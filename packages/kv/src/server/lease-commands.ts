@@ -1,8 +1,13 @@
-import { failRequest } from "@dt/raft";
-import type { RaftError, ReadWaiter } from "@dt/raft";
+import { failRequest, type RaftError, type ReadWaiter } from "@dt/raft";
 import type { Handler, IncomingRequest } from "@dt/rpc";
-import { encodeLeaseInfos, encodeRemaining, LeaseAction, readLease } from "../command/lease.ts";
-import type { LeaseFields, LocalLease } from "../command/lease.ts";
+import {
+  encodeLeaseInfos,
+  encodeRemaining,
+  LeaseAction,
+  readLease,
+  type LeaseFields,
+  type LocalLease,
+} from "../command/lease.ts";
 import { Rejection } from "../rejection.ts";
 import { keyText } from "../store/byte-key.ts";
 import type { Lease } from "../store/leases.ts";

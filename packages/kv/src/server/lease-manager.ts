@@ -1,7 +1,6 @@
 import { ByteWriter } from "@dt/codec";
 import type { Proposal } from "@dt/raft";
-import { encodeNotes, LeaseAction, maxNotes } from "../command/lease.ts";
-import type { LeaseNote } from "../command/lease.ts";
+import { encodeNotes, LeaseAction, maxNotes, type LeaseNote } from "../command/lease.ts";
 import type { KvResult } from "../state-machine.ts";
 import type { Lease } from "../store/leases.ts";
 import type { Tree } from "../store/tree.ts";

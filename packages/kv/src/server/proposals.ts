@@ -2,8 +2,7 @@
 // The global one is a getter, which would run for each write.
 import { Buffer } from "node:buffer";
 import type { ByteWriter } from "@dt/codec";
-import { failRequest } from "@dt/raft";
-import type { Proposal, RaftError } from "@dt/raft";
+import { failRequest, type Proposal, type RaftError } from "@dt/raft";
 import type { IncomingRequest } from "@dt/rpc";
 import { encodeBatchPutReply } from "../command/write/batch-put.ts";
 import { encodeCasReply } from "../command/write/cas.ts";

@@ -1,11 +1,8 @@
-import { failRequest } from "@dt/raft";
-import type { RaftError, ReadWaiter } from "@dt/raft";
-import { Status } from "@dt/rpc";
-import type { Handler, IncomingRequest } from "@dt/rpc";
+import { failRequest, type RaftError, type ReadWaiter } from "@dt/raft";
+import { Status, type Handler, type IncomingRequest } from "@dt/rpc";
 import { FLAG_REPLICA, FLAG_STALE } from "../command/numbers.ts";
 import { encodeRevision } from "../command/write/put.ts";
-import { encodeReadReply, readReadRequest } from "../command/read/range.ts";
-import type { ReadFields } from "../command/read/range.ts";
+import { encodeReadReply, readReadRequest, type ReadFields } from "../command/read/range.ts";
 import { Rejection, rejectionCode } from "../rejection.ts";
 import { rejectionReason } from "../rejection-reason.ts";
 import { keyText } from "../store/byte-key.ts";

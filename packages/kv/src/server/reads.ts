@@ -1,18 +1,17 @@
 // Hot path: per read. Bench: bench/handlers.bench.ts. No promises.
-import { failRequest } from "@dt/raft";
-import type { RaftError, ReadWaiter } from "@dt/raft";
+import { failRequest, type RaftError, type ReadWaiter } from "@dt/raft";
 import type { IncomingRequest } from "@dt/rpc";
-import { BATCH_GET_HEADER_BYTES, encodeBatchGetReply } from "../command/read/batch-get.ts";
-import type { BatchGetOutcome } from "../command/read/batch-get.ts";
+import {
+  BATCH_GET_HEADER_BYTES,
+  encodeBatchGetReply,
+  type BatchGetOutcome,
+} from "../command/read/batch-get.ts";
 import { KEY_LENGTH_BYTES, keyFieldEnd } from "../command/key-field.ts";
 import type { encodeGetReply } from "../command/read/get.ts";
-import { encodeCountReply, encodeListReply } from "../command/read/list.ts";
-import type { ListFields } from "../command/read/list.ts";
+import { encodeCountReply, encodeListReply, type ListFields } from "../command/read/list.ts";
 import { Rejection } from "../rejection.ts";
-import { checkKey, keyStart } from "../store/byte-key.ts";
-import type { ByteKey } from "../store/byte-key.ts";
-import { DirectoryNode, ValueNode } from "../store/node.ts";
-import type { Node } from "../store/node.ts";
+import { checkKey, keyStart, type ByteKey } from "../store/byte-key.ts";
+import { DirectoryNode, ValueNode, type Node } from "../store/node.ts";
 import { countNodes, listPage } from "../store/query/page.ts";
 import { PREFETCH_KEYS, PREFETCH_MIN_NODES } from "../store/prefetch.ts";
 import type { Tree } from "../store/tree.ts";

@@ -1,5 +1,4 @@
-import { Status } from "@dt/rpc";
-import type { IncomingRequest } from "@dt/rpc";
+import { Status, type IncomingRequest } from "@dt/rpc";
 import { Rejection, rejectionCode } from "../rejection.ts";
 import { rejectionReason } from "../rejection-reason.ts";
 

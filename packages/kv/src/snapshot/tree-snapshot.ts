@@ -1,13 +1,11 @@
 import { ByteWriter, writeUint64 } from "@dt/codec";
 import type { SnapshotSource } from "@dt/raft";
 import { encodeLimits } from "../command/keep.ts";
-import { ROOT_KEY } from "../store/byte-key.ts";
-import type { ByteKey } from "../store/byte-key.ts";
+import { ROOT_KEY, type ByteKey } from "../store/byte-key.ts";
 import type { ChangeCursor } from "../store/history/change-cursor.ts";
 import { hasDefaultLimits } from "../store/history/history-limits.ts";
 import type { Lease } from "../store/leases.ts";
-import { DirectoryNode } from "../store/node.ts";
-import type { Node } from "../store/node.ts";
+import { DirectoryNode, type Node } from "../store/node.ts";
 import { hasLease, LEASE_BYTES } from "../store/record.ts";
 import type { PinnedTree } from "../store/history/tree-at.ts";
 import { TreeWalk } from "../store/tree-walk.ts";

@@ -1,10 +1,8 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { toByteKey } from "./byte-key.ts";
-import type { ByteKey } from "./byte-key.ts";
+import { toByteKey, type ByteKey } from "./byte-key.ts";
 import { ChildList } from "./child-list.ts";
-import { ValueNode } from "./node.ts";
-import type { Node } from "./node.ts";
+import { ValueNode, type Node } from "./node.ts";
 
 function keysOf(list: ChildList<Node>, after: ByteKey | null): string[] {
   const keys: string[] = [];

@@ -1,8 +1,7 @@
 import { createHash } from "node:crypto";
 import { hasDefaultLimits } from "./history/history-limits.ts";
 import type { Lease } from "./leases.ts";
-import { DirectoryNode } from "./node.ts";
-import type { Node } from "./node.ts";
+import { DirectoryNode, type Node } from "./node.ts";
 import { hasLease, LEASE_BYTES } from "./record.ts";
 import type { Tree } from "./tree.ts";
 

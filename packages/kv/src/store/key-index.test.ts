@@ -1,7 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { MAX_KEY_BYTES, toByteKey } from "./byte-key.ts";
-import type { ByteKey } from "./byte-key.ts";
+import { MAX_KEY_BYTES, toByteKey, type ByteKey } from "./byte-key.ts";
 import { KeyIndex } from "./key-index.ts";
 import { ValueNode } from "./node.ts";
 

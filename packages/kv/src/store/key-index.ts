@@ -1,8 +1,7 @@
 // Hot path: per operation. Bench: bench/store.bench.ts. No closures, no views, no strings.
 import assert from "node:assert/strict";
 import { randomInt } from "node:crypto";
-import type { ByteKey } from "./byte-key.ts";
-import { isKeyAt, MAX_KEY_BYTES } from "./byte-key.ts";
+import { isKeyAt, MAX_KEY_BYTES, type ByteKey } from "./byte-key.ts";
 import type { Node } from "./node.ts";
 
 /** Tables of an index. Each grows on its own, so that no write waits until all nodes are moved. */

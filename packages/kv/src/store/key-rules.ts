@@ -7,8 +7,8 @@ import {
   parentKey,
   ROOT_KEY,
   SLASH,
+  type ByteKey,
 } from "./byte-key.ts";
-import type { ByteKey } from "./byte-key.ts";
 
 /**
  * What the keys of a store mean. The store itself only knows that each has a place in some directory, and the order there; its

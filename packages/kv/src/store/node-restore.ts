@@ -2,8 +2,7 @@
 import assert from "node:assert/strict";
 import { isKeyAt, readKey } from "./byte-key.ts";
 import type { KeyIndex } from "./key-index.ts";
-import { DirectoryNode, ValueNode } from "./node.ts";
-import type { Node } from "./node.ts";
+import { DirectoryNode, ValueNode, type Node } from "./node.ts";
 import type { RecordSpace } from "./record-space.ts";
 import type { LiveTree } from "./tree-reader.ts";
 

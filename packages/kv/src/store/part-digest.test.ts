@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
 import { toByteKey } from "./byte-key.ts";
-import { digestNext, digestPart } from "./part-digest.ts";
-import type { PartDigest } from "./part-digest.ts";
+import { digestNext, digestPart, type PartDigest } from "./part-digest.ts";
 import { Tree } from "./tree.ts";
 
 const PART_BYTES = 600;

@@ -1,9 +1,7 @@
 import { createHash } from "node:crypto";
 import { ByteWriter } from "@dt/codec";
-import { ROOT_KEY } from "./byte-key.ts";
-import type { ByteKey } from "./byte-key.ts";
-import { DirectoryNode } from "./node.ts";
-import type { Node } from "./node.ts";
+import { ROOT_KEY, type ByteKey } from "./byte-key.ts";
+import { DirectoryNode, type Node } from "./node.ts";
 import { hasLease, LEASE_BYTES } from "./record.ts";
 import type { TreeReader } from "./tree-reader.ts";
 import { TreeWalk } from "./tree-walk.ts";

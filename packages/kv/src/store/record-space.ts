@@ -1,6 +1,12 @@
 // Hot path: per write. Bench: bench/store.bench.ts. No closures; a small record allocates nothing.
-import { hasLease, LEASE_BYTES, RECORD_HEAD_BYTES, writeNewHead, writeNextHead } from "./record.ts";
-import type { RecordHolder } from "./record.ts";
+import {
+  hasLease,
+  LEASE_BYTES,
+  RECORD_HEAD_BYTES,
+  writeNewHead,
+  writeNextHead,
+  type RecordHolder,
+} from "./record.ts";
 
 /** The first slab of a size, and the largest ones: each is twice as large as the one before. */
 const FIRST_SLAB_BYTES = 4096;

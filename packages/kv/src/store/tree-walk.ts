@@ -1,7 +1,5 @@
-import { isBelow } from "./byte-key.ts";
-import type { ByteKey } from "./byte-key.ts";
-import { DirectoryNode } from "./node.ts";
-import type { Node } from "./node.ts";
+import { isBelow, type ByteKey } from "./byte-key.ts";
+import { DirectoryNode, type Node } from "./node.ts";
 import type { NodeWalk, TreeReader } from "./tree-reader.ts";
 
 /**

@@ -1,17 +1,13 @@
 // Hot path: per operation. Bench: bench/store.bench.ts. No closures, no promises.
 import assert from "node:assert/strict";
 import { Rejection } from "../rejection.ts";
-import { isKeyAt, ROOT_KEY } from "./byte-key.ts";
-import type { ByteKey } from "./byte-key.ts";
+import { isKeyAt, ROOT_KEY, type ByteKey } from "./byte-key.ts";
 import { HistoryRestore } from "./history/history-restore.ts";
 import { History } from "./history/history.ts";
 import { KeyIndex } from "./key-index.ts";
-import { TREE_KEYS } from "./key-rules.ts";
-import type { KeyRules } from "./key-rules.ts";
-import { Leases, NO_LEASE } from "./leases.ts";
-import type { Lease } from "./leases.ts";
-import { DirectoryNode, ValueNode } from "./node.ts";
-import type { Node } from "./node.ts";
+import { TREE_KEYS, type KeyRules } from "./key-rules.ts";
+import { Leases, NO_LEASE, type Lease } from "./leases.ts";
+import { DirectoryNode, ValueNode, type Node } from "./node.ts";
 import { NodeRestore } from "./node-restore.ts";
 import { prefetchKeys } from "./prefetch.ts";
 import { NO_RECORD, RecordSpace } from "./record-space.ts";

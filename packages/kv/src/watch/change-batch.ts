@@ -2,8 +2,7 @@
 import { ByteWriter } from "@dt/codec";
 import { LEASED_NODE, NodeKind } from "../command/node-record.ts";
 import { writeByteKey } from "../command/watch/watch-message.ts";
-import { ROOT_KEY } from "../store/byte-key.ts";
-import type { ByteKey } from "../store/byte-key.ts";
+import { ROOT_KEY, type ByteKey } from "../store/byte-key.ts";
 import type { ChangeCursor } from "../store/history/history.ts";
 import { hasLease, LEASE_BYTES } from "../store/record.ts";
 

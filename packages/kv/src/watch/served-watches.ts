@@ -1,11 +1,21 @@
-import { asServiceError, RaftError } from "@dt/raft";
-import type { ReadWaiter } from "@dt/raft";
-import { forgetAbort, listenForAbort, ServiceError, Status } from "@dt/rpc";
-import type { AcceptedStream, IncomingRequest, PeerInfo } from "@dt/rpc";
+import { asServiceError, RaftError, type ReadWaiter } from "@dt/raft";
+import {
+  forgetAbort,
+  listenForAbort,
+  ServiceError,
+  Status,
+  type AcceptedStream,
+  type IncomingRequest,
+  type PeerInfo,
+} from "@dt/rpc";
 import { HISTORY_LEVEL } from "../command/numbers.ts";
 import { WatchItem } from "../command/watch/watch-message.ts";
-import { readWatchOps, WATCH_INITIAL, WatchScope } from "../command/watch/watch-request.ts";
-import type { WatchFields } from "../command/watch/watch-request.ts";
+import {
+  readWatchOps,
+  WATCH_INITIAL,
+  WatchScope,
+  type WatchFields,
+} from "../command/watch/watch-request.ts";
 import { Rejection, rejectionCode } from "../rejection.ts";
 import type { GroupHandle } from "../server/group-handle.ts";
 import type { KvGuard } from "../server/guard.ts";

@@ -1,7 +1,6 @@
 import { WatchScope } from "../command/watch/watch-request.ts";
 import type { KeyRules } from "../store/key-rules.ts";
-import { DirectoryNode } from "../store/node.ts";
-import type { Node } from "../store/node.ts";
+import { DirectoryNode, type Node } from "../store/node.ts";
 import type { PinnedTree } from "../store/history/tree-at.ts";
 import type { NodeWalk } from "../store/tree-reader.ts";
 import { TreeWalk } from "../store/tree-walk.ts";

@@ -3,10 +3,9 @@ import {
   WATCH_NO_PUTS,
   WATCH_PREVIOUS,
   WatchScope,
+  type WatchFields,
 } from "../command/watch/watch-request.ts";
-import type { WatchFields } from "../command/watch/watch-request.ts";
-import { ROOT_KEY } from "../store/byte-key.ts";
-import type { ByteKey } from "../store/byte-key.ts";
+import { ROOT_KEY, type ByteKey } from "../store/byte-key.ts";
 import type { EncodedChange } from "./change-batch.ts";
 import type { ChangeCursor } from "../store/history/history.ts";
 import { WatchIndex } from "./watch-index.ts";

@@ -1,13 +1,11 @@
 import fc from "fast-check";
 import { encodeBatchPut } from "../../src/command/write/batch-put.ts";
-import { encodeCas } from "../../src/command/write/cas.ts";
-import type { CasExpectation } from "../../src/command/write/cas.ts";
+import { encodeCas, type CasExpectation } from "../../src/command/write/cas.ts";
 import { encodeDelete } from "../../src/command/write/delete.ts";
 import { encodeGrant, encodeNotes, encodeRevoke, LeaseAction } from "../../src/command/lease.ts";
 import { encodeMkdir } from "../../src/command/write/mkdir.ts";
 import { EntryKind } from "../../src/command/numbers.ts";
-import { encodePut } from "../../src/command/write/put.ts";
-import type { PutRequest } from "../../src/command/write/put.ts";
+import { encodePut, type PutRequest } from "../../src/command/write/put.ts";
 import { payload } from "../payload.ts";
 
 /** One write as a client asks for it. */

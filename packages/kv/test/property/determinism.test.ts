@@ -2,11 +2,9 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { encodePut } from "../../src/command/write/put.ts";
 import { EntryKind } from "../../src/command/numbers.ts";
-import { KvStateMachine } from "../../src/state-machine.ts";
-import type { KvResult } from "../../src/state-machine.ts";
+import { KvStateMachine, type KvResult } from "../../src/state-machine.ts";
 import { payload } from "../payload.ts";
-import { entryOf, writeArbitrary } from "./commands.ts";
-import type { Entry } from "./commands.ts";
+import { entryOf, writeArbitrary, type Entry } from "./commands.ts";
 
 function applyAll(stateMachine: KvStateMachine, entries: readonly Entry[]): KvResult[] {
   return entries.map((entry, i) =>

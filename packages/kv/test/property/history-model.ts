@@ -1,8 +1,6 @@
-import { DirectoryNode, ValueNode } from "../../src/store/node.ts";
-import type { Node } from "../../src/store/node.ts";
+import { DirectoryNode, ValueNode, type Node } from "../../src/store/node.ts";
 import { readLease } from "../../src/store/record.ts";
-import type { MapModel } from "./map-model.ts";
-import type { ModelNode } from "./map-model.ts";
+import type { MapModel, ModelNode } from "./map-model.ts";
 
 /** One change as the history has to tell it; `null` for what is not there. */
 export interface ModelChange {

@@ -3,8 +3,7 @@ import { expect, it } from "vitest";
 import { decodeKept, encodeKeep } from "../../src/command/keep.ts";
 import { EntryKind, HISTORY_LEVEL } from "../../src/command/numbers.ts";
 import { encodeRevision } from "../../src/command/write/put.ts";
-import { encodeTxns } from "../../src/command/txn/txn-request.ts";
-import type { Txn } from "../../src/command/txn/txn-request.ts";
+import { encodeTxns, type Txn } from "../../src/command/txn/txn-request.ts";
 import { KvStateMachine } from "../../src/state-machine.ts";
 import { keyText, toByteKey } from "../../src/store/byte-key.ts";
 import type { HistoryLimits } from "../../src/store/history/history-limits.ts";
@@ -12,12 +11,15 @@ import type { PinnedTree } from "../../src/store/history/tree-at.ts";
 import type { TreeReader } from "../../src/store/tree-reader.ts";
 import { TreeWalk } from "../../src/store/tree-walk.ts";
 import { payload } from "../payload.ts";
-import { entryOf, leaseEntryOf, leaseWriteArbitrary, writeArbitrary } from "./commands.ts";
-import type { LeaseWrite } from "./commands.ts";
-import { describeNode, describeRecord, HistoryModel } from "./history-model.ts";
-import type { ModelChange } from "./history-model.ts";
-import { compareInTreeOrder, MapModel } from "./map-model.ts";
-import type { ModelNode } from "./map-model.ts";
+import {
+  entryOf,
+  leaseEntryOf,
+  leaseWriteArbitrary,
+  writeArbitrary,
+  type LeaseWrite,
+} from "./commands.ts";
+import { describeNode, describeRecord, HistoryModel, type ModelChange } from "./history-model.ts";
+import { compareInTreeOrder, MapModel, type ModelNode } from "./map-model.ts";
 import { applyTxn, writesTwice } from "./txn-model.ts";
 import { txnArbitrary } from "./txns.ts";
 

@@ -5,15 +5,20 @@ import { expect, it } from "vitest";
 import { EntryKind, TXN_LEVEL } from "../../src/command/numbers.ts";
 import { encodeRevision } from "../../src/command/write/put.ts";
 import { decodeTxns } from "../../src/command/txn/txn-response.ts";
-import { encodeTxns } from "../../src/command/txn/txn-request.ts";
-import type { Txn } from "../../src/command/txn/txn-request.ts";
+import { encodeTxns, type Txn } from "../../src/command/txn/txn-request.ts";
 import { Rejection } from "../../src/rejection.ts";
-import { KvStateMachine } from "../../src/state-machine.ts";
-import type { KvResult } from "../../src/state-machine.ts";
+import { KvStateMachine, type KvResult } from "../../src/state-machine.ts";
 import { toByteKey } from "../../src/store/byte-key.ts";
 import { payload } from "../payload.ts";
-import { entryOf, leaseEntryOf, leaseWriteArbitrary, writeArbitrary } from "./commands.ts";
-import type { Entry, LeaseWrite, Write } from "./commands.ts";
+import {
+  entryOf,
+  leaseEntryOf,
+  leaseWriteArbitrary,
+  writeArbitrary,
+  type Entry,
+  type LeaseWrite,
+  type Write,
+} from "./commands.ts";
 import { describeNode } from "./history-model.ts";
 import { MapModel } from "./map-model.ts";
 import { applyTxn, writesTwice } from "./txn-model.ts";

@@ -2,8 +2,7 @@ import type { BatchResult, TxnOperationResult } from "../../src/command/txn/txn-
 import type { KeyRange } from "../../src/command/selection.ts";
 import type { Txn, TxnCompare, TxnOperation } from "../../src/command/txn/txn-request.ts";
 import { Rejection, rejectionCode } from "../../src/rejection.ts";
-import { compareInTreeOrder, plain } from "./map-model.ts";
-import type { MapModel, ModelNode } from "./map-model.ts";
+import { compareInTreeOrder, plain, type MapModel, type ModelNode } from "./map-model.ts";
 
 type Entry = readonly [string, ModelNode];
 

@@ -1,10 +1,8 @@
 import { RaftClient } from "@dt/raft";
 import fc from "fast-check";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { KvClient } from "../../src/index.ts";
-import type { KvChange, KvWatch, WatchOptions } from "../../src/index.ts";
-import { GROUP_ID, startKvCluster } from "../kv-cluster.ts";
-import type { KvCluster } from "../kv-cluster.ts";
+import { KvClient, type KvChange, type KvWatch, type WatchOptions } from "../../src/index.ts";
+import { GROUP_ID, startKvCluster, type KvCluster } from "../kv-cluster.ts";
 
 /** More than a turn gives to everybody at once: such a write goes through the history of each stream. */
 const MANY_KEYS = 1100;

@@ -1,5 +1,4 @@
-import { ANONYMOUS } from "./mechanism.ts";
-import type { ServerExchange, ServerMechanism } from "./mechanism.ts";
+import { ANONYMOUS, type ServerExchange, type ServerMechanism } from "./mechanism.ts";
 
 /** What a peer without credentials is taken to ask for; the name is that of RFC 4505. */
 export const ANONYMOUS_MECHANISM = "ANONYMOUS";

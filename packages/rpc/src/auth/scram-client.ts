@@ -1,5 +1,5 @@
 import { randomBytes, timingSafeEqual } from "node:crypto";
-import { AuthFailure } from "./mechanism.ts";
+import { AuthFailure, type ClientCredentials, type ClientExchange } from "./mechanism.ts";
 import { OptionCheck } from "../util/option-check.ts";
 import { saslPrep } from "./sasl-prep.ts";
 import {
@@ -20,7 +20,6 @@ import {
 } from "./scram-message.ts";
 import { isIterationCount } from "./scram-secret.ts";
 import { SCRAM_MECHANISM } from "./scram-server.ts";
-import type { ClientCredentials, ClientExchange } from "./mechanism.ts";
 
 /** No channel is bound, and none could be. */
 const GS2_HEADER = "n,,";

@@ -8,11 +8,10 @@ import {
   formatServerFirst,
   parseClientFinal,
   parseClientFirst,
+  type ClientFirst,
 } from "./scram-message.ts";
-import { DEFAULT_ITERATIONS } from "./scram-secret.ts";
+import { DEFAULT_ITERATIONS, type ScramSecret } from "./scram-secret.ts";
 import type { ServerExchange, ServerMechanism, ServerStep } from "./mechanism.ts";
-import type { ClientFirst } from "./scram-message.ts";
-import type { ScramSecret } from "./scram-secret.ts";
 
 export const SCRAM_MECHANISM = "SCRAM-SHA-256";
 

@@ -1,12 +1,10 @@
 import { describe, expect, test } from "vitest";
 import { Socket } from "node:net";
-import { AuthFailure } from "./mechanism.ts";
+import { AuthFailure, type ServerExchange, type ServerStep } from "./mechanism.ts";
 import { scramCredentials } from "./scram-client.ts";
 import { clientKeyOf, saltPassword, sign, storedKeyOf, xor } from "./scram-keys.ts";
-import { makeScramSecret, parseScramSecret } from "./scram-secret.ts";
+import { makeScramSecret, parseScramSecret, type ScramSecret } from "./scram-secret.ts";
 import { scramAuth } from "./scram-server.ts";
-import type { ServerExchange, ServerStep } from "./mechanism.ts";
-import type { ScramSecret } from "./scram-secret.ts";
 
 /** The example of RFC 7677, section 3. */
 const RFC = {

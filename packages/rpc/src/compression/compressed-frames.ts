@@ -13,12 +13,11 @@ import {
   readUint16,
   readUint32,
 } from "../wire/frame.ts";
-import { expandFrame } from "./compressed-body.ts";
+import { expandFrame, type BadBody } from "./compressed-body.ts";
 import type { Counters } from "../counters.ts";
 import type { OutgoingCalls } from "../outgoing/outgoing-calls.ts";
 import type { ReceiverEvents } from "../connection/receiver-events.ts";
 import type { RequestDispatcher } from "../incoming/request-dispatcher.ts";
-import type { BadBody } from "./compressed-body.ts";
 
 /** Makes the compressed frames of one connection plain, and refuses those that cannot be read. */
 export class CompressedFrames {

@@ -1,37 +1,40 @@
 // Hot path: per call. Bench: bench/echo.bench.ts.
 import { argumentError } from "../outgoing/call-arguments.ts";
-import { PromiseCall } from "../outgoing/call-completion.ts";
-import { timeWithin } from "../outgoing/call-parent.ts";
-import { ConnectionState } from "./pipeline.ts";
+import {
+  PromiseCall,
+  type CallCompletion,
+  type Decode,
+  type Encode,
+} from "../outgoing/call-completion.ts";
+import { timeWithin, type CallParent } from "../outgoing/call-parent.ts";
+import { ConnectionState, Pipeline, type PipelineDeps } from "./pipeline.ts";
 import { readNack } from "../wire/control-frames.ts";
 import { RpcError, withoutStack } from "../errors.ts";
 import { Command, ONE_WAY_BYTE, isRoute, noRoute } from "../wire/frame.ts";
-import { RequestExtension } from "../wire/extension.ts";
+import { RequestExtension, type StreamOpening } from "../wire/extension.ts";
 import { OrderedQueue } from "../util/ordered-queue.ts";
 import { isPromise } from "../util/is-promise.ts";
 import { Lifecycle } from "./lifecycle.ts";
 import { Listeners } from "../util/listeners.ts";
-import { Pipeline } from "./pipeline.ts";
 import { requestBytes } from "../service/request-bytes.ts";
 import { ServiceError } from "../service/service-error.ts";
 import { SocketReader } from "./socket-reader.ts";
-import type { CallCompletion, Decode, Encode } from "../outgoing/call-completion.ts";
-import type { CallParent } from "../outgoing/call-parent.ts";
 import type { Callback } from "../util/callback.ts";
-import type { CommandTable } from "../api.ts";
+import type {
+  CommandTable,
+  CloseListener,
+  CloseOptions,
+  RequestOptions,
+  NackListener,
+} from "../api.ts";
 import type { CallChain } from "../interceptor/call-chain.ts";
-import type { CloseListener, CloseOptions } from "../api.ts";
 import type { PeerInfo } from "../handshake/peer.ts";
 import type { Decision } from "../incoming/permissions.ts";
 import type { ReceiverEvents } from "./receiver-events.ts";
-import type { RequestOptions } from "../api.ts";
-import type { StreamOpening } from "../wire/extension.ts";
 import type { StreamWindow } from "../stream/stream.ts";
 import type { Streams } from "../stream/streams.ts";
-import type { PipelineDeps } from "./pipeline.ts";
 import type { Status } from "../wire/status.ts";
 import type * as api from "../api.ts";
-import type { NackListener } from "../api.ts";
 
 export interface ConnectionDeps extends PipelineDeps {
   /** The peer takes no new calls; what is under way still ends. */

@@ -1,5 +1,5 @@
-import { ConnectionState } from "./pipeline.ts";
-import { RpcError, noConnection } from "../errors.ts";
+import { ConnectionState, type Pipeline, type PipelineDeps } from "./pipeline.ts";
+import { RpcError, noConnection, type RpcFault } from "../errors.ts";
 import { drainTimeOf } from "./drain-time.ts";
 import { encodeRejection } from "../handshake/handshake-frame.ts";
 import { IdleWatch } from "./idle-watch.ts";
@@ -8,8 +8,6 @@ import { Listeners } from "../util/listeners.ts";
 import { socketError } from "../socket/socket-error.ts";
 import type { ConnectionRejectionCode } from "../wire/response-code.ts";
 import type { Callback } from "../util/callback.ts";
-import type { RpcFault } from "../errors.ts";
-import type { Pipeline, PipelineDeps } from "./pipeline.ts";
 import type { SocketReader } from "./socket-reader.ts";
 import type { Status } from "../wire/status.ts";
 import type { CloseOptions } from "../api.ts";

@@ -10,9 +10,9 @@ import {
   SEQ_AT,
   WORD_AT,
   writeHeader,
+  type Kind,
 } from "../wire/frame.ts";
 import { Status } from "../wire/status.ts";
-import type { Kind } from "../wire/frame.ts";
 
 /** A question of the accepting side in the course of an authentication. */
 export function encodeChallenge(seq: number, data: Uint8Array): Buffer {

@@ -1,11 +1,8 @@
-import { AuthFailure } from "../auth/mechanism.ts";
-import { Handshake } from "./handshake.ts";
+import { AuthFailure, type ClientCredentials, type ClientExchange } from "../auth/mechanism.ts";
+import { Handshake, type HandshakeDeps } from "./handshake.ts";
 import { encodeAnswer, readAuthStep } from "./auth-step-frame.ts";
-import { encodeOffer, readFirstFrame } from "./handshake-frame.ts";
+import { encodeOffer, readFirstFrame, type AuthMessage } from "./handshake-frame.ts";
 import { Kind } from "../wire/frame.ts";
-import type { ClientCredentials, ClientExchange } from "../auth/mechanism.ts";
-import type { HandshakeDeps } from "./handshake.ts";
-import type { AuthMessage } from "./handshake-frame.ts";
 
 export interface ClientHandshakeDeps extends HandshakeDeps {
   /** Null for a client that needs not be known. */

@@ -1,13 +1,15 @@
-import { connect as connectSocket, isIP } from "node:net";
-import { checkServerIdentity, connect as connectTls } from "node:tls";
+import { connect as connectSocket, isIP, type Socket } from "node:net";
+import {
+  checkServerIdentity,
+  connect as connectTls,
+  type ConnectionOptions,
+  type SecureContext,
+} from "node:tls";
 import { RpcError } from "../errors.ts";
 import { ClientHandshake } from "./client-handshake.ts";
-import { describeAddress } from "../options.ts";
+import { describeAddress, type ResolvedClientOptions } from "../options.ts";
 import { connectError, tlsConnectError, tlsError } from "../socket/socket-error.ts";
-import type { Socket } from "node:net";
-import type { ConnectionOptions, SecureContext } from "node:tls";
 import type { AsyncOnHandshake } from "./handshake.ts";
-import type { ResolvedClientOptions } from "../options.ts";
 import type { PeerInfo } from "./peer.ts";
 
 export interface DialDeps {

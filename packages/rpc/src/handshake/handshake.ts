@@ -3,13 +3,12 @@ import { FrameCollector } from "./frame-collector.ts";
 import { encodeRejection } from "./handshake-frame.ts";
 import { isPromise } from "../util/is-promise.ts";
 import { LINGER_MS, closeGracefully } from "../socket/graceful-close.ts";
-import { describeAddress } from "../options.ts";
+import { describeAddress, type ResolvedConnectionOptions } from "../options.ts";
 import { ServiceError } from "../service/service-error.ts";
 import { socketError } from "../socket/socket-error.ts";
 import { Status, errorStatus } from "../wire/status.ts";
 import type { Socket } from "node:net";
 import type { ConnectionRejectionCode } from "../wire/response-code.ts";
-import type { ResolvedConnectionOptions } from "../options.ts";
 import type { PeerInfo, Rejection } from "./peer.ts";
 
 /** All that is read of a peer before it is accepted. */

@@ -1,15 +1,22 @@
-import { Handshake } from "./handshake.ts";
+import { Handshake, type HandshakeDeps } from "./handshake.ts";
 import { encodeChallenge, readAuthStep } from "./auth-step-frame.ts";
-import { encodeAcceptance, readFirstFrame, readRejectionFrame } from "./handshake-frame.ts";
+import {
+  encodeAcceptance,
+  readFirstFrame,
+  readRejectionFrame,
+  type AuthMessage,
+} from "./handshake-frame.ts";
 import { Kind } from "../wire/frame.ts";
-import { AuthFailure } from "../auth/mechanism.ts";
+import {
+  AuthFailure,
+  type AuthIdentity,
+  type ServerExchange,
+  type ServerStep,
+} from "../auth/mechanism.ts";
 import { RpcError } from "../errors.ts";
 import { Status } from "../wire/status.ts";
 import type { ServerAuth } from "../auth/server-auth.ts";
-import type { AuthIdentity, ServerExchange, ServerStep } from "../auth/mechanism.ts";
 import type { ConnectionRejectionCode } from "../wire/response-code.ts";
-import type { HandshakeDeps } from "./handshake.ts";
-import type { AuthMessage } from "./handshake-frame.ts";
 import type { PeerInfo } from "./peer.ts";
 
 /** What a peer is told whatever was wrong, so that it learns nothing about users. */

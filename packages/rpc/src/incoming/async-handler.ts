@@ -2,8 +2,7 @@ import { CodecError } from "@dt/codec";
 import { OptionCheck } from "../util/option-check.ts";
 import { Status } from "../wire/status.ts";
 import type { RequestRejectionCode } from "../wire/response-code.ts";
-import type { AsyncHandler, Handler } from "../api.ts";
-import type { IncomingRequest } from "../api.ts";
+import type { AsyncHandler, Handler, IncomingRequest } from "../api.ts";
 
 /**
  * A handler that resolves with the body of the reply, and gets a copy of that of the request. It may also answer

@@ -1,9 +1,8 @@
 import { FIRST_USER_COMMAND, MAX_COMMAND } from "../wire/frame.ts";
 import { OptionCheck } from "../util/option-check.ts";
 import type { Encode } from "../outgoing/call-completion.ts";
-import type { IncomingRequest } from "../api.ts";
+import type { IncomingRequest, AsyncHandler, Handler } from "../api.ts";
 import type * as api from "../api.ts";
-import type { AsyncHandler, Handler } from "../api.ts";
 
 /** Numbers of one page of a table. */
 const PAGE_BITS = 6;

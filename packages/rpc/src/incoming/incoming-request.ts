@@ -7,16 +7,13 @@ import { ServiceError } from "../service/service-error.ts";
 import { encodeTyped } from "../service/typed-message.ts";
 import { Status } from "../wire/status.ts";
 import type { RequestRejectionCode } from "../wire/response-code.ts";
-import type { Handler } from "../api.ts";
+import type { Handler, Connection, RequestContext, ResponseCounter } from "../api.ts";
 import type { Encode } from "../outgoing/call-completion.ts";
-import type { Connection } from "../api.ts";
 import type { Group } from "./group-dispatcher.ts";
 import type { RequestExtension, StreamOpening } from "../wire/extension.ts";
-import type { RequestContext } from "../api.ts";
 import type { Replies } from "./replies.ts";
 import type { ByteWriter } from "@dt/codec";
 import type * as api from "../api.ts";
-import type { ResponseCounter } from "../api.ts";
 
 function encodeNothing(): void {}
 

@@ -1,8 +1,7 @@
 // Hot path: per request. Bench: bench/echo.bench.ts. No closures, no promises.
-import { GroupState } from "./group-dispatcher.ts";
+import { GroupState, type Group, type GroupDispatcher } from "./group-dispatcher.ts";
 import { Status } from "../wire/status.ts";
 import type { CommandTable, Handler } from "../api.ts";
-import type { Group, GroupDispatcher } from "./group-dispatcher.ts";
 
 /** So many groups of one peer are found without a Map: at first, and when it has called many. Powers of two. */
 const RECENT_GROUPS = 16;

@@ -1,8 +1,7 @@
 import type { Callback } from "../util/callback.ts";
-import type { IncomingRequest } from "../api.ts";
+import type { IncomingRequest, RequestContext } from "../api.ts";
 import type { Status } from "../wire/status.ts";
 import type { CallContext } from "./call-context.ts";
-import type { RequestContext } from "../api.ts";
 
 /** Sees the requests of the peer and the answers of this side. */
 export interface RequestInterceptor {

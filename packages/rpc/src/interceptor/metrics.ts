@@ -4,9 +4,8 @@ import { OptionCheck } from "../util/option-check.ts";
 import { Status, statusName } from "../wire/status.ts";
 import { BUCKET_SECONDS, LatencyHistogram } from "./latency-histogram.ts";
 import type { CallContext } from "./call-context.ts";
-import type { IncomingRequest } from "../api.ts";
+import type { IncomingRequest, RequestContext } from "../api.ts";
 import type { Interceptor } from "./interceptor.ts";
-import type { RequestContext } from "../api.ts";
 
 export interface MetricsOptions {
   /** What the names of the metrics begin with. Default "dt_rpc". */

@@ -1,8 +1,7 @@
 // Hot path: per call. Bench: bench/echo.bench.ts.
-import { withoutStack } from "../errors.ts";
+import { withoutStack, type RpcError } from "../errors.ts";
 import { isPromise } from "../util/is-promise.ts";
 import { keepReadBytes } from "../socket/read-memory.ts";
-import type { RpcError } from "../errors.ts";
 import type { ByteWriter } from "@dt/codec";
 
 /** Writes a body. A named function, not a closure: it is called for every frame. */

@@ -1,10 +1,9 @@
 // Hot path: per call. Bench: bench/echo.bench.ts.
-import { withoutStack } from "../errors.ts";
+import { withoutStack, type RpcError } from "../errors.ts";
 import { isPromise } from "../util/is-promise.ts";
 import type { CallCompletion } from "./call-completion.ts";
 import type { Counters } from "../counters.ts";
 import type { ErrorLog } from "../logging/error-log.ts";
-import type { RpcError } from "../errors.ts";
 
 /**
  * Hands outcomes to completions. What a completion throws, or rejects with, goes no further, so it harms no other

@@ -2,14 +2,13 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { Counters } from "../counters.ts";
 import { DeadlineWheel } from "../util/deadline-wheel.ts";
 import { ErrorLog } from "../logging/error-log.ts";
-import { withoutStack } from "../errors.ts";
+import { withoutStack, type RpcError } from "../errors.ts";
 import { SILENT_LOGGER } from "../logging/logger.ts";
 import { CompletionRunner } from "./completion-runner.ts";
 import { OutgoingCalls } from "./outgoing-calls.ts";
 import { Permits } from "../connection/permits.ts";
 import { SendBuffer } from "../socket/send-buffer.ts";
 import type { CallCompletion } from "./call-completion.ts";
-import type { RpcError } from "../errors.ts";
 import type { ByteWriter } from "@dt/codec";
 
 beforeEach(() => {

@@ -1,18 +1,14 @@
 // Hot path: per call. Bench: bench/echo.bench.ts. No closures, no promises, no logging.
 import { wrongArgument } from "./call-arguments.ts";
-import { withoutStack } from "../errors.ts";
-import { writeRequestExtension } from "../wire/extension.ts";
+import { withoutStack, type RpcError, type RpcFault } from "../errors.ts";
+import { writeRequestExtension, type RequestExtension } from "../wire/extension.ts";
 import { FLAG_EXTENSION, REQUEST_BYTE, isRoute, noRoute, remainingMicros } from "../wire/frame.ts";
-import { PING_SEQ, PendingCalls } from "./pending-calls.ts";
+import { PING_SEQ, PendingCalls, WaitingCall, type PendingCall } from "./pending-calls.ts";
 import { WaitingCalls } from "./waiting-calls.ts";
-import { WaitingCall } from "./pending-calls.ts";
 import type { CallCompletion, Encode } from "./call-completion.ts";
 import type { Counters } from "../counters.ts";
 import type { DeadlineWheel } from "../util/deadline-wheel.ts";
-import type { RpcError, RpcFault } from "../errors.ts";
-import type { RequestExtension } from "../wire/extension.ts";
 import type { CompletionRunner } from "./completion-runner.ts";
-import type { PendingCall } from "./pending-calls.ts";
 import type { Permits } from "../connection/permits.ts";
 import type { SendBuffer } from "../socket/send-buffer.ts";
 import type { ByteWriter } from "@dt/codec";

@@ -1,8 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { PendingCalls } from "./pending-calls.ts";
+import { PendingCalls, type PendingCall } from "./pending-calls.ts";
 import type { CallCompletion } from "./call-completion.ts";
-import type { PendingCall } from "./pending-calls.ts";
 
 const completion: CallCompletion = { onReply() {}, onFail() {} };
 

@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
-import { PendingCalls } from "./pending-calls.ts";
+import { PendingCalls, WaitingCall } from "./pending-calls.ts";
 import { WaitingCalls } from "./waiting-calls.ts";
-import { WaitingCall } from "./pending-calls.ts";
 
 function create(): { queue: WaitingCalls; items: WaitingCall[] } {
   const pending = new PendingCalls(() => {});

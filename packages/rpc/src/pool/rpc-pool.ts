@@ -1,24 +1,23 @@
 import { argumentError } from "../outgoing/call-arguments.ts";
-import { PromiseCall } from "../outgoing/call-completion.ts";
-import { RpcClient } from "../client.ts";
+import {
+  PromiseCall,
+  type CallCompletion,
+  type Decode,
+  type Encode,
+} from "../outgoing/call-completion.ts";
+import { RpcClient, type ClientDeps } from "../client.ts";
 import { drainTimeOf } from "../connection/drain-time.ts";
 import { RpcError, noConnection, withoutStack } from "../errors.ts";
 import { OptionCheck } from "../util/option-check.ts";
-import { describeAddress, isAddress } from "../options.ts";
+import { describeAddress, isAddress, type ClientOptions } from "../options.ts";
 import { requestBytes } from "../service/request-bytes.ts";
-import { PoolCall } from "./pool-call.ts";
+import { PoolCall, type PoolRouter } from "./pool-call.ts";
 import { PoolEndpoint } from "./pool-endpoint.ts";
-import type { CallCompletion, Decode, Encode } from "../outgoing/call-completion.ts";
-import type { ClientDeps } from "../client.ts";
 import type { CallParent } from "../outgoing/call-parent.ts";
-import type { Connection } from "../api.ts";
-import type { CloseOptions } from "../api.ts";
-import type { ClientOptions } from "../options.ts";
+import type { Connection, CloseOptions, RequestOptions } from "../api.ts";
 import type { Address } from "../handshake/peer.ts";
 import type { ClientTls } from "../tls/tls-options.ts";
 import type { ConnectOptions } from "../connection/connect-waiters.ts";
-import type { RequestOptions } from "../api.ts";
-import type { PoolRouter } from "./pool-call.ts";
 
 export interface PoolOptions extends Omit<ClientOptions, "address"> {
   /** Servers that serve alike; 1 to 1024, each once. */

@@ -1,5 +1,4 @@
-import { crc32, readUint64, readUtf8, utf8Length } from "@dt/codec";
-import type { ByteWriter } from "@dt/codec";
+import { crc32, readUint64, readUtf8, utf8Length, type ByteWriter } from "@dt/codec";
 import { Kind } from "../wire/frame.ts";
 
 /*

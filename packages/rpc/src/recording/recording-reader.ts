@@ -1,4 +1,4 @@
-import { open } from "node:fs/promises";
+import { open, type FileHandle } from "node:fs/promises";
 import { CodecError, crc32 } from "@dt/codec";
 import { RpcError } from "../errors.ts";
 import { Kind } from "../wire/frame.ts";
@@ -7,9 +7,8 @@ import {
   RECORD_PREFIX_BYTES,
   readRecordPayload,
   readRecordingHeader,
+  type RecordedFrame,
 } from "./recorded-frame.ts";
-import type { FileHandle } from "node:fs/promises";
-import type { RecordedFrame } from "./recorded-frame.ts";
 
 const BLOCK_BYTES = 1024 * 1024;
 /** More than one record has. */

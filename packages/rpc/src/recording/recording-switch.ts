@@ -2,8 +2,12 @@
 import { RpcError } from "../errors.ts";
 import type { RequestInterceptor } from "../interceptor/interceptor.ts";
 import type { RequestContext } from "../api.ts";
-import { TrafficRecorder } from "./traffic-recorder.ts";
-import type { RecordingSink, RecordingStats, TrafficRecorderOptions } from "./traffic-recorder.ts";
+import {
+  TrafficRecorder,
+  type RecordingSink,
+  type RecordingStats,
+  type TrafficRecorderOptions,
+} from "./traffic-recorder.ts";
 
 /**
  * An interceptor that records while it is told to: a server has it from the beginning, and makes recordings while it runs. Each

@@ -1,14 +1,12 @@
 // Hot path while it records: per request and reply. No closures, no promises per message.
-import { open } from "node:fs/promises";
+import { open, type FileHandle } from "node:fs/promises";
 import { ByteWriter, utf8Length } from "@dt/codec";
 import { RpcError } from "../errors.ts";
 import { Kind, remainingMicros } from "../wire/frame.ts";
 import { recordBytes, writeRecord, writeRecordingHeader } from "./recorded-frame.ts";
 import { OptionCheck } from "../util/option-check.ts";
-import type { FileHandle } from "node:fs/promises";
-import type { Connection } from "../api.ts";
+import type { Connection, RequestContext } from "../api.ts";
 import type { RequestInterceptor } from "../interceptor/interceptor.ts";
-import type { RequestContext } from "../api.ts";
 
 /** Where a recording goes. */
 export interface RecordingSink {

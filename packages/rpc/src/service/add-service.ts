@@ -1,14 +1,12 @@
 import { RpcError } from "../errors.ts";
 import { checkAddService } from "./check-service.ts";
-import { methodCommands } from "./method-command.ts";
-import { streamHandler } from "./served-stream.ts";
+import { methodCommands, type MethodCommands } from "./method-command.ts";
+import { streamHandler, type StreamMethod } from "./served-stream.ts";
 import { unaryHandler } from "./served-unary.ts";
 import type { MessageCodec } from "@dt/codec";
 import type { CommandTable } from "../api.ts";
-import type { MethodCommands } from "./method-command.ts";
 import type { ServiceDefinition } from "./service-definition.ts";
 import type { ServiceImplementation } from "./service-implementation.ts";
-import type { StreamMethod } from "./served-stream.ts";
 
 export interface ServiceOptions<D extends ServiceDefinition> {
   /** Commands by method, in place of those that follow from the names. */

@@ -4,9 +4,8 @@ import { MessageQueue } from "./message-queue.ts";
 import { ServiceContext } from "./service-context.ts";
 import { TypedMessage, decodeTyped, encodeTyped } from "./typed-message.ts";
 import type { MessageCodec } from "@dt/codec";
-import type { Handler } from "../api.ts";
+import type { Handler, IncomingRequest } from "../api.ts";
 import type { RpcError } from "../errors.ts";
-import type { IncomingRequest } from "../api.ts";
 import type { AcceptedStream } from "../stream/accepted-stream.ts";
 import type { StreamConsumer, StreamWindow } from "../stream/stream.ts";
 

@@ -1,12 +1,8 @@
-import { forgetAbort, listenForAbort } from "../util/abort-listeners.ts";
-import { processWheel } from "../util/deadline-wheel.ts";
-import { withoutStack } from "../errors.ts";
-import type { AbortListener } from "../util/abort-listeners.ts";
+import { forgetAbort, listenForAbort, type AbortListener } from "../util/abort-listeners.ts";
+import { processWheel, type DeadlineEntry } from "../util/deadline-wheel.ts";
+import { withoutStack, type RpcError } from "../errors.ts";
 import type { CallParent } from "../outgoing/call-parent.ts";
-import type { Connection } from "../api.ts";
-import type { DeadlineEntry } from "../util/deadline-wheel.ts";
-import type { RpcError } from "../errors.ts";
-import type { IncomingRequest } from "../api.ts";
+import type { Connection, IncomingRequest } from "../api.ts";
 import type { CancelTarget } from "../stream/accepted-stream.ts";
 
 /**

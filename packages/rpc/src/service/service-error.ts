@@ -1,8 +1,7 @@
-import { decodeMessage } from "@dt/codec";
+import { decodeMessage, type MessageCodec } from "@dt/codec";
 import { Status, errorStatus } from "../wire/status.ts";
 import { RAW, TypedMessage } from "./typed-message.ts";
 import { RpcError } from "../errors.ts";
-import type { MessageCodec } from "@dt/codec";
 
 /**
  * Throw it in the implementation of a method: the caller gets an RpcError DT_RPC_REMOTE with this

@@ -1,6 +1,11 @@
 import type { ServiceContext } from "./service-context.ts";
-import type { MethodDefinition, RequestOf, ResponseOf } from "./service-definition.ts";
-import type { MethodKey, ServiceDefinition } from "./service-definition.ts";
+import type {
+  MethodDefinition,
+  RequestOf,
+  ResponseOf,
+  MethodKey,
+  ServiceDefinition,
+} from "./service-definition.ts";
 
 type Eventually<T> = T | Promise<T>;
 

@@ -1,13 +1,11 @@
-import { withoutStack } from "../errors.ts";
-import { CallSignals, connectionOf } from "./channel.ts";
+import { withoutStack, type RpcError } from "../errors.ts";
+import { CallSignals, connectionOf, type Channel } from "./channel.ts";
 import { MessagePump, sourceOf } from "./message-pump.ts";
 import { MessageQueue } from "./message-queue.ts";
 import { TypedMessage, decodeTyped, encodeTyped } from "./typed-message.ts";
 import type { CallCompletion } from "../outgoing/call-completion.ts";
 import type { Connection } from "../api.ts";
-import type { RpcError } from "../errors.ts";
 import type { Stream, StreamConsumer, StreamWindow } from "../stream/stream.ts";
-import type { Channel } from "./channel.ts";
 import type { MethodCallOptions } from "../outgoing/call-options.ts";
 import type { CalledMethod } from "./unary-call.ts";
 

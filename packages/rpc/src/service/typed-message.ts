@@ -1,5 +1,4 @@
-import { decodeMessage, encodeMessage } from "@dt/codec";
-import type { ByteWriter, MessageCodec } from "@dt/codec";
+import { decodeMessage, encodeMessage, type ByteWriter, type MessageCodec } from "@dt/codec";
 
 /** A message with its codec: the argument of `encodeTyped`. */
 export class TypedMessage {

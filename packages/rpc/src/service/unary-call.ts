@@ -1,10 +1,9 @@
-import { CallSignals, connectionOf } from "./channel.ts";
+import { CallSignals, connectionOf, type Channel } from "./channel.ts";
 import { hasToWait, waitForConnection } from "./wait-for-connection.ts";
 import { TypedMessage, decodeTyped, encodeTyped } from "./typed-message.ts";
 import type { MessageCodec } from "@dt/codec";
 import type { CallCompletion } from "../outgoing/call-completion.ts";
 import type { RpcError } from "../errors.ts";
-import type { Channel } from "./channel.ts";
 import type { MethodCallOptions } from "../outgoing/call-options.ts";
 
 /** How a method is called, whose types are checked elsewhere. */

@@ -1,10 +1,9 @@
-import { connect, createServer } from "node:net";
+import { connect, createServer, type Server, type Socket } from "node:net";
 import { lstat, unlink } from "node:fs/promises";
 import { OptionCheck } from "../util/option-check.ts";
 import { roomFor } from "./open-files.ts";
 import { describeAddress } from "../options.ts";
 import { isAddressInUse, isRefused, listenError } from "./socket-error.ts";
-import type { Server, Socket } from "node:net";
 import type { Logger } from "../logging/logger.ts";
 import type { Address } from "../handshake/peer.ts";
 

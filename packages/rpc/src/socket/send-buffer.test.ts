@@ -1,8 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { Counters } from "../counters.ts";
 import { REQUEST_BYTE } from "../wire/frame.ts";
-import { SendBuffer } from "./send-buffer.ts";
-import type { WriteTarget } from "./send-buffer.ts";
+import { SendBuffer, type WriteTarget } from "./send-buffer.ts";
 
 type Confirm = (error?: Error | null) => void;
 

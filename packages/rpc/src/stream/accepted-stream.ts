@@ -1,15 +1,12 @@
 import { CodecError } from "@dt/codec";
-import { withoutStack } from "../errors.ts";
-import { Stream } from "./stream.ts";
+import { withoutStack, type RpcError } from "../errors.ts";
+import { Stream, type StreamHost, type StreamConsumer, type StreamWindow } from "./stream.ts";
 import { StreamSide } from "./stream-frames.ts";
 import { Status } from "../wire/status.ts";
 import type { ResponseCode } from "../wire/response-code.ts";
 import type { Encode } from "../outgoing/call-completion.ts";
 import type { DeadlineEntry, DeadlineWheel } from "../util/deadline-wheel.ts";
-import type { RpcError } from "../errors.ts";
 import type { StreamOpening } from "../wire/extension.ts";
-import type { StreamHost } from "./stream.ts";
-import type { StreamConsumer, StreamWindow } from "./stream.ts";
 
 /** Hears that the caller of a request has given up, or that the connection has ended. */
 export interface CancelTarget {

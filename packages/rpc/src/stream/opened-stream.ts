@@ -1,9 +1,7 @@
-import { Stream } from "./stream.ts";
+import { Stream, type StreamHost, type StreamConsumer, type StreamWindow } from "./stream.ts";
 import { StreamSide } from "./stream-frames.ts";
 import type { CallCompletion } from "../outgoing/call-completion.ts";
 import type { RpcError } from "../errors.ts";
-import type { StreamHost } from "./stream.ts";
-import type { StreamConsumer, StreamWindow } from "./stream.ts";
 
 interface Host extends StreamHost {
   forgetOpened(seq: number): void;

@@ -1,5 +1,5 @@
 // Hot path: per message of a stream. Bench: bench/stream.bench.ts. No closures, no promises.
-import { withoutStack } from "../errors.ts";
+import { withoutStack, type RpcError } from "../errors.ts";
 import { Command } from "../wire/frame.ts";
 import { isPromise } from "../util/is-promise.ts";
 import { Status } from "../wire/status.ts";
@@ -12,7 +12,6 @@ import type { OutgoingCalls } from "../outgoing/outgoing-calls.ts";
 import type { OpenedStream } from "./opened-stream.ts";
 import type { StreamTable } from "./stream-table.ts";
 import type { StreamHost } from "./stream.ts";
-import type { RpcError } from "../errors.ts";
 
 export interface CancellableRequests {
   /** Cancels a request that has not reached its handler. Returns false if there is none. */

@@ -1,11 +1,10 @@
 // Hot path: per message of a stream. Bench: bench/stream.bench.ts. No closures, no promises.
 import { RpcError } from "../errors.ts";
 import { Command, HEADER_BYTES, ONE_WAY_BYTE } from "../wire/frame.ts";
-import { StreamSide } from "./stream-frames.ts";
+import { StreamSide, type StreamFrames } from "./stream-frames.ts";
 import type { ResponseCode } from "../wire/response-code.ts";
 import type { Encode } from "../outgoing/call-completion.ts";
 import type { SendBuffer } from "../socket/send-buffer.ts";
-import type { StreamFrames } from "./stream-frames.ts";
 
 /**
  * What one side does with what the other sends. None of it is called after the stream's end. What any

@@ -1,12 +1,12 @@
 // Hot path: per message of a stream. Bench: bench/stream.bench.ts. No closures, no promises.
-import { withoutStack } from "../errors.ts";
+import { withoutStack, type RpcError } from "../errors.ts";
 import { HEADER_BYTES } from "../wire/frame.ts";
 import { isPromise } from "../util/is-promise.ts";
 import { Status } from "../wire/status.ts";
-import { AcceptedStream } from "./accepted-stream.ts";
+import { AcceptedStream, type CancelTarget, type StreamRequest } from "./accepted-stream.ts";
 import { OpenedStream } from "./opened-stream.ts";
 import { StreamFrames, StreamSide } from "./stream-frames.ts";
-import { StreamDispatcher } from "./stream-dispatcher.ts";
+import { StreamDispatcher, type CancellableRequests } from "./stream-dispatcher.ts";
 import { StreamTable } from "./stream-table.ts";
 import type { ResponseCode } from "../wire/response-code.ts";
 import type { CallCompletion, Encode } from "../outgoing/call-completion.ts";
@@ -16,11 +16,7 @@ import type { DeadlineWheel } from "../util/deadline-wheel.ts";
 import type { ErrorLog } from "../logging/error-log.ts";
 import type { OutgoingCalls } from "../outgoing/outgoing-calls.ts";
 import type { SendBuffer } from "../socket/send-buffer.ts";
-import type { RpcError } from "../errors.ts";
-import type { CancelTarget } from "./accepted-stream.ts";
 import type { Stream, StreamConsumer, StreamWindow } from "./stream.ts";
-import type { StreamRequest } from "./accepted-stream.ts";
-import type { CancellableRequests } from "./stream-dispatcher.ts";
 
 /** The part of a `Connection` that its streams use. */
 interface StreamConnection {

@@ -1,10 +1,8 @@
-import { createServer } from "node:tls";
+import { createServer, type Server, type TLSSocket } from "node:tls";
 import { RpcError } from "../errors.ts";
 import { tlsError } from "../socket/socket-error.ts";
-import { contextOptions, serverContext } from "./tls-options.ts";
+import { contextOptions, serverContext, type ServerTls } from "./tls-options.ts";
 import type { Socket } from "node:net";
-import type { Server, TLSSocket } from "node:tls";
-import type { ServerTls } from "./tls-options.ts";
 
 export interface TlsAcceptorEvents {
   /** The TLS handshake is through. `distrust` says why the client's certificate counts for nothing. */

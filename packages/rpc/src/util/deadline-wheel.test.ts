@@ -1,6 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
-import { DeadlineWheel, TICK_MS } from "./deadline-wheel.ts";
-import type { DeadlineEntry } from "./deadline-wheel.ts";
+import { DeadlineWheel, TICK_MS, type DeadlineEntry } from "./deadline-wheel.ts";
 
 class Entry implements DeadlineEntry {
   expireTick = -1;

@@ -1,6 +1,13 @@
 import { describe, expect, test } from "vitest";
-import { FLAG_EXTENSION, FLAG_GROUP, remainingMicros, writeHeader } from "./frame.ts";
-import { ONE_WAY_BYTE, REQUEST_BYTE, RESPONSE_BYTE } from "./frame.ts";
+import {
+  FLAG_EXTENSION,
+  FLAG_GROUP,
+  remainingMicros,
+  writeHeader,
+  ONE_WAY_BYTE,
+  REQUEST_BYTE,
+  RESPONSE_BYTE,
+} from "./frame.ts";
 
 function header(
   kindByte: number,

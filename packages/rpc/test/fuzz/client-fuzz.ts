@@ -4,10 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { RpcError } from "../../src/index.ts";
 import { converse } from "./conversation.ts";
-import { everyByteAndLength, randomMutation } from "./mutation.ts";
+import { everyByteAndLength, randomMutation, type Frames, type Mutation } from "./mutation.ts";
 import { runAll } from "./replay.ts";
 import { SeededRandom } from "./seeded-random.ts";
-import type { Frames, Mutation } from "./mutation.ts";
 import type { Scenario } from "./scenario.ts";
 
 export interface ClientFuzzOptions {

@@ -1,15 +1,12 @@
-import { connect, createServer } from "node:net";
+import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import { once } from "node:events";
 import { FrameDecoder } from "@dt/codec";
-import { RpcError } from "../../src/index.ts";
+import { RpcError, type RpcClient, type RpcServer } from "../../src/index.ts";
 import { ECHO, FAIL, NOTE, readText, writeText } from "../support/bodies.ts";
 import { until } from "../support/until.ts";
 import { openStream } from "../support/stream-log.ts";
-import { COUNT, GROUP } from "./scenario.ts";
-import type { AddressInfo, Socket } from "node:net";
-import type { RpcClient, RpcServer } from "../../src/index.ts";
+import { COUNT, GROUP, type Scenario } from "./scenario.ts";
 import type { Frames } from "./mutation.ts";
-import type { Scenario } from "./scenario.ts";
 
 /** Calls of each kind, one after the other. Rejects with nothing: each has the outcome it has. */
 export async function converse(client: RpcClient): Promise<number> {

@@ -1,9 +1,8 @@
 import { expect, test } from "vitest";
 import { fuzzClient } from "./client-fuzz.ts";
 import { capture } from "./conversation.ts";
-import { AUTHENTICATED, OPEN } from "./scenario.ts";
+import { AUTHENTICATED, OPEN, type Scenario } from "./scenario.ts";
 import { fuzzServer } from "./server-fuzz.ts";
-import type { Scenario } from "./scenario.ts";
 
 // The long run is fuzz.memory.test.ts.
 const SEED = 20_261_121;

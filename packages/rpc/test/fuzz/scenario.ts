@@ -7,11 +7,13 @@ import {
   parseScramSecret,
   scramAuth,
   scramCredentials,
+  type Address,
+  type ClientOptions,
+  type ServerOptions,
 } from "../../src/index.ts";
 import { ECHO, FAIL, NOTE, writeText } from "../support/bodies.ts";
 import { echo } from "../support/pair.ts";
 import { echoStream } from "../support/stream-log.ts";
-import type { Address, ClientOptions, ServerOptions } from "../../src/index.ts";
 
 export const GROUP = 7;
 export const COUNT = 300;

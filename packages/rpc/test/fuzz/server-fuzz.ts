@@ -3,10 +3,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { until } from "../support/until.ts";
 import { Bystander } from "./bystander.ts";
-import { everyByteAndLength, randomMutation } from "./mutation.ts";
+import { everyByteAndLength, randomMutation, type Frames, type Mutation } from "./mutation.ts";
 import { Replay, runAll, soundReplies } from "./replay.ts";
 import { SeededRandom } from "./seeded-random.ts";
-import type { Frames, Mutation } from "./mutation.ts";
 import type { Scenario } from "./scenario.ts";
 
 export interface ServerFuzzOptions {

@@ -1,8 +1,13 @@
-import { CommandTable, RpcServer, Status } from "../../src/index.ts";
+import {
+  CommandTable,
+  RpcServer,
+  Status,
+  type ServerDeps,
+  type ServerOptions,
+} from "../../src/index.ts";
 import { ECHO, FAIL, NOTE, writeText } from "../support/bodies.ts";
 import { echo } from "../support/pair.ts";
 import { echoStream } from "../support/stream-log.ts";
-import type { ServerDeps, ServerOptions } from "../../src/index.ts";
 
 export const COUNT = 300;
 export const GROUP = 5;

@@ -1,10 +1,9 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { CommandTable } from "../../src/index.ts";
+import { CommandTable, type IncomingRequest } from "../../src/index.ts";
 import { readText, writeText } from "../support/bodies.ts";
 import { startPair } from "../support/pair.ts";
 import { until } from "../support/until.ts";
-import type { IncomingRequest } from "../../src/index.ts";
 
 /** A call that was made, and what its reply has to be. */
 interface Expected {

@@ -1,12 +1,10 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { createClient } from "../../src/index.ts";
-import { ArchiveDefinition, ChatDefinition } from "../../examples/src/gen/chat.ts";
-import { methodCommand } from "../../src/index.ts";
+import { createClient, methodCommand } from "../../src/index.ts";
+import { ArchiveDefinition, ChatDefinition, type Line } from "../../examples/src/gen/chat.ts";
 import { startPair } from "../support/pair.ts";
 import { rawClient } from "../support/raw-peer.ts";
 import { until } from "../support/until.ts";
-import type { Line } from "../../examples/src/gen/chat.ts";
 
 function hex(value: number, digits: number): string {
   return value.toString(16).padStart(digits, "0");

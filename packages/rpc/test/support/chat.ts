@@ -1,11 +1,17 @@
 import { onTestFinished } from "vitest";
-import { createClient, methodCommand } from "../../src/index.ts";
-import { ArchiveDefinition, ChatDefinition as OnlyChat } from "../../examples/src/gen/chat.ts";
-import { startPair } from "./pair.ts";
+import {
+  createClient,
+  methodCommand,
+  type ServiceClient,
+  type ServiceImplementation,
+} from "../../src/index.ts";
+import {
+  ArchiveDefinition,
+  ChatDefinition as OnlyChat,
+  type Line,
+} from "../../examples/src/gen/chat.ts";
+import { startPair, type Pair } from "./pair.ts";
 import { until } from "./until.ts";
-import type { ServiceClient, ServiceImplementation } from "../../src/index.ts";
-import type { Line } from "../../examples/src/gen/chat.ts";
-import type { Pair } from "./pair.ts";
 
 /** One service with a method of each kind. */
 export const ChatDefinition = {

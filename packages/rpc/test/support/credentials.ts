@@ -7,9 +7,11 @@ import {
   tokenAuth,
   tokenCredentials,
   tokenDigest,
+  type Address,
+  type ClientCredentials,
+  type RpcError,
 } from "../../src/index.ts";
 import { failureOf } from "./failure.ts";
-import type { Address, ClientCredentials, RpcError } from "../../src/index.ts";
 
 export const ALICE = parseScramSecret(await makeScramSecret("wonderland", { iterations: 4096 }));
 export const scram = scramAuth((name) => (name === "alice" ? ALICE : null), {

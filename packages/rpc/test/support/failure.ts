@@ -1,5 +1,4 @@
-import { RpcError } from "../../src/index.ts";
-import type { CallCompletion } from "../../src/index.ts";
+import { RpcError, type CallCompletion } from "../../src/index.ts";
 
 /** The RpcError that a promise rejects with. */
 export async function failureOf(promise: Promise<unknown>): Promise<RpcError> {

@@ -1,20 +1,20 @@
 import { describe, expect, onTestFinished, test } from "vitest";
-import { RpcClient, RpcServer } from "../../src/index.ts";
+import {
+  RpcClient,
+  RpcServer,
+  type Address,
+  type ClientDeps,
+  type ClientOptions,
+  type Counters,
+  type Logger,
+  type RpcError,
+  type ServerDeps,
+  type ServerOptions,
+} from "../../src/index.ts";
 import { ECHO, readText, writeText } from "./bodies.ts";
-import { keepLines } from "./log-lines.ts";
+import { keepLines, type LogLine } from "./log-lines.ts";
 import { LOOPBACK, echo } from "./pair.ts";
 import { until } from "./until.ts";
-import type {
-  Address,
-  ClientDeps,
-  ClientOptions,
-  Counters,
-  Logger,
-  RpcError,
-  ServerDeps,
-  ServerOptions,
-} from "../../src/index.ts";
-import type { LogLine } from "./log-lines.ts";
 
 /** What a function of the program throws. Nobody at the other side may read it. */
 const SECRET = "the password of the database";

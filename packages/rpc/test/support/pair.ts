@@ -1,16 +1,17 @@
 import { onTestFinished } from "vitest";
-import { RpcClient, RpcServer } from "../../src/index.ts";
-import { ECHO, HOLD } from "./bodies.ts";
-import type {
-  Address,
-  ClientDeps,
-  ClientOptions,
-  CommandTable,
-  Connection,
-  IncomingRequest,
-  ServerDeps,
-  ServerOptions,
+import {
+  RpcClient,
+  RpcServer,
+  type Address,
+  type ClientDeps,
+  type ClientOptions,
+  type CommandTable,
+  type Connection,
+  type IncomingRequest,
+  type ServerDeps,
+  type ServerOptions,
 } from "../../src/index.ts";
+import { ECHO, HOLD } from "./bodies.ts";
 
 /** Answers with the body of the request. */
 export function echo(request: IncomingRequest, body: Buffer, start: number, end: number): void {

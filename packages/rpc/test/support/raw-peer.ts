@@ -1,10 +1,8 @@
-import { connect, createServer } from "node:net";
-import { FrameDecoder } from "@dt/codec";
+import { connect, createServer, type AddressInfo, type Socket } from "node:net";
+import { FrameDecoder, type FrameSink } from "@dt/codec";
 import { onTestFinished } from "vitest";
 import { encodeAcceptance, encodeOffer } from "../../src/handshake/handshake-frame.ts";
 import { until } from "./until.ts";
-import type { FrameSink } from "@dt/codec";
-import type { AddressInfo, Socket } from "node:net";
 import type { Address, Identity, PeerLimits } from "../../src/index.ts";
 
 export const RAW_IDENTITY: Identity = {

@@ -1,7 +1,6 @@
 // Run as a process of its own: what listeners throw must neither end it nor keep it alive.
-import { RpcClient, RpcServer } from "../../src/index.ts";
+import { RpcClient, RpcServer, type AcceptedStream, type Logger } from "../../src/index.ts";
 import { NOTE, readText, writeText } from "./bodies.ts";
-import type { AcceptedStream, Logger } from "../../src/index.ts";
 
 const WINDOW = { messages: 2, bytes: 1024 };
 

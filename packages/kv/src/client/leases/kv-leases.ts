@@ -7,8 +7,8 @@ import {
   encodeRevoke,
   LeaseAction,
   MAX_LEASES,
+  type LeaseInfo,
 } from "../../command/lease.ts";
-import type { LeaseInfo } from "../../command/lease.ts";
 import { KvCommand } from "../../command/numbers.ts";
 import { decodeRevision } from "../../command/write/put.ts";
 import type { KvError } from "../../errors.ts";
@@ -17,8 +17,7 @@ import { MAX_TTL_MS, MIN_TTL_MS, NO_LEASE } from "../../store/leases.ts";
 import { malformed, rejection } from "../client-check.ts";
 import type { KvCallOptions } from "../client-options.ts";
 import type { GroupCalls } from "../group-calls.ts";
-import { HeldLeases } from "./held-leases.ts";
-import type { HeldLease } from "./held-leases.ts";
+import { HeldLeases, type HeldLease } from "./held-leases.ts";
 
 export interface GrantOptions extends KvCallOptions {
   /** 64 bits of your own, not 0. Default: random ones. */

@@ -2,8 +2,7 @@ import type { ValueInput } from "../../command/key-field.ts";
 import type { KvEntry } from "../../command/read/list.ts";
 import { KvError } from "../../errors.ts";
 import type { KvClient } from "../kv-client.ts";
-import { acquireLock } from "./kv-lock.ts";
-import type { KvLock, LockOptions } from "./kv-lock.ts";
+import { acquireLock, type KvLock, type LockOptions } from "./kv-lock.ts";
 import { LockQueue } from "./lock-queue.ts";
 
 /** Who leads. */

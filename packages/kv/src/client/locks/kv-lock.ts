@@ -2,8 +2,7 @@ import type { ValueInput } from "../../command/key-field.ts";
 import type { TxnCompare } from "../../command/txn/txn-request.ts";
 import { KvError } from "../../errors.ts";
 import type { KvClient } from "../kv-client.ts";
-import { LockQueue } from "./lock-queue.ts";
-import type { LockGrant } from "./lock-queue.ts";
+import { LockQueue, type LockGrant } from "./lock-queue.ts";
 
 const TTL_MS = 10_000;
 

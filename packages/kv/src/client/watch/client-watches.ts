@@ -3,8 +3,7 @@ import { WATCH_SERVICE } from "../../command/watch/watch-service.ts";
 import { KvError } from "../../errors.ts";
 import type { KvChannel } from "../channel.ts";
 import { KvWatch } from "./kv-watch.ts";
-import { planWatch } from "./watch-options.ts";
-import type { WatchOptions } from "./watch-options.ts";
+import { planWatch, type WatchOptions } from "./watch-options.ts";
 import { WatchStream } from "./watch-stream.ts";
 
 const TIMEOUT_MS = 10_000;

@@ -1,10 +1,8 @@
 import { RaftError } from "@dt/raft";
 import { forgetAbort, listenForAbort } from "@dt/rpc";
-import { EveryChange } from "./change-queue.ts";
-import type { ChangeQueue } from "./change-queue.ts";
+import { EveryChange, type ChangeQueue } from "./change-queue.ts";
 import { LatestState } from "./latest-state.ts";
-import { OpenWatch } from "./open-watch.ts";
-import type { KvChange, WatchReader } from "./open-watch.ts";
+import { OpenWatch, type KvChange, type WatchReader } from "./open-watch.ts";
 import { isCompacted } from "./watch-failure.ts";
 import type { WatchPlan } from "./watch-options.ts";
 import type { WatchStream } from "./watch-stream.ts";

@@ -1,7 +1,10 @@
 // Hot path: per event of a watch. Bench: bench/watch.bench.ts. No closures, no promises.
 import type { KvEvent } from "../../command/watch/watch-message.ts";
-import { WATCH_INITIAL, WATCH_PREVIOUS } from "../../command/watch/watch-request.ts";
-import type { WatchRequest } from "../../command/watch/watch-request.ts";
+import {
+  WATCH_INITIAL,
+  WATCH_PREVIOUS,
+  type WatchRequest,
+} from "../../command/watch/watch-request.ts";
 import type { WatchPlan } from "./watch-options.ts";
 
 /** What a watch brings. */

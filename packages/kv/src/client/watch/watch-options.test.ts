@@ -1,6 +1,5 @@
 import { expect, it } from "vitest";
-import { badWatch } from "./watch-options.ts";
-import type { WatchOptions } from "./watch-options.ts";
+import { badWatch, type WatchOptions } from "./watch-options.ts";
 
 it.each<WatchOptions>([
   { from: 0 },

@@ -1,7 +1,12 @@
 // Hot path: `onEvent`, per event. Bench: bench/watch.bench.ts. No closures.
 import type { Responses } from "@dt/rpc";
-import { MESSAGE_OPEN, MESSAGE_TORN, readWatchItems } from "../../command/watch/watch-message.ts";
-import type { KvEvent, WatchSink } from "../../command/watch/watch-message.ts";
+import {
+  MESSAGE_OPEN,
+  MESSAGE_TORN,
+  readWatchItems,
+  type KvEvent,
+  type WatchSink,
+} from "../../command/watch/watch-message.ts";
 import type { WatchOp } from "../../command/watch/watch-request.ts";
 import { KvError } from "../../errors.ts";
 import type { OpenWatch } from "./open-watch.ts";

@@ -1,6 +1,10 @@
 import type { ByteReader, ByteWriter } from "@dt/codec";
-import { Rejection, rejectionCode, rejectionFromWire } from "../../rejection.ts";
-import type { RejectionCode } from "../../rejection.ts";
+import {
+  Rejection,
+  rejectionCode,
+  rejectionFromWire,
+  type RejectionCode,
+} from "../../rejection.ts";
 import type { Node } from "../../store/node.ts";
 import { MAX_BATCH_KEYS } from "../write/batch-put.ts";
 import { KEY_LENGTH_BYTES, keyFieldEnd, writeKeyField } from "../key-field.ts";
@@ -11,8 +15,8 @@ import {
   readRecordField,
   writeLeaseField,
   writeRecordField,
+  type KvNode,
 } from "../node-record.ts";
-import type { KvNode } from "../node-record.ts";
 import { decodeReply } from "../reply.ts";
 
 export const BATCH_GET_HEADER_BYTES = 3;

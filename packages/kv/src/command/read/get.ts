@@ -1,6 +1,5 @@
 // Hot path: per operation. Bench: bench/handlers.bench.ts. No closures.
-import { readUint64 } from "@dt/codec";
-import type { ByteWriter } from "@dt/codec";
+import { readUint64, type ByteWriter } from "@dt/codec";
 import type { Freshness } from "@dt/raft";
 import type { Node } from "../../store/node.ts";
 import { LEASE_BYTES } from "../../store/record.ts";
@@ -12,8 +11,8 @@ import {
   readRecord,
   writeLeaseField,
   writeRecord,
+  type KvNode,
 } from "../node-record.ts";
-import type { KvNode } from "../node-record.ts";
 
 export const GET_FLAGS_BYTES = 1;
 const KIND_BYTES = 1;

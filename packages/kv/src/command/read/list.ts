@@ -1,7 +1,6 @@
 import type { ByteReader, ByteWriter } from "@dt/codec";
 import { Rejection } from "../../rejection.ts";
-import { checkKey, isBelow, keyStart, readKey } from "../../store/byte-key.ts";
-import type { ByteKey } from "../../store/byte-key.ts";
+import { checkKey, isBelow, keyStart, readKey, type ByteKey } from "../../store/byte-key.ts";
 import type { Page } from "../../store/query/page.ts";
 import { FLAG_LEASES } from "../numbers.ts";
 import { KEY_LENGTH_BYTES, keyFieldEnd, writeKeyField } from "../key-field.ts";
@@ -12,8 +11,8 @@ import {
   readRecordField,
   writeLeaseField,
   writeRecordField,
+  type KvNode,
 } from "../node-record.ts";
-import type { KvNode } from "../node-record.ts";
 import { decodeReply } from "../reply.ts";
 
 const FLAG_RECURSIVE = 2;

@@ -2,11 +2,9 @@ import { Rejection } from "../../rejection.ts";
 import type { ByteKey } from "../../store/byte-key.ts";
 import type { KeyRules } from "../../store/key-rules.ts";
 import type { RangeQuery } from "../../store/query/range-page.ts";
-import { Scope } from "../../store/query/selection.ts";
-import type { Selection } from "../../store/query/selection.ts";
+import { Scope, type Selection } from "../../store/query/selection.ts";
 import { readRange } from "../read/range.ts";
-import { readRequest } from "../request-reader.ts";
-import type { RequestReader, ValueRange } from "../request-reader.ts";
+import { readRequest, type RequestReader, type ValueRange } from "../request-reader.ts";
 import { readSelection } from "../selection.ts";
 import {
   CompareWith,

@@ -1,10 +1,7 @@
 import type { ByteWriter } from "@dt/codec";
-import { writeKeyField, writeValueInput } from "../key-field.ts";
-import type { ValueInput } from "../key-field.ts";
-import { encodeRange } from "../read/range.ts";
-import type { SortField } from "../read/range.ts";
-import { encodeKey, encodeKeyRange } from "../selection.ts";
-import type { KeyRange } from "../selection.ts";
+import { writeKeyField, writeValueInput, type ValueInput } from "../key-field.ts";
+import { encodeRange, type SortField } from "../read/range.ts";
+import { encodeKey, encodeKeyRange, type KeyRange } from "../selection.ts";
 import { CompareWith, OperationKind, PutFlag, Relation } from "./txn-numbers.ts";
 
 /** One key, all that begin with a text, or those from one on, up to another one that is not meant any more. */

@@ -1,6 +1,5 @@
 import type { ByteReader } from "@dt/codec";
-import { rejectionCode, rejectionFromWire } from "../../rejection.ts";
-import type { RejectionCode } from "../../rejection.ts";
+import { rejectionCode, rejectionFromWire, type RejectionCode } from "../../rejection.ts";
 import { readEntry, readNode } from "../entry.ts";
 import type { KvEntry } from "../read/list.ts";
 import type { KvNode } from "../node-record.ts";

@@ -1,8 +1,6 @@
 // Hot path: per event. Bench: bench/watch.bench.ts. No closures.
-import { ByteReader } from "@dt/codec";
-import type { ByteWriter } from "@dt/codec";
-import { NodeKind, readRecordField } from "../node-record.ts";
-import type { KvNode } from "../node-record.ts";
+import { ByteReader, type ByteWriter } from "@dt/codec";
+import { NodeKind, readRecordField, type KvNode } from "../node-record.ts";
 
 /** Set in the first byte of a message whose last part follows in the next message. */
 export const MESSAGE_TORN = 1;

@@ -1,8 +1,6 @@
-import { ByteReader, ByteWriter } from "@dt/codec";
-import type { MessageCodec } from "@dt/codec";
+import { ByteReader, ByteWriter, type MessageCodec } from "@dt/codec";
 import { Rejection } from "../../rejection.ts";
-import { MAX_KEY_BYTES, readKey, SLASH } from "../../store/byte-key.ts";
-import type { ByteKey } from "../../store/byte-key.ts";
+import { MAX_KEY_BYTES, readKey, SLASH, type ByteKey } from "../../store/byte-key.ts";
 import type { KeyRules } from "../../store/key-rules.ts";
 import { writeKeyField } from "../key-field.ts";
 

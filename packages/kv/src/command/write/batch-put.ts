@@ -1,9 +1,11 @@
-import { ByteWriter } from "@dt/codec";
-import type { ByteReader } from "@dt/codec";
-import { Rejection, rejectionCode, rejectionFromWire } from "../../rejection.ts";
-import type { RejectionCode } from "../../rejection.ts";
-import { KEY_LENGTH_BYTES, writeKeyField, writeValueInput } from "../key-field.ts";
-import type { ValueInput } from "../key-field.ts";
+import { ByteWriter, type ByteReader } from "@dt/codec";
+import {
+  Rejection,
+  rejectionCode,
+  rejectionFromWire,
+  type RejectionCode,
+} from "../../rejection.ts";
+import { KEY_LENGTH_BYTES, writeKeyField, writeValueInput, type ValueInput } from "../key-field.ts";
 import type { PutRequest } from "./put.ts";
 import { decodeReply } from "../reply.ts";
 

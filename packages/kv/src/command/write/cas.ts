@@ -2,8 +2,13 @@ import type { ByteReader, ByteWriter } from "@dt/codec";
 import { Rejection } from "../../rejection.ts";
 import { checkKey, keyStart } from "../../store/byte-key.ts";
 import { MAX_VALUE_BYTES } from "../../store/record.ts";
-import { KEY_LENGTH_BYTES, keyFieldEnd, writeKeyField, writeValueInput } from "../key-field.ts";
-import type { ValueInput } from "../key-field.ts";
+import {
+  KEY_LENGTH_BYTES,
+  keyFieldEnd,
+  writeKeyField,
+  writeValueInput,
+  type ValueInput,
+} from "../key-field.ts";
 import { decodeReply } from "../reply.ts";
 
 const Compare = { revision: 0, value: 1 } as const;

@@ -1,7 +1,6 @@
 // Hot path: per put of a busy client. Bench: dt bench kv.
 import type { ByteReader, ByteWriter } from "@dt/codec";
-import { rejectionFromWire } from "../../rejection.ts";
-import type { Rejection } from "../../rejection.ts";
+import { rejectionFromWire, type Rejection } from "../../rejection.ts";
 import type { PutBatch } from "./batch-put.ts";
 import { decodeReply } from "../reply.ts";
 

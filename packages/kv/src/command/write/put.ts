@@ -1,12 +1,16 @@
 // Hot path: per operation. Bench: bench/handlers.bench.ts. No closures, no views.
-import { readUint64 } from "@dt/codec";
-import type { ByteWriter } from "@dt/codec";
+import { readUint64, type ByteWriter } from "@dt/codec";
 import { KvError } from "../../errors.ts";
 import { Rejection } from "../../rejection.ts";
 import { checkKey, keyStart } from "../../store/byte-key.ts";
 import { MAX_VALUE_BYTES } from "../../store/record.ts";
-import { KEY_LENGTH_BYTES, keyFieldEnd, writeKeyField, writeValueInput } from "../key-field.ts";
-import type { ValueInput } from "../key-field.ts";
+import {
+  KEY_LENGTH_BYTES,
+  keyFieldEnd,
+  writeKeyField,
+  writeValueInput,
+  type ValueInput,
+} from "../key-field.ts";
 
 export interface PutRequest {
   readonly key: string;

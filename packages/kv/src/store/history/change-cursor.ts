@@ -1,5 +1,4 @@
-import { ROOT_KEY } from "../byte-key.ts";
-import type { ByteKey } from "../byte-key.ts";
+import { ROOT_KEY, type ByteKey } from "../byte-key.ts";
 import type { ChangePage } from "./change-page.ts";
 import { DirectoryNode } from "../node.ts";
 import { NO_RECORD } from "../record-space.ts";

@@ -1,8 +1,7 @@
 import { expect, test } from "vitest";
 import { ChangeLog, slotOf } from "./change-log.ts";
 import { PAGE_CHANGES } from "./change-page.ts";
-import { NO_CHANGE } from "../node.ts";
-import { ValueNode } from "../node.ts";
+import { NO_CHANGE, ValueNode } from "../node.ts";
 import { NO_RECORD } from "../record-space.ts";
 import { toByteKey } from "../byte-key.ts";
 

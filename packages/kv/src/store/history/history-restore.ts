@@ -1,10 +1,7 @@
 import assert from "node:assert/strict";
 import { readKey, ROOT_KEY } from "../byte-key.ts";
-import { slotOf } from "./change-log.ts";
-import type { ChangeLog } from "./change-log.ts";
-import { NO_CHANGE } from "../node.ts";
-import { DirectoryNode, ValueNode } from "../node.ts";
-import type { Node } from "../node.ts";
+import { slotOf, type ChangeLog } from "./change-log.ts";
+import { NO_CHANGE, DirectoryNode, ValueNode, type Node } from "../node.ts";
 import type { RecordSpace } from "../record-space.ts";
 import { readModRevision } from "../record.ts";
 import type { RemovedNodes } from "./removed-nodes.ts";

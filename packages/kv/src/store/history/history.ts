@@ -1,12 +1,9 @@
 // Hot path: per write. Bench: bench/store.bench.ts. No closures.
 import { ChangeCursor } from "./change-cursor.ts";
 import { ChangeLog, slotOf } from "./change-log.ts";
-import { NO_CHANGE } from "../node.ts";
+import { NO_CHANGE, oldVersion, type Node } from "../node.ts";
 import type { ChangePage } from "./change-page.ts";
-import { oldVersion } from "../node.ts";
-import { CHANGE_BYTES, DEFAULT_LIMITS } from "./history-limits.ts";
-import type { HistoryLimits } from "./history-limits.ts";
-import type { Node } from "../node.ts";
+import { CHANGE_BYTES, DEFAULT_LIMITS, type HistoryLimits } from "./history-limits.ts";
 import type { RecordSpace } from "../record-space.ts";
 import { readModRevision } from "../record.ts";
 import type { RemovedNodes } from "./removed-nodes.ts";

@@ -1,6 +1,5 @@
 import type { ByteKey } from "../byte-key.ts";
-import { ChildList } from "../child-list.ts";
-import type { ChildWalk } from "../child-list.ts";
+import { ChildList, type ChildWalk } from "../child-list.ts";
 import type { KeyRules } from "../key-rules.ts";
 import type { Node } from "../node.ts";
 

@@ -2,11 +2,9 @@ import type { ByteKey } from "../byte-key.ts";
 import { ChangeCursor } from "./change-cursor.ts";
 import type { History, Pin } from "./history.ts";
 import type { KeyRules } from "../key-rules.ts";
-import { DirectoryNode, ValueNode } from "../node.ts";
-import type { Node } from "../node.ts";
+import { DirectoryNode, ValueNode, type Node } from "../node.ts";
 import type { RemovedNodes } from "./removed-nodes.ts";
-import type { NodeWalk, TreeReader } from "../tree-reader.ts";
-import type { LiveTree } from "../tree-reader.ts";
+import type { NodeWalk, TreeReader, LiveTree } from "../tree-reader.ts";
 
 /** A tree as it was after one revision. The history still has what was changed since then. */
 export class TreeAt implements TreeReader {

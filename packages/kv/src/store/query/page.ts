@@ -1,6 +1,5 @@
 import type { ByteKey } from "../byte-key.ts";
-import { ValueNode } from "../node.ts";
-import type { DirectoryNode, Node } from "../node.ts";
+import { ValueNode, type DirectoryNode, type Node } from "../node.ts";
 import type { TreeReader } from "../tree-reader.ts";
 import { TreeWalk } from "../tree-walk.ts";
 import { Tree } from "../tree.ts";

@@ -1,10 +1,8 @@
 import type { ByteKey } from "../byte-key.ts";
-import { DirectoryNode, ValueNode } from "../node.ts";
-import type { Node } from "../node.ts";
+import { DirectoryNode, ValueNode, type Node } from "../node.ts";
 import { countNodes } from "./page.ts";
 import { RECORD_HEAD_BYTES } from "../record.ts";
-import { Scope, walkSelection } from "./selection.ts";
-import type { Selection } from "./selection.ts";
+import { Scope, walkSelection, type Selection } from "./selection.ts";
 import type { NodeWalk, TreeReader } from "../tree-reader.ts";
 
 export const SortBy = { key: 0, version: 1, createRevision: 2, modRevision: 3, value: 4 } as const;
