@@ -114,7 +114,7 @@ describe("log dump", () => {
   it("prints entries, one a line", async () => {
     const { code, stdout } = await run("log", "dump", NODES[0] ?? "");
     expect(code).toBe(CliExit.ok);
-    expect(stdout).toMatch(/^1 {2}term \d+ .* noop {2}0 bytes/mu);
+    expect(stdout).toMatch(/^1 {2}term \d+ .* level {2}\d+ bytes/mu);
     expect(stdout).toMatch(/ normal put {2}\d+ bytes {2}first\/key = its\\tvalue$/mu);
     expect(stdout).toMatch(/ normal batchPut {2}\d+ bytes {2}a = 1, b = 2\\n$/mu);
     expect(stdout).toMatch(/ normal cas /u);
@@ -138,7 +138,6 @@ describe("log dump", () => {
       .split("\n")
       .map((line) => JSON.parse(line) as { index: number; kind: string; payloadBase64: string });
     expect(entries.map(({ index }) => index)).toEqual([2, 3]);
-    // The entry that raises the level of the group may come first.
     const put = entries.find(({ kind }) => kind === "put");
     expect(put).toMatchObject({ type: "normal" });
     expect(Buffer.from(put?.payloadBase64 ?? "", "base64").toString()).toContain("its\tvalue");

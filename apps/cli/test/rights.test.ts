@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { makeScramSecret, scramCredentials } from "@dt/rpc";
 import { startCluster } from "@dt/server";
 import type { Cluster } from "@dt/server";
-import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, expect, it } from "vitest";
 import { dt } from "./run-dt.kit.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "dt-rights-"));
@@ -51,11 +51,7 @@ async function run(user: string, line: string): Promise<string> {
 }
 
 it("gives a user rights to keys, shows them, and takes them", async () => {
-  // The directory begins with level 1, which a new cluster reaches within a moment.
-  await vi.waitFor(
-    async () => expect(await run("root", "auth grant dev write /app/db")).toBe("done\n"),
-    60_000,
-  );
+  expect(await run("root", "auth grant dev write /app/db")).toBe("done\n");
   expect(await run("root", "auth user scram:alice --add dev,ops")).toBe("done\n");
   expect(await run("root", "auth user scram:alice --remove ops")).toBe("done\n");
   expect(await run("root", "auth enable")).toBe("done\n");

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { addDirectoryCommands, addKvCommands, KvStateMachine, onChange } from "@dt/kv";
 import { addTopicCommands, PartitionHost } from "@dt/mq";
-import { addLocateCommand, RaftServer } from "@dt/raft";
+import { addLocateCommand, KNOWN_LEVEL, RaftServer } from "@dt/raft";
 import type { RaftError } from "@dt/raft";
 import { DataDirectory, LogError, nodeFileSystem } from "@dt/raft-log-file";
 import type { FileSystem } from "@dt/raft-log-file";
@@ -277,6 +277,8 @@ async function serveTree({
     snapshots,
     options,
     firstLeader: firstLeaderOf(directory, config),
+    // A new cluster does not wait for initial members that have not started yet.
+    assumedLevel: KNOWN_LEVEL,
     onFailed,
     onApplied: () => onApplied(),
   });

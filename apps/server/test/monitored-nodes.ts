@@ -20,6 +20,13 @@ export interface MonitoredNode {
   readonly httpPort: number;
 }
 
+interface Sections {
+  readonly http?: object;
+  /** The sections that differ between nodes. */
+  readonly endpointsOf?: (nodeId: number) => object;
+  readonly [section: string]: unknown;
+}
+
 /** Takes what is to be done at the end, the last one first. */
 export type AtEnd = (end: () => void | Promise<void>) => void;
 
@@ -34,7 +41,7 @@ export function scratch(atEnd: AtEnd = onTestFinished): string {
 export async function startNodes(
   count: number,
   started: number = count,
-  { http, ...sections }: { readonly http?: object; readonly [section: string]: unknown } = {},
+  { http, endpointsOf, ...sections }: Sections = {},
   directory: string = scratch(),
   atEnd: AtEnd = onTestFinished,
   logger: Logger = pino({ level: "silent" }),
@@ -54,6 +61,7 @@ export async function startNodes(
       http: { listen: { port: httpPort }, ...http },
       ...QUICK,
       ...sections,
+      ...endpointsOf?.(id),
     };
     writeFileSync(file, stringify(config));
     const server = await startServer(loadConfig({ file }), logger, () => {});

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { errorCode } from "./error-code.ts";
 
-/** The directory begins when every node is known to have this version: some time after the start of a cluster. */
+/** A cluster with nodes of an earlier version accepts cluster metadata only after its feature level has risen. */
 const TOO_EARLY: ReadonlySet<string> = new Set(["DT_KV_UNKNOWN_COMMAND", "DT_RAFT_ENTRY_UNKNOWN"]);
 const PAUSE_MS = 100;
 

@@ -9,7 +9,7 @@ import { KV_GROUP_ID } from "../kv-group.ts";
 
 const STATUS_TIMEOUT_MS = 1000;
 const PAUSE_MS = 20;
-/** A new group reaches its level when its members have heard of each other. One that holds it back never does. */
+/** For all nodes to apply the feature level. A member with `maxLevel` or an earlier version keeps the level lower. */
 const LEVEL_MS = 5000;
 /** Somebody else may listen at an address and never answer. */
 const RPC: ConnectOptions = { connectTimeoutMs: STATUS_TIMEOUT_MS };

@@ -62,7 +62,7 @@ export class EtcdGroup {
     return this.#look();
   }
 
-  /** A new group refuses transactions until its leader has seen that all members know them. */
+  /** Waits for a leader. With members of an earlier version, the group rejects transactions until its feature level has risen. */
   async #begin(raft: RaftClient, groupId: number): Promise<void> {
     const store = new KvClient(raft, { groupId, flat: true });
     const endMs = performance.now() + BEGIN_MS;

@@ -5,6 +5,7 @@ import type { Logger } from "pino";
 import { addBackupService } from "../backup/backup-service.ts";
 import { groupOptionsOn } from "../config/group-limits.ts";
 import type { ServerConfig } from "../config/server-config.ts";
+import { KV_GROUP_ID } from "../kv-group.ts";
 import { logRecovery } from "../recovery-log.ts";
 import { requireFreeFiles } from "./free-files.ts";
 import { FIRST_WITNESS } from "./group-entry.ts";
@@ -87,6 +88,8 @@ export class HostedGroups {
         snapshots,
         options: this.#optionsOf(groupId, entry),
         firstLeader: firstLeader ?? undefined,
+        // Every node supports the config group's level. A higher one would lock out a slow node during a rolling upgrade.
+        assumedLevel: this.#raft.group(KV_GROUP_ID)?.status().level ?? 0,
         ...events,
         onLeading: (term) => {
           made.onLeading?.(term);

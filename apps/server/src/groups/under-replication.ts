@@ -13,5 +13,5 @@ export function countReplicas(
 
 /** The warning for a group or topic that has fewer replicas than it wants. */
 export function describeUnderReplication(replicas: number, wanted: number): string {
-  return `under-replicated, ${replicas} of ${wanted} replicas. With ${wanted} nodes up, dt cluster balance adds the rest`;
+  return `under-replicated, ${replicas} of ${wanted} replicas. Once the cluster has ${wanted} nodes and all are up, dt cluster balance adds the rest`;
 }

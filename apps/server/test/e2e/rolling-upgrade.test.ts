@@ -58,3 +58,36 @@ test("N11 no call fails while the nodes of a cluster are upgraded one by one, an
   isOver = true;
   await load;
 });
+
+test("an earlier version that starts after its new cluster is rejected, and receives no entry until it is upgraded", async () => {
+  const program = fileURLToPath(new URL("earlier-server.kit.js", import.meta.url));
+  const cluster = await prepareCluster({
+    directory: scratchDirectory(),
+    settings: QUICK,
+    readyTimeoutMs: PATIENCE_MS,
+    program,
+  });
+  onTestFinished(() => cluster.close());
+  const [first, second, late] = [cluster.node(1), cluster.node(2), cluster.node(3)];
+  await Promise.all([first.start(), second.start()]);
+  const raft = new RaftClient({ endpoints: [first, second], timeoutMs: PATIENCE_MS });
+  onTestFinished(() => raft.close());
+  const tree = new KvClient(raft, { groupId: KV_GROUP_ID });
+  await tree.txn({ success: [{ op: "put", key: "a", value: "1" }] });
+  const statusOf = ({ host, port }: ClusterNode) => raft.status({ host, port });
+
+  writeFileSync(earlierFile(late), "");
+  await late.start();
+  await expect
+    .poll(async () => (await statusOf(first)).refusals, { timeout: PATIENCE_MS })
+    .toMatchObject([{ nodeId: 3, code: "DT_RAFT_LEVEL" }]);
+  await tree.put("b", "2");
+  expect((await statusOf(late)).groups).toMatchObject([{ lastIndex: 0 }]);
+
+  await late.stop(PATIENCE_MS);
+  rmSync(earlierFile(late));
+  await late.start();
+  await expect
+    .poll(async () => (await statusOf(late)).groups[0]?.level, { timeout: PATIENCE_MS })
+    .toBe(KNOWN_LEVEL);
+});

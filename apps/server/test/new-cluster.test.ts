@@ -1,0 +1,95 @@
+import { KvClient } from "@dt/kv";
+import { MqClient } from "@dt/mq";
+import { KNOWN_LEVEL, RaftAdmin, RaftClient } from "@dt/raft";
+import { freePorts } from "@dt/raft/testing";
+import { Kafka, logLevel } from "kafkajs";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
+import { ClusterAdmin, ClusterRights, KV_GROUP_ID, TopicDirectory } from "../src/index.ts";
+import { PATIENCE_MS } from "./e2e/wait-for.ts";
+import { ask, scratch, startNodes } from "./monitored-nodes.ts";
+import type { AtEnd } from "./monitored-nodes.ts";
+
+vi.setConfig({ testTimeout: 2 * PATIENCE_MS, hookTimeout: PATIENCE_MS });
+
+describe.each([
+  ["a single new node", 1, 1],
+  ["a new cluster whose third node never starts", 3, 2],
+])("%s", (_, count, started) => {
+  const ends: (() => void | Promise<void>)[] = [];
+  const atEnd: AtEnd = (end) => void ends.unshift(end);
+  let raft: RaftClient;
+  let ports: readonly number[] = [];
+
+  beforeAll(async () => {
+    // The etcd and Kafka ports of node 1, then those of node 2.
+    ports = await freePorts(2 * started);
+    const endpointsOf = (nodeId: number): object => ({
+      etcd: { listen: { port: ports[2 * nodeId - 2] } },
+      kafka: { listen: { port: ports[2 * nodeId - 1] } },
+    });
+    const nodes = await startNodes(count, started, { endpointsOf }, scratch(atEnd), atEnd);
+    const endpoints = nodes.map(({ port }) => ({ host: "127.0.0.1", port }));
+    raft = new RaftClient({ endpoints, timeoutMs: PATIENCE_MS });
+    atEnd(() => raft.close());
+  });
+
+  afterAll(async () => {
+    for (const end of ends) {
+      await end();
+    }
+  });
+
+  it("accepts permissions, transactions and leases as its first requests", async () => {
+    const kv = new KvClient(raft, { groupId: KV_GROUP_ID });
+    const [revision, txn, lease] = await Promise.all([
+      new ClusterRights(raft).grant("dev", "write", "app"),
+      kv.txn({ success: [{ op: "put", key: "a", value: "1" }] }),
+      kv.leases.grant(PATIENCE_MS),
+    ]);
+    expect(revision).toBeGreaterThan(0);
+    expect(txn).toMatchObject({ isSuccess: true });
+    expect(lease).toBeGreaterThan(0n);
+  });
+
+  it("serves the etcd port", async () => {
+    const call = async (path: string, body: object): Promise<unknown> =>
+      JSON.parse(
+        (await ask(ports[0] ?? 0, path, { method: "POST", body: JSON.stringify(body) })).body,
+      );
+    await call("/v3/kv/put", { key: "YQ==", value: "Yg==" });
+    expect(await call("/v3/kv/range", { key: "YQ==" })).toMatchObject({ kvs: [{ value: "Yg==" }] });
+  });
+
+  it("serves topics", async () => {
+    await new TopicDirectory(raft, { timeoutMs: PATIENCE_MS }).create({ name: "orders" });
+    const producer = new MqClient(raft).producer();
+    onTestFinished(() => producer.close());
+    expect(await producer.send("orders", { value: "a" })).toMatchObject({ offset: 0 });
+  });
+
+  it("serves the Kafka port", async () => {
+    const kafka = new Kafka({
+      brokers: [`127.0.0.1:${ports[1]}`],
+      logLevel: logLevel.NOTHING,
+      connectionTimeout: PATIENCE_MS,
+    });
+    const producer = kafka.producer();
+    await producer.connect();
+    onTestFinished(() => producer.disconnect());
+    const sent = await producer.send({ topic: "automatic", messages: [{ value: "a" }] });
+    expect(sent).toMatchObject([{ baseOffset: "0" }]);
+  });
+
+  it("has created its groups at the highest level, with three wanted replicas", async () => {
+    const { groups } = await new ClusterAdmin(raft, { timeoutMs: PATIENCE_MS }).look();
+    expect(new Set(groups.map(({ kind }) => kind))).toEqual(
+      new Set(["config", "flat", "consumers", "partition"]),
+    );
+    for (const { groupId, replicas, wantedReplicas } of groups.slice(1)) {
+      expect([replicas, wantedReplicas]).toEqual([started, 3]);
+      const level = async (): Promise<number> =>
+        (await new RaftAdmin(raft, groupId).status()).level;
+      await expect.poll(level, { timeout: PATIENCE_MS }).toBe(KNOWN_LEVEL);
+    }
+  });
+});
