@@ -1,10 +1,11 @@
 import { createHash } from "node:crypto";
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { KvClient } from "@dt/kv";
 import { asJob, MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
-import { formatAddress, GroupDirectory, prepareCluster } from "@dt/server";
+import { formatAddress, GroupDirectory, prepareCluster, startCluster } from "@dt/server";
 import type { Cluster } from "@dt/server";
 import { beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { Omissions } from "../src/backup/omissions.ts";
@@ -71,9 +72,9 @@ function damaged(nodeId: number, text: string): string[] {
   return ["--data", copy];
 }
 
-async function restored(file: string): Promise<Cluster> {
+async function restored(file: string, more: { program?: string } = {}): Promise<Cluster> {
   const options = { directory: join(directory, `${file}.new`), nodeCount: 1, settings: QUICK };
-  const cluster = await prepareCluster(options);
+  const cluster = await prepareCluster({ ...options, ...more });
   onTestFinished(() => cluster.close());
   await restore(file, cluster, cluster.clusterId, directory);
   await cluster.start();
@@ -167,9 +168,9 @@ describe("dt backup save --data", () => {
 
   it("takes a group from another directory where one replica is damaged", async () => {
     const nodes = [...damaged(2, "early-message"), ...damaged(3, "second-value")];
-    const saved = await json("backup", "save", "mended.backup", ...nodes, "--messages", "all");
+    const saved = await json("backup", "save", "intact.backup", ...nodes, "--messages", "all");
     expect(saved.leftOut).toEqual([]);
-    const cluster = await restored("mended.backup");
+    const cluster = await restored("intact.backup");
     expect((await ask(cluster, "kv", "get", "late")).stdout).toBe("last-value");
     expect((await ask(cluster, "mq", "consume", "orders")).stdout).toContain("early-message");
   });
@@ -185,6 +186,26 @@ describe("dt backup save --data", () => {
     expect(saved.warnings).toMatchObject([{ groupId: 1 }]);
     const cluster = await restored("cut.backup");
     expect((await ask(cluster, "kv", "get", "late")).stdout).toBe("first-value");
+  });
+
+  it("saves the newest snapshot of a kind that it cannot replay, and warns", async () => {
+    const program = fileURLToPath(new URL("own-kind-server.kit.js", import.meta.url));
+    const own = await startCluster({ directory: join(directory, "own"), nodeCount: 1, program });
+    onTestFinished(() => own.close());
+    await using before = new RaftClient({ endpoints: own.nodes, timeoutMs: 60_000 });
+    await new GroupDirectory(before).add({ groupId: 7, kind: "own", members: [1] });
+    await new KvClient(before, { groupId: 7 }).put("key", "in the snapshot");
+    await ask(own, "backup", "save", "own-live.backup");
+    await new KvClient(before, { groupId: 7 }).put("key", "after the snapshot");
+    await own.node(1).kill("SIGKILL");
+    const saved = await dt("backup", "save", "own.backup", "--data", own.node(1).dataDir);
+    expect(saved.stderr).toMatch(/^warning: group 7: .* cannot replay the log of kind own\n$/u);
+
+    const cluster = await restored("own.backup", { program });
+    await using raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: 60_000 });
+    expect(await new KvClient(raft, { groupId: 7 }).get("key")).toMatchObject({
+      value: Buffer.from("in the snapshot"),
+    });
   });
 
   it("rejects a running node, a node named twice and an unknown topic, and leaves no file", async () => {

@@ -8,7 +8,7 @@ import { withClient } from "../cluster/connect.ts";
 import type { ConnectOptions } from "../cluster/connect.ts";
 import { resolveSecurity } from "../cluster/security-options.ts";
 import { CliExit } from "../exit-code.ts";
-import { adviceOn } from "../failure.ts";
+import { adviceOn, nameCall } from "../failure.ts";
 import { findDataDirectory } from "../log/data-directory.ts";
 import { formatJson } from "../output.ts";
 import { SnapshotFile } from "../snapshot/snapshot-file.ts";
@@ -16,7 +16,7 @@ import { print } from "../terminal.ts";
 import { BackupWriter } from "./backup-writer.ts";
 import type { SavedCluster } from "./backup-writer.ts";
 import { syncDirectory } from "./new-directory.ts";
-import { byTopic, describeOmissions, messagesOf, NEVER_SAVED } from "./omissions.ts";
+import { byTopic, describeOmissions, messagesOf } from "./omissions.ts";
 import type { LeftOutMessages } from "./omissions.ts";
 import { saveRunning } from "./running-cluster.ts";
 import { isPassing } from "./sending-node.ts";
@@ -64,6 +64,8 @@ export async function saveBackup(
     await rm(unfinished, { force: true });
     if (error instanceof CallFailure && adviceOn(error.cause) === null && isPassing(error.cause)) {
       context.advice ??= ADVICE;
+    } else if (error instanceof CallFailure && nameCall(error.cause).code === "DT_RPC_DENIED") {
+      context.advice ??= "log in as one of the users in auth.admins";
     }
     throw error;
   } finally {
@@ -137,7 +139,7 @@ function describe({ head, groups }: SavedCluster): string {
     const messages = hasMessages ? `, messages of topic ${topic}` : "";
     return `with group ${groupId}, ${bytes} bytes${messages}\n`;
   });
-  return `saved cluster ${clusterId} as of index ${index}, ${byteLength} bytes, from node ${nodeId}\n${others.join("")}${NEVER_SAVED}`;
+  return `saved cluster ${clusterId} as of index ${index}, ${byteLength} bytes, from node ${nodeId}\n${others.join("")}`;
 }
 
 function describeMissing(saved: SavedCluster, leftOutMessages: LeftOutMessages[]): string {

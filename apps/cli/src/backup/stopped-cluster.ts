@@ -15,7 +15,7 @@ import { chooseGroups } from "./wanted-groups.ts";
 import type { ChosenGroups, WantedGroups } from "./wanted-groups.ts";
 
 /** The reason for a group that was wanted and could not be saved. */
-export const UNREADABLE_GROUP = "none of the directories has a readable snapshot or log of it";
+export const UNREADABLE_GROUP = "none of the directories has a replica that dt can read";
 
 interface StoppedNode {
   readonly data: DataDirectory;
@@ -83,7 +83,7 @@ class StoppedCluster {
     let others: ChosenGroups<ReturnType<typeof toGroup>> = { groups: [], leftOut: [] };
     const first = await this.#saveGroup(this.#configGroup(), ({ stateMachine }) => {
       entries = groupsIn((stateMachine as KvStateMachine).directory);
-      const all = Array.from(entries, toGroup);
+      const all = Array.from(entries, toGroup).toSorted((a, b) => a.groupId - b.groupId);
       const topics = all.map(({ topic }) => topic);
       others = chooseGroups(all, topics, wanted);
       return others.groups.length > 0;

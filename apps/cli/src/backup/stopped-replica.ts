@@ -52,7 +52,8 @@ export class StoppedReplica {
     try {
       log.setIncarnation(incarnation);
       const state = await log.open();
-      const [newest] = await snapshots.open().finally(() => snapshots.close());
+      const [newest] = await snapshots.open();
+      await snapshots.close();
       return new StoppedReplica(data, groupId, kind, log, state, newest);
     } catch (error) {
       await Promise.allSettled([log.close(), snapshots.close()]);
