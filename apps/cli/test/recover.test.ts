@@ -101,7 +101,7 @@ test("M14 a pair elects nobody by what its witness said before the cluster's own
     `${node.nodeId}=${formatAddress(node)}`,
   ]);
   const data = `cluster/node-${survivor.nodeId}`;
-  const recover = ["log", "recover", data, "--keep", place, ...start];
+  const recover = ["log", "recover", data, "--group", "1", "--keep", place, ...start];
   const [, sentence = ""] = /--confirm "(.+)"/u.exec((await dt(...recover)).stdout) ?? [];
   const done = await dt(...recover, "--confirm", sentence);
   expect(done.stdout).toContain("dt cluster renew-witnesses");
@@ -210,7 +210,7 @@ test("M14 what witnesses have said is forgotten also where only a snapshot has i
   });
   await data.close();
 
-  expect(await recoverAlone(directory)).toContain("dt cluster renew-witnesses");
+  await recoverAlone(directory);
   const after = new KvStateMachine();
   await runGroup(path, after, () => {});
   expect(wordsIn(after)).toEqual([]);
@@ -230,13 +230,9 @@ class SnappedSum extends SummingMachine {
 }
 
 test.each([
-  ["that ends before its newest snapshot", 0, "the log ends at 0, before the snapshot at 2"],
-  [
-    "with another entry where its snapshot ends",
-    3,
-    "the log has another entry at 2 than the snapshot",
-  ],
-])("M14 a log %s is not forced: the node's start would undo it", async (_which, count, reason) => {
+  ["that ends before its newest snapshot", 0],
+  ["with another entry where its snapshot ends", 3],
+])("M14 a log %s is forced after the snapshot, so that the start keeps it", async (_, count) => {
   const directory = mkdtempSync(join(tmpdir(), "dt-cli-recover-"));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   const identity = { clusterId: "tested", nodeId: 1 };
@@ -262,8 +258,9 @@ test.each([
   await writer.write(Buffer.from("state"));
   await writer.finish();
   await data.close();
-  const member = "1=127.0.0.1:7001";
-  const argv = ["log", "recover", "data", "--group", "1", "--keep", member, "--start", member];
-  const { stderr } = await run(argv, { cwd: directory, env: {} });
-  expect(stderr).toContain(reason);
+  await recoverAlone(directory);
+  const recovered = await DataDirectory.open({ path: join(directory, "data"), ...identity });
+  onTestFinished(() => recovered.close());
+  const state = await recovered.log(1).open();
+  expect(state).toMatchObject({ prevIndex: 2, prevTerm: 2, prevChain: 7, configs: [{ index: 3 }] });
 });

@@ -1,5 +1,8 @@
-import { DataDirectory, type LogRepair, nodeFileSystem, readIdentity } from "@dt/raft-log-file";
-import { CliError } from "../cli-error.ts";
+import { type LogRepair, nodeFileSystem } from "@dt/raft-log-file";
+import { GroupRecords } from "@dt/server";
+import { openDataDirectory } from "./data-directory.ts";
+import type { DroppedFiles } from "./dropped-files.ts";
+import { OfflineReplica } from "./offline-replica.ts";
 
 /** What is given up when the damaged entries of these groups are dropped; names them, so that it is not confirmed by habit. */
 export function lossOf(groups: readonly LogRepair[]): string {
@@ -12,31 +15,18 @@ export function lossOf(groups: readonly LogRepair[]): string {
     .join(", ");
 }
 
-/** Drops the damaged entries of each group and everything behind them: no other member has them. */
-export async function keepWhole(path: string, groups: readonly LogRepair[]): Promise<void> {
-  const identity = await readIdentity(nodeFileSystem, path);
-  if (identity === null) {
-    throw new CliError({ code: "DT_CLI_NO_DATA", directory: path });
-  }
-  const { clusterId, nodeId } = identity;
-  const data = await DataDirectory.open({ path, clusterId, nodeId });
+/** Drops the damaged entries of each group, and the entries that depend on them: no other member has them. */
+export async function keepWhole(
+  path: string,
+  groups: readonly LogRepair[],
+  dropped: DroppedFiles,
+): Promise<void> {
+  const data = await openDataDirectory(path);
   try {
-    for (const { groupId, damaged } of groups) {
-      if (damaged.length > 0) {
-        const log = data.log(groupId);
-        const opened = await log.open();
-        const isCut = (opened.damaged ?? []).length > 0;
-        const { hardState, lastIndex } = isCut ? await log.cutDamage() : opened;
-        await log.confirmEnd();
-        const commitIndex = Math.min(hardState.commitIndex, lastIndex);
-        const io = { term: hardState.term, sequence: 0 };
-        const change = { io, hardState: { ...hardState, commitIndex }, reset: null };
-        await new Promise<void>((resolve, reject) => {
-          log.write({ ...change, truncateFrom: 0, batches: [] }, (error) =>
-            error === null ? resolve() : reject(error),
-          );
-        });
-      }
+    const records = await new GroupRecords(data, nodeFileSystem).read();
+    for (const { groupId } of groups.filter(({ damaged }) => damaged.length > 0)) {
+      const entry = records.get(groupId)?.entry ?? null;
+      await OfflineReplica.use(data, groupId, entry, (replica) => replica.dropDamage(dropped));
     }
   } finally {
     await data.close();

@@ -6,7 +6,7 @@ import { positiveInteger } from "../cluster/connect.ts";
 import { adoptDirectory } from "./adopt.ts";
 import { collectMembers } from "../cluster/member-argument.ts";
 import { dumpLog } from "./dump.ts";
-import { recoverGroup } from "./recover.ts";
+import { recoverNode } from "./recover.ts";
 import { repairDirectory } from "./repair.ts";
 import { verifyDirectories } from "./verify.ts";
 
@@ -67,10 +67,15 @@ export function registerLogCommands(program: Command, context: CliContext): void
   log
     .command("recover")
     .description(
-      "make survivors the whole group when a majority of its voters is gone for good; only says what it would do without --confirm",
+      "continue every group on the survivors after the permanent loss of a majority; without --confirm, only print the plan",
     )
     .argument("<dir>", "data directory of a survivor, of a node that is stopped")
-    .option("--group <id>", "raft group", positiveInteger, KV_GROUP_ID)
+    .option(
+      "--group <id>",
+      "recover only this group, and leave the cluster metadata as it is; repeatable",
+      collectGroups,
+    )
+    .option("--except <id>", "leave this group's log as it is; repeatable", collectGroups)
     .requiredOption(
       "--keep <id=host:port>",
       "a voter that is left, this node among them; repeat it",
@@ -79,12 +84,16 @@ export function registerLogCommands(program: Command, context: CliContext): void
     )
     .option(
       "--start <id=host:port>",
-      "a member that the group began with, when its members were never changed; repeat it",
+      "an initial member of the cluster, if its members never changed; repeatable",
       collectMembers,
       [],
     )
     .option("--confirm <sentence>", "do it: the sentence that is asked for without")
-    .action((directory, options) => recoverGroup(context, directory, options));
+    .action((directory, options) => recoverNode(context, directory, options));
+}
+
+function collectGroups(text: string, before: readonly number[] = []): readonly number[] {
+  return [...before, positiveInteger(text)];
 }
 
 function outputOption(): Option {

@@ -5,6 +5,7 @@ import { CliExit } from "../exit-code.ts";
 import { formatJson, formatTable } from "../output.ts";
 import { print } from "../terminal.ts";
 import { findDataDirectory } from "./data-directory.ts";
+import { DroppedFiles } from "./dropped-files.ts";
 import { keepWhole, lossOf } from "./keep-whole.ts";
 import { withSegmentBar } from "./segment-bar.ts";
 
@@ -36,8 +37,11 @@ export async function repairDirectory(
   let report = await look(options.yes ? repairLogs : planRepair);
   const loss = options.keepWhole ? lossOf(report.groups) : "";
   const isCut = loss !== "" && options.confirm === loss;
+  const dropped = new DroppedFiles(directory);
   if (isCut) {
-    await keepWhole(directory, report.groups);
+    // It removes the index hints that would hide the damage from the next open.
+    await look(repairLogs);
+    await keepWhole(directory, report.groups, dropped);
     report = await look(planRepair);
   }
   const isUntouched = !options.yes && (report.hasJournal || report.groups.some(needsWork));
@@ -52,7 +56,7 @@ export async function repairDirectory(
       await print(stdout, "nothing was changed; do it with --yes\n");
     }
     if (isCut) {
-      await print(stdout, `done: ${loss}\n`);
+      await print(stdout, `${dropped.describe()}done: ${loss}\n`);
     } else if (loss !== "") {
       await print(
         stdout,

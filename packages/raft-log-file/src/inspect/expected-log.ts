@@ -50,7 +50,10 @@ export class ExpectedLog {
   }
 
   /** What is missing of a log that was read without a fault up to `lastIndex`, 0 for one without entries; null for nothing. */
-  async missing(lastIndex: number, mayBeInJournal: boolean): Promise<LogFault | null> {
+  async missing(
+    lastIndex: number,
+    mayBeInJournal: () => Promise<boolean>,
+  ): Promise<LogFault | null> {
     if (this.#fault !== null) {
       return this.#fault;
     }
@@ -60,7 +63,10 @@ export class ExpectedLog {
     return missing !== null && now?.sequence === this.#slot?.sequence ? missing.fault : null;
   }
 
-  async #missing(lastRead: number, mayBeInJournal: boolean): Promise<LogError | null> {
+  async #missing(
+    lastRead: number,
+    mayBeInJournal: () => Promise<boolean>,
+  ): Promise<LogError | null> {
     const path = segmentsPath(this.#directory);
     const { status } = this.#slot ?? {};
     const live = await liveSegments(this.#fileSystem, path, status?.headIndex ?? 1);
@@ -79,7 +85,7 @@ export class ExpectedLog {
     }
     const lastIndex = Math.max(lastRead, last.header.firstIndex - 1);
     const known = Math.max(status.markIndex, status.hardState.commitIndex);
-    if (lastIndex >= known || mayBeInJournal) {
+    if (lastIndex >= known || (await mayBeInJournal())) {
       return null; // What a journal holds is not in the segments yet.
     }
     return corrupt(last.path, 0, lastIndex + 1, `entries up to ${known} had been acknowledged`);

@@ -2,7 +2,8 @@ import { join } from "node:path";
 import { adoptCopy, isCopy } from "../directory/adopt-copy.ts";
 import { DataDirectory, type DataDirectoryDeps } from "../directory/data-directory.ts";
 import { type Identity, readIdentity } from "../directory/identity-file.ts";
-import { HINT_SUFFIX, segmentsPath } from "../directory/log-directory.ts";
+import { hintPath, listSegments, segmentsPath } from "../directory/log-directory.ts";
+import { removeIfThere } from "../file-io.ts";
 import type { FileSystem } from "../file-system.ts";
 import { errorNumber, LogError } from "../log-error.ts";
 import { nodeFileSystem } from "../node-file-system.ts";
@@ -58,14 +59,15 @@ export async function openInMemory(path: string, base: FileSystem): Promise<Read
 /** Makes the next open of a log read every entry. It writes the index hints again unless it finds damage. */
 export async function removeHints(fileSystem: FileSystem, groupDirectory: string): Promise<void> {
   const path = segmentsPath(groupDirectory);
-  const names = await fileSystem.list(path).catch((error: unknown) => {
+  const listing = await listSegments(fileSystem, path).catch((error: unknown) => {
     if (errorNumber(error) !== "ENOENT") {
       throw error;
     }
-    return [];
+    return null;
   });
-  for (const name of names.filter((each) => each.endsWith(HINT_SUFFIX))) {
-    await fileSystem.remove(join(path, name));
+  // A hint of the last segment stays: it shows that a later segment was lost.
+  for (const name of listing?.segments.slice(0, -1) ?? []) {
+    await removeIfThere(fileSystem, hintPath(join(path, name)));
   }
 }
 

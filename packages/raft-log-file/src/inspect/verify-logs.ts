@@ -56,7 +56,7 @@ interface Copy {
   readonly directory: string;
   readonly files: DurableFiles;
   /** Its newest entries may be in a journal that `files` does not show. */
-  readonly mayBeInJournal: boolean;
+  readonly mayBeInJournal: () => Promise<boolean>;
 }
 
 /**
@@ -76,7 +76,10 @@ export async function verifyLogs(
   for (const directory of directories) {
     const names = await namesIn(fileSystem, directory);
     const files = await durableFiles(fileSystem, directory);
-    const mayBeInJournal = !files.isRecovered && JOURNAL_NAMES.some((name) => names.includes(name));
+    // A running node may start its journal at any time.
+    const mayBeInJournal = async (): Promise<boolean> =>
+      !files.isRecovered &&
+      (await namesIn(fileSystem, directory)).some((name) => JOURNAL_NAMES.includes(name));
     // Directories of groups have the group's number as their name.
     for (const groupId of names.filter((name) => /^\d+$/.test(name)).map(Number)) {
       const group = copies.get(groupId) ?? [];

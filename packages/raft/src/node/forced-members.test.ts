@@ -66,6 +66,28 @@ describe("forced members", () => {
     expect(plan.write.batches).toMatchObject([{ firstIndex: 1, lastIndex: 1, term: 1000 }]);
   });
 
+  test("follow the commands for the state machine, and name no witness as given up", async () => {
+    const payload = encodeConfigPayload({
+      members: [at(1), at(2)],
+      voters: [1, 2, 99],
+      witnesses: [99],
+      observers: [],
+      nextVoters: [],
+      nextObservers: [],
+      prepareIndex: 0,
+      leavesByItself: false,
+      removed: [],
+      isAbort: false,
+    });
+    const commands = ["a", "b"].map((text) => ({ bizType: 1, payload: Buffer.from(text) }));
+    const forced = { ...wanted(1, [1]), snapshotConfig: { index: 5, term: 2, payload }, commands };
+    const log = newLog();
+    const plan = planForcedMembers(await log.open(), forced);
+    expect(plan).toMatchObject({ gone: [2], index: 3 });
+    await forceMembers(log, plan);
+    expect(await log.open()).toMatchObject({ lastIndex: 3, configs: [{ index: 3 }] });
+  });
+
   test.each([
     ["without the node whose log it is", wanted(1, [2]), /node 1, whose log this is/],
     ["with a stranger", wanted(1, [1, 9]), /node 9 does not vote/],

@@ -5,6 +5,7 @@ import type { NodeId } from "../core/message.ts";
 import type { Write } from "../core/output.ts";
 import { singleEntry } from "../entry/batch-builder.ts";
 import { ConfigKind, encodeConfigPayload, type Member } from "../entry/config-payload.ts";
+import type { EntryBatch } from "../entry/entry-batch.ts";
 import { EntryType } from "../entry/record.ts";
 import { RaftError } from "../errors.ts";
 import type { RaftLog } from "../log/raft-log.ts";
@@ -26,8 +27,18 @@ export interface ForcedMembers {
   /** Configuration of the newest snapshot, see `SnapshotMeta`; null for none. */
   readonly snapshotConfig: ConfigEntry | null;
   readonly wallMs: number;
-  /** For the state machine, before anything else that the new members decide. Default none. */
-  readonly command?: { readonly bizType: number; readonly payload: Buffer } | undefined;
+  /**
+   * Entries for the state machine. They are written before the new configuration, so an interrupted write never leaves the
+   * configuration without them. Default none.
+   */
+  readonly commands?: readonly ForcedCommand[] | undefined;
+  /** @deprecated Use `commands`. This entry is written after the new configuration. */
+  readonly command?: ForcedCommand | undefined;
+}
+
+interface ForcedCommand {
+  readonly bizType: number;
+  readonly payload: Buffer;
 }
 
 /** What forcing does to a log. */
@@ -55,9 +66,11 @@ export function planForcedMembers(state: LogState, wanted: ForcedMembers): Force
     throw new RaftError({ code: "DT_RAFT_MEMBERS_INVALID", problems });
   }
   const voters = wanted.voters.map(({ nodeId }) => nodeId);
-  const gone = membersOf(before).filter((id) => !voters.includes(id));
+  const removed = membersOf(before).filter((id) => !voters.includes(id));
+  const gone = removed.filter((id) => before.witnesses?.includes(id) !== true);
+  const { wallMs, commands = [], command } = wanted;
   const term = state.hardState.term + FORCED_TERMS;
-  const index = state.lastIndex + 1;
+  const index = state.lastIndex + commands.length + 1;
   const payload = encodeConfigPayload({
     members: wanted.voters,
     voters,
@@ -66,17 +79,19 @@ export function planForcedMembers(state: LogState, wanted: ForcedMembers): Force
     nextObservers: [],
     prepareIndex: 0,
     leavesByItself: false,
-    removed: [...before.removed, ...gone],
+    removed: [...before.removed, ...removed],
     isAbort: false,
   });
-  const { wallMs, command } = wanted;
-  const { config, normal } = EntryType;
-  const kind = ConfigKind.commit;
-  const members = singleEntry(config, payload, index, term, wallMs, state.lastChain, kind);
-  const batches = [members];
+  const batches: EntryBatch[] = [];
+  const append = (type: EntryType, { bizType, payload: body }: ForcedCommand): void => {
+    const at = state.lastIndex + batches.length + 1;
+    const chain = batches.at(-1)?.chain ?? state.lastChain;
+    batches.push(singleEntry(type, body, at, term, wallMs, chain, bizType));
+  };
+  commands.forEach((each) => append(EntryType.normal, each));
+  append(EntryType.config, { bizType: ConfigKind.commit, payload });
   if (command !== undefined) {
-    const { bizType, payload: body } = command;
-    batches.push(singleEntry(normal, body, index + 1, term, wallMs, members.chain, bizType));
+    append(EntryType.normal, command);
   }
   // The vote keeps this node from electing another in the term of an entry that no leader made.
   const hardState = { ...state.hardState, term, vote: wanted.nodeId };

@@ -1,0 +1,309 @@
+import { planForcedMembers, RaftError } from "@dt/raft";
+import type { Configuration, ForcedMembers, ForcedPlan, LogState, Member } from "@dt/raft";
+import { LogError, openReadOnly, type ReadOnlyView } from "@dt/raft-log-file";
+import { GroupRecords, KV_GROUP_ID, recoveredEntry, restartedEntry } from "@dt/server";
+import type { GroupEntry } from "@dt/server";
+import { CliError } from "../cli-error.ts";
+import { type ClusterMetadata, readMetadata } from "./cluster-metadata.ts";
+import { OfflineReplica } from "./offline-replica.ts";
+
+export interface RecoveryRequest {
+  /** Only these groups; the cluster metadata stays as it is. Default: all groups. */
+  readonly group?: readonly number[];
+  readonly except?: readonly number[];
+  readonly keep: readonly Member[];
+  readonly start: readonly Member[];
+}
+
+/** What happens to a group. */
+export type GroupAction =
+  /** Its kept voters are a majority, or the operator excluded it. */
+  | { readonly kind: "leave"; readonly reason: string }
+  /** The kept voters become the whole group, with the log of this node. */
+  | {
+      readonly kind: "force";
+      readonly members: Omit<ForcedMembers, "wallMs">;
+      readonly before: Configuration;
+      readonly lastIndex: number;
+      readonly term: number;
+      /** The last entry before the damage is dropped; null for an intact log. */
+      readonly foundIndex: number | null;
+    }
+  /** Only other survivors have a usable replica. */
+  | { readonly kind: "elsewhere"; readonly nodeIds: number[]; readonly hasMajority: boolean }
+  /** No survivor has a usable replica: it starts empty. */
+  | { readonly kind: "restart" }
+  /** This node has no usable replica, and no cluster metadata says who else has one. */
+  | { readonly kind: "fail" };
+
+export interface GroupPlan {
+  readonly groupId: number;
+  readonly action: GroupAction;
+  /** Null for a group that no cluster metadata describes. */
+  readonly entry: GroupEntry | null;
+  /** Replaces `entry` in the cluster metadata; null if that stays. */
+  readonly nextEntry: GroupEntry | null;
+  /** The initial members in the record of the local replica; null without a usable replica. */
+  readonly began: readonly Member[] | null;
+  /** Why the local replica is of no use; null if it is usable, or if there is none. */
+  readonly problem: string | null;
+}
+
+export interface RecoveryPlan {
+  readonly nodeId: number;
+  /** Ascending, so the config group is the first. */
+  readonly groups: readonly GroupPlan[];
+  /** Null unless the config group of a cluster is recovered. */
+  readonly metadata: ClusterMetadata | null;
+  /** The nodes that must never start again. */
+  readonly gone: readonly number[];
+  /** Nodes that left these groups earlier, for example in an interrupted run. */
+  readonly removed: readonly number[];
+}
+
+type Records = Awaited<ReturnType<GroupRecords["read"]>>;
+type Force = Extract<GroupAction, { kind: "force" }>;
+
+/** A replica on this node in which it votes. */
+interface LocalReplica {
+  readonly force: Force;
+  readonly mayLackEnd: boolean;
+}
+
+/** Decides what happens to each group, and writes nothing. Throws DT_LOG_IN_USE, DT_RAFT_MEMBERS_INVALID, DT_CLI_USAGE and the errors of a log that is needed. */
+export async function planRecovery(path: string, request: RecoveryRequest): Promise<RecoveryPlan> {
+  const view = await openReadOnly(path);
+  try {
+    const records = await new GroupRecords(view.data, view.fileSystem).read();
+    return await new Planner(view, request, records, await view.data.groups()).plan();
+  } finally {
+    await view.close();
+  }
+}
+
+/** The write that makes the kept voters the whole group. */
+export function forcedPlan(
+  state: LogState,
+  members: Force["members"],
+  commands: ForcedMembers["commands"] = [],
+): ForcedPlan {
+  // `members.snapshotConfig` is the newest configuration, wherever it was found.
+  const intact = { ...state, damaged: [], configs: [] };
+  return planForcedMembers(intact, { ...members, commands, wallMs: Date.now() });
+}
+
+class Planner {
+  readonly #view: ReadOnlyView;
+  readonly #request: RecoveryRequest;
+  readonly #records: Records;
+  readonly #stored: ReadonlySet<number>;
+  readonly #nodeId: number;
+  readonly #gone = new Set<number>();
+  readonly #removed = new Set<number>();
+  #metadata: ClusterMetadata | null = null;
+
+  constructor(view: ReadOnlyView, request: RecoveryRequest, records: Records, stored: number[]) {
+    this.#view = view;
+    this.#request = request;
+    this.#records = records;
+    this.#stored = new Set(stored);
+    this.#nodeId = view.data.identity.nodeId;
+  }
+
+  async plan(): Promise<RecoveryPlan> {
+    const { group: named, except = [] } = this.#request;
+    if (except.includes(KV_GROUP_ID) || (named !== undefined && except.length > 0)) {
+      const message = `--except excludes --group, and cannot name group ${KV_GROUP_ID}`;
+      throw new CliError({ code: "DT_CLI_USAGE", message });
+    }
+    const groups: GroupPlan[] = [];
+    for (const groupId of ascending(named ?? [KV_GROUP_ID])) {
+      groups.push(await this.#planForced(groupId));
+    }
+    if (named === undefined) {
+      const all = ascending([...this.#stored, ...(this.#metadata?.entries.keys() ?? [])]);
+      const unknown = except.find((id) => !all.includes(id));
+      if (unknown !== undefined) {
+        throw new CliError({ code: "DT_CLI_USAGE", message: `there is no group ${unknown}` });
+      }
+      for (const groupId of all.filter((id) => id !== KV_GROUP_ID)) {
+        const entry = this.#entryOf(groupId);
+        if (entry?.state !== "removed" && this.#records.get(groupId)?.phase !== "removing") {
+          groups.push(await this.#planGroup(groupId, entry));
+        }
+      }
+    }
+    const nodes = { gone: ascending(this.#gone), removed: ascending(this.#removed) };
+    return { nodeId: this.#nodeId, groups, metadata: this.#metadata, ...nodes };
+  }
+
+  /** The config group, and a group that the operator named, are forced even if their majority is kept. */
+  async #planForced(groupId: number): Promise<GroupPlan> {
+    const { data } = this.#view;
+    if (!this.#stored.has(groupId)) {
+      const message = `${data.path} holds nothing of group ${groupId}`;
+      throw new CliError({ code: "DT_CLI_USAGE", message });
+    }
+    const entry = this.#entryOf(groupId);
+    const { force } = await this.#examine(groupId, entry);
+    if (groupId === KV_GROUP_ID) {
+      await OfflineReplica.use(data, groupId, null, (replica) => replica.dropDamage(null));
+      this.#metadata = await readMetadata(this.#view);
+    }
+    return { groupId, action: force, entry, nextEntry: null, began: null, problem: null };
+  }
+
+  async #planGroup(groupId: number, entry: GroupEntry | null): Promise<GroupPlan> {
+    const record = this.#records.get(groupId);
+    let local: LocalReplica | null = null;
+    let problem: string | null = null;
+    if (this.#stored.has(groupId) && record?.phase !== "left") {
+      try {
+        local = await this.#examine(groupId, entry);
+      } catch (error) {
+        problem = problemOf(error);
+      }
+    } else if (record !== undefined) {
+      problem = record.phase === "left" ? "this node has left the group" : "its log is missing";
+    }
+    const voters = local === null ? (entry?.members ?? []) : replicasOf(local.force.before);
+    const members = ascending([...voters, ...(entry?.members ?? [])]);
+    members.filter((id) => !this.#isKept(id)).forEach((id) => this.#gone.add(id));
+    const action: GroupAction = this.#request.except?.includes(groupId)
+      ? { kind: "leave", reason: "excluded" }
+      : this.#actionFor(local, voters, entry, problem);
+    if (action.kind === "elsewhere" && local !== null) {
+      problem = "its log is damaged";
+    }
+    const kept = (action.kind === "force" ? voters : members).filter((id) => this.#isKept(id));
+    const nextEntry = this.#nextEntry(groupId, entry, action, kept);
+    const began = local === null ? null : (record?.began ?? []);
+    return { groupId, action, entry, nextEntry, began, problem };
+  }
+
+  #actionFor(
+    local: LocalReplica | null,
+    voters: readonly number[],
+    entry: GroupEntry | null,
+    problem: string | null,
+  ): GroupAction {
+    const others = voters.filter((id) => id !== this.#nodeId && this.#isKept(id));
+    const hasMajority = 2 * others.length > voters.length;
+    const elsewhere = { kind: "elsewhere", nodeIds: others, hasMajority } as const;
+    const areAllKept = voters.every((id) => this.#isKept(id));
+    if (local === null) {
+      if (entry === null || this.#metadata === null) {
+        return { kind: "fail" };
+      }
+      if (others.length > 0) {
+        return elsewhere;
+      }
+      const isNew = problem === null && areAllKept;
+      return isNew ? { kind: "leave", reason: "it has no data yet" } : { kind: "restart" };
+    }
+    const { force, mayLackEnd } = local;
+    const isDamaged = force.foundIndex !== null;
+    // Any peer can supply damaged entries, but every voter has to answer for a lost end.
+    const isRepairable = others.length > 0 && (!mayLackEnd || areAllKept);
+    if (this.#hasQuorum(force.before) && (!isDamaged || isRepairable)) {
+      return { kind: "leave", reason: "its majority is kept" };
+    }
+    return isDamaged && others.length > 0 && this.#metadata !== null ? elsewhere : force;
+  }
+
+  #nextEntry(
+    groupId: number,
+    entry: GroupEntry | null,
+    action: GroupAction,
+    members: readonly number[],
+  ): GroupEntry | null {
+    const metadata = this.#metadata;
+    if (entry === null || metadata === null) {
+      return null;
+    }
+    if (action.kind === "restart") {
+      return restartedEntry(entry, this.#nodeId);
+    }
+    const record = this.#records.get(groupId);
+    const isCurrent =
+      action.kind !== "force" &&
+      entry === metadata.entries.get(groupId) &&
+      entry.members.every((id) => this.#isKept(id)) &&
+      (record === undefined || (record.entry !== null && record.revision <= metadata.revision));
+    return isCurrent || members.length === 0 ? null : recoveredEntry(entry, members);
+  }
+
+  /** A damaged config log may have lost a group that this node runs. */
+  #entryOf(groupId: number): GroupEntry | null {
+    const listed = this.#metadata?.entries.get(groupId) ?? null;
+    const local = this.#records.get(groupId)?.entry ?? null;
+    return (local?.incarnation ?? 0) > (listed?.incarnation ?? 0) ? local : listed;
+  }
+
+  #examine(groupId: number, entry: GroupEntry | null): Promise<LocalReplica> {
+    const { keep } = this.#request;
+    const nodeId = this.#nodeId;
+    return OfflineReplica.use(this.#view.data, groupId, entry, (replica) => {
+      const { state, config: snapshotConfig, lastKeptIndex: lastIndex } = replica;
+      const known = { nodeId, start: this.#initialMembers(groupId, entry), snapshotConfig };
+      // Every kept node must vote in the config group. Another group may be on some of them only.
+      const checked = keep.filter((each) => groupId === KV_GROUP_ID || each.nodeId === nodeId);
+      const { before, gone } = forcedPlan(state, { ...known, voters: checked });
+      gone.filter((id) => !this.#isKept(id)).forEach((id) => this.#gone.add(id));
+      before.removed.forEach((id) => this.#removed.add(id));
+      const voters = keep.filter((each) => replicasOf(before).includes(each.nodeId));
+      const end = {
+        lastIndex,
+        term: state.termRuns.findLast((run) => run.firstIndex <= lastIndex)?.term ?? state.prevTerm,
+        foundIndex: replica.isDamaged ? state.lastIndex : null,
+      };
+      const force = { kind: "force", members: { ...known, voters }, before, ...end } as const;
+      return { force, mayLackEnd: replica.log.lostEnd !== null };
+    });
+  }
+
+  /** They count only for a log without a configuration entry, and only their ids do. */
+  #initialMembers(groupId: number, entry: GroupEntry | null): readonly Member[] {
+    const record = this.#records.get(groupId);
+    if (entry === null) {
+      return this.#request.start;
+    }
+    return record?.entry
+      ? record.began
+      : (entry.founders ?? []).map((nodeId) => ({ nodeId, host: "", port: 0 }));
+  }
+
+  /** Witnesses do not count: the recovery of the config group deletes their records. */
+  #hasQuorum({ voters, nextVoters }: Configuration): boolean {
+    return [voters, nextVoters].every(
+      (half) => half.length === 0 || 2 * half.filter((id) => this.#isKept(id)).length > half.length,
+    );
+  }
+
+  #isKept(id: number): boolean {
+    return this.#request.keep.some(({ nodeId }) => nodeId === id);
+  }
+}
+
+/** Why a replica cannot be used. Rethrows an error that says nothing about its data. */
+function problemOf(error: unknown): string {
+  const isUnreadable =
+    error instanceof LogError
+      ? error.code === "DT_LOG_CORRUPT" || error.code === "DT_LOG_FOREIGN_FILE"
+      : error instanceof RaftError && error.code === "DT_RAFT_SNAPSHOT_MISSING";
+  if (isUnreadable) {
+    return (error as Error).message;
+  }
+  if (error instanceof RaftError && error.code === "DT_RAFT_MEMBERS_INVALID") {
+    return "this node does not vote in it";
+  }
+  throw error;
+}
+
+function replicasOf({ voters, nextVoters, witnesses = [] }: Configuration): number[] {
+  return ascending([...voters, ...nextVoters]).filter((id) => !witnesses.includes(id));
+}
+
+function ascending(ids: Iterable<number>): number[] {
+  return [...new Set(ids)].toSorted((a, b) => a - b);
+}

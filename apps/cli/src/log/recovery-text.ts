@@ -1,0 +1,109 @@
+import { KV_GROUP_ID } from "@dt/server";
+import { formatTable } from "../output.ts";
+import type { GroupPlan, RecoveryPlan } from "./recovery-plan.ts";
+
+/** Names the nodes that must stay away, so that nobody confirms it by habit. */
+export function sentenceOf(gone: readonly number[]): string {
+  return gone.length === 0 ? "nobody is given up" : `${nodes(gone)} will never start again`;
+}
+
+/** One row for each group, and what the operator has to know before confirming. */
+export function describePlan({ groups, gone }: RecoveryPlan): string {
+  const table = formatTable(
+    ["group", "kind", "plan"],
+    groups.map((group) => [group.groupId, kindOf(group), describeGroup(group)]),
+  );
+  const restarted = idsOf(groups, ({ action }) => action.kind === "restart");
+  const shared = idsOf(
+    groups,
+    ({ groupId, action }) =>
+      groupId !== KV_GROUP_ID && action.kind === "force" && action.members.voters.length > 1,
+  );
+  return (
+    table +
+    lines([
+      gone.length === 0
+        ? "nobody is given up"
+        : `given up permanently: ${nodes(gone)}. Data that only they had is lost, ACKNOWLEDGED WRITES INCLUDED`,
+      "every entry of a recovered log counts as committed: recover a group on the survivor with the newest log, and on no other",
+      shared.length > 0 &&
+        `other survivors have replicas of group ${shared.join(", ")}: compare the plan there. If its log is newer, use --except here and --group there`,
+      restarted.length > 0 &&
+        `no survivor has a replica of group ${restarted.join(", ")}: ALL ITS DATA IS LOST. Write the data again, or use dt backup restore instead of this command. --except ID leaves such a group unavailable`,
+    ])
+  );
+}
+
+/** What is left to do after the recovery. */
+export function describeNextSteps({ groups, metadata }: RecoveryPlan, isPartial: boolean): string {
+  const entries = new Map(metadata?.entries);
+  groups.forEach(({ groupId, nextEntry }) => nextEntry !== null && entries.set(groupId, nextEntry));
+  const wanted = [...entries.values()].filter(({ state }) => state === "wanted");
+  const hasPairs = wanted.some(({ witness }) => witness !== undefined);
+  const pending = groups.flatMap(({ groupId, action }) =>
+    action.kind === "elsewhere" && !action.hasMajority
+      ? [{ groupId, where: nodes(action.nodeIds, " or ") }]
+      : [],
+  );
+  return lines([
+    ...[...Map.groupBy(pending, ({ where }) => where)].map(([where, some]) => {
+      const flags = some.map(({ groupId }) => `--group ${groupId}`).join(" ");
+      return `on ${where}, before it starts, run dt log recover with the same --keep and: ${flags}`;
+    }),
+    isPartial &&
+      wanted.length > 0 &&
+      "the other groups were not recovered: run this command without --group to recover them all",
+    hasPairs &&
+      "groups with two replicas need both of them until you run: dt cluster renew-witnesses",
+    hasPairs &&
+      isPartial &&
+      "if one of the two is permanently lost, the other continues after: dt cluster take-over ID",
+    !isPartial &&
+      metadata !== null &&
+      "to restore the replica counts, add nodes with: dt cluster add",
+  ]);
+}
+
+function describeGroup({ action, problem }: GroupPlan): string {
+  const local = problem === null ? "no replica here" : `unusable here (${problem})`;
+  switch (action.kind) {
+    case "leave":
+      return `unchanged: ${action.reason}`;
+    case "force": {
+      const { before, members, lastIndex, term, foundIndex } = action;
+      const replicas = before.voters.filter((id) => before.witnesses?.includes(id) !== true);
+      const voters = members.voters.map(({ nodeId }) => nodeId).join(", ");
+      const text = `voters ${replicas.join(", ")} become ${voters}, after entry ${lastIndex} of term ${term}`;
+      if (foundIndex === null) {
+        return text;
+      }
+      return foundIndex > lastIndex
+        ? `${text}; DAMAGED: entries from ${lastIndex + 1} on are dropped`
+        : `${text}; DAMAGED: later entries may have existed`;
+    }
+    case "elsewhere":
+      return `${local}; ${action.hasMajority ? "continues" : "must be recovered"} on ${nodes(action.nodeIds)}`;
+    case "restart":
+      return `${local}, none on another survivor; STARTS EMPTY`;
+    case "fail":
+      return `${local}; not recovered: use --group on a survivor that has a replica`;
+  }
+}
+
+function kindOf({ groupId, entry }: GroupPlan): string {
+  const topic = entry?.["topic"];
+  const kind = entry?.kind ?? (groupId === KV_GROUP_ID ? "config" : "");
+  return typeof topic === "string" ? `${kind} of ${topic}` : kind;
+}
+
+function idsOf(groups: readonly GroupPlan[], holds: (group: GroupPlan) => boolean): number[] {
+  return groups.filter(holds).map(({ groupId }) => groupId);
+}
+
+function nodes(ids: readonly number[], separator = ", "): string {
+  return ids.map((id) => `node ${id}`).join(separator);
+}
+
+function lines(texts: readonly (string | false)[]): string {
+  return texts.map((text) => (text === false ? "" : `${text}\n`)).join("");
+}

@@ -1,0 +1,181 @@
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { KvClient } from "@dt/kv";
+import { RaftClient } from "@dt/raft";
+import { formatAddress, GroupDirectory, startCluster } from "@dt/server";
+import type { GroupRow, NewGroup } from "@dt/server";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { CliExit } from "../src/exit-code.ts";
+import { dt as run } from "./run-dt.kit.ts";
+
+const PATIENCE_MS = 60_000;
+const UNTIL = { timeout: 2 * PATIENCE_MS, interval: 200 };
+vi.setConfig({ testTimeout: 6 * PATIENCE_MS });
+
+async function scratch(nodeCount: number) {
+  const directory = mkdtempSync(join(tmpdir(), "dt-cli-recover-"));
+  const cluster = await startCluster({ directory, nodeCount, readyTimeoutMs: 2 * PATIENCE_MS });
+  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: PATIENCE_MS });
+  onTestFinished(async () => {
+    await raft.close();
+    await cluster.close();
+    rmSync(directory, { recursive: true, force: true });
+  });
+  const places = cluster.nodes.map((node) => `${node.nodeId}=${formatAddress(node)}`);
+  const env = { DT_ENDPOINTS: cluster.endpoints };
+  const dt = (...argv: string[]) => run([...argv, "--timeout", `${PATIENCE_MS}`], { env });
+  const tree = (groupId: number) =>
+    new KvClient(raft, { groupId, session: true, timeoutMs: PATIENCE_MS });
+  const valueIn = async (groupId: number): Promise<string | null> => {
+    const node = await tree(groupId).get("key");
+    return node?.kind === "value" ? node.value.toString() : null;
+  };
+  const groups = async (): Promise<GroupRow[]> =>
+    JSON.parse((await dt("cluster", "groups", "-o", "json")).stdout) as GroupRow[];
+  return {
+    cluster,
+    dt,
+    tree,
+    valueIn,
+    groups,
+    /** Adds a group that stores its id. */
+    add: async (members: number[], more: Partial<NewGroup> = {}): Promise<number> => {
+      const metadata = new GroupDirectory(raft, { timeoutMs: PATIENCE_MS });
+      const { groupId } = await metadata.add({ kind: "tree", members, ...more });
+      await tree(groupId).put("key", `<value ${groupId}>`);
+      return groupId;
+    },
+    /** Kills every node once all replicas have all entries. */
+    crash: async (): Promise<void> => {
+      const isReplicated = async (): Promise<boolean> =>
+        (await groups()).every(({ leaderId, outlook }) => leaderId !== 0 && outlook.lag === 0);
+      await vi.waitUntil(isReplicated, UNTIL);
+      await Promise.all(cluster.nodes.map((node) => node.kill()));
+    },
+    recover: (nodeId: number, keep: number[], ...flags: string[]) =>
+      run([
+        "log",
+        "recover",
+        cluster.node(nodeId).dataDir,
+        ...flags,
+        ...keep.flatMap((id) => ["--keep", places[id - 1] ?? ""]),
+        ...places.flatMap((place) => ["--start", place]),
+      ]),
+    /** Waits until every group has a leader and votes on the nodes that the cluster metadata names. */
+    settled: () =>
+      vi.waitUntil(async () => {
+        const rows = await groups();
+        const isSettled = ({ leaderId, voters, members }: GroupRow): boolean =>
+          leaderId !== 0 && String(voters.toSorted((a, b) => a - b)) === String(members);
+        return rows.every(isSettled) && rows;
+      }, UNTIL),
+  };
+}
+
+function segmentOf(dataDir: string, groupId: number): string {
+  const log = join(dataDir, String(groupId), "log");
+  return join(log, readdirSync(log).find((name) => name.endsWith(".log")) ?? "");
+}
+
+test("one command recovers every group of the only survivor, and new nodes widen them again", async () => {
+  const { cluster, dt, tree, valueIn, add, crash, recover, settled } = await scratch(3);
+  await dt("mq", "topic", "create", "orders");
+  await dt("mq", "produce", "orders", "one", "two", "three");
+  await dt("mq", "seek", "billing", "orders", "--to", "2");
+  const own = await add([1, 2, 3]);
+  const pair = await add([1, 2], { hasWitness: true });
+  const flat = await add([1, 2, 3], { kind: "flat" });
+  const lost = await add([2, 3], { hasWitness: true });
+  const unreadable = await add([1, 2, 3]);
+  await crash();
+  const { dataDir } = cluster.node(1);
+  const segment = segmentOf(dataDir, unreadable);
+  const damaged = readFileSync(segment).fill(1, 0, 64);
+  writeFileSync(segment, damaged);
+
+  const plan = await recover(1, [1]);
+  expect(plan.stdout).toContain(`no survivor has a replica of group ${lost}, ${unreadable}:`);
+  expect(plan.stdout).toContain("dt backup restore");
+  const confirm = ["--confirm", "node 2, node 3 will never start again"];
+  expect(plan.stdout).toContain(`--confirm "${confirm[1]}"`);
+
+  // A directory in the place of a temporary file interrupts the command in the middle.
+  const obstacle = join(dataDir, String(own), "group.json.tmp");
+  mkdirSync(obstacle);
+  expect((await recover(1, [1], ...confirm)).code).not.toBe(CliExit.ok);
+  rmSync(obstacle, { recursive: true });
+  for (const _ of ["resumed", "repeated"]) {
+    expect(await recover(1, [1], ...confirm)).toMatchObject({ code: CliExit.ok, stderr: "" });
+  }
+  const [time = ""] = readdirSync(join(dataDir, "dropped"));
+  expect(readFileSync(segmentOf(join(dataDir, "dropped", time), unreadable)).equals(damaged)).toBe(
+    true,
+  );
+
+  await cluster.node(1).start();
+  const alone = await settled();
+  expect(alone.map(({ members }) => members)).toEqual(alone.map(() => [1]));
+  expect((await dt("cluster", "groups")).stdout).not.toMatch(/start node/iu);
+  expect((await dt("mq", "consume", "orders")).stdout).toMatch(/one[^]*two[^]*three/u);
+  expect((await dt("mq", "group", "describe", "billing")).stdout).toMatch(/orders +0 +2 /u);
+  for (const groupId of [own, pair, flat]) {
+    expect(await valueIn(groupId)).toBe(`<value ${groupId}>`);
+  }
+  for (const groupId of [lost, unreadable]) {
+    expect(await valueIn(groupId)).toBeNull();
+    await tree(groupId).put("key", "again");
+  }
+
+  await cluster.addNode();
+  await cluster.addNode();
+  expect(await dt("cluster", "balance")).toMatchObject({ code: CliExit.ok });
+  const widened = await settled();
+  const pairs = [pair, lost];
+  expect(widened.map(({ voters, hasWitness }) => [voters.length, hasWitness])).toEqual(
+    widened.map(({ groupId }) => (pairs.includes(groupId) ? [2, true] : [3, false])),
+  );
+  expect(await valueIn(pair)).toBe(`<value ${pair}>`);
+});
+
+test("with two survivors, it leaves groups with a majority alone and names those of the other survivor", async () => {
+  const { cluster, valueIn, add, crash, recover, settled } = await scratch(5);
+  const majority = await add([1, 2, 3]);
+  const here = await add([1, 3, 4]);
+  const there = await add([2, 3, 4]);
+  const unreadable = await add([1, 2, 3]);
+  await crash();
+  const { dataDir } = cluster.node(1);
+  rmSync(segmentOf(dataDir, unreadable));
+
+  const confirm = ["--confirm", "node 3, node 4, node 5 will never start again"];
+  const done = await recover(1, [1, 2], ...confirm);
+  expect(done).toMatchObject({ code: CliExit.ok, stderr: "" });
+  expect(done.stdout).toMatch(new RegExp(`^ *${majority} .*unchanged`, "mu"));
+  expect(existsSync(join(dataDir, String(unreadable)))).toBe(false);
+  const [, flags = ""] = /^on node 2, .*: (.+)$/mu.exec(done.stdout) ?? [];
+  expect(flags).toBe(`--group ${there} --group ${unreadable}`);
+  const sentence = "node 3, node 4 will never start again";
+  const rest = await recover(2, [1, 2], ...flags.split(" "), "--confirm", sentence);
+  expect(rest).toMatchObject({ code: CliExit.ok, stderr: "" });
+
+  await Promise.all([1, 2].map((id) => cluster.node(id).start()));
+  expect((await settled()).map(({ members }) => members)).toEqual([
+    [1, 2],
+    [1, 2],
+    [1],
+    [2],
+    [1, 2],
+  ]);
+  for (const groupId of [majority, here, there, unreadable]) {
+    expect(await valueIn(groupId)).toBe(`<value ${groupId}>`);
+  }
+});
