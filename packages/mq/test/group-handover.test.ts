@@ -1,3 +1,4 @@
+import { RaftError } from "@dt/raft";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { MqClient, MqCommand } from "../src/index.ts";
 import type {
@@ -192,6 +193,43 @@ describe("a member that gives up a partition", () => {
       },
     );
   }
+
+  it("waits for a handler that began before an outage", async () => {
+    setTopics({ orders: [7], other: [8] });
+    await send("charge");
+    let isCutOff = false;
+    let revocations = 0;
+    const channel: MqChannel = {
+      async call(command, groupId, encode, asked, decode, options) {
+        // Only the replies are lost, so the member stays in its group.
+        const reply = await cluster.client.call(command, groupId, encode, asked, decode, options);
+        if (command === MqCommand.heartbeat && isCutOff) {
+          throw new RaftError({ code: "DT_RAFT_OUTCOME_UNKNOWN", command });
+        }
+        if (command === MqCommand.heartbeat && (reply as Shares).revoked.length > 0) {
+          revocations++;
+        }
+        return reply;
+      },
+    };
+    const client = new MqClient(channel, { groupId: 7 });
+    const old = join({ sessionTimeoutMs: 1500, onError: () => {} }, ["orders", "other"], client);
+    const gate = Promise.withResolvers<void>();
+    void old.run(() => {
+      isCutOff = true;
+      return gate.promise;
+    });
+    await until(() => isCutOff && old.positions().length === 0);
+    isCutOff = false;
+    await until(() => old.positions().length === 2);
+    const next = join();
+    next.open();
+    await until(() => revocations >= 3 || next.positions().length > 0);
+    const taken = next.positions();
+    gate.resolve();
+    expect(taken).toEqual([]);
+    await until(() => next.positions().length > 0);
+  });
 
   it.each(["run", "concurrent run", "loop"])(
     "can await close() inside its handler (%s)",

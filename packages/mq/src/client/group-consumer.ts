@@ -70,8 +70,8 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   readonly #startOffsets = new Map<number, number>();
   /** Aborted when a closing member has no running handler any more, which ends its heartbeats. */
   readonly #leaving = new AbortController();
-  /** Runs of messages that the program holds at the moment. */
-  #activeRuns = 0;
+  /** The partition of each run of messages that the program holds, even if the member has dropped it since. */
+  readonly #active: GroupPart[] = [];
   /** Calls of `run` in progress. */
   #runCalls = 0;
   #onIdle: (() => void) | null = null;
@@ -266,7 +266,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   close(): Promise<void> {
     this.#closed ??= this.#close();
     const isInHandler = handling.getStore() === this;
-    if (this.#activeRuns === 0 || (this.#runCalls > 0 && !isInHandler)) {
+    if (this.#active.length === 0 || (this.#runCalls > 0 && !isInHandler)) {
       return this.#closed;
     }
     this.#isLoopClosing = true;
@@ -281,7 +281,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     const { promise, resolve } = Promise.withResolvers<void>();
     const timer = setTimeout(resolve, waitMs);
     await Promise.race([closed, promise]).finally(() => clearTimeout(timer));
-    await (this.#activeRuns > 0 ? this.commit() : closed);
+    await (this.#active.length > 0 ? this.commit() : closed);
   }
 
   async #close(): Promise<void> {
@@ -291,7 +291,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     await Promise.resolve();
     this.#fetcher.close();
     this.#tell();
-    if (this.#activeRuns > 0) {
+    if (this.#active.length > 0) {
       await new Promise<void>((resolve) => (this.#onIdle = resolve));
     }
     this.#leaving.abort();
@@ -323,7 +323,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
         const messages = part.take() ?? [];
         const end = part.offset;
         this.#fetcher.look();
-        this.#activeRuns++;
+        this.#active.push(part);
         try {
           yield new GroupRun(part, messages, this.#finish);
         } finally {
@@ -332,7 +332,8 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
             this.#waiting?.abort();
           }
           this.#fetcher.look();
-          if (--this.#activeRuns === 0) {
+          this.#active.splice(this.#active.indexOf(part), 1);
+          if (this.#active.length === 0) {
             this.#onIdle?.();
           }
           if (this.#isLoopClosing) {
@@ -448,7 +449,8 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   async #heartbeat(): Promise<Shares> {
     const { group, memberId } = this;
     const { version, revoked } = this.#shares;
-    const isFree = (name: PartitionName): boolean => this.#parts.get(name)?.isBusy !== true;
+    const isFree = (name: PartitionName): boolean =>
+      !this.#active.some((part) => part.name === name && part.isBusy);
     const released = revoked.filter(isFree);
     await this.#commit(released.flatMap((name) => this.#parts.get(name) ?? []));
     this.#drop(released);
