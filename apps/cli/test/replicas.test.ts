@@ -81,7 +81,10 @@ it("widens groups when dt cluster add adds a node, also those without a stored c
   const metadata = new KvClient(raft, { groupId: KV_GROUP_ID, tree: "directory" });
   for (const groupId of [2, ORDERS]) {
     const { entry } = (await admin.groups.get(groupId)) ?? {};
-    await metadata.put(`groups/${groupId}`, JSON.stringify({ ...entry, replicas: undefined }));
+    const text = JSON.stringify(entry, (key, value: unknown) =>
+      key === "replicas" ? undefined : value,
+    );
+    await metadata.put(`groups/${groupId}`, text);
   }
   const second = await cluster.startJoining();
   await output(`cluster add ${second.nodeId}=${formatAddress(second)}`);
