@@ -132,9 +132,6 @@ export class FileLog implements RaftLog {
   /** The log has everything again, or what it lacks is given up: from now on `lostEnd` is null, durably. */
   async confirmEnd(): Promise<void> {
     const { status } = this.#parts ?? this.#damaged ?? {};
-    if (status === undefined) {
-      throw this.#closed();
-    }
     await removeMark(this.#fileSystem, this.#location.directory, status);
     this.#lostEnd = null;
   }

@@ -58,9 +58,12 @@ describe("a member with damaged entries", () => {
         () => {},
         null,
         () => "served",
-        { timeoutMs },
+        { timeoutMs, anyMember: true },
       );
-    await expect(call(300)).rejects.toMatchObject({ code: "DT_RAFT_NO_LEADER" });
+    // The first call connects to the member. The second one is sent to it.
+    for (let i = 0; i < 2; i++) {
+      await expect(call(500)).rejects.toMatchObject({ code: "DT_RAFT_NO_LEADER" });
+    }
     await Promise.all([starting, a.start(members, [1]), c.start(members, [1])]);
     for (const { server } of members) {
       server?.commands(1).on(256, (request) => request.reply(() => {}, null));

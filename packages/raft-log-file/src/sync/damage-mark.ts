@@ -34,11 +34,20 @@ export async function markDamage(
     const content = Buffer.from(`${JSON.stringify(place)}\n`);
     await writeSmallFile(fileSystem, groupDirectory, NAME, content);
   }
+  await setFlag(fileSystem, groupDirectory, true, status);
+}
+
+async function setFlag(
+  fileSystem: FileSystem,
+  groupDirectory: string,
+  isEndLost: boolean,
+  status?: StatusFile,
+): Promise<void> {
   const slot = await slotOf(fileSystem, groupDirectory);
-  if (slot?.status.isEndLost === false) {
+  if (slot !== null && slot.status.isEndLost !== isEndLost) {
     const path = statusPath(groupDirectory);
     const file = status ?? (await StatusFile.open(fileSystem, path, slot.identity));
-    await file.change((before) => ({ ...before, isEndLost: true }));
+    await file.change((before) => ({ ...before, isEndLost }));
     await file.close();
   }
 }
@@ -59,14 +68,13 @@ export function markError({ file, offset, index }: DamagedPlace): LogError {
   return new LogError({ code: "DT_LOG_CORRUPT", reason, file, offset, index });
 }
 
+/** Pass `status` if the log is open. */
 export async function removeMark(
   fileSystem: FileSystem,
   groupDirectory: string,
-  status: StatusFile,
+  status?: StatusFile,
 ): Promise<void> {
-  if (status.status.isEndLost) {
-    await status.change((before) => ({ ...before, isEndLost: false }));
-  }
+  await setFlag(fileSystem, groupDirectory, false, status);
   await removeIfThere(fileSystem, join(groupDirectory, NAME));
   await fileSystem.syncDirectory(groupDirectory);
 }
