@@ -1,19 +1,17 @@
 import { Command } from "commander";
 import { EXIT_MISSING, duration, outputOption, positive } from "./command-options.ts";
-import { describeEnvironment } from "./environment.ts";
-import type { Environment } from "./environment.ts";
+import { describeEnvironment, type Environment } from "./environment.ts";
 import { median } from "./median.ts";
 import { BuildError, buildOther } from "./other-build.ts";
-import { alignRows, grouped } from "./report.ts";
-import type { OutputFormat } from "./report.ts";
+import { alignRows, grouped, type OutputFormat } from "./report.ts";
 import {
   NO_JOIN_PUTS,
   LEASE_READS,
   STANDARD_WORKLOADS,
   knowsOption,
   measure,
+  type Measured,
 } from "./standard-workloads.ts";
-import type { Measured } from "./standard-workloads.ts";
 
 /** Medians of the rounds. */
 interface Figures {

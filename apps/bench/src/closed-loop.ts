@@ -1,6 +1,5 @@
 // Hot path: per operation. No closures; the one promise is the operation's own.
-import { LatencyHistogram } from "./histogram.ts";
-import type { Percentiles } from "./histogram.ts";
+import { LatencyHistogram, type Percentiles } from "./histogram.ts";
 
 /** One operation of the slot `slot`; a slot has one operation under way at a time. */
 export type Operation = (slot: number) => Promise<unknown>;

@@ -1,7 +1,6 @@
 import { Command, InvalidArgumentError, Option } from "commander";
 import { defaultDirectory } from "./kv-target.ts";
-import { alignRows, formatReport } from "./report.ts";
-import type { OutputFormat, Report } from "./report.ts";
+import { alignRows, formatReport, type OutputFormat, type Report } from "./report.ts";
 
 /** A write was lost, or logs differ. */
 export const EXIT_LOST = 1;

@@ -9,10 +9,9 @@ import {
   positive,
   print,
   valueBytes,
+  type Common,
 } from "./command-options.ts";
-import type { Common } from "./command-options.ts";
-import { compareWithEtcd } from "./compare-etcd.ts";
-import type { CompareOptions } from "./compare-etcd.ts";
+import { compareWithEtcd, type CompareOptions } from "./compare-etcd.ts";
 import { formatComparison } from "./comparison.ts";
 import { runCrashBench } from "./crash-bench.ts";
 import { ETCD_MISSING, isEtcdInstalled } from "./etcd-target.ts";
@@ -20,18 +19,18 @@ import { groupsCommand } from "./groups-command.ts";
 import { runKvBench } from "./kv-bench.ts";
 import type { KvOperation } from "./kv-load.ts";
 import { defaultDirectory } from "./kv-target.ts";
-import { keysCommand } from "./keys-command.ts";
+import { keysCommand } from "./keys-bench.ts";
 import { logCommands } from "./log-commands.ts";
 import { compareDiskCommand, compareNatsCommand, mqCommand } from "./mq-command.ts";
 import { metricsCommand } from "./metrics-bench.ts";
 import { powerLossCommand } from "./power-loss-command.ts";
 import { runRaftBench } from "./raft-bench.ts";
 import { formatResults, recordResults } from "./record.ts";
-import { compareRedisCommand } from "./redis-command.ts";
+import { compareRedisCommand } from "./compare-redis.ts";
 import { compareGrpcCommand, rpcCommands } from "./rpc-commands.ts";
 import { turnsCommand } from "./turns-bench.ts";
-import { upgradeCommand } from "./upgrade-command.ts";
-import { watchCommand } from "./watch-command.ts";
+import { upgradeCommand } from "./upgrade-bench.ts";
+import { watchCommand } from "./watch-bench.ts";
 import { workersCommand } from "./workers-bench.ts";
 
 /** Adds `bench` and its workloads to a program. */

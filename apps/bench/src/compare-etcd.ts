@@ -1,13 +1,34 @@
 import { randomBytes } from "node:crypto";
-import { runClosedLoop } from "./closed-loop.ts";
-import type { LoopResult, Operation } from "./closed-loop.ts";
-import { compareRounds } from "./comparison.ts";
-import type { Comparison } from "./comparison.ts";
+import { runClosedLoop, type LoopResult, type Operation } from "./closed-loop.ts";
+import { compareRounds, type Comparison } from "./comparison.ts";
 import { EtcdTarget } from "./etcd-target.ts";
 import { keyCycle, keyNames } from "./key-names.ts";
 import { warmUpMs } from "./kv-bench.ts";
 import { KvTarget } from "./kv-target.ts";
-import { WATCHED_PREFIX, WatchedPuts } from "./watched-puts.ts";
+
+/** Writes that are over when another connection has heard of them. Each slot has a key of its own. */
+class WatchedPuts {
+  readonly #put: (key: string) => Promise<unknown>;
+  readonly #waiting = new Map<string, () => void>();
+
+  constructor(put: (key: string) => Promise<unknown>) {
+    this.#put = put;
+  }
+
+  /** Another connection has heard of a write to `key`. */
+  readonly onEvent = (key: string): void => {
+    this.#waiting.get(key)?.();
+  };
+
+  readonly operation: Operation = (slot) =>
+    new Promise<void>((resolve, reject) => {
+      const key = `${WATCHED_PREFIX}slot-${slot}`;
+      this.#waiting.set(key, resolve);
+      this.#put(key).catch(reject);
+    });
+}
+
+const WATCHED_PREFIX = "bench/";
 
 export interface CompareOptions {
   /** `watch`: writes until another connection has heard of them. */

@@ -1,8 +1,6 @@
-import { compareRounds } from "./comparison.ts";
-import type { Comparison } from "./comparison.ts";
+import { compareRounds, type Comparison } from "./comparison.ts";
 import type { EchoResult } from "./echo-client.ts";
-import { runEcho } from "./echo-run.ts";
-import type { EchoRunOptions } from "./echo-run.ts";
+import { runEcho, type EchoRunOptions } from "./echo-run.ts";
 
 export interface CompareGrpcOptions extends Omit<EchoRunOptions, "groups"> {
   /** Rounds of each side, in turn. */

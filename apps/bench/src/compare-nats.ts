@@ -1,17 +1,15 @@
 import { randomBytes } from "node:crypto";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { TopicDirectory } from "@dt/server";
-import { runClosedLoop } from "./closed-loop.ts";
-import type { LoopResult, Operation } from "./closed-loop.ts";
-import { makeCold } from "./cold-files.ts";
-import { compareRounds } from "./comparison.ts";
-import type { Comparison, Side } from "./comparison.ts";
+import { runClosedLoop, type LoopResult, type Operation } from "./closed-loop.ts";
+import { compareRounds, type Comparison, type Side } from "./comparison.ts";
 import { warmUpMs } from "./kv-bench.ts";
 import { KvTarget } from "./kv-target.ts";
 import { MqLoad, TOPIC } from "./mq-load.ts";
 import { NatsTarget } from "./nats-target.ts";
 import { MachineShare } from "./processor-time.ts";
+import { execFileSync } from "node:child_process";
 
 export const NATS_OPERATIONS = ["produce", "consume", "work"] as const;
 export type NatsOperation = (typeof NATS_OPERATIONS)[number];
@@ -146,4 +144,17 @@ async function measureRead(
   const seconds = (performance.now() - startMs) / 1000;
   const opsPerSec = Math.round(messages / seconds);
   return { opsPerSec, p50Us: 0, p99Us: 0, p999Us: 0, maxUs: 0, errors: 0 };
+}
+
+/** The next reads of all files below `directory` come from the disk, and not from the memory of the system. */
+function makeCold(directory: string): void {
+  const files = readdirSync(directory, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map((entry) => join(entry.parentPath, entry.name));
+  // Only what is on the disk can be dropped.
+  execFileSync("sync", ["--file-system", directory]);
+  for (const file of files) {
+    // With no count, dd tells the system that the whole file is not needed any more.
+    execFileSync("dd", [`if=${file}`, "iflag=nocache", "count=0"], { stdio: "ignore" });
+  }
 }

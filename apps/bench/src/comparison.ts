@@ -1,8 +1,6 @@
 import type { LoopResult } from "./closed-loop.ts";
-import { describeEnvironment } from "./environment.ts";
-import type { Environment } from "./environment.ts";
-import { alignRows, grouped } from "./report.ts";
-import type { OutputFormat } from "./report.ts";
+import { describeEnvironment, type Environment } from "./environment.ts";
+import { alignRows, grouped, type OutputFormat } from "./report.ts";
 
 /** Figures of one side: medians over the rounds, the sum of the errors. */
 export type Side = Pick<

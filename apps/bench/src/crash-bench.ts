@@ -1,10 +1,9 @@
 import { randomInt } from "node:crypto";
 import { pause } from "./closed-loop.ts";
 import { KvLoad } from "./kv-load.ts";
-import { KvTarget } from "./kv-target.ts";
+import { KvTarget, type KvTargetOptions } from "./kv-target.ts";
 import { compareLogs, type LogComparison } from "./log-comparison.ts";
 import type { NodeSettings } from "@dt/server";
-import type { KvTargetOptions } from "./kv-target.ts";
 import { WriteLedger } from "./write-ledger.ts";
 
 export interface CrashOptions extends Pick<KvTargetOptions, "directory"> {

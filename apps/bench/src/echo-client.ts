@@ -2,8 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { connect } from "node:net";
-import { pause, runClosedLoop } from "./closed-loop.ts";
-import type { LoopResult } from "./closed-loop.ts";
+import { pause, runClosedLoop, type LoopResult } from "./closed-loop.ts";
 import type { EchoCaller, HostPort } from "./echo-caller.ts";
 import { openGrpcCaller } from "./grpc-echo.ts";
 import { ProcessorShare } from "./processor-time.ts";

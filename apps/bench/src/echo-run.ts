@@ -3,7 +3,7 @@ import { BenchChild } from "./bench-child.ts";
 import type { HostPort } from "./echo-caller.ts";
 import type { EchoClientOptions, EchoProtocol, EchoResult } from "./echo-client.ts";
 import { warmUpMs } from "./kv-bench.ts";
-import type { TlsPair } from "./tls-pair.ts";
+import { generate } from "selfsigned";
 
 export interface EchoRunOptions {
   readonly size: number;
@@ -57,4 +57,25 @@ export async function runEcho(
   } finally {
     await server.stop();
   }
+}
+
+/** A certificate of 127.0.0.1 that vouches for itself, with its key: PEM. */
+interface TlsPair {
+  readonly cert: string;
+  readonly key: string;
+}
+
+const HOUR_MS = 3_600_000;
+
+export async function makeTlsPair(): Promise<TlsPair> {
+  const { cert, private: key } = await generate([{ name: "commonName", value: "dt bench" }], {
+    keyType: "ec",
+    algorithm: "sha256",
+    notBeforeDate: new Date(Date.now() - HOUR_MS),
+    extensions: [
+      { name: "basicConstraints", cA: true, critical: true },
+      { name: "subjectAltName", altNames: [{ type: 7, ip: "127.0.0.1" }] },
+    ],
+  });
+  return { cert, key };
 }

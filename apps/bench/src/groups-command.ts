@@ -8,8 +8,8 @@ import {
   print,
   printObject,
   valueBytes,
+  type Common,
 } from "./command-options.ts";
-import type { Common } from "./command-options.ts";
 import { runGroupsBench } from "./groups-bench.ts";
 import { runGroupsFailover } from "./groups-failover.ts";
 

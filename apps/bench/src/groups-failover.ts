@@ -1,7 +1,6 @@
 import { DEFAULT_GROUP_OPTIONS } from "@dt/raft";
 import { pause } from "./closed-loop.ts";
-import { describeEnvironment } from "./environment.ts";
-import type { Environment } from "./environment.ts";
+import { describeEnvironment, type Environment } from "./environment.ts";
 import { GroupsCluster, type GroupsClusterOptions } from "./groups-cluster.ts";
 
 export interface FailoverReport {

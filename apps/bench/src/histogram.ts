@@ -1,5 +1,4 @@
-import { build } from "hdr-histogram-js";
-import type { Histogram } from "hdr-histogram-js";
+import { build, type Histogram } from "hdr-histogram-js";
 
 /** Latencies above this count as this: a minute. */
 const MAX_US = 60_000_000;

@@ -1,14 +1,15 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { KV_GROUP_ID } from "@dt/server";
-import { runClosedLoop } from "./closed-loop.ts";
-import type { LoopResult } from "./closed-loop.ts";
+import { runClosedLoop, type LoopResult } from "./closed-loop.ts";
 import { describeEnvironment } from "./environment.ts";
 import { warmUpMs } from "./kv-bench.ts";
 import { KvTarget } from "./kv-target.ts";
-import { largestMemory } from "./process-memory.ts";
+import { largestMemory } from "./processor-time.ts";
 import { processorSeconds } from "./processor-time.ts";
 import type { Report } from "./report.ts";
+import type { Command } from "commander";
+import { common, flags, positive, print, valueBytes, type Common } from "./command-options.ts";
 
 export interface KeysBenchOptions {
   readonly nodes: number;
@@ -137,4 +138,19 @@ const STRIDE = 7919;
 
 function keyName(i: number): string {
   return `services/dir-${i % 1000}/key-${String(i).padStart(8, "0")}`;
+}
+
+type KeysFlags = Common & Pick<KeysBenchOptions, "keys" | "nodes" | "valueSize">;
+
+export function keysCommand(): Command {
+  return common("keys", "a large tree: loading it, writes during a snapshot, a restart", 100)
+    .option("--keys <n>", "keys in the tree", positive, 1_000_000)
+    .option("--value-size <bytes>", "bytes of a value", valueBytes, 256)
+    .option("--nodes <n>", "server processes to start", positive, 1)
+    .action(async (options: KeysFlags) => {
+      print(
+        await runKeysBench({ ...options, directory: options.dir, nodeFlags: flags(options) }),
+        options.output,
+      );
+    });
 }

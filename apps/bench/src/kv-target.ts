@@ -3,8 +3,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
-import { KV_GROUP_ID, parseAddress, startCluster } from "@dt/server";
-import type { Cluster, HostPort, NodeSettings } from "@dt/server";
+import {
+  KV_GROUP_ID,
+  parseAddress,
+  startCluster,
+  type Cluster,
+  type HostPort,
+  type NodeSettings,
+} from "@dt/server";
 
 export interface KvTargetOptions {
   /** Nodes of the cluster to start, when `endpoints` is empty. */

@@ -1,6 +1,5 @@
 import { Command, InvalidArgumentError, Option } from "commander";
-import { common, positive, print } from "./command-options.ts";
-import type { Common } from "./command-options.ts";
+import { common, positive, print, type Common } from "./command-options.ts";
 import { defaultDirectory } from "./kv-target.ts";
 import { runLogBench } from "./log-bench.ts";
 import { runLogGroupsBench } from "./log-groups-bench.ts";

@@ -1,7 +1,5 @@
-import { RaftAdmin } from "@dt/raft";
-import type { Member } from "@dt/raft";
-import { KV_GROUP_ID } from "@dt/server";
-import type { Cluster, ClusterNode } from "@dt/server";
+import { RaftAdmin, type Member } from "@dt/raft";
+import { KV_GROUP_ID, type Cluster, type ClusterNode } from "@dt/server";
 import { pause } from "./closed-loop.ts";
 import type { KvTarget } from "./kv-target.ts";
 import type { Scalar } from "./report.ts";

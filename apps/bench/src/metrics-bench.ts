@@ -1,8 +1,14 @@
 import type { Command } from "commander";
-import { runClosedLoop } from "./closed-loop.ts";
-import type { LoopResult } from "./closed-loop.ts";
-import { common, duration, flags, positive, print, valueBytes } from "./command-options.ts";
-import type { Common } from "./command-options.ts";
+import { runClosedLoop, type LoopResult } from "./closed-loop.ts";
+import {
+  common,
+  duration,
+  flags,
+  positive,
+  print,
+  valueBytes,
+  type Common,
+} from "./command-options.ts";
 import { describeEnvironment } from "./environment.ts";
 import { KvLoad } from "./kv-load.ts";
 import { KvTarget } from "./kv-target.ts";

@@ -1,5 +1,4 @@
-import { Option } from "commander";
-import type { Command } from "commander";
+import { Option, type Command } from "commander";
 import {
   common,
   EXIT_MISSING,
@@ -9,14 +8,12 @@ import {
   print,
   printObject,
   valueBytes,
+  type Common,
 } from "./command-options.ts";
-import type { Common } from "./command-options.ts";
 import { compareWithDisk } from "./compare-disk.ts";
-import { compareWithNats, NATS_OPERATIONS } from "./compare-nats.ts";
-import type { NatsOperation } from "./compare-nats.ts";
+import { compareWithNats, NATS_OPERATIONS, type NatsOperation } from "./compare-nats.ts";
 import { formatComparison } from "./comparison.ts";
-import { MQ_OPERATIONS, runMqBench } from "./mq-bench.ts";
-import type { MqOperation } from "./mq-bench.ts";
+import { MQ_OPERATIONS, runMqBench, type MqOperation } from "./mq-bench.ts";
 import { runMqFailover } from "./mq-failover.ts";
 import { isNatsInstalled, NATS_MISSING } from "./nats-target.ts";
 

@@ -1,10 +1,8 @@
 import { DEFAULT_GROUP_OPTIONS, RaftAdmin } from "@dt/raft";
 import { ClusterAdmin, TopicDirectory } from "@dt/server";
 import { pause } from "./closed-loop.ts";
-import { describeEnvironment } from "./environment.ts";
-import type { Environment } from "./environment.ts";
-import { KvTarget } from "./kv-target.ts";
-import type { KvTargetOptions } from "./kv-target.ts";
+import { describeEnvironment, type Environment } from "./environment.ts";
+import { KvTarget, type KvTargetOptions } from "./kv-target.ts";
 import { median } from "./median.ts";
 import { MqLoad, TOPIC } from "./mq-load.ts";
 

@@ -1,10 +1,8 @@
 // Hot path: per message.
 import { randomFillSync } from "node:crypto";
-import { MqClient } from "@dt/mq";
-import type { Message, Producer } from "@dt/mq";
+import { MqClient, type Message, type Producer } from "@dt/mq";
 import type { RaftClient } from "@dt/raft";
-import { pause } from "./closed-loop.ts";
-import type { Operation } from "./closed-loop.ts";
+import { pause, type Operation } from "./closed-loop.ts";
 
 export const TOPIC = "bench";
 

@@ -1,7 +1,6 @@
 // Hot path: per message of the peer.
 import { once } from "node:events";
-import { connect } from "node:net";
-import type { Socket } from "node:net";
+import { connect, type Socket } from "node:net";
 
 const LINE_END = 13;
 const NOTHING: Buffer = Buffer.alloc(0);

@@ -1,8 +1,6 @@
 // Hot path: per operation.
-import { pause } from "./closed-loop.ts";
-import type { LoopOptions, Operation } from "./closed-loop.ts";
-import { LatencyHistogram } from "./histogram.ts";
-import type { Percentiles } from "./histogram.ts";
+import { pause, type LoopOptions, type Operation } from "./closed-loop.ts";
+import { LatencyHistogram, type Percentiles } from "./histogram.ts";
 
 export interface OpenLoopOptions extends Pick<
   LoopOptions,

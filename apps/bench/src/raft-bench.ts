@@ -5,8 +5,8 @@ import {
   InputKind,
   RaftCore,
   Role,
+  type Message,
 } from "@dt/raft";
-import type { Message } from "@dt/raft";
 import { describeEnvironment } from "./environment.ts";
 import { LatencyHistogram } from "./histogram.ts";
 import type { Report } from "./report.ts";

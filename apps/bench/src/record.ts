@@ -1,8 +1,7 @@
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { grouped } from "./report.ts";
-import { STANDARD_WORKLOADS, measure } from "./standard-workloads.ts";
-import type { Measured } from "./standard-workloads.ts";
+import { STANDARD_WORKLOADS, measure, type Measured } from "./standard-workloads.ts";
 
 export interface RecordOptions {
   readonly directory: string;

@@ -1,11 +1,13 @@
-import { spawn, spawnSync } from "node:child_process";
-import type { ChildProcess, ChildProcessWithoutNullStreams } from "node:child_process";
+import {
+  spawn,
+  spawnSync,
+  type ChildProcess,
+  type ChildProcessWithoutNullStreams,
+} from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "@dt/raft/testing";
-import { connectToRedis } from "./redis-connection.ts";
-import type { RedisConnection } from "./redis-connection.ts";
 
 export const REDIS_PROGRAM = "redis-server";
 
@@ -116,4 +118,41 @@ function untilReady(child: ChildProcessWithoutNullStreams): Promise<void> {
     child.once("error", fail);
     child.once("close", () => fail());
   });
+}
+
+/** A connection to Redis that pipelines the calls of one turn of the event loop. */
+interface RedisConnection {
+  set(key: string, value: Buffer): Promise<unknown>;
+  get(key: string): Promise<Buffer | null>;
+  close(): void;
+}
+
+/**
+ * Connects to a port of loopback. The client is @redis/client: with 2,000 calls under way it makes about twice as many a
+ * second as ioredis with auto-pipelining, in less than half of the processor time for each.
+ *
+ * It is a development dependency, and loaded only here. An installed dt has it in its bundle.
+ */
+async function connectToRedis(port: number): Promise<RedisConnection> {
+  const { createClient, RESP_TYPES } = await import("@redis/client");
+  const client = createClient({
+    socket: { host: "127.0.0.1", port, reconnectStrategy: false },
+    RESP: 2,
+    // Values stay bytes, and no call pays for a deadline.
+    commandOptions: { typeMapping: { [RESP_TYPES.BLOB_STRING]: Buffer }, timeout: 0 },
+  });
+  client.on("error", () => {
+    // The calls that wait fail with it.
+  });
+  await client.connect();
+  // `sendCommand` costs less than the client's `set` and `get`.
+  return {
+    set: (key, value) => client.sendCommand(["SET", key, value]),
+    get: (key) => client.sendCommand<Buffer | null>(["GET", key]),
+    close: () => {
+      if (client.isOpen) {
+        client.destroy();
+      }
+    },
+  };
 }

@@ -1,9 +1,8 @@
 import type { EchoResult } from "./echo-client.ts";
-import { ECHO_TIMEOUT_MS, runEcho } from "./echo-run.ts";
-import type { EchoRunOptions } from "./echo-run.ts";
+import { ECHO_TIMEOUT_MS, runEcho, type EchoRunOptions } from "./echo-run.ts";
 import { describeEnvironment } from "./environment.ts";
 import type { Report, Scalar } from "./report.ts";
-import { makeTlsPair } from "./tls-pair.ts";
+import { makeTlsPair } from "./echo-run.ts";
 
 export interface RpcBenchOptions extends Omit<EchoRunOptions, "tls"> {
   /** Calls travel over TLS, and the same without it is measured beside them. */

@@ -10,17 +10,15 @@ import {
   positive,
   print,
   printObject,
+  type Common,
 } from "./command-options.ts";
-import type { Common } from "./command-options.ts";
 import { compareWithGrpc } from "./compare-grpc.ts";
 import { formatComparison } from "./comparison.ts";
 import { openFilesLimit, openFilesProblem } from "./open-files.ts";
-import { grouped } from "./report.ts";
-import type { OutputFormat } from "./report.ts";
+import { grouped, type OutputFormat } from "./report.ts";
 import { runRpcBench } from "./rpc-bench.ts";
 import { runIdleBench } from "./rpc-idle-bench.ts";
-import { runSoakBench } from "./rpc-soak-bench.ts";
-import type { SoakPoint } from "./rpc-soak-bench.ts";
+import { runSoakBench, type SoakPoint } from "./rpc-soak-bench.ts";
 
 /** The workloads of the rpc layer alone. */
 export function rpcCommands(): Command[] {

@@ -1,7 +1,6 @@
 // The other process of `dt bench rpc`: answers each call with its own body, in group 0 and in the groups
 // that argv[2] tells.
-import { CommandTable, RpcServer } from "@dt/rpc";
-import type { IncomingRequest } from "@dt/rpc";
+import { CommandTable, RpcServer, type IncomingRequest } from "@dt/rpc";
 import type { ByteWriter } from "@dt/codec";
 import { announce } from "./announce.ts";
 import type { EchoServerOptions } from "./echo-run.ts";

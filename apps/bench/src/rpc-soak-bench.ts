@@ -1,8 +1,7 @@
 import { BenchChild } from "./bench-child.ts";
 import { pause } from "./closed-loop.ts";
 import type { HostPort } from "./echo-caller.ts";
-import { describeEnvironment } from "./environment.ts";
-import type { Environment } from "./environment.ts";
+import { describeEnvironment, type Environment } from "./environment.ts";
 import type { MemorySample } from "./memory-sample.ts";
 import type { SoakClientOptions } from "./rpc-soak-client.ts";
 import type { SoakTally } from "./soak-load.ts";

@@ -4,15 +4,24 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { KvClient } from "@dt/kv";
-import { GroupDirectory, prepareCluster } from "@dt/server";
-import type { Cluster, ClusterNode } from "@dt/server";
+import { GroupDirectory, prepareCluster, type Cluster, type ClusterNode } from "@dt/server";
 import { type Operation, pause, runClosedLoop } from "./closed-loop.ts";
 import { describeEnvironment } from "./environment.ts";
 import { KvLoad } from "./kv-load.ts";
-import { KvTarget } from "./kv-target.ts";
+import { KvTarget, defaultDirectory } from "./kv-target.ts";
 import { compareLogs } from "./log-comparison.ts";
-import type { Report } from "./report.ts";
+import type { Report, OutputFormat } from "./report.ts";
 import { WriteLedger } from "./write-ledger.ts";
+import { Command } from "commander";
+import {
+  EXIT_MISSING,
+  fail,
+  outputOption,
+  positive,
+  print,
+  valueBytes,
+} from "./command-options.ts";
+import { BuildError, buildOther } from "./other-build.ts";
 
 export interface UpgradeOptions {
   readonly nodes: number;
@@ -177,4 +186,49 @@ async function untilAllKnow(kv: KvClient): Promise<void> {
       await pause(RETRY_MS);
     }
   }
+}
+
+interface UpgradeFlags {
+  readonly from: string;
+  readonly nodes: number;
+  readonly keys: number;
+  readonly groups: number;
+  readonly inFlight: number;
+  readonly valueSize: number;
+  readonly dir: string;
+  readonly output: OutputFormat;
+}
+
+export function upgradeCommand(): Command {
+  return new Command("upgrade")
+    .description("upgrade a cluster of another commit to this build, node by node, under load")
+    .requiredOption("--from <commit>", "the commit that it begins with; it is built first")
+    .option("--nodes <n>", "server processes", positive, 3)
+    .option("--keys <n>", "different keys", positive, 20_000)
+    .option("--groups <n>", "groups that share the load; bdf1e77 has only one", positive, 1)
+    .option("--in-flight <n>", "writes under way", positive, 200)
+    .option("--value-size <bytes>", "bytes of a value", valueBytes, 256)
+    .option("--dir <path>", "where to keep the data; on a real disk", defaultDirectory())
+    .addOption(outputOption())
+    .action(async (options: UpgradeFlags) => {
+      const onProgress = (line: string): void => void process.stderr.write(`${line}\n`);
+      try {
+        const { program } = await buildOther(options.from, onProgress);
+        const directory = options.dir;
+        const { report, problems } = await runUpgrade({
+          ...options,
+          directory,
+          from: program,
+          onProgress,
+        });
+        print(report, options.output);
+        fail(problems);
+      } catch (error) {
+        if (!(error instanceof BuildError)) {
+          throw error;
+        }
+        process.stderr.write(`${error.message}\n`);
+        process.exitCode = EXIT_MISSING;
+      }
+    });
 }

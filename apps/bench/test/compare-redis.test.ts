@@ -5,8 +5,7 @@ import { join } from "node:path";
 import { describe, onTestFinished, test } from "vitest";
 import { compareWithRedis } from "../src/compare-redis.ts";
 import { REDIS_PROGRAM, RedisTarget, redisVersion } from "../src/redis-target.ts";
-import { prepareLoad } from "../src/store-load.ts";
-import type { Store } from "../src/store-load.ts";
+import { prepareLoad, type Store } from "../src/store-load.ts";
 
 const version: string | null = redisVersion(REDIS_PROGRAM);
 

@@ -1,8 +1,13 @@
 // A user's server with many counters, written against the released version: it runs with that one and with this one.
 // argv[2] is a CountersOptions as JSON. It answers every message of its parent with the counts that it has applied,
 // except for "cruising", which asks how many groups of a21dfb20 use bundles.
-import { failRequest, RaftServer } from "@dt/raft";
-import type { EntryCursor, Member, StateMachine } from "@dt/raft";
+import {
+  failRequest,
+  RaftServer,
+  type EntryCursor,
+  type Member,
+  type StateMachine,
+} from "@dt/raft";
 import { DataDirectory } from "@dt/raft-log-file";
 
 export interface CountersOptions {

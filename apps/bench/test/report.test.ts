@@ -3,8 +3,7 @@ import { describe, test } from "vitest";
 import { pause, runClosedLoop } from "../src/closed-loop.ts";
 import { describeEnvironment } from "../src/environment.ts";
 import { LatencyHistogram } from "../src/histogram.ts";
-import { formatReport } from "../src/report.ts";
-import type { Report } from "../src/report.ts";
+import { formatReport, type Report } from "../src/report.ts";
 
 const REPORT: Report = {
   workload: "kv put",

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync, readdirSync } from "node:fs";
-import { mkdtempSync, rmSync } from "node:fs";
+import { existsSync, readdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -15,8 +14,7 @@ import { runRaftBench } from "../src/raft-bench.ts";
 import { runRpcBench } from "../src/rpc-bench.ts";
 import { openFilesProblem } from "../src/open-files.ts";
 import { runIdleBench } from "../src/rpc-idle-bench.ts";
-import { growthProblems, runSoakBench } from "../src/rpc-soak-bench.ts";
-import type { SoakPoint } from "../src/rpc-soak-bench.ts";
+import { growthProblems, runSoakBench, type SoakPoint } from "../src/rpc-soak-bench.ts";
 import type { Report } from "../src/report.ts";
 import { takeTurns } from "../src/turns-bench.ts";
 import { WriteLedger } from "../src/write-ledger.ts";
