@@ -1,5 +1,5 @@
 import { Command, Option } from "commander";
-import { allCommand } from "./all-bench.ts";
+import { allCommand } from "./suites/all-bench.ts";
 import {
   EXIT_MISSING,
   common,
@@ -10,28 +10,28 @@ import {
   print,
   valueBytes,
   type Common,
-} from "./command-options.ts";
-import { compareWithEtcd, type CompareOptions } from "./compare-etcd.ts";
-import { formatComparison } from "./comparison.ts";
-import { runCrashBench } from "./crash-bench.ts";
-import { ETCD_MISSING, isEtcdInstalled } from "./etcd-target.ts";
-import { groupsCommand } from "./groups-command.ts";
-import { runKvBench } from "./kv-bench.ts";
-import type { KvOperation } from "./kv-load.ts";
+} from "./harness/command-options.ts";
+import { compareWithEtcd, type CompareOptions } from "./peers/compare-etcd.ts";
+import { formatComparison } from "./peers/comparison.ts";
+import { runCrashBench } from "./kv/crash-bench.ts";
+import { ETCD_MISSING, isEtcdInstalled } from "./peers/etcd-target.ts";
+import { groupsCommand } from "./raft/groups-command.ts";
+import { runKvBench } from "./kv/kv-bench.ts";
+import type { KvOperation } from "./kv/kv-load.ts";
 import { defaultDirectory } from "./kv-target.ts";
-import { keysCommand } from "./keys-bench.ts";
-import { logCommands } from "./log-commands.ts";
-import { compareDiskCommand, compareNatsCommand, mqCommand } from "./mq-command.ts";
-import { metricsCommand } from "./metrics-bench.ts";
-import { powerLossCommand } from "./power-loss-command.ts";
-import { runRaftBench } from "./raft-bench.ts";
-import { formatResults, recordResults } from "./record.ts";
-import { compareRedisCommand } from "./compare-redis.ts";
-import { compareGrpcCommand, rpcCommands } from "./rpc-commands.ts";
-import { turnsCommand } from "./turns-bench.ts";
-import { upgradeCommand } from "./upgrade-bench.ts";
-import { watchCommand } from "./watch-bench.ts";
-import { workersCommand } from "./workers-bench.ts";
+import { keysCommand } from "./kv/keys-bench.ts";
+import { logCommands } from "./log/log-commands.ts";
+import { compareDiskCommand, compareNatsCommand, mqCommand } from "./mq/mq-command.ts";
+import { metricsCommand } from "./kv/metrics-bench.ts";
+import { powerLossCommand } from "./log/power-loss-command.ts";
+import { runRaftBench } from "./raft/raft-bench.ts";
+import { formatResults, recordResults } from "./suites/record.ts";
+import { compareRedisCommand } from "./peers/compare-redis.ts";
+import { compareGrpcCommand, rpcCommands } from "./rpc/rpc-commands.ts";
+import { turnsCommand } from "./suites/turns-bench.ts";
+import { upgradeCommand } from "./suites/upgrade-bench.ts";
+import { watchCommand } from "./kv/watch-bench.ts";
+import { workersCommand } from "./raft/workers-bench.ts";
 
 /** Adds `bench` and its workloads to a program. */
 export function registerBenchCommands(program: Command): void {

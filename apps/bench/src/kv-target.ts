@@ -1,3 +1,4 @@
+// This file must keep its path: `dt bench turns` of another build imports it from here.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,6 +1,6 @@
 import { tmpdir } from "node:os";
 import { expect, onTestFinished, test } from "vitest";
-import { GroupsCluster } from "../src/groups-cluster.ts";
+import { GroupsCluster } from "../src/raft/groups-cluster.ts";
 
 const GROUPS = 150;
 const ROUNDS = 40;

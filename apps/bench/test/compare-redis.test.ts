@@ -3,9 +3,9 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, onTestFinished, test } from "vitest";
-import { compareWithRedis } from "../src/compare-redis.ts";
-import { REDIS_PROGRAM, RedisTarget, redisVersion } from "../src/redis-target.ts";
-import { prepareLoad, type Store } from "../src/store-load.ts";
+import { compareWithRedis } from "../src/peers/compare-redis.ts";
+import { REDIS_PROGRAM, RedisTarget, redisVersion } from "../src/peers/redis-target.ts";
+import { prepareLoad, type Store } from "../src/peers/store-load.ts";
 
 const version: string | null = redisVersion(REDIS_PROGRAM);
 

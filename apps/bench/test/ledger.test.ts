@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "vitest";
-import { WriteLedger } from "../src/write-ledger.ts";
+import { WriteLedger } from "../src/kv/write-ledger.ts";
 
 describe("write ledger", () => {
   test("what was acknowledged last must be there", () => {

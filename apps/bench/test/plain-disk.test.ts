@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "vitest";
 import { defaultDirectory } from "../src/kv-target.ts";
-import { type DiskSpace, PlainDisk } from "../src/plain-disk.ts";
+import { type DiskSpace, PlainDisk } from "../src/log/plain-disk.ts";
 
 const HALF_FILE = 32 << 20;
 

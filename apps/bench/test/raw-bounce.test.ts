@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import { onTestFinished, test } from "vitest";
-import { RawBounce } from "../src/raw-bounce.ts";
+import { RawBounce } from "../src/rpc/echo/raw-bounce.ts";
 
 test("a bounce sends back the same bytes, whatever the chunks are", async () => {
   const server = createServer({ noDelay: true });

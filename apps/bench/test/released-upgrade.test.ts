@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { afterAll, expect, onTestFinished, test, type TestContext } from "vitest";
-import { runUpgrade } from "../src/upgrade-bench.ts";
+import { runUpgrade } from "../src/suites/upgrade-bench.ts";
 import type { CountersOptions } from "./counters-server.kit.ts";
 import { buildReleased, RELEASES } from "./released-build.kit.ts";
 

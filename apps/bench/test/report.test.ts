@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { describe, test } from "vitest";
-import { pause, runClosedLoop } from "../src/closed-loop.ts";
-import { describeEnvironment } from "../src/environment.ts";
-import { LatencyHistogram } from "../src/histogram.ts";
-import { formatReport, type Report } from "../src/report.ts";
+import { pause, runClosedLoop } from "../src/harness/closed-loop.ts";
+import { describeEnvironment } from "../src/harness/environment.ts";
+import { LatencyHistogram } from "../src/harness/histogram.ts";
+import { formatReport, type Report } from "../src/harness/report.ts";
 
 const REPORT: Report = {
   workload: "kv put",

@@ -1,0 +1,163 @@
+import { KvClient } from "@dt/kv";
+import { RaftClient } from "@dt/raft";
+import { KV_GROUP_ID } from "@dt/server";
+import { runClosedLoop, type LoopResult } from "../harness/closed-loop.ts";
+import { describeEnvironment } from "../harness/environment.ts";
+import { warmUpMs } from "./kv-bench.ts";
+import { KvTarget } from "../kv-target.ts";
+import { largestMemory } from "../harness/process-usage.ts";
+import { processorSeconds } from "../harness/process-usage.ts";
+import type { Report } from "../harness/report.ts";
+import type { Command } from "commander";
+import {
+  common,
+  flags,
+  positive,
+  print,
+  valueBytes,
+  type Common,
+} from "../harness/command-options.ts";
+
+export interface KeysBenchOptions {
+  readonly nodes: number;
+  readonly directory: string;
+  readonly nodeFlags: readonly string[];
+  readonly keys: number;
+  readonly valueSize: number;
+  readonly inFlight: number;
+  /** Seconds of writing before the snapshot. */
+  readonly seconds: number;
+}
+
+const BATCH_KEYS = 500;
+const BATCHES_UNDER_WAY = 8;
+/** For what takes as long as there are keys. */
+const PATIENCE_MS = 600_000;
+
+/** Fills a tree, writes without a snapshot and during one, and starts all nodes again. */
+export async function runKeysBench(options: KeysBenchOptions): Promise<Report> {
+  const { nodes, keys, valueSize, inFlight, seconds } = options;
+  const target = await KvTarget.open({ ...options, endpoints: "" });
+  try {
+    const emptyBytes = largestMemory(target.pids);
+    const startMs = performance.now();
+    await fill(target.kv, options);
+    const loadMs = performance.now() - startMs;
+    // Later writes leave their history, and a snapshot what was overwritten meanwhile.
+    const loadedBytes = largestMemory(target.pids);
+    const calm = await write(target.kv, options, seconds);
+    let snapshotMs = 0;
+    const busy = await write(target.kv, options, 0, async () => {
+      const beganMs = performance.now();
+      await Promise.all(
+        target.raft
+          .endpoints()
+          .map((endpoint) => target.raft.takeSnapshot(endpoint, KV_GROUP_ID, PATIENCE_MS)),
+      );
+      snapshotMs = performance.now() - beganMs;
+    });
+    const fullBytes = largestMemory(target.pids);
+    const restartMs = await restart(target);
+    // Of processes that have done nothing else.
+    const restartCpuSeconds = processorSeconds(target.pids);
+    const { opsPerSec, p50Us, p99Us, p999Us, maxUs, errors } = busy;
+    return {
+      workload: "kv keys",
+      config: { nodes, keys, valueSize, inFlight, seconds },
+      opsPerSec,
+      p50Us,
+      p99Us,
+      p999Us,
+      maxUs,
+      errors: calm.errors + errors,
+      environment: describeEnvironment("fsync"),
+      extra: {
+        loadSeconds: Math.round(loadMs / 100) / 10,
+        calmP99Us: calm.p99Us,
+        snapshotMs: Math.round(snapshotMs),
+        snapshotP99Ratio: Math.round((busy.p99Us / calm.p99Us) * 100) / 100,
+        restartMs: Math.round(restartMs),
+        restartCpuSeconds,
+        overheadBytes:
+          emptyBytes === null || loadedBytes === null
+            ? null
+            : Math.round((loadedBytes - emptyBytes) / keys - valueSize - keyName(0).length),
+        serverMiB: fullBytes === null ? null : Math.round(fullBytes / 2 ** 20),
+      },
+    };
+  } finally {
+    await target.close();
+  }
+}
+
+async function fill(kv: KvClient, { keys, valueSize }: KeysBenchOptions): Promise<void> {
+  const value = Buffer.alloc(valueSize, "v");
+  let next = 0;
+  const fillSome = async (): Promise<void> => {
+    while (next < keys) {
+      const first = next;
+      next = Math.min(keys, first + BATCH_KEYS);
+      const puts = Array.from({ length: next - first }, (_, i) => ({
+        key: keyName(first + i),
+        value,
+      }));
+      await kv.batchPut(puts);
+    }
+  };
+  await Promise.all(Array.from({ length: BATCHES_UNDER_WAY }, fillSome));
+}
+
+/** Writes to keys all over the tree, for so long and as long as `meanwhile` takes. */
+function write(
+  kv: KvClient,
+  { keys, valueSize, inFlight }: KeysBenchOptions,
+  seconds: number,
+  meanwhile: () => Promise<void> = () => Promise.resolve(),
+): Promise<LoopResult> {
+  const value = Buffer.alloc(valueSize, "w");
+  let count = 0;
+  return runClosedLoop(() => kv.put(keyName((count++ * STRIDE) % keys), value), {
+    inFlight,
+    warmUpMs: warmUpMs(seconds),
+    measureMs: seconds * 1000,
+    meanwhile,
+  });
+}
+
+/** Kills all nodes and starts them again. Resolves with the milliseconds until a read is answered. */
+async function restart({ cluster, raft }: KvTarget): Promise<number> {
+  const started = cluster?.nodes ?? [];
+  await Promise.all(started.map((node) => node.kill()));
+  const startMs = performance.now();
+  await Promise.all(started.map((node) => node.start()));
+  // The other client has tried in vain, and pauses.
+  const client = new RaftClient({ endpoints: raft.endpoints(), timeoutMs: PATIENCE_MS });
+  try {
+    await new KvClient(client, { groupId: KV_GROUP_ID }).get(keyName(0));
+    return performance.now() - startMs;
+  } finally {
+    await client.close();
+  }
+}
+
+/** A prime, so that neighbours are not written one after the other. */
+const STRIDE = 7919;
+
+function keyName(i: number): string {
+  return `services/dir-${i % 1000}/key-${String(i).padStart(8, "0")}`;
+}
+
+type KeysFlags = Common & Pick<KeysBenchOptions, "keys" | "nodes" | "valueSize">;
+
+export function keysCommand(): Command {
+  return common("keys", "a large tree: loading it, writes during a snapshot, a restart", 100)
+    .option("--keys <n>", "keys in the tree", positive, 1_000_000)
+    .option("--value-size <bytes>", "bytes of a value", valueBytes, 256)
+    .option("--nodes <n>", "server processes to start", positive, 1)
+    .action(async (options: KeysFlags) => {
+      print(
+        await runKeysBench({ ...options, directory: options.dir, nodeFlags: flags(options) }),
+        options.output,
+      );
+    });
+}

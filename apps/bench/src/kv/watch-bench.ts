@@ -1,0 +1,172 @@
+import { KvClient, type KvChange } from "@dt/kv";
+import { RaftClient } from "@dt/raft";
+import { KV_GROUP_ID } from "@dt/server";
+import { pause } from "../harness/closed-loop.ts";
+import { describeEnvironment } from "../harness/environment.ts";
+import { LatencyHistogram } from "../harness/histogram.ts";
+import { warmUpMs } from "./kv-bench.ts";
+import { KvTarget, defaultDirectory } from "../kv-target.ts";
+import { largestMemory } from "../harness/process-usage.ts";
+import type { Report } from "../harness/report.ts";
+import { Command } from "commander";
+import {
+  duration,
+  natural,
+  outputOption,
+  positive,
+  print,
+  valueBytes,
+  type Common,
+} from "../harness/command-options.ts";
+
+export interface WatchBenchOptions {
+  readonly nodes: number;
+  readonly directory: string;
+  readonly nodeFlags: readonly string[];
+  readonly seconds: number;
+  /** Watches of a directory each, over so many connections. */
+  readonly watches: number;
+  readonly connections: number;
+  /** Writes a second, whatever the answers take. */
+  readonly rate: number;
+  readonly valueSize: number;
+  /** More watches, of keys that nobody writes. */
+  readonly idle: number;
+}
+
+const LATE_MS = 10_000;
+/** Keys in each directory. */
+const KEYS = 10;
+
+/** How long it takes until those who watch have what was written at a steady rate, and what idle watches take. */
+export async function runWatchBench(options: WatchBenchOptions): Promise<Report> {
+  const { nodes, seconds, watches, connections, rate, valueSize, idle } = options;
+  const target = await KvTarget.open({ ...options, endpoints: "" });
+  const clients = Array.from(
+    { length: connections },
+    () => new RaftClient({ endpoints: target.raft.endpoints() }),
+  );
+  try {
+    const readers = clients.map((client) => new KvClient(client, { groupId: KV_GROUP_ID }));
+    const readerOf = (i: number): KvClient => readers[i % connections] ?? target.kv;
+    let events = new LatencyHistogram();
+    const onChange = (change: KvChange): void => {
+      for (const { node } of change.events) {
+        if (node?.kind === "value") {
+          events.recordMs(performance.now() - node.value.readDoubleLE(0));
+        }
+      }
+    };
+    const follow = async (i: number): Promise<void> => {
+      const watch = await readerOf(i).watch(`bench/${i}`, { recursive: true });
+      watch.onEnd(ignore).onChange(onChange);
+    };
+    await Promise.all(Array.from({ length: watches }, (_, i) => follow(i)));
+    const beforeMiB = serverMiB(target);
+    await Promise.all(
+      Array.from({ length: idle }, (_, i) => readerOf(i).watch(`idle/${i % 1000}/${i}`)),
+    );
+    const withIdleMiB = serverMiB(target);
+    const measure = async (length: number): Promise<[LatencyHistogram, number]> => {
+      const puts = new LatencyHistogram();
+      events = new LatencyHistogram();
+      const errors = await writeSteadily(target.kv, { ...options, seconds: length }, puts);
+      await settled(() => events.count >= puts.count);
+      return [puts, errors];
+    };
+    await measure(warmUpMs(seconds) / 1000);
+    const [puts, errors] = await measure(seconds);
+    const { p50Us: putP50Us, p99Us: putP99Us } = puts.percentiles();
+    return {
+      workload: "kv watch",
+      config: { nodes, watches, connections, rate, valueSize, seconds, idle },
+      opsPerSec: Math.round(events.count / seconds),
+      ...events.percentiles(),
+      errors,
+      environment: describeEnvironment("fsync"),
+      extra: {
+        putP50Us,
+        putP99Us,
+        idleMiB: withIdleMiB === null || beforeMiB === null ? null : withIdleMiB - beforeMiB,
+        serverMiB: withIdleMiB,
+      },
+    };
+  } finally {
+    await Promise.all(clients.map((client) => client.close()));
+    await target.close();
+  }
+}
+
+/** Begins each write when its time has come, and files how long its answer took. Resolves with how many failed. */
+async function writeSteadily(
+  kv: KvClient,
+  { rate, seconds, valueSize, watches }: WatchBenchOptions,
+  latencies: LatencyHistogram,
+): Promise<number> {
+  const total = rate * seconds;
+  const startMs = performance.now();
+  const under = new Set<Promise<void>>();
+  let errors = 0;
+  for (let sent = 0; sent < total;) {
+    const due = Math.min(total, ((performance.now() - startMs) * rate) / 1000);
+    for (; sent < due; sent++) {
+      const value = Buffer.alloc(valueSize);
+      const sentMs = performance.now();
+      value.writeDoubleLE(sentMs);
+      const key = `bench/${sent % watches}/${Math.floor(sent / watches) % KEYS}`;
+      const put = kv.put(key, value).then(
+        () => latencies.recordMs(performance.now() - sentMs),
+        () => void errors++,
+      );
+      under.add(put);
+      void put.then(() => under.delete(put));
+    }
+    // Without turning round and round: the servers need the processors.
+    await pause(1);
+  }
+  await Promise.all(under);
+  return errors;
+}
+
+async function settled(isDone: () => boolean): Promise<void> {
+  const endMs = performance.now() + LATE_MS;
+  while (!isDone()) {
+    if (performance.now() > endMs) {
+      throw new Error(`events are missing ${LATE_MS} ms after the last write`);
+    }
+    await pause(10);
+  }
+}
+
+/** Memory of the largest server; null where the system does not tell. */
+function serverMiB({ pids }: KvTarget): number | null {
+  const bytes = largestMemory(pids);
+  return bytes === null ? null : Math.round(bytes / 2 ** 20);
+}
+
+function ignore(): void {
+  // A watch ends with its connection.
+}
+
+type WatchFlags = Omit<WatchBenchOptions, "directory" | "nodeFlags"> &
+  Pick<Common, "dir" | "output">;
+
+export function watchCommand(): Command {
+  return new Command("watch")
+    .description("writes at a steady rate, until the clients that watch have them")
+    .option("--seconds <s>", "length of the measurement", duration, 10)
+    .option("--nodes <n>", "server processes to start", positive, 3)
+    .option("--watches <n>", "watches, each of a directory that is written to", positive, 1000)
+    .option("--connections <n>", "connections that the watches are shared out among", positive, 10)
+    .option("--rate <n>", "writes a second", positive, 10_000)
+    .option("--value-size <bytes>", "bytes of a value", valueBytes, 256)
+    .option("--idle <n>", "more watches, of keys that nobody writes", natural, 0)
+    .option("--dir <path>", "where to keep data; on a real disk", defaultDirectory())
+    .addOption(outputOption())
+    .action(async (options: WatchFlags) => {
+      print(
+        await runWatchBench({ ...options, directory: options.dir, nodeFlags: [] }),
+        options.output,
+      );
+    });
+}

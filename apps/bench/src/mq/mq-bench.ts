@@ -1,0 +1,115 @@
+import { TopicDirectory } from "@dt/server";
+import { runClosedLoop } from "../harness/closed-loop.ts";
+import { describeEnvironment } from "../harness/environment.ts";
+import { warmUpMs } from "../kv/kv-bench.ts";
+import { KvTarget, type KvTargetOptions } from "../kv-target.ts";
+import { MqLoad, TOPIC } from "./mq-load.ts";
+import { MachineShare } from "../harness/process-usage.ts";
+import { runOpenLoop } from "../harness/open-loop.ts";
+import type { Report, Scalar } from "../harness/report.ts";
+
+/**
+ * `produce`: batches with a promise each; `send`: messages with a promise each; `consume`: all messages of a topic; `work`: the same as
+ * jobs of a queue, each given out and done by itself.
+ */
+export const MQ_OPERATIONS = ["produce", "send", "consume", "work"] as const;
+export type MqOperation = (typeof MQ_OPERATIONS)[number];
+
+export interface MqBenchOptions extends KvTargetOptions {
+  readonly op: MqOperation;
+  readonly messageSize: number;
+  /** Messages of one batch that the program hands over. */
+  readonly batch: number;
+  readonly inFlight: number;
+  /** Messages a second that are sent by a schedule, whatever is under way; 0 for as many as `inFlight` allows. */
+  readonly rate: number;
+  readonly partitions: number;
+  /** Nodes that have each partition; 0 = as many as there are, up to three. */
+  readonly replicas: number;
+  readonly seconds: number;
+  /** Messages in the topic that is consumed. */
+  readonly messages: number;
+}
+
+type Rates = Pick<Report, "opsPerSec" | "p50Us" | "p99Us" | "p999Us" | "maxUs" | "errors">;
+
+/** Load on one topic through the public client; figures count messages. */
+export async function runMqBench(options: MqBenchOptions): Promise<Report> {
+  const target = await KvTarget.open(options);
+  try {
+    const topics = new TopicDirectory(target.raft, { timeoutMs: 60_000 });
+    const replicas = options.replicas === 0 ? undefined : options.replicas;
+    await topics.create({ name: TOPIC, partitions: options.partitions, replicas });
+    const load = new MqLoad(target.raft, options.messageSize, options.batch);
+    let share: MachineShare | null = null;
+    let shares: Readonly<Record<string, Scalar>> = {};
+    const onMeasure = (): void => void (share = new MachineShare(target.pids));
+    const onEnd = (): void => void (shares = share?.toExtra() ?? {});
+    const rates = await measure(load, options, onMeasure, onEnd);
+    await load.close();
+    const { op, messageSize, batch, inFlight, partitions, seconds, nodes, endpoints } = options;
+    return {
+      workload: `mq ${op}`,
+      config: {
+        messageSize,
+        ...(op === "produce" ? { batch } : {}),
+        ...(op === "consume" || op === "work" ? { messages: options.messages } : {}),
+        ...(op === "consume" ? {} : options.rate === 0 ? { inFlight } : { rate: options.rate }),
+        partitions,
+        ...(replicas === undefined ? {} : { replicas }),
+        seconds,
+        ...(endpoints === "" ? { nodes } : { endpoints }),
+      },
+      ...rates,
+      environment: describeEnvironment("fsync"),
+      extra: { mibPerSec: Math.round((rates.opsPerSec * messageSize) / 2 ** 20), ...shares },
+    };
+  } finally {
+    await target.close();
+  }
+}
+
+async function measure(
+  load: MqLoad,
+  { op, batch, inFlight, rate, messages, seconds }: MqBenchOptions,
+  onMeasure: () => void,
+  onEnd: () => void,
+): Promise<Rates> {
+  const measureMs = seconds * 1000;
+  if (op === "consume") {
+    await load.fill(Math.ceil(messages / batch));
+    const opsPerSec = await load.consume(warmUpMs(seconds), measureMs, onMeasure);
+    onEnd();
+    return { opsPerSec, p50Us: 0, p99Us: 0, p999Us: 0, maxUs: 0, errors: 0 };
+  }
+  if (op === "work") {
+    await load.fill(Math.ceil(messages / batch));
+    await load.workOnce(messages, inFlight);
+    onMeasure();
+    const startMs = performance.now();
+    await load.workOnce(messages, inFlight);
+    const opsPerSec = Math.round((messages * 1000) / (performance.now() - startMs));
+    onEnd();
+    return { opsPerSec, p50Us: 0, p99Us: 0, p999Us: 0, maxUs: 0, errors: 0 };
+  }
+  const operation = op === "produce" ? load.sendBatch : load.send;
+  const count = op === "produce" ? batch : 1;
+  const times = { warmUpMs: warmUpMs(seconds), measureMs, onMeasure, onEnd };
+  if (rate > 0) {
+    const result = await runOpenLoop(operation, { ...times, opsPerSec: rate / count });
+    return { ...result, opsPerSec: result.opsPerSec * count };
+  }
+  const { opsPerSec, ...rest } = await runClosedLoop(operation, {
+    inFlight,
+    ...times,
+  });
+  const { p50Us, p99Us, p999Us, maxUs, errors } = rest;
+  return {
+    opsPerSec: opsPerSec * count,
+    p50Us,
+    p99Us,
+    p999Us,
+    maxUs,
+    errors,
+  };
+}

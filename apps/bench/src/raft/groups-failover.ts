@@ -1,0 +1,66 @@
+import { DEFAULT_GROUP_OPTIONS } from "@dt/raft";
+import { pause } from "../harness/closed-loop.ts";
+import { describeEnvironment, type Environment } from "../harness/environment.ts";
+import { GroupsCluster, type GroupsClusterOptions } from "./groups-cluster.ts";
+
+export interface FailoverReport {
+  readonly workload: "many groups, a node killed";
+  readonly nodes: number;
+  readonly groups: number;
+  /** Those that the killed node led. */
+  readonly hitGroups: number;
+  /** From the kill until the survivors agree about the leader of every group. */
+  readonly ledAgainMs: number;
+  readonly limitMs: number;
+  /** Groups that were not hit, and have another leader all the same. */
+  readonly movedGroups: number;
+  readonly environment: Environment;
+  /** What must not be; empty when all is well. */
+  readonly problems: readonly string[];
+}
+
+const LIMIT_TIMEOUTS = 3;
+
+/** Kills the node that leads most of many groups without work. */
+export async function runGroupsFailover(
+  options: GroupsClusterOptions & { readonly seconds: number },
+): Promise<FailoverReport> {
+  const { nodes, groups } = options;
+  const limitMs = LIMIT_TIMEOUTS * DEFAULT_GROUP_OPTIONS.electionTimeoutMaxMs;
+  const cluster = await GroupsCluster.start(options);
+  try {
+    await cluster.leaders();
+    await pause(options.seconds * 1000);
+    const before = await cluster.leaders();
+    const victim = mostFrequent(before);
+    await cluster.kill(victim);
+    const startMs = performance.now();
+    const after = await cluster.leaders();
+    const ledAgainMs = Math.round(performance.now() - startMs);
+    const hitGroups = before.filter((leader) => leader === victim).length;
+    const isMoved = (leader: number, i: number): boolean =>
+      leader !== victim && after[i] !== leader;
+    const movedGroups = before.filter(isMoved).length;
+    const problems = [
+      ...(ledAgainMs > limitMs ? [`a group had no leader for more than ${limitMs} ms`] : []),
+      ...(movedGroups > 0 ? [`${movedGroups} groups that were not hit have another leader`] : []),
+    ];
+    const workload = "many groups, a node killed";
+    const figures = { hitGroups, ledAgainMs, limitMs, movedGroups };
+    return {
+      workload,
+      nodes,
+      groups,
+      ...figures,
+      environment: describeEnvironment("fsync"),
+      problems,
+    };
+  } finally {
+    await cluster.close();
+  }
+}
+
+function mostFrequent(leaders: readonly number[]): number {
+  const countOf = (id: number): number => leaders.filter((leader) => leader === id).length;
+  return [...new Set(leaders)].toSorted((a, b) => countOf(b) - countOf(a))[0] ?? 0;
+}

@@ -1,0 +1,57 @@
+// A server process of `dt bench groups`: argv[2] is a GroupsServerOptions as JSON.
+import { addKvCommands, KvStateMachine } from "@dt/kv";
+import { type Member, RaftServer } from "@dt/raft";
+import { DataDirectory } from "@dt/raft-log-file";
+import { announce } from "../harness/announce.ts";
+import { sampleMemory } from "../harness/memory-sample.ts";
+
+export interface GroupsServerOptions {
+  readonly nodeId: number;
+  readonly members: readonly Member[];
+  readonly path: string;
+  /** Trees with the ids from 1 on. */
+  readonly groups: number;
+}
+
+/** How one server sees its groups, by id. */
+export interface GroupsView {
+  /** 0 = not known. */
+  readonly leaders: readonly number[];
+}
+
+/** Groups that are opened at the same time. */
+const BATCH = 50;
+
+const options = JSON.parse(process.argv[2] ?? "{}") as GroupsServerOptions;
+const { nodeId, members, path } = options;
+const data = await DataDirectory.open({ path, clusterId: "bench", nodeId });
+const server = new RaftServer({ clusterId: "bench", nodeId, members, stores: data.peers });
+
+process.on("message", (question) => {
+  if (question === "view") {
+    const seen = server.groups().toSorted((a, b) => a.groupId - b.groupId);
+    const view: GroupsView = { leaders: seen.map((group) => group.leader()?.nodeId ?? 0) };
+    process.send?.(view);
+  } else {
+    void sampleMemory().then((memory) => process.send?.(memory));
+  }
+});
+
+async function open(groupId: number): Promise<void> {
+  const stateMachine = new KvStateMachine();
+  await server.addGroup({
+    groupId,
+    stateMachine,
+    commands: (table, group) => addKvCommands(table, group, stateMachine),
+    log: data.log(groupId),
+    snapshots: data.snapshots(groupId),
+  });
+}
+
+const before = await sampleMemory();
+for (let first = 1; first <= options.groups; first += BATCH) {
+  const count = Math.min(BATCH, options.groups - first + 1);
+  await Promise.all(Array.from({ length: count }, (_, i) => open(first + i)));
+}
+await server.listen();
+announce(before);

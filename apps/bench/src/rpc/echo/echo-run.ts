@@ -1,0 +1,81 @@
+import { LARGE_NEW_SPACE } from "@dt/server/prepare";
+import { BenchChild } from "../../harness/bench-child.ts";
+import type { HostPort } from "./echo-caller.ts";
+import type { EchoClientOptions, EchoProtocol, EchoResult } from "./echo-client.ts";
+import { warmUpMs } from "../../kv/kv-bench.ts";
+import { generate } from "selfsigned";
+
+export interface EchoRunOptions {
+  readonly size: number;
+  readonly inFlight: number;
+  readonly seconds: number;
+  /** Groups that the calls go to in turn; 0 for none. */
+  readonly groups: number;
+  /** Calls travel over TLS with this certificate. Default: without. */
+  readonly tls?: TlsPair | undefined;
+  /** Flags for Node in both processes. */
+  readonly nodeFlags: readonly string[];
+}
+
+/** argv[2] of a server of ours, as JSON. */
+export interface EchoServerOptions {
+  readonly groups: number;
+  readonly tls?: TlsPair | undefined;
+}
+
+export const ECHO_TIMEOUT_MS = 10_000;
+
+/** Echo over one connection between two processes that both end with the run. */
+export async function runEcho(
+  protocol: EchoProtocol,
+  options: EchoRunOptions,
+): Promise<EchoResult> {
+  const { groups, seconds, size, inFlight, tls } = options;
+  const nodeFlags = [LARGE_NEW_SPACE, ...options.nodeFlags];
+  const serverOptions: EchoServerOptions = { groups, tls };
+  const argument = JSON.stringify(serverOptions);
+  const server = new BenchChild(`rpc/echo/${protocol}-echo-server`, argument, nodeFlags);
+  try {
+    const clientOptions: EchoClientOptions = {
+      protocol,
+      address: await server.next<HostPort>(),
+      serverPid: server.pid,
+      size,
+      inFlight,
+      groups,
+      warmUpMs: warmUpMs(seconds),
+      measureMs: seconds * 1000,
+      timeoutMs: ECHO_TIMEOUT_MS,
+      ca: tls?.cert,
+    };
+    const client = new BenchChild("rpc/echo/echo-client", JSON.stringify(clientOptions), nodeFlags);
+    try {
+      return await client.next<EchoResult>();
+    } finally {
+      await client.stop();
+    }
+  } finally {
+    await server.stop();
+  }
+}
+
+/** A certificate of 127.0.0.1 that vouches for itself, with its key: PEM. */
+interface TlsPair {
+  readonly cert: string;
+  readonly key: string;
+}
+
+const HOUR_MS = 3_600_000;
+
+export async function makeTlsPair(): Promise<TlsPair> {
+  const { cert, private: key } = await generate([{ name: "commonName", value: "dt bench" }], {
+    keyType: "ec",
+    algorithm: "sha256",
+    notBeforeDate: new Date(Date.now() - HOUR_MS),
+    extensions: [
+      { name: "basicConstraints", cA: true, critical: true },
+      { name: "subjectAltName", altNames: [{ type: 7, ip: "127.0.0.1" }] },
+    ],
+  });
+  return { cert, key };
+}

@@ -1,0 +1,59 @@
+import { mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { grouped } from "../harness/report.ts";
+import { STANDARD_WORKLOADS, measure, type Measured } from "./standard-workloads.ts";
+
+export interface RecordOptions {
+  readonly directory: string;
+  readonly rounds: number;
+  readonly seconds: number;
+  /** Only files whose name contains this. */
+  readonly only: string;
+  readonly onProgress: (line: string) => void;
+}
+
+interface Recorded extends Measured {
+  readonly command: string;
+}
+
+/** Runs the workloads, each in processes of its own; of several rounds the one with the median throughput is kept. */
+export async function recordResults(options: RecordOptions): Promise<void> {
+  const { directory, rounds, seconds, only, onProgress } = options;
+  const [, program = ""] = process.argv;
+  mkdirSync(directory, { recursive: true });
+  for (const [name, text] of STANDARD_WORKLOADS.filter(([each]) => each.includes(only))) {
+    const command = `${text} --seconds ${seconds}`;
+    const runs: Measured[] = [];
+    for (let round = 0; round < rounds; round++) {
+      runs.push(await measure(program, command));
+    }
+    runs.sort((a, b) => a.opsPerSec - b.opsPerSec);
+    const median = runs[Math.floor(runs.length / 2)];
+    const kept = { command: `dt bench ${command}`, rounds, ...median };
+    writeFileSync(join(directory, `${name}.json`), `${JSON.stringify(kept, null, 2)}\n`);
+    onProgress(`${name}: ${grouped(median?.opsPerSec ?? 0)}/s`);
+  }
+}
+
+/** The recorded figures as a table in Markdown. */
+export function formatResults(directory: string): string {
+  const rows = readdirSync(directory)
+    .filter((file) => file.endsWith(".json"))
+    .map((file) => JSON.parse(readFileSync(join(directory, file), "utf8")) as Recorded)
+    .filter((recorded) => recorded.command !== undefined)
+    .map((recorded) =>
+      [
+        `\`${recorded.command}\``,
+        recorded.environment.fsync,
+        grouped(recorded.opsPerSec),
+        [recorded.p50Us, recorded.p99Us, recorded.p999Us].map(grouped).join(" / "),
+        `${recorded.clientCores ?? "-"} / ${recorded.serverCores ?? "-"}`,
+        recorded.errors,
+      ].join(" | "),
+    );
+  return [
+    "| command | fsync | operations/s | p50 / p99 / p99.9 us | cores of client / servers | errors |",
+    "|---|---|---|---|---|---|",
+    ...rows.map((row) => `| ${row} |`),
+  ].join("\n");
+}

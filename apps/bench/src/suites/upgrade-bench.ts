@@ -1,0 +1,234 @@
+import { execFile } from "node:child_process";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import { KvClient } from "@dt/kv";
+import { GroupDirectory, prepareCluster, type Cluster, type ClusterNode } from "@dt/server";
+import { type Operation, pause, runClosedLoop } from "../harness/closed-loop.ts";
+import { describeEnvironment } from "../harness/environment.ts";
+import { KvLoad } from "../kv/kv-load.ts";
+import { KvTarget, defaultDirectory } from "../kv-target.ts";
+import { compareLogs } from "../kv/log-comparison.ts";
+import type { Report, OutputFormat } from "../harness/report.ts";
+import { WriteLedger } from "../kv/write-ledger.ts";
+import { Command } from "commander";
+import {
+  EXIT_MISSING,
+  fail,
+  outputOption,
+  positive,
+  print,
+  valueBytes,
+} from "../harness/command-options.ts";
+import { BuildError, buildOther } from "./other-build.ts";
+
+export interface UpgradeOptions {
+  readonly nodes: number;
+  readonly directory: string;
+  readonly inFlight: number;
+  readonly valueSize: number;
+  readonly keys: number;
+  /** Groups that share the keys and the writes in flight, the config group included. Default 1. */
+  readonly groups?: number;
+  /** The `dt.mjs` of the build that the cluster begins with. */
+  readonly from: string;
+  readonly onProgress: (line: string) => void;
+}
+
+export interface UpgradeResult {
+  readonly report: Report;
+  /** Calls that failed, writes that are gone, logs that differ; empty when all is well. */
+  readonly problems: readonly string[];
+}
+
+/** Beside the configuration of a node: the server program that its next start runs. */
+export const BUILD_FILE = "build";
+
+const LAUNCHER = fileURLToPath(new URL("upgrade-server.js", import.meta.url));
+const STOP_MS = 20_000;
+/** How long nodes of both builds work together after each step. */
+const MIXED_MS = 2000;
+const SETTLE_MS = 60_000;
+const RETRY_MS = 100;
+const WARM_UP_MS = 1000;
+const run = promisify(execFile);
+
+/**
+ * Replaces the processes of a cluster, one node after the other, by those of this build. Clients of both builds call it all the
+ * time.
+ */
+export async function runUpgrade(options: UpgradeOptions): Promise<UpgradeResult> {
+  const scratch = mkdtempSync(join(options.directory, "dt-upgrade-"));
+  const cluster = await prepareCluster({
+    directory: scratch,
+    nodeCount: options.nodes,
+    settings: { log: { level: "warn" } },
+    program: LAUNCHER,
+  });
+  try {
+    const before = join(dirname(options.from), "..", "..", "server", "dist", "src", "main.js");
+    cluster.nodes.forEach((node) => useBuild(node, before));
+    await cluster.start();
+    await cluster.waitUntilServing();
+    return await upgrade(cluster, options);
+  } finally {
+    await cluster.close();
+    rmSync(scratch, { recursive: true, force: true });
+  }
+}
+
+async function upgrade(cluster: Cluster, options: UpgradeOptions): Promise<UpgradeResult> {
+  const { nodes, inFlight, valueSize, keys, groups = 1, from, onProgress } = options;
+  const { endpoints } = cluster;
+  const after = fileURLToPath(new URL("main.js", import.meta.resolve("@dt/server")));
+  const target = await KvTarget.open({ nodes, endpoints, directory: "", nodeFlags: [] });
+  const problems: string[] = [];
+  const callAsBefore = async (value: string): Promise<void> => {
+    for (const args of [
+      ["put", "earlier", value],
+      ["get", "earlier"],
+    ]) {
+      const argv = [from, "kv", ...args, "--endpoints", endpoints];
+      await run(process.execPath, argv).catch((error: Error) => void problems.push(error.message));
+    }
+  };
+  try {
+    const slots = Math.ceil(inFlight / groups);
+    const loads = (await treesOf(target, cluster, groups)).map((tree) => {
+      const ledger = new WriteLedger(Math.max(slots, Math.ceil(keys / groups)));
+      return { ledger, load: new KvLoad(tree, ledger.keyCount, slots, valueSize, ledger) };
+    });
+    const puts = loads.map(({ load }) => load.operation("put"));
+    const put: Operation = (slot) => (puts[slot % groups] as Operation)(Math.floor(slot / groups));
+    const result = await runClosedLoop(put, {
+      inFlight: slots * groups,
+      warmUpMs: WARM_UP_MS,
+      measureMs: 0,
+      onError: (error) => void problems.push(String(error)),
+      meanwhile: async () => {
+        for (const node of cluster.nodes) {
+          await callAsBefore(`before node ${node.nodeId}`);
+          await node.stop(STOP_MS);
+          useBuild(node, after);
+          await node.start();
+          onProgress(`node ${node.nodeId} runs this build`);
+          await pause(MIXED_MS);
+        }
+        await callAsBefore("at the end");
+      },
+    });
+    await untilAllKnow(target.kv);
+    for (const { load, ledger } of loads) {
+      problems.push(...(await load.verify(ledger)));
+    }
+    const committedIndex = await target.settle(SETTLE_MS);
+    await cluster.close();
+    const logs = await compareLogs(
+      cluster.nodes.map(({ dataDir }) => dataDir),
+      committedIndex,
+    );
+    problems.push(...logs.problems);
+    const { opsPerSec, errors, p50Us, p99Us, p999Us, maxUs, longestGapMs } = result;
+    const report = {
+      workload: "kv put while nodes are upgraded",
+      config: { nodes, groups, inFlight, valueSize, keys },
+      opsPerSec,
+      p50Us,
+      p99Us,
+      p999Us,
+      maxUs,
+      errors,
+      environment: describeEnvironment("fsync"),
+      extra: {
+        longestGapMs,
+        acknowledgedWrites: loads.reduce((sum, { ledger }) => sum + ledger.acknowledgedCount, 0),
+        equalLogEntries: logs.equalEntries,
+      },
+    };
+    return { report, problems };
+  } finally {
+    await target.close();
+  }
+}
+
+/** The tree of the config group, and those of new groups on all nodes. */
+async function treesOf(target: KvTarget, cluster: Cluster, count: number): Promise<KvClient[]> {
+  if (count === 1) {
+    return [target.kv];
+  }
+  const members = cluster.nodes.map(({ nodeId }) => nodeId);
+  const directory = new GroupDirectory(target.raft, { timeoutMs: SETTLE_MS });
+  const added = await directory.addAll(
+    Array.from({ length: count - 1 }, () => ({ kind: "tree", members })),
+  );
+  const trees = added.map(
+    ({ groupId }) => new KvClient(target.raft, { groupId, timeoutMs: SETTLE_MS }),
+  );
+  await Promise.all(trees.map(untilAllKnow));
+  return [target.kv, ...trees];
+}
+
+function useBuild({ configFile }: ClusterNode, main: string): void {
+  writeFileSync(join(dirname(configFile), BUILD_FILE), main);
+}
+
+/** What is new, such as transactions, begins when every node knows it. */
+async function untilAllKnow(kv: KvClient): Promise<void> {
+  for (const endMs = performance.now() + SETTLE_MS; ;) {
+    try {
+      await kv.txn({ success: [{ op: "get", key: "earlier" }] });
+      return;
+    } catch (error) {
+      if (performance.now() > endMs) {
+        throw error;
+      }
+      await pause(RETRY_MS);
+    }
+  }
+}
+
+interface UpgradeFlags {
+  readonly from: string;
+  readonly nodes: number;
+  readonly keys: number;
+  readonly groups: number;
+  readonly inFlight: number;
+  readonly valueSize: number;
+  readonly dir: string;
+  readonly output: OutputFormat;
+}
+
+export function upgradeCommand(): Command {
+  return new Command("upgrade")
+    .description("upgrade a cluster of another commit to this build, node by node, under load")
+    .requiredOption("--from <commit>", "the commit that it begins with; it is built first")
+    .option("--nodes <n>", "server processes", positive, 3)
+    .option("--keys <n>", "different keys", positive, 20_000)
+    .option("--groups <n>", "groups that share the load; bdf1e77 has only one", positive, 1)
+    .option("--in-flight <n>", "writes under way", positive, 200)
+    .option("--value-size <bytes>", "bytes of a value", valueBytes, 256)
+    .option("--dir <path>", "where to keep the data; on a real disk", defaultDirectory())
+    .addOption(outputOption())
+    .action(async (options: UpgradeFlags) => {
+      const onProgress = (line: string): void => void process.stderr.write(`${line}\n`);
+      try {
+        const { program } = await buildOther(options.from, onProgress);
+        const directory = options.dir;
+        const { report, problems } = await runUpgrade({
+          ...options,
+          directory,
+          from: program,
+          onProgress,
+        });
+        print(report, options.output);
+        fail(problems);
+      } catch (error) {
+        if (!(error instanceof BuildError)) {
+          throw error;
+        }
+        process.stderr.write(`${error.message}\n`);
+        process.exitCode = EXIT_MISSING;
+      }
+    });
+}
