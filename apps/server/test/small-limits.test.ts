@@ -4,6 +4,7 @@ import { freePorts } from "@dt/raft/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { TopicDirectory } from "../src/admin/topic-directory.ts";
 import { PATIENCE_MS, waitFor } from "./e2e/wait-for.ts";
+import { blob, int16, int32, openFrames, request, text } from "./kafka-frames.ts";
 import { ask, startNodes } from "./monitored-nodes.ts";
 
 vi.setConfig({ testTimeout: 3 * PATIENCE_MS });
@@ -48,6 +49,21 @@ test("a producer cuts its batches to the frame limit of the node", async () => {
   const send = await producerOn(SMALL_FRAMES);
   const sent = await Promise.all(Array.from({ length: 100 }, () => send(10_000)));
   expect(sent.at(-1)).toMatchObject({ offset: 99 });
+});
+
+test("a Kafka client gets MESSAGE_TOO_LARGE for a batch over limits.maxFrameBytes", async () => {
+  const [port = 0] = await freePorts(1);
+  const send = await producerOn({ ...SMALL_FRAMES, kafka: { listen: { port } } });
+  await send(10);
+  const client = openFrames("127.0.0.1", port);
+  onTestFinished(() => void client.socket.destroy());
+  const batch = Buffer.alloc(100_000);
+  batch.writeInt32BE(batch.length - 12, 8);
+  batch.writeUInt8(2, 16);
+  const acks = [int16(-1), int16(-1), int32(10_000)];
+  client.send(request(0, 3, ...acks, int32(1), text("files"), int32(1), int32(0), blob(batch)));
+  // After the correlation id, the topic, two counts and the partition.
+  expect((await client.next())?.readInt16BE(18 + "files".length)).toBe(10);
 });
 
 test("HTTP and etcd clients get a final error for a value over limits.maxFrameBytes", async () => {
