@@ -253,6 +253,28 @@ describe.each(["the journal", "bundles"])("after a crash with entries only in %s
   });
 });
 
+test("recover keeps all entries of groups whose status is missing or unreadable", async () => {
+  const { sums } = crashed.get("the journal") as Crashed;
+  const path = await unpack(crashed.get("the journal") as Crashed);
+  rmSync(join(path, "1", "status"));
+  writeFileSync(join(path, "2", "status"), "<unreadable>");
+  const before = fingerprint(path);
+  await dt(["log", "recover", path, ...RECOVER]);
+  expect(fingerprint(path)).toEqual(before);
+  expect(await dt(["log", "recover", path, ...RECOVER, ...CONFIRM])).toMatchObject({ code: 0 });
+  expect(filesWith(path, Buffer.from("<unreadable>"))).not.toEqual([]);
+  expect(await startAlone(path, sums.length)).toEqual(sums);
+});
+
+test("recover does not say done while a group of another program is unreadable", async () => {
+  const path = await unpack(crashed.get("the journal") as Crashed);
+  writeFileSync(join(path, "3", "log", "00000000000000000001.log"), "");
+  const { code, stdout } = await dt(["log", "recover", path, ...RECOVER, ...CONFIRM]);
+  expect(code).toBe(CliExit.failed);
+  expect(stdout).toContain("incomplete: every group except 3 was recovered");
+  expect(await startAlone(path, 2)).toEqual(crashed.get("the journal")?.sums.slice(0, 2));
+});
+
 test("dump shows the entries that a running node has only in its journal", () => {
   expect(sumOf(payloadsIn(liveDump))).toBe(crashed.get("the journal")?.sums[1]);
 });

@@ -33,8 +33,14 @@ async function scratch(nodeCount: number) {
   const places = cluster.nodes.map((node) => `${node.nodeId}=${formatAddress(node)}`);
   const env = { DT_ENDPOINTS: cluster.endpoints };
   const dt = (...argv: string[]) => run([...argv, "--timeout", `${PATIENCE_MS}`], { env });
+  const flatIds = new Set<number>();
   const tree = (groupId: number) =>
-    new KvClient(raft, { groupId, session: true, timeoutMs: PATIENCE_MS });
+    new KvClient(raft, {
+      groupId,
+      flat: flatIds.has(groupId),
+      session: true,
+      timeoutMs: PATIENCE_MS,
+    });
   const valueIn = async (groupId: number): Promise<string | null> => {
     const node = await tree(groupId).get("key");
     return node?.kind === "value" ? node.value.toString() : null;
@@ -51,6 +57,9 @@ async function scratch(nodeCount: number) {
     add: async (members: number[], more: Partial<NewGroup> = {}): Promise<number> => {
       const metadata = new GroupDirectory(raft, { timeoutMs: PATIENCE_MS });
       const { groupId } = await metadata.add({ kind: "tree", members, ...more });
+      if (more.kind === "flat") {
+        flatIds.add(groupId);
+      }
       await tree(groupId).put("key", `<value ${groupId}>`);
       return groupId;
     },
@@ -103,7 +112,9 @@ test("one command recovers every group of the only survivor, and new nodes widen
   writeFileSync(segment, damaged);
 
   const plan = await recover(1, [1]);
-  expect(plan.stdout).toContain(`no survivor has a replica of group ${lost}, ${unreadable}:`);
+  expect(plan.stdout).toContain(
+    `no survivor has a usable replica of group ${lost}, ${unreadable}:`,
+  );
   expect(plan.stdout).toContain("dt backup restore");
   const confirm = ["--confirm", "node 2, node 3 will never start again"];
   expect(plan.stdout).toContain(`--confirm "${confirm[1]}"`);

@@ -39,6 +39,7 @@ export type {
   VerifiedCopy,
 } from "./inspect/verify-logs.ts";
 export type { OnSegment, SegmentProgress } from "./inspect/segment-progress.ts";
+export { restoreStatus } from "./inspect/restore-status.ts";
 export { planRepair, repairLogs } from "./inspect/repair-logs.ts";
 export type { LogRepair, RepairReport } from "./inspect/repair-logs.ts";
 export {

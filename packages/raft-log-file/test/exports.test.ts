@@ -25,6 +25,7 @@ test("exports these names and no others", () => {
     "repairLogs",
     "resolveFileLogOptions",
     "resolveSnapshotStoreOptions",
+    "restoreStatus",
     "verifyLogs",
     "verifySnapshot",
   ]);

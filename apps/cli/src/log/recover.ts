@@ -1,5 +1,5 @@
 import { forceMembers } from "@dt/raft";
-import { type DataDirectory, nodeFileSystem, repairLogs } from "@dt/raft-log-file";
+import { type DataDirectory, nodeFileSystem, repairLogs, restoreStatus } from "@dt/raft-log-file";
 import { forgetWitnesses, GroupRecords, KV_GROUP_ID, putGroupEntry } from "@dt/server";
 import type { CliContext } from "../cli-context.ts";
 import { CliExit } from "../exit-code.ts";
@@ -49,8 +49,12 @@ export async function recoverNode(
     await data.close();
   }
   await print(stdout, dropped.describe() + describeNextSteps(plan, options.group !== undefined));
-  await print(stdout, "done: start this node first, then the others that are left\n");
-  if (plan.groups.some(({ action }) => action.kind === "fail")) {
+  const failed = plan.groups.filter(({ action }) => action.kind === "fail");
+  if (failed.length === 0) {
+    await print(stdout, "done: start this node first, then the others that are left\n");
+  } else {
+    const ids = failed.map(({ groupId }) => groupId).join(", ");
+    await print(stdout, `incomplete: every group except ${ids} was recovered\n`);
     context.exitCode = CliExit.failed;
   }
 }
@@ -77,6 +81,7 @@ async function recoverGroup(
   }
   if (action.kind === "force") {
     const commands = groupId === KV_GROUP_ID ? metadataCommands(plan) : [];
+    await restoreStatus({ data, fileSystem: nodeFileSystem }, groupId, entry?.incarnation);
     await OfflineReplica.use(data, groupId, entry, async (replica) => {
       const state = await replica.dropDamage(dropped);
       await forceMembers(replica.log, forcedPlan(state, action.members, commands));

@@ -1,6 +1,6 @@
 import { planForcedMembers, RaftError } from "@dt/raft";
 import type { Configuration, ForcedMembers, ForcedPlan, LogState, Member } from "@dt/raft";
-import { LogError, openReadOnly, type ReadOnlyView } from "@dt/raft-log-file";
+import { LogError, openReadOnly, type ReadOnlyView, restoreStatus } from "@dt/raft-log-file";
 import { GroupRecords, KV_GROUP_ID, recoveredEntry, restartedEntry } from "@dt/server";
 import type { GroupEntry } from "@dt/server";
 import { CliError } from "../cli-error.ts";
@@ -240,9 +240,12 @@ class Planner {
     return (local?.incarnation ?? 0) > (listed?.incarnation ?? 0) ? local : listed;
   }
 
-  #examine(groupId: number, entry: GroupEntry | null): Promise<LocalReplica> {
+  async #examine(groupId: number, entry: GroupEntry | null): Promise<LocalReplica> {
     const { keep } = this.#request;
     const nodeId = this.#nodeId;
+    // The local record says which incarnation the data is of.
+    const { incarnation } = this.#records.get(groupId)?.entry ?? entry ?? {};
+    await restoreStatus(this.#view, groupId, incarnation);
     return OfflineReplica.use(this.#view.data, groupId, entry, (replica) => {
       const { state, config: snapshotConfig, lastKeptIndex: lastIndex } = replica;
       const known = { nodeId, start: this.#initialMembers(groupId, entry), snapshotConfig };

@@ -29,7 +29,7 @@ export function describePlan({ groups, gone }: RecoveryPlan): string {
       shared.length > 0 &&
         `other survivors have replicas of group ${shared.join(", ")}: compare the plan there. If its log is newer, use --except here and --group there`,
       restarted.length > 0 &&
-        `no survivor has a replica of group ${restarted.join(", ")}: ALL ITS DATA IS LOST. Write the data again, or use dt backup restore instead of this command. --except ID leaves such a group unavailable`,
+        `no survivor has a usable replica of group ${restarted.join(", ")}: ALL ITS DATA IS LOST. Write the data again, or use dt backup restore instead of this command. --except ID leaves such a group unavailable`,
     ])
   );
 }
