@@ -44,7 +44,6 @@ export const IMPORT_TABLE: ImportTable = {
 
 /** These still have import cycles and are exempt from that check. Remove one when its cycles are gone; add none. */
 export const WORKSPACES_WITH_CYCLES: readonly string[] = [
-  "packages/mq",
   "apps/bench",
   "apps/cli",
   "apps/console",

@@ -1,12 +1,31 @@
 import { ByteReader, ByteWriter } from "@dt/codec";
 import { MqError } from "../errors.ts";
-import type { Mark } from "./marks.ts";
-import type { PartitionState } from "./partition-state.ts";
-import type { KnownProducer, StoredBatch } from "./producer-table.ts";
+import type { Mark, Marks } from "./marks.ts";
+import type { KnownProducer, StoredBatch, ProducerTable } from "./producer-table.ts";
 import { SeenIds } from "./seen-ids.ts";
-import { readIds, readJobs, readTexts, writeIds, writeJobs, writeTexts } from "./work-change.ts";
-import type { OpenJob } from "./work-change.ts";
-import type { WorkQueue } from "./work-queues.ts";
+import {
+  readIds,
+  readJobs,
+  readTexts,
+  writeIds,
+  writeJobs,
+  writeTexts,
+  type OpenJob,
+} from "./work-change.ts";
+import type { WorkQueue, WorkQueues } from "./work-queues.ts";
+
+/** The fields of `PartitionState` that a snapshot holds. */
+interface StoredPartition {
+  readonly marks: Marks;
+  readonly producers: ProducerTable;
+  readonly queues: WorkQueues;
+  startOffset: number;
+  nextOffset: number;
+  bytes: number;
+  timestampMs: number;
+  stampMs: number;
+  retainedIndex: number;
+}
 
 /** The first byte. A later format begins with a level. */
 const VERSION = 1;
@@ -15,7 +34,7 @@ const VERSION = 1;
  * In varints, signed ones where a value may be -1: `u8 version`, start, next, bytes, time, stamp, retained index; spacing and marks;
  * producers; work queues. Marks are differences to the one before.
  */
-export function encodePartition(state: PartitionState): Buffer {
+export function encodePartition(state: StoredPartition): Buffer {
   const out = new ByteWriter(4096);
   out.u8(VERSION);
   out.varint(state.startOffset);
@@ -62,7 +81,7 @@ export function encodePartition(state: PartitionState): Buffer {
 const ORIGIN: Mark = { offset: 0, index: 0, bytes: 0, timestampMs: 0, stampMs: 0 };
 
 /** Throws DT_MQ_BAD_SNAPSHOT, and then `state` is as it was. */
-export function decodePartition(bytes: Buffer, state: PartitionState): void {
+export function decodePartition(bytes: Buffer, state: StoredPartition): void {
   const input = new ByteReader().attach(bytes, 0, bytes.length);
   try {
     const version = input.u8();

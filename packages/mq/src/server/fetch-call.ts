@@ -3,30 +3,30 @@ import { failRequest, RaftError } from "@dt/raft";
 import type { CancelTarget, IncomingRequest } from "@dt/rpc";
 import { encodeFetchReply, PartOutcome } from "../command/fetch.ts";
 import type { FetchRequest, FoundBatches, FoundPart, WantedPart } from "../command/fetch.ts";
-import type { Partition } from "./partition.ts";
+import type { ServedPartition } from "./served-partition.ts";
 
 const NONE: FoundBatches = { batches: [], release: () => {} };
 
 /** Finds a partition that this node runs; null for others. */
-export type FindPartition = (groupId: number) => Partition | null;
+export type FindPartition = (groupId: number) => ServedPartition | null;
 
 /** One request of a reader, from its arrival until there is something to answer it with, its time is over, or he waits no more. */
 export class FetchCall implements CancelTarget {
   readonly #request: IncomingRequest;
   readonly #wanted: FetchRequest;
   /** Of the group that was asked. */
-  readonly #partition: Partition;
+  readonly #partition: ServedPartition;
   readonly #find: FindPartition;
   readonly #endMs: number;
   #timer: NodeJS.Timeout | null = null;
-  #parkedAt: readonly Partition[] = [];
+  #parkedAt: readonly ServedPartition[] = [];
   /** What the answer is made of. */
   #found: FoundBatches[] = [];
 
   constructor(
     request: IncomingRequest,
     wanted: FetchRequest,
-    partition: Partition,
+    partition: ServedPartition,
     find: FindPartition,
   ) {
     this.#request = request;

@@ -1,6 +1,6 @@
 import { failRequest } from "@dt/raft";
 import type { CancelTarget, IncomingRequest } from "@dt/rpc";
-import type { Partition } from "../partition.ts";
+import type { ServedPartition } from "../served-partition.ts";
 import type { QueueDesk } from "./queue-desk.ts";
 
 class WaitingWorker implements CancelTarget {
@@ -31,13 +31,13 @@ class WaitingWorker implements CancelTarget {
 
 /** Workers of one queue that have nothing to do: they are told when there is something, and take it then. */
 export class WaitingWorkers {
-  readonly #partition: Partition;
+  readonly #partition: ServedPartition;
   readonly #desk: QueueDesk;
   readonly #waiting = new Set<WaitingWorker>();
   #timer: NodeJS.Timeout | null = null;
   #isDue = false;
 
-  constructor(partition: Partition, desk: QueueDesk) {
+  constructor(partition: ServedPartition, desk: QueueDesk) {
     this.#partition = partition;
     this.#desk = desk;
   }

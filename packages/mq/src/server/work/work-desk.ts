@@ -4,7 +4,7 @@ import { EntryKind, MqCommand } from "../../command/numbers.ts";
 import { readAwait, readSettle, readTake } from "../../command/work.ts";
 import { encodeJson } from "../../group/group-request.ts";
 import { OffsetProposal } from "../offset-proposal.ts";
-import type { Partition } from "../partition.ts";
+import type { ServedPartition } from "../served-partition.ts";
 import type { PartitionGroup } from "../partition-group.ts";
 import type { PartitionReader } from "../partition-reader.ts";
 import { refuse } from "../refuse.ts";
@@ -22,13 +22,13 @@ interface ServedQueue {
 
 /** Serves the work queues of one partition, at its leader. */
 export class WorkDesk {
-  readonly #partition: Partition;
+  readonly #partition: ServedPartition;
   readonly #group: PartitionGroup;
   readonly #reader: PartitionReader;
   /** Those that somebody has asked for. */
   readonly #queues = new Map<string, ServedQueue>();
 
-  constructor(partition: Partition, group: PartitionGroup, reader: PartitionReader) {
+  constructor(partition: ServedPartition, group: PartitionGroup, reader: PartitionReader) {
     this.#partition = partition;
     this.#group = group;
     this.#reader = reader;

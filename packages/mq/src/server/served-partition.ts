@@ -1,0 +1,14 @@
+import type { RaftError } from "@dt/raft";
+import type { FoundBatches } from "../command/fetch.ts";
+import type { PartitionState } from "../partition/partition-state.ts";
+
+/** What fetches and work queues need of a `Partition`. */
+export interface ServedPartition {
+  readonly state: PartitionState;
+  readonly nodeId: number;
+  readonly parked: Set<() => void>;
+  readonly isLeading: boolean;
+  whenLeading(then: () => void, fail: (error: RaftError) => void): void;
+  confirm(): Promise<void>;
+  read(offset: number, maxBytes: number): Promise<FoundBatches>;
+}
