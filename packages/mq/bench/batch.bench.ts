@@ -1,6 +1,5 @@
 // What does a message cost on its way into a batch, at the check of the server, and on its way out?
-import { BatchWriter } from "../src/batch/batch-writer.ts";
-import type { RecordInput } from "../src/batch/batch-writer.ts";
+import { BatchWriter, type RecordInput } from "../src/batch/batch-writer.ts";
 import { checkBatch } from "../src/batch/check-batch.ts";
 import { BatchCodecs } from "../src/batch/compression.ts";
 import { crc32c } from "@dt/codec";

@@ -1,4 +1,4 @@
-import { Status } from "@dt/rpc";
+import { Status, type IncomingRequest } from "@dt/rpc";
 
 /** Why a request was refused. Nothing was changed by it, unless its reason says so. */
 const REFUSALS = {
@@ -54,4 +54,9 @@ export function refusalStatus(code: RefusalCode): Status {
 
 export function refusalReason(code: RefusalCode): string {
   return REFUSALS[code][1];
+}
+
+/** Answers a request with a refusal. Nothing was changed. */
+export function refuse(request: IncomingRequest, code: RefusalCode): void {
+  request.fail(refusalStatus(code), code, refusalReason(code));
 }

@@ -1,10 +1,18 @@
 import { brotliCompressSync, brotliDecompressSync } from "node:zlib";
 import { RaftError } from "@dt/raft";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { decodeOffset, encodeOffset, MqClient, MqCommand } from "../src/index.ts";
-import type { BatchCodec, Consumer, MqChannel, MqError, ReceivedMessage } from "../src/index.ts";
-import { startMqCluster } from "./mq-cluster.ts";
-import type { MqCluster } from "./mq-cluster.ts";
+import {
+  decodeOffset,
+  encodeOffset,
+  MqClient,
+  MqCommand,
+  type BatchCodec,
+  type Consumer,
+  type MqChannel,
+  type MqError,
+  type ReceivedMessage,
+} from "../src/index.ts";
+import { startMqCluster, type MqCluster } from "./mq-cluster.ts";
 
 const GROUPS = [7, 8, 9];
 

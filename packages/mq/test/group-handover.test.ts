@@ -1,15 +1,15 @@
 import { RaftError } from "@dt/raft";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { MqClient, MqCommand } from "../src/index.ts";
-import type {
-  GroupConsumer,
-  GroupConsumerOptions,
-  MqChannel,
-  ReceivedMessage,
-  Shares,
+import {
+  MqClient,
+  MqCommand,
+  type GroupConsumer,
+  type GroupConsumerOptions,
+  type MqChannel,
+  type ReceivedMessage,
+  type Shares,
 } from "../src/index.ts";
-import { startMqCluster } from "./mq-cluster.ts";
-import type { MqCluster } from "./mq-cluster.ts";
+import { startMqCluster, type MqCluster } from "./mq-cluster.ts";
 
 type Handler = (message: ReceivedMessage) => Promise<void>;
 

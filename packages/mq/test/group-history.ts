@@ -3,8 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { MqCommand, readPartitionName } from "../src/index.ts";
-import type { GroupConsumer, MqChannel } from "../src/index.ts";
+import { MqCommand, readPartitionName, type GroupConsumer, type MqChannel } from "../src/index.ts";
 import type { HeartbeatRequest, Shares } from "../src/group/group-request.ts";
 
 const CHECKER = fileURLToPath(

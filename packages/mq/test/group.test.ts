@@ -1,10 +1,15 @@
 import { RaftClient } from "@dt/raft";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { encodeJson } from "../src/group/group-request.ts";
-import { ConsumerGroups, MqClient, MqCommand } from "../src/index.ts";
-import type { GroupConsumer, GroupConsumerOptions, MqChannel } from "../src/index.ts";
-import { startMqCluster } from "./mq-cluster.ts";
-import type { MqCluster } from "./mq-cluster.ts";
+import {
+  ConsumerGroups,
+  MqClient,
+  MqCommand,
+  type GroupConsumer,
+  type GroupConsumerOptions,
+  type MqChannel,
+} from "../src/index.ts";
+import { startMqCluster, type MqCluster } from "./mq-cluster.ts";
 
 const GROUPS = [7, 8, 9, 10];
 const QUICK: GroupConsumerOptions = { sessionTimeoutMs: 1500, commitEveryMs: 50 };

@@ -1,8 +1,12 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { asJob, ConsumerGroups, MqClient } from "../src/index.ts";
-import type { Producer, ReceivedMessage } from "../src/index.ts";
-import { startMqCluster } from "./mq-cluster.ts";
-import type { MqCluster } from "./mq-cluster.ts";
+import {
+  asJob,
+  ConsumerGroups,
+  MqClient,
+  type Producer,
+  type ReceivedMessage,
+} from "../src/index.ts";
+import { startMqCluster, type MqCluster } from "./mq-cluster.ts";
 
 let cluster: MqCluster;
 let mq: MqClient;
@@ -105,13 +109,11 @@ describe("send", () => {
       }
     });
     expect(stored.map((each) => each.toJSON())).toMatchObject(
-      "0123456789"
-        .split("")
-        .map((digit) => ({
-          key: digit,
-          value: digit.repeat(600),
-          headers: { header: digit, text: digit },
-        })),
+      "0123456789".split("").map((digit) => ({
+        key: digit,
+        value: digit.repeat(600),
+        headers: { header: digit, text: digit },
+      })),
     );
   });
 });

@@ -1,10 +1,13 @@
 import { afterEach, expect, it, vi } from "vitest";
-import { decodeGiven, decodeLost, encodeSettle, encodeTake } from "../src/command/work.ts";
-import type { GivenJob } from "../src/command/work.ts";
-import { asJob, MqClient, MqCommand } from "../src/index.ts";
-import type { PartitionOptions, Producer } from "../src/index.ts";
-import { startMqCluster } from "./mq-cluster.ts";
-import type { MqCluster } from "./mq-cluster.ts";
+import {
+  decodeGiven,
+  decodeLost,
+  encodeSettle,
+  encodeTake,
+  type GivenJob,
+} from "../src/command/work.ts";
+import { asJob, MqClient, MqCommand, type PartitionOptions, type Producer } from "../src/index.ts";
+import { startMqCluster, type MqCluster } from "./mq-cluster.ts";
 
 const GROUP = 7;
 const HOUR_MS = 3_600_000;

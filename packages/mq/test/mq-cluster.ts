@@ -1,11 +1,15 @@
-import { MemoryLog, MemorySnapshotStore, RaftClient, RaftServer } from "@dt/raft";
-import type { GroupOptions } from "@dt/raft";
+import {
+  MemoryLog,
+  MemorySnapshotStore,
+  RaftClient,
+  RaftServer,
+  type GroupOptions,
+} from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import type { TopicInfo } from "../src/command/topics.ts";
 import { coordinatorParts } from "../src/group/coordinator-parts.ts";
 import { PartitionHost } from "../src/server/partition-host.ts";
-import { resolvePartitionOptions } from "../src/server/partition-options.ts";
-import type { PartitionOptions } from "../src/server/partition-options.ts";
+import { resolvePartitionOptions, type PartitionOptions } from "../src/server/partition-options.ts";
 import { addTopicCommands } from "../src/server/topic-commands.ts";
 
 const COORDINATOR = 99;

@@ -1,9 +1,7 @@
 import { RaftError } from "@dt/raft";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { MqClient, MqCommand } from "../src/index.ts";
-import type { MqChannel, ReceivedMessage } from "../src/index.ts";
-import { startMqCluster } from "./mq-cluster.ts";
-import type { MqCluster } from "./mq-cluster.ts";
+import { MqClient, MqCommand, type MqChannel, type ReceivedMessage } from "../src/index.ts";
+import { startMqCluster, type MqCluster } from "./mq-cluster.ts";
 
 interface Reader {
   run(handle: (message: ReceivedMessage) => void): Promise<void>;

@@ -1,17 +1,19 @@
 import type { RaftGroup } from "@dt/raft";
 import { RpcError } from "@dt/rpc";
 import { afterEach, describe, expect, it } from "vitest";
-import { BatchWriter } from "../src/batch/batch-writer.ts";
-import type { ProducerStamp, RecordInput } from "../src/batch/batch-writer.ts";
+import { BatchWriter, type ProducerStamp, type RecordInput } from "../src/batch/batch-writer.ts";
 import { BatchField, readInt64 } from "../src/batch/layout.ts";
-import { decodeFetchReply, encodeFetch, PartOutcome } from "../src/command/fetch.ts";
-import type { Fetched, WantedPart } from "../src/command/fetch.ts";
-import { encodeFind } from "../src/command/find.ts";
-import type { Place } from "../src/command/find.ts";
+import {
+  decodeFetchReply,
+  encodeFetch,
+  PartOutcome,
+  type Fetched,
+  type WantedPart,
+} from "../src/command/fetch.ts";
+import { encodeFind, type Place } from "../src/command/find.ts";
 import { MqCommand } from "../src/command/numbers.ts";
 import { decodeOffset, encodeOffset } from "../src/command/offset.ts";
-import { startMqCluster } from "./mq-cluster.ts";
-import type { MqCluster } from "./mq-cluster.ts";
+import { startMqCluster, type MqCluster } from "./mq-cluster.ts";
 
 const GROUP_ID = 7;
 const NOW_MS = Date.now();

@@ -3,8 +3,7 @@ import { expect, it, onTestFinished, vi } from "vitest";
 import { BatchField, readInt64, recordCount } from "../src/batch/layout.ts";
 import { EntryKind } from "../src/command/numbers.ts";
 import { MqClient } from "../src/index.ts";
-import { startMqCluster } from "./mq-cluster.ts";
-import type { MqCluster } from "./mq-cluster.ts";
+import { startMqCluster, type MqCluster } from "./mq-cluster.ts";
 
 const GROUP_ID = 7;
 const TRANSFERS = 10;

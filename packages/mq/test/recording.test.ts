@@ -1,8 +1,15 @@
 import { writeFile, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { RecordingSwitch, replayRecording, RpcClient, RpcServer, TopicSink } from "@dt/rpc";
-import type { Address, RpcServer as Server } from "@dt/rpc";
+import {
+  RecordingSwitch,
+  replayRecording,
+  RpcClient,
+  RpcServer,
+  TopicSink,
+  type Address,
+  type RpcServer as Server,
+} from "@dt/rpc";
 import { expect, it, onTestFinished } from "vitest";
 import { MqClient } from "../src/index.ts";
 import { startMqCluster } from "./mq-cluster.ts";

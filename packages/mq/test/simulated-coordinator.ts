@@ -1,18 +1,27 @@
 import { ByteWriter } from "@dt/codec";
-import { RaftError } from "@dt/raft";
-import type { LeaderHint, Proposal, ReadWaiter } from "@dt/raft";
+import { RaftError, type LeaderHint, type Proposal, type ReadWaiter } from "@dt/raft";
 import type { SimRandom } from "@dt/raft/testing";
-import { CommandTable, RpcError, Status } from "@dt/rpc";
-import type { Decode, Encode, IncomingRequest } from "@dt/rpc";
+import {
+  CommandTable,
+  RpcError,
+  Status,
+  type Decode,
+  type Encode,
+  type IncomingRequest,
+} from "@dt/rpc";
 import { BatchWriter } from "../src/batch/batch-writer.ts";
 import type { ChannelCallOptions, MqChannel } from "../src/client/channel.ts";
-import { encodeFetchReply, PartOutcome, readFetch } from "../src/command/fetch.ts";
-import type { FoundPart, WantedPart } from "../src/command/fetch.ts";
+import {
+  encodeFetchReply,
+  PartOutcome,
+  readFetch,
+  type FoundPart,
+  type WantedPart,
+} from "../src/command/fetch.ts";
 import { MqCommand } from "../src/command/numbers.ts";
 import { encodeOffset } from "../src/command/offset.ts";
 import type { CoordinatorGroup } from "../src/group/coordinator.ts";
-import { coordinatorParts } from "../src/group/coordinator-parts.ts";
-import type { CoordinatorParts } from "../src/group/coordinator-parts.ts";
+import { coordinatorParts, type CoordinatorParts } from "../src/group/coordinator-parts.ts";
 import type { GroupOutcome } from "../src/group/group-entry.ts";
 import { oneEntry } from "../src/partition/one-entry.test.kit.ts";
 import { addTopicCommands } from "../src/server/topic-commands.ts";

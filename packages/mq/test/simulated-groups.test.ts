@@ -1,9 +1,7 @@
-import { simulateStateMachine } from "@dt/raft/testing";
-import type { SimRandom, SimulatedCommand } from "@dt/raft/testing";
+import { simulateStateMachine, type SimRandom, type SimulatedCommand } from "@dt/raft/testing";
 import { expect, it } from "vitest";
 import { CoordinatorState } from "../src/group/coordinator-state.ts";
-import { GROUP_CHANGE } from "../src/group/group-entry.ts";
-import type { GroupChange } from "../src/group/group-entry.ts";
+import { GROUP_CHANGE, type GroupChange } from "../src/group/group-entry.ts";
 
 it("has the same consumer groups on every replica, through crashes and snapshots", async () => {
   let restores = 0;

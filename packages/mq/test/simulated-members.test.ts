@@ -1,7 +1,6 @@
 import { SimRandom } from "@dt/raft/testing";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { MqClient } from "../src/index.ts";
-import type { GroupConsumer } from "../src/index.ts";
+import { MqClient, type GroupConsumer } from "../src/index.ts";
 import { GroupHistory } from "./group-history.ts";
 import {
   PARTITIONS,

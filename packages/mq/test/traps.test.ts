@@ -1,9 +1,15 @@
 import type { RaftGroup } from "@dt/raft";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { decodeOffset, encodeOffset, MqClient, MqCommand } from "../src/index.ts";
-import type { Consumer, MqError, ReceivedMessage } from "../src/index.ts";
-import { startMqCluster } from "./mq-cluster.ts";
-import type { MqCluster } from "./mq-cluster.ts";
+import {
+  decodeOffset,
+  encodeOffset,
+  MqClient,
+  MqCommand,
+  type Consumer,
+  type MqError,
+  type ReceivedMessage,
+} from "../src/index.ts";
+import { startMqCluster, type MqCluster } from "./mq-cluster.ts";
 
 /** What queues have got wrong: each of these has cost somebody messages, or a night. */
 

@@ -6,12 +6,19 @@ import {
   encodeAwait,
   encodeSettle,
   encodeTake,
+  type GivenJob,
+  type SettledJob,
+  type SettleRequest,
 } from "../src/command/work.ts";
-import type { GivenJob, SettledJob, SettleRequest } from "../src/command/work.ts";
-import { asJob, MqClient, MqCommand } from "../src/index.ts";
-import type { MqChannel, Worker, WorkerOptions } from "../src/index.ts";
-import { startMqCluster } from "./mq-cluster.ts";
-import type { MqCluster } from "./mq-cluster.ts";
+import {
+  asJob,
+  MqClient,
+  MqCommand,
+  type MqChannel,
+  type Worker,
+  type WorkerOptions,
+} from "../src/index.ts";
+import { startMqCluster, type MqCluster } from "./mq-cluster.ts";
 
 vi.setConfig({ testTimeout: 120_000 });
 

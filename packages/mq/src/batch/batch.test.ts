@@ -1,7 +1,6 @@
 import { gzipSync, zstdCompressSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
-import { BatchWriter } from "./batch-writer.ts";
-import type { RecordInput } from "./batch-writer.ts";
+import { BatchWriter, type RecordInput } from "./batch-writer.ts";
 import { checkBatch } from "./check-batch.ts";
 import { BatchCodecs } from "./compression.ts";
 import { crc32c } from "@dt/codec";

@@ -1,8 +1,14 @@
 // Hot path: per batch, and per record of one that is not compressed. Bench: bench/batch.bench.ts. No views.
 import type { RefusalCode } from "../refusal.ts";
 import { crc32c } from "@dt/codec";
-import { BATCH_HEADER_BYTES, BatchField, CODEC_BITS, MAGIC, maxTimestamp } from "./layout.ts";
-import { readInt64 } from "./layout.ts";
+import {
+  BATCH_HEADER_BYTES,
+  BatchField,
+  CODEC_BITS,
+  MAGIC,
+  maxTimestamp,
+  readInt64,
+} from "./layout.ts";
 import { RecordCursor } from "./record-cursor.ts";
 
 /** Bits 0 to 2. The others stand for what producers may not say, or for what this version does not know. */

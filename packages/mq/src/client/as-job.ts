@@ -1,8 +1,7 @@
 import { JobHeader } from "../batch/job-headers.ts";
 import { MAX_PAUSE_MS } from "../command/work.ts";
 import { checkIntegers, rejectProblems, withDefaults } from "./check-options.ts";
-import { checkMessage, isBytesInput } from "./message.ts";
-import type { Message, MessageInput } from "./message.ts";
+import { checkMessage, isBytesInput, type Message, type MessageInput } from "./message.ts";
 import { ReceivedMessage } from "./received-message.ts";
 
 /** What work queues are to know of a message. */

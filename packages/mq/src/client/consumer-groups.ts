@@ -1,14 +1,15 @@
-import { encodeFind } from "../command/find.ts";
-import type { Place } from "../command/find.ts";
-import { decodeSummary } from "../command/describe.ts";
-import type { PartitionSummary } from "../command/describe.ts";
+import { encodeFind, type Place } from "../command/find.ts";
+import { decodeSummary, type PartitionSummary } from "../command/describe.ts";
 import { MqCommand } from "../command/numbers.ts";
 import { decodeOffset } from "../command/offset.ts";
 import { MqError } from "../errors.ts";
-import { partitionName, readPartitionName } from "../group/assign.ts";
-import type { PartitionName } from "../group/assign.ts";
-import { decodeJson, encodeJson } from "../group/group-request.ts";
-import type { DeleteReply, GroupDescription } from "../group/group-request.ts";
+import { partitionName, readPartitionName, type PartitionName } from "../group/assign.ts";
+import {
+  decodeJson,
+  encodeJson,
+  type DeleteReply,
+  type GroupDescription,
+} from "../group/group-request.ts";
 import { refusalReason } from "../refusal.ts";
 import type { MqChannel } from "./channel.ts";
 import { resolveClientOptions } from "./client-options.ts";

@@ -1,20 +1,20 @@
 // Hot path: per message. Bench: apps/bench mq.
 import type { BatchCodecs } from "../batch/compression.ts";
-import { encodeFind } from "../command/find.ts";
-import type { Place } from "../command/find.ts";
+import { encodeFind, type Place } from "../command/find.ts";
 import { MqCommand } from "../command/numbers.ts";
 import { decodeOffset } from "../command/offset.ts";
 import { MqError } from "../errors.ts";
 import type { MqChannel } from "./channel.ts";
 import { checkFunction, rejectProblems, withDefaults } from "./check-options.ts";
-import { resolveConsumerOptions } from "./consumer-options.ts";
-import type { ConsumerOptions, ResolvedConsumerOptions } from "./consumer-options.ts";
+import {
+  resolveConsumerOptions,
+  type ConsumerOptions,
+  type ResolvedConsumerOptions,
+} from "./consumer-options.ts";
 import { Fetcher } from "./fetcher.ts";
-import { MessageIterator } from "./message-iterator.ts";
-import type { MessageRun } from "./message-iterator.ts";
+import { MessageIterator, type MessageRun } from "./message-iterator.ts";
 import { OutageRetry } from "./outage.ts";
-import { checkChoice, checkSeek, isChosen } from "./partition-choice.ts";
-import type { PartitionChoice } from "./partition-choice.ts";
+import { checkChoice, checkSeek, isChosen, type PartitionChoice } from "./partition-choice.ts";
 import { PartitionPosition } from "./partition-position.ts";
 import type { ReceivedMessage } from "./received-message.ts";
 import { toMqError } from "./to-mq-error.ts";

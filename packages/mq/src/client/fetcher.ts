@@ -1,12 +1,17 @@
 // Hot path: per fetch. Bench: apps/bench mq.
 import type { BatchCodecs } from "../batch/compression.ts";
-import { decodeFetchReply, encodeFetch, MAX_FETCH_PARTS, PartOutcome } from "../command/fetch.ts";
-import type { Fetched, FetchedPart } from "../command/fetch.ts";
+import {
+  decodeFetchReply,
+  encodeFetch,
+  MAX_FETCH_PARTS,
+  PartOutcome,
+  type Fetched,
+  type FetchedPart,
+} from "../command/fetch.ts";
 import { MqCommand } from "../command/numbers.ts";
 import { MqError } from "../errors.ts";
 import type { MqChannel } from "./channel.ts";
-import { isOutage } from "./outage.ts";
-import type { OutageRetry } from "./outage.ts";
+import { isOutage, type OutageRetry } from "./outage.ts";
 import type { PartitionPosition } from "./partition-position.ts";
 import { readMessages } from "./read-messages.ts";
 import { isGone, toMqError } from "./to-mq-error.ts";

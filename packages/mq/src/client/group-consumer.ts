@@ -3,28 +3,28 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { randomUUID } from "node:crypto";
 import { RaftError } from "@dt/raft";
 import type { BatchCodecs } from "../batch/compression.ts";
-import { encodeFind } from "../command/find.ts";
-import type { Place } from "../command/find.ts";
+import { encodeFind, type Place } from "../command/find.ts";
 import { MqCommand } from "../command/numbers.ts";
 import { decodeOffset } from "../command/offset.ts";
 import { MqError } from "../errors.ts";
-import { partitionName, readPartitionName } from "../group/assign.ts";
-import type { PartitionName } from "../group/assign.ts";
+import { partitionName, readPartitionName, type PartitionName } from "../group/assign.ts";
 import type { GroupPosition } from "../group/consumer-group.ts";
-import { decodeJson, encodeJson } from "../group/group-request.ts";
-import type { CommitReply, GroupDescription, Shares } from "../group/group-request.ts";
+import {
+  decodeJson,
+  encodeJson,
+  type CommitReply,
+  type GroupDescription,
+  type Shares,
+} from "../group/group-request.ts";
 import type { ChannelCallOptions, MqChannel } from "./channel.ts";
 import { checkFunction, rejectProblems, withDefaults } from "./check-options.ts";
 import { Fetcher } from "./fetcher.ts";
-import { resolveGroupOptions } from "./group-options.ts";
-import type { GroupConsumerOptions } from "./group-options.ts";
+import { resolveGroupOptions, type GroupConsumerOptions } from "./group-options.ts";
 import { GroupPart } from "./group-part.ts";
 import { GroupStart } from "./group-start.ts";
-import { MessageIterator } from "./message-iterator.ts";
-import type { MessageRun } from "./message-iterator.ts";
+import { MessageIterator, type MessageRun } from "./message-iterator.ts";
 import { isOutage, OutageRetry } from "./outage.ts";
-import { checkChoice, checkSeek, isChosen } from "./partition-choice.ts";
-import type { PartitionChoice } from "./partition-choice.ts";
+import { checkChoice, checkSeek, isChosen, type PartitionChoice } from "./partition-choice.ts";
 import type { ReceivedMessage } from "./received-message.ts";
 import { isDenied, isGone, toMqError } from "./to-mq-error.ts";
 import type { TopicBook } from "./topic-book.ts";

@@ -1,5 +1,4 @@
-import { partitionName } from "../group/assign.ts";
-import type { PartitionName } from "../group/assign.ts";
+import { partitionName, type PartitionName } from "../group/assign.ts";
 import { PartitionPosition } from "./partition-position.ts";
 
 /** A partition that a member of a consumer group reads, and how far its messages were dealt with. */

@@ -1,6 +1,5 @@
 import type { Place } from "../command/find.ts";
-import { readPartitionName } from "../group/assign.ts";
-import type { PartitionName } from "../group/assign.ts";
+import { readPartitionName, type PartitionName } from "../group/assign.ts";
 import type { GroupPosition } from "../group/consumer-group.ts";
 import type { TopicBook } from "./topic-book.ts";
 

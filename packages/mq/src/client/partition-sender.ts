@@ -2,14 +2,12 @@
 import { randomBytes } from "node:crypto";
 import type { ByteWriter } from "@dt/codec";
 import { RaftError } from "@dt/raft";
-import { stampBatch } from "../batch/batch-writer.ts";
-import type { ProducerStamp, RecordInput } from "../batch/batch-writer.ts";
+import { stampBatch, type ProducerStamp, type RecordInput } from "../batch/batch-writer.ts";
 import { MqCommand } from "../command/numbers.ts";
 import { decodeOffset } from "../command/offset.ts";
 import { MqError } from "../errors.ts";
 import { REMEMBERED_BATCHES, sequenceAfter } from "../partition/producer-table.ts";
-import { OutgoingBatch } from "./outgoing-batch.ts";
-import type { Sender } from "./outgoing-batch.ts";
+import { OutgoingBatch, type Sender } from "./outgoing-batch.ts";
 import type { ProducerParts } from "./producer-parts.ts";
 import { isGone } from "./to-mq-error.ts";
 

@@ -9,8 +9,7 @@ import {
 } from "../batch/layout.ts";
 import { RecordCursor } from "../batch/record-cursor.ts";
 import { MqError } from "../errors.ts";
-import { ReceivedMessage } from "./received-message.ts";
-import type { MessageSource } from "./received-message.ts";
+import { ReceivedMessage, type MessageSource } from "./received-message.ts";
 
 const cursor = new RecordCursor();
 

@@ -1,6 +1,5 @@
 // Hot path: per message. Bench: apps/bench mq.
-import { readHeaders } from "../batch/record-cursor.ts";
-import type { RecordCursor } from "../batch/record-cursor.ts";
+import { readHeaders, type RecordCursor } from "../batch/record-cursor.ts";
 
 /** Of whose records a message is one. */
 export interface MessageSource {

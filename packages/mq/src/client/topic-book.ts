@@ -1,6 +1,5 @@
 import { MqCommand } from "../command/numbers.ts";
-import { decodeTopics, encodeNames } from "../command/topics.ts";
-import type { TopicInfo } from "../command/topics.ts";
+import { decodeTopics, encodeNames, type TopicInfo } from "../command/topics.ts";
 import { MqError } from "../errors.ts";
 import { decodeJson } from "../group/group-request.ts";
 import { isNamed, isPattern } from "../group/topic-names.ts";

@@ -6,8 +6,9 @@ import {
   encodeSettle,
   encodeTake,
   MAX_SETTLE,
+  type GivenBytes,
+  type SettledJob,
 } from "../command/work.ts";
-import type { GivenBytes, SettledJob } from "../command/work.ts";
 import type { MqChannel } from "./channel.ts";
 import type { MessageSource } from "./received-message.ts";
 import { isGone, toMqError } from "./to-mq-error.ts";

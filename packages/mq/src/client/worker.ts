@@ -1,23 +1,53 @@
 // Hot path: per message. Bench: apps/bench mq.
 import type { BatchCodecs } from "../batch/compression.ts";
-import { MAX_TAKE } from "../command/work.ts";
-import type { GivenBytes, GivenJob, SettledJob } from "../command/work.ts";
+import { MAX_TAKE, type GivenBytes, type GivenJob, type SettledJob } from "../command/work.ts";
 import { MqError } from "../errors.ts";
 import type { MqChannel } from "./channel.ts";
 import { checkFunction, rejectProblems, withDefaults } from "./check-options.ts";
 import { Job } from "./job.ts";
-import { JobHandler } from "./job-handler.ts";
-import type { WorkHandler } from "./job-handler.ts";
+import { JobHandler, type WorkHandler } from "./job-handler.ts";
 import { isOutage, OutageRetry } from "./outage.ts";
 import { Producer } from "./producer.ts";
 import { resolveProducerOptions } from "./producer-options.ts";
-import { readGiven } from "./read-given.ts";
-import type { GivenMessages } from "./read-given.ts";
 import type { TopicBook } from "./topic-book.ts";
 import { isGone } from "./to-mq-error.ts";
 import { WorkPart } from "./work-part.ts";
-import { resolveWorkerOptions } from "./worker-options.ts";
-import type { ResolvedWorkerOptions, WorkerOptions } from "./worker-options.ts";
+import {
+  resolveWorkerOptions,
+  type ResolvedWorkerOptions,
+  type WorkerOptions,
+} from "./worker-options.ts";
+import { BatchField } from "../batch/layout.ts";
+import { readMessages } from "./read-messages.ts";
+import type { MessageSource, ReceivedMessage } from "./received-message.ts";
+
+/** The messages that a worker was given. */
+interface GivenMessages {
+  readonly byOffset: ReadonlyMap<number, ReceivedMessage>;
+  /** Why some of them cannot be read here; null when all can. */
+  readonly error: MqError | null;
+}
+
+/** One batch that cannot be read does not keep the others from being read. */
+function readGiven(source: MessageSource, bytes: Buffer, codecs: BatchCodecs): GivenMessages {
+  const byOffset = new Map<number, ReceivedMessage>();
+  let error: MqError | null = null;
+  let end = 0;
+  for (let at = 0; at < bytes.length; at = end) {
+    end = at + BatchField.leaderEpoch + bytes.readInt32BE(at + BatchField.length);
+    try {
+      for (const message of readMessages(source, bytes.subarray(at, end), 0, codecs)) {
+        byOffset.set(message.offset, message);
+      }
+    } catch (cause) {
+      if (!(cause instanceof MqError && cause.code === "DT_MQ_CODEC")) {
+        throw cause;
+      }
+      error = cause;
+    }
+  }
+  return { byOffset, error };
+}
 
 /** Partitions that were added meanwhile are found after this time. */
 const REFRESH_MS = 60_000;

@@ -1,6 +1,5 @@
 // Hot path: per fetched batch. Bench: apps/bench mq. No closures, no promises.
-import { readUint64 } from "@dt/codec";
-import type { ByteWriter } from "@dt/codec";
+import { readUint64, type ByteWriter } from "@dt/codec";
 import { BatchField, PLACE_BYTES } from "../batch/layout.ts";
 import { MqError } from "../errors.ts";
 

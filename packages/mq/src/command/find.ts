@@ -1,5 +1,4 @@
-import { readUint64 } from "@dt/codec";
-import type { ByteWriter } from "@dt/codec";
+import { readUint64, type ByteWriter } from "@dt/codec";
 
 /** A place in a partition: its first message, behind its last one, or the first of a time or later. */
 export type Place = "earliest" | "latest" | { readonly timestampMs: number };

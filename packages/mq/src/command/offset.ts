@@ -1,5 +1,4 @@
-import { readUint64 } from "@dt/codec";
-import type { ByteWriter } from "@dt/codec";
+import { readUint64, type ByteWriter } from "@dt/codec";
 import { MqError } from "../errors.ts";
 
 /** Of produce, the first message; of find, the message; of trim, the one that the partition begins with: `u64 offset`. */

@@ -1,5 +1,4 @@
-import { ByteReader } from "@dt/codec";
-import type { ByteWriter } from "@dt/codec";
+import { ByteReader, type ByteWriter } from "@dt/codec";
 import { MqError } from "../errors.ts";
 
 /** What clients have to know of a topic. */

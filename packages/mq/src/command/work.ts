@@ -1,5 +1,4 @@
-import { ByteReader } from "@dt/codec";
-import type { ByteWriter } from "@dt/codec";
+import { ByteReader, type ByteWriter } from "@dt/codec";
 import { MqError } from "../errors.ts";
 
 const MAX_NAME_LENGTH = 249;

@@ -1,6 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { ClassicError, ClassicGroup } from "./classic-group.ts";
-import type { ClassicGeneration } from "./classic-group.ts";
+import { ClassicError, ClassicGroup, type ClassicGeneration } from "./classic-group.ts";
 import type { ClassicAnswer, ClassicRequest } from "./classic-requests.ts";
 
 export interface ClassicDeskHost {

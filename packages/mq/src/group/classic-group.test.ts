@@ -1,6 +1,11 @@
 import { beforeEach, describe, expect, test } from "vitest";
-import { ClassicError, ClassicGroup } from "./classic-group.ts";
-import type { ClassicMember, JoinAnswer, SyncAnswer } from "./classic-group.ts";
+import {
+  ClassicError,
+  ClassicGroup,
+  type ClassicMember,
+  type JoinAnswer,
+  type SyncAnswer,
+} from "./classic-group.ts";
 
 const SESSION_MS = 10_000;
 const REBALANCE_MS = 30_000;

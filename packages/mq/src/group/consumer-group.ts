@@ -1,5 +1,4 @@
-import { assign } from "./assign.ts";
-import type { PartitionName } from "./assign.ts";
+import { assign, type PartitionName } from "./assign.ts";
 import type { ClassicGeneration } from "./classic-group.ts";
 import { isNamed } from "./topic-names.ts";
 

@@ -1,7 +1,6 @@
 import type { CommandTable } from "@dt/rpc";
 import type { TopicSource } from "../server/topic-commands.ts";
-import { Coordinator } from "./coordinator.ts";
-import type { CoordinatorGroup } from "./coordinator.ts";
+import { Coordinator, type CoordinatorGroup } from "./coordinator.ts";
 import { CoordinatorState } from "./coordinator-state.ts";
 import type { GroupGuard } from "./group-rights.ts";
 

@@ -1,8 +1,7 @@
 import { expect, it } from "vitest";
 import { oneEntry } from "../partition/one-entry.test.kit.ts";
 import { CoordinatorState } from "./coordinator-state.ts";
-import { GROUP_CHANGE } from "./group-entry.ts";
-import type { GroupChange, GroupOutcome } from "./group-entry.ts";
+import { GROUP_CHANGE, type GroupChange, type GroupOutcome } from "./group-entry.ts";
 
 it("has members of one kind in a group: each kind shares out all partitions", () => {
   const state = new CoordinatorState();

@@ -1,9 +1,7 @@
 import type { EntryCursor, SnapshotSource, StateMachine } from "@dt/raft";
 import { MqError } from "../errors.ts";
-import { ConsumerGroup } from "./consumer-group.ts";
-import type { StoredGroup } from "./consumer-group.ts";
-import { GROUP_CHANGE } from "./group-entry.ts";
-import type { GroupChange, GroupOutcome } from "./group-entry.ts";
+import { ConsumerGroup, type StoredGroup } from "./consumer-group.ts";
+import { GROUP_CHANGE, type GroupChange, type GroupOutcome } from "./group-entry.ts";
 
 const DONE: GroupOutcome = Object.freeze({ code: "", refused: [] });
 const UNKNOWN: GroupOutcome = Object.freeze({ code: "DT_MQ_MEMBER_UNKNOWN", refused: [] });

@@ -1,31 +1,27 @@
-import { failRequest } from "@dt/raft";
-import type { LeaderHint, Proposal, ReadWaiter } from "@dt/raft";
+import { failRequest, type LeaderHint, type Proposal, type ReadWaiter } from "@dt/raft";
 import type { CommandTable, IncomingRequest } from "@dt/rpc";
 import { MqCommand } from "../command/numbers.ts";
-import { refuse } from "../server/refuse.ts";
+import { refuse } from "../refusal.ts";
 import type { TopicSource } from "../server/topic-commands.ts";
-import { readPartitionName } from "./assign.ts";
-import type { PartitionName } from "./assign.ts";
+import { readPartitionName, type PartitionName } from "./assign.ts";
 import { ClassicDesk } from "./classic-desk.ts";
 import type { ClassicRequest } from "./classic-requests.ts";
 import type { ConsumerGroup } from "./consumer-group.ts";
 import type { CoordinatorState } from "./coordinator-state.ts";
-import { GROUP_CHANGE } from "./group-entry.ts";
-import type { GroupChange, GroupOutcome } from "./group-entry.ts";
+import { GROUP_CHANGE, type GroupChange, type GroupOutcome } from "./group-entry.ts";
 import { checkRequest } from "./group-check.ts";
-import { encodeJson } from "./group-request.ts";
-import { subscribedTopics, topicsOfGroup } from "./group-rights.ts";
-import type { GroupGuard } from "./group-rights.ts";
-import { isNamed, isPattern } from "./topic-names.ts";
-import type {
-  CommitReply,
-  DeleteReply,
-  DeleteRequest,
-  DescribeRequest,
-  GroupDescription,
-  HeartbeatRequest,
-  Shares,
+import {
+  encodeJson,
+  type CommitReply,
+  type DeleteReply,
+  type DeleteRequest,
+  type DescribeRequest,
+  type GroupDescription,
+  type HeartbeatRequest,
+  type Shares,
 } from "./group-request.ts";
+import { subscribedTopics, topicsOfGroup, type GroupGuard } from "./group-rights.ts";
+import { isNamed, isPattern } from "./topic-names.ts";
 
 /** What a coordinator needs of its group. RaftGroup of @dt/raft has it. */
 export interface CoordinatorGroup {

@@ -1,8 +1,14 @@
 // Hot path: per fetch. Bench: apps/bench mq.
 import { failRequest, RaftError } from "@dt/raft";
 import type { CancelTarget, IncomingRequest } from "@dt/rpc";
-import { encodeFetchReply, PartOutcome } from "../command/fetch.ts";
-import type { FetchRequest, FoundBatches, FoundPart, WantedPart } from "../command/fetch.ts";
+import {
+  encodeFetchReply,
+  PartOutcome,
+  type FetchRequest,
+  type FoundBatches,
+  type FoundPart,
+  type WantedPart,
+} from "../command/fetch.ts";
 import type { ServedPartition } from "./served-partition.ts";
 
 const NONE: FoundBatches = { batches: [], release: () => {} };

@@ -1,11 +1,9 @@
 // Hot path: per batch. No closures, no promises.
-import { failRequest } from "@dt/raft";
-import type { RaftError } from "@dt/raft";
+import { failRequest, type RaftError } from "@dt/raft";
 import type { IncomingRequest } from "@dt/rpc";
 import { encodeOffset } from "../command/offset.ts";
-import type { RefusalCode } from "../refusal.ts";
 import type { BatchWaiter } from "./batch-waiter.ts";
-import { refuse } from "./refuse.ts";
+import { refuse, type RefusalCode } from "../refusal.ts";
 
 /** Answers a request with the offset that its entry results in. */
 export class OffsetProposal implements BatchWaiter {

@@ -1,10 +1,51 @@
 import type { CommandTable } from "@dt/rpc";
 import { PartitionState } from "../partition/partition-state.ts";
-import { LocalBatch } from "./local-batch.ts";
 import { Partition } from "./partition.ts";
 import type { PartitionGroup } from "./partition-group.ts";
-import { DEFAULT_PARTITION_OPTIONS } from "./partition-options.ts";
-import type { PartitionOptions } from "./partition-options.ts";
+import { DEFAULT_PARTITION_OPTIONS, type PartitionOptions } from "./partition-options.ts";
+import { RaftError } from "@dt/raft";
+import { MqCommand } from "../command/numbers.ts";
+import { MqError } from "../errors.ts";
+import { refusalReason, type RefusalCode } from "../refusal.ts";
+import type { BatchWaiter } from "./batch-waiter.ts";
+
+// Hot path: per batch of a caller in this process.
+
+/** Settles a promise with what becomes of a batch, or when the time is over. */
+class LocalBatch implements BatchWaiter {
+  readonly #resolve: (offset: number) => void;
+  readonly #reject: (error: Error) => void;
+  readonly #timer: NodeJS.Timeout;
+
+  constructor(
+    resolve: (offset: number) => void,
+    reject: (error: Error) => void,
+    timeoutMs: number,
+  ) {
+    this.#resolve = resolve;
+    this.#reject = reject;
+    this.#timer = setTimeout(expire, timeoutMs, this);
+  }
+
+  succeed(offset: number): void {
+    clearTimeout(this.#timer);
+    this.#resolve(offset);
+  }
+
+  fail(error: RaftError): void {
+    clearTimeout(this.#timer);
+    this.#reject(error);
+  }
+
+  refuse(code: RefusalCode): void {
+    clearTimeout(this.#timer);
+    this.#reject(new MqError({ code, reason: refusalReason(code) }));
+  }
+}
+
+function expire(batch: LocalBatch): void {
+  batch.fail(new RaftError({ code: "DT_RAFT_OUTCOME_UNKNOWN", command: MqCommand.produce }));
+}
 
 /** What `addGroup` of @dt/raft takes of a partition. */
 export interface PartitionParts {

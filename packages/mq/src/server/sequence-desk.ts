@@ -1,9 +1,7 @@
 // Hot path: per batch of an idempotent producer. No closures, no promises.
-import { RaftError } from "@dt/raft";
-import type { Proposal } from "@dt/raft";
+import { RaftError, type Proposal } from "@dt/raft";
 import type { PartitionState } from "../partition/partition-state.ts";
-import { sequenceAfter } from "../partition/producer-table.ts";
-import type { StoredBatch } from "../partition/producer-table.ts";
+import { sequenceAfter, type StoredBatch } from "../partition/producer-table.ts";
 import type { RefusalCode } from "../refusal.ts";
 import type { BatchWaiter } from "./batch-waiter.ts";
 

@@ -1,10 +1,8 @@
-import { failRequest } from "@dt/raft";
-import type { ReadWaiter } from "@dt/raft";
+import { failRequest, type ReadWaiter } from "@dt/raft";
 import type { CommandTable } from "@dt/rpc";
 import { MqCommand } from "../command/numbers.ts";
-import { encodeTopics, readNames } from "../command/topics.ts";
+import { encodeTopics, readNames, type TopicInfo } from "../command/topics.ts";
 import { encodeJson } from "../group/group-request.ts";
-import type { TopicInfo } from "../command/topics.ts";
 
 /** The topics of a cluster, as this node knows them. */
 export interface TopicSource {

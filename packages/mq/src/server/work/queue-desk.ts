@@ -1,17 +1,22 @@
 import { failRequest, RaftError } from "@dt/raft";
 import type { IncomingRequest } from "@dt/rpc";
 import { EntryKind } from "../../command/numbers.ts";
-import { encodeGiven, encodeLost } from "../../command/work.ts";
-import type { Given, GivenJob, SettleRequest, TakeRequest } from "../../command/work.ts";
+import {
+  encodeGiven,
+  encodeLost,
+  type Given,
+  type GivenJob,
+  type SettleRequest,
+  type TakeRequest,
+} from "../../command/work.ts";
 import { encodeWorkChange } from "../../partition/work-change.ts";
 import type { PartitionState } from "../../partition/partition-state.ts";
 import type { WorkQueue } from "../../partition/work-queues.ts";
 import type { PartitionGroup } from "../partition-group.ts";
 import type { PartitionReader } from "../partition-reader.ts";
-import { refuse } from "../refuse.ts";
-import { BatchFinder } from "./batch-finder.ts";
+import { refuse } from "../../refusal.ts";
+import { BatchFinder, type OpenBatch } from "./open-batch.ts";
 import { DueJobs } from "./due-jobs.ts";
-import type { OpenBatch } from "./open-batch.ts";
 import { removeObsoletePlaceholder } from "./placeholder-queue.ts";
 import { WorkPlan } from "./work-plan.ts";
 

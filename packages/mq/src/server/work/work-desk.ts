@@ -7,9 +7,8 @@ import { OffsetProposal } from "../offset-proposal.ts";
 import type { ServedPartition } from "../served-partition.ts";
 import type { PartitionGroup } from "../partition-group.ts";
 import type { PartitionReader } from "../partition-reader.ts";
-import { refuse } from "../refuse.ts";
-import { QueueDesk } from "./queue-desk.ts";
-import type { WorkCall } from "./queue-desk.ts";
+import { refuse } from "../../refusal.ts";
+import { QueueDesk, type WorkCall } from "./queue-desk.ts";
 import { WaitingWorkers } from "./waiting-workers.ts";
 
 /** Of one partition: each has its own memory of what is done. */

@@ -1,10 +1,8 @@
 import type { JobHeaders } from "../../batch/job-headers.ts";
-import { MAX_PAUSE_MS } from "../../command/work.ts";
-import type { GivenJob, SettledJob } from "../../command/work.ts";
+import { MAX_PAUSE_MS, type GivenJob, type SettledJob } from "../../command/work.ts";
 import type { OpenJob, WorkChange } from "../../partition/work-change.ts";
 import { isRepetition } from "../../partition/seen-ids.ts";
-import { newQueue } from "../../partition/work-queues.ts";
-import type { WorkQueue } from "../../partition/work-queues.ts";
+import { newQueue, type WorkQueue } from "../../partition/work-queues.ts";
 
 /** Some hundred kilobytes: an entry takes far more. */
 const MAX_CHANGES = 20_000;
