@@ -3,7 +3,7 @@ import { BatchWriter, type RecordInput } from "../src/batch/batch-writer.ts";
 import { checkBatch } from "../src/batch/check-batch.ts";
 import { BatchCodecs } from "../src/batch/compression.ts";
 import { crc32c } from "@dt/codec";
-import { readMessages } from "../src/client/read-messages.ts";
+import { readMessages } from "../src/client/consumer/read-messages.ts";
 import { measure } from "./measure.ts";
 
 const RECORDS = 1000;

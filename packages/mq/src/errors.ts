@@ -1,5 +1,5 @@
 import type { StoredRun } from "./delivery.ts";
-import type { RefusalCode } from "./refusal.ts";
+import type { RefusalCode } from "./rejection.ts";
 
 /** What went wrong, with the facts that belong to it. The README lists every code with what to do about it. */
 export type MqFault =

@@ -2,31 +2,35 @@
 export { MqClient } from "./client/mq-client.ts";
 export type { MqClientOptions } from "./client/client-options.ts";
 export type { ChannelCallOptions, MqChannel } from "./client/channel.ts";
-export type { Producer } from "./client/producer.ts";
-export type { ProducerOptions } from "./client/producer-options.ts";
-export type { Message, MessageInput } from "./client/message.ts";
+export type { Producer } from "./client/producer/producer.ts";
+export type { ProducerOptions } from "./client/producer/producer-options.ts";
+export type { Message, MessageInput } from "./client/producer/message.ts";
 export type { BytesInput } from "./batch/batch-writer.ts";
 export type { Delivery, StoredRun } from "./delivery.ts";
-export type { Consumer } from "./client/consumer.ts";
-export type { PartitionChoice } from "./client/partition-choice.ts";
-export type { ConsumerOptions } from "./client/consumer-options.ts";
-export type { GroupConsumer, RefusedPosition, RunOptions } from "./client/group-consumer.ts";
-export { ConsumerGroups } from "./client/consumer-groups.ts";
-export type { GroupOverview, GroupProgress } from "./client/consumer-groups.ts";
-export type { GroupConsumerOptions } from "./client/group-options.ts";
-export { asJob } from "./client/as-job.ts";
-export type { JobOptions } from "./client/as-job.ts";
-export type { Worker } from "./client/worker.ts";
-export type { WorkerOptions } from "./client/worker-options.ts";
-export type { WorkHandler } from "./client/job-handler.ts";
-export type { Job } from "./client/job.ts";
+export type { Consumer } from "./client/consumer/consumer.ts";
+export type { PartitionChoice } from "./client/consumer/partition-choice.ts";
+export type { ConsumerOptions } from "./client/consumer/consumer-options.ts";
+export type {
+  GroupConsumer,
+  RefusedPosition,
+  RunOptions,
+} from "./client/consumer/group-consumer.ts";
+export { ConsumerGroups } from "./client/consumer/consumer-groups.ts";
+export type { GroupOverview, GroupProgress } from "./client/consumer/consumer-groups.ts";
+export type { GroupConsumerOptions } from "./client/consumer/group-options.ts";
+export { asJob } from "./client/worker/as-job.ts";
+export type { JobOptions } from "./client/worker/as-job.ts";
+export type { Worker } from "./client/worker/worker.ts";
+export type { WorkerOptions } from "./client/worker/worker-options.ts";
+export type { WorkHandler } from "./client/worker/job-handler.ts";
+export type { Job } from "./client/worker/job.ts";
 export type { QueueSummary } from "./command/work.ts";
 export type { Place } from "./command/find.ts";
-export type { ReceivedMessage } from "./client/received-message.ts";
+export type { ReceivedMessage } from "./client/consumer/received-message.ts";
 export type { BatchCodec } from "./batch/compression.ts";
 export { MqError } from "./errors.ts";
 export type { MqFault } from "./errors.ts";
-export type { RefusalCode } from "./refusal.ts";
+export type { RefusalCode } from "./rejection.ts";
 
 // For servers.
 export { PartitionHost } from "./server/partition-host.ts";
@@ -37,8 +41,8 @@ export type { PartitionOptions } from "./server/partition-options.ts";
 export { coordinatorParts } from "./group/coordinator-parts.ts";
 export type { CoordinatorParts } from "./group/coordinator-parts.ts";
 export type { CoordinatorGroup } from "./group/coordinator.ts";
-export { subscribedTopics, topicsOfGroup } from "./group/group-rights.ts";
-export type { GroupGuard } from "./group/group-rights.ts";
+export { subscribedTopics, topicsOfGroup } from "./group/group-permissions.ts";
+export type { GroupGuard } from "./group/group-permissions.ts";
 export { CoordinatorState } from "./group/coordinator-state.ts";
 export type { GroupOutcome } from "./group/group-entry.ts";
 export { decodeJson, encodeJson } from "./group/group-request.ts";
@@ -62,7 +66,7 @@ export { recordCount } from "./batch/layout.ts";
 export type { Fetched } from "./command/fetch.ts";
 export { encodeFind } from "./command/find.ts";
 export { timeOfMessage } from "./batch/time-of-message.ts";
-export { partitionOf } from "./client/partitioner.ts";
+export { partitionOf } from "./client/producer/partitioner.ts";
 export { partitionName, readPartitionName } from "./group/assign.ts";
 export type { GroupDescription } from "./group/group-request.ts";
 export { PartitionState } from "./partition/partition-state.ts";

@@ -1,5 +1,5 @@
 // Hot path: per batch, and per record of one that is not compressed. Bench: bench/batch.bench.ts. No views.
-import type { RefusalCode } from "../refusal.ts";
+import type { RefusalCode } from "../rejection.ts";
 import { crc32c } from "@dt/codec";
 import {
   BATCH_HEADER_BYTES,

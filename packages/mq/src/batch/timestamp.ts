@@ -1,5 +1,5 @@
 import { MqError } from "../errors.ts";
-import { refusalReason } from "../refusal.ts";
+import { refusalReason } from "../rejection.ts";
 
 /** How far the clock of a producer may be ahead. */
 export const MAX_AHEAD_MS = 3_600_000;

@@ -7,15 +7,15 @@ import type { QueueSummary } from "../command/work.ts";
 import { decodeJson } from "../group/group-request.ts";
 import type { MqChannel } from "./channel.ts";
 import { resolveClientOptions, type MqClientOptions } from "./client-options.ts";
-import { Consumer } from "./consumer.ts";
-import type { ConsumerOptions } from "./consumer-options.ts";
-import { GroupConsumer } from "./group-consumer.ts";
-import type { GroupConsumerOptions } from "./group-options.ts";
-import { Producer } from "./producer.ts";
-import { resolveProducerOptions, type ProducerOptions } from "./producer-options.ts";
-import { TopicBook } from "./topic-book.ts";
-import { Worker } from "./worker.ts";
-import type { WorkerOptions } from "./worker-options.ts";
+import { Consumer } from "./consumer/consumer.ts";
+import type { ConsumerOptions } from "./consumer/consumer-options.ts";
+import { GroupConsumer } from "./consumer/group-consumer.ts";
+import type { GroupConsumerOptions } from "./consumer/group-options.ts";
+import { Producer } from "./producer/producer.ts";
+import { resolveProducerOptions, type ProducerOptions } from "./producer/producer-options.ts";
+import { TopicBook } from "./topic-cache.ts";
+import { Worker } from "./worker/worker.ts";
+import type { WorkerOptions } from "./worker/worker-options.ts";
 
 /** Sends and reads messages. All that it makes shares the connections of one channel, and is closed before that. */
 export class MqClient {

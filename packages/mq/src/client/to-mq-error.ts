@@ -1,7 +1,7 @@
 import { RaftError } from "@dt/raft";
 import { RpcError, Status } from "@dt/rpc";
 import { MqError } from "../errors.ts";
-import { isRefusalCode, refusalReason } from "../refusal.ts";
+import { isRefusalCode, refusalReason } from "../rejection.ts";
 
 /** A refusal of this package as its own error; any other one stays as it is. */
 export function toMqError(error: RpcError): Error {

@@ -2,7 +2,7 @@ import type { CommandTable } from "@dt/rpc";
 import type { TopicSource } from "../server/topic-commands.ts";
 import { Coordinator, type CoordinatorGroup } from "./coordinator.ts";
 import { CoordinatorState } from "./coordinator-state.ts";
-import type { GroupGuard } from "./group-rights.ts";
+import type { GroupGuard } from "./group-permissions.ts";
 
 /** What `addGroup` of @dt/raft takes of a coordinator of consumer groups. */
 export interface CoordinatorParts {

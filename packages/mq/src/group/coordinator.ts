@@ -1,10 +1,10 @@
 import { failRequest, type LeaderHint, type Proposal, type ReadWaiter } from "@dt/raft";
 import type { CommandTable, IncomingRequest } from "@dt/rpc";
 import { MqCommand } from "../command/numbers.ts";
-import { refuse } from "../refusal.ts";
+import { refuse } from "../rejection.ts";
 import type { TopicSource } from "../server/topic-commands.ts";
 import { readPartitionName, type PartitionName } from "./assign.ts";
-import { ClassicDesk } from "./classic-desk.ts";
+import { ClassicDesk } from "./classic-handler.ts";
 import type { ClassicRequest } from "./classic-requests.ts";
 import type { ConsumerGroup } from "./consumer-group.ts";
 import type { CoordinatorState } from "./coordinator-state.ts";
@@ -20,7 +20,7 @@ import {
   type HeartbeatRequest,
   type Shares,
 } from "./group-request.ts";
-import { subscribedTopics, topicsOfGroup, type GroupGuard } from "./group-rights.ts";
+import { subscribedTopics, topicsOfGroup, type GroupGuard } from "./group-permissions.ts";
 import { isNamed, isPattern } from "./topic-names.ts";
 
 /** What a coordinator needs of its group. RaftGroup of @dt/raft has it. */

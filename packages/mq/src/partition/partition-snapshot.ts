@@ -1,6 +1,6 @@
 import { ByteReader, ByteWriter } from "@dt/codec";
 import { MqError } from "../errors.ts";
-import type { Mark, Marks } from "./marks.ts";
+import type { Mark, Marks } from "./offset-index.ts";
 import type { KnownProducer, StoredBatch, ProducerTable } from "./producer-table.ts";
 import { SeenIds } from "./seen-ids.ts";
 import {

@@ -4,7 +4,7 @@ import type { EntryCursor, SnapshotSource, StateMachine } from "@dt/raft";
 import { BatchField, maxTimestamp, readInt64, recordCount } from "../batch/layout.ts";
 import { EntryKind } from "../command/numbers.ts";
 import type { QueueSummary } from "../command/work.ts";
-import { Marks } from "./marks.ts";
+import { Marks } from "./offset-index.ts";
 import { decodePartition, encodePartition } from "./partition-snapshot.ts";
 import { ProducerTable } from "./producer-table.ts";
 import { decodeWorkChange } from "./work-change.ts";

@@ -2,8 +2,8 @@
 import { failRequest, type RaftError } from "@dt/raft";
 import type { IncomingRequest } from "@dt/rpc";
 import { encodeOffset } from "../command/offset.ts";
-import type { BatchWaiter } from "./batch-waiter.ts";
-import { refuse, type RefusalCode } from "../refusal.ts";
+import type { BatchWaiter } from "./produce/batch-waiter.ts";
+import { refuse, type RefusalCode } from "../rejection.ts";
 
 /** Answers a request with the offset that its entry results in. */
 export class OffsetProposal implements BatchWaiter {

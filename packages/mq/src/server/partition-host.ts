@@ -6,8 +6,8 @@ import { DEFAULT_PARTITION_OPTIONS, type PartitionOptions } from "./partition-op
 import { RaftError } from "@dt/raft";
 import { MqCommand } from "../command/numbers.ts";
 import { MqError } from "../errors.ts";
-import { refusalReason, type RefusalCode } from "../refusal.ts";
-import type { BatchWaiter } from "./batch-waiter.ts";
+import { refusalReason, type RefusalCode } from "../rejection.ts";
+import type { BatchWaiter } from "./produce/batch-waiter.ts";
 
 // Hot path: per batch of a caller in this process.
 

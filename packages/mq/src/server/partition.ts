@@ -7,17 +7,17 @@ import { encodeSummary } from "../command/describe.ts";
 import { readFind, type Place } from "../command/find.ts";
 import { EntryKind, MqCommand } from "../command/numbers.ts";
 import type { PartitionState } from "../partition/partition-state.ts";
-import type { BatchWaiter } from "./batch-waiter.ts";
-import { FetchCall, type FindPartition } from "./fetch-call.ts";
+import type { BatchWaiter } from "./produce/batch-waiter.ts";
+import { FetchCall, type FindPartition } from "./fetch/fetch-call.ts";
 import { OffsetProposal } from "./offset-proposal.ts";
 import type { PartitionGroup } from "./partition-group.ts";
 import type { PartitionOptions } from "./partition-options.ts";
-import { PartitionReader } from "./partition-reader.ts";
-import { ProduceDesk } from "./produce-desk.ts";
-import { refuse } from "../refusal.ts";
+import { PartitionReader } from "./fetch/partition-reader.ts";
+import { ProduceDesk } from "./produce/produce-handler.ts";
+import { refuse } from "../rejection.ts";
 import { retainedOffset } from "./retention.ts";
 import { removeObsoletePlaceholder } from "./work/placeholder-queue.ts";
-import { WorkDesk } from "./work/work-desk.ts";
+import { WorkDesk } from "./work/work-handler.ts";
 
 /** Between looks at what may go. */
 const RETENTION_MS = 10_000;

@@ -12,7 +12,7 @@ import type { FoundBatch } from "../../command/fetch.ts";
 import { MqError } from "../../errors.ts";
 import { RaftError } from "@dt/raft";
 import { BatchCodecs } from "../../batch/compression.ts";
-import type { PartitionReader } from "../partition-reader.ts";
+import type { PartitionReader } from "../fetch/partition-reader.ts";
 
 const cursor = new RecordCursor();
 

@@ -1,7 +1,7 @@
 import { failRequest } from "@dt/raft";
 import type { CancelTarget, IncomingRequest } from "@dt/rpc";
 import type { ServedPartition } from "../served-partition.ts";
-import type { QueueDesk } from "./queue-desk.ts";
+import type { QueueDesk } from "./queue-dispatcher.ts";
 
 class WaitingWorker implements CancelTarget {
   readonly request: IncomingRequest;

@@ -1,0 +1,227 @@
+import { encodeFind, type Place } from "../../command/find.ts";
+import { decodeSummary, type PartitionSummary } from "../../command/describe.ts";
+import { MqCommand } from "../../command/numbers.ts";
+import { decodeOffset } from "../../command/offset.ts";
+import { MqError } from "../../errors.ts";
+import { partitionName, readPartitionName, type PartitionName } from "../../group/assign.ts";
+import {
+  decodeJson,
+  encodeJson,
+  type DeleteReply,
+  type GroupDescription,
+} from "../../group/group-request.ts";
+import { refusalReason } from "../../rejection.ts";
+import type { MqChannel } from "../channel.ts";
+import { resolveClientOptions } from "../client-options.ts";
+import { checkSeek } from "./partition-choice.ts";
+import { toMqError } from "../to-mq-error.ts";
+import { TopicBook } from "../topic-cache.ts";
+
+/** Where a consumer group stands in one partition. */
+export interface GroupProgress {
+  readonly topic: string;
+  readonly partition: number;
+  /** The next message that the group reads; null before its first commit. */
+  readonly offset: number | null;
+  /** Where the partition ends; null when it is gone. */
+  readonly nextOffset: number | null;
+  /** Messages that the group has still to read; null where one of both is not known. */
+  readonly lag: number | null;
+  /** Who reads it; empty for nobody, or when the members share the partitions out themselves. */
+  readonly clientId: string;
+  readonly memberId: string;
+}
+
+export interface GroupOverview {
+  readonly group: string;
+  /** How many there are now. */
+  readonly members: number;
+  readonly partitions: readonly GroupProgress[];
+}
+
+/** Looks at the consumer groups of a cluster from outside, and has them go on elsewhere. */
+export class ConsumerGroups {
+  readonly #channel: MqChannel;
+  readonly #topics: TopicBook;
+
+  /** `channel` is a `RaftClient` of @dt/raft; `groupId` the group that keeps the topics. Throws DT_MQ_OPTIONS. */
+  constructor(channel: MqChannel, options: { readonly groupId?: number } = {}) {
+    const { groupId } = resolveClientOptions(channel, options);
+    this.#channel = channel;
+    this.#topics = new TopicBook(channel, groupId);
+  }
+
+  /** All that somebody has used lately, by name. */
+  async list(): Promise<GroupOverview[]> {
+    const coordinators = await this.#topics.coordinators();
+    const found = await Promise.all(coordinators.map((each) => this.#describe(each, "")));
+    const groups = found.flat().toSorted((a, b) => (a.group < b.group ? -1 : 1));
+    return this.#overviews(groups);
+  }
+
+  /** Rejects with DT_MQ_GROUP_UNKNOWN. */
+  async describe(group: string): Promise<GroupOverview> {
+    const found = await this.#describe(await this.#topics.coordinatorOf(group), group);
+    const [overview] = await this.#overviews(found);
+    if (overview === undefined) {
+      throw new MqError({ code: "DT_MQ_GROUP_UNKNOWN", group });
+    }
+    return overview;
+  }
+
+  /**
+   * Has a group go on at another place of a topic, in all partitions or one; the group may be new. Resolves with the offsets.
+   * Rejects with DT_MQ_GROUP_IN_USE while it has members, and with DT_MQ_OFFSET_AHEAD or DT_MQ_OFFSET_TRIMMED when the partition
+   * has no such offset.
+   */
+  async seek(
+    group: string,
+    topic: string,
+    to: Place | { readonly offset: number },
+    partition?: number,
+  ): Promise<{ readonly partition: number; readonly offset: number }[]> {
+    checkSeek(to, partition === undefined ? { topic } : { topic, partition });
+    const { groupIds } = await this.#topics.find(topic);
+    if (partition !== undefined && groupIds[partition] === undefined) {
+      throw new MqError({ code: "DT_MQ_PARTITION_UNKNOWN", topic, partition });
+    }
+    const wanted = partition === undefined ? groupIds.map((_, at) => at) : [partition];
+    const places = await Promise.all(
+      wanted.map(async (each) => ({
+        partition: each,
+        offset: await this.#find(topic, each, groupIds[each] as number, to),
+      })),
+    );
+    const positions = places.map(({ partition: each, offset }) => [
+      partitionName(topic, each),
+      { offset, metadata: "", groupId: groupIds[each] },
+    ]);
+    const request = { group, memberId: "", positions };
+    await this.#ask(MqCommand.commit, await this.#topics.coordinatorOf(group), request);
+    return places;
+  }
+
+  /**
+   * Has the cluster forget where a group stands. Rejects with DT_MQ_GROUP_IN_USE while it has members, and with
+   * DT_MQ_GROUP_UNKNOWN.
+   */
+  async delete(group: string): Promise<void> {
+    const coordinator = await this.#topics.coordinatorOf(group);
+    const reply = (await this.#ask(MqCommand.deleteGroup, coordinator, { group })) as DeleteReply;
+    if (!reply.isDeleted) {
+      throw new MqError({ code: "DT_MQ_GROUP_UNKNOWN", group });
+    }
+  }
+
+  async #find(
+    topic: string,
+    partition: number,
+    groupId: number,
+    to: Place | { readonly offset: number },
+  ): Promise<number> {
+    if (typeof to === "string" || !("offset" in to)) {
+      const options = { idempotent: true, toError: toMqError };
+      return this.#channel.call(MqCommand.find, groupId, encodeFind, to, decodeOffset, options);
+    }
+    const { offset } = to;
+    const { startOffset, nextOffset } = await this.#summary(groupId);
+    if (offset > nextOffset) {
+      const code = "DT_MQ_OFFSET_AHEAD";
+      throw new MqError({ code, reason: refusalReason(code) });
+    }
+    if (offset < startOffset) {
+      const code = "DT_MQ_OFFSET_TRIMMED";
+      throw new MqError({ code, topic, partition, offset, startOffset });
+    }
+    return offset;
+  }
+
+  async #overviews(groups: readonly GroupDescription[]): Promise<GroupOverview[]> {
+    const names = new Set(groups.flatMap(namesOf));
+    const ends = new Map(
+      await Promise.all(
+        Array.from(names, async (name) => [name, await this.#endOf(name)] as const),
+      ),
+    );
+    return groups.map((group) => ({
+      group: group.group,
+      members: group.members.length + (group.classic?.members.length ?? 0),
+      partitions: progressOf(group, ends),
+    }));
+  }
+
+  /** Null for a partition that is gone. */
+  async #endOf(name: PartitionName): Promise<number | null> {
+    const { topic, partition } = readPartitionName(name);
+    try {
+      const groupId = (await this.#topics.find(topic)).groupIds[partition];
+      return groupId === undefined ? null : (await this.#summary(groupId)).nextOffset;
+    } catch (error) {
+      if (error instanceof MqError && error.code === "DT_MQ_TOPIC_UNKNOWN") {
+        return null;
+      }
+      throw error;
+    }
+  }
+
+  #summary(groupId: number): Promise<PartitionSummary> {
+    const options = { idempotent: true, toError: toMqError };
+    return this.#channel.call(
+      MqCommand.describe,
+      groupId,
+      encodeNothing,
+      null,
+      decodeSummary,
+      options,
+    );
+  }
+
+  async #describe(coordinator: number, group: string): Promise<readonly GroupDescription[]> {
+    return (await this.#ask(MqCommand.describeGroup, coordinator, {
+      group,
+    })) as readonly GroupDescription[];
+  }
+
+  #ask(command: number, coordinator: number, request: object): Promise<unknown> {
+    const options = { idempotent: true, toError: toMqError };
+    return this.#channel.call(
+      command,
+      coordinator,
+      encodeJson,
+      request,
+      decodeJson<unknown>,
+      options,
+    );
+  }
+}
+
+/** Partitions that the group has read, or that a member has. */
+function namesOf({ members, positions }: GroupDescription): PartitionName[] {
+  const read = positions.map(([name]) => name);
+  return [...new Set([...read, ...members.flatMap(({ partitions }) => partitions)])];
+}
+
+function progressOf(
+  group: GroupDescription,
+  ends: ReadonlyMap<PartitionName, number | null>,
+): GroupProgress[] {
+  const positions = new Map(group.positions);
+  const all = namesOf(group).map((name): GroupProgress => {
+    const offset = positions.get(name)?.offset ?? null;
+    const nextOffset = ends.get(name) ?? null;
+    const member = group.members.find(({ partitions }) => partitions.includes(name));
+    return {
+      ...readPartitionName(name),
+      offset,
+      nextOffset,
+      lag: offset === null || nextOffset === null ? null : Math.max(0, nextOffset - offset),
+      clientId: member?.clientId ?? "",
+      memberId: member?.memberId ?? "",
+    };
+  });
+  return all.toSorted((a, b) =>
+    a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1,
+  );
+}
+
+function encodeNothing(): void {}

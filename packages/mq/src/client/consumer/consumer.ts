@@ -1,0 +1,299 @@
+// Hot path: per message. Bench: apps/bench mq.
+import type { BatchCodecs } from "../../batch/compression.ts";
+import { encodeFind, type Place } from "../../command/find.ts";
+import { MqCommand } from "../../command/numbers.ts";
+import { decodeOffset } from "../../command/offset.ts";
+import { MqError } from "../../errors.ts";
+import type { MqChannel } from "../channel.ts";
+import { checkFunction, rejectProblems, withDefaults } from "../check-options.ts";
+import {
+  resolveConsumerOptions,
+  type ConsumerOptions,
+  type ResolvedConsumerOptions,
+} from "./consumer-options.ts";
+import { Fetcher } from "./fetcher.ts";
+import { MessageIterator, type MessageRun } from "./message-iterator.ts";
+import { OutageRetry } from "../outage.ts";
+import { checkChoice, checkSeek, isChosen, type PartitionChoice } from "./partition-choice.ts";
+import { PartitionPosition } from "./partition-position.ts";
+import type { ReceivedMessage } from "./received-message.ts";
+import { toMqError } from "../to-mq-error.ts";
+import type { TopicBook } from "../topic-cache.ts";
+
+/** Partitions and topics that were added meanwhile are found after this time. */
+const REFRESH_MS = 30_000;
+
+/**
+ * Reads topics from a place that the program chooses, without a group. Messages of a partition come in order and without gaps.
+ * Iterate over it, or over its `batches`, in one loop.
+ */
+export class Consumer implements AsyncIterable<ReceivedMessage> {
+  readonly #channel: MqChannel;
+  readonly #topics: TopicBook;
+  readonly #names: readonly string[];
+  readonly #options: ResolvedConsumerOptions;
+  readonly #fetcher: Fetcher;
+  readonly #closing = new AbortController();
+  readonly #retry: OutageRetry;
+  #positions: PartitionPosition[] = [];
+  #opening: Promise<void> | null = null;
+  /** The position that is asked first for messages, so that each has its turn. */
+  #next = 0;
+  #error: Error | null = null;
+  #wake: (() => void) | null = null;
+  #looking: NodeJS.Timeout | null = null;
+
+  constructor(
+    channel: MqChannel,
+    topics: TopicBook,
+    codecs: BatchCodecs,
+    names: readonly string[],
+    options: ConsumerOptions,
+  ) {
+    this.#channel = channel;
+    this.#topics = topics;
+    this.#names = names;
+    this.#options = resolveConsumerOptions(names, options);
+    this.#retry = new OutageRetry(this.#options.onError, this.#closing.signal);
+    this.#fetcher = new Fetcher(channel, codecs, this.#options.fetchBytes, this.#retry, {
+      onReady: () => this.#tell(),
+      onFailed: (error) => this.#fail(error),
+      onGone: (position) => {
+        this.#positions = this.#positions.filter((each) => each !== position);
+        this.#fetcher.follow(this.#positions);
+        this.#retry.run(() => this.#open("earliest")).catch((error: Error) => this.#fail(error));
+      },
+    });
+  }
+
+  /** Finds the partitions and where to begin. Reading does it, too, and retries during an outage; this call rejects then. */
+  open(): Promise<void> {
+    this.#opening ??= this.#begin().catch((error: unknown) => {
+      // The next loop tries again.
+      this.#opening = null;
+      throw error;
+    });
+    return this.#opening;
+  }
+
+  async #begin(): Promise<void> {
+    await this.#open(this.#options.from);
+    if (!this.#isClosed) {
+      // What keeps it from looking now does not the next time.
+      this.#looking = setInterval(() => void this.#open("earliest").catch(() => {}), REFRESH_MS);
+      this.#looking.unref();
+    }
+  }
+
+  /**
+   * Messages as they come, always those of one partition together. The loop ends when the consumer is closed, and throws what
+   * keeps it from going on; after `seek`, another loop goes on.
+   */
+  async *batches(): AsyncGenerator<readonly ReceivedMessage[], void, void> {
+    for await (const run of this.#runs()) {
+      run.count = run.messages.length;
+      yield run.messages;
+    }
+  }
+
+  [Symbol.asyncIterator](): MessageIterator {
+    return new MessageIterator(this.#runs());
+  }
+
+  /**
+   * Calls `handle` for one message after the other, until the consumer is closed. Rejects with what it throws; that message
+   * comes again. It has no options: only groups and workers have `concurrency`.
+   */
+  async run(
+    handle: (message: ReceivedMessage) => Promise<void> | void,
+    options: Readonly<Record<string, never>> = {},
+  ): Promise<void> {
+    const problems: string[] = [];
+    checkFunction("handler", handle, problems);
+    withDefaults(options, {}, problems);
+    rejectProblems(problems);
+    for await (const run of this.#runs()) {
+      for (const message of run.messages) {
+        if (run.isOver) {
+          break;
+        }
+        await handle(message);
+        run.count++;
+      }
+    }
+  }
+
+  /** Where the consumer stands: the next offset of each partition. */
+  positions(): { readonly topic: string; readonly partition: number; readonly offset: number }[] {
+    return this.#positions.map(({ topic, partition, offset }) => ({ topic, partition, offset }));
+  }
+
+  /** No messages come of these partitions until `resume`, but for those that the loop has. */
+  pause(choice: PartitionChoice = {}): void {
+    this.#chosen(choice).forEach((position) => (position.isPaused = true));
+  }
+
+  resume(choice: PartitionChoice = {}): void {
+    this.#chosen(choice).forEach((position) => (position.isPaused = false));
+    this.#tell();
+    this.#fetcher.look();
+  }
+
+  /** Goes on at another place. */
+  async seek(to: Place | { readonly offset: number }, choice: PartitionChoice = {}): Promise<void> {
+    checkSeek(to, choice);
+    await this.open();
+    await Promise.all(
+      this.#chosen(choice).map(async (position) => {
+        position.seek(await this.#find(position.groupId, to));
+      }),
+    );
+    this.#fetcher.look();
+  }
+
+  /** Ends the loop. Idempotent. */
+  close(): void {
+    this.#closing.abort();
+    clearInterval(this.#looking ?? undefined);
+    this.#fetcher.close();
+    this.#tell();
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
+  get #isClosed(): boolean {
+    return this.#closing.signal.aborted;
+  }
+
+  async *#runs(): AsyncGenerator<ConsumerRun, void, void> {
+    await this.#retry.runUntilClosed(async () => {
+      await this.open();
+      if (this.#positions.length === 0) {
+        // What there is by now was not there before.
+        await this.#open("earliest");
+      }
+    });
+    this.#fetcher.look();
+    while (!this.#isClosed) {
+      const run = this.#take();
+      if (run !== null) {
+        try {
+          yield run;
+        } finally {
+          run.keepRest();
+        }
+      } else if (this.#error === null) {
+        await new Promise<void>((resolve) => {
+          this.#wake = resolve;
+        });
+      } else {
+        const error = this.#error;
+        this.#error = null;
+        throw error;
+      }
+    }
+  }
+
+  /** Adds the partitions that it does not read yet. */
+  async #open(from: ResolvedConsumerOptions["from"]): Promise<void> {
+    const { partitions } = this.#options;
+    const topics = await this.#topics.named(this.#names);
+    const isKnown = (id: number): boolean => this.#positions.some(({ groupId }) => groupId === id);
+    const found = topics.flatMap(({ name: topic, groupIds }) =>
+      (partitions ?? groupIds.map((_, at) => at)).map(async (partition) => {
+        const groupId = groupIds[partition];
+        if (groupId === undefined) {
+          throw new MqError({ code: "DT_MQ_PARTITION_UNKNOWN", topic, partition });
+        }
+        return isKnown(groupId)
+          ? []
+          : new PartitionPosition(topic, partition, groupId, await this.#find(groupId, from));
+      }),
+    );
+    const all = (await Promise.all(found)).flat();
+    // Another look may have found them meanwhile.
+    const added = all.filter(({ groupId }) => !isKnown(groupId));
+    if (added.length > 0) {
+      // Those of a topic that was made anew take the place of the ones before.
+      const rest = this.#positions.filter((each) => !added.some((other) => isChosen(each, other)));
+      this.#positions = [...rest, ...added];
+      this.#fetcher.follow(this.#positions);
+    }
+  }
+
+  async #find(groupId: number, place: Place | { readonly offset: number }): Promise<number> {
+    if (typeof place !== "string" && "offset" in place) {
+      return place.offset;
+    }
+    return this.#channel.call(MqCommand.find, groupId, encodeFind, place, decodeOffset, {
+      idempotent: true,
+      toError: toMqError,
+    });
+  }
+
+  #take(): ConsumerRun | null {
+    const { length } = this.#positions;
+    for (let tried = 0; tried < length; tried++) {
+      const position = this.#positions[this.#next % length] as PartitionPosition;
+      this.#next = (this.#next + 1) % length;
+      const ready = position.isPaused ? null : position.take();
+      if (ready !== null) {
+        this.#fetcher.look();
+        return new ConsumerRun(position, ready);
+      }
+    }
+    return null;
+  }
+
+  #chosen(choice: PartitionChoice): PartitionPosition[] {
+    checkChoice(choice);
+    return this.#positions.filter((each) => isChosen(each, choice));
+  }
+
+  #fail(error: Error): void {
+    this.#error ??= error;
+    this.#tell();
+  }
+
+  #tell(): void {
+    this.#wake?.();
+    this.#wake = null;
+  }
+}
+
+class ConsumerRun implements MessageRun {
+  readonly messages: readonly ReceivedMessage[];
+  /** Messages that the loop has got. */
+  count = 0;
+  readonly #position: PartitionPosition;
+  readonly #era: number;
+
+  constructor(position: PartitionPosition, messages: readonly ReceivedMessage[]) {
+    this.messages = messages;
+    this.#position = position;
+    this.#era = position.era;
+  }
+
+  /** The program has gone elsewhere since. */
+  get isOver(): boolean {
+    return this.#position.era !== this.#era;
+  }
+
+  hand(at: number): boolean {
+    if (at >= this.messages.length || this.isOver) {
+      return false;
+    }
+    this.count = at + 1;
+    return true;
+  }
+
+  /** The loop has ended: the next one goes on with the rest. */
+  keepRest(): void {
+    const rest = this.messages[this.count];
+    if (rest !== undefined && !this.isOver) {
+      this.#position.seek(rest.offset);
+    }
+  }
+}

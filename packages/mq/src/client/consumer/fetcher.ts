@@ -1,0 +1,218 @@
+// Hot path: per fetch. Bench: apps/bench mq.
+import type { BatchCodecs } from "../../batch/compression.ts";
+import {
+  decodeFetchReply,
+  encodeFetch,
+  MAX_FETCH_PARTS,
+  PartOutcome,
+  type Fetched,
+  type FetchedPart,
+} from "../../command/fetch.ts";
+import { MqCommand } from "../../command/numbers.ts";
+import { MqError } from "../../errors.ts";
+import type { MqChannel } from "../channel.ts";
+import { isOutage, type OutageRetry } from "../outage.ts";
+import type { PartitionPosition } from "./partition-position.ts";
+import { readMessages } from "./read-messages.ts";
+import { isGone, toMqError } from "../to-mq-error.ts";
+
+/** Requests that wait for messages end together, so that the next one can be for all partitions of a node. */
+const WAIT_GRID_MS = 1000;
+/** A node has this time beyond what it waits for messages. */
+const ANSWER_MS = 30_000;
+
+export interface FetcherEvents {
+  /** A partition has messages that are ready. */
+  readonly onReady: () => void;
+  readonly onFailed: (error: Error) => void;
+  /** The messages where a position stands are gone: it is moved to the first that is left. Without it, that is a failure. */
+  onTrimmed?(position: PartitionPosition, startOffset: number): void;
+  /** The cluster has the partition no more: its topic was deleted, and there may be another one of that name. */
+  onGone(position: PartitionPosition): void;
+}
+
+/** So much of what a request brings may wait for the program, from each node, before no more is asked for. */
+const HELD_REQUESTS = 2;
+
+/** Asks the nodes for the messages behind some positions: for each a little ahead of the program. */
+export class Fetcher {
+  readonly #channel: MqChannel;
+  readonly #codecs: BatchCodecs;
+  readonly #fetchBytes: number;
+  readonly #retry: OutageRetry;
+  readonly #events: FetcherEvents;
+  readonly #closing = new AbortController();
+  #positions: readonly PartitionPosition[] = [];
+  #isDue = false;
+  /** Answers with messages so far. */
+  #served = 0;
+
+  constructor(
+    channel: MqChannel,
+    codecs: BatchCodecs,
+    fetchBytes: number,
+    retry: OutageRetry,
+    events: FetcherEvents,
+  ) {
+    this.#channel = channel;
+    this.#codecs = codecs;
+    this.#fetchBytes = fetchBytes;
+    this.#retry = retry;
+    this.#events = events;
+  }
+
+  follow(positions: readonly PartitionPosition[]): void {
+    this.#positions = positions;
+    this.look();
+  }
+
+  /** A position has changed, or its messages were handed out. */
+  look(): void {
+    if (!this.#isDue) {
+      this.#isDue = true;
+      // What is answered together is asked for together.
+      setImmediate(this.#ask);
+    }
+  }
+
+  close(): void {
+    this.#closing.abort();
+  }
+
+  readonly #ask = (): void => {
+    this.#isDue = false;
+    if (this.#closing.signal.aborted) {
+      return;
+    }
+    const byNode = Map.groupBy(this.#positions, (position) => position.nodeId);
+    for (const [nodeId, all] of byNode) {
+      const positions = this.#wantedOf(all);
+      if (positions.length === 0) {
+        continue;
+      }
+      // Of partitions whose leader is not known each is asked for by itself, and its node answers at once.
+      const count = nodeId === 0 ? 1 : MAX_FETCH_PARTS;
+      for (let at = 0; at < positions.length; at += count) {
+        void this.#fetch(positions.slice(at, at + count), nodeId === 0 ? 0 : waitMs());
+      }
+    }
+  };
+
+  /** None while the program has enough to do. */
+  #wantedOf(positions: readonly PartitionPosition[]): readonly PartitionPosition[] {
+    const heldBytes = positions.reduce(
+      (sum, { isPaused, readyBytes }) => sum + (isPaused ? 0 : readyBytes),
+      0,
+    );
+    return heldBytes >= HELD_REQUESTS * this.#fetchBytes
+      ? []
+      : positions
+          .filter(({ isWanted }) => isWanted)
+          .toSorted((one, other) => one.servedAt - other.servedAt);
+  }
+
+  async #fetch(positions: readonly PartitionPosition[], waitForMs: number): Promise<void> {
+    const eras = positions.map(({ era }) => era);
+    const [{ groupId } = { groupId: 0 }] = positions;
+    positions.forEach((position) => (position.askedEra = position.era));
+    const end = (): void => positions.forEach((each, at) => each.answered(eras[at] as number));
+    try {
+      const parts = positions.map((each) => ({ groupId: each.groupId, offset: each.fetchOffset }));
+      const request = { maxBytes: this.#fetchBytes, waitMs: waitForMs, parts };
+      const fetched = await this.#channel.call(
+        MqCommand.fetch,
+        groupId,
+        encodeFetch,
+        request,
+        decodeFetchReply,
+        {
+          idempotent: true,
+          timeoutMs: waitForMs + ANSWER_MS,
+          signal: this.#closing.signal,
+          toError: toMqError,
+        },
+      );
+      end();
+      const served = this.#served;
+      this.#take(positions, eras, fetched);
+      if (this.#served > served) {
+        // The next ones are on their way while the program deals with these.
+        this.#ask();
+        process.nextTick(this.#events.onReady);
+      } else {
+        this.look();
+      }
+    } catch (error) {
+      if (isOutage(error) && !this.#closing.signal.aborted) {
+        // Ask for each partition separately, so that one without a leader does not block the others.
+        positions.forEach((position) => (position.nodeId = 0));
+        await this.#retry
+          .backOff(error)
+          .then(() => this.look(), this.#events.onFailed)
+          .finally(end);
+        return;
+      }
+      // It goes on when the program does.
+      end();
+      const [asked] = positions;
+      if (this.#closing.signal.aborted) {
+        return;
+      }
+      if (asked !== undefined && isGone(error)) {
+        this.#events.onGone(asked);
+        this.look();
+      } else {
+        this.#events.onFailed(error as Error);
+      }
+    }
+  }
+
+  #take(
+    positions: readonly PartitionPosition[],
+    eras: readonly number[],
+    { nodeId, parts }: Fetched,
+  ): void {
+    for (const [at, position] of positions.entries()) {
+      const part = parts[at];
+      if (part === undefined || part.groupId !== position.groupId) {
+        throw new MqError({ code: "DT_MQ_BAD_REPLY" });
+      }
+      position.nodeId = part.outcome === PartOutcome.elsewhere ? 0 : nodeId;
+      if (position.era === eras[at]) {
+        this.#takePart(position, part);
+      }
+    }
+  }
+
+  #takePart(position: PartitionPosition, part: FetchedPart): void {
+    const { topic, partition, fetchOffset: offset } = position;
+    const { startOffset } = part;
+    if (part.outcome === PartOutcome.trimmed && this.#events.onTrimmed !== undefined) {
+      this.#events.onTrimmed(position, startOffset);
+      return;
+    }
+    if (part.outcome === PartOutcome.trimmed) {
+      const fault = {
+        code: "DT_MQ_OFFSET_TRIMMED",
+        topic,
+        partition,
+        offset,
+        startOffset,
+      } as const;
+      throw new MqError(fault);
+    }
+    if (part.outcome === PartOutcome.ahead) {
+      const reason = `partition ${partition} of ${JSON.stringify(topic)} ends at ${part.nextOffset}, before ${offset}`;
+      throw new MqError({ code: "DT_MQ_OFFSET_AHEAD", reason });
+    }
+    const messages = readMessages(position, part.bytes, offset, this.#codecs);
+    if (messages.length > 0) {
+      position.add(messages, part.bytes.length, part.nextOffset);
+      position.servedAt = ++this.#served;
+    }
+  }
+}
+
+function waitMs(): number {
+  return WAIT_GRID_MS - (Math.floor(performance.now()) % WAIT_GRID_MS);
+}

@@ -1,0 +1,700 @@
+// Hot path: per message. Bench: apps/bench mq.
+import { AsyncLocalStorage } from "node:async_hooks";
+import { randomUUID } from "node:crypto";
+import { RaftError } from "@dt/raft";
+import type { BatchCodecs } from "../../batch/compression.ts";
+import { encodeFind, type Place } from "../../command/find.ts";
+import { MqCommand } from "../../command/numbers.ts";
+import { decodeOffset } from "../../command/offset.ts";
+import { MqError } from "../../errors.ts";
+import { partitionName, readPartitionName, type PartitionName } from "../../group/assign.ts";
+import type { GroupPosition } from "../../group/consumer-group.ts";
+import {
+  decodeJson,
+  encodeJson,
+  type CommitReply,
+  type GroupDescription,
+  type Shares,
+} from "../../group/group-request.ts";
+import type { ChannelCallOptions, MqChannel } from "../channel.ts";
+import { checkFunction, rejectProblems, withDefaults } from "../check-options.ts";
+import { Fetcher } from "./fetcher.ts";
+import { resolveGroupOptions, type GroupConsumerOptions } from "./group-options.ts";
+import { GroupPart } from "./assigned-partition.ts";
+import { GroupStart } from "./group-start.ts";
+import { MessageIterator, type MessageRun } from "./message-iterator.ts";
+import { isOutage, OutageRetry } from "../outage.ts";
+import { checkChoice, checkSeek, isChosen, type PartitionChoice } from "./partition-choice.ts";
+import type { ReceivedMessage } from "./received-message.ts";
+import { isDenied, isGone, toMqError } from "../to-mq-error.ts";
+import type { TopicBook } from "../topic-cache.ts";
+
+const NO_SHARES: Shares = { version: 0, held: [], revoked: [] };
+const RETRY_MS = 200;
+/** For an answer, beyond what the group waits for news. */
+const ANSWER_MS = 10_000;
+/** How long `close()` waits for the body of a `for await` loop, which may itself be waiting for `close()`. */
+const LOOP_WAIT_MS = 10_000;
+
+/** The member whose `run` has called the current handler. */
+const handling = new AsyncLocalStorage<GroupConsumer>();
+
+export interface RunOptions {
+  /** Messages that are dealt with at the same time; those with the same key one after the other. Default 1. */
+  readonly concurrency?: number;
+}
+
+/** Where a group does not take the word of a member. */
+export interface RefusedPosition {
+  readonly topic: string;
+  readonly partition: number;
+  readonly code: "DT_MQ_NOT_OWNER";
+}
+
+/**
+ * One member of a consumer group: the members share the partitions of its topics among them, and the group knows up to where
+ * messages were dealt with. Iterate over it in one loop, or call `run`. A message counts as dealt with when the loop asks for the
+ * next one; after a crash those since the last commit come again.
+ */
+export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
+  readonly group: string;
+  #memberId: string = randomUUID();
+  readonly #channel: MqChannel;
+  readonly #topics: TopicBook;
+  readonly #names: readonly string[];
+  readonly #options: Required<GroupConsumerOptions>;
+  readonly #fetcher: Fetcher;
+  readonly #start: GroupStart;
+  readonly #parts = new Map<PartitionName, GroupPart>();
+  /** Start offsets that are not committed yet, by raft group. A retry after an outage must not find later ones. */
+  readonly #startOffsets = new Map<number, number>();
+  /** Aborted when a closing member has no running handler any more, which ends its heartbeats. */
+  readonly #leaving = new AbortController();
+  /** The partition of each run of messages that the program holds, even if the member has dropped it since. */
+  readonly #active: GroupPart[] = [];
+  /** Calls of `run` in progress. */
+  #runCalls = 0;
+  #onIdle: (() => void) | null = null;
+  /** A call of `close()` may resolve before the member has left, so the loop waits for that. */
+  #isLoopClosing = false;
+  #shares = NO_SHARES;
+  #next = 0;
+  #error: Error | null = null;
+  /** Settles when it has left the group; null while it reads. */
+  #closed: Promise<void> | null = null;
+  /** As far as this member knows. */
+  #isMember = false;
+  #following: Promise<void> | null = null;
+  /** Ends the wait for news, because there is something to tell. */
+  #waiting: AbortController | null = null;
+  #commitTimer: NodeJS.Timeout | null = null;
+  #wake: (() => void) | null = null;
+
+  constructor(
+    channel: MqChannel,
+    topics: TopicBook,
+    codecs: BatchCodecs,
+    group: string,
+    names: readonly string[],
+    options: GroupConsumerOptions,
+  ) {
+    this.group = group;
+    this.#channel = channel;
+    this.#topics = topics;
+    this.#names = names;
+    this.#options = resolveGroupOptions(group, names, options);
+    this.#start = new GroupStart(this.#options.from, names);
+    const retry = new OutageRetry(this.#options.onError, this.#leaving.signal);
+    this.#fetcher = new Fetcher(channel, codecs, this.#options.fetchBytes, retry, {
+      onReady: () => this.#tell(),
+      onFailed: (error) => this.#fail(error),
+      // The group was away for longer than messages are kept.
+      onTrimmed: (part, startOffset) => part.seek(startOffset),
+      onGone: ({ topic, partition }) => {
+        this.#topics.forget(topic);
+        this.#drop([partitionName(topic, partition)]);
+        // It is looked for anew.
+        this.#waiting?.abort();
+      },
+    });
+  }
+
+  /** Another one after the group has put this member out. */
+  get memberId(): string {
+    return this.#memberId;
+  }
+
+  /** Joins the group. Reading does it, too. */
+  open(): void {
+    if (this.#following === null && !this.#isClosed) {
+      this.#following = this.#follow();
+      const { commitEveryMs } = this.#options;
+      if (commitEveryMs > 0) {
+        // What cannot be committed now is committed with what comes next.
+        this.#commitTimer = setInterval(() => void this.commit().catch(() => {}), commitEveryMs);
+        this.#commitTimer.unref();
+      }
+    }
+  }
+
+  [Symbol.asyncIterator](): MessageIterator {
+    return new MessageIterator(this.#runs());
+  }
+
+  /** Messages as they come, always those of one partition together: the fastest way. They are dealt with when the loop goes on. */
+  async *batches(): AsyncGenerator<readonly ReceivedMessage[], void, void> {
+    for await (const { part, messages } of this.#runs()) {
+      const last = messages.at(-1);
+      if (last !== undefined) {
+        part.hand(last.offset);
+        part.begin();
+        yield messages;
+        this.#finish(part, last);
+      }
+    }
+  }
+
+  /**
+   * Calls `handle` for each message until the consumer is closed. Rejects with what it throws; that message was then not dealt
+   * with and comes again.
+   */
+  async run(
+    handle: (message: ReceivedMessage) => Promise<void> | void,
+    options: RunOptions = {},
+  ): Promise<void> {
+    const problems: string[] = [];
+    checkFunction("handler", handle, problems);
+    const { concurrency } = withDefaults(options, { concurrency: 1 }, problems);
+    if (!(Number.isFinite(concurrency) && concurrency >= 0)) {
+      problems.push(`concurrency: ${String(concurrency)} is not a positive integer`);
+    }
+    rejectProblems(problems);
+    this.#runCalls++;
+    try {
+      await handling.run(this, () => this.#run(handle, concurrency));
+    } finally {
+      this.#runCalls--;
+    }
+  }
+
+  async #run(
+    handle: (message: ReceivedMessage) => Promise<void> | void,
+    concurrency: number,
+  ): Promise<void> {
+    if (concurrency <= 1) {
+      for await (const message of this) {
+        await handle(message);
+      }
+      return;
+    }
+    const lanes = Array.from({ length: concurrency }, () => Promise.resolve());
+    let failure: { readonly error: unknown } | null = null;
+    for await (const run of this.#runs()) {
+      const { part, messages } = run;
+      for (const message of messages) {
+        if (run.isOver || failure !== null) {
+          break;
+        }
+        part.hand(message.offset);
+        const at = laneOf(message, lanes.length);
+        const before = lanes[at] ?? Promise.resolve();
+        const done = before.then(async () => {
+          if (failure === null && !run.isOver) {
+            part.begin();
+            await handle(message);
+            this.#finish(part, message);
+          }
+        });
+        lanes[at] = done.catch((error: unknown) => void (failure ??= { error }));
+      }
+      // The next ones are fetched meanwhile.
+      await Promise.all(lanes);
+      if (failure !== null) {
+        throw (failure as { readonly error: unknown }).error;
+      }
+    }
+  }
+
+  /** The partitions that this member reads now, and up to where their messages were dealt with. */
+  positions(): { readonly topic: string; readonly partition: number; readonly offset: number }[] {
+    return Array.from(this.#parts.values(), ({ topic, partition, doneOffset }) => ({
+      topic,
+      partition,
+      offset: doneOffset,
+    }));
+  }
+
+  /**
+   * Notes up to where messages were dealt with. Resolves with the partitions that belong to another member by now: there nothing
+   * was noted, and that member gets the messages since the last commit again.
+   */
+  async commit(): Promise<RefusedPosition[]> {
+    const refused = await this.#commit([...this.#parts.values()]);
+    return refused.map((name) => ({ ...readPartitionName(name), code: "DT_MQ_NOT_OWNER" }));
+  }
+
+  /** No messages come of these partitions until `resume`, but for those that the loop has. They stay with this member. */
+  pause(choice: PartitionChoice = {}): void {
+    this.#chosen(choice).forEach((part) => (part.isPaused = true));
+  }
+
+  resume(choice: PartitionChoice = {}): void {
+    this.#chosen(choice).forEach((part) => (part.isPaused = false));
+    this.#tell();
+    this.#fetcher.look();
+  }
+
+  /** Goes on at another place in partitions that this member has. */
+  async seek(to: Place | { readonly offset: number }, choice: PartitionChoice = {}): Promise<void> {
+    checkSeek(to, choice);
+    await Promise.all(
+      this.#chosen(choice).map(async (part) => {
+        const isOffset = typeof to !== "string" && "offset" in to;
+        part.seek(isOffset ? to.offset : await this.#find(part.groupId, to));
+      }),
+    );
+    this.#fetcher.look();
+  }
+
+  /**
+   * Stops delivery, waits for running handlers, commits and leaves the group, so that the others take over at once. A member with an
+   * `instanceId` does not leave: it has its partitions again when it is back within `sessionTimeoutMs`. Idempotent.
+   *
+   * The promise resolves earlier where it could deadlock: at once inside a handler of `run`, and after 10 seconds if the body of a
+   * `for await` loop is still busy. The member keeps its partitions in both cases, and `run` or the loop ends after it has left.
+   */
+  close(): Promise<void> {
+    this.#closed ??= this.#close();
+    const isInHandler = handling.getStore() === this;
+    if (this.#active.length === 0 || (this.#runCalls > 0 && !isInHandler)) {
+      return this.#closed;
+    }
+    this.#isLoopClosing = true;
+    const result = this.#closeEarly(this.#closed, isInHandler ? 0 : LOOP_WAIT_MS);
+    // A caller that does not wait gets the error from its loop.
+    result.catch(() => {});
+    return result;
+  }
+
+  /** Waits at most `waitMs` for the running handlers. If they are still running then, it only commits. */
+  async #closeEarly(closed: Promise<void>, waitMs: number): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const timer = setTimeout(resolve, waitMs);
+    await Promise.race([closed, promise]).finally(() => clearTimeout(timer));
+    await (this.#active.length > 0 ? this.commit() : closed);
+  }
+
+  async #close(): Promise<void> {
+    // The loop ends behind the message that it has: the next member gets those behind it.
+    this.#parts.forEach((part) => (part.isRevoked = true));
+    // Those who look at `#closed` find it set.
+    await Promise.resolve();
+    this.#fetcher.close();
+    this.#tell();
+    if (this.#active.length > 0) {
+      await new Promise<void>((resolve) => (this.#onIdle = resolve));
+    }
+    this.#leaving.abort();
+    this.#waiting?.abort();
+    clearInterval(this.#commitTimer ?? undefined);
+    if (this.#following !== null) {
+      await this.#following;
+      await this.commit();
+      if (this.#isMember && this.#options.instanceId === "") {
+        await this.#leave();
+      }
+    }
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  get #isClosed(): boolean {
+    return this.#closed !== null;
+  }
+
+  async *#runs(): AsyncGenerator<GroupRun, void, void> {
+    this.open();
+    this.#fetcher.look();
+    while (!this.#isClosed) {
+      const part = this.#takeReady();
+      if (part !== null) {
+        const messages = part.take() ?? [];
+        const end = part.offset;
+        this.#fetcher.look();
+        this.#active.push(part);
+        try {
+          yield new GroupRun(part, messages, this.#finish);
+        } finally {
+          part.takeBack(end);
+          if (part.isRevoked) {
+            this.#waiting?.abort();
+          }
+          this.#fetcher.look();
+          this.#active.splice(this.#active.indexOf(part), 1);
+          if (this.#active.length === 0) {
+            this.#onIdle?.();
+          }
+          if (this.#isLoopClosing) {
+            await this.#closed;
+          }
+        }
+      } else if (this.#error === null) {
+        await new Promise<void>((resolve) => (this.#wake = resolve));
+      } else {
+        const error = this.#error;
+        // Every later loop ends with that one, too.
+        this.#error = isFinal(error) ? error : null;
+        throw error;
+      }
+    }
+  }
+
+  #chosen(choice: PartitionChoice): GroupPart[] {
+    checkChoice(choice);
+    return [...this.#parts.values()].filter((part) => isChosen(part, choice));
+  }
+
+  /** Each partition has its turn. */
+  #takeReady(): GroupPart | null {
+    const parts = [...this.#parts.values()];
+    for (let tried = 0; tried < parts.length; tried++) {
+      const part = parts[this.#next++ % parts.length] as GroupPart;
+      if (part.isReady && !part.isRevoked && !part.isPaused) {
+        return part;
+      }
+    }
+    return null;
+  }
+
+  readonly #finish = (part: GroupPart, { offset }: ReceivedMessage): void => {
+    part.finish(offset);
+    if (part.isRevoked && !part.isBusy) {
+      this.#waiting?.abort();
+    }
+  };
+
+  /** Stays a member, and has the partitions that the group gives. */
+  async #follow(): Promise<void> {
+    let heardMs = performance.now();
+    // A closing member keeps its partitions while its handlers run, but it does not join again.
+    while (!this.#leaving.signal.aborted && (this.#isMember || !this.#isClosed)) {
+      try {
+        const shares = this.#isMember ? await this.#heartbeat() : await this.#join();
+        this.#isMember = true;
+        heardMs = performance.now();
+        await this.#take(shares);
+      } catch (error) {
+        const isOut = isUnknown(error);
+        const isLate = performance.now() - heardMs > this.#options.sessionTimeoutMs;
+        if (isOut || isFenced(error) || isLate) {
+          // Others may read the partitions by now. Whether it is still a member the group says.
+          this.#shares = NO_SHARES;
+          this.#drop([...this.#parts.keys()]);
+          this.#fetcher.follow([]);
+        }
+        if (isFinal(error)) {
+          this.#fetcher.close();
+          this.#error = error;
+          this.#tell();
+          return;
+        }
+        if (isOut) {
+          this.#isMember = false;
+          // A commit that is still under way must not count when it has the same partition again.
+          this.#memberId = randomUUID();
+        }
+        if (!isOut) {
+          this.#report(error);
+          await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+        }
+      }
+    }
+  }
+
+  /** A rejected request ends the loop. Any other failure is passed to `onError`. */
+  #report(error: unknown): void {
+    if (error instanceof MqError || (isDenied(error) && !isOutage(error))) {
+      this.#fail(error as Error);
+      return;
+    }
+    try {
+      this.#options.onError(error);
+    } catch (thrown) {
+      this.#fail(thrown as Error);
+    }
+  }
+
+  async #join(): Promise<Shares> {
+    await this.#start.prepare(this.#topics);
+    const { instanceId, clientId, sessionTimeoutMs, forgetAfterMs } = this.#options;
+    const { memberId, group } = this;
+    const topics = this.#names;
+    const member = { memberId, instanceId, clientId, topics, sessionTimeoutMs, forgetAfterMs };
+    return this.#call(MqCommand.join, { group, member }, decodeJson<Shares>);
+  }
+
+  async #leave(): Promise<void> {
+    const { group, memberId } = this;
+    try {
+      await this.#call(MqCommand.leave, { group, memberId }, () => null);
+    } catch (error) {
+      if (!isUnknown(error)) {
+        throw error;
+      }
+    }
+  }
+
+  async #heartbeat(): Promise<Shares> {
+    const { group, memberId } = this;
+    const { version, revoked } = this.#shares;
+    const isFree = (name: PartitionName): boolean =>
+      !this.#active.some((part) => part.name === name && part.isBusy);
+    const released = revoked.filter(isFree);
+    await this.#commit(released.flatMap((name) => this.#parts.get(name) ?? []));
+    this.#drop(released);
+    // A handler may have ended during the commit, or the member may be leaving by now.
+    const isUrgent = this.#leaving.signal.aborted || revoked.some(isFree);
+    const waitMs = isUrgent ? 0 : Math.floor(this.#options.sessionTimeoutMs / 3);
+    this.#waiting = new AbortController();
+    const { signal } = this.#waiting;
+    const request = { group, memberId, version, released, waitMs };
+    try {
+      const options = { signal, timeoutMs: waitMs + ANSWER_MS };
+      return await this.#call(MqCommand.heartbeat, request, decodeJson<Shares>, options);
+    } catch (error) {
+      if (signal.aborted) {
+        return this.#shares;
+      }
+      throw error;
+    }
+  }
+
+  async #take(shares: Shares): Promise<void> {
+    this.#shares = shares;
+    for (const part of this.#parts.values()) {
+      // One that was to go to another member may stay after all.
+      part.isRevoked = this.#isClosed || shares.revoked.includes(part.name);
+    }
+    const isKept = (name: PartitionName): boolean =>
+      shares.held.includes(name) || shares.revoked.includes(name);
+    this.#drop([...this.#parts.keys()].filter((name) => !isKept(name)));
+    // A partition that is revoked before it was opened gets its start position too, because the next owner would find a later one.
+    const owned = this.#start.needsCommit ? [...shares.held, ...shares.revoked] : shares.held;
+    const added = owned.filter((name) => !this.#parts.has(name));
+    if (added.length > 0 && !this.#isClosed) {
+      for (const part of await this.#openParts(added)) {
+        part.isRevoked = this.#isClosed || shares.revoked.includes(part.name);
+        this.#parts.set(part.name, part);
+      }
+    }
+    this.#fetcher.follow([...this.#parts.values()].filter(({ isRevoked }) => !isRevoked));
+    this.#tell();
+  }
+
+  /** Resolves when the start positions are committed, with the partitions that this member still owns. */
+  async #openParts(names: readonly PartitionName[]): Promise<GroupPart[]> {
+    const committed = await this.#committed();
+    const opened = await Promise.all(names.map((name) => this.#openPart(name, committed)));
+    const parts = opened.filter((part) => part !== null);
+    const refused = await this.#commit(parts);
+    this.#startOffsets.clear();
+    return parts.filter(({ name }) => !refused.includes(name));
+  }
+
+  /** Null for one of a deleted topic that only a pattern has named. */
+  async #openPart(
+    name: PartitionName,
+    committed: ReadonlyMap<PartitionName, GroupPosition>,
+  ): Promise<GroupPart | null> {
+    const { topic, partition } = readPartitionName(name);
+    if (!this.#names.includes(topic) && (await this.#isDeleted(topic))) {
+      return null;
+    }
+    try {
+      return await this.#place(topic, partition, committed);
+    } catch (error) {
+      const isOld = error instanceof MqError && error.code === "DT_MQ_PARTITION_UNKNOWN";
+      if (!isOld && !isGone(error)) {
+        throw error;
+      }
+      // There are more partitions by now, or another topic of that name.
+      this.#topics.forget(topic);
+      const isDeleted = !this.#names.includes(topic) && (await this.#isDeleted(topic));
+      return isDeleted ? null : this.#place(topic, partition, committed);
+    }
+  }
+
+  /** Rejects with DT_MQ_PARTITION_UNKNOWN. */
+  async #place(
+    topic: string,
+    partition: number,
+    committed: ReadonlyMap<PartitionName, GroupPosition>,
+  ): Promise<GroupPart> {
+    const { groupIds } = await this.#topics.find(topic);
+    const groupId = groupIds[partition];
+    if (groupId === undefined) {
+      throw new MqError({ code: "DT_MQ_PARTITION_UNKNOWN", topic, partition });
+    }
+    const { place, metadata } = this.#start.resolve(topic, groupId, committed);
+    const position = committed.get(partitionName(topic, partition));
+    if (position !== undefined && (position.groupId ?? groupId) === groupId) {
+      return new GroupPart(topic, partition, groupId, position.offset, metadata);
+    }
+    const offset = this.#startOffsets.get(groupId) ?? (await this.#find(groupId, place));
+    const part = new GroupPart(topic, partition, groupId, offset, metadata);
+    if (this.#start.needsCommit) {
+      this.#startOffsets.set(groupId, offset);
+      part.committedOffset = null;
+    }
+    return part;
+  }
+
+  async #isDeleted(topic: string): Promise<boolean> {
+    try {
+      await this.#topics.find(topic);
+      return false;
+    } catch (error) {
+      if (error instanceof MqError && error.code === "DT_MQ_TOPIC_UNKNOWN") {
+        return true;
+      }
+      throw error;
+    }
+  }
+
+  async #committed(): Promise<ReadonlyMap<PartitionName, GroupPosition>> {
+    const { group } = this;
+    const decode = decodeJson<readonly GroupDescription[]>;
+    const [found] = await this.#call(MqCommand.describeGroup, { group }, decode);
+    return new Map(found?.positions);
+  }
+
+  #drop(names: readonly PartitionName[]): void {
+    for (const name of names) {
+      const part = this.#parts.get(name);
+      if (part !== undefined) {
+        part.isRevoked = true;
+        this.#parts.delete(name);
+      }
+    }
+  }
+
+  /** Resolves with those that the group has refused. */
+  async #commit(parts: readonly GroupPart[]): Promise<readonly PartitionName[]> {
+    const due = parts.filter((part) => part.doneOffset !== part.committedOffset);
+    if (due.length === 0) {
+      return [];
+    }
+    const offsets = due.map(({ doneOffset }) => doneOffset);
+    const positions = due.map(({ name, groupId, metadata }, at) => [
+      name,
+      { offset: offsets[at], metadata, groupId },
+    ]);
+    const { group, memberId } = this;
+    const request = { group, memberId, positions };
+    const { refused } = await this.#call(MqCommand.commit, request, decodeJson<CommitReply>);
+    due.forEach((part, at) => {
+      if (!refused.includes(part.name)) {
+        part.committedOffset = offsets[at] as number;
+      }
+    });
+    return refused;
+  }
+
+  #find(groupId: number, place: Place): Promise<number> {
+    return this.#channel.call(MqCommand.find, groupId, encodeFind, place, decodeOffset, {
+      idempotent: true,
+      toError: toMqError,
+    });
+  }
+
+  async #call<T>(
+    command: number,
+    request: object,
+    decode: (body: Buffer, start: number, end: number) => T,
+    own: Pick<ChannelCallOptions, "signal" | "timeoutMs"> = {},
+  ): Promise<T> {
+    const coordinator = await this.#topics.coordinatorOf(this.group);
+    // All of it may be repeated: see group-request.ts.
+    const options = { idempotent: true, toError: toMqError, ...own };
+    return this.#channel.call(command, coordinator, encodeJson, request, decode, options);
+  }
+
+  #fail(error: Error): void {
+    this.#error ??= error;
+    this.#tell();
+  }
+
+  #tell(): void {
+    this.#wake?.();
+    this.#wake = null;
+  }
+}
+
+class GroupRun implements MessageRun {
+  readonly part: GroupPart;
+  readonly messages: readonly ReceivedMessage[];
+  readonly #era: number;
+  readonly #finish: (part: GroupPart, message: ReceivedMessage) => void;
+  #isOver = false;
+
+  constructor(
+    part: GroupPart,
+    messages: readonly ReceivedMessage[],
+    finish: (part: GroupPart, message: ReceivedMessage) => void,
+  ) {
+    this.part = part;
+    this.messages = messages;
+    this.#era = part.era;
+    this.#finish = finish;
+  }
+
+  /**
+   * The partition was to go to another member, or the program has gone elsewhere in it. It stays so: what was left out comes
+   * again, and in order.
+   */
+  get isOver(): boolean {
+    this.#isOver ||= this.part.isRevoked || this.part.era !== this.#era;
+    return this.#isOver;
+  }
+
+  hand(at: number): boolean {
+    const { part, messages } = this;
+    const before = messages[at - 1];
+    if (before !== undefined) {
+      this.#finish(part, before);
+    }
+    const message = messages[at];
+    if (message === undefined || this.isOver) {
+      return false;
+    }
+    part.hand(message.offset);
+    part.begin();
+    return true;
+  }
+}
+
+/** The group does not have the member any more. */
+function isUnknown(error: unknown): boolean {
+  return error instanceof MqError && error.code === "DT_MQ_MEMBER_UNKNOWN";
+}
+
+/** A newer member has its name. */
+function isFenced(error: unknown): error is MqError {
+  return error instanceof MqError && error.code === "DT_MQ_MEMBER_FENCED";
+}
+
+/** The member cannot continue: its channel is closed, or joining again would fence whoever has its name by then. */
+function isFinal(error: unknown): error is Error {
+  return isFenced(error) || (error instanceof RaftError && error.code === "DT_RAFT_CLIENT_CLOSED");
+}
+
+/** Messages with the same key of a partition share one; those without a key go anywhere. */
+function laneOf({ key, offset }: ReceivedMessage, count: number): number {
+  let hash = key === null ? offset : 7;
+  for (const byte of key ?? []) {
+    hash = (Math.imul(hash, 31) + byte) >>> 0;
+  }
+  return hash % count;
+}

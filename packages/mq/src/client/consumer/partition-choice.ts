@@ -1,0 +1,62 @@
+import type { Place } from "../../command/find.ts";
+import { isCount, isPlace, rejectProblems, withDefaults } from "../check-options.ts";
+import { ReceivedMessage } from "./received-message.ts";
+
+/** Which partitions a call is about. Default: all of the consumer. */
+export interface PartitionChoice {
+  readonly topic?: string;
+  readonly partition?: number;
+}
+
+/** With `offset`, because a received message or an element of `positions()` is a valid choice. */
+const ALL: Readonly<Record<"topic" | "partition" | "offset", unknown>> = {
+  topic: undefined,
+  partition: undefined,
+  offset: undefined,
+};
+
+export function isChosen(
+  part: { readonly topic: string; readonly partition: number },
+  { topic, partition }: PartitionChoice,
+): boolean {
+  return (
+    (topic === undefined || part.topic === topic) &&
+    (partition === undefined || part.partition === partition)
+  );
+}
+
+/** Throws DT_MQ_OPTIONS: a misspelt choice would select every partition. */
+export function checkChoice(choice: PartitionChoice): void {
+  if (choice instanceof ReceivedMessage) {
+    return;
+  }
+  const problems: string[] = [];
+  const { topic, partition } = withDefaults(choice, ALL, problems);
+  if (topic !== undefined && typeof topic !== "string") {
+    problems.push("topic: is not a string");
+  }
+  if (partition !== undefined && !isCount(partition)) {
+    problems.push("partition: is not a partition number");
+  }
+  rejectProblems(problems);
+}
+
+/** Throws DT_MQ_OPTIONS. The target may be a message or a position, which names its partition, if `choice` agrees with it. */
+export function checkSeek(to: Place | { readonly offset: number }, choice: PartitionChoice): void {
+  checkChoice(choice);
+  if (to instanceof ReceivedMessage || isPlace(to)) {
+    return;
+  }
+  const { topic, partition, ...place } = Object(to) as PartitionChoice;
+  if (!isPlace(place)) {
+    rejectProblems(["to: is none of earliest, latest, { offset }, { timestampMs }"]);
+  }
+  const isOtherTopic = topic !== undefined && topic !== (choice.topic ?? topic);
+  if (
+    partition === undefined
+      ? topic !== choice.topic
+      : partition !== choice.partition || isOtherTopic
+  ) {
+    rejectProblems(["to: topic and partition belong in the next argument"]);
+  }
+}

@@ -1,0 +1,88 @@
+// Hot path: per message. Bench: apps/bench mq.
+import { readHeaders, type RecordCursor } from "../../batch/record-cursor.ts";
+
+/** Of whose records a message is one. */
+export interface MessageSource {
+  readonly topic: string;
+  readonly partition: number;
+}
+
+/**
+ * A message as a reader gets it. Key, value and headers are views of what was fetched with it: a program that keeps some of
+ * many messages for long copies what it needs.
+ */
+export class ReceivedMessage {
+  readonly offset: number;
+  /** Milliseconds since the epoch, as the producer says. */
+  readonly timestampMs: number;
+  readonly #source: MessageSource;
+  readonly #buf: Buffer;
+  readonly #keyStart: number;
+  readonly #keyEnd: number;
+  readonly #valueStart: number;
+  readonly #valueEnd: number;
+  readonly #headersStart: number;
+  readonly #headerCount: number;
+
+  constructor(source: MessageSource, offset: number, timestampMs: number, cursor: RecordCursor) {
+    this.offset = offset;
+    this.timestampMs = timestampMs;
+    this.#source = source;
+    this.#buf = cursor.buf;
+    this.#keyStart = cursor.keyStart;
+    this.#keyEnd = cursor.keyEnd;
+    this.#valueStart = cursor.valueStart;
+    this.#valueEnd = cursor.valueEnd;
+    this.#headersStart = cursor.headersStart;
+    this.#headerCount = cursor.headerCount;
+  }
+
+  get topic(): string {
+    return this.#source.topic;
+  }
+
+  get partition(): number {
+    return this.#source.partition;
+  }
+
+  /** Null for a message without one. */
+  get key(): Buffer | null {
+    return this.#keyStart < 0 ? null : this.#buf.subarray(this.#keyStart, this.#keyEnd);
+  }
+
+  get value(): Buffer | null {
+    return this.#valueStart < 0 ? null : this.#buf.subarray(this.#valueStart, this.#valueEnd);
+  }
+
+  /** The value as UTF-8; empty when it is null. */
+  text(): string {
+    return this.#valueStart < 0 ? "" : this.#buf.toString("utf8", this.#valueStart, this.#valueEnd);
+  }
+
+  /** By name; of several with the same name the last one. */
+  get headers(): Readonly<Record<string, Buffer | null>> {
+    const headers = Object.create(null) as Record<string, Buffer | null>;
+    if (this.#headerCount > 0) {
+      const buf = this.#buf;
+      readHeaders(buf, this.#headersStart, this.#headerCount, (keyStart, keyEnd, start, end) => {
+        const name = buf.toString("utf8", keyStart, keyEnd);
+        headers[name] = start < 0 ? null : buf.subarray(start, end);
+      });
+    }
+    return headers;
+  }
+
+  toJSON(): object {
+    const { topic, partition, offset, timestampMs, headers } = this;
+    const texts = Object.entries(headers).map(([name, value]) => [name, value?.toString() ?? null]);
+    return {
+      topic,
+      partition,
+      offset,
+      timestampMs,
+      key: this.key?.toString() ?? null,
+      value: this.value?.toString() ?? null,
+      ...(texts.length === 0 ? {} : { headers: Object.fromEntries(texts) }),
+    };
+  }
+}

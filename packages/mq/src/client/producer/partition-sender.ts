@@ -1,0 +1,257 @@
+// Hot path: per message. Bench: apps/bench mq. No closures, and one promise for each batch.
+import { randomBytes } from "node:crypto";
+import type { ByteWriter } from "@dt/codec";
+import { RaftError } from "@dt/raft";
+import { stampBatch, type ProducerStamp, type RecordInput } from "../../batch/batch-writer.ts";
+import { MqCommand } from "../../command/numbers.ts";
+import { decodeOffset } from "../../command/offset.ts";
+import { MqError } from "../../errors.ts";
+import { REMEMBERED_BATCHES, sequenceAfter } from "../../partition/producer-table.ts";
+import { OutgoingBatch, type Sender } from "./outgoing-batch.ts";
+import type { ProducerParts } from "./producer-parts.ts";
+import { isGone } from "../to-mq-error.ts";
+
+/** After such a pause the partition may have forgotten the producer: it begins anew, while nothing is under way. */
+const MAX_IDLE_MS = 3_600_000;
+
+/**
+ * Sends the messages of a producer to one partition, in order. What comes while a batch is under way is put together, so a
+ * busy producer makes large batches without waiting for them.
+ */
+export class PartitionSender {
+  readonly groupId: number;
+  /** About what a batch may have; a message by itself may be larger. */
+  batchBytes: number;
+  readonly #parts: ProducerParts;
+  readonly #partition: number;
+  /** Takes messages; null while there is none. */
+  #open: OutgoingBatch | null = null;
+  /** Are full, and wait for their turn. */
+  readonly #full: OutgoingBatch[] = [];
+  /** Were sent and have no outcome yet, in the order of their sequences. */
+  #sent: OutgoingBatch[] = [];
+  #stamp: ProducerStamp = newStamp();
+  /** Something was stored with the id of the stamp. */
+  #isKnown = false;
+  /** A batch was given up, so the partition does not take those behind it until they begin a new sequence. */
+  #isBroken = false;
+  #lastMs = 0;
+  #isDue = false;
+  #timer: NodeJS.Timeout | null = null;
+
+  readonly #onGone: () => void;
+
+  /** `onGone` is called when the cluster does not have the group any more. */
+  constructor(parts: ProducerParts, partition: number, groupId: number, onGone: () => void) {
+    this.#onGone = onGone;
+    this.#parts = parts;
+    this.#partition = partition;
+    this.groupId = groupId;
+    this.batchBytes = parts.options.batchBytes;
+  }
+
+  /** Another message without a key had better come here, too. */
+  get isFilling(): boolean {
+    return this.#open !== null;
+  }
+
+  /** Throws as `BatchWriter.add`. */
+  add(message: RecordInput, sender: Sender, nowMs: number): void {
+    let batch = this.#open ?? this.#begin();
+    let before = batch.writer.byteLength;
+    if (!batch.writer.add(message, nowMs, this.batchBytes)) {
+      this.#full.push(batch);
+      batch = this.#begin();
+      this.#send();
+      before = batch.writer.byteLength;
+      batch.writer.add(message, nowMs);
+    }
+    this.#parts.buffers.took(batch.writer.byteLength - before);
+    batch.added(sender);
+  }
+
+  /** Sends what is here as soon as it can go; resolves when all of it has its outcome. */
+  async flush(): Promise<void> {
+    const open = this.#takeOpen();
+    if (open !== null) {
+      this.#full.push(open);
+    }
+    const batches = [...this.#sent, ...this.#full];
+    this.#send();
+    await Promise.all(batches.map((batch) => batch.ended()));
+  }
+
+  #begin(): OutgoingBatch {
+    const { buffers, options } = this.#parts;
+    const batch = new OutgoingBatch(buffers.take());
+    this.#open = batch;
+    if (options.lingerMs > 0) {
+      clearTimeout(this.#timer ?? undefined);
+      this.#timer = setTimeout(this.#onDue, options.lingerMs);
+    } else if (!this.#isDue) {
+      // Everything that is sent in this turn, also by those who are answered now, goes together.
+      process.nextTick(this.#onDue);
+    }
+    return batch;
+  }
+
+  readonly #onDue = (): void => {
+    this.#timer = null;
+    this.#isDue = true;
+    this.#send();
+  };
+
+  /** Null when it has no messages. */
+  #takeOpen(): OutgoingBatch | null {
+    const open = this.#open;
+    this.#open = null;
+    clearTimeout(this.#timer ?? undefined);
+    this.#timer = null;
+    if (open?.writer.count === 0) {
+      // Its only message could not be written. The next one begins anew, so that it is sent in its turn.
+      this.#parts.buffers.giveBack(open.writer);
+      return null;
+    }
+    return open;
+  }
+
+  /** Sends full batches, and the one that takes messages when there is nothing else to wait for. */
+  #send(): void {
+    while (this.#sent.length < REMEMBERED_BATCHES && !this.#isBroken) {
+      let next = this.#full.shift() ?? null;
+      if (next === null && this.#isDue && this.#sent.length === 0) {
+        next = this.#takeOpen();
+        this.#isDue = false;
+      }
+      if (next === null) {
+        return;
+      }
+      this.#sent.push(next);
+      this.#seal(next);
+      this.#call(next);
+    }
+  }
+
+  #seal(batch: OutgoingBatch): void {
+    const { options } = this.#parts;
+    const nowMs = performance.now();
+    if (this.#sent.length === 1 && nowMs - this.#lastMs > MAX_IDLE_MS) {
+      this.#renew();
+    }
+    this.#lastMs = nowMs;
+    batch.stamp = options.idempotent ? this.#nextStamp(batch.writer.count) : null;
+    // The leader does not decompress batches, and it must see a delayed job to keep it for a queue that does not exist yet.
+    const { writer } = batch;
+    const isPlain =
+      options.codec === null || (writer.byteLength <= this.batchBytes && writer.hasDelayedJob);
+    batch.bytes = writer.seal(batch.stamp, isPlain ? null : options.codec);
+  }
+
+  #renew(): void {
+    this.#stamp = newStamp();
+    this.#isKnown = false;
+  }
+
+  #nextStamp(count: number): ProducerStamp {
+    const stamp = this.#stamp;
+    this.#stamp = { ...stamp, sequence: sequenceAfter({ sequence: stamp.sequence, count }) };
+    return stamp;
+  }
+
+  #call(batch: OutgoingBatch): void {
+    const { channel, callOptions } = this.#parts;
+    const bytes = batch.bytes as Buffer;
+    batch.isUnderWay = true;
+    batch.calledMs = performance.now();
+    channel
+      .call(MqCommand.produce, this.groupId, encodeBatch, bytes, decodeOffset, callOptions)
+      .then(
+        (offset) => this.#onStored(batch, offset),
+        (error: Error) => this.#onFailed(batch, error),
+      );
+  }
+
+  #onStored(batch: OutgoingBatch, offset: number): void {
+    batch.isUnderWay = false;
+    this.#isKnown ||= batch.stamp?.id === this.#stamp.id;
+    this.#end(batch);
+    batch.succeed(this.#partition, offset);
+    this.#goOn();
+  }
+
+  #onFailed(batch: OutgoingBatch, error: Error): void {
+    batch.isUnderWay = false;
+    const code = error instanceof MqError ? error.code : "";
+    // Of a new producer the partition knows nothing while the first batch is missing.
+    const isFirst = code === "DT_MQ_PRODUCER_UNKNOWN" && !this.#isKnown;
+    const isGap = code === "DT_MQ_SEQUENCE_GAP" || isFirst;
+    if (isGone(error)) {
+      this.#onGone();
+    }
+    if (!isGap) {
+      this.#end(batch);
+      this.#isBroken = this.#parts.options.idempotent;
+      batch.fail(error);
+      this.#failLate(batch);
+    } else if (this.#sent[0] === batch) {
+      // Nothing is before it, and the partition lacks something.
+      this.#isBroken = true;
+    }
+    this.#goOn();
+  }
+
+  /**
+   * Nobody answered for the partition: what has waited as long does not wait for as long again, and keeps no memory from the
+   * other partitions.
+   */
+  #failLate({ calledMs }: OutgoingBatch): void {
+    const { timeoutMs = Infinity } = this.#parts.callOptions;
+    const lastMs = performance.now() - timeoutMs;
+    if (calledMs > lastMs + 1) {
+      // It has failed before its time was over.
+      return;
+    }
+    while (this.#full[0] !== undefined && this.#full[0].beganMs <= lastMs) {
+      const late = this.#full.shift() as OutgoingBatch;
+      this.#parts.buffers.giveBack(late.writer);
+      late.fail(new RaftError({ code: "DT_RAFT_NO_LEADER", timeoutMs, tried: 0 }));
+    }
+  }
+
+  #end(batch: OutgoingBatch): void {
+    const { buffers } = this.#parts;
+    this.#sent = this.#sent.filter((each) => each !== batch);
+    buffers.giveBack(batch.writer);
+  }
+
+  /** After an outcome: first those go again that came before their turn. */
+  #goOn(): void {
+    if (this.#isBroken && !this.#sent.some(({ isUnderWay }) => isUnderWay)) {
+      this.#renew();
+      this.#isBroken = false;
+      for (const batch of this.#sent) {
+        batch.stamp = this.#nextStamp(batch.writer.count);
+        stampBatch(batch.bytes as Buffer, batch.stamp);
+      }
+    }
+    if (!this.#isBroken && this.#sent[0]?.isUnderWay === false) {
+      for (const batch of this.#sent) {
+        if (!batch.isUnderWay) {
+          this.#call(batch);
+        }
+      }
+    }
+    this.#send();
+  }
+}
+
+function encodeBatch(writer: ByteWriter, bytes: Buffer): void {
+  writer.bytes(bytes);
+}
+
+/** With an id that no other producer has: 53 random bits. */
+function newStamp(): ProducerStamp {
+  const bytes = randomBytes(8);
+  const id = (bytes.readUInt32BE(0) >>> 11) * 0x1_0000_0000 + bytes.readUInt32BE(4);
+  return { id, epoch: 0, sequence: 0 };
+}

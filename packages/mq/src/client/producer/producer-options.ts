@@ -1,0 +1,62 @@
+import type { BatchCodecs } from "../../batch/compression.ts";
+import { checkIntegers, rejectProblems, withDefaults } from "../check-options.ts";
+import type { ResolvedProducerOptions } from "./producer-parts.ts";
+
+export interface ProducerOptions {
+  /**
+   * Milliseconds that a message may wait for others. Default 0: what is sent in one turn of the event loop goes together,
+   * and what is sent while a batch is under way follows it together.
+   */
+  readonly lingerMs?: number;
+  /** A batch is full with so many bytes before compression; a larger message travels alone. Default 512 KiB. */
+  readonly batchBytes?: number;
+  /** Messages of more bytes than this wait before they are put into batches. Default 32 MiB. */
+  readonly maxBufferedBytes?: number;
+  /** `gzip`, `zstd`, or a codec that the client was given. Default `none`. */
+  readonly compression?: string;
+  /**
+   * Each message is stored once and in the order of the calls, also when answers are lost. Default true; without it, a lost
+   * answer is an error at once.
+   */
+  readonly idempotent?: boolean;
+  /** Milliseconds until a message that was not acknowledged fails. Default 30 000. */
+  readonly timeoutMs?: number;
+}
+
+const DEFAULTS: Required<ProducerOptions> = {
+  lingerMs: 0,
+  batchBytes: 512 << 10,
+  maxBufferedBytes: 32 << 20,
+  compression: "none",
+  idempotent: true,
+  timeoutMs: 30_000,
+};
+
+const MAX_MS = 0x7fff_ffff;
+/** Smallest and largest of each number. */
+const RANGES = {
+  lingerMs: [0, MAX_MS],
+  batchBytes: [1024, 1 << 30],
+  maxBufferedBytes: [1024, Number.MAX_SAFE_INTEGER],
+  timeoutMs: [1, MAX_MS],
+} as const;
+
+/** Throws DT_MQ_OPTIONS with every problem. */
+export function resolveProducerOptions(
+  input: ProducerOptions,
+  codecs: BatchCodecs,
+): ResolvedProducerOptions & { readonly timeoutMs: number } {
+  const problems: string[] = [];
+  const options = withDefaults(input, DEFAULTS, problems);
+  checkIntegers(options, RANGES, problems);
+  if (typeof options.idempotent !== "boolean") {
+    problems.push(`idempotent: ${String(options.idempotent)} is not a boolean`);
+  }
+  const codec = options.compression === "none" ? null : codecs.named(options.compression);
+  if (codec === null && options.compression !== "none") {
+    const known = ["none", ...codecs.names].join(", ");
+    problems.push(`compression: ${String(options.compression)} is none of ${known}`);
+  }
+  rejectProblems(problems);
+  return Object.freeze({ ...options, codec });
+}

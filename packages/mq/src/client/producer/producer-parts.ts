@@ -1,0 +1,66 @@
+import type { BatchCodec } from "../../batch/compression.ts";
+import type { ChannelCallOptions, MqChannel } from "../channel.ts";
+import { BatchWriter } from "../../batch/batch-writer.ts";
+import { BATCH_HEADER_BYTES } from "../../batch/layout.ts";
+
+// Hot path: `took`, per message. No closures, no promises.
+
+const INITIAL_BYTES = 16 << 10;
+const MAX_SPARE = 16;
+
+/** The memory of a producer: what its batches hold, and writers that are used again. */
+export class SendBuffers {
+  readonly #maxBytes: number;
+  readonly #onRoom: () => void;
+  readonly #spare: BatchWriter[] = [];
+  #bytes = 0;
+
+  /** `onRoom` is called when there is room again after `isFull`. */
+  constructor(maxBytes: number, onRoom: () => void) {
+    this.#maxBytes = maxBytes;
+    this.#onRoom = onRoom;
+  }
+
+  get isFull(): boolean {
+    return this.#bytes >= this.#maxBytes;
+  }
+
+  take(): BatchWriter {
+    return this.#spare.pop() ?? new BatchWriter(INITIAL_BYTES);
+  }
+
+  took(bytes: number): void {
+    this.#bytes += bytes;
+  }
+
+  /** Its batch has its outcome. */
+  giveBack(writer: BatchWriter): void {
+    const wasFull = this.isFull;
+    this.#bytes -= writer.byteLength - BATCH_HEADER_BYTES;
+    if (this.#spare.length < MAX_SPARE) {
+      writer.reset();
+      this.#spare.push(writer);
+    }
+    if (wasFull && !this.isFull) {
+      this.#onRoom();
+    }
+  }
+}
+
+export interface ResolvedProducerOptions {
+  readonly batchBytes: number;
+  readonly lingerMs: number;
+  readonly maxBufferedBytes: number;
+  readonly idempotent: boolean;
+  /** Null for none. */
+  readonly codec: BatchCodec | null;
+}
+
+/** What the parts of a producer share. */
+export interface ProducerParts {
+  readonly channel: MqChannel;
+  readonly buffers: SendBuffers;
+  readonly options: ResolvedProducerOptions;
+  /** Of a request with a batch. */
+  readonly callOptions: ChannelCallOptions;
+}

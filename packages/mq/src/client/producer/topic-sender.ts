@@ -1,0 +1,177 @@
+// Hot path: per message. Bench: apps/bench mq. No closures, no promises.
+import { JobHeader } from "../../batch/job-headers.ts";
+import { checkTimestamp } from "../../batch/timestamp.ts";
+import type { TopicInfo } from "../../command/topics.ts";
+import { MqError } from "../../errors.ts";
+import { copiedBytes, copyMessage, type Message } from "./message.ts";
+import type { Sender } from "./outgoing-batch.ts";
+import { partitionOf } from "./partitioner.ts";
+import { PartitionSender } from "./partition-sender.ts";
+import type { ProducerParts } from "./producer-parts.ts";
+
+/** Somebody waits until so many messages have been released. */
+interface HeldMark {
+  readonly count: number;
+  readonly resolve: () => void;
+}
+
+interface HeldMessage {
+  /** A copy: the caller may reuse its buffers as soon as `send` returns. */
+  readonly message: Message;
+  readonly bytes: number;
+  readonly sender: Sender;
+}
+
+/** Limits of the messages that wait outside batches. */
+const MAX_HELD = 500_000;
+const MAX_HELD_BYTES = 1 << 30;
+
+/** Gives each message of a topic to the partition that it belongs to. */
+export class TopicSender {
+  readonly #parts: ProducerParts;
+  readonly #name: string;
+  #partitions: readonly PartitionSender[] = [];
+  /** Takes messages without a key until its batch is closed. */
+  #next = 0;
+  /** Wait until the partitions are known or there is room for them: those from `#firstHeld` on. */
+  #held: HeldMessage[] = [];
+  #firstHeld = 0;
+  #heldBytes = 0;
+  /** What messages get that find too many waiting. One for all: a program that sends too much has no time for their stacks. */
+  #refusal: MqError | null = null;
+  /** Messages that have left `#held` so far. */
+  #released = 0;
+  #onReleased: HeldMark[] = [];
+  readonly #onGone: () => void;
+
+  /** `onGone` is called when a partition is not where it was. */
+  constructor(parts: ProducerParts, name: string, onGone: () => void) {
+    this.#parts = parts;
+    this.#name = name;
+    this.#onGone = onGone;
+  }
+
+  /** The partitions there are from now on: more than before, or those of a topic that was made anew. */
+  place({ groupIds, maxBatchBytes }: TopicInfo): void {
+    this.#partitions = groupIds.map((id, at) => {
+      const known = this.#partitions[at];
+      return known?.groupId === id ? known : new PartitionSender(this.#parts, at, id, this.#onGone);
+    });
+    const batchBytes = Math.min(this.#parts.options.batchBytes, maxBatchBytes);
+    this.#partitions.forEach((partition) => (partition.batchBytes = batchBytes));
+    this.resume();
+  }
+
+  /** Messages that wait fail. */
+  refuse(error: Error): void {
+    const held = this.#held;
+    const first = this.#firstHeld;
+    this.#held = [];
+    this.#heldBytes = 0;
+    this.#firstHeld = 0;
+    for (let at = first; at < held.length; at++) {
+      refuseOne((held[at] as HeldMessage).sender, error);
+    }
+    this.#released += held.length - first;
+    this.#tellReleased();
+  }
+
+  add(message: Message, sender: Sender, nowMs: number): void {
+    const heldCount = this.#held.length - this.#firstHeld;
+    if (heldCount > 0 || this.#partitions.length === 0 || this.#parts.buffers.isFull) {
+      if (heldCount < MAX_HELD && this.#heldBytes < MAX_HELD_BYTES) {
+        const bytes = copiedBytes(message);
+        this.#heldBytes += bytes;
+        this.#held.push({ message: copyMessage(message), bytes, sender });
+      } else {
+        this.#refusal ??= new MqError({ code: "DT_MQ_PRODUCER_FULL", messages: heldCount });
+        refuseOne(sender, this.#refusal);
+      }
+    } else {
+      this.#place(message, sender, nowMs);
+    }
+  }
+
+  /** There is room again. */
+  resume(): void {
+    const nowMs = Date.now();
+    this.#refusal = null;
+    while (
+      this.#firstHeld < this.#held.length &&
+      this.#partitions.length > 0 &&
+      !this.#parts.buffers.isFull
+    ) {
+      const { message, bytes, sender } = this.#held[this.#firstHeld++] as HeldMessage;
+      this.#heldBytes -= bytes;
+      this.#released++;
+      this.#place(message, sender, nowMs);
+    }
+    // A long queue is not moved each time that a few of it go.
+    if (this.#firstHeld * 2 >= this.#held.length) {
+      this.#held.splice(0, this.#firstHeld);
+      this.#firstHeld = 0;
+    }
+    this.#tellReleased();
+  }
+
+  /** Resolves when everything that is here now has its outcome. */
+  async flush(): Promise<void> {
+    const heldCount = this.#held.length - this.#firstHeld;
+    if (heldCount > 0) {
+      await new Promise<void>((resolve) => {
+        this.#onReleased.push({ count: this.#released + heldCount, resolve });
+      });
+    }
+    await Promise.all(this.#partitions.map((partition) => partition.flush()));
+  }
+
+  #tellReleased(): void {
+    while (this.#onReleased[0] !== undefined && this.#onReleased[0].count <= this.#released) {
+      this.#onReleased.shift()?.resolve();
+    }
+  }
+
+  #place(message: Message, sender: Sender, nowMs: number): void {
+    try {
+      const partition = this.#partitions[this.#choose(message)];
+      if (partition === undefined) {
+        const { partition: wanted = 0 } = message;
+        const topic = this.#name;
+        throw new MqError({ code: "DT_MQ_PARTITION_UNKNOWN", topic, partition: wanted });
+      }
+      if (message.timestampMs !== undefined) {
+        checkTimestamp(message.timestampMs, nowMs);
+      }
+      partition.add(message, sender, nowMs);
+    } catch (error) {
+      refuseOne(sender, error as Error);
+    }
+  }
+
+  #choose({ key, partition, headers }: Message): number {
+    const count = this.#partitions.length;
+    if (partition !== undefined) {
+      return partition;
+    }
+    if (key !== undefined && key !== null) {
+      return partitionOf(key, count);
+    }
+    // Work queues know an id again in the same partition alone.
+    const id = headers?.[JobHeader.id];
+    if (id !== undefined && id !== null) {
+      return partitionOf(id, count);
+    }
+    if (count > 1 && this.#partitions[this.#next]?.isFilling !== true) {
+      this.#next = (this.#next + 1) % count;
+    }
+    return this.#next;
+  }
+}
+
+export function refuseOne(sender: Sender, error: Error): void {
+  if (typeof sender === "function") {
+    sender(Promise.reject(error));
+  } else {
+    sender.failed(error, 1);
+  }
+}

@@ -1,0 +1,100 @@
+import type { BytesInput } from "../../batch/batch-writer.ts";
+import { JobHeader } from "../../batch/job-headers.ts";
+import type { Delivery } from "../../delivery.ts";
+import type { Job } from "./job.ts";
+import type { OutageRetry } from "../outage.ts";
+import { partitionOf } from "../producer/partitioner.ts";
+import type { Producer } from "../producer/producer.ts";
+import type { ReceivedMessage } from "../consumer/received-message.ts";
+import type { TopicBook } from "../topic-cache.ts";
+import type { WorkPart } from "./worker-partition.ts";
+import type { ResolvedWorkerOptions } from "./worker-options.ts";
+
+/** Deals with one message: it is done when this returns, and comes again when it throws. */
+export type WorkHandler = (message: ReceivedMessage, job: Job) => Promise<void> | void;
+
+const MAX_RETRY_MS = 3_600_000;
+
+/** Calls the handler of a program, and decides what becomes of the message. */
+export class JobHandler {
+  readonly #handle: WorkHandler;
+  readonly #options: ResolvedWorkerOptions;
+  readonly #producer: Producer;
+  readonly #topics: TopicBook;
+  readonly #retry: OutageRetry;
+
+  constructor(
+    handle: WorkHandler,
+    options: ResolvedWorkerOptions,
+    producer: Producer,
+    topics: TopicBook,
+    retry: OutageRetry,
+  ) {
+    this.#handle = handle;
+    this.#options = options;
+    this.#producer = producer;
+    this.#topics = topics;
+    this.#retry = retry;
+  }
+
+  /** Resolves with the pause until the next try, or null when the message is done. */
+  async handle(part: WorkPart, message: ReceivedMessage, job: Job): Promise<number | null> {
+    const { deadLetterTopic, maxTries } = this.#options;
+    const mayBury = deadLetterTopic !== null;
+    let reason = "its workers were not heard of any more";
+    // Whoever has it one time too many has got it of workers that died with it.
+    if (!mayBury || job.tries <= maxTries) {
+      try {
+        await this.#handle(message, job);
+        if (job.pauseMs === null) {
+          return null;
+        }
+        reason = "its handler has asked for another try";
+      } catch (error) {
+        this.#options.onError(error);
+        reason = error instanceof Error ? error.message : String(error);
+      }
+    }
+    if (mayBury && job.tries >= maxTries) {
+      try {
+        const stored = await this.#retry.run(() =>
+          this.#bury(deadLetterTopic, part, message, job, reason),
+        );
+        if (stored !== null) {
+          return null;
+        }
+      } catch (error) {
+        this.#options.onError(error);
+      }
+    }
+    return job.pauseMs ?? this.pauseAfter(job.tries);
+  }
+
+  pauseAfter(tries: number): number {
+    return Math.min(this.#options.retryMs * 2 ** (tries - 1), MAX_RETRY_MS);
+  }
+
+  async #bury(
+    topic: string,
+    { queue, groupId }: WorkPart,
+    { key, value, headers, topic: from, partition, offset }: ReceivedMessage,
+    { tries }: Job,
+    reason: string,
+  ): Promise<Delivery> {
+    // The raft group distinguishes a topic from a deleted one of the same name.
+    const id = `dead-letter/${from}/${partition}/${offset}/${groupId}/${queue}`;
+    // A worker may die before it can say that the message is here. Queues know the one that comes then by its id, in the same partition.
+    const { groupIds } = await this.#topics.find(topic);
+    const place = partitionOf(key ?? id, groupIds.length);
+    const all: Record<string, BytesInput | null> = {
+      ...headers,
+      [JobHeader.id]: headers[JobHeader.id] ?? id,
+      [JobHeader.deadLetterId]: id,
+      "dead-letter-queue": queue,
+      "dead-letter-from": `${from}/${partition}/${offset}`,
+      "dead-letter-tries": String(tries),
+      "dead-letter-reason": reason.toWellFormed().slice(0, 1000),
+    };
+    return this.#producer.send(topic, { key, value, headers: all, partition: place });
+  }
+}

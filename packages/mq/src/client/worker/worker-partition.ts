@@ -1,0 +1,108 @@
+import { MqCommand } from "../../command/numbers.ts";
+import {
+  decodeGiven,
+  decodeLost,
+  encodeAwait,
+  encodeSettle,
+  encodeTake,
+  MAX_SETTLE,
+  type GivenBytes,
+  type SettledJob,
+} from "../../command/work.ts";
+import type { MqChannel } from "../channel.ts";
+import type { MessageSource } from "../consumer/received-message.ts";
+import { isGone, toMqError } from "../to-mq-error.ts";
+
+const WAIT_MS = 10_000;
+/** A node has this time beyond what it waits. */
+const ANSWER_MS = 10_000;
+
+interface Outcome {
+  readonly job: SettledJob;
+  readonly resolve: (isOwn: boolean) => void;
+  readonly reject: (error: Error) => void;
+}
+
+/** One partition as the workers of a queue see it. */
+export class WorkPart implements MessageSource {
+  readonly queue: string;
+  readonly topic: string;
+  readonly partition: number;
+  readonly groupId: number;
+  /** There may be something to take, and nobody has asked for it yet. */
+  isReady = true;
+  /** Messages are there, and too many others have to be done first. */
+  isFull = false;
+  /** Outcomes that failed to reach the partition. A take before them could return the same jobs with an expired lease. */
+  unsent = 0;
+  readonly #channel: MqChannel;
+  readonly #outcomes: Outcome[] = [];
+  #isGone = false;
+
+  constructor(
+    channel: MqChannel,
+    queue: string,
+    topic: string,
+    partition: number,
+    groupId: number,
+  ) {
+    this.topic = topic;
+    this.partition = partition;
+    this.groupId = groupId;
+    this.#channel = channel;
+    this.queue = queue;
+  }
+
+  take(count: number, leaseMs: number, tags: readonly string[]): Promise<GivenBytes> {
+    const wanted = { queue: this.queue, count, leaseMs, tags };
+    const { groupId } = this;
+    // When the answer is lost, what was given with it comes again after its lease.
+    const options = { idempotent: true, toError: toMqError };
+    return this.#channel.call(MqCommand.take, groupId, encodeTake, wanted, decodeGiven, options);
+  }
+
+  /** Resolves when there may be something to take. */
+  async wait(signal: AbortSignal): Promise<void> {
+    const asked = { queue: this.queue, waitMs: WAIT_MS };
+    const timeoutMs = WAIT_MS + ANSWER_MS;
+    const options = { idempotent: true, toError: toMqError, signal, timeoutMs };
+    const { groupId } = this;
+    await this.#channel.call(MqCommand.awaitWork, groupId, encodeAwait, asked, () => null, options);
+  }
+
+  /** Goes with the next `flush`; resolves with false when somebody else has the message. */
+  settle(job: SettledJob): Promise<boolean> {
+    if (this.#isGone) {
+      return Promise.resolve(false);
+    }
+    return new Promise((resolve, reject) => {
+      this.#outcomes.push({ job, resolve, reject });
+    });
+  }
+
+  /** The cluster does not have the partition any more: nobody has its messages. */
+  end(): void {
+    this.#isGone = true;
+    this.#outcomes.splice(0).forEach(({ resolve }) => resolve(false));
+  }
+
+  flush(): void {
+    while (this.#outcomes.length > 0) {
+      this.#tell(this.#outcomes.splice(0, MAX_SETTLE));
+    }
+  }
+
+  #tell(outcomes: readonly Outcome[]): void {
+    const settled = { queue: this.queue, jobs: outcomes.map(({ job }) => job) };
+    const options = { idempotent: true, toError: toMqError };
+    this.#channel
+      .call(MqCommand.settle, this.groupId, encodeSettle, settled, decodeLost, options)
+      .then(
+        (lost) => outcomes.forEach(({ job, resolve }) => resolve(!lost.includes(job.offset))),
+        (error: Error) =>
+          outcomes.forEach(({ resolve, reject }) =>
+            isGone(error) ? resolve(false) : reject(error),
+          ),
+      );
+  }
+}

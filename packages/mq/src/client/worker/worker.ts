@@ -1,0 +1,341 @@
+// Hot path: per message. Bench: apps/bench mq.
+import type { BatchCodecs } from "../../batch/compression.ts";
+import { MAX_TAKE, type GivenBytes, type GivenJob, type SettledJob } from "../../command/work.ts";
+import { MqError } from "../../errors.ts";
+import type { MqChannel } from "../channel.ts";
+import { checkFunction, rejectProblems, withDefaults } from "../check-options.ts";
+import { Job } from "./job.ts";
+import { JobHandler, type WorkHandler } from "./job-handler.ts";
+import { isOutage, OutageRetry } from "../outage.ts";
+import { Producer } from "../producer/producer.ts";
+import { resolveProducerOptions } from "../producer/producer-options.ts";
+import type { TopicBook } from "../topic-cache.ts";
+import { isGone } from "../to-mq-error.ts";
+import { WorkPart } from "./worker-partition.ts";
+import {
+  resolveWorkerOptions,
+  type ResolvedWorkerOptions,
+  type WorkerOptions,
+} from "./worker-options.ts";
+import { BatchField } from "../../batch/layout.ts";
+import { readMessages } from "../consumer/read-messages.ts";
+import type { MessageSource, ReceivedMessage } from "../consumer/received-message.ts";
+
+/** The messages that a worker was given. */
+interface GivenMessages {
+  readonly byOffset: ReadonlyMap<number, ReceivedMessage>;
+  /** Why some of them cannot be read here; null when all can. */
+  readonly error: MqError | null;
+}
+
+/** One batch that cannot be read does not keep the others from being read. */
+function readGiven(source: MessageSource, bytes: Buffer, codecs: BatchCodecs): GivenMessages {
+  const byOffset = new Map<number, ReceivedMessage>();
+  let error: MqError | null = null;
+  let end = 0;
+  for (let at = 0; at < bytes.length; at = end) {
+    end = at + BatchField.leaderEpoch + bytes.readInt32BE(at + BatchField.length);
+    try {
+      for (const message of readMessages(source, bytes.subarray(at, end), 0, codecs)) {
+        byOffset.set(message.offset, message);
+      }
+    } catch (cause) {
+      if (!(cause instanceof MqError && cause.code === "DT_MQ_CODEC")) {
+        throw cause;
+      }
+      error = cause;
+    }
+  }
+  return { byOffset, error };
+}
+
+/** Partitions that were added meanwhile are found after this time. */
+const REFRESH_MS = 60_000;
+/** The longest time that a timer takes. */
+const MAX_TIMER_MS = 0x7fff_ffff;
+const NOTHING: GivenBytes = { jobs: [], bytes: Buffer.alloc(0) };
+
+interface Held {
+  readonly part: WorkPart;
+  readonly offset: number;
+  readonly job: Job;
+}
+
+/**
+ * One of the workers of a queue: each message of the topics goes to one of them, whoever is free, and again to another one until it
+ * is done. The partition keeps what was given to whom, so nothing is lost with a worker.
+ */
+export class Worker {
+  readonly queue: string;
+  readonly #channel: MqChannel;
+  readonly #topics: TopicBook;
+  readonly #codecs: BatchCodecs;
+  readonly #names: readonly string[];
+  readonly #options: ResolvedWorkerOptions;
+  readonly #parts = new Map<number, WorkPart>();
+  readonly #held = new Set<Held>();
+  /** Takes, handlers and their outcomes. */
+  readonly #tasks = new Set<Promise<void>>();
+  readonly #closing = new AbortController();
+  readonly #retry: OutageRetry;
+  /** Messages that can be taken now. */
+  #free = 0;
+  /** Null until it runs. */
+  #handler: JobHandler | null = null;
+  #isDue = false;
+  #error: Error | null = null;
+  #stop: () => void = () => {};
+  #running: Promise<void> | null = null;
+
+  constructor(
+    channel: MqChannel,
+    topics: TopicBook,
+    codecs: BatchCodecs,
+    queue: string,
+    names: readonly string[],
+    options: WorkerOptions,
+  ) {
+    this.queue = queue;
+    this.#channel = channel;
+    this.#topics = topics;
+    this.#codecs = codecs;
+    this.#names = names;
+    this.#options = resolveWorkerOptions(queue, names, options);
+    this.#retry = new OutageRetry(this.#options.onOutage, this.#closing.signal);
+  }
+
+  /**
+   * Handles messages until the worker is closed, at most `concurrency` at a time, by default one. It reports an outage and
+   * keeps retrying. Any other error rejects after the running jobs have ended.
+   */
+  async run(handle: WorkHandler, options: { readonly concurrency?: number } = {}): Promise<void> {
+    const problems: string[] = [];
+    checkFunction("handler", handle, problems);
+    const { concurrency } = withDefaults(options, { concurrency: 1 }, problems);
+    if (!Number.isInteger(concurrency) || concurrency < 1) {
+      problems.push(`concurrency: ${String(concurrency)} is not a positive integer`);
+    }
+    rejectProblems(problems);
+    if (this.#running !== null || this.#closing.signal.aborted) {
+      throw new MqError({ code: "DT_MQ_CLOSED" });
+    }
+    const producer = new Producer(
+      this.#channel,
+      this.#topics,
+      resolveProducerOptions({}, this.#codecs),
+    );
+    this.#handler = new JobHandler(handle, this.#options, producer, this.#topics, this.#retry);
+    this.#free = concurrency;
+    this.#running = this.#run(producer);
+    await this.#running;
+  }
+
+  /** Takes no more messages, and resolves when those that it has are dealt with. Idempotent. */
+  async close(): Promise<void> {
+    this.#closing.abort();
+    this.#stop();
+    // Whoever runs it hears of errors.
+    await this.#running?.catch(() => {});
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #run(producer: Producer): Promise<void> {
+    const stopped = new Promise<void>((resolve) => (this.#stop = resolve));
+    const keepMs = Math.min(Math.ceil(this.#options.leaseMs / 3), MAX_TIMER_MS);
+    const keeping = setInterval(() => this.#keep(), keepMs);
+    const looking = setInterval(() => void this.#open().catch(() => {}), REFRESH_MS).unref();
+    try {
+      await this.#retry.runUntilClosed(() => this.#open());
+      if (!this.#closing.signal.aborted) {
+        await stopped;
+      }
+      while (this.#tasks.size > 0) {
+        await Promise.all(this.#tasks);
+      }
+    } finally {
+      this.#closing.abort();
+      clearInterval(keeping);
+      clearInterval(looking);
+      await producer.close();
+    }
+    if (this.#error !== null) {
+      throw this.#error;
+    }
+  }
+
+  /** Finds the partitions that there are by now. */
+  async #open(): Promise<void> {
+    this.#names.forEach((name) => this.#topics.forget(name));
+    const { deadLetterTopic } = this.#options;
+    const topics = await Promise.all(this.#names.map((name) => this.#topics.find(name)));
+    if (deadLetterTopic !== null) {
+      // That it is missing is better known before the first message needs it.
+      await this.#topics.find(deadLetterTopic);
+    }
+    for (const { name, groupIds } of topics) {
+      for (const [at, id] of groupIds.entries()) {
+        if (!this.#parts.has(id)) {
+          this.#parts.set(id, new WorkPart(this.#channel, this.queue, name, at, id));
+        }
+      }
+    }
+    this.#look();
+  }
+
+  #look(): void {
+    if (!this.#isDue) {
+      this.#isDue = true;
+      // What ends in one turn is told together, and then as much is taken.
+      setImmediate(this.#turn);
+    }
+  }
+
+  readonly #turn = (): void => {
+    this.#isDue = false;
+    this.#parts.forEach((part) => part.flush());
+    if (this.#closing.signal.aborted) {
+      return;
+    }
+    const ready = [...this.#parts.values()].filter(
+      ({ isReady, unsent }) => isReady && unsent === 0,
+    );
+    for (const [at, part] of ready.entries()) {
+      const count = Math.min(MAX_TAKE, Math.ceil(this.#free / (ready.length - at)));
+      if (count > 0) {
+        this.#start(this.#take(part, count));
+      }
+    }
+  };
+
+  #start(task: Promise<void>): void {
+    const ended = task
+      .catch((error: Error) => this.#fail(error))
+      .then(() => void this.#tasks.delete(ended));
+    this.#tasks.add(ended);
+  }
+
+  async #take(part: WorkPart, count: number): Promise<void> {
+    part.isReady = false;
+    this.#free -= count;
+    let given = NOTHING;
+    try {
+      given = await part.take(count, this.#options.leaseMs, this.#options.tags);
+      part.isFull = false;
+    } catch (error) {
+      if (isGone(error)) {
+        this.#lose(part);
+        return;
+      }
+      if (isOutage(error)) {
+        // The wait that follows holds no job slot, so the other partitions continue.
+        await this.#retry.backOff(error);
+      } else if (!(error instanceof MqError && error.code === "DT_MQ_JOBS_FULL")) {
+        throw error;
+      } else if (!part.isFull) {
+        part.isFull = true;
+        this.#options.onError(error);
+      }
+    } finally {
+      this.#free += count - given.jobs.length;
+    }
+    // The next one to be asked is another one.
+    this.#parts.delete(part.groupId);
+    this.#parts.set(part.groupId, part);
+    if (given.jobs.length === 0) {
+      void this.#wait(part);
+    } else {
+      part.isReady = true;
+      const messages = readGiven(part, given.bytes, this.#codecs);
+      given.jobs.forEach((job) => this.#start(this.#deal(part, job, messages)));
+    }
+    this.#look();
+  }
+
+  async #wait(part: WorkPart): Promise<void> {
+    try {
+      await this.#retry
+        .run(() => part.wait(this.#closing.signal))
+        .catch((error: unknown) => {
+          // Whoever takes messages there hears that it is gone, too.
+          if (!isGone(error)) {
+            throw error;
+          }
+        });
+      part.isReady = true;
+      this.#look();
+    } catch (error) {
+      if (!this.#closing.signal.aborted) {
+        this.#fail(error as Error);
+      }
+    }
+  }
+
+  /** The topic of the partition was deleted, and there may be another one of that name. If not, the worker ends with DT_MQ_TOPIC_UNKNOWN. */
+  #lose(part: WorkPart): void {
+    this.#parts.delete(part.groupId);
+    part.end();
+    this.#start(this.#retry.runUntilClosed(() => this.#open()));
+  }
+
+  async #deal(part: WorkPart, { offset, tries }: GivenJob, given: GivenMessages): Promise<void> {
+    const message = given.byOffset.get(offset);
+    const held = { part, offset, job: new Job(tries) };
+    this.#held.add(held);
+    const handler = this.#handler as JobHandler;
+    let pauseMs: number | null = null;
+    if (message !== undefined) {
+      pauseMs = await handler.handle(part, message, held.job);
+    } else if (given.error !== null) {
+      this.#options.onError(given.error);
+      pauseMs = handler.pauseAfter(tries);
+    }
+    this.#held.delete(held);
+    this.#free++;
+    this.#look();
+    const outcome = { offset, tries, pauseMs };
+    try {
+      await part.settle(outcome);
+    } catch (error) {
+      await this.#settleAgain(part, outcome, error);
+    }
+  }
+
+  /** A worker that is closed during an outage gives up. The job is then redelivered after its lease. */
+  async #settleAgain(part: WorkPart, outcome: SettledJob, error: unknown): Promise<void> {
+    part.unsent++;
+    try {
+      await this.#retry.backOff(error);
+      if (!this.#closing.signal.aborted) {
+        await this.#retry.run(() => {
+          this.#look();
+          return part.settle(outcome);
+        });
+      }
+    } finally {
+      part.unsent--;
+      this.#look();
+    }
+  }
+
+  /** Says that the messages of this worker are still its own. */
+  #keep(): void {
+    const { leaseMs } = this.#options;
+    for (const { part, offset, job } of this.#held) {
+      part.settle({ offset, tries: job.tries, pauseMs: leaseMs }).then(
+        (isOwn) => (isOwn ? undefined : job.lose()),
+        // The next interval renews the lease again. Errors other than an outage surface in the next take.
+        (error: unknown) => (isOutage(error) ? this.#start(this.#retry.backOff(error)) : undefined),
+      );
+    }
+    this.#look();
+  }
+
+  #fail(error: Error): void {
+    this.#error ??= error;
+    this.#closing.abort();
+    this.#stop();
+  }
+}

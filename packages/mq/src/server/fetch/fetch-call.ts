@@ -1,0 +1,151 @@
+// Hot path: per fetch. Bench: apps/bench mq.
+import { failRequest, RaftError } from "@dt/raft";
+import type { CancelTarget, IncomingRequest } from "@dt/rpc";
+import {
+  encodeFetchReply,
+  PartOutcome,
+  type FetchRequest,
+  type FoundBatches,
+  type FoundPart,
+  type WantedPart,
+} from "../../command/fetch.ts";
+import type { ServedPartition } from "../served-partition.ts";
+
+const NONE: FoundBatches = { batches: [], release: () => {} };
+
+/** Finds a partition that this node runs; null for others. */
+export type FindPartition = (groupId: number) => ServedPartition | null;
+
+/** One request of a reader, from its arrival until there is something to answer it with, its time is over, or he waits no more. */
+export class FetchCall implements CancelTarget {
+  readonly #request: IncomingRequest;
+  readonly #wanted: FetchRequest;
+  /** Of the group that was asked. */
+  readonly #partition: ServedPartition;
+  readonly #find: FindPartition;
+  readonly #endMs: number;
+  #timer: NodeJS.Timeout | null = null;
+  #parkedAt: readonly ServedPartition[] = [];
+  /** What the answer is made of. */
+  #found: FoundBatches[] = [];
+
+  constructor(
+    request: IncomingRequest,
+    wanted: FetchRequest,
+    partition: ServedPartition,
+    find: FindPartition,
+  ) {
+    this.#request = request;
+    this.#wanted = wanted;
+    this.#partition = partition;
+    this.#find = find;
+    this.#endMs = performance.now() + wanted.waitMs;
+  }
+
+  /** Answers now, or waits for a change. */
+  readonly run = (): void => {
+    this.#unpark();
+    if (this.#request.isAnswered) {
+      return;
+    }
+    if (!this.#partition.isLeading) {
+      this.#partition.whenLeading(this.run, (error) => failRequest(this.#request, error));
+      return;
+    }
+    this.#read().then(
+      (parts) => this.#answer(parts),
+      (error: unknown) => this.#fail(error),
+    );
+  };
+
+  /** While nothing is there for him, the reader has gone, or has got enough elsewhere. */
+  onCancel(): void {
+    this.#unpark();
+    this.#request.drop();
+  }
+
+  async #read(): Promise<FoundPart[]> {
+    const parts: FoundPart[] = [];
+    let bytes = 0;
+    for (const wanted of this.#wanted.parts) {
+      const part = await this.#readPart(wanted, this.#wanted.maxBytes - bytes);
+      for (const batch of part.batches) {
+        bytes += batch.bytes.length;
+      }
+      parts.push(part);
+    }
+    return parts;
+  }
+
+  async #readPart({ groupId, offset }: WantedPart, maxBytes: number): Promise<FoundPart> {
+    const partition = this.#find(groupId);
+    if (partition === null || !partition.isLeading) {
+      const outcome = PartOutcome.elsewhere;
+      return { groupId, outcome, startOffset: 0, nextOffset: 0, batches: [] };
+    }
+    const { state } = partition;
+    let outcome: PartOutcome = PartOutcome.ok;
+    let found = NONE;
+    if (offset < state.startOffset) {
+      outcome = PartOutcome.trimmed;
+    } else if (offset > state.nextOffset) {
+      // A leader that was replaced, and does not know it, may lack what the reader has got from the next one.
+      await partition.confirm();
+      outcome = offset > state.nextOffset ? PartOutcome.ahead : PartOutcome.ok;
+    } else if (offset < state.nextOffset && maxBytes > 0) {
+      found = await partition.read(offset, maxBytes);
+      this.#found.push(found);
+    }
+    const { startOffset, nextOffset } = state;
+    return { groupId, outcome, startOffset, nextOffset, batches: found.batches };
+  }
+
+  #answer(parts: readonly FoundPart[]): void {
+    const isNews = parts.some(
+      ({ outcome, batches }) => outcome !== PartOutcome.ok || batches.length > 0,
+    );
+    const leftMs = this.#endMs - performance.now();
+    if (!isNews && leftMs > 0) {
+      this.#park(parts, leftMs);
+    } else {
+      this.#request.reply(encodeFetchReply, { nodeId: this.#partition.nodeId, parts });
+    }
+    // The answer has a copy.
+    this.#found.splice(0).forEach((found) => found.release());
+  }
+
+  #park(parts: readonly FoundPart[], leftMs: number): void {
+    const partitions = parts.map(({ groupId }) => this.#find(groupId));
+    this.#parkedAt = partitions.filter((partition) => partition !== null);
+    const isLate = parts.some(
+      ({ nextOffset }, at) => partitions[at]?.state.nextOffset !== nextOffset,
+    );
+    if (isLate) {
+      this.run();
+      return;
+    }
+    this.#parkedAt.forEach((partition) => partition.parked.add(this.run));
+    this.#timer = setTimeout(this.run, leftMs);
+    const { connection, seq } = this.#request;
+    connection.streams.listen(seq, this);
+  }
+
+  #unpark(): void {
+    if (this.#timer !== null) {
+      clearTimeout(this.#timer);
+      this.#timer = null;
+      const { connection, seq } = this.#request;
+      connection.streams.unlisten(seq, this);
+    }
+    this.#parkedAt.forEach((partition) => partition.parked.delete(this.run));
+    this.#parkedAt = [];
+  }
+
+  #fail(error: unknown): void {
+    if (error instanceof RaftError) {
+      failRequest(this.#request, error);
+    } else {
+      this.#request.reject(error);
+    }
+  }
+}

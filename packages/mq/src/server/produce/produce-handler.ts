@@ -1,0 +1,143 @@
+// Hot path: per batch. Bench: apps/bench mq. No closures, no promises.
+import type { Proposal, RaftError, ReadWaiter } from "@dt/raft";
+import { checkBatch } from "../../batch/check-batch.ts";
+import { hasDelayedJob } from "../../batch/job-headers.ts";
+import { BatchField, maxTimestamp, readInt64, recordCount } from "../../batch/layout.ts";
+import { MAX_AHEAD_MS } from "../../batch/timestamp.ts";
+import { EntryKind } from "../../command/numbers.ts";
+import type { PartitionState } from "../../partition/partition-state.ts";
+import type { RefusalCode } from "../../rejection.ts";
+import type { BatchWaiter } from "./batch-waiter.ts";
+import type { PartitionGroup } from "../partition-group.ts";
+import type { PartitionOptions } from "../partition-options.ts";
+import { isBacklogFull } from "../retention.ts";
+import { SequenceDesk } from "./sequence-tracker.ts";
+import { addPlaceholder } from "../work/placeholder-queue.ts";
+
+/** Takes the batches of producers: what is checked and in order is proposed as it is. */
+export class ProduceDesk {
+  readonly #group: PartitionGroup;
+  readonly #state: PartitionState;
+  readonly #options: () => PartitionOptions;
+  readonly #sequences: SequenceDesk;
+  /** The term in which this node leads, when its state holds all that earlier leaders have appended; else 0. */
+  #term = 0;
+  #isBacklogFull = false;
+  /** Describes the batch that was checked last. */
+  readonly #facts = { hasHeaders: false };
+
+  constructor(group: PartitionGroup, state: PartitionState, options: () => PartitionOptions) {
+    this.#group = group;
+    this.#state = state;
+    this.#options = options;
+    this.#sequences = new SequenceDesk(state, this.#whyFull);
+  }
+
+  /** As `onLeading` of a group. */
+  onLeading(term: number | null): void {
+    this.#term = term ?? 0;
+    if (term !== null) {
+      this.#sequences.clear(term);
+    }
+  }
+
+  /** Called with each retention check, so a burst that workers clear between two checks is not rejected. */
+  checkBacklog(): void {
+    this.#isBacklogFull = isBacklogFull(this.#state, this.#options());
+  }
+
+  /** The body is a batch, and is the payload of its entry. It is copied before this returns. */
+  produce(waiter: BatchWaiter, body: Buffer, start: number, end: number): void {
+    const refusal = this.#check(body, start, end);
+    if (refusal === null) {
+      this.#admit(waiter, body, start, end);
+    } else {
+      waiter.refuse(refusal);
+    }
+  }
+
+  #admit(waiter: BatchWaiter, body: Buffer, start: number, end: number): void {
+    const id = readInt64(body, start + BatchField.producerId);
+    if (id < 0) {
+      const refusal = this.#whyFull();
+      if (refusal === null) {
+        this.#propose(body, start, end, waiter);
+      } else {
+        waiter.refuse(refusal);
+      }
+      return;
+    }
+    if (this.#term === 0) {
+      const copy = Buffer.from(body.subarray(start, end));
+      this.#group.read(new WaitingBatch(this, waiter, copy));
+      return;
+    }
+    const batch = this.#sequences.admit(
+      waiter,
+      id,
+      body.readInt16BE(start + BatchField.producerEpoch),
+      body.readInt32BE(start + BatchField.baseSequence),
+      recordCount(body, start),
+    );
+    if (typeof batch === "string") {
+      waiter.refuse(batch);
+    } else if (batch !== null) {
+      this.#propose(body, start, end, batch);
+    }
+  }
+
+  #propose(body: Buffer, start: number, end: number, proposal: Proposal<number>): void {
+    const mayNeedQueue = this.#facts.hasHeaders && this.#state.queues.all.size === 0;
+    if (mayNeedQueue && hasDelayedJob(body, start, end)) {
+      addPlaceholder(this.#group, this.#state);
+    }
+    this.#group.propose(EntryKind.batch, body, start, end, proposal);
+  }
+
+  readonly #whyFull = (): RefusalCode | null => {
+    if (this.#group.lacksSpace) {
+      return "DT_MQ_NO_SPACE";
+    }
+    if (this.#isBacklogFull) {
+      // The workers may have caught up.
+      this.checkBacklog();
+    }
+    return this.#isBacklogFull ? "DT_MQ_BACKLOG_FULL" : null;
+  };
+
+  #check(body: Buffer, start: number, end: number): RefusalCode | null {
+    if (end - start > this.#options().maxBatchBytes) {
+      return "DT_MQ_BATCH_TOO_LARGE";
+    }
+    const refusal = checkBatch(body, start, end, this.#facts);
+    return refusal === null && maxTimestamp(body, start) > Date.now() + MAX_AHEAD_MS
+      ? "DT_MQ_TIMESTAMP_AHEAD"
+      : refusal;
+  }
+}
+
+/** A batch at a node that does not lead, or has just begun to. */
+class WaitingBatch implements ReadWaiter {
+  readonly #desk: ProduceDesk;
+  readonly #waiter: BatchWaiter;
+  readonly #batch: Buffer;
+
+  constructor(desk: ProduceDesk, waiter: BatchWaiter, batch: Buffer) {
+    this.#desk = desk;
+    this.#waiter = waiter;
+    this.#batch = batch;
+  }
+
+  ready(): void {
+    // The desk hears after this turn that the node leads.
+    setImmediate(again, this.#desk, this.#waiter, this.#batch);
+  }
+
+  fail(error: RaftError): void {
+    this.#waiter.fail(error);
+  }
+}
+
+function again(desk: ProduceDesk, waiter: BatchWaiter, batch: Buffer): void {
+  desk.produce(waiter, batch, 0, batch.length);
+}

@@ -1,0 +1,188 @@
+// Hot path: per batch of an idempotent producer. No closures, no promises.
+import { RaftError, type Proposal } from "@dt/raft";
+import type { PartitionState } from "../../partition/partition-state.ts";
+import { sequenceAfter, type StoredBatch } from "../../partition/producer-table.ts";
+import type { RefusalCode } from "../../rejection.ts";
+import type { BatchWaiter } from "./batch-waiter.ts";
+
+/** A producer with batches under way. */
+interface ActiveProducer {
+  readonly id: number;
+  readonly epoch: number;
+  readonly batches: PendingBatch[];
+}
+
+/** A batch that waits to be committed, and whoever has sent it. */
+export class PendingBatch implements Proposal<number> {
+  /** In a later one, the batches that it follows may be gone. */
+  readonly onlyInTerm: number;
+  readonly sequence: number;
+  readonly count: number;
+  /** Its proposal has failed, and it may be committed all the same. */
+  isOrphan = false;
+  readonly #desk: SequenceDesk;
+  readonly #producer: ActiveProducer;
+  readonly #waiters: BatchWaiter[];
+
+  constructor(
+    desk: SequenceDesk,
+    producer: ActiveProducer,
+    sequence: number,
+    count: number,
+    waiter: BatchWaiter,
+  ) {
+    this.onlyInTerm = desk.term;
+    this.sequence = sequence;
+    this.count = count;
+    this.#desk = desk;
+    this.#producer = producer;
+    this.#waiters = [waiter];
+  }
+
+  /** The same batch has come again. */
+  join(waiter: BatchWaiter): void {
+    this.#waiters.push(waiter);
+  }
+
+  succeed(offset: number): void {
+    this.#desk.ended(this.#producer, this);
+    for (const waiter of this.#waiters) {
+      waiter.succeed(offset);
+    }
+  }
+
+  fail(error: RaftError): void {
+    // A full disk: the entry is in the log, and is committed when there is space again.
+    this.isOrphan = error.code === "DT_RAFT_NO_SPACE" && error.mayHaveExecuted;
+    if (!this.isOrphan) {
+      this.#desk.ended(this.#producer, this);
+    }
+    for (const waiter of this.#waiters.splice(0)) {
+      waiter.fail(error);
+    }
+  }
+}
+
+/**
+ * Sees to it that each batch of a producer gets into the log once and in order. It asks the state and what is under way; so it
+ * must not be asked before the state holds every entry of earlier leaders.
+ */
+export class SequenceDesk {
+  readonly #state: PartitionState;
+  readonly #whyFull: () => RefusalCode | null;
+  readonly #active = new Map<number, ActiveProducer>();
+  /** The term in which it admits batches. */
+  term = 0;
+
+  /** `whyFull` returns the reason why the partition accepts no new batch, or null. */
+  constructor(state: PartitionState, whyFull: () => RefusalCode | null) {
+    this.#state = state;
+    this.#whyFull = whyFull;
+  }
+
+  /** A new term begins: the state knows what became of all that was under way before. */
+  clear(term: number): void {
+    this.term = term;
+    this.#active.clear();
+  }
+
+  /**
+   * The batch to propose; a code when it is refused; null when it has been there before, and its waiter is answered by
+   * that.
+   */
+  admit(
+    waiter: BatchWaiter,
+    id: number,
+    epoch: number,
+    sequence: number,
+    count: number,
+  ): PendingBatch | RefusalCode | null {
+    const stored = this.#state.producers.get(id);
+    const active = this.#activeOf(id);
+    const knownEpoch = active?.epoch ?? stored?.epoch ?? -1;
+    if (epoch < knownEpoch) {
+      return "DT_MQ_PRODUCER_FENCED";
+    }
+    if (epoch > knownEpoch) {
+      if (sequence !== 0) {
+        return knownEpoch === -1 ? "DT_MQ_PRODUCER_UNKNOWN" : "DT_MQ_SEQUENCE_GAP";
+      }
+      return this.#propose(waiter, { id, epoch, batches: [] }, sequence, count);
+    }
+    const isSame = (batch: Pick<StoredBatch, "sequence" | "count">): boolean =>
+      batch.sequence === sequence && batch.count === count;
+    const before = stored?.epoch === epoch ? stored.batches.find(isSame) : undefined;
+    if (before !== undefined) {
+      waiter.succeed(before.offset);
+      return null;
+    }
+    const pending = active?.batches.find(isSame);
+    if (pending !== undefined) {
+      this.#repeat(pending, waiter);
+      return null;
+    }
+    const last = active?.batches.at(-1) ?? stored?.batches.at(-1);
+    if (last !== undefined && sequence !== sequenceAfter(last)) {
+      return "DT_MQ_SEQUENCE_GAP";
+    }
+    return this.#propose(waiter, active ?? { id, epoch, batches: [] }, sequence, count);
+  }
+
+  ended(producer: ActiveProducer, batch: PendingBatch): void {
+    const at = producer.batches.indexOf(batch);
+    if (at >= 0) {
+      producer.batches.splice(at, 1);
+    }
+    this.#release(producer);
+  }
+
+  #propose(
+    waiter: BatchWaiter,
+    producer: ActiveProducer,
+    sequence: number,
+    count: number,
+  ): PendingBatch | RefusalCode {
+    // Only here: what was stored before is answered all the same.
+    const refusal = this.#whyFull();
+    if (refusal !== null) {
+      return refusal;
+    }
+    const batch = new PendingBatch(this, producer, sequence, count, waiter);
+    producer.batches.push(batch);
+    this.#active.set(producer.id, producer);
+    return batch;
+  }
+
+  #repeat(pending: PendingBatch, waiter: BatchWaiter): void {
+    if (pending.isOrphan) {
+      waiter.fail(new RaftError({ code: "DT_RAFT_NOT_READY" }));
+    } else {
+      pending.join(waiter);
+    }
+  }
+
+  /** Without the orphans that are committed by now. */
+  #activeOf(id: number): ActiveProducer | null {
+    const active = this.#active.get(id);
+    if (active === undefined) {
+      return null;
+    }
+    const stored = this.#state.producers.get(id);
+    while (active.batches[0]?.isOrphan === true) {
+      const { sequence } = active.batches[0];
+      const isStored = stored?.batches.some((batch) => batch.sequence === sequence) === true;
+      if (stored?.epoch !== active.epoch || !isStored) {
+        break;
+      }
+      active.batches.shift();
+    }
+    this.#release(active);
+    return active.batches.length === 0 ? null : active;
+  }
+
+  #release(producer: ActiveProducer): void {
+    if (producer.batches.length === 0 && this.#active.get(producer.id) === producer) {
+      this.#active.delete(producer.id);
+    }
+  }
+}

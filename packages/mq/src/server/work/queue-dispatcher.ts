@@ -1,0 +1,252 @@
+import { failRequest, RaftError } from "@dt/raft";
+import type { IncomingRequest } from "@dt/rpc";
+import { EntryKind } from "../../command/numbers.ts";
+import {
+  encodeGiven,
+  encodeLost,
+  type Given,
+  type GivenJob,
+  type SettleRequest,
+  type TakeRequest,
+} from "../../command/work.ts";
+import { encodeWorkChange } from "../../partition/work-change.ts";
+import type { PartitionState } from "../../partition/partition-state.ts";
+import type { WorkQueue } from "../../partition/work-queues.ts";
+import type { PartitionGroup } from "../partition-group.ts";
+import type { PartitionReader } from "../fetch/partition-reader.ts";
+import { refuse } from "../../rejection.ts";
+import { BatchFinder, type OpenBatch } from "./open-batch.ts";
+import { DueJobs } from "./due-jobs.ts";
+import { removeObsoletePlaceholder } from "./placeholder-queue.ts";
+import { WorkPlan } from "./work-plan.ts";
+
+/** Open jobs of a queue. With so many, the next messages wait until some are done. */
+const MAX_OPEN = 100_000;
+/** Messages that are looked at for one answer: those of other tags cost time, too. */
+const MAX_LOOKED = 10_000;
+/** An answer with so much takes no further message. */
+const ANSWER_BYTES = 1 << 20;
+
+/** A worker that waits for its answer. */
+export interface WorkCall {
+  readonly request: IncomingRequest;
+  readonly asked: TakeRequest | SettleRequest;
+}
+
+/**
+ * Gives the messages of a partition to the workers of one queue. What they want while an entry is under way goes into the next
+ * one, so the queue is always as the last entry has left it.
+ */
+export class QueueDesk {
+  readonly #due = new DueJobs();
+  readonly #name: string;
+  readonly #group: PartitionGroup;
+  readonly #state: PartitionState;
+  readonly #fresh: BatchFinder;
+  readonly #again: BatchFinder;
+  #calls: WorkCall[] = [];
+  #isBusy = false;
+  /** Of the queue when the desk knew it last. */
+  #version = 0;
+
+  constructor(name: string, group: PartitionGroup, state: PartitionState, reader: PartitionReader) {
+    this.#name = name;
+    this.#group = group;
+    this.#state = state;
+    this.#fresh = new BatchFinder(reader);
+    this.#again = new BatchFinder(reader);
+  }
+
+  /** There are calls without an answer. */
+  get isBusy(): boolean {
+    return this.#isBusy;
+  }
+
+  add(call: WorkCall): void {
+    this.#calls.push(call);
+    if (!this.#isBusy) {
+      this.#isBusy = true;
+      // What arrives in one turn goes together.
+      setImmediate(() => void this.#run());
+    }
+  }
+
+  /** Nothing that was given out, or has to wait, is due before. */
+  get dueMs(): number {
+    return this.#due.nextMs;
+  }
+
+  /** There is something to take now. */
+  hasWork(nowMs: number): boolean {
+    const queue = this.#look();
+    if (queue === undefined) {
+      return this.#state.nextOffset > this.#state.startOffset;
+    }
+    const { open, nextOffset } = queue;
+    const find = (offset: number) => open.get(offset) ?? null;
+    return (
+      (nextOffset < this.#state.nextOffset && open.size < MAX_OPEN) ||
+      this.#due.first(open, find, nowMs) !== null
+    );
+  }
+
+  /** The queue as it is by now; a leader before this one may have changed it. */
+  #look(): WorkQueue | undefined {
+    const queue = this.#state.queues.all.get(this.#name);
+    const version = queue?.version ?? 0;
+    if (version !== this.#version) {
+      this.#version = version;
+      this.#due.reset();
+    }
+    return queue;
+  }
+
+  async #run(): Promise<void> {
+    while (this.#calls.length > 0) {
+      const calls = this.#calls;
+      this.#calls = [];
+      try {
+        await this.#serve(calls);
+      } catch (error) {
+        this.#due.reset();
+        calls.forEach(({ request }) => fail(request, error));
+      }
+    }
+    this.#isBusy = false;
+  }
+
+  /** Leaves in `calls` those that go into one entry; the others have their turn after it. */
+  async #serve(calls: WorkCall[]): Promise<void> {
+    const { startOffset, nextOffset } = this.#state;
+    const queue = this.#look();
+    const [tags = []] = calls.flatMap(({ asked }) => ("tags" in asked ? [asked.tags] : []));
+    const plan = new WorkPlan(queue, tags, startOffset, Date.now());
+    const answers: (() => void)[] = [];
+    for (const [at, { request, asked }] of calls.entries()) {
+      if (plan.isFull) {
+        this.#calls.unshift(...calls.splice(at));
+        break;
+      }
+      if ("jobs" in asked) {
+        const lost = asked.jobs.filter((job) => !plan.settle(job)).map(({ offset }) => offset);
+        answers.push(() => request.reply(encodeLost, lost));
+      } else if (!isSame(asked.tags, plan.tags)) {
+        answers.push(() => refuse(request, "DT_MQ_QUEUE_TAGS"));
+      } else {
+        const given = await this.#give(plan, asked);
+        const isStuck =
+          given.jobs.length === 0 &&
+          plan.openCount >= MAX_OPEN &&
+          plan.nextOffset < this.#state.nextOffset;
+        answers.push(() =>
+          isStuck ? refuse(request, "DT_MQ_JOBS_FULL") : request.reply(encodeGiven, given),
+        );
+      }
+    }
+    this.#again.clear();
+    if (plan.nextOffset === nextOffset) {
+      this.#fresh.clear();
+    }
+    // Workers that take something make a queue; the late word of one does not bring back a queue that was deleted.
+    if (queue !== undefined || calls.some(({ asked }) => "tags" in asked)) {
+      await this.#store(plan);
+    }
+    answers.forEach((answer) => answer());
+  }
+
+  async #give(plan: WorkPlan, { count, leaseMs }: TakeRequest): Promise<Given> {
+    const parcel = new Parcel();
+    const isOpen = (): boolean => parcel.jobs.length < count && parcel.bytes < ANSWER_BYTES;
+    while (isOpen()) {
+      const offset = this.#due.first(plan.open, plan.find, plan.nowMs);
+      if (offset === null) {
+        break;
+      }
+      const batch = await this.#again.find(offset);
+      if (batch === null) {
+        plan.set(offset, null);
+      } else {
+        parcel.add(batch, plan.give(offset, leaseMs));
+      }
+    }
+    const endOffset = Math.min(this.#state.nextOffset, plan.nextOffset + MAX_LOOKED);
+    while (isOpen() && plan.openCount < MAX_OPEN && plan.nextOffset < endOffset) {
+      const batch = await this.#fresh.find(plan.nextOffset);
+      if (batch === null) {
+        // Its time was over meanwhile: the next look begins where the partition does.
+        break;
+      }
+      while (isOpen() && plan.openCount < MAX_OPEN && plan.nextOffset < batch.endOffset) {
+        const offset = plan.nextOffset++;
+        if (plan.admit(offset, batch.headersOf(offset))) {
+          parcel.add(batch, plan.give(offset, leaseMs));
+        }
+      }
+    }
+    return parcel.toGiven();
+  }
+
+  async #store(plan: WorkPlan): Promise<void> {
+    const change = plan.change(this.#name);
+    if (change === null) {
+      return;
+    }
+    const payload = encodeWorkChange(change);
+    const isStored = await new Promise<number>((succeed, reject) => {
+      const proposal = {
+        succeed: (stored: number): void => {
+          if (stored !== 0) {
+            // Whoever is woken by the change finds that it is the desk's own.
+            this.#version = change.version + 1;
+            this.#due.changed(plan.dueMs);
+          }
+          succeed(stored);
+        },
+        fail: reject,
+      };
+      this.#group.propose(EntryKind.work, payload, 0, payload.length, proposal);
+    });
+    if (isStored === 0) {
+      // Another leader was faster.
+      throw new RaftError({ code: "DT_RAFT_NOT_READY" });
+    }
+    removeObsoletePlaceholder(this.#group, this.#state);
+  }
+}
+
+/** The messages of one answer. */
+class Parcel {
+  readonly jobs: GivenJob[] = [];
+  bytes = 0;
+  readonly #picked: { readonly batch: OpenBatch; readonly offsets: number[] }[] = [];
+
+  add(batch: OpenBatch, job: GivenJob): void {
+    const last = this.#picked.at(-1);
+    if (last?.batch === batch) {
+      last.offsets.push(job.offset);
+    } else {
+      this.#picked.push({ batch, offsets: [job.offset] });
+    }
+    this.jobs.push(job);
+    this.bytes += batch.byteLength(job.offset);
+  }
+
+  toGiven(): Given {
+    return {
+      jobs: this.jobs,
+      batches: this.#picked.map(({ batch, offsets }) => batch.pick(offsets)),
+    };
+  }
+}
+
+function isSame(some: readonly string[], others: readonly string[]): boolean {
+  return some.length === others.length && some.every((tag) => others.includes(tag));
+}
+
+function fail(request: IncomingRequest, error: unknown): void {
+  if (error instanceof RaftError) {
+    failRequest(request, error);
+  } else {
+    request.reject(error);
+  }
+}

@@ -1,0 +1,100 @@
+import { failRequest } from "@dt/raft";
+import type { CommandTable, IncomingRequest } from "@dt/rpc";
+import { EntryKind, MqCommand } from "../../command/numbers.ts";
+import { readAwait, readSettle, readTake } from "../../command/work.ts";
+import { encodeJson } from "../../group/group-request.ts";
+import { OffsetProposal } from "../offset-proposal.ts";
+import type { ServedPartition } from "../served-partition.ts";
+import type { PartitionGroup } from "../partition-group.ts";
+import type { PartitionReader } from "../fetch/partition-reader.ts";
+import { refuse } from "../../rejection.ts";
+import { QueueDesk, type WorkCall } from "./queue-dispatcher.ts";
+import { WaitingWorkers } from "./waiting-workers.ts";
+
+/** Of one partition: each has its own memory of what is done. */
+const MAX_QUEUES = 64;
+
+interface ServedQueue {
+  readonly desk: QueueDesk;
+  readonly waiting: WaitingWorkers;
+}
+
+/** Serves the work queues of one partition, at its leader. */
+export class WorkDesk {
+  readonly #partition: ServedPartition;
+  readonly #group: PartitionGroup;
+  readonly #reader: PartitionReader;
+  /** Those that somebody has asked for. */
+  readonly #queues = new Map<string, ServedQueue>();
+
+  constructor(partition: ServedPartition, group: PartitionGroup, reader: PartitionReader) {
+    this.#partition = partition;
+    this.#group = group;
+    this.#reader = reader;
+  }
+
+  addCommands(table: CommandTable): void {
+    table
+      .on(MqCommand.take, (request, body, start, end) =>
+        this.#ask(request, readTake(body, start, end)),
+      )
+      .on(MqCommand.settle, (request, body, start, end) =>
+        this.#ask(request, readSettle(body, start, end)),
+      )
+      .on(MqCommand.awaitWork, (request, body, start, end) => {
+        const asked = readAwait(body, start, end);
+        if (asked === null) {
+          refuse(request, "DT_MQ_REQUEST_MALFORMED");
+        } else {
+          this.#find(request, asked.queue)?.waiting.add(request, asked.waitMs);
+        }
+      })
+      .on(MqCommand.queues, (request) => {
+        const ready = (): void => request.reply(encodeJson, this.#partition.state.queueSummaries());
+        this.#group.read({ ready, fail: (error) => failRequest(request, error) });
+      })
+      .on(MqCommand.deleteQueue, (request, body, start, end) =>
+        this.#group.propose(EntryKind.deleteQueue, body, start, end, new OffsetProposal(request)),
+      );
+  }
+
+  #ask(request: IncomingRequest, asked: WorkCall["asked"] | null): void {
+    if (asked === null) {
+      refuse(request, "DT_MQ_REQUEST_MALFORMED");
+    } else if (this.#partition.isLeading) {
+      this.#find(request, asked.queue)?.desk.add({ request, asked });
+    } else {
+      this.#partition.whenLeading(
+        () => this.#ask(request, asked),
+        (error) => failRequest(request, error),
+      );
+    }
+  }
+
+  /** Null when there are too many, and then the request is refused. */
+  #find(request: IncomingRequest, name: string): ServedQueue | null {
+    let queue = this.#queues.get(name);
+    if (queue === undefined) {
+      if (this.#isFull(name)) {
+        refuse(request, "DT_MQ_QUEUES_FULL");
+        return null;
+      }
+      const desk = new QueueDesk(name, this.#group, this.#partition.state, this.#reader);
+      queue = { desk, waiting: new WaitingWorkers(this.#partition, desk) };
+      this.#queues.set(name, queue);
+    }
+    return queue;
+  }
+
+  /** Names that nothing came of do not count. */
+  #isFull(name: string): boolean {
+    const { all: stored } = this.#partition.state.queues;
+    for (const [other, { desk, waiting }] of this.#queues) {
+      if (!stored.has(other) && !desk.isBusy && waiting.isEmpty) {
+        this.#queues.delete(other);
+      }
+    }
+    const names = new Set([...stored.keys(), ...this.#queues.keys()]);
+    return !names.has(name) && names.size >= MAX_QUEUES;
+  }
+}
