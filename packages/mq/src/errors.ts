@@ -1,10 +1,10 @@
 import type { StoredRun } from "./delivery.ts";
-import type { RefusalCode } from "./rejection.ts";
+import type { RejectionCode } from "./rejection.ts";
 
 /** What went wrong, with the facts that belong to it. The README lists every code with what to do about it. */
 export type MqFault =
   /** The partition refused the request; nothing was changed. */
-  | { readonly code: RefusalCode; readonly reason: string }
+  | { readonly code: RejectionCode; readonly reason: string }
   /** A batch is compressed in a way that this process does not know, or is damaged. */
   | { readonly code: "DT_MQ_CODEC"; readonly codec: number; readonly reason: string }
   /** There is no such topic. */

@@ -1,7 +1,7 @@
 import { Status, type IncomingRequest } from "@dt/rpc";
 
 /** Why a request was refused. Nothing was changed by it, unless its reason says so. */
-const REFUSALS = {
+const REJECTIONS = {
   DT_MQ_BACKLOG_FULL: [
     Status.denied,
     "the unread messages of a work queue exceed the topic's retentionBytes; start its workers, delete the queue or raise the limit",
@@ -42,21 +42,21 @@ const REFUSALS = {
 } as const satisfies Readonly<Record<string, readonly [Status, string]>>;
 
 /** What callers match on. */
-export type RefusalCode = keyof typeof REFUSALS;
+export type RejectionCode = keyof typeof REJECTIONS;
 
-export function isRefusalCode(code: string): code is RefusalCode {
-  return Object.hasOwn(REFUSALS, code);
+export function isRejectionCode(code: string): code is RejectionCode {
+  return Object.hasOwn(REJECTIONS, code);
 }
 
-export function refusalStatus(code: RefusalCode): Status {
-  return REFUSALS[code][0];
+export function rejectionStatus(code: RejectionCode): Status {
+  return REJECTIONS[code][0];
 }
 
-export function refusalReason(code: RefusalCode): string {
-  return REFUSALS[code][1];
+export function rejectionReason(code: RejectionCode): string {
+  return REJECTIONS[code][1];
 }
 
-/** Answers a request with a refusal. Nothing was changed. */
-export function refuse(request: IncomingRequest, code: RefusalCode): void {
-  request.fail(refusalStatus(code), code, refusalReason(code));
+/** Answers a request with a rejection. Nothing was changed. */
+export function rejectRequest(request: IncomingRequest, code: RejectionCode): void {
+  request.fail(rejectionStatus(code), code, rejectionReason(code));
 }

@@ -1,7 +1,7 @@
 import type { RaftGroup } from "@dt/raft";
 import { RpcError } from "@dt/rpc";
 import { afterEach, describe, expect, it } from "vitest";
-import { BatchWriter, type ProducerStamp, type RecordInput } from "../src/batch/batch-writer.ts";
+import { BatchWriter, type ProducerSequence, type RecordInput } from "../src/batch/batch-writer.ts";
 import { BatchField, readInt64 } from "../src/batch/layout.ts";
 import {
   decodeFetchReply,
@@ -10,7 +10,7 @@ import {
   type Fetched,
   type WantedPart,
 } from "../src/command/fetch.ts";
-import { encodeFind, type Place } from "../src/command/find.ts";
+import { encodeFind, type SeekTarget } from "../src/command/find.ts";
 import { MqCommand } from "../src/command/numbers.ts";
 import { decodeOffset, encodeOffset } from "../src/command/offset.ts";
 import { startMqCluster, type MqCluster } from "./mq-cluster.ts";
@@ -21,7 +21,10 @@ const NOW_MS = Date.now();
 let cluster: MqCluster;
 afterEach(() => cluster.close());
 
-function batchOf(records: readonly RecordInput[], producer: ProducerStamp | null = null): Buffer {
+function batchOf(
+  records: readonly RecordInput[],
+  producer: ProducerSequence | null = null,
+): Buffer {
   const writer = new BatchWriter(64);
   records.forEach((record) => writer.add(record, NOW_MS));
   return Buffer.from(writer.seal(producer, null));
@@ -54,7 +57,7 @@ function fetch(
   return client.call(MqCommand.fetch, groupId, encodeFetch, wanted, decodeFetchReply, { signal });
 }
 
-function find(place: Place): Promise<number> {
+function find(place: SeekTarget): Promise<number> {
   return cluster.client.call(MqCommand.find, GROUP_ID, encodeFind, place, decodeOffset);
 }
 
@@ -146,7 +149,7 @@ describe("a partition", () => {
 
   it("stores a batch of a producer once and in order, whoever leads", async () => {
     cluster = await startMqCluster(3, [GROUP_ID]);
-    const stamp = (sequence: number, epoch = 0): ProducerStamp => ({ id: 77, epoch, sequence });
+    const stamp = (sequence: number, epoch = 0): ProducerSequence => ({ id: 77, epoch, sequence });
     const first = batchOf(values("a", "b"), stamp(0));
     const second = batchOf(values("c"), stamp(2));
     const both = await Promise.all([

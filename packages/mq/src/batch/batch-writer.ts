@@ -19,7 +19,7 @@ export interface RecordInput {
 }
 
 /** Who has made a batch, and which one of the partition it is, so that a repetition is known. */
-export interface ProducerStamp {
+export interface ProducerSequence {
   readonly id: number;
   readonly epoch: number;
   /** Of the first record. */
@@ -119,7 +119,7 @@ export class BatchWriter {
   }
 
   /** The finished batch: a view that is valid until `reset`. */
-  seal(producer: ProducerStamp | null, codec: BatchCodec | null): Buffer {
+  seal(producer: ProducerSequence | null, codec: BatchCodec | null): Buffer {
     const { buf, pos } = this.#out;
     const plain = buf.subarray(BATCH_HEADER_BYTES, pos);
     const packed = codec === null ? plain : codec.compress(plain);
@@ -137,13 +137,13 @@ export class BatchWriter {
     writeInt64(batch, BatchField.baseTimestamp, this.#baseTimestamp);
     writeInt64(batch, BatchField.maxTimestamp, this.#maxTimestamp);
     batch.writeInt32BE(this.#count, BatchField.recordCount);
-    stampBatch(batch, producer);
+    setProducerSequence(batch, producer);
     return batch;
   }
 }
 
 /** Says who has made a batch, in place of what it said before. */
-export function stampBatch(batch: Buffer, producer: ProducerStamp | null): void {
+export function setProducerSequence(batch: Buffer, producer: ProducerSequence | null): void {
   writeInt64(batch, BatchField.producerId, producer?.id ?? -1);
   batch.writeInt16BE(producer?.epoch ?? -1, BatchField.producerEpoch);
   batch.writeInt32BE(producer?.sequence ?? -1, BatchField.baseSequence);

@@ -187,8 +187,8 @@ describe("a batch is refused", () => {
   it("or read as something else when its records are damaged, and never hangs or reads beyond it", () => {
     for (let at = BATCH_HEADER_BYTES; at < GOLDEN.length; at++) {
       for (const byte of [0, 1, 2, 3, 127, 128, 254, 255]) {
-        const refusal = refusalOf((batch) => batch.writeUInt8(byte, at));
-        expect([null, "DT_MQ_BATCH_MALFORMED", "DT_MQ_BATCH_COUNT"]).toContain(refusal);
+        const rejection = refusalOf((batch) => batch.writeUInt8(byte, at));
+        expect([null, "DT_MQ_BATCH_MALFORMED", "DT_MQ_BATCH_COUNT"]).toContain(rejection);
       }
     }
     // A count of headers that no batch could hold.

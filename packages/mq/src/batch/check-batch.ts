@@ -1,5 +1,5 @@
 // Hot path: per batch, and per record of one that is not compressed. Bench: bench/batch.bench.ts. No views.
-import type { RefusalCode } from "../rejection.ts";
+import type { RejectionCode } from "../rejection.ts";
 import { crc32c } from "@dt/codec";
 import {
   BATCH_HEADER_BYTES,
@@ -34,7 +34,7 @@ export function checkBatch(
   start: number,
   end: number,
   facts: BatchFacts = { hasHeaders: false },
-): RefusalCode | null {
+): RejectionCode | null {
   facts.hasHeaders = false;
   if (
     end - start <= BATCH_HEADER_BYTES ||
@@ -76,7 +76,7 @@ function checkRecords(
   end: number,
   count: number,
   facts: BatchFacts,
-): RefusalCode | null {
+): RejectionCode | null {
   let maxDelta = -Infinity;
   let found = 0;
   cursor.reset(buf, start + BATCH_HEADER_BYTES, end);

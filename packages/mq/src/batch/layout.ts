@@ -41,7 +41,7 @@ export const BatchField = {
 } as const;
 
 /** Where a fetched batch differs from the stored one: base offset, length and leader epoch. */
-export const PLACE_BYTES = 16;
+export const BROKER_FIELDS_BYTES = 16;
 
 export const CODEC_BITS = 7;
 

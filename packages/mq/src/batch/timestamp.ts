@@ -1,5 +1,5 @@
 import { MqError } from "../errors.ts";
-import { refusalReason } from "../rejection.ts";
+import { rejectionReason } from "../rejection.ts";
 
 /** How far the clock of a producer may be ahead. */
 export const MAX_AHEAD_MS = 3_600_000;
@@ -12,6 +12,6 @@ export function checkTimestamp(timestampMs: number, nowMs: number): void {
   }
   if (timestampMs > nowMs + MAX_AHEAD_MS) {
     const code = "DT_MQ_TIMESTAMP_AHEAD";
-    throw new MqError({ code, reason: refusalReason(code) });
+    throw new MqError({ code, reason: rejectionReason(code) });
   }
 }

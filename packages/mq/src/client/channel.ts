@@ -6,7 +6,7 @@ export interface ChannelCallOptions {
   readonly signal?: AbortSignal | undefined;
   /** It does no harm when it is carried out twice: repeated after a lost answer. */
   readonly idempotent?: boolean | undefined;
-  /** Turns a coded refusal into what the promise rejects with. */
+  /** Turns a coded rejection into what the promise rejects with. */
   readonly toError?: ((error: RpcError) => Error) | undefined;
 }
 

@@ -1,4 +1,4 @@
-import type { Place } from "../command/find.ts";
+import type { SeekTarget } from "../command/find.ts";
 import { MqError } from "../errors.ts";
 
 /** Throws DT_MQ_OPTIONS if there are any problems. */
@@ -69,10 +69,12 @@ export function isCount(value: unknown): boolean {
   return Number.isSafeInteger(value) && (value as number) >= 0;
 }
 
-export function isPlace(place: unknown): place is Place | { readonly offset: number } {
-  if (typeof place !== "object" || place === null) {
-    return place === "earliest" || place === "latest";
+export function isSeekTarget(target: unknown): target is SeekTarget | { readonly offset: number } {
+  if (typeof target !== "object" || target === null) {
+    return target === "earliest" || target === "latest";
   }
-  const values = Object.values(place);
-  return ("offset" in place || "timestampMs" in place) && values.length === 1 && isCount(values[0]);
+  const values = Object.values(target);
+  return (
+    ("offset" in target || "timestampMs" in target) && values.length === 1 && isCount(values[0])
+  );
 }

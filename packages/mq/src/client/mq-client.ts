@@ -13,21 +13,21 @@ import { GroupConsumer } from "./consumer/group-consumer.ts";
 import type { GroupConsumerOptions } from "./consumer/group-options.ts";
 import { Producer } from "./producer/producer.ts";
 import { resolveProducerOptions, type ProducerOptions } from "./producer/producer-options.ts";
-import { TopicBook } from "./topic-cache.ts";
+import { TopicCache } from "./topic-cache.ts";
 import { Worker } from "./worker/worker.ts";
 import type { WorkerOptions } from "./worker/worker-options.ts";
 
 /** Sends and reads messages. All that it makes shares the connections of one channel, and is closed before that. */
 export class MqClient {
   readonly #channel: MqChannel;
-  readonly #topics: TopicBook;
+  readonly #topics: TopicCache;
   readonly #codecs: BatchCodecs;
 
   /** `channel` is a `RaftClient` of @dt/raft. Throws DT_MQ_OPTIONS. */
   constructor(channel: MqChannel, options: MqClientOptions = {}) {
     const { groupId, codecs } = resolveClientOptions(channel, options);
     this.#channel = channel;
-    this.#topics = new TopicBook(channel, groupId);
+    this.#topics = new TopicCache(channel, groupId);
     this.#codecs = new BatchCodecs(codecs);
   }
 

@@ -1,13 +1,13 @@
 import { RaftError } from "@dt/raft";
 import { RpcError, Status } from "@dt/rpc";
 import { MqError } from "../errors.ts";
-import { isRefusalCode, refusalReason } from "../rejection.ts";
+import { isRejectionCode, rejectionReason } from "../rejection.ts";
 
-/** A refusal of this package as its own error; any other one stays as it is. */
+/** A rejection of this package as its own error; any other one stays as it is. */
 export function toMqError(error: RpcError): Error {
   const code = error.remoteCode ?? "";
-  return isRefusalCode(code)
-    ? new MqError({ code, reason: refusalReason(code) }, { cause: error })
+  return isRejectionCode(code)
+    ? new MqError({ code, reason: rejectionReason(code) }, { cause: error })
     : error;
 }
 

@@ -7,7 +7,7 @@ import { partitionOf } from "./producer/partitioner.ts";
 import type { MqChannel } from "./channel.ts";
 
 /** Which topics there are and where their partitions live, asked once and again when that was wrong. */
-export class TopicBook {
+export class TopicCache {
   readonly #channel: MqChannel;
   readonly #groupId: number;
   readonly #topics = new Map<string, Promise<TopicInfo>>();

@@ -1,6 +1,6 @@
 // Hot path: per fetched batch. Bench: apps/bench mq. No closures, no promises.
 import { readUint64, type ByteWriter } from "@dt/codec";
-import { BatchField, PLACE_BYTES } from "../batch/layout.ts";
+import { BatchField, BROKER_FIELDS_BYTES } from "../batch/layout.ts";
 import { MqError } from "../errors.ts";
 
 /** What a reader wants of one partition. */
@@ -61,7 +61,7 @@ export interface FetchReply {
 }
 
 /** What one answer brings, about: far below what a message between nodes may have. A reader that asks for more asks again. */
-const MAX_ANSWER_BYTES = 4 << 20;
+const MAX_RESPONSE_BYTES = 4 << 20;
 const MAX_WAIT_MS = 60_000;
 const HEAD_BYTES = 8;
 const WANTED_BYTES = 12;
@@ -93,7 +93,7 @@ export function readFetch(body: Buffer, start: number, end: number): FetchReques
     }
     parts.push({ groupId: body.readUInt32BE(at), offset: readUint64(body, at + 4) });
   }
-  const maxBytes = Math.min(body.readUInt32BE(start), MAX_ANSWER_BYTES);
+  const maxBytes = Math.min(body.readUInt32BE(start), MAX_RESPONSE_BYTES);
   const waitMs = Math.min(body.readUInt32BE(start + 4), MAX_WAIT_MS);
   return { maxBytes, waitMs, parts };
 }
@@ -115,7 +115,7 @@ export function encodeFetchReply(writer: ByteWriter, { nodeId, parts }: FetchRep
       writer.u64(offset);
       writer.u32(bytes.length - BatchField.leaderEpoch);
       writer.u32(term);
-      writer.range(bytes, PLACE_BYTES, bytes.length);
+      writer.range(bytes, BROKER_FIELDS_BYTES, bytes.length);
     }
     writer.buf.writeUInt32BE(writer.pos - lengthAt - 4, lengthAt);
   }

@@ -1,24 +1,24 @@
 import { readUint64, type ByteWriter } from "@dt/codec";
 
 /** A place in a partition: its first message, behind its last one, or the first of a time or later. */
-export type Place = "earliest" | "latest" | { readonly timestampMs: number };
+export type SeekTarget = "earliest" | "latest" | { readonly timestampMs: number };
 
 const EARLIEST = 0;
 const LATEST = 1;
 const TIME = 2;
 
 /** `u8 kind`, for a time `u64 milliseconds since the epoch` */
-export function encodeFind(writer: ByteWriter, place: Place): void {
-  if (typeof place === "string") {
-    writer.u8(place === "earliest" ? EARLIEST : LATEST);
+export function encodeFind(writer: ByteWriter, target: SeekTarget): void {
+  if (typeof target === "string") {
+    writer.u8(target === "earliest" ? EARLIEST : LATEST);
   } else {
     writer.u8(TIME);
-    writer.u64(place.timestampMs);
+    writer.u64(target.timestampMs);
   }
 }
 
 /** Null for what is no such request. */
-export function readFind(body: Buffer, start: number, end: number): Place | null {
+export function readFind(body: Buffer, start: number, end: number): SeekTarget | null {
   const kind = body[start];
   if (end - start === 1 && (kind === EARLIEST || kind === LATEST)) {
     return kind === EARLIEST ? "earliest" : "latest";

@@ -3,8 +3,8 @@ import {
   ClassicError,
   ClassicGroup,
   type ClassicMember,
-  type JoinAnswer,
-  type SyncAnswer,
+  type JoinResponse,
+  type SyncResponse,
 } from "./classic-group.ts";
 
 const SESSION_MS = 10_000;
@@ -16,8 +16,8 @@ let nowMs = 0;
 /** What waits for the log. */
 let stored: (() => void)[] = [];
 let group: ClassicGroup;
-let joined: Map<string, JoinAnswer>;
-let synced: Map<string, SyncAnswer>;
+let joined: Map<string, JoinResponse>;
+let synced: Map<string, SyncResponse>;
 
 beforeEach(() => {
   nowMs = 0;

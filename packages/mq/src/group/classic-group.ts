@@ -39,7 +39,7 @@ export const ClassicError = {
 } as const;
 export type ClassicError = (typeof ClassicError)[keyof typeof ClassicError];
 
-export interface JoinAnswer {
+export interface JoinResponse {
   readonly error: ClassicError;
   readonly generation: number;
   readonly protocolType: string;
@@ -50,7 +50,7 @@ export interface JoinAnswer {
   readonly members: readonly (readonly [memberId: string, instanceId: string, metadata: string])[];
 }
 
-export interface SyncAnswer {
+export interface SyncResponse {
   readonly error: ClassicError;
   readonly protocolType: string;
   readonly protocol: string;
@@ -67,8 +67,8 @@ interface Present {
   member: ClassicMember;
   heardMs: number;
   assignment: string;
-  join: ((answer: JoinAnswer) => void) | null;
-  sync: ((answer: SyncAnswer) => void) | null;
+  join: ((answer: JoinResponse) => void) | null;
+  sync: ((answer: SyncResponse) => void) | null;
 }
 
 /** Time in which others may come as well, before the first generation of a group that was empty. */
@@ -112,23 +112,23 @@ export class ClassicGroup {
     member: ClassicMember,
     protocolType: string,
     isKnown: boolean,
-    answer: (answer: JoinAnswer) => void,
+    answer: (answer: JoinResponse) => void,
   ): void {
     const { memberId, instanceId } = member;
     const before = this.#members.get(memberId);
     if (before === undefined && !isKnown) {
-      answer({ ...this.#refusal(this.#errorOf(memberId, -1)), memberId });
+      answer({ ...this.#rejection(this.#errorOf(memberId, -1)), memberId });
       return;
     }
     const isOther = !this.isEmpty && protocolType !== this.#protocolType;
     if (member.protocols.length === 0 || isOther || !this.#isShared(member)) {
-      answer({ ...this.#refusal(ClassicError.inconsistentProtocol), memberId });
+      answer({ ...this.#rejection(ClassicError.inconsistentProtocol), memberId });
       return;
     }
     const replacedId =
       (instanceId === "" ? undefined : this.#replace(instanceId, memberId)) ??
       before?.member.replacedId;
-    before?.join?.({ ...this.#refusal(ClassicError.rebalancing), memberId });
+    before?.join?.({ ...this.#rejection(ClassicError.rebalancing), memberId });
     this.#protocolType = protocolType;
     const wasEmpty = this.isEmpty;
     const heardMs = this.#host.nowMs();
@@ -147,17 +147,19 @@ export class ClassicGroup {
     memberId: string,
     generation: number,
     assignments: readonly (readonly [string, string])[],
-    answer: (answer: SyncAnswer) => void,
+    answer: (answer: SyncResponse) => void,
   ): void {
     const present = this.#members.get(memberId);
     const error = this.#errorOf(memberId, generation);
     if (present === undefined || error !== ClassicError.none || this.#phase === "joining") {
-      answer(this.#syncAnswer(error === ClassicError.none ? ClassicError.rebalancing : error, ""));
+      answer(
+        this.#syncResponse(error === ClassicError.none ? ClassicError.rebalancing : error, ""),
+      );
       return;
     }
     present.heardMs = this.#host.nowMs();
     if (this.#phase === "stable") {
-      answer(this.#syncAnswer(ClassicError.none, present.assignment));
+      answer(this.#syncResponse(ClassicError.none, present.assignment));
       return;
     }
     present.sync = answer;
@@ -213,7 +215,7 @@ export class ClassicGroup {
   /** This node leads no more, or anew: whoever waits joins again. */
   end(): void {
     for (const id of this.#members.keys()) {
-      this.#refuseWaiting(id, ClassicError.rebalancing);
+      this.#rejectWaiting(id, ClassicError.rebalancing);
     }
   }
 
@@ -254,7 +256,7 @@ export class ClassicGroup {
   #replace(instanceId: string, memberId: string): string | undefined {
     for (const [id, { member }] of this.#members) {
       if (member.instanceId === instanceId && id !== memberId) {
-        this.#refuseWaiting(id, ClassicError.fencedInstance);
+        this.#rejectWaiting(id, ClassicError.fencedInstance);
         this.#members.delete(id);
         return id;
       }
@@ -262,19 +264,19 @@ export class ClassicGroup {
     return undefined;
   }
 
-  #refuseWaiting(id: string, error: ClassicError): void {
+  #rejectWaiting(id: string, error: ClassicError): void {
     const present = this.#members.get(id);
     if (present !== undefined) {
       const { join, sync } = present;
       present.join = null;
       present.sync = null;
-      join?.({ ...this.#refusal(error), memberId: id });
-      sync?.(this.#syncAnswer(error, ""));
+      join?.({ ...this.#rejection(error), memberId: id });
+      sync?.(this.#syncResponse(error, ""));
     }
   }
 
   #remove(id: string, then: () => void = () => {}): void {
-    this.#refuseWaiting(id, ClassicError.unknownMember);
+    this.#rejectWaiting(id, ClassicError.unknownMember);
     this.#members.delete(id);
     if (this.isEmpty) {
       this.#leaderId = "";
@@ -290,7 +292,7 @@ export class ClassicGroup {
   #rebalance(gatherMs: number | null): void {
     if (this.#phase === "sharing") {
       for (const present of this.#members.values()) {
-        present.sync?.(this.#syncAnswer(ClassicError.rebalancing, ""));
+        present.sync?.(this.#syncResponse(ClassicError.rebalancing, ""));
         present.sync = null;
       }
     }
@@ -326,7 +328,7 @@ export class ClassicGroup {
     for (const [memberId, present] of this.#members) {
       present.heardMs = this.#host.nowMs();
       present.join?.({
-        ...this.#refusal(ClassicError.none),
+        ...this.#rejection(ClassicError.none),
         memberId,
         members: memberId === this.#leaderId ? members : [],
       });
@@ -353,7 +355,7 @@ export class ClassicGroup {
       }
       this.#phase = "stable";
       for (const present of this.#members.values()) {
-        present.sync?.(this.#syncAnswer(ClassicError.none, present.assignment));
+        present.sync?.(this.#syncResponse(ClassicError.none, present.assignment));
         present.sync = null;
       }
     });
@@ -369,7 +371,7 @@ export class ClassicGroup {
     };
   }
 
-  #refusal(error: ClassicError): Omit<JoinAnswer, "memberId"> {
+  #rejection(error: ClassicError): Omit<JoinResponse, "memberId"> {
     return {
       error,
       generation: error === ClassicError.none ? this.#generation : -1,
@@ -380,7 +382,7 @@ export class ClassicGroup {
     };
   }
 
-  #syncAnswer(error: ClassicError, assignment: string): SyncAnswer {
+  #syncResponse(error: ClassicError, assignment: string): SyncResponse {
     return { error, protocolType: this.#protocolType, protocol: this.#protocol, assignment };
   }
 }

@@ -1,8 +1,8 @@
 import { randomUUID } from "node:crypto";
 import { ClassicError, ClassicGroup, type ClassicGeneration } from "./classic-group.ts";
-import type { ClassicAnswer, ClassicRequest } from "./classic-requests.ts";
+import type { ClassicResponse, ClassicRequest } from "./classic-requests.ts";
 
-export interface ClassicDeskHost {
+export interface ClassicHandlerHost {
   /** What the log has of a group. */
   stored(group: string): ClassicGeneration | null;
   /** It has members of the other kind. */
@@ -15,13 +15,13 @@ const ID_MS = 60_000;
 const NOTHING = { generation: -1, protocolType: "", protocol: "", leaderId: "", members: [] };
 
 /** The classic groups of a coordinator, while it leads. */
-export class ClassicDesk {
-  readonly #host: ClassicDeskHost;
+export class ClassicHandler {
+  readonly #host: ClassicHandlerHost;
   readonly #groups = new Map<string, ClassicGroup>();
   /** Ids that were given to new members, and when. */
   readonly #givenMs = new Map<string, number>();
 
-  constructor(host: ClassicDeskHost) {
+  constructor(host: ClassicHandlerHost) {
     this.#host = host;
   }
 
@@ -51,7 +51,7 @@ export class ClassicDesk {
     this.#groups.delete(group);
   }
 
-  ask(request: ClassicRequest, answer: (answer: ClassicAnswer) => void): void {
+  ask(request: ClassicRequest, answer: (answer: ClassicResponse) => void): void {
     if (request.ask === "join") {
       this.#join(request, answer);
       return;
@@ -80,7 +80,7 @@ export class ClassicDesk {
 
   #join(
     { group: name, member, protocolType, needsId }: ClassicRequest & { readonly ask: "join" },
-    answer: (answer: ClassicAnswer) => void,
+    answer: (answer: ClassicResponse) => void,
   ): void {
     if (this.#host.isOfOthers(name)) {
       answer({ error: ClassicError.inconsistentProtocol, memberId: member.memberId, ...NOTHING });

@@ -1,4 +1,4 @@
-import type { ClassicMember, JoinAnswer, SyncAnswer } from "./classic-group.ts";
+import type { ClassicMember, JoinResponse, SyncResponse } from "./classic-group.ts";
 
 /** What members of classic groups ask their coordinator: JSON, as the other commands of groups. */
 export type ClassicRequest =
@@ -31,4 +31,4 @@ export type ClassicRequest =
       readonly instanceId: string;
     };
 
-export type ClassicAnswer = JoinAnswer | SyncAnswer | { readonly error: number };
+export type ClassicResponse = JoinResponse | SyncResponse | { readonly error: number };

@@ -1,10 +1,10 @@
 import { failRequest, type LeaderHint, type Proposal, type ReadWaiter } from "@dt/raft";
 import type { CommandTable, IncomingRequest } from "@dt/rpc";
 import { MqCommand } from "../command/numbers.ts";
-import { refuse } from "../rejection.ts";
+import { rejectRequest } from "../rejection.ts";
 import type { TopicSource } from "../server/topic-commands.ts";
 import { readPartitionName, type PartitionName } from "./assign.ts";
-import { ClassicDesk } from "./classic-handler.ts";
+import { ClassicHandler } from "./classic-handler.ts";
 import type { ClassicRequest } from "./classic-requests.ts";
 import type { ConsumerGroup } from "./consumer-group.ts";
 import type { CoordinatorState } from "./coordinator-state.ts";
@@ -64,7 +64,7 @@ export class Coordinator {
   readonly #revokedMs = new Map<string, number>();
   /** When to try again to forget a group. */
   readonly #forgetMs = new Map<string, number>();
-  readonly #classic: ClassicDesk;
+  readonly #classic: ClassicHandler;
   #waiting: Waiting[] = [];
   /** In which this node leads; null while it does not. */
   #term: number | null = null;
@@ -81,7 +81,7 @@ export class Coordinator {
     this.#topics = topics;
     this.#guard = guard;
     state.onChange = () => this.#answer();
-    this.#classic = new ClassicDesk({
+    this.#classic = new ClassicHandler({
       stored: (name) => this.#find(name)?.classic ?? null,
       isOfOthers: (name) => (this.#find(name)?.members.size ?? 0) > 0,
       store: (name, classic, then) => {
@@ -102,7 +102,7 @@ export class Coordinator {
         (request, body, start, end) => {
           const asked = checkRequest(name, body, start, end);
           if (asked === null) {
-            refuse(request, "DT_MQ_REQUEST_MALFORMED");
+            rejectRequest(request, "DT_MQ_REQUEST_MALFORMED");
           } else {
             handle(request, asked as never);
           }
@@ -267,7 +267,7 @@ export class Coordinator {
       const known = this.#find(group);
       const member = known?.members.get(memberId);
       if (member === undefined) {
-        refuse(request, known?.whyOut(memberId) ?? "DT_MQ_MEMBER_UNKNOWN");
+        rejectRequest(request, known?.whyOut(memberId) ?? "DT_MQ_MEMBER_UNKNOWN");
         return;
       }
       this.#hear(group, memberId);
@@ -293,7 +293,7 @@ export class Coordinator {
       const { group, memberId, version } = heartbeat;
       const known = this.#find(group);
       if (known?.members.has(memberId) !== true) {
-        refuse(request, known?.whyOut(memberId) ?? "DT_MQ_MEMBER_UNKNOWN");
+        rejectRequest(request, known?.whyOut(memberId) ?? "DT_MQ_MEMBER_UNKNOWN");
         return false;
       }
       if (known.version === version && nowMs < endMs) {
@@ -410,7 +410,7 @@ export class Coordinator {
     if (known === null) {
       reply(false);
     } else if (known.hasMembers || this.#classic.hasMembers(group)) {
-      refuse(request, "DT_MQ_GROUP_IN_USE");
+      rejectRequest(request, "DT_MQ_GROUP_IN_USE");
     } else {
       this.#change(request, { kind: "forget", group, usedMs: known.usedMs }, () => {
         this.#classic.forget(group);
@@ -440,7 +440,8 @@ export class Coordinator {
     onDone: (outcome: GroupOutcome) => void,
   ): void {
     this.#propose(change, {
-      succeed: (outcome) => (outcome.code === "" ? onDone(outcome) : refuse(request, outcome.code)),
+      succeed: (outcome) =>
+        outcome.code === "" ? onDone(outcome) : rejectRequest(request, outcome.code),
       fail: (error) => failRequest(request, error),
     });
   }

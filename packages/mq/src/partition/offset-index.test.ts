@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
-import { Marks } from "./offset-index.ts";
+import { OffsetIndex } from "./offset-index.ts";
 
 /** One message a batch of `batchBytes`, and a millisecond between them. */
-function marksOf(batchCount: number, batchBytes: number): Marks {
-  const marks = new Marks();
+function marksOf(batchCount: number, batchBytes: number): OffsetIndex {
+  const marks = new OffsetIndex();
   for (let offset = 0; offset < batchCount; offset++) {
     const bytes = offset * batchBytes;
     if (marks.isDue(bytes)) {

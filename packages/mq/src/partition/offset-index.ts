@@ -1,5 +1,5 @@
 /** A place in the log: an entry, and what was counted before it. */
-export interface Mark {
+export interface OffsetIndexEntry {
   /** Of the entry's first message. */
   readonly offset: number;
   readonly index: number;
@@ -13,80 +13,80 @@ export interface Mark {
 
 const FIRST_SPACING_BYTES = 64 << 10;
 /** So that they take little in a snapshot, however large the partition is. */
-const MAX_MARKS = 8192;
+const MAX_INDEX_ENTRIES = 8192;
 
 /**
  * A sparse table from offsets and times to entries: one mark about every so many bytes. When there are too many, every
  * second one goes, and the next ones are twice as far apart. All replicas have the same ones.
  */
-export class Marks {
-  #marks: Mark[] = [];
+export class OffsetIndex {
+  #entries: OffsetIndexEntry[] = [];
   #spacingBytes = FIRST_SPACING_BYTES;
 
-  get all(): readonly Mark[] {
-    return this.#marks;
+  get all(): readonly OffsetIndexEntry[] {
+    return this.#entries;
   }
 
   get spacingBytes(): number {
     return this.#spacingBytes;
   }
 
-  restore(marks: Mark[], spacingBytes: number): void {
-    this.#marks = marks;
+  restore(entries: OffsetIndexEntry[], spacingBytes: number): void {
+    this.#entries = entries;
     this.#spacingBytes = spacingBytes;
   }
 
   /** Whether the next entry, with so many bytes before it, is to have a mark. */
   isDue(bytes: number): boolean {
-    const last = this.#marks.at(-1);
+    const last = this.#entries.at(-1);
     return last === undefined || bytes - last.bytes >= this.#spacingBytes;
   }
 
-  add(mark: Mark): void {
-    this.#marks.push(mark);
-    if (this.#marks.length > MAX_MARKS) {
-      this.#marks = this.#marks.filter((_, at) => at % 2 === 0);
-      const { bytes } = this.#marks[0] ?? mark;
+  add(entry: OffsetIndexEntry): void {
+    this.#entries.push(entry);
+    if (this.#entries.length > MAX_INDEX_ENTRIES) {
+      this.#entries = this.#entries.filter((_, at) => at % 2 === 0);
+      const { bytes } = this.#entries[0] ?? entry;
       // Large batches are further apart than they have to be.
-      const meanBytes = Math.ceil((mark.bytes - bytes) / this.#marks.length);
+      const meanBytes = Math.ceil((entry.bytes - bytes) / this.#entries.length);
       this.#spacingBytes = Math.max(2 * this.#spacingBytes, meanBytes);
     }
   }
 
   /** The last one at or before an offset; null when the partition begins later. */
-  atOffset(offset: number): Mark | null {
-    return this.#last((mark) => mark.offset <= offset);
+  atOffset(offset: number): OffsetIndexEntry | null {
+    return this.#last((entry) => entry.offset <= offset);
   }
 
   /** The last one before which every message is older: the first message of that time or later is behind it. */
-  beforeTime(timestampMs: number): Mark | null {
-    return this.#last((mark) => mark.timestampMs < timestampMs) ?? this.#marks[0] ?? null;
+  beforeTime(timestampMs: number): OffsetIndexEntry | null {
+    return this.#last((entry) => entry.timestampMs < timestampMs) ?? this.#entries[0] ?? null;
   }
 
   /** The last one of which `isBefore` is true; it is for all before, too. */
-  #last(isBefore: (mark: Mark) => boolean): Mark | null {
+  #last(isBefore: (entry: OffsetIndexEntry) => boolean): OffsetIndexEntry | null {
     let low = 0;
-    let high = this.#marks.length;
+    let high = this.#entries.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (isBefore(this.#marks[middle] as Mark)) {
+      if (isBefore(this.#entries[middle] as OffsetIndexEntry)) {
         low = middle + 1;
       } else {
         high = middle;
       }
     }
-    return this.#marks[low - 1] ?? null;
+    return this.#entries[low - 1] ?? null;
   }
 
   /** Forgets what is not needed to find `offset` and later ones. */
   trim(offset: number): void {
-    const first = this.#marks.findLastIndex((mark) => mark.offset <= offset);
+    const first = this.#entries.findLastIndex((entry) => entry.offset <= offset);
     if (first > 0) {
-      this.#marks.splice(0, first);
+      this.#entries.splice(0, first);
     }
   }
 
   clear(): void {
-    this.#marks = [];
+    this.#entries = [];
   }
 }

@@ -1,6 +1,6 @@
 import { ByteReader, ByteWriter } from "@dt/codec";
 import { MqError } from "../errors.ts";
-import type { Mark, Marks } from "./offset-index.ts";
+import type { OffsetIndexEntry, OffsetIndex } from "./offset-index.ts";
 import type { KnownProducer, StoredBatch, ProducerTable } from "./producer-table.ts";
 import { SeenIds } from "./seen-ids.ts";
 import {
@@ -16,7 +16,7 @@ import type { WorkQueue, WorkQueues } from "./work-queues.ts";
 
 /** The fields of `PartitionState` that a snapshot holds. */
 interface StoredPartition {
-  readonly marks: Marks;
+  readonly marks: OffsetIndex;
   readonly producers: ProducerTable;
   readonly queues: WorkQueues;
   startOffset: number;
@@ -45,14 +45,14 @@ export function encodePartition(state: StoredPartition): Buffer {
   out.varint(state.retainedIndex);
   out.varint(state.marks.spacingBytes);
   out.varint(state.marks.all.length);
-  let before: Mark = ORIGIN;
-  for (const mark of state.marks.all) {
-    out.varint(mark.offset - before.offset);
-    out.varint(mark.index - before.index);
-    out.varint(mark.bytes - before.bytes);
-    out.zigzag(mark.timestampMs - before.timestampMs);
-    out.zigzag(mark.stampMs - before.stampMs);
-    before = mark;
+  let before: OffsetIndexEntry = ORIGIN;
+  for (const entry of state.marks.all) {
+    out.varint(entry.offset - before.offset);
+    out.varint(entry.index - before.index);
+    out.varint(entry.bytes - before.bytes);
+    out.zigzag(entry.timestampMs - before.timestampMs);
+    out.zigzag(entry.stampMs - before.stampMs);
+    before = entry;
   }
   out.varint(state.producers.all.size);
   for (const [id, { epoch, stampMs, batches }] of state.producers.all) {
@@ -78,7 +78,7 @@ export function encodePartition(state: StoredPartition): Buffer {
   return out.buf.subarray(0, out.pos);
 }
 
-const ORIGIN: Mark = { offset: 0, index: 0, bytes: 0, timestampMs: 0, stampMs: 0 };
+const ORIGIN: OffsetIndexEntry = { offset: 0, index: 0, bytes: 0, timestampMs: 0, stampMs: 0 };
 
 /** Throws DT_MQ_BAD_SNAPSHOT, and then `state` is as it was. */
 export function decodePartition(bytes: Buffer, state: StoredPartition): void {
@@ -95,7 +95,7 @@ export function decodePartition(bytes: Buffer, state: StoredPartition): void {
     const stampMs = input.varint();
     const retainedIndex = input.varint();
     const spacingBytes = input.varint();
-    const marks = readMarks(input);
+    const entries = readIndexEntries(input);
     const producers = readProducers(input);
     const queues = readQueues(input);
     input.expectEnd();
@@ -108,7 +108,7 @@ export function decodePartition(bytes: Buffer, state: StoredPartition): void {
       retainedIndex,
     };
     Object.assign(state, counts);
-    state.marks.restore(marks, spacingBytes);
+    state.marks.restore(entries, spacingBytes);
     state.producers.restore(producers);
     state.queues.restore(queues);
   } catch (cause) {
@@ -117,8 +117,8 @@ export function decodePartition(bytes: Buffer, state: StoredPartition): void {
   }
 }
 
-function readMarks(input: ByteReader): Mark[] {
-  const marks: Mark[] = [];
+function readIndexEntries(input: ByteReader): OffsetIndexEntry[] {
+  const entries: OffsetIndexEntry[] = [];
   let before = ORIGIN;
   for (let count = input.varint(); count > 0; count--) {
     before = {
@@ -128,9 +128,9 @@ function readMarks(input: ByteReader): Mark[] {
       timestampMs: before.timestampMs + input.zigzag(),
       stampMs: before.stampMs + input.zigzag(),
     };
-    marks.push(before);
+    entries.push(before);
   }
-  return marks;
+  return entries;
 }
 
 function readProducers(input: ByteReader): Map<number, KnownProducer> {

@@ -4,7 +4,7 @@ import type { EntryCursor, SnapshotSource, StateMachine } from "@dt/raft";
 import { BatchField, maxTimestamp, readInt64, recordCount } from "../batch/layout.ts";
 import { EntryKind } from "../command/numbers.ts";
 import type { QueueSummary } from "../command/work.ts";
-import { Marks } from "./offset-index.ts";
+import { OffsetIndex } from "./offset-index.ts";
 import { decodePartition, encodePartition } from "./partition-snapshot.ts";
 import { ProducerTable } from "./producer-table.ts";
 import { decodeWorkChange } from "./work-change.ts";
@@ -18,7 +18,7 @@ const KINDS: ReadonlySet<number> = new Set(Object.values(EntryKind));
  * with 1 when it counts, else 0.
  */
 export class PartitionState implements StateMachine<number> {
-  readonly marks: Marks = new Marks();
+  readonly marks: OffsetIndex = new OffsetIndex();
   readonly producers: ProducerTable = new ProducerTable();
   readonly queues: WorkQueues = new WorkQueues();
   /** The first message that readers get. */

@@ -1,6 +1,6 @@
 // Hot path: per batch. No closures, no promises.
 
-/** Batches of a producer that are known again: as many as it may have under way. */
+/** Batches of a producer that are known again: as many as it may have in flight. */
 export const REMEMBERED_BATCHES = 5;
 /** Sequences go on at 0 after the highest. */
 const SEQUENCE_MASK = 0x7fff_ffff;

@@ -3,7 +3,7 @@ import { failRequest, type RaftError } from "@dt/raft";
 import type { IncomingRequest } from "@dt/rpc";
 import { encodeOffset } from "../command/offset.ts";
 import type { BatchWaiter } from "./produce/batch-waiter.ts";
-import { refuse, type RefusalCode } from "../rejection.ts";
+import { rejectRequest, type RejectionCode } from "../rejection.ts";
 
 /** Answers a request with the offset that its entry results in. */
 export class OffsetProposal implements BatchWaiter {
@@ -21,7 +21,7 @@ export class OffsetProposal implements BatchWaiter {
     failRequest(this.#request, error);
   }
 
-  refuse(code: RefusalCode): void {
-    refuse(this.#request, code);
+  refuse(code: RejectionCode): void {
+    rejectRequest(this.#request, code);
   }
 }

@@ -6,7 +6,7 @@ import { DEFAULT_PARTITION_OPTIONS, type PartitionOptions } from "./partition-op
 import { RaftError } from "@dt/raft";
 import { MqCommand } from "../command/numbers.ts";
 import { MqError } from "../errors.ts";
-import { refusalReason, type RefusalCode } from "../rejection.ts";
+import { rejectionReason, type RejectionCode } from "../rejection.ts";
 import type { BatchWaiter } from "./produce/batch-waiter.ts";
 
 // Hot path: per batch of a caller in this process.
@@ -37,9 +37,9 @@ class LocalBatch implements BatchWaiter {
     this.#reject(error);
   }
 
-  refuse(code: RefusalCode): void {
+  refuse(code: RejectionCode): void {
     clearTimeout(this.#timer);
-    this.#reject(new MqError({ code, reason: refusalReason(code) }));
+    this.#reject(new MqError({ code, reason: rejectionReason(code) }));
   }
 }
 

@@ -4,7 +4,7 @@ import { readUint64, writeUint64 } from "@dt/codec";
 import { encodeOffset } from "../command/offset.ts";
 import { readFetch, type FoundBatches } from "../command/fetch.ts";
 import { encodeSummary } from "../command/describe.ts";
-import { readFind, type Place } from "../command/find.ts";
+import { readFind, type SeekTarget } from "../command/find.ts";
 import { EntryKind, MqCommand } from "../command/numbers.ts";
 import type { PartitionState } from "../partition/partition-state.ts";
 import type { BatchWaiter } from "./produce/batch-waiter.ts";
@@ -13,11 +13,11 @@ import { OffsetProposal } from "./offset-proposal.ts";
 import type { PartitionGroup } from "./partition-group.ts";
 import type { PartitionOptions } from "./partition-options.ts";
 import { PartitionReader } from "./fetch/partition-reader.ts";
-import { ProduceDesk } from "./produce/produce-handler.ts";
-import { refuse } from "../rejection.ts";
+import { ProduceHandler } from "./produce/produce-handler.ts";
+import { rejectRequest } from "../rejection.ts";
 import { retainedOffset } from "./retention.ts";
 import { removeObsoletePlaceholder } from "./work/placeholder-queue.ts";
-import { WorkDesk } from "./work/work-handler.ts";
+import { WorkQueueHandler } from "./work/work-handler.ts";
 
 /** Between looks at what may go. */
 const RETENTION_MS = 10_000;
@@ -27,11 +27,11 @@ export class Partition {
   readonly state: PartitionState;
   readonly nodeId: number;
   /** Who waits for the next message, or for this node to lead no more. Each is called once. */
-  readonly parked = new Set<() => void>();
+  readonly waiters = new Set<() => void>();
   readonly #group: PartitionGroup;
   readonly #reader: PartitionReader;
-  readonly #desk: ProduceDesk;
-  readonly #work: WorkDesk;
+  readonly #producer: ProduceHandler;
+  readonly #work: WorkQueueHandler;
   readonly #options: () => PartitionOptions;
   #isLeading = false;
   /** Null while this node does not lead. */
@@ -44,8 +44,8 @@ export class Partition {
     this.#group = group;
     this.#options = options;
     this.#reader = new PartitionReader(group, state);
-    this.#desk = new ProduceDesk(group, state, options);
-    this.#work = new WorkDesk(this, group, this.#reader);
+    this.#producer = new ProduceHandler(group, state, options);
+    this.#work = new WorkQueueHandler(this, group, this.#reader);
     state.onChange = () => this.#wake();
   }
 
@@ -61,7 +61,7 @@ export class Partition {
   /** As `onLeading` of a group. */
   onLeading(term: number | null): void {
     this.#isLeading = term !== null;
-    this.#desk.onLeading(term);
+    this.#producer.onLeading(term);
     this.#wake();
     clearInterval(this.#retention ?? undefined);
     this.#retention = term !== null ? setInterval(this.#retain, RETENTION_MS).unref() : null;
@@ -69,7 +69,7 @@ export class Partition {
 
   /** As the command `produce`, for a caller in this process. */
   produce(waiter: BatchWaiter, batch: Buffer): void {
-    this.#desk.produce(waiter, batch, 0, batch.length);
+    this.#producer.produce(waiter, batch, 0, batch.length);
   }
 
   /** `then` is called when this node may be leading by now; `fail` with where to go when it does not. */
@@ -95,22 +95,22 @@ export class Partition {
     this.#work.addCommands(table);
     table
       .on(MqCommand.produce, (request, body, start, end) =>
-        this.#desk.produce(new OffsetProposal(request), body, start, end),
+        this.#producer.produce(new OffsetProposal(request), body, start, end),
       )
       .on(MqCommand.fetch, (request, body, start, end) => {
         const wanted = readFetch(body, start, end);
         if (wanted === null) {
-          refuse(request, "DT_MQ_REQUEST_MALFORMED");
+          rejectRequest(request, "DT_MQ_REQUEST_MALFORMED");
         } else {
           new FetchCall(request, wanted, this, find).run();
         }
       })
       .on(MqCommand.find, (request, body, start, end) => {
-        const place = readFind(body, start, end);
-        if (place === null) {
-          refuse(request, "DT_MQ_REQUEST_MALFORMED");
+        const target = readFind(body, start, end);
+        if (target === null) {
+          rejectRequest(request, "DT_MQ_REQUEST_MALFORMED");
         } else {
-          void this.#find(request, place);
+          void this.#find(request, target);
         }
       })
       .on(MqCommand.describe, (request) => {
@@ -123,9 +123,9 @@ export class Partition {
       .on(MqCommand.trim, (request, body, start, end) => {
         // Above is no number that is exact.
         if (end - start !== 8 || body.readUInt16BE(start) >= 32) {
-          refuse(request, "DT_MQ_REQUEST_MALFORMED");
+          rejectRequest(request, "DT_MQ_REQUEST_MALFORMED");
         } else if (readUint64(body, start) > this.state.nextOffset) {
-          refuse(request, "DT_MQ_OFFSET_AHEAD");
+          rejectRequest(request, "DT_MQ_OFFSET_AHEAD");
         } else {
           this.#group.propose(EntryKind.trim, body, start, end, new OffsetProposal(request));
         }
@@ -138,7 +138,7 @@ export class Partition {
    */
   readonly #retain = (): void => {
     removeObsoletePlaceholder(this.#group, this.state);
-    this.#desk.checkBacklog();
+    this.#producer.checkBacklog();
     const { startOffset, nextOffset, stampMs } = this.state;
     const nowMs = Date.now();
     const isAhead = stampMs > nowMs && nextOffset > startOffset;
@@ -162,14 +162,14 @@ export class Partition {
     this.#group.propose(EntryKind.trim, payload, 0, 8, { succeed, fail: () => {} });
   }
 
-  async #find(request: IncomingRequest, place: Place): Promise<void> {
+  async #find(request: IncomingRequest, target: SeekTarget): Promise<void> {
     try {
       await this.confirm();
       const { startOffset, nextOffset } = this.state;
       const offset =
-        typeof place !== "string"
-          ? await this.#reader.find(place.timestampMs)
-          : place === "earliest"
+        typeof target !== "string"
+          ? await this.#reader.find(target.timestampMs)
+          : target === "earliest"
             ? startOffset
             : nextOffset;
       request.reply(encodeOffset, offset);
@@ -184,12 +184,12 @@ export class Partition {
 
   /** After what goes on now: the entries of a turn are applied together. */
   #wake(): void {
-    if (!this.#isWaking && this.parked.size > 0) {
+    if (!this.#isWaking && this.waiters.size > 0) {
       this.#isWaking = true;
       queueMicrotask(() => {
         this.#isWaking = false;
-        const woken = Array.from(this.parked);
-        this.parked.clear();
+        const woken = Array.from(this.waiters);
+        this.waiters.clear();
         woken.forEach((run) => run());
       });
     }

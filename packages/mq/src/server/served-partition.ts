@@ -6,7 +6,7 @@ import type { PartitionState } from "../partition/partition-state.ts";
 export interface ServedPartition {
   readonly state: PartitionState;
   readonly nodeId: number;
-  readonly parked: Set<() => void>;
+  readonly waiters: Set<() => void>;
   readonly isLeading: boolean;
   whenLeading(then: () => void, fail: (error: RaftError) => void): void;
   confirm(): Promise<void>;

@@ -2,7 +2,7 @@ import { partitionName, type PartitionName } from "../../group/assign.ts";
 import { PartitionPosition } from "./partition-position.ts";
 
 /** A partition that a member of a consumer group reads, and how far its messages were dealt with. */
-export class GroupPart extends PartitionPosition {
+export class AssignedPartition extends PartitionPosition {
   readonly name: PartitionName;
   /** It belongs to somebody else soon: no further messages of it are handed out. */
   isRevoked = false;

@@ -1,4 +1,4 @@
-import { encodeFind, type Place } from "../../command/find.ts";
+import { encodeFind, type SeekTarget } from "../../command/find.ts";
 import { decodeSummary, type PartitionSummary } from "../../command/describe.ts";
 import { MqCommand } from "../../command/numbers.ts";
 import { decodeOffset } from "../../command/offset.ts";
@@ -10,12 +10,12 @@ import {
   type DeleteReply,
   type GroupDescription,
 } from "../../group/group-request.ts";
-import { refusalReason } from "../../rejection.ts";
+import { rejectionReason } from "../../rejection.ts";
 import type { MqChannel } from "../channel.ts";
 import { resolveClientOptions } from "../client-options.ts";
 import { checkSeek } from "./partition-choice.ts";
 import { toMqError } from "../to-mq-error.ts";
-import { TopicBook } from "../topic-cache.ts";
+import { TopicCache } from "../topic-cache.ts";
 
 /** Where a consumer group stands in one partition. */
 export interface GroupProgress {
@@ -42,13 +42,13 @@ export interface GroupOverview {
 /** Looks at the consumer groups of a cluster from outside, and has them go on elsewhere. */
 export class ConsumerGroups {
   readonly #channel: MqChannel;
-  readonly #topics: TopicBook;
+  readonly #topics: TopicCache;
 
   /** `channel` is a `RaftClient` of @dt/raft; `groupId` the group that keeps the topics. Throws DT_MQ_OPTIONS. */
   constructor(channel: MqChannel, options: { readonly groupId?: number } = {}) {
     const { groupId } = resolveClientOptions(channel, options);
     this.#channel = channel;
-    this.#topics = new TopicBook(channel, groupId);
+    this.#topics = new TopicCache(channel, groupId);
   }
 
   /** All that somebody has used lately, by name. */
@@ -77,7 +77,7 @@ export class ConsumerGroups {
   async seek(
     group: string,
     topic: string,
-    to: Place | { readonly offset: number },
+    to: SeekTarget | { readonly offset: number },
     partition?: number,
   ): Promise<{ readonly partition: number; readonly offset: number }[]> {
     checkSeek(to, partition === undefined ? { topic } : { topic, partition });
@@ -117,7 +117,7 @@ export class ConsumerGroups {
     topic: string,
     partition: number,
     groupId: number,
-    to: Place | { readonly offset: number },
+    to: SeekTarget | { readonly offset: number },
   ): Promise<number> {
     if (typeof to === "string" || !("offset" in to)) {
       const options = { idempotent: true, toError: toMqError };
@@ -127,7 +127,7 @@ export class ConsumerGroups {
     const { startOffset, nextOffset } = await this.#summary(groupId);
     if (offset > nextOffset) {
       const code = "DT_MQ_OFFSET_AHEAD";
-      throw new MqError({ code, reason: refusalReason(code) });
+      throw new MqError({ code, reason: rejectionReason(code) });
     }
     if (offset < startOffset) {
       const code = "DT_MQ_OFFSET_TRIMMED";

@@ -1,9 +1,9 @@
-import type { Place } from "../../command/find.ts";
+import type { SeekTarget } from "../../command/find.ts";
 import {
   checkFunction,
   checkTopics,
   isCount,
-  isPlace,
+  isSeekTarget,
   rejectProblems,
   withDefaults,
 } from "../check-options.ts";
@@ -11,7 +11,7 @@ import { warnOfOutage } from "../outage.ts";
 
 export interface ConsumerOptions {
   /** Where to begin: `earliest`, `latest`, `{ offset }` or `{ timestampMs }`. Default `latest`: only what is to come. */
-  readonly from?: Place | { readonly offset: number };
+  readonly from?: SeekTarget | { readonly offset: number };
   /** Only these. Default: all partitions of each topic. */
   readonly partitions?: readonly number[];
   /** About how much a request brings, at most 4 MiB; twice that is held for each node. Default 1 MiB. */
@@ -24,7 +24,7 @@ export interface ConsumerOptions {
 }
 
 export interface ResolvedConsumerOptions {
-  readonly from: Place | { readonly offset: number };
+  readonly from: SeekTarget | { readonly offset: number };
   /** Null for all. */
   readonly partitions: readonly number[] | null;
   readonly fetchBytes: number;
@@ -47,7 +47,7 @@ export function resolveConsumerOptions(
   const options = withDefaults(input, DEFAULTS, problems);
   const { from, partitions, fetchBytes } = options;
   checkTopics(topics, problems);
-  if (!isPlace(from)) {
+  if (!isSeekTarget(from)) {
     problems.push("from: is none of earliest, latest, { offset }, { timestampMs }");
   }
   if (partitions !== null && !(Array.isArray(partitions) && partitions.every(isCount))) {

@@ -1,6 +1,6 @@
 // Hot path: per message. Bench: apps/bench mq.
 import type { BatchCodecs } from "../../batch/compression.ts";
-import { encodeFind, type Place } from "../../command/find.ts";
+import { encodeFind, type SeekTarget } from "../../command/find.ts";
 import { MqCommand } from "../../command/numbers.ts";
 import { decodeOffset } from "../../command/offset.ts";
 import { MqError } from "../../errors.ts";
@@ -18,7 +18,7 @@ import { checkChoice, checkSeek, isChosen, type PartitionChoice } from "./partit
 import { PartitionPosition } from "./partition-position.ts";
 import type { ReceivedMessage } from "./received-message.ts";
 import { toMqError } from "../to-mq-error.ts";
-import type { TopicBook } from "../topic-cache.ts";
+import type { TopicCache } from "../topic-cache.ts";
 
 /** Partitions and topics that were added meanwhile are found after this time. */
 const REFRESH_MS = 30_000;
@@ -29,7 +29,7 @@ const REFRESH_MS = 30_000;
  */
 export class Consumer implements AsyncIterable<ReceivedMessage> {
   readonly #channel: MqChannel;
-  readonly #topics: TopicBook;
+  readonly #topics: TopicCache;
   readonly #names: readonly string[];
   readonly #options: ResolvedConsumerOptions;
   readonly #fetcher: Fetcher;
@@ -45,7 +45,7 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
 
   constructor(
     channel: MqChannel,
-    topics: TopicBook,
+    topics: TopicCache,
     codecs: BatchCodecs,
     names: readonly string[],
     options: ConsumerOptions,
@@ -140,7 +140,10 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
   }
 
   /** Goes on at another place. */
-  async seek(to: Place | { readonly offset: number }, choice: PartitionChoice = {}): Promise<void> {
+  async seek(
+    to: SeekTarget | { readonly offset: number },
+    choice: PartitionChoice = {},
+  ): Promise<void> {
     checkSeek(to, choice);
     await this.open();
     await Promise.all(
@@ -223,7 +226,7 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
     }
   }
 
-  async #find(groupId: number, place: Place | { readonly offset: number }): Promise<number> {
+  async #find(groupId: number, place: SeekTarget | { readonly offset: number }): Promise<number> {
     if (typeof place !== "string" && "offset" in place) {
       return place.offset;
     }

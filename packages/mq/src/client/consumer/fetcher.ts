@@ -19,7 +19,7 @@ import { isGone, toMqError } from "../to-mq-error.ts";
 /** Requests that wait for messages end together, so that the next one can be for all partitions of a node. */
 const WAIT_GRID_MS = 1000;
 /** A node has this time beyond what it waits for messages. */
-const ANSWER_MS = 30_000;
+const RESPONSE_MS = 30_000;
 
 export interface FetcherEvents {
   /** A partition has messages that are ready. */
@@ -127,7 +127,7 @@ export class Fetcher {
         decodeFetchReply,
         {
           idempotent: true,
-          timeoutMs: waitForMs + ANSWER_MS,
+          timeoutMs: waitForMs + RESPONSE_MS,
           signal: this.#closing.signal,
           toError: toMqError,
         },

@@ -3,7 +3,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { randomUUID } from "node:crypto";
 import { RaftError } from "@dt/raft";
 import type { BatchCodecs } from "../../batch/compression.ts";
-import { encodeFind, type Place } from "../../command/find.ts";
+import { encodeFind, type SeekTarget } from "../../command/find.ts";
 import { MqCommand } from "../../command/numbers.ts";
 import { decodeOffset } from "../../command/offset.ts";
 import { MqError } from "../../errors.ts";
@@ -20,19 +20,19 @@ import type { ChannelCallOptions, MqChannel } from "../channel.ts";
 import { checkFunction, rejectProblems, withDefaults } from "../check-options.ts";
 import { Fetcher } from "./fetcher.ts";
 import { resolveGroupOptions, type GroupConsumerOptions } from "./group-options.ts";
-import { GroupPart } from "./assigned-partition.ts";
+import { AssignedPartition } from "./assigned-partition.ts";
 import { GroupStart } from "./group-start.ts";
 import { MessageIterator, type MessageRun } from "./message-iterator.ts";
 import { isOutage, OutageRetry } from "../outage.ts";
 import { checkChoice, checkSeek, isChosen, type PartitionChoice } from "./partition-choice.ts";
 import type { ReceivedMessage } from "./received-message.ts";
 import { isDenied, isGone, toMqError } from "../to-mq-error.ts";
-import type { TopicBook } from "../topic-cache.ts";
+import type { TopicCache } from "../topic-cache.ts";
 
 const NO_SHARES: Shares = { version: 0, held: [], revoked: [] };
 const RETRY_MS = 200;
 /** For an answer, beyond what the group waits for news. */
-const ANSWER_MS = 10_000;
+const RESPONSE_MS = 10_000;
 /** How long `close()` waits for the body of a `for await` loop, which may itself be waiting for `close()`. */
 const LOOP_WAIT_MS = 10_000;
 
@@ -45,7 +45,7 @@ export interface RunOptions {
 }
 
 /** Where a group does not take the word of a member. */
-export interface RefusedPosition {
+export interface RejectedPosition {
   readonly topic: string;
   readonly partition: number;
   readonly code: "DT_MQ_NOT_OWNER";
@@ -60,18 +60,18 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   readonly group: string;
   #memberId: string = randomUUID();
   readonly #channel: MqChannel;
-  readonly #topics: TopicBook;
+  readonly #topics: TopicCache;
   readonly #names: readonly string[];
   readonly #options: Required<GroupConsumerOptions>;
   readonly #fetcher: Fetcher;
   readonly #start: GroupStart;
-  readonly #parts = new Map<PartitionName, GroupPart>();
+  readonly #parts = new Map<PartitionName, AssignedPartition>();
   /** Start offsets that are not committed yet, by raft group. A retry after an outage must not find later ones. */
   readonly #startOffsets = new Map<number, number>();
   /** Aborted when a closing member has no running handler any more, which ends its heartbeats. */
   readonly #leaving = new AbortController();
   /** The partition of each run of messages that the program holds, even if the member has dropped it since. */
-  readonly #active: GroupPart[] = [];
+  readonly #active: AssignedPartition[] = [];
   /** Calls of `run` in progress. */
   #runCalls = 0;
   #onIdle: (() => void) | null = null;
@@ -92,7 +92,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
 
   constructor(
     channel: MqChannel,
-    topics: TopicBook,
+    topics: TopicCache,
     codecs: BatchCodecs,
     group: string,
     names: readonly string[],
@@ -228,7 +228,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
    * Notes up to where messages were dealt with. Resolves with the partitions that belong to another member by now: there nothing
    * was noted, and that member gets the messages since the last commit again.
    */
-  async commit(): Promise<RefusedPosition[]> {
+  async commit(): Promise<RejectedPosition[]> {
     const refused = await this.#commit([...this.#parts.values()]);
     return refused.map((name) => ({ ...readPartitionName(name), code: "DT_MQ_NOT_OWNER" }));
   }
@@ -245,7 +245,10 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   }
 
   /** Goes on at another place in partitions that this member has. */
-  async seek(to: Place | { readonly offset: number }, choice: PartitionChoice = {}): Promise<void> {
+  async seek(
+    to: SeekTarget | { readonly offset: number },
+    choice: PartitionChoice = {},
+  ): Promise<void> {
     checkSeek(to, choice);
     await Promise.all(
       this.#chosen(choice).map(async (part) => {
@@ -351,16 +354,16 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     }
   }
 
-  #chosen(choice: PartitionChoice): GroupPart[] {
+  #chosen(choice: PartitionChoice): AssignedPartition[] {
     checkChoice(choice);
     return [...this.#parts.values()].filter((part) => isChosen(part, choice));
   }
 
   /** Each partition has its turn. */
-  #takeReady(): GroupPart | null {
+  #takeReady(): AssignedPartition | null {
     const parts = [...this.#parts.values()];
     for (let tried = 0; tried < parts.length; tried++) {
-      const part = parts[this.#next++ % parts.length] as GroupPart;
+      const part = parts[this.#next++ % parts.length] as AssignedPartition;
       if (part.isReady && !part.isRevoked && !part.isPaused) {
         return part;
       }
@@ -368,7 +371,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     return null;
   }
 
-  readonly #finish = (part: GroupPart, { offset }: ReceivedMessage): void => {
+  readonly #finish = (part: AssignedPartition, { offset }: ReceivedMessage): void => {
     part.finish(offset);
     if (part.isRevoked && !part.isBusy) {
       this.#waiting?.abort();
@@ -402,7 +405,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
         }
         if (isOut) {
           this.#isMember = false;
-          // A commit that is still under way must not count when it has the same partition again.
+          // A commit that is still in flight must not count when it has the same partition again.
           this.#memberId = randomUUID();
         }
         if (!isOut) {
@@ -461,7 +464,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     const { signal } = this.#waiting;
     const request = { group, memberId, version, released, waitMs };
     try {
-      const options = { signal, timeoutMs: waitMs + ANSWER_MS };
+      const options = { signal, timeoutMs: waitMs + RESPONSE_MS };
       return await this.#call(MqCommand.heartbeat, request, decodeJson<Shares>, options);
     } catch (error) {
       if (signal.aborted) {
@@ -494,7 +497,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   }
 
   /** Resolves when the start positions are committed, with the partitions that this member still owns. */
-  async #openParts(names: readonly PartitionName[]): Promise<GroupPart[]> {
+  async #openParts(names: readonly PartitionName[]): Promise<AssignedPartition[]> {
     const committed = await this.#committed();
     const opened = await Promise.all(names.map((name) => this.#openPart(name, committed)));
     const parts = opened.filter((part) => part !== null);
@@ -507,7 +510,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   async #openPart(
     name: PartitionName,
     committed: ReadonlyMap<PartitionName, GroupPosition>,
-  ): Promise<GroupPart | null> {
+  ): Promise<AssignedPartition | null> {
     const { topic, partition } = readPartitionName(name);
     if (!this.#names.includes(topic) && (await this.#isDeleted(topic))) {
       return null;
@@ -531,7 +534,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     topic: string,
     partition: number,
     committed: ReadonlyMap<PartitionName, GroupPosition>,
-  ): Promise<GroupPart> {
+  ): Promise<AssignedPartition> {
     const { groupIds } = await this.#topics.find(topic);
     const groupId = groupIds[partition];
     if (groupId === undefined) {
@@ -540,10 +543,10 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     const { place, metadata } = this.#start.resolve(topic, groupId, committed);
     const position = committed.get(partitionName(topic, partition));
     if (position !== undefined && (position.groupId ?? groupId) === groupId) {
-      return new GroupPart(topic, partition, groupId, position.offset, metadata);
+      return new AssignedPartition(topic, partition, groupId, position.offset, metadata);
     }
     const offset = this.#startOffsets.get(groupId) ?? (await this.#find(groupId, place));
-    const part = new GroupPart(topic, partition, groupId, offset, metadata);
+    const part = new AssignedPartition(topic, partition, groupId, offset, metadata);
     if (this.#start.needsCommit) {
       this.#startOffsets.set(groupId, offset);
       part.committedOffset = null;
@@ -581,7 +584,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   }
 
   /** Resolves with those that the group has refused. */
-  async #commit(parts: readonly GroupPart[]): Promise<readonly PartitionName[]> {
+  async #commit(parts: readonly AssignedPartition[]): Promise<readonly PartitionName[]> {
     const due = parts.filter((part) => part.doneOffset !== part.committedOffset);
     if (due.length === 0) {
       return [];
@@ -602,7 +605,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     return refused;
   }
 
-  #find(groupId: number, place: Place): Promise<number> {
+  #find(groupId: number, place: SeekTarget): Promise<number> {
     return this.#channel.call(MqCommand.find, groupId, encodeFind, place, decodeOffset, {
       idempotent: true,
       toError: toMqError,
@@ -633,16 +636,16 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
 }
 
 class GroupRun implements MessageRun {
-  readonly part: GroupPart;
+  readonly part: AssignedPartition;
   readonly messages: readonly ReceivedMessage[];
   readonly #era: number;
-  readonly #finish: (part: GroupPart, message: ReceivedMessage) => void;
+  readonly #finish: (part: AssignedPartition, message: ReceivedMessage) => void;
   #isOver = false;
 
   constructor(
-    part: GroupPart,
+    part: AssignedPartition,
     messages: readonly ReceivedMessage[],
-    finish: (part: GroupPart, message: ReceivedMessage) => void,
+    finish: (part: AssignedPartition, message: ReceivedMessage) => void,
   ) {
     this.part = part;
     this.messages = messages;

@@ -1,9 +1,9 @@
-import type { Place } from "../../command/find.ts";
+import type { SeekTarget } from "../../command/find.ts";
 import {
   checkFunction,
   checkIntegers,
   checkTopics,
-  isPlace,
+  isSeekTarget,
   rejectProblems,
   withDefaults,
 } from "../check-options.ts";
@@ -14,7 +14,7 @@ export interface GroupConsumerOptions {
    * Where the group starts in a partition without a committed offset: `earliest`, `latest` or `{ timestampMs }`. With `latest`, a
    * partition that is created after the group's start is read from its first message. Default `earliest`.
    */
-  readonly from?: Place;
+  readonly from?: SeekTarget;
   /**
    * A name that this member keeps over restarts: it has its partitions again at once when it is back within
    * `sessionTimeoutMs`, also after `close()`. Default none.
@@ -68,7 +68,7 @@ export function resolveGroupOptions(
   }
   checkTopics(topics, problems);
   const { from } = options;
-  if (!isPlace(from) || (typeof from === "object" && "offset" in from)) {
+  if (!isSeekTarget(from) || (typeof from === "object" && "offset" in from)) {
     problems.push("from: is none of earliest, latest, { timestampMs }");
   }
   for (const name of ["instanceId", "clientId"] as const) {

@@ -1,7 +1,7 @@
-import type { Place } from "../../command/find.ts";
+import type { SeekTarget } from "../../command/find.ts";
 import { readPartitionName, type PartitionName } from "../../group/assign.ts";
 import type { GroupPosition } from "../../group/consumer-group.ts";
-import type { TopicBook } from "../topic-cache.ts";
+import type { TopicCache } from "../topic-cache.ts";
 
 const METADATA = /^dt-latest:(\d+)$/u;
 
@@ -12,12 +12,12 @@ const METADATA = /^dt-latest:(\d+)$/u;
  * group ids only grow. The highest id at the group's start therefore tells the two cases apart, and each commit carries it as metadata.
  */
 export class GroupStart {
-  readonly #from: Place;
+  readonly #from: SeekTarget;
   readonly #names: readonly string[];
   /** The highest raft group id of a partition when this member started. Only `latest` needs it. */
   #highestId: number | null = null;
 
-  constructor(from: Place, names: readonly string[]) {
+  constructor(from: SeekTarget, names: readonly string[]) {
     this.#from = from;
     this.#names = names;
   }
@@ -28,7 +28,7 @@ export class GroupStart {
   }
 
   /** Call it before the member joins. */
-  async prepare(topics: TopicBook): Promise<void> {
+  async prepare(topics: TopicCache): Promise<void> {
     if (this.#from === "latest" && this.#highestId === null) {
       const ids = (await topics.all()).flatMap(({ groupIds }) => groupIds);
       this.#highestId = ids.reduce((highest, id) => Math.max(highest, id), 0);
@@ -40,7 +40,7 @@ export class GroupStart {
     topic: string,
     groupId: number,
     committed: ReadonlyMap<PartitionName, GroupPosition>,
-  ): { readonly place: Place; readonly metadata: string } {
+  ): { readonly place: SeekTarget; readonly metadata: string } {
     let highestId = this.#highestId;
     if (highestId === null) {
       return { place: this.#from, metadata: "" };

@@ -1,5 +1,5 @@
-import type { Place } from "../../command/find.ts";
-import { isCount, isPlace, rejectProblems, withDefaults } from "../check-options.ts";
+import type { SeekTarget } from "../../command/find.ts";
+import { isCount, isSeekTarget, rejectProblems, withDefaults } from "../check-options.ts";
 import { ReceivedMessage } from "./received-message.ts";
 
 /** Which partitions a call is about. Default: all of the consumer. */
@@ -42,13 +42,16 @@ export function checkChoice(choice: PartitionChoice): void {
 }
 
 /** Throws DT_MQ_OPTIONS. The target may be a message or a position, which names its partition, if `choice` agrees with it. */
-export function checkSeek(to: Place | { readonly offset: number }, choice: PartitionChoice): void {
+export function checkSeek(
+  to: SeekTarget | { readonly offset: number },
+  choice: PartitionChoice,
+): void {
   checkChoice(choice);
-  if (to instanceof ReceivedMessage || isPlace(to)) {
+  if (to instanceof ReceivedMessage || isSeekTarget(to)) {
     return;
   }
   const { topic, partition, ...place } = Object(to) as PartitionChoice;
-  if (!isPlace(place)) {
+  if (!isSeekTarget(place)) {
     rejectProblems(["to: is none of earliest, latest, { offset }, { timestampMs }"]);
   }
   const isOtherTopic = topic !== undefined && topic !== (choice.topic ?? topic);

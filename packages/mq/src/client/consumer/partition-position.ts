@@ -23,7 +23,7 @@ export class PartitionPosition implements MessageSource {
   /** Which of all answers with messages its last one was: who has waited longest is served first. */
   servedAt = 0;
   isPaused = false;
-  /** The era that a request under way is for; -1 when there is none. */
+  /** The era that a request in flight is for; -1 when there is none. */
   askedEra = -1;
   /** Which node leads it, as it said last; 0 while that is not known. */
   nodeId = 0;

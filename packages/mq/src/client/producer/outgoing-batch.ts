@@ -1,5 +1,5 @@
 // Hot path: per message. Bench: apps/bench mq. No closures, no promises.
-import type { BatchWriter, ProducerStamp } from "../../batch/batch-writer.ts";
+import type { BatchWriter, ProducerSequence } from "../../batch/batch-writer.ts";
 import type { Delivery, StoredRun } from "../../delivery.ts";
 
 /** Who sends several messages with one promise. */
@@ -19,7 +19,7 @@ export class OutgoingBatch {
   readonly beganMs: number = performance.now();
   /** Sealed. Null while it takes messages. */
   bytes: Buffer | null = null;
-  stamp: ProducerStamp | null = null;
+  stamp: ProducerSequence | null = null;
   /** Of performance.now(), when it was sent last. */
   calledMs = 0;
   /** A request with it has no answer yet. */

@@ -2,7 +2,11 @@
 import { randomBytes } from "node:crypto";
 import type { ByteWriter } from "@dt/codec";
 import { RaftError } from "@dt/raft";
-import { stampBatch, type ProducerStamp, type RecordInput } from "../../batch/batch-writer.ts";
+import {
+  setProducerSequence,
+  type ProducerSequence,
+  type RecordInput,
+} from "../../batch/batch-writer.ts";
 import { MqCommand } from "../../command/numbers.ts";
 import { decodeOffset } from "../../command/offset.ts";
 import { MqError } from "../../errors.ts";
@@ -11,11 +15,11 @@ import { OutgoingBatch, type Sender } from "./outgoing-batch.ts";
 import type { ProducerParts } from "./producer-parts.ts";
 import { isGone } from "../to-mq-error.ts";
 
-/** After such a pause the partition may have forgotten the producer: it begins anew, while nothing is under way. */
+/** After such a pause the partition may have forgotten the producer: it begins anew, while nothing is in flight. */
 const MAX_IDLE_MS = 3_600_000;
 
 /**
- * Sends the messages of a producer to one partition, in order. What comes while a batch is under way is put together, so a
+ * Sends the messages of a producer to one partition, in order. What comes while a batch is in flight is put together, so a
  * busy producer makes large batches without waiting for them.
  */
 export class PartitionSender {
@@ -30,7 +34,7 @@ export class PartitionSender {
   readonly #full: OutgoingBatch[] = [];
   /** Were sent and have no outcome yet, in the order of their sequences. */
   #sent: OutgoingBatch[] = [];
-  #stamp: ProducerStamp = newStamp();
+  #producerSequence: ProducerSequence = newSequence();
   /** Something was stored with the id of the stamp. */
   #isKnown = false;
   /** A batch was given up, so the partition does not take those behind it until they begin a new sequence. */
@@ -139,7 +143,7 @@ export class PartitionSender {
       this.#renew();
     }
     this.#lastMs = nowMs;
-    batch.stamp = options.idempotent ? this.#nextStamp(batch.writer.count) : null;
+    batch.stamp = options.idempotent ? this.#nextSequence(batch.writer.count) : null;
     // The leader does not decompress batches, and it must see a delayed job to keep it for a queue that does not exist yet.
     const { writer } = batch;
     const isPlain =
@@ -148,14 +152,17 @@ export class PartitionSender {
   }
 
   #renew(): void {
-    this.#stamp = newStamp();
+    this.#producerSequence = newSequence();
     this.#isKnown = false;
   }
 
-  #nextStamp(count: number): ProducerStamp {
-    const stamp = this.#stamp;
-    this.#stamp = { ...stamp, sequence: sequenceAfter({ sequence: stamp.sequence, count }) };
-    return stamp;
+  #nextSequence(count: number): ProducerSequence {
+    const producerSequence = this.#producerSequence;
+    this.#producerSequence = {
+      ...producerSequence,
+      sequence: sequenceAfter({ sequence: producerSequence.sequence, count }),
+    };
+    return producerSequence;
   }
 
   #call(batch: OutgoingBatch): void {
@@ -173,7 +180,7 @@ export class PartitionSender {
 
   #onStored(batch: OutgoingBatch, offset: number): void {
     batch.isUnderWay = false;
-    this.#isKnown ||= batch.stamp?.id === this.#stamp.id;
+    this.#isKnown ||= batch.stamp?.id === this.#producerSequence.id;
     this.#end(batch);
     batch.succeed(this.#partition, offset);
     this.#goOn();
@@ -230,8 +237,8 @@ export class PartitionSender {
       this.#renew();
       this.#isBroken = false;
       for (const batch of this.#sent) {
-        batch.stamp = this.#nextStamp(batch.writer.count);
-        stampBatch(batch.bytes as Buffer, batch.stamp);
+        batch.stamp = this.#nextSequence(batch.writer.count);
+        setProducerSequence(batch.bytes as Buffer, batch.stamp);
       }
     }
     if (!this.#isBroken && this.#sent[0]?.isUnderWay === false) {
@@ -250,7 +257,7 @@ function encodeBatch(writer: ByteWriter, bytes: Buffer): void {
 }
 
 /** With an id that no other producer has: 53 random bits. */
-function newStamp(): ProducerStamp {
+function newSequence(): ProducerSequence {
   const bytes = randomBytes(8);
   const id = (bytes.readUInt32BE(0) >>> 11) * 0x1_0000_0000 + bytes.readUInt32BE(4);
   return { id, epoch: 0, sequence: 0 };

@@ -5,7 +5,7 @@ import type { ResolvedProducerOptions } from "./producer-parts.ts";
 export interface ProducerOptions {
   /**
    * Milliseconds that a message may wait for others. Default 0: what is sent in one turn of the event loop goes together,
-   * and what is sent while a batch is under way follows it together.
+   * and what is sent while a batch is in flight follows it together.
    */
   readonly lingerMs?: number;
   /** A batch is full with so many bytes before compression; a larger message travels alone. Default 512 KiB. */

@@ -7,15 +7,15 @@ import { checkMessage, isBytesInput, type MessageInput } from "./message.ts";
 import type { BulkSend, Sender, SettleOne } from "./outgoing-batch.ts";
 import { SendBuffers, type ProducerParts, type ResolvedProducerOptions } from "./producer-parts.ts";
 import { toMqError } from "../to-mq-error.ts";
-import type { TopicBook } from "../topic-cache.ts";
-import { refuseOne, TopicSender } from "./topic-sender.ts";
+import type { TopicCache } from "../topic-cache.ts";
+import { rejectOne, TopicSender } from "./topic-sender.ts";
 
 /** Partitions that were added meanwhile get messages after this time. */
 const REFRESH_MS = 60_000;
 
 /** Sends messages to topics. One that is acknowledged is on the disks of a majority. */
 export class Producer {
-  readonly #topics: TopicBook;
+  readonly #topics: TopicCache;
   readonly #parts: ProducerParts;
   readonly #senders = new Map<string, TopicSender>();
   /** The name of the last topic, and its sender: most producers have one. */
@@ -28,7 +28,7 @@ export class Producer {
 
   constructor(
     channel: MqChannel,
-    topics: TopicBook,
+    topics: TopicCache,
     options: ResolvedProducerOptions & { readonly timeoutMs: number },
   ) {
     const { idempotent, maxBufferedBytes, timeoutMs } = options;
@@ -93,7 +93,7 @@ export class Producer {
 
   #add(topic: string, message: MessageInput, sender: Sender, nowMs: number = Date.now()): void {
     if (this.#isClosed) {
-      refuseOne(sender, new MqError({ code: "DT_MQ_CLOSED" }));
+      rejectOne(sender, new MqError({ code: "DT_MQ_CLOSED" }));
       return;
     }
     if (this.#last === null || this.#lastName !== topic) {
@@ -194,7 +194,7 @@ class ManyMessages implements BulkSend {
   }
 
   failed(error: Error, count: number): void {
-    // After a refusal alone, it would be safe to send the message again.
+    // After a rejection alone, it would be safe to send the message again.
     if (this.#error === null || (mayBeStored(error) && !mayBeStored(this.#error))) {
       this.#error = error;
     }

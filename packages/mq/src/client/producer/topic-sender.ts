@@ -38,7 +38,7 @@ export class TopicSender {
   #firstHeld = 0;
   #heldBytes = 0;
   /** What messages get that find too many waiting. One for all: a program that sends too much has no time for their stacks. */
-  #refusal: MqError | null = null;
+  #rejection: MqError | null = null;
   /** Messages that have left `#held` so far. */
   #released = 0;
   #onReleased: HeldMark[] = [];
@@ -70,7 +70,7 @@ export class TopicSender {
     this.#heldBytes = 0;
     this.#firstHeld = 0;
     for (let at = first; at < held.length; at++) {
-      refuseOne((held[at] as HeldMessage).sender, error);
+      rejectOne((held[at] as HeldMessage).sender, error);
     }
     this.#released += held.length - first;
     this.#tellReleased();
@@ -84,18 +84,18 @@ export class TopicSender {
         this.#heldBytes += bytes;
         this.#held.push({ message: copyMessage(message), bytes, sender });
       } else {
-        this.#refusal ??= new MqError({ code: "DT_MQ_PRODUCER_FULL", messages: heldCount });
-        refuseOne(sender, this.#refusal);
+        this.#rejection ??= new MqError({ code: "DT_MQ_PRODUCER_FULL", messages: heldCount });
+        rejectOne(sender, this.#rejection);
       }
     } else {
-      this.#place(message, sender, nowMs);
+      this.#route(message, sender, nowMs);
     }
   }
 
   /** There is room again. */
   resume(): void {
     const nowMs = Date.now();
-    this.#refusal = null;
+    this.#rejection = null;
     while (
       this.#firstHeld < this.#held.length &&
       this.#partitions.length > 0 &&
@@ -104,7 +104,7 @@ export class TopicSender {
       const { message, bytes, sender } = this.#held[this.#firstHeld++] as HeldMessage;
       this.#heldBytes -= bytes;
       this.#released++;
-      this.#place(message, sender, nowMs);
+      this.#route(message, sender, nowMs);
     }
     // A long queue is not moved each time that a few of it go.
     if (this.#firstHeld * 2 >= this.#held.length) {
@@ -131,7 +131,7 @@ export class TopicSender {
     }
   }
 
-  #place(message: Message, sender: Sender, nowMs: number): void {
+  #route(message: Message, sender: Sender, nowMs: number): void {
     try {
       const partition = this.#partitions[this.#choose(message)];
       if (partition === undefined) {
@@ -144,7 +144,7 @@ export class TopicSender {
       }
       partition.add(message, sender, nowMs);
     } catch (error) {
-      refuseOne(sender, error as Error);
+      rejectOne(sender, error as Error);
     }
   }
 
@@ -168,7 +168,7 @@ export class TopicSender {
   }
 }
 
-export function refuseOne(sender: Sender, error: Error): void {
+export function rejectOne(sender: Sender, error: Error): void {
   if (typeof sender === "function") {
     sender(Promise.reject(error));
   } else {

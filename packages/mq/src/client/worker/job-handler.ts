@@ -6,8 +6,8 @@ import type { OutageRetry } from "../outage.ts";
 import { partitionOf } from "../producer/partitioner.ts";
 import type { Producer } from "../producer/producer.ts";
 import type { ReceivedMessage } from "../consumer/received-message.ts";
-import type { TopicBook } from "../topic-cache.ts";
-import type { WorkPart } from "./worker-partition.ts";
+import type { TopicCache } from "../topic-cache.ts";
+import type { WorkerPartition } from "./worker-partition.ts";
 import type { ResolvedWorkerOptions } from "./worker-options.ts";
 
 /** Deals with one message: it is done when this returns, and comes again when it throws. */
@@ -20,14 +20,14 @@ export class JobHandler {
   readonly #handle: WorkHandler;
   readonly #options: ResolvedWorkerOptions;
   readonly #producer: Producer;
-  readonly #topics: TopicBook;
+  readonly #topics: TopicCache;
   readonly #retry: OutageRetry;
 
   constructor(
     handle: WorkHandler,
     options: ResolvedWorkerOptions,
     producer: Producer,
-    topics: TopicBook,
+    topics: TopicCache,
     retry: OutageRetry,
   ) {
     this.#handle = handle;
@@ -38,7 +38,7 @@ export class JobHandler {
   }
 
   /** Resolves with the pause until the next try, or null when the message is done. */
-  async handle(part: WorkPart, message: ReceivedMessage, job: Job): Promise<number | null> {
+  async handle(part: WorkerPartition, message: ReceivedMessage, job: Job): Promise<number | null> {
     const { deadLetterTopic, maxTries } = this.#options;
     const mayBury = deadLetterTopic !== null;
     let reason = "its workers were not heard of any more";
@@ -76,7 +76,7 @@ export class JobHandler {
 
   async #bury(
     topic: string,
-    { queue, groupId }: WorkPart,
+    { queue, groupId }: WorkerPartition,
     { key, value, headers, topic: from, partition, offset }: ReceivedMessage,
     { tries }: Job,
     reason: string,

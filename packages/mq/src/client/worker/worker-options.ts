@@ -23,7 +23,7 @@ export interface WorkerOptions {
   readonly retryMs?: number;
   /** After so many tries a message goes to `deadLetterTopic`. Default 5. */
   readonly maxTries?: number;
-  /** Gets the messages that failed too often. Default none: then they are tried for ever. */
+  /** Gets the messages that failed too often. Default none: then they are tried forever. */
   readonly deadLetterTopic?: string;
   /**
    * Called when a job fails, when the queue is full (DT_MQ_JOBS_FULL), and when a request fails because the cluster is unavailable.

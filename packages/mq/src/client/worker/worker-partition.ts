@@ -15,7 +15,7 @@ import { isGone, toMqError } from "../to-mq-error.ts";
 
 const WAIT_MS = 10_000;
 /** A node has this time beyond what it waits. */
-const ANSWER_MS = 10_000;
+const RESPONSE_MS = 10_000;
 
 interface Outcome {
   readonly job: SettledJob;
@@ -24,7 +24,7 @@ interface Outcome {
 }
 
 /** One partition as the workers of a queue see it. */
-export class WorkPart implements MessageSource {
+export class WorkerPartition implements MessageSource {
   readonly queue: string;
   readonly topic: string;
   readonly partition: number;
@@ -64,7 +64,7 @@ export class WorkPart implements MessageSource {
   /** Resolves when there may be something to take. */
   async wait(signal: AbortSignal): Promise<void> {
     const asked = { queue: this.queue, waitMs: WAIT_MS };
-    const timeoutMs = WAIT_MS + ANSWER_MS;
+    const timeoutMs = WAIT_MS + RESPONSE_MS;
     const options = { idempotent: true, toError: toMqError, signal, timeoutMs };
     const { groupId } = this;
     await this.#channel.call(MqCommand.awaitWork, groupId, encodeAwait, asked, () => null, options);

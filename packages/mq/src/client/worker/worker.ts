@@ -9,9 +9,9 @@ import { JobHandler, type WorkHandler } from "./job-handler.ts";
 import { isOutage, OutageRetry } from "../outage.ts";
 import { Producer } from "../producer/producer.ts";
 import { resolveProducerOptions } from "../producer/producer-options.ts";
-import type { TopicBook } from "../topic-cache.ts";
+import type { TopicCache } from "../topic-cache.ts";
 import { isGone } from "../to-mq-error.ts";
-import { WorkPart } from "./worker-partition.ts";
+import { WorkerPartition } from "./worker-partition.ts";
 import {
   resolveWorkerOptions,
   type ResolvedWorkerOptions,
@@ -56,7 +56,7 @@ const MAX_TIMER_MS = 0x7fff_ffff;
 const NOTHING: GivenBytes = { jobs: [], bytes: Buffer.alloc(0) };
 
 interface Held {
-  readonly part: WorkPart;
+  readonly part: WorkerPartition;
   readonly offset: number;
   readonly job: Job;
 }
@@ -68,11 +68,11 @@ interface Held {
 export class Worker {
   readonly queue: string;
   readonly #channel: MqChannel;
-  readonly #topics: TopicBook;
+  readonly #topics: TopicCache;
   readonly #codecs: BatchCodecs;
   readonly #names: readonly string[];
   readonly #options: ResolvedWorkerOptions;
-  readonly #parts = new Map<number, WorkPart>();
+  readonly #parts = new Map<number, WorkerPartition>();
   readonly #held = new Set<Held>();
   /** Takes, handlers and their outcomes. */
   readonly #tasks = new Set<Promise<void>>();
@@ -89,7 +89,7 @@ export class Worker {
 
   constructor(
     channel: MqChannel,
-    topics: TopicBook,
+    topics: TopicCache,
     codecs: BatchCodecs,
     queue: string,
     names: readonly string[],
@@ -178,7 +178,7 @@ export class Worker {
     for (const { name, groupIds } of topics) {
       for (const [at, id] of groupIds.entries()) {
         if (!this.#parts.has(id)) {
-          this.#parts.set(id, new WorkPart(this.#channel, this.queue, name, at, id));
+          this.#parts.set(id, new WorkerPartition(this.#channel, this.queue, name, at, id));
         }
       }
     }
@@ -217,7 +217,7 @@ export class Worker {
     this.#tasks.add(ended);
   }
 
-  async #take(part: WorkPart, count: number): Promise<void> {
+  async #take(part: WorkerPartition, count: number): Promise<void> {
     part.isReady = false;
     this.#free -= count;
     let given = NOTHING;
@@ -254,7 +254,7 @@ export class Worker {
     this.#look();
   }
 
-  async #wait(part: WorkPart): Promise<void> {
+  async #wait(part: WorkerPartition): Promise<void> {
     try {
       await this.#retry
         .run(() => part.wait(this.#closing.signal))
@@ -274,13 +274,17 @@ export class Worker {
   }
 
   /** The topic of the partition was deleted, and there may be another one of that name. If not, the worker ends with DT_MQ_TOPIC_UNKNOWN. */
-  #lose(part: WorkPart): void {
+  #lose(part: WorkerPartition): void {
     this.#parts.delete(part.groupId);
     part.end();
     this.#start(this.#retry.runUntilClosed(() => this.#open()));
   }
 
-  async #deal(part: WorkPart, { offset, tries }: GivenJob, given: GivenMessages): Promise<void> {
+  async #deal(
+    part: WorkerPartition,
+    { offset, tries }: GivenJob,
+    given: GivenMessages,
+  ): Promise<void> {
     const message = given.byOffset.get(offset);
     const held = { part, offset, job: new Job(tries) };
     this.#held.add(held);
@@ -304,7 +308,7 @@ export class Worker {
   }
 
   /** A worker that is closed during an outage gives up. The job is then redelivered after its lease. */
-  async #settleAgain(part: WorkPart, outcome: SettledJob, error: unknown): Promise<void> {
+  async #settleAgain(part: WorkerPartition, outcome: SettledJob, error: unknown): Promise<void> {
     part.unsent++;
     try {
       await this.#retry.backOff(error);

@@ -25,7 +25,7 @@ export class FetchCall implements CancelTarget {
   readonly #find: FindPartition;
   readonly #endMs: number;
   #timer: NodeJS.Timeout | null = null;
-  #parkedAt: readonly ServedPartition[] = [];
+  #waitingAt: readonly ServedPartition[] = [];
   /** What the answer is made of. */
   #found: FoundBatches[] = [];
 
@@ -116,7 +116,7 @@ export class FetchCall implements CancelTarget {
 
   #park(parts: readonly FoundPart[], leftMs: number): void {
     const partitions = parts.map(({ groupId }) => this.#find(groupId));
-    this.#parkedAt = partitions.filter((partition) => partition !== null);
+    this.#waitingAt = partitions.filter((partition) => partition !== null);
     const isLate = parts.some(
       ({ nextOffset }, at) => partitions[at]?.state.nextOffset !== nextOffset,
     );
@@ -124,7 +124,7 @@ export class FetchCall implements CancelTarget {
       this.run();
       return;
     }
-    this.#parkedAt.forEach((partition) => partition.parked.add(this.run));
+    this.#waitingAt.forEach((partition) => partition.waiters.add(this.run));
     this.#timer = setTimeout(this.run, leftMs);
     const { connection, seq } = this.#request;
     connection.streams.listen(seq, this);
@@ -137,8 +137,8 @@ export class FetchCall implements CancelTarget {
       const { connection, seq } = this.#request;
       connection.streams.unlisten(seq, this);
     }
-    this.#parkedAt.forEach((partition) => partition.parked.delete(this.run));
-    this.#parkedAt = [];
+    this.#waitingAt.forEach((partition) => partition.waiters.delete(this.run));
+    this.#waitingAt = [];
   }
 
   #fail(error: unknown): void {

@@ -15,18 +15,18 @@ import type { PartitionGroup } from "../partition-group.ts";
 import { ReadAhead } from "./read-ahead.ts";
 
 /** An entry, and the offset that its first message has, or that of the next batch behind it. */
-interface Place {
+interface ReadPosition {
   readonly index: number;
   readonly offset: number;
 }
 
 interface Piece extends FoundBatches {
   /** Where the next one begins; null when there is nothing to read. */
-  readonly next: Place | null;
+  readonly next: ReadPosition | null;
 }
 
 /** Readers that go on where they were need no search. */
-const MAX_PLACES = 256;
+const MAX_POSITIONS = 256;
 const SEARCH_BYTES = 1 << 20;
 
 /** Reads batches of a partition from the log of its group. */
@@ -34,7 +34,7 @@ export class PartitionReader {
   readonly #group: PartitionGroup;
   readonly #state: PartitionState;
   /** Where the last reads ended, by offset. */
-  readonly #places = new Map<number, Place>();
+  readonly #positions = new Map<number, ReadPosition>();
   readonly #ahead = new ReadAhead<Piece>();
 
   constructor(group: PartitionGroup, state: PartitionState) {
@@ -52,10 +52,10 @@ export class PartitionReader {
    * message yet. Rejects as `entries` of the group does.
    */
   async read(offset: number, maxBytes: number): Promise<FoundBatches> {
-    const isGoingOn = this.#places.has(offset);
+    const isGoingOn = this.#positions.has(offset);
     const piece =
       (await this.#ahead.take(offset, maxBytes)) ??
-      (await this.#collect(this.#placeOf(offset), offset, maxBytes));
+      (await this.#collect(this.#positionOf(offset), offset, maxBytes));
     const { batches, next } = piece;
     if (next !== null && batches.length > 0) {
       this.#remember(next);
@@ -78,10 +78,10 @@ export class PartitionReader {
   async find(timestampMs: number): Promise<number> {
     const { marks, startOffset } = this.#state;
     const mark = marks.beforeTime(timestampMs);
-    let place: Place | null = mark;
-    while (place !== null && place.offset < this.#state.nextOffset) {
-      const read = await this.#group.entries(place.index, SEARCH_BYTES);
-      let next = place.offset;
+    let position: ReadPosition | null = mark;
+    while (position !== null && position.offset < this.#state.nextOffset) {
+      const read = await this.#group.entries(position.index, SEARCH_BYTES);
+      let next = position.offset;
       for (const { bizType, payload } of read.entries) {
         const count = bizType === EntryKind.batch ? recordCount(payload, 0) : 0;
         if (count > 0 && next + count > startOffset && maxTimestamp(payload, 0) >= timestampMs) {
@@ -94,28 +94,28 @@ export class PartitionReader {
         next += count;
       }
       read.release();
-      place = { index: read.nextIndex, offset: next };
+      position = { index: read.nextIndex, offset: next };
     }
     return this.#state.nextOffset;
   }
 
-  async #collect(from: Place | null, offset: number, maxBytes: number): Promise<Piece> {
+  async #collect(from: ReadPosition | null, offset: number, maxBytes: number): Promise<Piece> {
     const batches: FoundBatch[] = [];
     const releases: (() => void)[] = [];
     let bytes = 0;
-    let place = from;
-    while (place !== null && place.offset < this.#state.nextOffset && bytes < maxBytes) {
-      const isSearch = batches.length === 0 && place.offset < offset;
+    let position = from;
+    while (position !== null && position.offset < this.#state.nextOffset && bytes < maxBytes) {
+      const isSearch = batches.length === 0 && position.offset < offset;
       const read = await this.#group.entries(
-        place.index,
+        position.index,
         isSearch ? SEARCH_BYTES : maxBytes - bytes,
       );
       const { entries, nextIndex } = read;
       releases.push(() => read.release());
-      if (nextIndex === place.index) {
+      if (nextIndex === position.index) {
         break;
       }
-      let next = place.offset;
+      let next = position.offset;
       for (const { bizType, payload, term } of entries) {
         const count = bizType === EntryKind.batch ? recordCount(payload, 0) : 0;
         if (count > 0 && next + count > offset) {
@@ -124,25 +124,27 @@ export class PartitionReader {
         }
         next += count;
       }
-      place = { index: nextIndex, offset: next };
+      position = { index: nextIndex, offset: next };
     }
     const release = (): void => releases.forEach((each) => each());
-    return { batches, next: place, release };
+    return { batches, next: position, release };
   }
 
   /** The later one of what is remembered and the mark: the log may begin behind the other by now. */
-  #placeOf(offset: number): Place | null {
-    const place = this.#places.get(offset);
+  #positionOf(offset: number): ReadPosition | null {
+    const position = this.#positions.get(offset);
     const mark = this.#state.marks.atOffset(offset);
-    return place === undefined || (mark !== null && mark.index > place.index) ? mark : place;
+    return position === undefined || (mark !== null && mark.index > position.index)
+      ? mark
+      : position;
   }
 
-  #remember(place: Place): void {
-    this.#places.delete(place.offset);
-    this.#places.set(place.offset, place);
-    if (this.#places.size > MAX_PLACES) {
-      const [oldest = 0] = this.#places.keys();
-      this.#places.delete(oldest);
+  #remember(position: ReadPosition): void {
+    this.#positions.delete(position.offset);
+    this.#positions.set(position.offset, position);
+    if (this.#positions.size > MAX_POSITIONS) {
+      const [oldest = 0] = this.#positions.keys();
+      this.#positions.delete(oldest);
     }
   }
 }

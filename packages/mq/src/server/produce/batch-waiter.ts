@@ -1,5 +1,5 @@
 import type { RaftError } from "@dt/raft";
-import type { RefusalCode } from "../../rejection.ts";
+import type { RejectionCode } from "../../rejection.ts";
 
 /** Who waits for a batch to be stored. Exactly one of the three is called, once. */
 export interface BatchWaiter {
@@ -7,5 +7,5 @@ export interface BatchWaiter {
   /** `error.mayHaveExecuted` tells whether the batch can still be stored. */
   fail(error: RaftError): void;
   /** The batch, or the time, is wrong: nothing was stored. */
-  refuse(code: RefusalCode): void;
+  refuse(code: RejectionCode): void;
 }

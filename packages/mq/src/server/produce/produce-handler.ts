@@ -6,20 +6,20 @@ import { BatchField, maxTimestamp, readInt64, recordCount } from "../../batch/la
 import { MAX_AHEAD_MS } from "../../batch/timestamp.ts";
 import { EntryKind } from "../../command/numbers.ts";
 import type { PartitionState } from "../../partition/partition-state.ts";
-import type { RefusalCode } from "../../rejection.ts";
+import type { RejectionCode } from "../../rejection.ts";
 import type { BatchWaiter } from "./batch-waiter.ts";
 import type { PartitionGroup } from "../partition-group.ts";
 import type { PartitionOptions } from "../partition-options.ts";
 import { isBacklogFull } from "../retention.ts";
-import { SequenceDesk } from "./sequence-tracker.ts";
+import { SequenceTracker } from "./sequence-tracker.ts";
 import { addPlaceholder } from "../work/placeholder-queue.ts";
 
 /** Takes the batches of producers: what is checked and in order is proposed as it is. */
-export class ProduceDesk {
+export class ProduceHandler {
   readonly #group: PartitionGroup;
   readonly #state: PartitionState;
   readonly #options: () => PartitionOptions;
-  readonly #sequences: SequenceDesk;
+  readonly #sequences: SequenceTracker;
   /** The term in which this node leads, when its state holds all that earlier leaders have appended; else 0. */
   #term = 0;
   #isBacklogFull = false;
@@ -30,7 +30,7 @@ export class ProduceDesk {
     this.#group = group;
     this.#state = state;
     this.#options = options;
-    this.#sequences = new SequenceDesk(state, this.#whyFull);
+    this.#sequences = new SequenceTracker(state, this.#whyFull);
   }
 
   /** As `onLeading` of a group. */
@@ -48,22 +48,22 @@ export class ProduceDesk {
 
   /** The body is a batch, and is the payload of its entry. It is copied before this returns. */
   produce(waiter: BatchWaiter, body: Buffer, start: number, end: number): void {
-    const refusal = this.#check(body, start, end);
-    if (refusal === null) {
+    const rejection = this.#check(body, start, end);
+    if (rejection === null) {
       this.#admit(waiter, body, start, end);
     } else {
-      waiter.refuse(refusal);
+      waiter.refuse(rejection);
     }
   }
 
   #admit(waiter: BatchWaiter, body: Buffer, start: number, end: number): void {
     const id = readInt64(body, start + BatchField.producerId);
     if (id < 0) {
-      const refusal = this.#whyFull();
-      if (refusal === null) {
+      const rejection = this.#whyFull();
+      if (rejection === null) {
         this.#propose(body, start, end, waiter);
       } else {
-        waiter.refuse(refusal);
+        waiter.refuse(rejection);
       }
       return;
     }
@@ -94,7 +94,7 @@ export class ProduceDesk {
     this.#group.propose(EntryKind.batch, body, start, end, proposal);
   }
 
-  readonly #whyFull = (): RefusalCode | null => {
+  readonly #whyFull = (): RejectionCode | null => {
     if (this.#group.lacksSpace) {
       return "DT_MQ_NO_SPACE";
     }
@@ -105,24 +105,24 @@ export class ProduceDesk {
     return this.#isBacklogFull ? "DT_MQ_BACKLOG_FULL" : null;
   };
 
-  #check(body: Buffer, start: number, end: number): RefusalCode | null {
+  #check(body: Buffer, start: number, end: number): RejectionCode | null {
     if (end - start > this.#options().maxBatchBytes) {
       return "DT_MQ_BATCH_TOO_LARGE";
     }
-    const refusal = checkBatch(body, start, end, this.#facts);
-    return refusal === null && maxTimestamp(body, start) > Date.now() + MAX_AHEAD_MS
+    const rejection = checkBatch(body, start, end, this.#facts);
+    return rejection === null && maxTimestamp(body, start) > Date.now() + MAX_AHEAD_MS
       ? "DT_MQ_TIMESTAMP_AHEAD"
-      : refusal;
+      : rejection;
   }
 }
 
 /** A batch at a node that does not lead, or has just begun to. */
 class WaitingBatch implements ReadWaiter {
-  readonly #desk: ProduceDesk;
+  readonly #desk: ProduceHandler;
   readonly #waiter: BatchWaiter;
   readonly #batch: Buffer;
 
-  constructor(desk: ProduceDesk, waiter: BatchWaiter, batch: Buffer) {
+  constructor(desk: ProduceHandler, waiter: BatchWaiter, batch: Buffer) {
     this.#desk = desk;
     this.#waiter = waiter;
     this.#batch = batch;
@@ -138,6 +138,6 @@ class WaitingBatch implements ReadWaiter {
   }
 }
 
-function again(desk: ProduceDesk, waiter: BatchWaiter, batch: Buffer): void {
+function again(desk: ProduceHandler, waiter: BatchWaiter, batch: Buffer): void {
   desk.produce(waiter, batch, 0, batch.length);
 }

@@ -2,10 +2,10 @@
 import { RaftError, type Proposal } from "@dt/raft";
 import type { PartitionState } from "../../partition/partition-state.ts";
 import { sequenceAfter, type StoredBatch } from "../../partition/producer-table.ts";
-import type { RefusalCode } from "../../rejection.ts";
+import type { RejectionCode } from "../../rejection.ts";
 import type { BatchWaiter } from "./batch-waiter.ts";
 
-/** A producer with batches under way. */
+/** A producer with batches in flight. */
 interface ActiveProducer {
   readonly id: number;
   readonly epoch: number;
@@ -20,12 +20,12 @@ export class PendingBatch implements Proposal<number> {
   readonly count: number;
   /** Its proposal has failed, and it may be committed all the same. */
   isOrphan = false;
-  readonly #desk: SequenceDesk;
+  readonly #desk: SequenceTracker;
   readonly #producer: ActiveProducer;
   readonly #waiters: BatchWaiter[];
 
   constructor(
-    desk: SequenceDesk,
+    desk: SequenceTracker,
     producer: ActiveProducer,
     sequence: number,
     count: number,
@@ -64,23 +64,23 @@ export class PendingBatch implements Proposal<number> {
 }
 
 /**
- * Sees to it that each batch of a producer gets into the log once and in order. It asks the state and what is under way; so it
+ * Sees to it that each batch of a producer gets into the log once and in order. It asks the state and what is in flight; so it
  * must not be asked before the state holds every entry of earlier leaders.
  */
-export class SequenceDesk {
+export class SequenceTracker {
   readonly #state: PartitionState;
-  readonly #whyFull: () => RefusalCode | null;
+  readonly #whyFull: () => RejectionCode | null;
   readonly #active = new Map<number, ActiveProducer>();
   /** The term in which it admits batches. */
   term = 0;
 
   /** `whyFull` returns the reason why the partition accepts no new batch, or null. */
-  constructor(state: PartitionState, whyFull: () => RefusalCode | null) {
+  constructor(state: PartitionState, whyFull: () => RejectionCode | null) {
     this.#state = state;
     this.#whyFull = whyFull;
   }
 
-  /** A new term begins: the state knows what became of all that was under way before. */
+  /** A new term begins: the state knows what became of all that was in flight before. */
   clear(term: number): void {
     this.term = term;
     this.#active.clear();
@@ -96,7 +96,7 @@ export class SequenceDesk {
     epoch: number,
     sequence: number,
     count: number,
-  ): PendingBatch | RefusalCode | null {
+  ): PendingBatch | RejectionCode | null {
     const stored = this.#state.producers.get(id);
     const active = this.#activeOf(id);
     const knownEpoch = active?.epoch ?? stored?.epoch ?? -1;
@@ -141,11 +141,11 @@ export class SequenceDesk {
     producer: ActiveProducer,
     sequence: number,
     count: number,
-  ): PendingBatch | RefusalCode {
+  ): PendingBatch | RejectionCode {
     // Only here: what was stored before is answered all the same.
-    const refusal = this.#whyFull();
-    if (refusal !== null) {
-      return refusal;
+    const rejection = this.#whyFull();
+    if (rejection !== null) {
+      return rejection;
     }
     const batch = new PendingBatch(this, producer, sequence, count, waiter);
     producer.batches.push(batch);

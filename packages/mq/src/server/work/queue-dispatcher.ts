@@ -14,7 +14,7 @@ import type { PartitionState } from "../../partition/partition-state.ts";
 import type { WorkQueue } from "../../partition/work-queues.ts";
 import type { PartitionGroup } from "../partition-group.ts";
 import type { PartitionReader } from "../fetch/partition-reader.ts";
-import { refuse } from "../../rejection.ts";
+import { rejectRequest } from "../../rejection.ts";
 import { BatchFinder, type OpenBatch } from "./open-batch.ts";
 import { DueJobs } from "./due-jobs.ts";
 import { removeObsoletePlaceholder } from "./placeholder-queue.ts";
@@ -25,7 +25,7 @@ const MAX_OPEN = 100_000;
 /** Messages that are looked at for one answer: those of other tags cost time, too. */
 const MAX_LOOKED = 10_000;
 /** An answer with so much takes no further message. */
-const ANSWER_BYTES = 1 << 20;
+const RESPONSE_BYTES = 1 << 20;
 
 /** A worker that waits for its answer. */
 export interface WorkCall {
@@ -34,10 +34,10 @@ export interface WorkCall {
 }
 
 /**
- * Gives the messages of a partition to the workers of one queue. What they want while an entry is under way goes into the next
+ * Gives the messages of a partition to the workers of one queue. What they want while an entry is in flight goes into the next
  * one, so the queue is always as the last entry has left it.
  */
-export class QueueDesk {
+export class QueueDispatcher {
   readonly #due = new DueJobs();
   readonly #name: string;
   readonly #group: PartitionGroup;
@@ -131,7 +131,7 @@ export class QueueDesk {
         const lost = asked.jobs.filter((job) => !plan.settle(job)).map(({ offset }) => offset);
         answers.push(() => request.reply(encodeLost, lost));
       } else if (!isSame(asked.tags, plan.tags)) {
-        answers.push(() => refuse(request, "DT_MQ_QUEUE_TAGS"));
+        answers.push(() => rejectRequest(request, "DT_MQ_QUEUE_TAGS"));
       } else {
         const given = await this.#give(plan, asked);
         const isStuck =
@@ -139,7 +139,7 @@ export class QueueDesk {
           plan.openCount >= MAX_OPEN &&
           plan.nextOffset < this.#state.nextOffset;
         answers.push(() =>
-          isStuck ? refuse(request, "DT_MQ_JOBS_FULL") : request.reply(encodeGiven, given),
+          isStuck ? rejectRequest(request, "DT_MQ_JOBS_FULL") : request.reply(encodeGiven, given),
         );
       }
     }
@@ -156,7 +156,7 @@ export class QueueDesk {
 
   async #give(plan: WorkPlan, { count, leaseMs }: TakeRequest): Promise<Given> {
     const parcel = new Parcel();
-    const isOpen = (): boolean => parcel.jobs.length < count && parcel.bytes < ANSWER_BYTES;
+    const isOpen = (): boolean => parcel.jobs.length < count && parcel.bytes < RESPONSE_BYTES;
     while (isOpen()) {
       const offset = this.#due.first(plan.open, plan.find, plan.nowMs);
       if (offset === null) {

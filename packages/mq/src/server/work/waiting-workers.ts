@@ -1,7 +1,7 @@
 import { failRequest } from "@dt/raft";
 import type { CancelTarget, IncomingRequest } from "@dt/rpc";
 import type { ServedPartition } from "../served-partition.ts";
-import type { QueueDesk } from "./queue-dispatcher.ts";
+import type { QueueDispatcher } from "./queue-dispatcher.ts";
 
 class WaitingWorker implements CancelTarget {
   readonly request: IncomingRequest;
@@ -32,14 +32,14 @@ class WaitingWorker implements CancelTarget {
 /** Workers of one queue that have nothing to do: they are told when there is something, and take it then. */
 export class WaitingWorkers {
   readonly #partition: ServedPartition;
-  readonly #desk: QueueDesk;
+  readonly #dispatcher: QueueDispatcher;
   readonly #waiting = new Set<WaitingWorker>();
   #timer: NodeJS.Timeout | null = null;
   #isDue = false;
 
-  constructor(partition: ServedPartition, desk: QueueDesk) {
+  constructor(partition: ServedPartition, dispatcher: QueueDispatcher) {
     this.#partition = partition;
-    this.#desk = desk;
+    this.#dispatcher = dispatcher;
   }
 
   get isEmpty(): boolean {
@@ -74,8 +74,8 @@ export class WaitingWorkers {
       return;
     }
     const dateMs = Date.now();
-    const hasWork = this.#desk.hasWork(dateMs);
-    let leftMs = this.#desk.dueMs - dateMs;
+    const hasWork = this.#dispatcher.hasWork(dateMs);
+    let leftMs = this.#dispatcher.dueMs - dateMs;
     for (const worker of this.#waiting) {
       if (hasWork || worker.endMs <= nowMs) {
         worker.leave();
@@ -86,7 +86,7 @@ export class WaitingWorkers {
     }
     if (!this.isEmpty) {
       this.#timer = setTimeout(this.#look, Math.max(1, leftMs));
-      this.#partition.parked.add(this.#look);
+      this.#partition.waiters.add(this.#look);
     }
   };
 }

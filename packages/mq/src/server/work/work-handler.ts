@@ -7,20 +7,20 @@ import { OffsetProposal } from "../offset-proposal.ts";
 import type { ServedPartition } from "../served-partition.ts";
 import type { PartitionGroup } from "../partition-group.ts";
 import type { PartitionReader } from "../fetch/partition-reader.ts";
-import { refuse } from "../../rejection.ts";
-import { QueueDesk, type WorkCall } from "./queue-dispatcher.ts";
+import { rejectRequest } from "../../rejection.ts";
+import { QueueDispatcher, type WorkCall } from "./queue-dispatcher.ts";
 import { WaitingWorkers } from "./waiting-workers.ts";
 
 /** Of one partition: each has its own memory of what is done. */
 const MAX_QUEUES = 64;
 
 interface ServedQueue {
-  readonly desk: QueueDesk;
+  readonly dispatcher: QueueDispatcher;
   readonly waiting: WaitingWorkers;
 }
 
 /** Serves the work queues of one partition, at its leader. */
-export class WorkDesk {
+export class WorkQueueHandler {
   readonly #partition: ServedPartition;
   readonly #group: PartitionGroup;
   readonly #reader: PartitionReader;
@@ -44,7 +44,7 @@ export class WorkDesk {
       .on(MqCommand.awaitWork, (request, body, start, end) => {
         const asked = readAwait(body, start, end);
         if (asked === null) {
-          refuse(request, "DT_MQ_REQUEST_MALFORMED");
+          rejectRequest(request, "DT_MQ_REQUEST_MALFORMED");
         } else {
           this.#find(request, asked.queue)?.waiting.add(request, asked.waitMs);
         }
@@ -60,9 +60,9 @@ export class WorkDesk {
 
   #ask(request: IncomingRequest, asked: WorkCall["asked"] | null): void {
     if (asked === null) {
-      refuse(request, "DT_MQ_REQUEST_MALFORMED");
+      rejectRequest(request, "DT_MQ_REQUEST_MALFORMED");
     } else if (this.#partition.isLeading) {
-      this.#find(request, asked.queue)?.desk.add({ request, asked });
+      this.#find(request, asked.queue)?.dispatcher.add({ request, asked });
     } else {
       this.#partition.whenLeading(
         () => this.#ask(request, asked),
@@ -76,11 +76,16 @@ export class WorkDesk {
     let queue = this.#queues.get(name);
     if (queue === undefined) {
       if (this.#isFull(name)) {
-        refuse(request, "DT_MQ_QUEUES_FULL");
+        rejectRequest(request, "DT_MQ_QUEUES_FULL");
         return null;
       }
-      const desk = new QueueDesk(name, this.#group, this.#partition.state, this.#reader);
-      queue = { desk, waiting: new WaitingWorkers(this.#partition, desk) };
+      const dispatcher = new QueueDispatcher(
+        name,
+        this.#group,
+        this.#partition.state,
+        this.#reader,
+      );
+      queue = { dispatcher, waiting: new WaitingWorkers(this.#partition, dispatcher) };
       this.#queues.set(name, queue);
     }
     return queue;
@@ -89,8 +94,8 @@ export class WorkDesk {
   /** Names that nothing came of do not count. */
   #isFull(name: string): boolean {
     const { all: stored } = this.#partition.state.queues;
-    for (const [other, { desk, waiting }] of this.#queues) {
-      if (!stored.has(other) && !desk.isBusy && waiting.isEmpty) {
+    for (const [other, { dispatcher, waiting }] of this.#queues) {
+      if (!stored.has(other) && !dispatcher.isBusy && waiting.isEmpty) {
         this.#queues.delete(other);
       }
     }
