@@ -27,8 +27,7 @@ import {
   metadata,
 } from "./handlers/topics.ts";
 import type { KafkaHost, KafkaPeer } from "./kafka-host.ts";
-import { Apis, findApi } from "./protocol/apis.ts";
-import type { Api, ApiName } from "./protocol/apis.ts";
+import { Apis, findApi, type Api, type ApiName } from "./protocol/apis.ts";
 import { MessageReader } from "./protocol/message-reader.ts";
 import { MessageWriter } from "./protocol/message-writer.ts";
 import { ProtocolError } from "./protocol/protocol-error.ts";

@@ -6,8 +6,7 @@ import { answer } from "./answer.ts";
 import type { KafkaHost, KafkaPeer } from "./kafka-host.ts";
 import { KafkaLogin } from "./kafka-login.ts";
 import { ProtocolError } from "./protocol/protocol-error.ts";
-import { ReceivedBytes } from "./received-bytes.ts";
-import type { ReceivedFrame } from "./received-bytes.ts";
+import { ReceivedBytes, type ReceivedFrame } from "./received-bytes.ts";
 
 /** Requests of one connection that are dealt with at the same time; more wait in its socket. */
 const MAX_PENDING = 16;

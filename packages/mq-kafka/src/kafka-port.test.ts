@@ -1,12 +1,9 @@
 import { once } from "node:events";
-import { connect } from "node:net";
-import type { Socket } from "node:net";
-import { PartOutcome } from "@dt/mq";
-import type { Fetched } from "@dt/mq";
+import { connect, type Socket } from "node:net";
+import { PartOutcome, type Fetched } from "@dt/mq";
 import { expect, it, onTestFinished, vi } from "vitest";
 import type { KafkaHost } from "./kafka-host.ts";
-import { KafkaPort } from "./kafka-port.ts";
-import type { KafkaPortOptions } from "./kafka-port.ts";
+import { KafkaPort, type KafkaPortOptions } from "./kafka-port.ts";
 
 /** A client, and the numbers of the requests that it has an answer to. */
 interface Client {

@@ -1,7 +1,10 @@
-import { createServer } from "node:net";
-import type { AddressInfo, Server, Socket } from "node:net";
-import { createServer as createTlsServer } from "node:tls";
-import type { SecureContextOptions, Server as TlsServer, TlsOptions } from "node:tls";
+import { createServer, type AddressInfo, type Server, type Socket } from "node:net";
+import {
+  createServer as createTlsServer,
+  type SecureContextOptions,
+  type Server as TlsServer,
+  type TlsOptions,
+} from "node:tls";
 import type { KafkaHost } from "./kafka-host.ts";
 import { KafkaConnection } from "./kafka-connection.ts";
 

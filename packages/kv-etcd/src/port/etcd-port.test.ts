@@ -1,13 +1,14 @@
 import { once } from "node:events";
-import { connect as connectHttp2 } from "node:http2";
-import type { ClientHttp2Session, ClientHttp2Stream } from "node:http2";
-import { connect } from "node:net";
-import type { Socket } from "node:net";
+import {
+  connect as connectHttp2,
+  type ClientHttp2Session,
+  type ClientHttp2Stream,
+} from "node:http2";
+import { connect, type Socket } from "node:net";
 import type { KvChange, KvClient } from "@dt/kv";
 import { expect, it, onTestFinished } from "vitest";
 import type { EtcdHost } from "../etcd-host.ts";
-import { EtcdPort } from "./etcd-port.ts";
-import type { EtcdPortOptions } from "./etcd-port.ts";
+import { EtcdPort, type EtcdPortOptions } from "./etcd-port.ts";
 
 const CHANGES = 100;
 

@@ -1,17 +1,26 @@
-import { createServer as createHttpServer } from "node:http";
-import type { IncomingHttpHeaders, Server as HttpServer } from "node:http";
-import { createServer as createHttp2Server } from "node:http2";
-import type { Http2Server, ServerHttp2Stream } from "node:http2";
-import { createServer } from "node:net";
-import type { AddressInfo, Server, Socket } from "node:net";
-import { createServer as createTlsServer } from "node:tls";
-import type { SecureContextOptions, Server as TlsServer, TlsOptions } from "node:tls";
+import {
+  createServer as createHttpServer,
+  type IncomingHttpHeaders,
+  type Server as HttpServer,
+} from "node:http";
+import {
+  createServer as createHttp2Server,
+  type Http2Server,
+  type ServerHttp2Stream,
+  type ServerHttp2Session,
+} from "node:http2";
+import { createServer, type AddressInfo, type Server, type Socket } from "node:net";
+import {
+  createServer as createTlsServer,
+  type SecureContextOptions,
+  type Server as TlsServer,
+  type TlsOptions,
+} from "node:tls";
 import type { EtcdHost } from "../etcd-host.ts";
 import { GrpcStatus } from "../protocol/etcd-error.ts";
 import { EtcdStore } from "../services/store.ts";
 import { serveGrpc } from "./grpc.ts";
 import { serveJson } from "./gateway.ts";
-import { answerLastCalls } from "./last-calls.ts";
 
 /** Why a request over HTTP is not taken. */
 export interface HttpRefusal {
@@ -132,4 +141,32 @@ export class EtcdPort {
       (isHttp2 ? this.#http2 : this.#http).emit("connection", socket);
     });
   }
+}
+
+/**
+ * A client that closes a connection says so with a GOAWAY, which may overtake its last calls. Node would refuse those; here
+ * the session stays open until they are answered, as with etcd. Then Node closes it: it does not read the end of the socket.
+ */
+function answerLastCalls(session: ServerHttp2Session): void {
+  const close = session.close.bind(session);
+  let calls = 0;
+  let isLeaving = false;
+  const closeWhenDone = (): void => {
+    if (isLeaving && calls === 0) {
+      close();
+    }
+  };
+  const end = (): void => {
+    calls--;
+    closeWhenDone();
+  };
+  session.on("stream", (stream) => {
+    calls++;
+    stream.once("close", end);
+  });
+  // Node calls it for the GOAWAY. The calls behind that come with the same bytes.
+  session.close = () => {
+    isLeaving = true;
+    setImmediate(closeWhenDone);
+  };
 }

@@ -1,7 +1,6 @@
 import type { IncomingHttpHeaders, ServerHttp2Stream } from "node:http2";
 import { EtcdError, GrpcStatus, NO_LEADER, toEtcdError } from "../protocol/etcd-error.ts";
-import { decodeMessage, encodeMessage } from "../protocol/messages.ts";
-import type { Plain } from "../protocol/messages.ts";
+import { decodeMessage, encodeMessage, type Plain } from "../protocol/messages.ts";
 import type { EtcdOrigin } from "../services/auth.ts";
 import {
   call,
@@ -12,14 +11,32 @@ import {
   serveObserver,
   WATCH_REQUEST,
   WATCH_RESPONSE,
+  type Method,
 } from "../services/methods.ts";
-import type { Method } from "../services/methods.ts";
 import { refuseElsewhere } from "../services/elsewhere.ts";
 import type { EtcdStore } from "../services/store.ts";
 import { WatchSession } from "../services/watch.ts";
 import { GrpcFrames, toFrame } from "./grpc-frames.ts";
-import { watchLeader } from "./leader-watch.ts";
 import { whenWritable } from "./when-writable.ts";
+import type { EtcdHost } from "../etcd-host.ts";
+
+const LOOK_MS = 1000;
+/** A new leader comes sooner, as a rule. */
+const MAX_LOOKS = 5;
+
+/** Calls `onLost` once when this member has been without a leader for a while. Returns what ends it. */
+function watchLeader(host: EtcdHost, onLost: () => void): () => void {
+  let looks = 0;
+  const look = async (): Promise<void> => {
+    const { leaderId } = await host.status();
+    looks = leaderId === 0 ? looks + 1 : 0;
+    if (looks === MAX_LOOKS) {
+      onLost();
+    }
+  };
+  const timer = setInterval(() => void look(), LOOK_MS);
+  return () => clearInterval(timer);
+}
 
 const TYPE = "application/grpc";
 

@@ -3,8 +3,7 @@ import type { Writable } from "node:stream";
 import type { EtcdCaller, EtcdRight } from "../etcd-host.ts";
 import { EtcdError, GrpcStatus, refused } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
-import { toBytes } from "./store.ts";
-import type { EtcdStore } from "./store.ts";
+import { toBytes, type EtcdStore } from "./store.ts";
 
 /** Where a request comes from. */
 export interface EtcdOrigin {

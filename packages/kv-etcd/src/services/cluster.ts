@@ -1,7 +1,6 @@
 import { EtcdError, GrpcStatus, NO_LEADER } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
-import { LITTLE } from "./store.ts";
-import type { EtcdStore } from "./store.ts";
+import { LITTLE, type EtcdStore } from "./store.ts";
 
 /** Whose requests and answers these are: clients switch features on by it. */
 export const ETCD_VERSION = "3.4.0";

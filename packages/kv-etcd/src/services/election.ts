@@ -1,10 +1,8 @@
 import type { KvClient, KvEntry } from "@dt/kv";
 import { EtcdError, GrpcStatus } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
-import { endOf } from "./auth.ts";
-import type { EtcdOrigin } from "./auth.ts";
-import { isReplaced, toBytes, toKeyValue, toText } from "./store.ts";
-import type { EtcdStore } from "./store.ts";
+import { endOf, type EtcdOrigin } from "./auth.ts";
+import { isReplaced, toBytes, toKeyValue, toText, type EtcdStore } from "./store.ts";
 import { joinLine, readLine, waitForTurn } from "./waiting-line.ts";
 
 const NOTHING = new Uint8Array();

@@ -1,10 +1,8 @@
 import type { KvRight } from "@dt/kv";
 import { EtcdError, GrpcStatus } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
-import { callerOf, mustAllow } from "./auth.ts";
-import type { EtcdOrigin } from "./auth.ts";
-import { toBytes } from "./store.ts";
-import type { EtcdStore } from "./store.ts";
+import { callerOf, mustAllow, type EtcdOrigin } from "./auth.ts";
+import { toBytes, type EtcdStore } from "./store.ts";
 
 interface LeaseRequest {
   readonly ID?: string;

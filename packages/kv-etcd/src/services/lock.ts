@@ -1,8 +1,6 @@
 import type { Plain } from "../protocol/messages.ts";
-import type { EtcdOrigin } from "./auth.ts";
-import { endOf } from "./auth.ts";
-import { toBytes, toText } from "./store.ts";
-import type { EtcdStore } from "./store.ts";
+import { endOf, type EtcdOrigin } from "./auth.ts";
+import { toBytes, toText, type EtcdStore } from "./store.ts";
 import { joinLine, waitForTurn } from "./waiting-line.ts";
 
 const NOTHING = new Uint8Array();

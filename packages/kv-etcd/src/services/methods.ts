@@ -1,8 +1,13 @@
 import type protobuf from "protobufjs";
-import { messageType } from "../protocol/messages.ts";
-import type { Plain } from "../protocol/messages.ts";
-import { authenticate, authStatus, callerOf, mustAllow } from "./auth.ts";
-import type { EtcdOrigin, NeededRight } from "./auth.ts";
+import { messageType, type Plain } from "../protocol/messages.ts";
+import {
+  authenticate,
+  authStatus,
+  callerOf,
+  mustAllow,
+  type EtcdOrigin,
+  type NeededRight,
+} from "./auth.ts";
 import { alarm, compact, defragment, memberList, moveLeader, status } from "./cluster.ts";
 import { campaign, leaderOf, observe, proclaim, resign } from "./election.ts";
 import { grant, keepAlive, leases, revoke, timeToLive } from "./lease.ts";

@@ -1,7 +1,6 @@
 import type { KvRight } from "@dt/kv";
 import type { NeededRight } from "./auth.ts";
-import { commonBegin, toSpan } from "./key-range.ts";
-import type { SpanFields } from "./key-range.ts";
+import { commonBegin, toSpan, type SpanFields } from "./key-range.ts";
 import { toText } from "./store.ts";
 import type { DeleteRequest, PutRequest, TxnRequest } from "./txn.ts";
 

@@ -1,9 +1,7 @@
 import type { KvClient, KvEntry, ListOptions, SortField } from "@dt/kv";
 import type { Plain } from "../protocol/messages.ts";
-import { toSpan } from "./key-range.ts";
-import type { KeySpan, SpanFields } from "./key-range.ts";
-import { toKeyValue } from "./store.ts";
-import type { EtcdStore } from "./store.ts";
+import { toSpan, type KeySpan, type SpanFields } from "./key-range.ts";
+import { toKeyValue, type EtcdStore } from "./store.ts";
 
 const SORT_BY = {
   KEY: "key",

@@ -1,8 +1,7 @@
 import type { EtcdRole } from "../etcd-host.ts";
 import { EtcdError, GrpcStatus, refused } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
-import { toBytes, toText } from "./store.ts";
-import type { EtcdStore } from "./store.ts";
+import { toBytes, toText, type EtcdStore } from "./store.ts";
 
 interface Permission {
   readonly permType?: "READ" | "WRITE" | "READWRITE";

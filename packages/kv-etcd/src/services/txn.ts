@@ -9,12 +9,9 @@ import type {
 } from "@dt/kv";
 import { EtcdError, GrpcStatus, refused } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
-import { toSpan } from "./key-range.ts";
-import type { SpanFields } from "./key-range.ts";
-import { choose, hasBounds, limitOf, sortingOf } from "./range.ts";
-import type { RangeRequest } from "./range.ts";
-import { toKeyValue, toText } from "./store.ts";
-import type { EtcdStore } from "./store.ts";
+import { toSpan, type SpanFields } from "./key-range.ts";
+import { choose, hasBounds, limitOf, sortingOf, type RangeRequest } from "./range.ts";
+import { toKeyValue, toText, type EtcdStore } from "./store.ts";
 
 export interface PutRequest {
   readonly key?: Uint8Array;

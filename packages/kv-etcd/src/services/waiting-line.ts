@@ -1,9 +1,7 @@
 import type { KvClient } from "@dt/kv";
 import { EtcdError, GrpcStatus } from "../protocol/etcd-error.ts";
-import { readSpan } from "./range.ts";
-import type { Found } from "./range.ts";
-import { isReplaced } from "./store.ts";
-import type { EtcdStore } from "./store.ts";
+import { readSpan, type Found } from "./range.ts";
+import { isReplaced, type EtcdStore } from "./store.ts";
 
 /** Given to whoever brings no lease. */
 const LEASE_MS = 60_000;

@@ -2,13 +2,10 @@ import type { KvChange, KvEvent, KvWatch } from "@dt/kv";
 import type { EtcdCaller } from "../etcd-host.ts";
 import { EtcdError, GrpcStatus, toEtcdError } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
-import { allowsAll, callerOf, denied } from "./auth.ts";
-import type { EtcdOrigin, NeededRight } from "./auth.ts";
-import { commonBegin, isWithin, toSpan } from "./key-range.ts";
-import type { KeySpan, SpanFields } from "./key-range.ts";
+import { allowsAll, callerOf, denied, type EtcdOrigin, type NeededRight } from "./auth.ts";
+import { commonBegin, isWithin, toSpan, type KeySpan, type SpanFields } from "./key-range.ts";
 import { toRead } from "./needed-rights.ts";
-import { isReplaced, toBytes, toKeyValue } from "./store.ts";
-import type { EtcdStore } from "./store.ts";
+import { isReplaced, toBytes, toKeyValue, type EtcdStore } from "./store.ts";
 
 export interface WatchCreateRequest extends SpanFields {
   readonly start_revision?: string;

@@ -1,10 +1,8 @@
-import { DEFAULT_PARTITION_OPTIONS } from "@dt/mq";
-import type { PartitionOptions } from "@dt/mq";
+import { DEFAULT_PARTITION_OPTIONS, type PartitionOptions } from "@dt/mq";
 import { codeOf, ErrorCode } from "../error-code.ts";
 import type { KafkaHost } from "../kafka-host.ts";
 import type { Caller } from "./handler.ts";
-import { changeTopicConfigs, OPTIONS } from "./topic-configs.ts";
-import type { ConfigChange } from "./topic-configs.ts";
+import { changeTopicConfigs, OPTIONS, type ConfigChange } from "./topic-configs.ts";
 
 /** By the numbers of Kafka's protocol. */
 const ResourceType = { topic: 2, broker: 4 } as const;

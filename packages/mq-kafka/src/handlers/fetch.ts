@@ -8,12 +8,11 @@ import {
   MqCommand,
   PartOutcome,
   recordCount,
+  type Fetched,
 } from "@dt/mq";
-import type { Fetched } from "@dt/mq";
 import { codeOf, ErrorCode } from "../error-code.ts";
 import type { KafkaHost } from "../kafka-host.ts";
-import { groupOf } from "./handler.ts";
-import type { Caller, TopicPart } from "./handler.ts";
+import { groupOf, type Caller, type TopicPart } from "./handler.ts";
 import { batchesOf } from "./produce.ts";
 
 interface WantedPartition {

@@ -7,20 +7,17 @@ import {
   readPartitionName,
   subscribedTopics,
   topicsOfGroup,
-} from "@dt/mq";
-import type {
-  ClassicRequest,
-  CommitReply,
-  DeleteReply,
-  GroupDescription,
-  JoinAnswer,
-  Place,
-  SyncAnswer,
+  type ClassicRequest,
+  type CommitReply,
+  type DeleteReply,
+  type GroupDescription,
+  type JoinAnswer,
+  type Place,
+  type SyncAnswer,
 } from "@dt/mq";
 import { codeOf, ErrorCode } from "../error-code.ts";
 import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
-import { findOffset, groupOf } from "./handler.ts";
-import type { Caller, TopicPart } from "./handler.ts";
+import { findOffset, groupOf, type Caller, type TopicPart } from "./handler.ts";
 import { GROUP_OPERATIONS, NOT_ASKED } from "./operations.ts";
 
 /** Members that have not said it have this time to join again. */

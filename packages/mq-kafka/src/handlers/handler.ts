@@ -1,5 +1,4 @@
-import { decodeOffset, encodeFind, MqCommand } from "@dt/mq";
-import type { Place } from "@dt/mq";
+import { decodeOffset, encodeFind, MqCommand, type Place } from "@dt/mq";
 import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
 import type { KafkaLogin } from "../kafka-login.ts";
 

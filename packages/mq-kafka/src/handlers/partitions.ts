@@ -1,8 +1,7 @@
 import { decodeOffset, encodeOffset, MqCommand } from "@dt/mq";
 import { codeOf, ErrorCode } from "../error-code.ts";
 import type { KafkaHost } from "../kafka-host.ts";
-import { eachPartition, findOffset, groupOf } from "./handler.ts";
-import type { Caller, TopicPart } from "./handler.ts";
+import { eachPartition, findOffset, groupOf, type Caller, type TopicPart } from "./handler.ts";
 
 interface CreateRequest {
   readonly topics: readonly {

@@ -4,8 +4,7 @@ import { RaftError } from "@dt/raft";
 import type { ByteWriter } from "@dt/rpc";
 import type { KafkaHost } from "../kafka-host.ts";
 import { codeOf, ErrorCode } from "../error-code.ts";
-import { eachPartition, groupOf } from "./handler.ts";
-import type { Caller, TopicPart } from "./handler.ts";
+import { eachPartition, groupOf, type Caller, type TopicPart } from "./handler.ts";
 
 interface ProduceRequest {
   readonly transactionalId?: string | null;

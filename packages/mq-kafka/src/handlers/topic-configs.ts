@@ -1,5 +1,4 @@
-import { DEFAULT_PARTITION_OPTIONS } from "@dt/mq";
-import type { PartitionOptions } from "@dt/mq";
+import { DEFAULT_PARTITION_OPTIONS, type PartitionOptions } from "@dt/mq";
 
 export interface TopicConfig {
   readonly name: string;

@@ -1,13 +1,10 @@
 import { randomBytes } from "node:crypto";
-import { decodeFetchReply, encodeFetch, MqCommand, timeOfMessage } from "@dt/mq";
-import type { Place } from "@dt/mq";
+import { decodeFetchReply, encodeFetch, MqCommand, timeOfMessage, type Place } from "@dt/mq";
 import { codeOf, ErrorCode } from "../error-code.ts";
 import type { Broker, KafkaHost, KafkaPeer } from "../kafka-host.ts";
-import { eachPartition, findOffset, groupOf } from "./handler.ts";
-import type { Caller, TopicPart } from "./handler.ts";
+import { eachPartition, findOffset, groupOf, type Caller, type TopicPart } from "./handler.ts";
 import { clusterOperations, NOT_ASKED, topicOperations } from "./operations.ts";
-import { readTopicConfigs } from "./topic-configs.ts";
-import type { TopicConfig } from "./topic-configs.ts";
+import { readTopicConfigs, type TopicConfig } from "./topic-configs.ts";
 
 interface MetadataRequest {
   readonly topics: readonly { readonly name: string }[] | null;

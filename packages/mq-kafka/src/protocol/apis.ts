@@ -1,5 +1,4 @@
-import { parseFields } from "./schema.ts";
-import type { Field } from "./schema.ts";
+import { parseFields, type Field } from "./schema.ts";
 
 /** A request that is served, with the versions that clients may use. */
 export interface Api {

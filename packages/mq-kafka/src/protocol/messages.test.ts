@@ -1,10 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { Apis } from "./apis.ts";
-import type { Api } from "./apis.ts";
+import { Apis, type Api } from "./apis.ts";
 import { MessageReader } from "./message-reader.ts";
 import { MessageWriter } from "./message-writer.ts";
-import { parseFields } from "./schema.ts";
-import type { Field } from "./schema.ts";
+import { parseFields, type Field } from "./schema.ts";
 
 /** A value for each field that a version has. */
 function sample(fields: readonly Field[], version: number): Record<string, unknown> {
