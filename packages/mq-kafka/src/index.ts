@@ -1,5 +1,5 @@
-export { KafkaPort } from "./kafka-port.ts";
-export type { KafkaPortOptions } from "./kafka-port.ts";
+export { KafkaPort } from "./port/kafka-port.ts";
+export type { KafkaPortOptions } from "./port/kafka-port.ts";
 export type {
   Broker,
   KafkaAccess,

@@ -15,7 +15,7 @@ import {
   WATCH_REQUEST,
   WATCH_RESPONSE,
 } from "../services/methods.ts";
-import { refuseElsewhere } from "../services/elsewhere.ts";
+import { refuseElsewhere } from "../services/unsupported.ts";
 import type { EtcdStore } from "../services/store.ts";
 import { WatchSession } from "../services/watch.ts";
 import { MAX_REQUEST_BYTES } from "./grpc-frames.ts";

@@ -13,7 +13,7 @@ import {
   WATCH_RESPONSE,
   type Method,
 } from "../services/methods.ts";
-import { refuseElsewhere } from "../services/elsewhere.ts";
+import { refuseElsewhere } from "../services/unsupported.ts";
 import type { EtcdStore } from "../services/store.ts";
 import { WatchSession } from "../services/watch.ts";
 import { GrpcFrames, toFrame } from "./grpc-frames.ts";

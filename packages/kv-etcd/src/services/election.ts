@@ -3,7 +3,7 @@ import { EtcdError, GrpcStatus } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
 import { endOf, type EtcdOrigin } from "./auth.ts";
 import { isReplaced, toBytes, toKeyValue, toText, type EtcdStore } from "./store.ts";
-import { joinLine, readLine, waitForTurn } from "./waiting-line.ts";
+import { joinLine, readLine, waitForTurn } from "./wait-queue.ts";
 
 const NOTHING = new Uint8Array();
 

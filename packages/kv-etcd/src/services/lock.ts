@@ -1,7 +1,7 @@
 import type { Plain } from "../protocol/messages.ts";
 import { endOf, type EtcdOrigin } from "./auth.ts";
 import { toBytes, toText, type EtcdStore } from "./store.ts";
-import { joinLine, waitForTurn } from "./waiting-line.ts";
+import { joinLine, waitForTurn } from "./wait-queue.ts";
 
 const NOTHING = new Uint8Array();
 

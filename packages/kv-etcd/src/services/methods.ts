@@ -22,7 +22,7 @@ import {
   toTransact,
   toWrite,
   toWriteLine,
-} from "./needed-rights.ts";
+} from "./required-permissions.ts";
 import { range } from "./range.ts";
 import {
   roleAdd,

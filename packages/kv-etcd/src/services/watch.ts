@@ -4,7 +4,7 @@ import { EtcdError, GrpcStatus, toEtcdError } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
 import { allowsAll, callerOf, denied, type EtcdOrigin, type NeededRight } from "./auth.ts";
 import { commonBegin, isWithin, toSpan, type KeySpan, type SpanFields } from "./key-range.ts";
-import { toRead } from "./needed-rights.ts";
+import { toRead } from "./required-permissions.ts";
 import { isReplaced, toBytes, toKeyValue, type EtcdStore } from "./store.ts";
 
 export interface WatchCreateRequest extends SpanFields {

@@ -1,5 +1,5 @@
 import { DEFAULT_PARTITION_OPTIONS, type PartitionOptions } from "@dt/mq";
-import { codeOf, ErrorCode } from "../error-code.ts";
+import { codeOf, ErrorCode } from "../protocol/error-code.ts";
 import type { KafkaHost } from "../kafka-host.ts";
 import type { Caller } from "./handler.ts";
 import { changeTopicConfigs, OPTIONS, type ConfigChange } from "./topic-configs.ts";

@@ -10,7 +10,7 @@ import {
   recordCount,
   type Fetched,
 } from "@dt/mq";
-import { codeOf, ErrorCode } from "../error-code.ts";
+import { codeOf, ErrorCode } from "../protocol/error-code.ts";
 import type { KafkaHost } from "../kafka-host.ts";
 import { groupOf, type Caller, type TopicPart } from "./handler.ts";
 import { batchesOf } from "./produce.ts";

@@ -15,7 +15,7 @@ import {
   type Place,
   type SyncAnswer,
 } from "@dt/mq";
-import { codeOf, ErrorCode } from "../error-code.ts";
+import { codeOf, ErrorCode } from "../protocol/error-code.ts";
 import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
 import { findOffset, groupOf, type Caller, type TopicPart } from "./handler.ts";
 import { GROUP_OPERATIONS, NOT_ASKED } from "./operations.ts";

@@ -1,6 +1,6 @@
 import { decodeOffset, encodeFind, MqCommand, type Place } from "@dt/mq";
 import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
-import type { KafkaLogin } from "../kafka-login.ts";
+import type { KafkaLogin } from "./kafka-login.ts";
 
 /** Where a request comes from. */
 export interface Origin {

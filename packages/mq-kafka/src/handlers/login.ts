@@ -1,5 +1,5 @@
 import type { KafkaHost } from "../kafka-host.ts";
-import type { LoginStep } from "../kafka-login.ts";
+import type { LoginStep } from "./kafka-login.ts";
 import type { Caller } from "./handler.ts";
 
 /** In version 0 of it, the messages that follow are no requests. */

@@ -1,5 +1,5 @@
 import { decodeOffset, encodeOffset, MqCommand } from "@dt/mq";
-import { codeOf, ErrorCode } from "../error-code.ts";
+import { codeOf, ErrorCode } from "../protocol/error-code.ts";
 import type { KafkaHost } from "../kafka-host.ts";
 import { eachPartition, findOffset, groupOf, type Caller, type TopicPart } from "./handler.ts";
 

@@ -3,7 +3,7 @@ import { decodeOffset, MqCommand } from "@dt/mq";
 import { RaftError } from "@dt/raft";
 import type { ByteWriter } from "@dt/rpc";
 import type { KafkaHost } from "../kafka-host.ts";
-import { codeOf, ErrorCode } from "../error-code.ts";
+import { codeOf, ErrorCode } from "../protocol/error-code.ts";
 import { eachPartition, groupOf, type Caller, type TopicPart } from "./handler.ts";
 
 interface ProduceRequest {

@@ -1,4 +1,4 @@
-import { ErrorCode } from "../error-code.ts";
+import { ErrorCode } from "../protocol/error-code.ts";
 
 /** As of a Kafka that keeps none. */
 const REFUSED = {

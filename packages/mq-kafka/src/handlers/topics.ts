@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { decodeFetchReply, encodeFetch, MqCommand, timeOfMessage, type Place } from "@dt/mq";
-import { codeOf, ErrorCode } from "../error-code.ts";
+import { codeOf, ErrorCode } from "../protocol/error-code.ts";
 import type { Broker, KafkaHost, KafkaPeer } from "../kafka-host.ts";
 import { eachPartition, findOffset, groupOf, type Caller, type TopicPart } from "./handler.ts";
 import { clusterOperations, NOT_ASKED, topicOperations } from "./operations.ts";

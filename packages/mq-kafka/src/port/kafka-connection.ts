@@ -2,10 +2,10 @@
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import { readIntoMemory } from "@dt/rpc";
-import { answer } from "./answer.ts";
-import type { KafkaHost, KafkaPeer } from "./kafka-host.ts";
-import { KafkaLogin } from "./kafka-login.ts";
-import { ProtocolError } from "./protocol/protocol-error.ts";
+import { answer } from "../handlers/dispatch.ts";
+import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
+import { KafkaLogin } from "../handlers/kafka-login.ts";
+import { ProtocolError } from "../protocol/protocol-error.ts";
 import { ReceivedBytes, type ReceivedFrame } from "./received-bytes.ts";
 
 /** Requests of one connection that are dealt with at the same time; more wait in its socket. */

@@ -1,6 +1,6 @@
 // Hot path: per chunk and request. Bench: apps/server/bench/kafka.bench.ts.
 import { SlabPool } from "@dt/codec";
-import { ProtocolError } from "./protocol/protocol-error.ts";
+import { ProtocolError } from "../protocol/protocol-error.ts";
 
 const KIB = 1024;
 

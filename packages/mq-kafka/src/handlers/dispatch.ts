@@ -1,7 +1,7 @@
-import { ErrorCode } from "./error-code.ts";
-import { changeAcls, describeAcls } from "./handlers/acls.ts";
-import { alterConfigs, describeConfigs } from "./handlers/configs.ts";
-import { fetch } from "./handlers/fetch.ts";
+import { ErrorCode } from "../protocol/error-code.ts";
+import { changeAcls, describeAcls } from "./acls.ts";
+import { alterConfigs, describeConfigs } from "./configs.ts";
+import { fetch } from "./fetch.ts";
 import {
   deleteGroups,
   describeGroups,
@@ -13,24 +13,18 @@ import {
   offsetCommit,
   offsetFetch,
   syncGroup,
-} from "./handlers/groups.ts";
-import type { Caller, Handler, Origin } from "./handlers/handler.ts";
-import { saslAuthenticate, saslHandshake } from "./handlers/login.ts";
-import { createPartitions, deleteRecords } from "./handlers/partitions.ts";
-import { produce } from "./handlers/produce.ts";
-import { alterQuotas, describeQuotas } from "./handlers/quotas.ts";
-import {
-  createTopics,
-  deleteTopics,
-  initProducerId,
-  listOffsets,
-  metadata,
-} from "./handlers/topics.ts";
-import type { KafkaHost, KafkaPeer } from "./kafka-host.ts";
-import { Apis, findApi, type Api, type ApiName } from "./protocol/apis.ts";
-import { MessageReader } from "./protocol/message-reader.ts";
-import { MessageWriter } from "./protocol/message-writer.ts";
-import { ProtocolError } from "./protocol/protocol-error.ts";
+} from "./groups.ts";
+import type { Caller, Handler, Origin } from "./handler.ts";
+import { saslAuthenticate, saslHandshake } from "./login.ts";
+import { createPartitions, deleteRecords } from "./partitions.ts";
+import { produce } from "./produce.ts";
+import { alterQuotas, describeQuotas } from "./quotas.ts";
+import { createTopics, deleteTopics, initProducerId, listOffsets, metadata } from "./topics.ts";
+import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
+import { Apis, findApi, type Api, type ApiName } from "../protocol/apis.ts";
+import { MessageReader } from "../protocol/message-reader.ts";
+import { MessageWriter } from "../protocol/message-writer.ts";
+import { ProtocolError } from "../protocol/protocol-error.ts";
 
 const HANDLERS: Readonly<Record<ApiName, Handler>> = {
   produce,

@@ -5,7 +5,7 @@ import {
   type Server as TlsServer,
   type TlsOptions,
 } from "node:tls";
-import type { KafkaHost } from "./kafka-host.ts";
+import type { KafkaHost } from "../kafka-host.ts";
 import { KafkaConnection } from "./kafka-connection.ts";
 
 export interface KafkaPortOptions {

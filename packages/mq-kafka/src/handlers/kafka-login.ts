@@ -1,8 +1,8 @@
 import type { Socket } from "node:net";
 import type { ServerExchange } from "@dt/rpc";
-import { ErrorCode } from "./error-code.ts";
-import type { KafkaAccess, KafkaPeer } from "./kafka-host.ts";
-import { ProtocolError } from "./protocol/protocol-error.ts";
+import { ErrorCode } from "../protocol/error-code.ts";
+import type { KafkaAccess, KafkaPeer } from "../kafka-host.ts";
+import { ProtocolError } from "../protocol/protocol-error.ts";
 
 /** How a message of a login is answered. */
 export interface LoginStep {

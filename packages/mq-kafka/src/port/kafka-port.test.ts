@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { PartOutcome, type Fetched } from "@dt/mq";
 import { expect, it, onTestFinished, vi } from "vitest";
-import type { KafkaHost } from "./kafka-host.ts";
+import type { KafkaHost } from "../kafka-host.ts";
 import { KafkaPort, type KafkaPortOptions } from "./kafka-port.ts";
 
 /** A client, and the numbers of the requests that it has an answer to. */
