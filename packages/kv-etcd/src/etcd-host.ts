@@ -8,7 +8,7 @@ export interface EtcdIdentity {
 }
 
 /** With `admin` somebody may administrate. */
-export type EtcdRight = KvRight | "admin";
+export type EtcdPermission = KvRight | "admin";
 
 export interface EtcdCaller {
   readonly identity: EtcdIdentity;
@@ -51,7 +51,7 @@ export interface EtcdAccess {
   /** Null for a token that is not good, or not any more. */
   findToken(token: string): Promise<EtcdIdentity | null>;
   /** With `isPrefix`, whether he may do it with every key that begins like this. Called when there is a store. */
-  allows(caller: EtcdCaller, right: EtcdRight, key: string, isPrefix: boolean): boolean;
+  allows(caller: EtcdCaller, right: EtcdPermission, key: string, isPrefix: boolean): boolean;
   readonly roles: EtcdRoles;
   /** Called when somebody may do more, or less. */
   readonly onChange: Set<() => void>;

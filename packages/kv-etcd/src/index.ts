@@ -7,9 +7,12 @@ export type {
   EtcdHost,
   EtcdIdentity,
   EtcdMember,
-  EtcdRight,
+  EtcdPermission,
   EtcdRole,
   EtcdRoles,
   EtcdStatus,
   EtcdUser,
 } from "./etcd-host.ts";
+
+// Earlier names of the types above.
+export type { EtcdPermission as EtcdRight } from "./etcd-host.ts";

@@ -23,7 +23,7 @@ import { serveGrpc } from "./grpc.ts";
 import { serveJson } from "./gateway.ts";
 
 /** Why a request over HTTP is not taken. */
-export interface HttpRefusal {
+export interface HttpRejection {
   readonly status: number;
   readonly message: string;
 }
@@ -34,7 +34,7 @@ export interface EtcdPortOptions {
   /** Connections at the same time; those over it are closed. Default 10 000. */
   readonly maxConnections?: number;
   /** Says why a request in JSON is refused by its headers; null lets it pass. Default: all pass. */
-  readonly refusal?: (headers: IncomingHttpHeaders) => HttpRefusal | null;
+  readonly refusal?: (headers: IncomingHttpHeaders) => HttpRejection | null;
   /** Told of what nobody expected: a mistake of this package. Default: nobody. */
   readonly onError?: (error: unknown) => void;
 }
@@ -66,11 +66,11 @@ export class EtcdPort {
     const { tls, maxConnections = 10_000, refusal = () => null, onError = () => {} } = options;
     const store = new EtcdStore(host);
     this.#http = createHttpServer((request, response) => {
-      const refused = refusal(request.headers);
-      if (refused === null) {
+      const rejected = refusal(request.headers);
+      if (rejected === null) {
         serveJson(store, request, response).catch(onError);
       } else {
-        const { status, message } = refused;
+        const { status, message } = rejected;
         response.writeHead(status, { "content-type": "application/json" });
         response.end(JSON.stringify({ error: message, message, code: GrpcStatus.denied }));
       }
@@ -85,7 +85,7 @@ export class EtcdPort {
     this.#http2.on("stream", (stream, headers) => {
       serveGrpc(store, stream as ServerHttp2Stream, headers).catch(onError);
     });
-    this.#http2.on("session", answerLastCalls);
+    this.#http2.on("session", drainLastCalls);
     // Clients come and go; each of their calls hears of it.
     this.#http2.on("sessionError", () => {});
     const serve = (socket: Socket): void => this.#serve(socket);
@@ -147,7 +147,7 @@ export class EtcdPort {
  * A client that closes a connection says so with a GOAWAY, which may overtake its last calls. Node would refuse those; here
  * the session stays open until they are answered, as with etcd. Then Node closes it: it does not read the end of the socket.
  */
-function answerLastCalls(session: ServerHttp2Session): void {
+function drainLastCalls(session: ServerHttp2Session): void {
   const close = session.close.bind(session);
   let calls = 0;
   let isLeaving = false;

@@ -15,7 +15,7 @@ import {
   WATCH_REQUEST,
   WATCH_RESPONSE,
 } from "../services/methods.ts";
-import { refuseElsewhere } from "../services/unsupported.ts";
+import { rejectUnsupported } from "../services/unsupported.ts";
 import type { EtcdStore } from "../services/store.ts";
 import { WatchSession } from "../services/watch.ts";
 import { MAX_REQUEST_BYTES } from "./grpc-frames.ts";
@@ -63,7 +63,7 @@ async function serveMethod(
   const isKeepAlive = path === "/v3/lease/keepalive";
   const method = isKeepAlive ? KEEP_ALIVE : JSON_METHODS.get(path);
   if (method === undefined) {
-    refuseElsewhere(path);
+    rejectUnsupported(path);
     throw new EtcdError(GrpcStatus.notFound, "Not Found");
   }
   const message = readJson(method.request, await readBody(request));

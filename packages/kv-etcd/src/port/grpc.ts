@@ -13,7 +13,7 @@ import {
   WATCH_RESPONSE,
   type Method,
 } from "../services/methods.ts";
-import { refuseElsewhere } from "../services/unsupported.ts";
+import { rejectUnsupported } from "../services/unsupported.ts";
 import type { EtcdStore } from "../services/store.ts";
 import { WatchSession } from "../services/watch.ts";
 import { GrpcFrames, toFrame } from "./grpc-frames.ts";
@@ -103,7 +103,7 @@ async function answer(
       return;
     }
   } else if (method === undefined) {
-    refuseElsewhere(path);
+    rejectUnsupported(path);
     throw new EtcdError(GrpcStatus.unimplemented, `unknown method ${path}`);
   } else {
     for await (const message of messagesOf(stream)) {

@@ -48,11 +48,11 @@ export class EtcdError extends Error {
 /** What a member says that is without a leader, or cut off from it. */
 export const NO_LEADER = "etcdserver: no leader";
 
-export function refused(text: string): EtcdError {
+export function rejected(text: string): EtcdError {
   return new EtcdError(GrpcStatus.invalid, `etcdserver: ${text}`);
 }
 
-const REFUSALS: Readonly<Record<string, readonly [GrpcStatus, string]>> = {
+const REJECTIONS: Readonly<Record<string, readonly [GrpcStatus, string]>> = {
   DT_KV_KEY_TOO_LONG: [GrpcStatus.invalid, "request is too large"],
   DT_KV_VALUE_TOO_LARGE: [GrpcStatus.invalid, "request is too large"],
   DT_KV_BATCH_TOO_LARGE: [GrpcStatus.invalid, "request is too large"],
@@ -91,7 +91,7 @@ export function toEtcdError(cause: unknown): EtcdError {
     return cause;
   }
   const { code = "", message = String(cause), fault } = cause as Failure;
-  const known = REFUSALS[fault?.remoteCode ?? code];
+  const known = REJECTIONS[fault?.remoteCode ?? code];
   const [status, text] = known ?? [
     cause instanceof KvError ? GrpcStatus.invalid : GrpcStatus.unavailable,
     // Clients compare the whole text.

@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import type { Writable } from "node:stream";
-import type { EtcdCaller, EtcdRight } from "../etcd-host.ts";
-import { EtcdError, GrpcStatus, refused } from "../protocol/etcd-error.ts";
+import type { EtcdCaller, EtcdPermission } from "../etcd-host.ts";
+import { EtcdError, GrpcStatus, rejected } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
 import { toBytes, type EtcdStore } from "./store.ts";
 
@@ -25,8 +25,8 @@ export function endOf({ answer }: EtcdOrigin): AbortSignal {
 }
 
 /** A right that somebody needs for a request. */
-export interface NeededRight {
-  readonly right: EtcdRight;
+export interface RequiredPermission {
+  readonly right: EtcdPermission;
   readonly key: string;
   /** To every key that begins like this. */
   readonly isPrefix: boolean;
@@ -42,7 +42,7 @@ export async function callerOf(
   if (identity === null) {
     throw hasToken
       ? new EtcdError(GrpcStatus.unauthenticated, "etcdserver: invalid auth token")
-      : refused("user name is empty");
+      : rejected("user name is empty");
   }
   return { identity, address: `${socket.remoteAddress}:${socket.remotePort}` };
 }
@@ -51,7 +51,7 @@ export async function callerOf(
 export async function mustAllow(
   store: EtcdStore,
   caller: EtcdCaller,
-  needs: readonly NeededRight[],
+  needs: readonly RequiredPermission[],
 ): Promise<void> {
   if (needs.length > 0 && store.host.access.isOn) {
     // Rights are to the keys of the store.
@@ -65,7 +65,7 @@ export async function mustAllow(
 export function allowsAll(
   { host: { access } }: EtcdStore,
   caller: EtcdCaller,
-  needs: readonly NeededRight[],
+  needs: readonly RequiredPermission[],
 ): boolean {
   return needs.every(({ right, key, isPrefix }) =>
     // People write prefixes as text.
@@ -98,7 +98,7 @@ export async function authenticate(
   }
   const token = await access.logIn(socket, name, password);
   if (token === null) {
-    throw refused("authentication failed, invalid user ID or password");
+    throw rejected("authentication failed, invalid user ID or password");
   }
   return { header: store.header(), token };
 }

@@ -3,7 +3,7 @@ import { EtcdError, GrpcStatus } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
 import { endOf, type EtcdOrigin } from "./auth.ts";
 import { isReplaced, toBytes, toKeyValue, toText, type EtcdStore } from "./store.ts";
-import { joinLine, readLine, waitForTurn } from "./wait-queue.ts";
+import { joinQueue, readQueue, waitForTurn } from "./wait-queue.ts";
 
 const NOTHING = new Uint8Array();
 
@@ -29,14 +29,14 @@ export async function campaign(
 ): Promise<Plain> {
   const client = await store.client();
   const line = toText(name);
-  const place = await joinLine(client, line, BigInt(lease), value);
+  const position = await joinQueue(client, line, BigInt(lease), value);
   const leader = {
     name,
-    key: toBytes(place.key),
-    rev: place.createRevision,
-    lease: String(place.lease),
+    key: toBytes(position.key),
+    rev: position.createRevision,
+    lease: String(position.lease),
   };
-  const revision = await waitForTurn(store, line, place, endOf(origin));
+  const revision = await waitForTurn(store, line, position, endOf(origin));
   return { header: store.header(revision), leader };
 }
 
@@ -81,7 +81,7 @@ export async function leaderOf(
   store: EtcdStore,
   { name = NOTHING }: LeaderRequest,
 ): Promise<Plain> {
-  const { entries, revision } = await readLine(await store.client(), toText(name));
+  const { entries, revision } = await readQueue(await store.client(), toText(name));
   const [first] = entries;
   if (first === undefined) {
     throw new EtcdError(GrpcStatus.unknown, "election: no leader");
@@ -100,7 +100,7 @@ export async function observe(
   const signal = endOf(origin);
   let told = 0;
   const tell = async (client: KvClient): Promise<number> => {
-    const { entries, revision } = await readLine(client, line);
+    const { entries, revision } = await readQueue(client, line);
     const [first] = entries;
     if (first !== undefined && first.node.modRevision !== told) {
       told = first.node.modRevision;

@@ -1,4 +1,4 @@
-import { refused } from "../protocol/etcd-error.ts";
+import { rejected } from "../protocol/etcd-error.ts";
 import { toText } from "./store.ts";
 
 /** Which keys a request is about. `to` is not meant any more; left out, there is no end. */
@@ -15,7 +15,7 @@ export interface SpanFields {
 /** One key is a span, too: the next key is the same with a zero behind it. */
 export function toSpan({ key, range_end: end }: SpanFields): KeySpan {
   if (key === undefined || key.length === 0) {
-    throw refused("key is not provided");
+    throw rejected("key is not provided");
   }
   const from = toText(key);
   if (end === undefined || end.length === 0) {

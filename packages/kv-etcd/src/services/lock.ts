@@ -1,7 +1,7 @@
 import type { Plain } from "../protocol/messages.ts";
 import { endOf, type EtcdOrigin } from "./auth.ts";
 import { toBytes, toText, type EtcdStore } from "./store.ts";
-import { joinLine, waitForTurn } from "./wait-queue.ts";
+import { joinQueue, waitForTurn } from "./wait-queue.ts";
 
 const NOTHING = new Uint8Array();
 
@@ -18,9 +18,9 @@ export async function lock(
 ): Promise<Plain> {
   const client = await store.client();
   const line = toText(name);
-  const place = await joinLine(client, line, BigInt(lease), NOTHING);
-  const revision = await waitForTurn(store, line, place, endOf(origin));
-  return { header: store.header(revision), key: toBytes(place.key) };
+  const position = await joinQueue(client, line, BigInt(lease), NOTHING);
+  const revision = await waitForTurn(store, line, position, endOf(origin));
+  return { header: store.header(revision), key: toBytes(position.key) };
 }
 
 export async function unlock(

@@ -6,7 +6,7 @@ import {
   callerOf,
   mustAllow,
   type EtcdOrigin,
-  type NeededRight,
+  type RequiredPermission,
 } from "./auth.ts";
 import { alarm, compact, defragment, memberList, moveLeader, status } from "./cluster.ts";
 import { campaign, leaderOf, observe, proclaim, resign } from "./election.ts";
@@ -18,10 +18,10 @@ import {
   toDelete,
   toLead,
   toRead,
-  toReadLine,
+  toReadQueue,
   toTransact,
   toWrite,
-  toWriteLine,
+  toWriteQueue,
 } from "./required-permissions.ts";
 import { range } from "./range.ts";
 import {
@@ -44,11 +44,11 @@ export interface Method {
   readonly request: protobuf.Type;
   readonly response: protobuf.Type;
   /** What a caller needs rights for; null where nobody has to have logged in. */
-  readonly needs: ((request: Plain) => readonly NeededRight[]) | null;
+  readonly needs: ((request: Plain) => readonly RequiredPermission[]) | null;
   run(store: EtcdStore, request: Plain, origin: EtcdOrigin): Promise<Plain>;
 }
 
-const toBeThere = (): readonly NeededRight[] => [];
+const toBeThere = (): readonly RequiredPermission[] => [];
 
 function method(
   name: string,
@@ -149,16 +149,16 @@ const METHODS: readonly (readonly [grpc: string, json: readonly string[], Method
     ["auth/role/revoke"],
     forAdmins("AuthRoleRevokePermission", roleRevoke),
   ],
-  ["v3lockpb.Lock/Lock", ["lock/lock"], method("Lock", lock, toWriteLine)],
+  ["v3lockpb.Lock/Lock", ["lock/lock"], method("Lock", lock, toWriteQueue)],
   ["v3lockpb.Lock/Unlock", ["lock/unlock"], method("Unlock", unlock, toWrite)],
   [
     "v3electionpb.Election/Campaign",
     ["election/campaign"],
-    method("Campaign", campaign, toWriteLine),
+    method("Campaign", campaign, toWriteQueue),
   ],
   ["v3electionpb.Election/Proclaim", ["election/proclaim"], method("Proclaim", proclaim, toLead)],
   ["v3electionpb.Election/Resign", ["election/resign"], method("Resign", resign, toLead)],
-  ["v3electionpb.Election/Leader", ["election/leader"], method("Leader", leaderOf, toReadLine)],
+  ["v3electionpb.Election/Leader", ["election/leader"], method("Leader", leaderOf, toReadQueue)],
 ];
 
 export const GRPC_METHODS: ReadonlyMap<string, Method> = new Map(
@@ -179,7 +179,7 @@ export async function serveObserver(
   origin: EtcdOrigin,
   send: (response: Plain) => Promise<void>,
 ): Promise<void> {
-  await mustAllow(store, await callerOf(store, origin), toReadLine(request));
+  await mustAllow(store, await callerOf(store, origin), toReadQueue(request));
   await observe(store, request, origin, send);
 }
 

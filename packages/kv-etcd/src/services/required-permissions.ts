@@ -1,5 +1,5 @@
 import type { KvRight } from "@dt/kv";
-import type { NeededRight } from "./auth.ts";
+import type { RequiredPermission } from "./auth.ts";
 import { commonBegin, toSpan, type SpanFields } from "./key-range.ts";
 import { toText } from "./store.ts";
 import type { DeleteRequest, PutRequest, TxnRequest } from "./txn.ts";
@@ -10,37 +10,41 @@ interface LineRequest {
 
 const NOTHING = new Uint8Array();
 
-export function toRead(fields: SpanFields): readonly NeededRight[] {
+export function toRead(fields: SpanFields): readonly RequiredPermission[] {
   return [spanned("read", fields)];
 }
 
-export function toWrite({ key }: PutRequest): readonly NeededRight[] {
+export function toWrite({ key }: PutRequest): readonly RequiredPermission[] {
   return key === undefined ? [] : [{ right: "write", key: toText(key), isPrefix: false }];
 }
 
-export function toDelete(fields: DeleteRequest): readonly NeededRight[] {
+export function toDelete(fields: DeleteRequest): readonly RequiredPermission[] {
   return [spanned("write", fields)];
 }
 
 /** To a lock, or to be elected. */
-export function toWriteLine({ name }: LineRequest): readonly NeededRight[] {
+export function toWriteQueue({ name }: LineRequest): readonly RequiredPermission[] {
   return [{ right: "write", key: `${toText(name ?? NOTHING)}/`, isPrefix: true }];
 }
 
-export function toReadLine({ name }: LineRequest): readonly NeededRight[] {
+export function toReadQueue({ name }: LineRequest): readonly RequiredPermission[] {
   return [{ right: "read", key: `${toText(name ?? NOTHING)}/`, isPrefix: true }];
 }
 
-export function toLead({ leader = {} }: { readonly leader?: PutRequest }): readonly NeededRight[] {
+export function toLead({
+  leader = {},
+}: {
+  readonly leader?: PutRequest;
+}): readonly RequiredPermission[] {
   return toWrite(leader);
 }
 
-export function toAdministrate(): readonly NeededRight[] {
+export function toAdministrate(): readonly RequiredPermission[] {
   return [{ right: "admin", key: "", isPrefix: true }];
 }
 
 /** History is that of all keys. */
-export function toCompact(): readonly NeededRight[] {
+export function toCompact(): readonly RequiredPermission[] {
   return [{ right: "write", key: "", isPrefix: true }];
 }
 
@@ -49,7 +53,7 @@ export function toTransact({
   compare = [],
   success = [],
   failure = [],
-}: TxnRequest): readonly NeededRight[] {
+}: TxnRequest): readonly RequiredPermission[] {
   const operations = [...success, ...failure].flatMap((operation) => [
     ...(operation.request_range === undefined ? [] : toRead(operation.request_range)),
     ...(operation.request_put === undefined ? [] : toWrite(operation.request_put)),
@@ -61,7 +65,7 @@ export function toTransact({
   return [...compare.flatMap(toRead), ...operations];
 }
 
-function spanned(right: KvRight, fields: SpanFields): NeededRight {
+function spanned(right: KvRight, fields: SpanFields): RequiredPermission {
   const span = toSpan(fields);
   const isPrefix = (fields.range_end?.length ?? 0) > 0;
   return { right, key: isPrefix ? commonBegin(span) : span.from, isPrefix };

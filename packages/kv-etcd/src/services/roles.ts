@@ -1,5 +1,5 @@
 import type { EtcdRole } from "../etcd-host.ts";
-import { EtcdError, GrpcStatus, refused } from "../protocol/etcd-error.ts";
+import { EtcdError, GrpcStatus, rejected } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
 import { toBytes, toText, type EtcdStore } from "./store.ts";
 
@@ -126,7 +126,7 @@ function toPrefix({ key = NOTHING, range_end: end = NOTHING }: Permission): stri
     return "";
   }
   if (from === "") {
-    throw refused("key is not provided");
+    throw rejected("key is not provided");
   }
   if (!from.endsWith("/") || to !== `${from.slice(0, -1)}${AFTER_SLASH}`) {
     throw unkept("rights are to all keys below a prefix that ends with a slash");

@@ -7,7 +7,7 @@ import type {
   TxnOperationResult,
   TxnPut,
 } from "@dt/kv";
-import { EtcdError, GrpcStatus, refused } from "../protocol/etcd-error.ts";
+import { EtcdError, GrpcStatus, rejected } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
 import { toSpan, type SpanFields } from "./key-range.ts";
 import { choose, hasBounds, limitOf, sortingOf, type RangeRequest } from "./range.ts";
@@ -110,20 +110,20 @@ function toOperation(operation: Operation): TxnOperation {
   if (operation.request_range !== undefined) {
     return toList(operation.request_range);
   }
-  throw refused("key not found");
+  throw rejected("key not found");
 }
 
 function toPut(request: PutRequest): TxnPut {
   const { key = EMPTY, value = EMPTY, lease = "0" } = request;
   const { ignore_value: keepsValue = false, ignore_lease: keepLease = false } = request;
   if (key.length === 0) {
-    throw refused("key is not provided");
+    throw rejected("key is not provided");
   }
   if (keepsValue && value.length > 0) {
-    throw refused("value is provided");
+    throw rejected("value is provided");
   }
   if (keepLease && lease !== "0") {
-    throw refused("lease is provided");
+    throw rejected("lease is provided");
   }
   return {
     op: "put",

@@ -27,7 +27,7 @@ const WAYS: ReadonlyMap<string, string> = new Map(
 );
 
 /** Throws an EtcdError that says what to do instead, for a path that etcd has; else returns. */
-export function refuseElsewhere(path: string): void {
+export function rejectUnsupported(path: string): void {
   const way = WAYS.get(path);
   if (way !== undefined) {
     throw new EtcdError(GrpcStatus.unimplemented, `etcdserver: not served here; ${way}`);

@@ -7,7 +7,7 @@ import { isReplaced, type EtcdStore } from "./store.ts";
 const LEASE_MS = 60_000;
 
 /** The key of somebody in a line below a name. Whoever is first has the lock, or is elected. */
-export interface Place {
+export interface QueuePosition {
   readonly key: string;
   /** Those before have lower ones. */
   readonly createRevision: number;
@@ -17,12 +17,12 @@ export interface Place {
 }
 
 /** Joins the line; whoever stands there keeps the place. */
-export async function joinLine(
+export async function joinQueue(
   client: KvClient,
   name: string,
   given: bigint,
   value: Uint8Array,
-): Promise<Place> {
+): Promise<QueuePosition> {
   const lease = given === 0n ? await client.leases.grant(LEASE_MS) : given;
   const key = `${name}/${lease.toString(16)}`;
   const { isSuccess, results, revision } = await client.txn({
@@ -39,18 +39,18 @@ export async function joinLine(
 export async function waitForTurn(
   store: EtcdStore,
   name: string,
-  place: Place,
+  position: QueuePosition,
   signal: AbortSignal,
 ): Promise<number> {
   for (;;) {
     try {
-      const revision = await lookBefore(await store.client(), name, place, signal);
+      const revision = await lookBefore(await store.client(), name, position, signal);
       if (revision > 0) {
         return revision;
       }
     } catch (error) {
       if (signal.aborted || !isReplaced(error)) {
-        await leave(store, place);
+        await leave(store, position);
         throw error;
       }
     }
@@ -61,13 +61,13 @@ export async function waitForTurn(
 async function lookBefore(
   client: KvClient,
   name: string,
-  place: Place,
+  position: QueuePosition,
   signal: AbortSignal,
 ): Promise<number> {
-  const { entries, revision } = await readLine(client, name);
-  const before = entries.filter(({ node }) => node.createRevision < place.createRevision).at(-1);
+  const { entries, revision } = await readQueue(client, name);
+  const before = entries.filter(({ node }) => node.createRevision < position.createRevision).at(-1);
   if (before === undefined) {
-    if (!entries.some(({ key }) => key === place.key)) {
+    if (!entries.some(({ key }) => key === position.key)) {
       throw new EtcdError(GrpcStatus.unavailable, "etcdserver: session expired");
     }
     return revision;
@@ -79,7 +79,7 @@ async function lookBefore(
   return 0;
 }
 
-async function leave(store: EtcdStore, { key }: Place): Promise<void> {
+async function leave(store: EtcdStore, { key }: QueuePosition): Promise<void> {
   try {
     await (await store.client()).delete(key);
   } catch {
@@ -88,7 +88,7 @@ async function leave(store: EtcdStore, { key }: Place): Promise<void> {
 }
 
 /** Everybody in the order in which they came. */
-export function readLine(client: KvClient, name: string): Promise<Found> {
+export function readQueue(client: KvClient, name: string): Promise<Found> {
   // `0` is what follows a slash.
   const span = { from: `${name}/`, to: `${name}0` };
   return readSpan(client, span, { sort_target: "CREATE" }, { minRevision: 0 });

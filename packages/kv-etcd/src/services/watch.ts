@@ -2,7 +2,7 @@ import type { KvChange, KvEvent, KvWatch } from "@dt/kv";
 import type { EtcdCaller } from "../etcd-host.ts";
 import { EtcdError, GrpcStatus, toEtcdError } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
-import { allowsAll, callerOf, denied, type EtcdOrigin, type NeededRight } from "./auth.ts";
+import { allowsAll, callerOf, denied, type EtcdOrigin, type RequiredPermission } from "./auth.ts";
 import { commonBegin, isWithin, toSpan, type KeySpan, type SpanFields } from "./key-range.ts";
 import { toRead } from "./required-permissions.ts";
 import { isReplaced, toBytes, toKeyValue, type EtcdStore } from "./store.ts";
@@ -27,7 +27,7 @@ type Send = (response: Plain) => Promise<void>;
 interface ServedWatch {
   readonly end: AbortController;
   readonly caller: EtcdCaller;
-  readonly needs: readonly NeededRight[];
+  readonly needs: readonly RequiredPermission[];
   /** Everything up to here has been sent, or is before the watch begins. */
   revision: number;
 }
@@ -87,23 +87,23 @@ export class WatchSession {
     if (caller instanceof EtcdError) {
       // The token has run out since the stream began.
       const reason = `rpc error: code = Unauthenticated desc = ${caller.message}`;
-      await this.#refuse(NO_WATCH, reason);
+      await this.#reject(NO_WATCH, reason);
       return;
     }
     const needs = toRead(request);
     await this.#store.client();
     if (!allowsAll(this.#store, caller, needs)) {
-      await this.#refuse(request.watch_id, denied().message);
+      await this.#reject(request.watch_id, denied().message);
       return;
     }
     const span = toSpan(request);
     if (span.to !== undefined && span.to <= span.from) {
-      await this.#refuse(NO_WATCH, "mvcc: watcher range is empty");
+      await this.#reject(NO_WATCH, "mvcc: watcher range is empty");
       return;
     }
     const id = Number(request.watch_id ?? 0) || this.#freeId();
     if (this.#watches.has(id)) {
-      await this.#refuse(NO_WATCH, "mvcc: duplicate watch ID provided on the WatchStream");
+      await this.#reject(NO_WATCH, "mvcc: duplicate watch ID provided on the WatchStream");
       return;
     }
     const served: ServedWatch = { end: new AbortController(), caller, needs, revision: 0 };
@@ -116,7 +116,7 @@ export class WatchSession {
     void this.#run(id, served, span, request);
   }
 
-  async #refuse(id: string | number | undefined, reason: string): Promise<void> {
+  async #reject(id: string | number | undefined, reason: string): Promise<void> {
     await this.#send({
       header: this.#store.header(),
       watch_id: id,

@@ -73,7 +73,7 @@ const VERSIONS = {
 };
 
 /** Answers the request that `frame` is, without its length. Null for one that wants no answer. Rejects with a ProtocolError. */
-export async function answer(
+export async function dispatch(
   host: KafkaHost,
   frame: Buffer,
   origin: Origin,

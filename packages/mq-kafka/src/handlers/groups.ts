@@ -11,9 +11,9 @@ import {
   type CommitReply,
   type DeleteReply,
   type GroupDescription,
-  type JoinAnswer,
-  type Place,
-  type SyncAnswer,
+  type JoinResponse,
+  type SeekTarget,
+  type SyncResponse,
 } from "@dt/mq";
 import { codeOf, ErrorCode } from "../protocol/error-code.ts";
 import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
@@ -138,7 +138,7 @@ export async function joinGroup(
   };
   try {
     await checkUse(host, peer, groupId, subscribedTopics(protocolType, member));
-    const answer = await askClassic<JoinAnswer>(
+    const answer = await askClassic<JoinResponse>(
       host,
       { ask: "join", group: groupId, protocolType, member, needsId: version >= 4 },
       rebalanceTimeoutMs + 10_000,
@@ -175,7 +175,7 @@ export async function syncGroup(
     const shares = assignments.map(
       (each) => [each.memberId, each.assignment.toString("base64")] as const,
     );
-    const { error, assignment = "" } = await askClassic<Partial<SyncAnswer>>(
+    const { error, assignment = "" } = await askClassic<Partial<SyncResponse>>(
       host,
       { ask: "sync", group: groupId, memberId, generation: generationId, assignments: shares },
       REBALANCE_MS,
@@ -258,7 +258,7 @@ interface CommitRequest {
 }
 
 /** As offsets, they stand for the end and the beginning of a partition. */
-const PLACES: ReadonlyMap<number, Place> = new Map([
+const SEEK_TARGETS: ReadonlyMap<number, SeekTarget> = new Map([
   [-1, "latest"],
   [-2, "earliest"],
 ]);
@@ -287,10 +287,10 @@ export async function offsetCommit(
     }
     const positions = await Promise.all(
       committed.map(async ({ partition, name, offset, about }) => {
-        const place = PLACES.get(offset);
-        return place === undefined
+        const target = SEEK_TARGETS.get(offset);
+        return target === undefined
           ? [name, { ...about, offset }]
-          : [name, { ...about, offset: await findOffset(host, partition, place), sentAs: offset }];
+          : [name, { ...about, offset: await findOffset(host, partition, target), sentAs: offset }];
       }),
     );
     const generation = memberId === "" ? {} : { generation: generationId };

@@ -1,4 +1,4 @@
-import { decodeOffset, encodeFind, MqCommand, type Place } from "@dt/mq";
+import { decodeOffset, encodeFind, MqCommand, type SeekTarget } from "@dt/mq";
 import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
 import type { KafkaLogin } from "./kafka-login.ts";
 
@@ -38,9 +38,9 @@ export function groupOf(host: KafkaHost, topic: string, index: number): number |
 }
 
 /** Asks the leader of a partition for the offset at a place. */
-export function findOffset(host: KafkaHost, groupId: number, place: Place): Promise<number> {
+export function findOffset(host: KafkaHost, groupId: number, target: SeekTarget): Promise<number> {
   const options = { idempotent: true };
-  return host.channel.call(MqCommand.find, groupId, encodeFind, place, decodeOffset, options);
+  return host.channel.call(MqCommand.find, groupId, encodeFind, target, decodeOffset, options);
 }
 
 /** Answers for each partition by itself. */

@@ -20,7 +20,7 @@ export class KafkaLogin {
   #peer: KafkaPeer | null;
   #exchange: ServerExchange | null = null;
   #isRaw = false;
-  #refusal: string | null = null;
+  #rejection: string | null = null;
 
   /** `peer` is null for whoever has to log in. */
   constructor(socket: Socket, access: KafkaAccess, peer: KafkaPeer | null) {
@@ -40,7 +40,7 @@ export class KafkaLogin {
 
   /** Why the connection ends behind the answer; null while it does not. */
   get refusal(): string | null {
-    return this.#refusal;
+    return this.#rejection;
   }
 
   begin(name: string, isRaw: boolean): { errorCode: ErrorCode; mechanisms: readonly string[] } {
@@ -57,7 +57,7 @@ export class KafkaLogin {
   async step(message: Buffer): Promise<LoginStep> {
     if (this.#exchange === null) {
       const reason = "a login begins with the name of its mechanism";
-      return this.#refuse(ErrorCode.illegalLogin, reason, reason);
+      return this.#reject(ErrorCode.illegalLogin, reason, reason);
     }
     const step = await this.#exchange.step(message);
     switch (step.kind) {
@@ -72,24 +72,24 @@ export class KafkaLogin {
       }
       case "reject":
         // Why is not told: it would help whoever guesses.
-        return this.#refuse(ErrorCode.loginFailed, "Authentication failed", step.reason);
+        return this.#reject(ErrorCode.loginFailed, "Authentication failed", step.reason);
     }
   }
 
   /** Rejects with a ProtocolError for a login that is refused: there is no other answer. */
   async rawStep(message: Buffer): Promise<readonly Buffer[]> {
     const { authBytes } = await this.step(message);
-    if (this.#refusal !== null) {
-      throw new ProtocolError(this.#refusal);
+    if (this.#rejection !== null) {
+      throw new ProtocolError(this.#rejection);
     }
     const length = Buffer.allocUnsafe(4);
     length.writeInt32BE(authBytes.length, 0);
     return [length, authBytes];
   }
 
-  #refuse(errorCode: ErrorCode, errorMessage: string, reason: string): LoginStep {
+  #reject(errorCode: ErrorCode, errorMessage: string, reason: string): LoginStep {
     this.#exchange = null;
-    this.#refusal = reason;
+    this.#rejection = reason;
     return { errorCode, errorMessage, authBytes: NOTHING };
   }
 }

@@ -33,9 +33,9 @@ export async function produce(
   request: ProduceRequest,
   { peer }: Caller,
 ): Promise<object | null> {
-  const isRefused = typeof request.transactionalId === "string";
+  const isRejected = typeof request.transactionalId === "string";
   const responses = await eachPartition(request.topics, async (topic, { index, records }) => {
-    if (isRefused) {
+    if (isRejected) {
       return failed(index, ErrorCode.transactionsRefused);
     }
     return host.access.allows(peer, "write", topic)

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { decodeFetchReply, encodeFetch, MqCommand, timeOfMessage, type Place } from "@dt/mq";
+import { decodeFetchReply, encodeFetch, MqCommand, timeOfMessage, type SeekTarget } from "@dt/mq";
 import { codeOf, ErrorCode } from "../protocol/error-code.ts";
 import type { Broker, KafkaHost, KafkaPeer } from "../kafka-host.ts";
 import { eachPartition, findOffset, groupOf, type Caller, type TopicPart } from "./handler.ts";
@@ -126,9 +126,9 @@ export async function listOffsets(
         return { ...nothing, errorCode: ErrorCode.unknownTopicOrPartition };
       }
       try {
-        const place = toPlace(timestamp);
-        const offset = await findOffset(host, groupId, place);
-        if (typeof place === "string") {
+        const target = toSeekTarget(timestamp);
+        const offset = await findOffset(host, groupId, target);
+        if (typeof target === "string") {
           return { ...nothing, offset, errorCode: ErrorCode.none };
         }
         const { parts } = await host.channel.call(
@@ -156,7 +156,7 @@ export async function listOffsets(
   };
 }
 
-function toPlace(timestamp: number): Place {
+function toSeekTarget(timestamp: number): SeekTarget {
   if (timestamp === LATEST) {
     return "latest";
   }

@@ -2,7 +2,7 @@
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import { readIntoMemory } from "@dt/rpc";
-import { answer } from "../handlers/dispatch.ts";
+import { dispatch } from "../handlers/dispatch.ts";
 import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
 import { KafkaLogin } from "../handlers/kafka-login.ts";
 import { ProtocolError } from "../protocol/protocol-error.ts";
@@ -93,7 +93,7 @@ export class KafkaConnection {
       socket.pause();
     }
     const before = this.#last;
-    const answered = answer(this.#host, frame.bytes, {
+    const answered = dispatch(this.#host, frame.bytes, {
       login: this.#login,
       clientHost: socket.remoteAddress ?? "",
       turn: before,
