@@ -1,7 +1,6 @@
 // Hot path: per call.
 import { Agent, request } from "node:http";
-import { connect } from "node:http2";
-import type { ClientHttp2Session } from "node:http2";
+import { connect, type ClientHttp2Session } from "node:http2";
 
 export interface EtcdCaller {
   call(): Promise<void>;

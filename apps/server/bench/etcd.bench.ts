@@ -6,8 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "@dt/raft/testing";
 import { startCluster } from "../src/index.ts";
-import { GrpcCaller, JsonCaller } from "./etcd-caller.ts";
-import type { EtcdCaller } from "./etcd-caller.ts";
+import { GrpcCaller, JsonCaller, type EtcdCaller } from "./etcd-caller.ts";
 import { processorMs } from "./processor-time.ts";
 
 const IN_FLIGHT = 200;

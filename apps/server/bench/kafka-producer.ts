@@ -1,7 +1,6 @@
 // Hot path: per batch.
 import { once } from "node:events";
-import { connect } from "node:net";
-import type { Socket } from "node:net";
+import { connect, type Socket } from "node:net";
 
 const PRODUCE = 0;
 const VERSION = 7;

@@ -1,5 +1,4 @@
-import { pino, stdSerializers, stdTimeFunctions } from "pino";
-import type { Logger } from "pino";
+import { pino, stdSerializers, stdTimeFunctions, type Logger } from "pino";
 import type { ServerConfig } from "./config/server-config.ts";
 import { LogOutput } from "./log-output.ts";
 

@@ -14,11 +14,9 @@ import { ReloadSignal } from "./reload-signal.ts";
 import { createRootLogger } from "./root-logger.ts";
 import { endingSoon } from "./security/certificate-validity.ts";
 import { Security } from "./security/security.ts";
-import { startServer } from "./start-server.ts";
-import type { ServerDeps } from "./start-server.ts";
+import { startServer, type ServerDeps } from "./start-server.ts";
 import { ServerError } from "./server-error.ts";
-import { StopRequest } from "./stop-request.ts";
-import type { StopCause } from "./stop-request.ts";
+import { StopRequest, type StopCause } from "./stop-request.ts";
 
 /**
  * The whole life of a server process: from its arguments to its exit code. Nothing of it is left running when

@@ -1,5 +1,4 @@
-import type { ExitCode } from "./exit-code.ts";
-import { describeExitCode } from "./exit-code.ts";
+import { describeExitCode, type ExitCode } from "./exit-code.ts";
 
 /** One mistake in a configuration. */
 export interface ConfigProblem {

@@ -1,10 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { addDirectoryCommands, addKvCommands, KvStateMachine, onChange } from "@dt/kv";
 import { addTopicCommands, PartitionHost } from "@dt/mq";
-import { addLocateCommand, KNOWN_LEVEL, RaftServer } from "@dt/raft";
-import type { RaftError } from "@dt/raft";
-import { DataDirectory, LogError, nodeFileSystem } from "@dt/raft-log-file";
-import type { FileSystem } from "@dt/raft-log-file";
+import { addLocateCommand, KNOWN_LEVEL, RaftServer, type RaftError } from "@dt/raft";
+import { DataDirectory, LogError, nodeFileSystem, type FileSystem } from "@dt/raft-log-file";
 import { DEFAULTS } from "@dt/rpc";
 import type { Logger } from "pino";
 import { formatAddress } from "./address.ts";

@@ -7,8 +7,14 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { ClusterRights } from "../src/rights/cluster-rights.ts";
 import { findChromium } from "./e2e/find-chromium.ts";
 import { PATIENCE_MS, waitFor } from "./e2e/wait-for.ts";
-import { ask, scratch, startNodes } from "./monitored-nodes.ts";
-import type { Asked, AtEnd, MonitoredNode } from "./monitored-nodes.ts";
+import {
+  ask,
+  scratch,
+  startNodes,
+  type Asked,
+  type AtEnd,
+  type MonitoredNode,
+} from "./monitored-nodes.ts";
 
 const PASSWORD = "correct horse";
 const ends: (() => void | Promise<void>)[] = [];

@@ -7,10 +7,8 @@ import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { LoginTokens } from "../src/endpoints/login-tokens.ts";
 import { needPrograms } from "./e2e/need-programs.ts";
 import { PATIENCE_MS, waitFor } from "./e2e/wait-for.ts";
-import { ask } from "./monitored-nodes.ts";
-import type { AtEnd } from "./monitored-nodes.ts";
-import { startSecured } from "./secured-node.ts";
-import type { SecuredNode } from "./secured-node.ts";
+import { ask, type AtEnd } from "./monitored-nodes.ts";
+import { startSecured, type SecuredNode } from "./secured-node.ts";
 
 vi.setConfig({ testTimeout: 3 * PATIENCE_MS, hookTimeout: 3 * PATIENCE_MS });
 

@@ -1,6 +1,5 @@
 import { once } from "node:events";
-import { request as sendRequest } from "node:http";
-import type { IncomingMessage } from "node:http";
+import { request as sendRequest, type IncomingMessage } from "node:http";
 import { freePorts } from "@dt/raft/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { PATIENCE_MS, waitFor } from "./e2e/wait-for.ts";

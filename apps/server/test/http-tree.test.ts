@@ -7,8 +7,15 @@ import { RaftClient } from "@dt/raft";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { HTTP_REFUSALS } from "../src/http/http-error.ts";
 import { waitFor } from "./e2e/wait-for.ts";
-import { ask, scratch, startNodes } from "./monitored-nodes.ts";
-import type { Asked, Asking, AtEnd, MonitoredNode } from "./monitored-nodes.ts";
+import {
+  ask,
+  scratch,
+  startNodes,
+  type Asked,
+  type Asking,
+  type AtEnd,
+  type MonitoredNode,
+} from "./monitored-nodes.ts";
 import { OpenApiPage } from "./openapi-page.ts";
 
 const page = await OpenApiPage.read();

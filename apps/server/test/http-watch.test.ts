@@ -1,10 +1,8 @@
 import { once } from "node:events";
-import { request as sendRequest } from "node:http";
-import type { IncomingMessage } from "node:http";
+import { request as sendRequest, type IncomingMessage } from "node:http";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { waitFor } from "./e2e/wait-for.ts";
-import { ask, scratch, startNodes } from "./monitored-nodes.ts";
-import type { AtEnd, MonitoredNode } from "./monitored-nodes.ts";
+import { ask, scratch, startNodes, type AtEnd, type MonitoredNode } from "./monitored-nodes.ts";
 import { OpenApiPage } from "./openapi-page.ts";
 
 interface SentEvent {

@@ -5,10 +5,8 @@ import { freePorts } from "@dt/raft/testing";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { TopicDirectory } from "../src/admin/topic-directory.ts";
 import { PATIENCE_MS, waitFor } from "./e2e/wait-for.ts";
-import { blob, int16, int32, openFrames, request, text } from "./kafka-frames.ts";
-import type { Frames } from "./kafka-frames.ts";
-import { scratch, startNodes } from "./monitored-nodes.ts";
-import type { AtEnd } from "./monitored-nodes.ts";
+import { blob, int16, int32, openFrames, request, text, type Frames } from "./kafka-frames.ts";
+import { scratch, startNodes, type AtEnd } from "./monitored-nodes.ts";
 
 vi.setConfig({ testTimeout: 3 * PATIENCE_MS, hookTimeout: 3 * PATIENCE_MS });
 

@@ -2,15 +2,12 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { ConsumerGroups } from "@dt/mq";
 import { Producer, SASLMechanisms, stringSerializers } from "@platformatic/kafka";
-import { Kafka, logLevel } from "kafkajs";
-import type { SASLOptions } from "kafkajs";
+import { Kafka, logLevel, type SASLOptions } from "kafkajs";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { PATIENCE_MS, waitFor } from "./e2e/wait-for.ts";
-import { int16, int32, openFrames, request, text } from "./kafka-frames.ts";
-import type { Frames } from "./kafka-frames.ts";
+import { int16, int32, openFrames, request, text, type Frames } from "./kafka-frames.ts";
 import type { AtEnd } from "./monitored-nodes.ts";
-import { startSecured } from "./secured-node.ts";
-import type { SecuredNode } from "./secured-node.ts";
+import { startSecured, type SecuredNode } from "./secured-node.ts";
 
 vi.setConfig({ testTimeout: 3 * PATIENCE_MS, hookTimeout: 3 * PATIENCE_MS });
 

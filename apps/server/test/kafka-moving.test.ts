@@ -1,6 +1,5 @@
 import { freePorts } from "@dt/raft/testing";
-import { Kafka, logLevel } from "kafkajs";
-import type { KafkaMessage } from "kafkajs";
+import { Kafka, logLevel, type KafkaMessage } from "kafkajs";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { PATIENCE_MS, waitFor } from "./e2e/wait-for.ts";
 import { startNodes } from "./monitored-nodes.ts";

@@ -11,8 +11,7 @@ import {
 import { Kafka, logLevel } from "kafkajs";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { PATIENCE_MS, waitFor } from "./e2e/wait-for.ts";
-import { scratch, startNodes } from "./monitored-nodes.ts";
-import type { AtEnd } from "./monitored-nodes.ts";
+import { scratch, startNodes, type AtEnd } from "./monitored-nodes.ts";
 
 vi.setConfig({ testTimeout: 3 * PATIENCE_MS, hookTimeout: 3 * PATIENCE_MS });
 

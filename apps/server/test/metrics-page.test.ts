@@ -15,8 +15,15 @@ import { generate } from "selfsigned";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { TopicDirectory } from "../src/admin/topic-directory.ts";
 import { waitFor } from "./e2e/wait-for.ts";
-import { ask, scratch, startNodes } from "./monitored-nodes.ts";
-import type { Asked, Asking, AtEnd, MonitoredNode } from "./monitored-nodes.ts";
+import {
+  ask,
+  scratch,
+  startNodes,
+  type Asked,
+  type Asking,
+  type AtEnd,
+  type MonitoredNode,
+} from "./monitored-nodes.ts";
 import { readSeries } from "./series.ts";
 
 const DOCS = new URL("../../../../docs/", import.meta.url);

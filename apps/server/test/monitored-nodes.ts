@@ -1,6 +1,5 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { request as requestPlain } from "node:http";
-import type { IncomingHttpHeaders } from "node:http";
+import { request as requestPlain, type IncomingHttpHeaders } from "node:http";
 import { request as requestTls } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -10,8 +9,7 @@ import type { Logger } from "pino";
 import { onTestFinished } from "vitest";
 import { stringify } from "yaml";
 import { loadConfig } from "../src/config/load-config.ts";
-import { startServer } from "../src/start-server.ts";
-import type { RunningServer } from "../src/start-server.ts";
+import { startServer, type RunningServer } from "../src/start-server.ts";
 import { QUICK } from "./e2e/scratch.ts";
 
 export interface MonitoredNode {

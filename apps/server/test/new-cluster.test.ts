@@ -6,8 +6,7 @@ import { Kafka, logLevel } from "kafkajs";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { ClusterAdmin, ClusterRights, KV_GROUP_ID, TopicDirectory } from "../src/index.ts";
 import { PATIENCE_MS } from "./e2e/wait-for.ts";
-import { ask, scratch, startNodes } from "./monitored-nodes.ts";
-import type { AtEnd } from "./monitored-nodes.ts";
+import { ask, scratch, startNodes, type AtEnd } from "./monitored-nodes.ts";
 
 vi.setConfig({ testTimeout: 2 * PATIENCE_MS, hookTimeout: PATIENCE_MS });
 

@@ -1,7 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { KvClient } from "@dt/kv";
-import type { KvError } from "@dt/kv";
+import { KvClient, type KvError } from "@dt/kv";
 import {
   ConsumerGroups,
   decodeFetchReply,
@@ -22,8 +21,14 @@ import { TopicDirectory } from "../src/admin/topic-directory.ts";
 import { GroupDirectory } from "../src/index.ts";
 import { ClusterRights } from "../src/rights/cluster-rights.ts";
 import { waitFor } from "./e2e/wait-for.ts";
-import { ask, scratch, startNodes } from "./monitored-nodes.ts";
-import type { Asked, AtEnd, MonitoredNode } from "./monitored-nodes.ts";
+import {
+  ask,
+  scratch,
+  startNodes,
+  type Asked,
+  type AtEnd,
+  type MonitoredNode,
+} from "./monitored-nodes.ts";
 
 /** Of the program that is called ci. */
 const TOKEN = "token-of-a-program-that-builds-things";

@@ -6,8 +6,7 @@ import { makeScramSecret, scramCredentials } from "@dt/rpc";
 import { generate } from "selfsigned";
 import { ClusterRights } from "../src/rights/cluster-rights.ts";
 import { waitFor } from "./e2e/wait-for.ts";
-import { scratch, startNodes } from "./monitored-nodes.ts";
-import type { AtEnd } from "./monitored-nodes.ts";
+import { scratch, startNodes, type AtEnd } from "./monitored-nodes.ts";
 
 const DAY_MS = 86_400_000;
 

@@ -1,13 +1,18 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { RaftAdmin } from "@dt/raft";
-import type { Member, MemberTarget, RaftClient } from "@dt/raft";
-import { placeEvenly } from "../groups/placing.ts";
-import type { Placement, Placing } from "../groups/placing.ts";
+import { RaftAdmin, type Member, type MemberTarget, type RaftClient } from "@dt/raft";
+import { placeEvenly, type Placement, type Placing } from "../groups/placing.ts";
 import { problemOfReplicas } from "../groups/wanted-replicas.ts";
 import { KV_GROUP_ID } from "../kv-group.ts";
 import { ServerError } from "../server-error.ts";
-import { drawCluster, hasVoters } from "./cluster-picture.ts";
-import type { ClusterPicture, FirstGroup, GroupRow, Listed, NodeRow } from "./cluster-picture.ts";
+import {
+  drawCluster,
+  hasVoters,
+  type ClusterPicture,
+  type FirstGroup,
+  type GroupRow,
+  type Listed,
+  type NodeRow,
+} from "./cluster-picture.ts";
 import {
   assertReplaced,
   idsOfPresent,
@@ -16,18 +21,14 @@ import {
   notAMember,
   pending,
 } from "./cluster-refusals.ts";
-import { MOVES, nextDeparture } from "./departure.ts";
-import type { DepartureStep } from "./departure.ts";
+import { MOVES, nextDeparture, type DepartureStep } from "./departure.ts";
 import { errorCode } from "./error-code.ts";
-import { ADMIN_TIMEOUT_MS, GroupDirectory } from "./group-directory.ts";
-import type { AdminOptions } from "./group-directory.ts";
+import { ADMIN_TIMEOUT_MS, GroupDirectory, type AdminOptions } from "./group-directory.ts";
 import { followedIn } from "./group-outlook.ts";
 import { askNodes, nodeService } from "./node-answers.ts";
-import { planTakeOver, takeOver } from "./forced-takeover.ts";
-import type { TakeOverPlan } from "./forced-takeover.ts";
+import { planTakeOver, takeOver, type TakeOverPlan } from "./forced-takeover.ts";
 import { toPlaced } from "./placed-groups.ts";
-import { planReplicas, planWidening } from "./resize-plan.ts";
-import type { Resize } from "./resize-plan.ts";
+import { planReplicas, planWidening, type Resize } from "./resize-plan.ts";
 
 /** A step of a longer piece of work. */
 export type AdminStep = DepartureStep | ({ readonly kind: "place" } & Placement);

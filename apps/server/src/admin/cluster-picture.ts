@@ -4,8 +4,14 @@ import { countReplicas, describeUnderReplication } from "../groups/under-replica
 import { KV_GROUP_ID } from "../kv-group.ts";
 import { ServerError } from "../server-error.ts";
 import type { ListedGroup } from "./group-directory.ts";
-import { followedIn, NO_RECORD_SPARE, outlookOf, recordSpareOf } from "./group-outlook.ts";
-import type { GroupOutlook, NodeFacts } from "./group-outlook.ts";
+import {
+  followedIn,
+  NO_RECORD_SPARE,
+  outlookOf,
+  recordSpareOf,
+  type GroupOutlook,
+  type NodeFacts,
+} from "./group-outlook.ts";
 import type { NodeAnswer } from "./node-answers.ts";
 
 /** What a node does about a group. */

@@ -1,5 +1,4 @@
-import { RaftError } from "@dt/raft";
-import type { Member } from "@dt/raft";
+import { RaftError, type Member } from "@dt/raft";
 import { ServerError } from "../server-error.ts";
 import type { ClusterPicture, NodeRow } from "./cluster-picture.ts";
 

@@ -2,8 +2,7 @@ import type { Member, RaftClient } from "@dt/raft";
 import { REPLICAS_WITH_WITNESS } from "../groups/wanted-replicas.ts";
 import { ServerError } from "../server-error.ts";
 import type { ClusterAdmin } from "./cluster-admin.ts";
-import { hasVoters } from "./cluster-picture.ts";
-import type { ClusterPicture, GroupRow, NodeRow } from "./cluster-picture.ts";
+import { hasVoters, type ClusterPicture, type GroupRow, type NodeRow } from "./cluster-picture.ts";
 import { pending } from "./cluster-refusals.ts";
 import { askNodes, nodeService } from "./node-answers.ts";
 

@@ -1,8 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { KvClient } from "@dt/kv";
-import type { KvNode, ReadOptions } from "@dt/kv";
-import { RaftAdmin } from "@dt/raft";
-import type { GroupOptions, RaftClient, WitnessPlace } from "@dt/raft";
+import { KvClient, type KvNode, type ReadOptions } from "@dt/kv";
+import { RaftAdmin, type GroupOptions, type RaftClient, type WitnessPlace } from "@dt/raft";
 import {
   checkGroupEntry,
   decodeGroupEntry,
@@ -11,8 +9,8 @@ import {
   groupIdOf,
   groupKey,
   GROUPS,
+  type GroupEntry,
 } from "../groups/group-entry.ts";
-import type { GroupEntry } from "../groups/group-entry.ts";
 import { needsTopicCount, topicCounts, wantedReplicas } from "../groups/wanted-replicas.ts";
 import { KV_GROUP_ID } from "../kv-group.ts";
 import { ServerError } from "../server-error.ts";
@@ -20,8 +18,7 @@ import { TOPICS } from "../topics/topic-entry.ts";
 import { ClusterWitnessStore } from "../witness/cluster-witness-store.ts";
 import { witnessesOf, witnessKey, WITNESSES } from "../witness/witness-entry.ts";
 import { checkNewGroup, hasBegun, isEnding } from "./new-group-check.ts";
-import { askNodes } from "./node-answers.ts";
-import type { NodeAnswer } from "./node-answers.ts";
+import { askNodes, type NodeAnswer } from "./node-answers.ts";
 import { whenKnown } from "./when-known.ts";
 
 /** A group as the directory has it. */

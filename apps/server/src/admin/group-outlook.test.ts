@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
-import { outlookOf } from "./group-outlook.ts";
-import type { GroupFacts, NodeFacts } from "./group-outlook.ts";
+import { outlookOf, type GroupFacts, type NodeFacts } from "./group-outlook.ts";
 
 const WELL = { term: 3, lag: 0, aloneMs: 0, leaderlessMs: 0, witnessFault: "" };
 

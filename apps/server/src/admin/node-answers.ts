@@ -1,9 +1,7 @@
-import { createClient, RpcError } from "@dt/rpc";
-import type { Channel, ServiceClient } from "@dt/rpc";
+import { createClient, RpcError, type Channel, type ServiceClient } from "@dt/rpc";
 import type { Member, RaftClient } from "@dt/raft";
 import type { HostPort } from "../address.ts";
-import { GroupsDefinition } from "../gen/groups.ts";
-import type { NodeReport } from "../gen/groups.ts";
+import { GroupsDefinition, type NodeReport } from "../gen/groups.ts";
 import { REPORT_COMMANDS } from "../groups/report-service.ts";
 import { KV_GROUP_ID } from "../kv-group.ts";
 import { errorCode } from "./error-code.ts";

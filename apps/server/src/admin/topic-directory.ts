@@ -1,21 +1,30 @@
-import { KvClient } from "@dt/kv";
-import type { KvNode } from "@dt/kv";
-import { decodeOffset, decodeSummary, encodeOffset, MqCommand, MqError } from "@dt/mq";
-import type { PartitionOptions, PartitionSummary } from "@dt/mq";
-import { RaftAdmin } from "@dt/raft";
-import type { RaftClient } from "@dt/raft";
+import { KvClient, type KvNode } from "@dt/kv";
+import {
+  decodeOffset,
+  decodeSummary,
+  encodeOffset,
+  MqCommand,
+  MqError,
+  type PartitionOptions,
+  type PartitionSummary,
+} from "@dt/mq";
+import { RaftAdmin, type RaftClient } from "@dt/raft";
 import { countReplicas } from "../groups/under-replication.ts";
 import { DEFAULT_REPLICAS, problemOfReplicas } from "../groups/wanted-replicas.ts";
 import { KV_GROUP_ID } from "../kv-group.ts";
 import { ServerError } from "../server-error.ts";
 import { COORDINATOR_KIND, COORDINATORS, encodeCoordinators } from "../topics/coordinators.ts";
-import { checkTopicEntry, decodeTopicEntry, topicKey, TOPICS } from "../topics/topic-entry.ts";
-import type { TopicEntry } from "../topics/topic-entry.ts";
+import {
+  checkTopicEntry,
+  decodeTopicEntry,
+  topicKey,
+  TOPICS,
+  type TopicEntry,
+} from "../topics/topic-entry.ts";
 import { PARTITION_KIND } from "../topics/partition-kind.ts";
 import { errorCode } from "./error-code.ts";
 import { addPlacedGroups } from "./add-placed-groups.ts";
-import { ClusterAdmin } from "./cluster-admin.ts";
-import type { ClusterAdminOptions } from "./cluster-admin.ts";
+import { ClusterAdmin, type ClusterAdminOptions } from "./cluster-admin.ts";
 import { ADMIN_TIMEOUT_MS } from "./group-directory.ts";
 import { whenKnown } from "./when-known.ts";
 

@@ -1,11 +1,16 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { isSnapshotNotFound, RaftError, sliceBatch } from "@dt/raft";
-import type { EntryBatch, RaftGroup, SnapshotReader, StateMachine } from "@dt/raft";
+import {
+  isSnapshotNotFound,
+  RaftError,
+  sliceBatch,
+  type EntryBatch,
+  type RaftGroup,
+  type SnapshotReader,
+  type StateMachine,
+} from "@dt/raft";
 import type { FileSnapshotStore, Identity } from "@dt/raft-log-file";
-import { addService, ServiceError, Status } from "@dt/rpc";
-import type { CommandTable } from "@dt/rpc";
-import { BackupDefinition } from "../gen/backup.ts";
-import type { BackupPart, SaveRequest } from "../gen/backup.ts";
+import { addService, ServiceError, Status, type CommandTable } from "@dt/rpc";
+import { BackupDefinition, type BackupPart, type SaveRequest } from "../gen/backup.ts";
 
 /** Of the numbers for administration, which `security/permission.ts` keeps for trusted clients. */
 export const BACKUP_COMMANDS = { save: 68 } as const;

@@ -4,16 +4,12 @@ import { join, resolve } from "node:path";
 import { stringify } from "yaml";
 import { formatAddress } from "../address.ts";
 import { ExitCode } from "../exit-code.ts";
-import { ServerError } from "../server-error.ts";
-import type { NodeExit } from "../server-error.ts";
+import { ServerError, type NodeExit } from "../server-error.ts";
 import { ClusterNode } from "./cluster-node.ts";
-import { readClusterFile, writeClusterFile } from "./cluster-file.ts";
-import type { ClusterDescription } from "./cluster-file.ts";
+import { readClusterFile, writeClusterFile, type ClusterDescription } from "./cluster-file.ts";
 import { findFreePort } from "./free-port.ts";
-import { Cluster, HOST } from "./local-cluster.ts";
-import type { NodePlace } from "./local-cluster.ts";
-import { isClusterAt } from "./serving.ts";
-import type { ConnectOptions } from "./serving.ts";
+import { Cluster, HOST, type NodePlace } from "./local-cluster.ts";
+import { isClusterAt, type ConnectOptions } from "./serving.ts";
 
 export interface ClusterOptions {
   /** Holds everything of the cluster; made when it is missing. A cluster that is in it is started again. */

@@ -4,12 +4,10 @@ import { ClusterAdmin } from "../admin/cluster-admin.ts";
 import { KV_GROUP_ID } from "../kv-group.ts";
 import { ServerError } from "../server-error.ts";
 import type { ClusterNode } from "./cluster-node.ts";
-import { writeClusterFile } from "./cluster-file.ts";
-import type { ClusterDescription } from "./cluster-file.ts";
+import { writeClusterFile, type ClusterDescription } from "./cluster-file.ts";
 import { CutLinks } from "./cut-links.ts";
 import { findFreePort } from "./free-port.ts";
-import { findLeader, waitUntilServing } from "./serving.ts";
-import type { ConnectOptions } from "./serving.ts";
+import { findLeader, waitUntilServing, type ConnectOptions } from "./serving.ts";
 
 /** Which node, and where it listens. */
 export interface NodePlace {

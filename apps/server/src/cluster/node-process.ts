@@ -1,12 +1,10 @@
-import { spawn } from "node:child_process";
-import type { ChildProcess } from "node:child_process";
+import { spawn, type ChildProcess } from "node:child_process";
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { NODE_VARIABLES } from "../config/overrides.ts";
 import { isServingMessage, LAUNCHED_VARIABLE } from "../launcher.ts";
 import { serverNodeFlags } from "../node-flags.ts";
-import { ServerError } from "../server-error.ts";
-import type { NodeExit } from "../server-error.ts";
+import { ServerError, type NodeExit } from "../server-error.ts";
 
 const MAIN = fileURLToPath(new URL("../main.js", import.meta.url));
 const LAST_WORDS_CHARACTERS = 2000;

@@ -1,9 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { KvClient } from "@dt/kv";
-import { KNOWN_LEVEL, RaftClient } from "@dt/raft";
-import type { RaftClientOptions, StatusReply } from "@dt/raft";
-import { formatAddress } from "../address.ts";
-import type { HostPort } from "../address.ts";
+import { KNOWN_LEVEL, RaftClient, type RaftClientOptions, type StatusReply } from "@dt/raft";
+import { formatAddress, type HostPort } from "../address.ts";
 import { ServerError } from "../server-error.ts";
 import { KV_GROUP_ID } from "../kv-group.ts";
 

@@ -1,7 +1,6 @@
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { ServerError } from "../server-error.ts";
-import type { ConfigProblem } from "../server-error.ts";
+import { ServerError, type ConfigProblem } from "../server-error.ts";
 import { loadConfig, parseConfig } from "./load-config.ts";
 
 const FILE = "/etc/dt/server.yaml";

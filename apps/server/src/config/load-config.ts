@@ -1,11 +1,8 @@
 import { readFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { ServerError } from "../server-error.ts";
-import type { ConfigProblem } from "../server-error.ts";
-import { applyOverrides } from "./overrides.ts";
-import type { Overrides } from "./overrides.ts";
-import { readDocument } from "./read-document.ts";
-import type { ConfigDocument } from "./read-document.ts";
+import { ServerError, type ConfigProblem } from "../server-error.ts";
+import { applyOverrides, type Overrides } from "./overrides.ts";
+import { readDocument, type ConfigDocument } from "./read-document.ts";
 import { resolveConfig } from "./resolve-config.ts";
 import type { ServerConfig } from "./server-config.ts";
 import { substituteVariables } from "./substitute.ts";

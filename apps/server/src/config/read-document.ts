@@ -1,5 +1,4 @@
-import { LineCounter, isNode, parseDocument, visit } from "yaml";
-import type { Document } from "yaml";
+import { LineCounter, isNode, parseDocument, visit, type Document } from "yaml";
 import type { ConfigProblem } from "../server-error.ts";
 
 /** A configuration file as it was written: the values, and where each of them stands. */

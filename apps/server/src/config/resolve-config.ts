@@ -3,15 +3,17 @@ import { resolve } from "node:path";
 import type * as z from "zod";
 import type { ConfigProblem } from "../server-error.ts";
 import { describeIssue } from "./describe-issue.ts";
-import { AUTO, MEMBER, SCHEMA, SECTIONS } from "./schema.ts";
-import type { RawConfig } from "./schema.ts";
+import { AUTO, MEMBER, SCHEMA, SECTIONS, type RawConfig } from "./schema.ts";
 import type { EndpointConfig, ServerConfig } from "./server-config.ts";
-import { checkJoin, checkMembership } from "./check-membership.ts";
-import type { JoinFacts, PlacedMember } from "./check-membership.ts";
-import { resolveOptions } from "./resolve-options.ts";
+import {
+  checkJoin,
+  checkMembership,
+  type JoinFacts,
+  type PlacedMember,
+} from "./check-membership.ts";
+import { resolveOptions, type PackageOptions } from "./resolve-options.ts";
 import { resolveSecurity } from "./resolve-security.ts";
 import { Security } from "../security/security.ts";
-import type { PackageOptions } from "./resolve-options.ts";
 
 const EVERYWHERE: ReadonlySet<string> = new Set(["0.0.0.0", "::"]);
 

@@ -1,12 +1,19 @@
-import { RaftError, resolveGroupOptions } from "@dt/raft";
-import type { GroupOptions, ResolvedGroupOptions } from "@dt/raft";
-import { LogError, resolveFileLogOptions } from "@dt/raft-log-file";
-import type { FileLogOptions, ResolvedFileLogOptions } from "@dt/raft-log-file";
+import {
+  RaftError,
+  resolveGroupOptions,
+  type GroupOptions,
+  type ResolvedGroupOptions,
+} from "@dt/raft";
+import {
+  LogError,
+  resolveFileLogOptions,
+  type FileLogOptions,
+  type ResolvedFileLogOptions,
+} from "@dt/raft-log-file";
 import { DEFAULTS, RpcError, RpcServer } from "@dt/rpc";
 import type { ConfigProblem } from "../server-error.ts";
 import { FRAME_OVERHEAD_BYTES, groupOptionsOn } from "./group-limits.ts";
-import { GROUP_LIMIT_KEYS, RPC_LIMIT_KEYS } from "./schema.ts";
-import type { RawConfig } from "./schema.ts";
+import { GROUP_LIMIT_KEYS, RPC_LIMIT_KEYS, type RawConfig } from "./schema.ts";
 import type { RpcLimits } from "./server-config.ts";
 
 /** The options of the packages that this process is made of. */

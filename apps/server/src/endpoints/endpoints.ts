@@ -1,8 +1,7 @@
 import type { SecureContextOptions } from "node:tls";
 import type { Member } from "@dt/raft";
 import { ExitCode } from "../exit-code.ts";
-import { formatAddress } from "../address.ts";
-import type { HostPort } from "../address.ts";
+import { formatAddress, type HostPort } from "../address.ts";
 import { tlsMaterial } from "../security/tls-options.ts";
 import type { NodeEndpoints } from "../gen/endpoints.ts";
 import { KV_GROUP_ID } from "../kv-group.ts";

@@ -1,6 +1,11 @@
 import type { Socket } from "node:net";
-import { EtcdError, GrpcStatus } from "@dt/kv-etcd";
-import type { EtcdAccess, EtcdRight, EtcdRoles } from "@dt/kv-etcd";
+import {
+  EtcdError,
+  GrpcStatus,
+  type EtcdAccess,
+  type EtcdRight,
+  type EtcdRoles,
+} from "@dt/kv-etcd";
 import type { RaftClient } from "@dt/raft";
 import type { AuthIdentity } from "@dt/rpc";
 import type { Caller } from "../rights/rights-guard.ts";

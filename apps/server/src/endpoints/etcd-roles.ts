@@ -1,5 +1,4 @@
-import { EtcdError, GrpcStatus } from "@dt/kv-etcd";
-import type { EtcdRole, EtcdRoles, EtcdUser } from "@dt/kv-etcd";
+import { EtcdError, GrpcStatus, type EtcdRole, type EtcdRoles, type EtcdUser } from "@dt/kv-etcd";
 import type { RaftClient } from "@dt/raft";
 import { ClusterRights } from "../rights/cluster-rights.ts";
 import { ServerError } from "../server-error.ts";

@@ -1,8 +1,6 @@
 import type { Member, RaftClient } from "@dt/raft";
-import { addService, createClient } from "@dt/rpc";
-import type { CommandTable } from "@dt/rpc";
-import { EndpointsDefinition } from "../gen/endpoints.ts";
-import type { NodeEndpoints } from "../gen/endpoints.ts";
+import { addService, createClient, type CommandTable } from "@dt/rpc";
+import { EndpointsDefinition, type NodeEndpoints } from "../gen/endpoints.ts";
 import { KV_GROUP_ID } from "../kv-group.ts";
 
 /** Of the numbers for administration, which members of the cluster may send, too. */

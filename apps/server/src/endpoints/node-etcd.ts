@@ -3,12 +3,15 @@ import { hostname } from "node:os";
 import { join } from "node:path";
 import type { SecureContextOptions } from "node:tls";
 import { KvClient } from "@dt/kv";
-import { EtcdPort } from "@dt/kv-etcd";
-import type { EtcdAccess, EtcdHost, EtcdMember, EtcdStatus } from "@dt/kv-etcd";
-import { RaftAdmin } from "@dt/raft";
-import type { RaftClient } from "@dt/raft";
-import { formatAddress } from "../address.ts";
-import type { HostPort } from "../address.ts";
+import {
+  EtcdPort,
+  type EtcdAccess,
+  type EtcdHost,
+  type EtcdMember,
+  type EtcdStatus,
+} from "@dt/kv-etcd";
+import { RaftAdmin, type RaftClient } from "@dt/raft";
+import { formatAddress, type HostPort } from "../address.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import { HostGuard } from "../http/host-guard.ts";
 import { HTTP_REFUSALS, HttpError } from "../http/http-error.ts";

@@ -1,7 +1,13 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { SecureContextOptions } from "node:tls";
-import { KafkaPort } from "@dt/mq-kafka";
-import type { Broker, KafkaAccess, KafkaHost, TopicChange, WantedTopic } from "@dt/mq-kafka";
+import {
+  KafkaPort,
+  type Broker,
+  type KafkaAccess,
+  type KafkaHost,
+  type TopicChange,
+  type WantedTopic,
+} from "@dt/mq-kafka";
 import type { PartitionHost, PartitionOptions } from "@dt/mq";
 import type { RaftClient } from "@dt/raft";
 import { TopicDirectory } from "../admin/topic-directory.ts";

@@ -1,6 +1,5 @@
 import { isIP } from "node:net";
-import { formatAddress } from "../address.ts";
-import type { HostPort } from "../address.ts";
+import { formatAddress, type HostPort } from "../address.ts";
 
 interface Place extends HostPort {
   readonly nodeId: number;

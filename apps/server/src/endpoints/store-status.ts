@@ -1,6 +1,5 @@
 import type { EtcdStatus } from "@dt/kv-etcd";
-import { RaftAdmin } from "@dt/raft";
-import type { RaftClient, RaftServer } from "@dt/raft";
+import { RaftAdmin, type RaftClient, type RaftServer } from "@dt/raft";
 
 /** What the leader has said is good for so long: everybody who wants to know shares one question. */
 const FRESH_MS = 1000;

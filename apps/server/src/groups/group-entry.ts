@@ -1,5 +1,4 @@
-import { RaftError, resolveGroupOptions } from "@dt/raft";
-import type { GroupOptions } from "@dt/raft";
+import { RaftError, resolveGroupOptions, type GroupOptions } from "@dt/raft";
 import * as z from "zod";
 import { KV_GROUP_ID } from "../kv-group.ts";
 import { ServerError } from "../server-error.ts";

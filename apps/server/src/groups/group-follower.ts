@@ -3,13 +3,11 @@ import type { Logger } from "pino";
 import { ServerError } from "../server-error.ts";
 import type { GroupEntry } from "./group-entry.ts";
 import type { GroupRecords } from "./group-records.ts";
-import { FollowedGroup } from "./followed-group.ts";
-import type { GroupPhase } from "./followed-group.ts";
+import { FollowedGroup, type GroupPhase } from "./followed-group.ts";
 import type { HostedGroups } from "./hosted-groups.ts";
 import type { DirectorySource } from "./local-directory.ts";
 import { areSameNodes, nextMembers, nextWitness } from "./next-members.ts";
-import { nextStep } from "./next-step.ts";
-import type { SeenEntry, Step } from "./next-step.ts";
+import { nextStep, type SeenEntry, type Step } from "./next-step.ts";
 
 export interface FollowerParts {
   readonly nodeId: number;

@@ -1,6 +1,5 @@
 import { addKvCommands, KvStateMachine } from "@dt/kv";
-import { coordinatorParts } from "@dt/mq";
-import type { PartitionHost } from "@dt/mq";
+import { coordinatorParts, type PartitionHost } from "@dt/mq";
 import type { GroupOptions, RaftGroup, StateMachine, WitnessStore } from "@dt/raft";
 import type { CommandTable } from "@dt/rpc";
 import type { RightsGuard } from "../rights/rights-guard.ts";

@@ -1,5 +1,10 @@
-import { RaftError } from "@dt/raft";
-import type { GroupOptions, Member, RaftGroup, RaftServer } from "@dt/raft";
+import {
+  RaftError,
+  type GroupOptions,
+  type Member,
+  type RaftGroup,
+  type RaftServer,
+} from "@dt/raft";
 import type { DataDirectory } from "@dt/raft-log-file";
 import type { Logger } from "pino";
 import { addBackupService } from "../backup/backup-service.ts";
@@ -8,10 +13,8 @@ import type { ServerConfig } from "../config/server-config.ts";
 import { KV_GROUP_ID } from "../kv-group.ts";
 import { logRecovery } from "../recovery-log.ts";
 import { requireFreeFiles } from "./free-files.ts";
-import { FIRST_WITNESS } from "./group-entry.ts";
-import type { GroupEntry } from "./group-entry.ts";
-import { makeGroup } from "./group-kinds.ts";
-import type { GroupNode } from "./group-kinds.ts";
+import { FIRST_WITNESS, type GroupEntry } from "./group-entry.ts";
+import { makeGroup, type GroupNode } from "./group-kinds.ts";
 
 /** What a group starts with. */
 export interface GroupStart {

@@ -1,5 +1,4 @@
-import { valuesIn } from "@dt/kv";
-import type { KvStateMachine } from "@dt/kv";
+import { valuesIn, type KvStateMachine } from "@dt/kv";
 import type { Configuration, Member, RaftError, RaftGroup } from "@dt/raft";
 import type { UnderReplicatedGroup } from "../gen/groups.ts";
 import { KV_GROUP_ID } from "../kv-group.ts";

@@ -2,8 +2,7 @@ import { describe, expect, it } from "vitest";
 import { ServerError } from "../server-error.ts";
 import type { GroupEntry } from "./group-entry.ts";
 import { nextMembers, nextWitness } from "./next-members.ts";
-import { nextStep } from "./next-step.ts";
-import type { GroupRecord, SeenEntry } from "./next-step.ts";
+import { nextStep, type GroupRecord, type SeenEntry } from "./next-step.ts";
 
 const NODE = 1;
 

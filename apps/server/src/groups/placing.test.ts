@@ -1,7 +1,6 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { placeEvenly, placeTogether } from "./placing.ts";
-import type { PlacedGroup } from "./placing.ts";
+import { placeEvenly, placeTogether, type PlacedGroup } from "./placing.ts";
 
 const NO_LOADS: ReadonlyMap<number, number> = new Map();
 

@@ -1,10 +1,15 @@
 import { ByteWriter } from "@dt/codec";
-import { DIRECTORY_KINDS, encodePut, EntryKind, valuesIn } from "@dt/kv";
-import type { KvStateMachine } from "@dt/kv";
+import { DIRECTORY_KINDS, encodePut, EntryKind, valuesIn, type KvStateMachine } from "@dt/kv";
 import { ServerError } from "../server-error.ts";
 import { isWitnessEntry } from "../witness/witness-entry.ts";
-import { decodeGroupEntry, encodeGroupEntry, groupIdOf, groupKey, GROUPS } from "./group-entry.ts";
-import type { GroupEntry } from "./group-entry.ts";
+import {
+  decodeGroupEntry,
+  encodeGroupEntry,
+  groupIdOf,
+  groupKey,
+  GROUPS,
+  type GroupEntry,
+} from "./group-entry.ts";
 import { REPLICAS_WITH_WITNESS, wantedReplicasIn } from "./wanted-replicas.ts";
 
 /** Where the key is in what `encodeCas` writes. */

@@ -1,9 +1,12 @@
-import { asServiceError, RaftError } from "@dt/raft";
-import type { GroupStatus } from "@dt/raft";
-import { addService, ServiceError, Status } from "@dt/rpc";
-import type { CommandTable } from "@dt/rpc";
-import { GroupsDefinition } from "../gen/groups.ts";
-import type { DrainRequest, NodeReport, ReportedGroup, TakeOverRequest } from "../gen/groups.ts";
+import { asServiceError, RaftError, type GroupStatus } from "@dt/raft";
+import { addService, ServiceError, Status, type CommandTable } from "@dt/rpc";
+import {
+  GroupsDefinition,
+  type DrainRequest,
+  type NodeReport,
+  type ReportedGroup,
+  type TakeOverRequest,
+} from "../gen/groups.ts";
 import type { ReplicaCheck } from "../replicas/replica-check.ts";
 import type { Drain } from "./drain.ts";
 import type { TreeSpace } from "./tree-space.ts";

@@ -1,10 +1,13 @@
-import { valuesIn } from "@dt/kv";
-import type { KvStateMachine } from "@dt/kv";
-import { nodeFileSystem } from "@dt/raft-log-file";
-import type { DataDirectory } from "@dt/raft-log-file";
+import { valuesIn, type KvStateMachine } from "@dt/kv";
+import { nodeFileSystem, type DataDirectory } from "@dt/raft-log-file";
 import { ServerError } from "../server-error.ts";
-import { decodeGroupEntry, encodeGroupEntry, groupIdOf, GROUPS } from "./group-entry.ts";
-import type { GroupEntry } from "./group-entry.ts";
+import {
+  decodeGroupEntry,
+  encodeGroupEntry,
+  groupIdOf,
+  GROUPS,
+  type GroupEntry,
+} from "./group-entry.ts";
 import { GroupRecords } from "./group-records.ts";
 import { REPLICAS_WITH_WITNESS, wantedReplicasIn } from "./wanted-replicas.ts";
 import { isWitnessKey, NO_RECORD } from "../witness/witness-entry.ts";

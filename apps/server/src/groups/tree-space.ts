@@ -6,8 +6,7 @@ import type { Member, RaftGroup, RaftServer } from "@dt/raft";
 import type { Logger } from "pino";
 import { askNodes } from "../admin/node-answers.ts";
 import type { NodeClient } from "../http/tree/node-client.ts";
-import { DiskSpace } from "../metrics/disk-space.ts";
-import type { Space } from "../metrics/disk-space.ts";
+import { DiskSpace, type Space } from "../metrics/disk-space.ts";
 
 const LOOK_MS = 500;
 const ASK_MS = 2000;

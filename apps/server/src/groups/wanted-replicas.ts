@@ -1,13 +1,11 @@
-import { valuesIn } from "@dt/kv";
-import type { KvStateMachine } from "@dt/kv";
+import { valuesIn, type KvStateMachine } from "@dt/kv";
 import { MqError } from "@dt/mq";
 import { ServerError } from "../server-error.ts";
 import { COORDINATOR_KIND } from "../topics/coordinators.ts";
 import { PARTITION_KIND } from "../topics/partition-kind.ts";
 import { decodeTopicEntry, TOPICS } from "../topics/topic-entry.ts";
 import { FLAT_KIND } from "./flat-kind.ts";
-import { decodeGroupEntry, groupIdOf, GROUPS } from "./group-entry.ts";
-import type { GroupEntry } from "./group-entry.ts";
+import { decodeGroupEntry, groupIdOf, GROUPS, type GroupEntry } from "./group-entry.ts";
 
 type Directory = KvStateMachine["directory"];
 

@@ -4,8 +4,7 @@ import { RaftError } from "@dt/raft";
 import { RpcError } from "@dt/rpc";
 import type { Logger } from "pino";
 import { ServerError } from "../server-error.ts";
-import { jsonAnswer } from "./answer.ts";
-import type { JsonAnswer } from "./answer.ts";
+import { jsonAnswer, type JsonAnswer } from "./answer.ts";
 import { HttpError } from "./http-error.ts";
 
 /** Where the status of a refusal by the cluster is not that of "come back later". */

@@ -1,5 +1,4 @@
-import type { JsonAnswer } from "./answer.ts";
-import { jsonAnswer } from "./answer.ts";
+import { jsonAnswer, type JsonAnswer } from "./answer.ts";
 
 /** Why a request is refused before anything of the cluster was asked, and the status that goes with it. */
 export const HTTP_REFUSALS = {

@@ -1,7 +1,11 @@
 import type { IncomingMessage } from "node:http";
 import type { AuthIdentity } from "@dt/rpc";
-import { ClientLogins, isPrivate, LoginRefusal } from "../security/client-logins.ts";
-import type { NodeSecurity } from "../security/client-logins.ts";
+import {
+  ClientLogins,
+  isPrivate,
+  LoginRefusal,
+  type NodeSecurity,
+} from "../security/client-logins.ts";
 import { HttpError } from "./http-error.ts";
 
 const AUTHORIZATION = /^(?<scheme>basic|bearer) +(?<value>\S+)$/iu;

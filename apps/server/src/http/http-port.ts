@@ -1,8 +1,12 @@
 import { once } from "node:events";
-import { createServer } from "node:http";
-import type { IncomingMessage, Server, ServerOptions, ServerResponse } from "node:http";
-import { createServer as createTlsServer } from "node:https";
-import type { Server as TlsServer } from "node:https";
+import {
+  createServer,
+  type IncomingMessage,
+  type Server,
+  type ServerOptions,
+  type ServerResponse,
+} from "node:http";
+import { createServer as createTlsServer, type Server as TlsServer } from "node:https";
 import type { Socket } from "node:net";
 import type { ServerTls } from "@dt/rpc";
 import type { Logger } from "pino";
@@ -13,8 +17,7 @@ import { failureOf } from "./failure-answer.ts";
 import type { HostGuard } from "./host-guard.ts";
 import { HttpError } from "./http-error.ts";
 import { refuseUnreadable } from "./unreadable-request.ts";
-import { Routes } from "./route.ts";
-import type { Route } from "./route.ts";
+import { Routes, type Route } from "./route.ts";
 
 const LIMITS: ServerOptions = {
   // With the path, which may have a key of 8 KiB, three characters for each byte.

@@ -1,19 +1,21 @@
 import type { RaftServer, RaftServerDeps } from "@dt/raft";
 import { addService } from "@dt/rpc";
 import type { ServerConfig } from "../config/server-config.ts";
-import { MonitorDefinition } from "../gen/monitor.ts";
-import type { LoadReply, LoadRequest, MetricsReply } from "../gen/monitor.ts";
+import {
+  MonitorDefinition,
+  type LoadReply,
+  type LoadRequest,
+  type MetricsReply,
+} from "../gen/monitor.ts";
 import { negotiate, PLAIN_TEXT } from "../metrics/exposition.ts";
-import { NodeMetrics } from "../metrics/node-metrics.ts";
-import type { MetricSources } from "../metrics/node-metrics.ts";
+import { NodeMetrics, type MetricSources } from "../metrics/node-metrics.ts";
 import type { Answer } from "./answer.ts";
 import type { LoadCopies } from "./console/load-copies.ts";
 import type { LoadHistory } from "./console/load-history.ts";
 import { MessageCount } from "./console/message-count.ts";
 import { OffsetHistory } from "./console/offset-history.ts";
 import type { Login } from "./console/session-login.ts";
-import { describeChecks, readiness } from "./health.ts";
-import type { Check } from "./health.ts";
+import { describeChecks, readiness, type Check } from "./health.ts";
 import { HttpError } from "./http-error.ts";
 import { lookAt } from "./node-view.ts";
 import { partitionsOf } from "./partition-view.ts";

@@ -1,6 +1,5 @@
 import { hostname } from "node:os";
-import { readCertificates } from "@dt/rpc";
-import type { AuthIdentity } from "@dt/rpc";
+import { readCertificates, type AuthIdentity } from "@dt/rpc";
 import type { RaftServer } from "@dt/raft";
 import type { DataDirectory } from "@dt/raft-log-file";
 import type { Logger } from "pino";

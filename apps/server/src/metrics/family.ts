@@ -1,5 +1,4 @@
-import { BUCKET_SECONDS } from "@dt/rpc";
-import type { LatencyHistogram, Metric } from "@dt/rpc";
+import { BUCKET_SECONDS, type LatencyHistogram, type Metric } from "@dt/rpc";
 
 export type Labels = Readonly<Record<string, string | number>>;
 

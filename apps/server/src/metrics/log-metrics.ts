@@ -1,7 +1,6 @@
 import type { DataDirectory } from "@dt/raft-log-file";
 import type { DiskSpace } from "./disk-space.ts";
-import { counter, gauge, histogram } from "./family.ts";
-import type { Family } from "./family.ts";
+import { counter, gauge, histogram, type Family } from "./family.ts";
 import type { NodeMeter } from "./node-meter.ts";
 
 /** What the logs of all groups do to the disk, and what is left of it. */

@@ -1,7 +1,6 @@
 // Hot path where metrics are switched on: per turn of a group, per flush, per refusal. No closures, no promises.
 import type { RaftServerDeps } from "@dt/raft";
-import { LatencyHistogram } from "@dt/rpc";
-import type { IncomingRequest, Interceptor, Status } from "@dt/rpc";
+import { LatencyHistogram, type IncomingRequest, type Interceptor, type Status } from "@dt/rpc";
 
 type GroupMeter = NonNullable<RaftServerDeps["meter"]>;
 type FailureCode = Parameters<GroupMeter["failed"]>[1];

@@ -1,7 +1,6 @@
 import { getHeapStatistics } from "node:v8";
 import type { CertificateValidity } from "../security/certificate-validity.ts";
-import { counter, gauge, histogram } from "./family.ts";
-import type { Family } from "./family.ts";
+import { counter, gauge, histogram, type Family } from "./family.ts";
 import type { LoopDelay } from "./loop-delay.ts";
 
 /** The process and its certificates. Names that begin with `process_` are those that all clients of Prometheus use. */

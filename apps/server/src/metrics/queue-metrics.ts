@@ -3,8 +3,7 @@ import { CoordinatorState, PartitionState, readPartitionName } from "@dt/mq";
 import type { RaftServer } from "@dt/raft";
 import { KV_GROUP_ID } from "../kv-group.ts";
 import { LocalTopics } from "../topics/local-topics.ts";
-import { counter, gauge } from "./family.ts";
-import type { Family, Labels, Value } from "./family.ts";
+import { counter, gauge, type Family, type Labels, type Value } from "./family.ts";
 
 type Groups = ReturnType<RaftServer["groups"]>;
 

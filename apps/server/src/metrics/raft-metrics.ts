@@ -1,7 +1,6 @@
 import { KvStateMachine } from "@dt/kv";
 import type { GroupStatus, RaftServer } from "@dt/raft";
-import { counter, gauge, histogram } from "./family.ts";
-import type { Family, Value } from "./family.ts";
+import { counter, gauge, histogram, type Family, type Value } from "./family.ts";
 import type { ReplicaCheck, ReplicaDifference } from "../replicas/replica-check.ts";
 import type { NodeMeter } from "./node-meter.ts";
 

@@ -1,7 +1,6 @@
 import type { RaftServer } from "@dt/raft";
 import type { RpcMetrics } from "@dt/rpc";
-import { counter, familyOf, gauge } from "./family.ts";
-import type { Family } from "./family.ts";
+import { counter, familyOf, gauge, type Family } from "./family.ts";
 import type { NodeMeter } from "./node-meter.ts";
 
 type Ports = Pick<RaftServer, "rpc" | "transport">;

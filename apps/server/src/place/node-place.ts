@@ -1,5 +1,4 @@
-import { nodeFileSystem, readIdentity } from "@dt/raft-log-file";
-import type { FileSystem } from "@dt/raft-log-file";
+import { nodeFileSystem, readIdentity, type FileSystem } from "@dt/raft-log-file";
 import type { Logger } from "pino";
 import type { ServerConfig } from "../config/server-config.ts";
 import { Security } from "../security/security.ts";

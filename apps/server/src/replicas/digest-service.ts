@@ -1,10 +1,7 @@
 import { digestPart, KvStateMachine } from "@dt/kv";
-import { asServiceError } from "@dt/raft";
-import type { RaftGroup, RaftServer } from "@dt/raft";
-import { addService } from "@dt/rpc";
-import type { CommandTable } from "@dt/rpc";
-import { ReplicasDefinition } from "../gen/replicas.ts";
-import type { DigestReply, DigestRequest } from "../gen/replicas.ts";
+import { asServiceError, type RaftGroup, type RaftServer } from "@dt/raft";
+import { addService, type CommandTable } from "@dt/rpc";
+import { ReplicasDefinition, type DigestReply, type DigestRequest } from "../gen/replicas.ts";
 import { REPLICA_COMMANDS } from "./replica-commands.ts";
 
 const NOTHING: DigestReply = { digest: "", isBehind: false };

@@ -1,8 +1,6 @@
-import { digestNext, KvStateMachine } from "@dt/kv";
-import type { PartDigest } from "@dt/kv";
+import { digestNext, KvStateMachine, type PartDigest } from "@dt/kv";
 import type { Member, RaftGroup, RaftServer } from "@dt/raft";
-import { createClient } from "@dt/rpc";
-import type { ServiceClient } from "@dt/rpc";
+import { createClient, type ServiceClient } from "@dt/rpc";
 import type { Logger } from "pino";
 import { ReplicasDefinition } from "../gen/replicas.ts";
 import type { NodeClient } from "../http/tree/node-client.ts";

@@ -1,14 +1,13 @@
-import { decodeMessage, encodeMessage } from "@dt/codec";
-import type { ByteWriter, MessageCodec } from "@dt/codec";
+import { decodeMessage, encodeMessage, type ByteWriter, type MessageCodec } from "@dt/codec";
 import type { RaftClient } from "@dt/raft";
 import type { RpcError } from "@dt/rpc";
-import { RightsDefinition } from "../gen/rights.ts";
-import type {
-  CanIReply,
-  RightsBook,
-  RightsChange,
-  RightsChanged,
-  RoleChange,
+import {
+  RightsDefinition,
+  type CanIReply,
+  type RightsBook,
+  type RightsChange,
+  type RightsChanged,
+  type RoleChange,
 } from "../gen/rights.ts";
 import { KV_GROUP_ID } from "../kv-group.ts";
 import { ServerError } from "../server-error.ts";

@@ -1,8 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { KvError } from "@dt/kv";
-import type { KvRight } from "@dt/kv";
-import { RaftError } from "@dt/raft";
-import type { RaftGroup } from "@dt/raft";
+import { KvError, type KvRight } from "@dt/kv";
+import { RaftError, type RaftGroup } from "@dt/raft";
 import { KV_GROUP_ID } from "../kv-group.ts";
 import type { Caller, RightsGuard } from "./rights-guard.ts";
 

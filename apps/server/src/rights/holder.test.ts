@@ -1,9 +1,7 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { Holder } from "./holder.ts";
-import type { HeldGrant } from "./holder.ts";
-import { RIGHT_NAMES, TOPICS } from "./rights-entry.ts";
-import type { Right } from "./rights-entry.ts";
+import { Holder, type HeldGrant } from "./holder.ts";
+import { RIGHT_NAMES, TOPICS, type Right } from "./rights-entry.ts";
 
 function grant(prefix: string, right: Right, groupId = 1): HeldGrant {
   return { prefix, right, groupId, role: "role" };

@@ -1,6 +1,5 @@
 // Hot path while rights are on: `find`, per key of a request.
-import type { Grant, Right } from "./rights-entry.ts";
-import { TOPICS } from "./rights-entry.ts";
+import { TOPICS, type Grant, type Right } from "./rights-entry.ts";
 
 /** A grant, and the role that has it. */
 export interface HeldGrant extends Grant {

@@ -1,6 +1,5 @@
 // Hot path: `isOn` and `quotasOf`, per request.
-import { valuesIn } from "@dt/kv";
-import type { KvStateMachine, LocalValue } from "@dt/kv";
+import { valuesIn, type KvStateMachine, type LocalValue } from "@dt/kv";
 import { Holder } from "./holder.ts";
 import {
   decodeQuotas,
@@ -13,8 +12,10 @@ import {
   ROLES,
   SWITCH_KEY,
   USERS,
+  type Quota,
+  type RoleEntry,
+  type UserEntry,
 } from "./rights-entry.ts";
-import type { Quota, RoleEntry, UserEntry } from "./rights-entry.ts";
 
 const NOBODY = new Holder([]);
 const NO_QUOTAS: readonly Quota[] = [];

@@ -4,8 +4,7 @@ import type { AuthIdentity, IncomingRequest } from "@dt/rpc";
 import type { DenialLog } from "./denial-log.ts";
 import type { Holder } from "./holder.ts";
 import type { LocalRights } from "./local-rights.ts";
-import { TOPICS } from "./rights-entry.ts";
-import type { Right } from "./rights-entry.ts";
+import { TOPICS, type Right } from "./rights-entry.ts";
 
 const NO_QUOTAS: readonly KvQuota[] = [];
 

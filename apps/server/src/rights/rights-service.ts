@@ -1,21 +1,25 @@
 import { ByteWriter } from "@dt/codec";
-import { DIRECTORY_KINDS, encodeDelete, encodePut, EntryKind } from "@dt/kv";
-import type { KvResult } from "@dt/kv";
-import { asServiceError } from "@dt/raft";
-import type { RaftError, RaftGroup } from "@dt/raft";
-import { addService, ServiceError, Status } from "@dt/rpc";
-import type { AuthIdentity, CommandTable, ServiceContext } from "@dt/rpc";
+import { DIRECTORY_KINDS, encodeDelete, encodePut, EntryKind, type KvResult } from "@dt/kv";
+import { asServiceError, type RaftError, type RaftGroup } from "@dt/raft";
+import {
+  addService,
+  ServiceError,
+  Status,
+  type AuthIdentity,
+  type CommandTable,
+  type ServiceContext,
+} from "@dt/rpc";
 import type { Logger } from "pino";
-import { RightsDefinition } from "../gen/rights.ts";
-import type {
-  CanIReply,
-  CanIRequest,
-  RightsBook,
-  RightsChange,
-  RightsChanged,
-  RightsQuota,
-  RoleChange,
-  UserChange,
+import {
+  RightsDefinition,
+  type CanIReply,
+  type CanIRequest,
+  type RightsBook,
+  type RightsChange,
+  type RightsChanged,
+  type RightsQuota,
+  type RoleChange,
+  type UserChange,
 } from "../gen/rights.ts";
 import { KV_GROUP_ID } from "../kv-group.ts";
 import type { Security } from "../security/security.ts";
@@ -33,8 +37,9 @@ import {
   SWITCH_KEY,
   TOPICS,
   userKey,
+  type Grant,
+  type Right,
 } from "./rights-entry.ts";
-import type { Grant, Right } from "./rights-entry.ts";
 import { nameOf } from "./rights-guard.ts";
 
 export interface RightsParts {

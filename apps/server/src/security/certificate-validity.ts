@@ -1,6 +1,5 @@
 import type { X509Certificate } from "node:crypto";
-import { readCertificates } from "@dt/rpc";
-import type { ServerTls } from "@dt/rpc";
+import { readCertificates, type ServerTls } from "@dt/rpc";
 import type { TlsConfig } from "./security-config.ts";
 
 /** From when to when a certificate is good, in milliseconds since 1970. */

@@ -1,6 +1,5 @@
 import type { Logger } from "pino";
-import { endingSoon, invalidity } from "./certificate-validity.ts";
-import type { CertificateValidity } from "./certificate-validity.ts";
+import { endingSoon, invalidity, type CertificateValidity } from "./certificate-validity.ts";
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;

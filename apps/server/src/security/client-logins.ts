@@ -1,9 +1,14 @@
 import { createHmac, randomBytes } from "node:crypto";
-import type { Socket } from "node:net";
-import { isIP } from "node:net";
+import { isIP, type Socket } from "node:net";
 import { TLSSocket } from "node:tls";
-import { LoginLimit, scramCredentials } from "@dt/rpc";
-import type { AuthIdentity, ServerExchange, ServerMechanism, ServerOptions } from "@dt/rpc";
+import {
+  LoginLimit,
+  scramCredentials,
+  type AuthIdentity,
+  type ServerExchange,
+  type ServerMechanism,
+  type ServerOptions,
+} from "@dt/rpc";
 
 /** Passwords are salted by threads that the logs need: one at a time, and few may wait. */
 const MAX_WAITING = 8;

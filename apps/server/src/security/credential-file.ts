@@ -1,5 +1,10 @@
-import { parseScramSecret, saslPrep, tokenDigest } from "@dt/rpc";
-import type { ScramSecret, TokenEntry } from "@dt/rpc";
+import {
+  parseScramSecret,
+  saslPrep,
+  tokenDigest,
+  type ScramSecret,
+  type TokenEntry,
+} from "@dt/rpc";
 
 /** One line of such a file: a name, white space, a value. */
 interface Line {

@@ -1,5 +1,4 @@
-import { scramCredentials } from "@dt/rpc";
-import type { ClientCredentials } from "@dt/rpc";
+import { scramCredentials, type ClientCredentials } from "@dt/rpc";
 
 /** The first line, without tabs and the like at its end: no password has control characters. */
 const FIRST_LINE = /^(?<password>[^\n]*?)\p{Cc}*(?:\n|$)/u;

@@ -1,6 +1,5 @@
 import type { ServerMechanism } from "@dt/rpc";
-import { LoginRefusal } from "./client-logins.ts";
-import type { ClientLogins } from "./client-logins.ts";
+import { LoginRefusal, type ClientLogins } from "./client-logins.ts";
 
 /** Name and password in one message (RFC 4616). Only for connections that nobody else can read. */
 export function plainMechanism(logins: ClientLogins): ServerMechanism {

@@ -1,9 +1,18 @@
 import { readFileSync } from "node:fs";
-import { RpcClient, RpcError, RpcServer, certificateCredentials, tokenCredentials } from "@dt/rpc";
-import type { ClientCredentials, ClientTls, ScramSecret, ServerTls, TokenEntry } from "@dt/rpc";
+import {
+  RpcClient,
+  RpcError,
+  RpcServer,
+  certificateCredentials,
+  tokenCredentials,
+  type ClientCredentials,
+  type ClientTls,
+  type ScramSecret,
+  type ServerTls,
+  type TokenEntry,
+} from "@dt/rpc";
 import type { ConfigProblem } from "../server-error.ts";
-import { validitiesOf } from "./certificate-validity.ts";
-import type { CertificateValidity } from "./certificate-validity.ts";
+import { validitiesOf, type CertificateValidity } from "./certificate-validity.ts";
 import { parseTokens, parseUsers } from "./credential-file.ts";
 import { passwordLogin } from "./password-login.ts";
 import type { SecurityConfig, SelfConfig, TlsConfig } from "./security-config.ts";

@@ -1,24 +1,22 @@
-import { anonymousAuth, certificateAuth, tokenAuth } from "@dt/rpc";
-import type {
-  AuthIdentity,
-  Authorize,
-  ClientOptions,
-  ScramSecret,
-  ServerAuthOptions,
-  ServerMechanism,
-  ServerOptions,
+import {
+  anonymousAuth,
+  certificateAuth,
+  tokenAuth,
+  type AuthIdentity,
+  type Authorize,
+  type ClientOptions,
+  type ScramSecret,
+  type ServerAuthOptions,
+  type ServerMechanism,
+  type ServerOptions,
 } from "@dt/rpc";
 import type { RaftServer } from "@dt/raft";
 import type { DenialLog } from "../rights/denial-log.ts";
-import { ServerError } from "../server-error.ts";
-import type { ConfigProblem } from "../server-error.ts";
-import { invalidity } from "./certificate-validity.ts";
-import type { CertificateValidity } from "./certificate-validity.ts";
+import { ServerError, type ConfigProblem } from "../server-error.ts";
+import { invalidity, type CertificateValidity } from "./certificate-validity.ts";
 import { identitySet } from "./identity-set.ts";
-import { mayUse } from "./permission.ts";
-import type { Trusted } from "./permission.ts";
-import { readContents } from "./read-contents.ts";
-import type { Contents } from "./read-contents.ts";
+import { mayUse, type Trusted } from "./permission.ts";
+import { readContents, type Contents } from "./read-contents.ts";
 import type { AuthConfig, SecurityConfig } from "./security-config.ts";
 import { userAuth } from "./user-auth.ts";
 

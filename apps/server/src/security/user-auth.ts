@@ -1,6 +1,5 @@
 import { createHash } from "node:crypto";
-import { scramAuth } from "@dt/rpc";
-import type { ScramAuthOptions, ScramSecret, ServerMechanism } from "@dt/rpc";
+import { scramAuth, type ScramAuthOptions, type ScramSecret, type ServerMechanism } from "@dt/rpc";
 
 /**
  * Takes the users of a file. Nodes with the same file show the same salt for a user that does not exist, also

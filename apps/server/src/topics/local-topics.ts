@@ -1,8 +1,12 @@
 import { dirname } from "node:path/posix";
-import { valuesIn } from "@dt/kv";
-import type { KvStateMachine } from "@dt/kv";
-import { DEFAULT_PARTITION_OPTIONS, MqError } from "@dt/mq";
-import type { PartitionOptions, TopicInfo, TopicSource } from "@dt/mq";
+import { valuesIn, type KvStateMachine } from "@dt/kv";
+import {
+  DEFAULT_PARTITION_OPTIONS,
+  MqError,
+  type PartitionOptions,
+  type TopicInfo,
+  type TopicSource,
+} from "@dt/mq";
 import { COORDINATORS, decodeCoordinators } from "./coordinators.ts";
 import { decodeTopicEntry, optionsOfTopic, TOPICS } from "./topic-entry.ts";
 

@@ -1,7 +1,6 @@
 // Hot path: per batch of messages. No closures, and a promise a second.
 import type { Logger } from "@dt/raft";
-import { DiskSpace } from "../metrics/disk-space.ts";
-import type { Space } from "../metrics/disk-space.ts";
+import { DiskSpace, type Space } from "../metrics/disk-space.ts";
 
 const LOOK_EVERY_MS = 1000;
 /** Of the file system, but no more than the bytes. */

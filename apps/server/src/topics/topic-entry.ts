@@ -1,5 +1,4 @@
-import { MqError, resolvePartitionOptions } from "@dt/mq";
-import type { PartitionOptions } from "@dt/mq";
+import { MqError, resolvePartitionOptions, type PartitionOptions } from "@dt/mq";
 import * as z from "zod";
 
 /** Where the entries of topics are in the directory of the cluster: `topics/<name>`. */

@@ -1,8 +1,6 @@
 // Hot path while rights are on: per request.
-import { MqCommand, readFetch } from "@dt/mq";
-import type { GroupGuard } from "@dt/mq";
-import { Status } from "@dt/rpc";
-import type { CommandTable, Handler, IncomingRequest } from "@dt/rpc";
+import { MqCommand, readFetch, type GroupGuard } from "@dt/mq";
+import { Status, type CommandTable, type Handler, type IncomingRequest } from "@dt/rpc";
 import type { RightsGuard } from "../rights/rights-guard.ts";
 import type { Right } from "../rights/rights-entry.ts";
 import type { LocalTopics } from "./local-topics.ts";

@@ -1,16 +1,19 @@
-import { decodeMessage, encodeMessage } from "@dt/codec";
-import type { ByteWriter } from "@dt/codec";
-import { NEW_WITNESS } from "@dt/raft";
-import type {
-  RaftClient,
-  WitnessPlace,
-  WitnessRecord,
-  WitnessState,
-  WitnessStore,
-  WitnessSwap,
+import { decodeMessage, encodeMessage, type ByteWriter } from "@dt/codec";
+import {
+  NEW_WITNESS,
+  type RaftClient,
+  type WitnessPlace,
+  type WitnessRecord,
+  type WitnessState,
+  type WitnessStore,
+  type WitnessSwap,
 } from "@dt/raft";
-import { WitnessAnswers, WitnessQuestions } from "../gen/witness.ts";
-import type { WitnessOutcome, WitnessQuestion } from "../gen/witness.ts";
+import {
+  WitnessAnswers,
+  WitnessQuestions,
+  type WitnessOutcome,
+  type WitnessQuestion,
+} from "../gen/witness.ts";
 import { KV_GROUP_ID } from "../kv-group.ts";
 import { toRecord, toWord, WITNESS_COMMANDS } from "./witness-entry.ts";
 

@@ -1,7 +1,6 @@
 import { ByteWriter } from "@dt/codec";
 import { DIRECTORY_KINDS, encodeDelete, EntryKind } from "@dt/kv";
-import { NEW_WITNESS } from "@dt/raft";
-import type { WitnessPlace, WitnessRecord } from "@dt/raft";
+import { NEW_WITNESS, type WitnessPlace, type WitnessRecord } from "@dt/raft";
 import type { WitnessWord } from "../gen/witness.ts";
 
 /** Where records are in the directory of the cluster: `witnesses/<group>/<incarnation>/<witness>`. */

@@ -1,13 +1,21 @@
 import { dirname } from "node:path/posix";
 import { ByteWriter } from "@dt/codec";
-import { DIRECTORY_KINDS, encodeCas, EntryKind, valuesIn } from "@dt/kv";
-import type { KvResult, KvStateMachine } from "@dt/kv";
-import { asServiceError } from "@dt/raft";
-import type { RaftGroup, WitnessPlace } from "@dt/raft";
-import { addService, ServiceError, Status } from "@dt/rpc";
-import type { CommandTable } from "@dt/rpc";
-import { WitnessesDefinition } from "../gen/witness.ts";
-import type { WitnessAnswers, WitnessOutcome, WitnessQuestions } from "../gen/witness.ts";
+import {
+  DIRECTORY_KINDS,
+  encodeCas,
+  EntryKind,
+  valuesIn,
+  type KvResult,
+  type KvStateMachine,
+} from "@dt/kv";
+import { asServiceError, type RaftGroup, type WitnessPlace } from "@dt/raft";
+import { addService, ServiceError, Status, type CommandTable } from "@dt/rpc";
+import {
+  WitnessesDefinition,
+  type WitnessAnswers,
+  type WitnessOutcome,
+  type WitnessQuestions,
+} from "../gen/witness.ts";
 import {
   decodeRecord,
   encodeRecord,

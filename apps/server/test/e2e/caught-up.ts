@@ -1,7 +1,5 @@
-import { RaftClient } from "@dt/raft";
-import type { GroupStatus } from "@dt/raft";
-import { KV_GROUP_ID } from "../../src/index.ts";
-import type { Cluster, ClusterNode } from "../../src/index.ts";
+import { RaftClient, type GroupStatus } from "@dt/raft";
+import { KV_GROUP_ID, type Cluster, type ClusterNode } from "../../src/index.ts";
 import { waitFor } from "./wait-for.ts";
 
 /** Resolves with the commit index when every node has applied what the leader had committed. */

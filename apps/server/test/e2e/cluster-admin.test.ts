@@ -1,8 +1,14 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { ClusterAdmin, KV_GROUP_ID } from "../../src/index.ts";
-import type { AdminStep, Cluster, ClusterNode, Placing } from "../../src/index.ts";
+import {
+  ClusterAdmin,
+  KV_GROUP_ID,
+  type AdminStep,
+  type Cluster,
+  type ClusterNode,
+  type Placing,
+} from "../../src/index.ts";
 import { scratchCluster } from "./scratch.ts";
 import { PATIENCE_MS } from "./wait-for.ts";
 

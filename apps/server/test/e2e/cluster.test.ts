@@ -7,8 +7,13 @@ import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { verifyLogs } from "@dt/raft-log-file";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { KV_GROUP_ID, readClusterFile, startCluster } from "../../src/index.ts";
-import type { Cluster, ClusterNode } from "../../src/index.ts";
+import {
+  KV_GROUP_ID,
+  readClusterFile,
+  startCluster,
+  type Cluster,
+  type ClusterNode,
+} from "../../src/index.ts";
 import { waitUntilCaughtUp } from "./caught-up.ts";
 import { QUICK, scratchCluster, scratchDirectory } from "./scratch.ts";
 import { PATIENCE_MS, waitFor } from "./wait-for.ts";

@@ -2,8 +2,7 @@
 import { KvClient } from "@dt/kv";
 import { ConsumerGroups, MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
-import { chromium } from "playwright-core";
-import type { Page } from "playwright-core";
+import { chromium, type Page } from "playwright-core";
 import { KV_GROUP_ID, startCluster, TopicDirectory } from "../../src/index.ts";
 import { findChromium } from "./find-chromium.ts";
 import { temporaryDirectory } from "./temporary-directory.ts";

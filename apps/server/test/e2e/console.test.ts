@@ -2,12 +2,16 @@ import type { Load } from "@dt/console/answers";
 import { acquireLock, KvClient, openSettings, Releases } from "@dt/kv";
 import { ConsumerGroups, MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
-import { chromium } from "playwright-core";
-import type { Browser, Page } from "playwright-core";
+import { chromium, type Browser, type Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { z } from "zod";
-import { KV_GROUP_ID, startCluster, TopicDirectory } from "../../src/index.ts";
-import type { Cluster, ClusterNode } from "../../src/index.ts";
+import {
+  KV_GROUP_ID,
+  startCluster,
+  TopicDirectory,
+  type Cluster,
+  type ClusterNode,
+} from "../../src/index.ts";
 import { askEach } from "../../src/http/console/ask-nodes.ts";
 import { SLOT_SECONDS } from "../../src/http/console/load-history.ts";
 import type { LoadSlot } from "../../src/gen/monitor.ts";

@@ -1,5 +1,4 @@
-import { failRequest } from "@dt/raft";
-import type { EntryCursor, StateMachine } from "@dt/raft";
+import { failRequest, type EntryCursor, type StateMachine } from "@dt/raft";
 import type { ByteWriter } from "@dt/codec";
 import { registerGroupKind, runServer } from "../../src/index.ts";
 import { COUNT_COMMAND } from "./counter-command.ts";

@@ -1,8 +1,7 @@
 import { randomInt } from "node:crypto";
 import { KvClient, MAX_BATCH_KEYS } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
-import { KV_GROUP_ID } from "../../src/index.ts";
-import type { Cluster } from "../../src/index.ts";
+import { KV_GROUP_ID, type Cluster } from "../../src/index.ts";
 import { waitFor } from "./wait-for.ts";
 
 const WRITERS = 64;

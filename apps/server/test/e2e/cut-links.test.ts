@@ -1,8 +1,7 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { KV_GROUP_ID } from "../../src/index.ts";
-import type { ClusterNode } from "../../src/index.ts";
+import { KV_GROUP_ID, type ClusterNode } from "../../src/index.ts";
 import { scratchCluster } from "./scratch.ts";
 import { PATIENCE_MS, waitFor } from "./wait-for.ts";
 

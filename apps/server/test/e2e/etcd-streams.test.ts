@@ -1,8 +1,6 @@
-import { once } from "node:events";
-import type { EventEmitter } from "node:events";
+import { once, type EventEmitter } from "node:events";
 import { Etcd3 } from "etcd3";
-import { expect, onTestFinished, test, vi } from "vitest";
-import type { TestContext } from "vitest";
+import { expect, onTestFinished, test, vi, type TestContext } from "vitest";
 import { startWithEndpoint } from "./endpoint-cluster.ts";
 import { startEtcd } from "./start-etcd.ts";
 import { PATIENCE_MS, waitFor } from "./wait-for.ts";

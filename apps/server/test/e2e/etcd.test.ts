@@ -1,6 +1,5 @@
 import { execFile, spawn } from "node:child_process";
-import { connect, constants } from "node:http2";
-import type { ClientHttp2Stream, OutgoingHttpHeaders } from "node:http2";
+import { connect, constants, type ClientHttp2Stream, type OutgoingHttpHeaders } from "node:http2";
 import { promisify } from "node:util";
 import { Etcd3 } from "etcd3";
 import { expect, onTestFinished, test, vi } from "vitest";

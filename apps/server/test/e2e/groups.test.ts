@@ -5,8 +5,15 @@ import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { createClient, RpcClient } from "@dt/rpc";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { GroupDirectory, GroupsDefinition, KV_GROUP_ID, REPORT_COMMANDS } from "../../src/index.ts";
-import type { Cluster, ClusterNode, NodeReport } from "../../src/index.ts";
+import {
+  GroupDirectory,
+  GroupsDefinition,
+  KV_GROUP_ID,
+  REPORT_COMMANDS,
+  type Cluster,
+  type ClusterNode,
+  type NodeReport,
+} from "../../src/index.ts";
 import { COUNT_COMMAND } from "./counter-command.ts";
 import { scratchCluster } from "./scratch.ts";
 import { PATIENCE_MS, waitFor } from "./wait-for.ts";

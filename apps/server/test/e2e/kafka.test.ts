@@ -1,8 +1,7 @@
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { decodeFetchReply, encodeFetch, MqClient, MqCommand } from "@dt/mq";
-import type { BatchCodec } from "@dt/mq";
+import { decodeFetchReply, encodeFetch, MqClient, MqCommand, type BatchCodec } from "@dt/mq";
 import {
   Admin,
   compressionsAlgorithms,

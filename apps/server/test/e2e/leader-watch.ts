@@ -1,5 +1,4 @@
-import { connect } from "node:http2";
-import type { IncomingHttpHeaders } from "node:http2";
+import { connect, type IncomingHttpHeaders } from "node:http2";
 import { onTestFinished } from "vitest";
 
 /** Watches a key for as long as the node has a leader, as etcdctl does. Resolves with the error that ends it. */

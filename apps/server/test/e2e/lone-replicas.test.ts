@@ -1,8 +1,13 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { ClusterAdmin, riskOfAbsence } from "../../src/index.ts";
-import type { Cluster, ClusterNode, GroupRow } from "../../src/index.ts";
+import {
+  ClusterAdmin,
+  riskOfAbsence,
+  type Cluster,
+  type ClusterNode,
+  type GroupRow,
+} from "../../src/index.ts";
 import { scratchCluster } from "./scratch.ts";
 import { PATIENCE_MS, waitFor } from "./wait-for.ts";
 

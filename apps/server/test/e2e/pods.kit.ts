@@ -2,8 +2,7 @@
  * Plays the pods of deploy/kubernetes.yaml, in a network and with a table of names of its own, and what the kubelet does with
  * them: run by pods.test.ts with `unshare`. Prints what it has seen.
  */
-import { execFile, execFileSync, spawn } from "node:child_process";
-import type { ChildProcess } from "node:child_process";
+import { execFile, execFileSync, spawn, type ChildProcess } from "node:child_process";
 import { appendFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

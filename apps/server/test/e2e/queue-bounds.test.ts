@@ -1,11 +1,9 @@
 import { existsSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { MqClient } from "@dt/mq";
-import type { Producer } from "@dt/mq";
+import { MqClient, type Producer } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { TopicDirectory } from "../../src/index.ts";
-import type { Cluster, ClusterNode } from "../../src/index.ts";
+import { TopicDirectory, type Cluster, type ClusterNode } from "../../src/index.ts";
 import { scratchCluster, scratchDirectory } from "./scratch.ts";
 import { PATIENCE_MS, waitFor } from "./wait-for.ts";
 

@@ -4,10 +4,18 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { MqClient, MqCommand, MqError, readPartitionName } from "@dt/mq";
-import type { Consumer, GroupConsumer, HeartbeatRequest, MqChannel, Shares } from "@dt/mq";
-import { RaftError } from "@dt/raft";
-import type { RaftClient } from "@dt/raft";
+import {
+  MqClient,
+  MqCommand,
+  MqError,
+  readPartitionName,
+  type Consumer,
+  type GroupConsumer,
+  type HeartbeatRequest,
+  type MqChannel,
+  type Shares,
+} from "@dt/mq";
+import { RaftError, type RaftClient } from "@dt/raft";
 import { onTestFinished } from "vitest";
 import { PATIENCE_MS, waitFor } from "./wait-for.ts";
 

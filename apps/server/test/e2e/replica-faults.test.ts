@@ -2,8 +2,14 @@ import { rmSync } from "node:fs";
 import { KvClient } from "@dt/kv";
 import { RaftAdmin, RaftClient } from "@dt/raft";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { ClusterAdmin, KV_GROUP_ID, TopicDirectory } from "../../src/index.ts";
-import type { Cluster, ClusterNode, GroupRow } from "../../src/index.ts";
+import {
+  ClusterAdmin,
+  KV_GROUP_ID,
+  TopicDirectory,
+  type Cluster,
+  type ClusterNode,
+  type GroupRow,
+} from "../../src/index.ts";
 import { QueueLoad } from "./queue-load.ts";
 import { scratchCluster } from "./scratch.ts";
 import { PATIENCE_MS, waitFor } from "./wait-for.ts";

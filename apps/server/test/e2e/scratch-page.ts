@@ -1,5 +1,4 @@
-import { chromium } from "playwright-core";
-import type { Page } from "playwright-core";
+import { chromium, type Page } from "playwright-core";
 import { onTestFinished } from "vitest";
 import type { Cluster } from "../../src/index.ts";
 import { findChromium } from "./find-chromium.ts";

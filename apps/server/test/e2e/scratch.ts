@@ -2,8 +2,12 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
-import { startCluster } from "../../src/index.ts";
-import type { Cluster, ClusterOptions, NodeSettings } from "../../src/index.ts";
+import {
+  startCluster,
+  type Cluster,
+  type ClusterOptions,
+  type NodeSettings,
+} from "../../src/index.ts";
 import { PATIENCE_MS } from "./wait-for.ts";
 
 /** Elections in a fraction of a second, so that tests with crashes stay short. */

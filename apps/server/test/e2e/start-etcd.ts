@@ -3,8 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "@dt/raft/testing";
-import { onTestFinished } from "vitest";
-import type { TestContext } from "vitest";
+import { onTestFinished, type TestContext } from "vitest";
 import { needPrograms } from "./need-programs.ts";
 import { waitFor } from "./wait-for.ts";
 

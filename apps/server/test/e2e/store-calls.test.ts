@@ -4,8 +4,7 @@ import { RaftClient } from "@dt/raft";
 import { expect, it, onTestFinished } from "vitest";
 import { KV_GROUP_ID, startCluster } from "../../src/index.ts";
 import { QUICK, scratchDirectory } from "./scratch.ts";
-import { findDisorder, readTruth, startCalling } from "./store-calls.ts";
-import type { Call } from "./store-calls.ts";
+import { findDisorder, readTruth, startCalling, type Call } from "./store-calls.ts";
 import { PATIENCE_MS, waitFor } from "./wait-for.ts";
 
 const ROUNDS = Number(process.env["DT_CRASH_ROUNDS"] ?? 3);

@@ -1,5 +1,4 @@
-import { nodeFileSystem } from "@dt/raft-log-file";
-import type { FileSystem, OpenMode, StoredFile } from "@dt/raft-log-file";
+import { nodeFileSystem, type FileSystem, type OpenMode, type StoredFile } from "@dt/raft-log-file";
 import { FaultInjector } from "@dt/raft-log-file/testing";
 import { KV_GROUP_ID, runServer } from "../../src/index.ts";
 

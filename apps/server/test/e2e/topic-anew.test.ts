@@ -1,9 +1,7 @@
-import { MqClient, MqError } from "@dt/mq";
-import type { ReceivedMessage } from "@dt/mq";
+import { MqClient, MqError, type ReceivedMessage } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { GroupDirectory, TopicDirectory } from "../../src/index.ts";
-import type { Cluster } from "../../src/index.ts";
+import { GroupDirectory, TopicDirectory, type Cluster } from "../../src/index.ts";
 import { scratchCluster } from "./scratch.ts";
 import { PATIENCE_MS, waitFor } from "./wait-for.ts";
 

@@ -1,8 +1,7 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { GroupDirectory } from "../../src/index.ts";
-import type { ClusterNode } from "../../src/index.ts";
+import { GroupDirectory, type ClusterNode } from "../../src/index.ts";
 import { scratchCluster } from "./scratch.ts";
 import { PATIENCE_MS, waitFor } from "./wait-for.ts";
 

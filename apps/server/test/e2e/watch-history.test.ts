@@ -3,12 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { KvChange } from "@dt/kv";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { startCluster } from "../../src/index.ts";
-import type { Cluster } from "../../src/index.ts";
+import { startCluster, type Cluster } from "../../src/index.ts";
 import { QUICK } from "./scratch.ts";
 import { PATIENCE_MS } from "./wait-for.ts";
-import { watchCrashes } from "./watch-history.ts";
-import type { WatchedRun } from "./watch-history.ts";
+import { watchCrashes, type WatchedRun } from "./watch-history.ts";
 
 const ROUNDS = Number(process.env["DT_CRASH_ROUNDS"] ?? 3);
 

@@ -1,9 +1,7 @@
 import { randomInt } from "node:crypto";
-import { KvClient } from "@dt/kv";
-import type { KvChange, WatchOptions } from "@dt/kv";
+import { KvClient, type KvChange, type WatchOptions } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
-import { KV_GROUP_ID } from "../../src/index.ts";
-import type { Cluster } from "../../src/index.ts";
+import { KV_GROUP_ID, type Cluster } from "../../src/index.ts";
 import { waitFor } from "./wait-for.ts";
 
 const WRITERS = 8;

@@ -1,6 +1,5 @@
 import type { Member } from "@dt/raft";
-import { createClient } from "@dt/rpc";
-import type { ServiceClient } from "@dt/rpc";
+import { createClient, type ServiceClient } from "@dt/rpc";
 import { MonitorDefinition } from "../../gen/monitor.ts";
 import { MONITOR_COMMANDS } from "../monitor.ts";
 import type { NodeClient } from "../tree/node-client.ts";

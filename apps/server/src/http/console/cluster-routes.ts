@@ -3,11 +3,14 @@ import type { RaftClient } from "@dt/raft";
 import type { AuthIdentity } from "@dt/rpc";
 import { ClusterAdmin } from "../../admin/cluster-admin.ts";
 import type { ClusterPicture } from "../../admin/cluster-picture.ts";
-import { riskOfAbsence, riskOfDeparture, sparesOf } from "../../admin/fault-tolerance.ts";
-import type { Risk } from "../../admin/fault-tolerance.ts";
+import {
+  riskOfAbsence,
+  riskOfDeparture,
+  sparesOf,
+  type Risk,
+} from "../../admin/fault-tolerance.ts";
 import { KV_GROUP_ID } from "../../kv-group.ts";
-import { jsonAnswer } from "../answer.ts";
-import type { Answer } from "../answer.ts";
+import { jsonAnswer, type Answer } from "../answer.ts";
 import { HttpError } from "../http-error.ts";
 import { Parameters } from "../parameters.ts";
 import { readBody } from "../read-body.ts";
@@ -22,8 +25,7 @@ import { currentSlot } from "./load-history.ts";
 import { mergeLoad } from "./merge-load.ts";
 import { nameSome, overviewOf } from "./overview.ts";
 import { parseBody } from "./parse-body.ts";
-import { guarded } from "./session-login.ts";
-import type { Login } from "./session-login.ts";
+import { guarded, type Login } from "./session-login.ts";
 
 const MAX_ACTION_BYTES = 10_000;
 const SHOWN_GROUPS = 100;

@@ -1,8 +1,13 @@
 import type { Difference } from "@dt/console/answers";
-import { KvError, listNamespaces, Releases, resolveRelease } from "@dt/kv";
-import type { GrayRule, ReleaseState } from "@dt/kv";
-import { jsonAnswer } from "../answer.ts";
-import type { Answer } from "../answer.ts";
+import {
+  KvError,
+  listNamespaces,
+  Releases,
+  resolveRelease,
+  type GrayRule,
+  type ReleaseState,
+} from "@dt/kv";
+import { jsonAnswer, type Answer } from "../answer.ts";
 import { HttpError } from "../http-error.ts";
 import { Parameters } from "../parameters.ts";
 import { readBody } from "../read-body.ts";
@@ -10,8 +15,7 @@ import type { Query, Route } from "../route.ts";
 import { keyOf } from "../tree/key-path.ts";
 import type { NodeClient } from "../tree/node-client.ts";
 import type { Admission } from "./admission.ts";
-import { CONFIG_ACTION, GRAY_TARGET } from "./config-action.ts";
-import type { ConfigAction } from "./config-action.ts";
+import { CONFIG_ACTION, GRAY_TARGET, type ConfigAction } from "./config-action.ts";
 import { nameOf, viewDifferences, viewNamespace } from "./config-view.ts";
 import { parseBody } from "./parse-body.ts";
 

@@ -1,7 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import type { Difference, Namespace, Shown } from "@dt/console/answers";
-import { diffValues, KvError } from "@dt/kv";
-import type { Release, Releases, ReleaseState } from "@dt/kv";
+import { diffValues, KvError, type Release, type Releases, type ReleaseState } from "@dt/kv";
 
 /** Steps of the time line that a page has. */
 const SHOWN_CHANGES = 30;

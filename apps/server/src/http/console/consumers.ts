@@ -1,6 +1,11 @@
 import type { Consumer } from "@dt/console/answers";
-import { decodeJson, encodeJson, MqCommand, readPartitionName } from "@dt/mq";
-import type { GroupDescription } from "@dt/mq";
+import {
+  decodeJson,
+  encodeJson,
+  MqCommand,
+  readPartitionName,
+  type GroupDescription,
+} from "@dt/mq";
 import { KV_GROUP_ID } from "../../kv-group.ts";
 import type { NodeClient } from "../tree/node-client.ts";
 import { askPartitions } from "./ask-partitions.ts";

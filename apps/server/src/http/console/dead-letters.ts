@@ -1,5 +1,4 @@
-import { asJob } from "@dt/mq";
-import type { MqClient, ReceivedMessage } from "@dt/mq";
+import { asJob, type MqClient, type ReceivedMessage } from "@dt/mq";
 import { readMessages } from "./read-messages.ts";
 
 /** What workers add to a message that has failed too often. */

@@ -1,6 +1,5 @@
 import type { KeyFacts } from "@dt/console/answers";
-import { jsonAnswer } from "../answer.ts";
-import type { Answer } from "../answer.ts";
+import { jsonAnswer, type Answer } from "../answer.ts";
 import type { Query, Route } from "../route.ts";
 import { keyOf } from "../tree/key-path.ts";
 import type { NodeClient } from "../tree/node-client.ts";

@@ -1,12 +1,10 @@
 import type { Leases } from "@dt/console/answers";
 import type { AuthIdentity } from "@dt/rpc";
-import { jsonAnswer } from "../answer.ts";
-import type { Answer } from "../answer.ts";
+import { jsonAnswer, type Answer } from "../answer.ts";
 import { HttpError } from "../http-error.ts";
 import type { Query, Route } from "../route.ts";
 import type { NodeClient } from "../tree/node-client.ts";
-import { guarded } from "./session-login.ts";
-import type { Login } from "./session-login.ts";
+import { guarded, type Login } from "./session-login.ts";
 
 /** Leases that are shown with their keys, those that end first. */
 const SHOWN_LEASES = 200;

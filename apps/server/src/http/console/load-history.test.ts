@@ -1,6 +1,5 @@
 import { KvCommand } from "@dt/kv";
-import { Status } from "@dt/rpc";
-import type { IncomingRequest } from "@dt/rpc";
+import { Status, type IncomingRequest } from "@dt/rpc";
 import { expect, test, vi } from "vitest";
 import { LoadHistory } from "./load-history.ts";
 

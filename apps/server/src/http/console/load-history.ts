@@ -1,8 +1,7 @@
 // Hot path while the console is on: `onAnswer`, per request. No closures, no promises.
 import { KvCommand } from "@dt/kv";
 import { MqCommand } from "@dt/mq";
-import { LatencyHistogram } from "@dt/rpc";
-import type { IncomingRequest, Interceptor, Status } from "@dt/rpc";
+import { LatencyHistogram, type IncomingRequest, type Interceptor, type Status } from "@dt/rpc";
 
 /** Seconds of one slot, and how many are kept: those of an hour. */
 export const SLOT_SECONDS = 5;

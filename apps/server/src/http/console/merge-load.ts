@@ -1,7 +1,6 @@
 import type { KindLoad, Load, LoadPoint } from "@dt/console/answers";
 import { BUCKET_SECONDS } from "@dt/rpc";
-import { LOAD_KINDS, SLOT_SECONDS } from "./load-history.ts";
-import type { LoadSlot } from "./load-history.ts";
+import { LOAD_KINDS, SLOT_SECONDS, type LoadSlot } from "./load-history.ts";
 
 /** Adds up what the nodes have counted in the same seconds. `now` is the slot that is not over yet. */
 export function mergeLoad(slots: readonly LoadSlot[], now: number): Load {

@@ -1,13 +1,18 @@
 import { isUtf8 } from "node:buffer";
 import type { LagHistory, Message, Messages, Queue, TopicView } from "@dt/console/answers";
-import { decodeSummary, MqClient, MqCommand, MqError } from "@dt/mq";
-import type { PartitionSummary, ReceivedMessage } from "@dt/mq";
+import {
+  decodeSummary,
+  MqClient,
+  MqCommand,
+  MqError,
+  type PartitionSummary,
+  type ReceivedMessage,
+} from "@dt/mq";
 import type { RaftClient } from "@dt/raft";
 import type { AuthIdentity } from "@dt/rpc";
 import { z } from "zod";
 import { TopicDirectory } from "../../admin/topic-directory.ts";
-import { jsonAnswer } from "../answer.ts";
-import type { Answer } from "../answer.ts";
+import { jsonAnswer, type Answer } from "../answer.ts";
 import { HttpError } from "../http-error.ts";
 import { Parameters } from "../parameters.ts";
 import { readBody } from "../read-body.ts";
@@ -21,10 +26,8 @@ import { originOf, sendBack } from "./dead-letters.ts";
 import { lagOverTime } from "./lag-over-time.ts";
 import { currentLook, LOOK_SECONDS } from "./offset-history.ts";
 import { parseBody } from "./parse-body.ts";
-import { readMessages } from "./read-messages.ts";
-import type { Start } from "./read-messages.ts";
-import { guarded } from "./session-login.ts";
-import type { Login } from "./session-login.ts";
+import { readMessages, type Start } from "./read-messages.ts";
+import { guarded, type Login } from "./session-login.ts";
 
 /** Messages of one page, and how much of a long one is shown. */
 const SHOWN_MESSAGES = 50;

@@ -1,13 +1,11 @@
 import type { IncomingMessage } from "node:http";
 import { TLSSocket } from "node:tls";
 import type { AuthIdentity } from "@dt/rpc";
-import { jsonAnswer } from "../answer.ts";
-import type { Answer } from "../answer.ts";
+import { jsonAnswer, type Answer } from "../answer.ts";
 import { HttpError } from "../http-error.ts";
 import type { HttpLogin } from "../http-login.ts";
 import type { Method, Query, Route } from "../route.ts";
-import { cookieName, Sessions } from "./sessions.ts";
-import type { Session } from "./sessions.ts";
+import { cookieName, Sessions, type Session } from "./sessions.ts";
 
 /** What says who asks. */
 export type Login = Pick<HttpLogin, "identify">;

@@ -2,8 +2,7 @@ import type { KvWatch } from "@dt/kv";
 import { pino } from "pino";
 import { expect, test, vi } from "vitest";
 import { HttpError } from "../http-error.ts";
-import { eventStream } from "./event-stream.ts";
-import type { Admit } from "./event-stream.ts";
+import { eventStream, type Admit } from "./event-stream.ts";
 
 test("a silent watch lives as long as its reader is let in", async () => {
   vi.useFakeTimers();

@@ -1,7 +1,5 @@
-import { KvError } from "@dt/kv";
-import type { KvClient } from "@dt/kv";
-import { jsonAnswer } from "../answer.ts";
-import type { Answer } from "../answer.ts";
+import { KvError, type KvClient } from "@dt/kv";
+import { jsonAnswer, type Answer } from "../answer.ts";
 import { HttpError } from "../http-error.ts";
 import { Parameters } from "../parameters.ts";
 import type { Query } from "../route.ts";

@@ -1,6 +1,5 @@
 import { KvClient } from "@dt/kv";
-import { RaftClient } from "@dt/raft";
-import type { Configuration } from "@dt/raft";
+import { RaftClient, type Configuration } from "@dt/raft";
 import type { ClientOptions } from "@dt/rpc";
 import { KV_GROUP_ID } from "../../kv-group.ts";
 import { HttpError } from "../http-error.ts";

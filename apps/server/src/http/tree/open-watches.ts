@@ -1,5 +1,4 @@
-import { KvError } from "@dt/kv";
-import type { KvWatch } from "@dt/kv";
+import { KvError, type KvWatch } from "@dt/kv";
 import type { FreshRights } from "../../rights/fresh-rights.ts";
 import type { Caller } from "../../rights/rights-guard.ts";
 import { HttpError } from "../http-error.ts";
