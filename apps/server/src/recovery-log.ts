@@ -1,5 +1,5 @@
 import type { DataDirectory, RecoveryProgress } from "@dt/raft-log-file";
-import type { Logger } from "pino";
+import type { Logger } from "@dt/raft";
 
 /** A recovery that takes longer than this says how far it is, and again each time as much has passed. */
 const PAUSE_MS = 2000;

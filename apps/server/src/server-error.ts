@@ -1,4 +1,5 @@
-import { describeExitCode, type ExitCode } from "./exit-code.ts";
+import { LogError } from "@dt/raft-log-file";
+import { describeExitCode, ExitCode } from "./exit-code.ts";
 
 /** One mistake in a configuration. */
 export interface ConfigProblem {
@@ -64,6 +65,8 @@ export type ServerFault =
   | { readonly code: "DT_SERVER_CLUSTER_FILE"; readonly file: string }
   /** No free port was found. */
   | { readonly code: "DT_SERVER_NO_PORT"; readonly host: string; readonly from: number }
+  /** The node cannot call the cluster, because it is stopping or is not a member yet. Nothing was sent. */
+  | { readonly code: "DT_SERVER_NOT_READY"; readonly reason: string }
   /** A group that cannot be as it is described. Nothing was changed. */
   | {
       readonly code: "DT_SERVER_GROUP_INVALID";
@@ -111,6 +114,24 @@ export class ServerError extends Error {
     super(`${fault.code}: ${describe(fault, options?.cause)}`, options);
     this.code = fault.code;
     this.fault = fault;
+  }
+}
+
+/** Runs one step of the start of a node. Rejects with DT_SERVER_START, whose cause is the error of the step. */
+export async function startStep<T>(
+  exitCode: ExitCode,
+  action: string,
+  run: () => T | Promise<T>,
+): Promise<T> {
+  try {
+    return await run();
+  } catch (cause) {
+    // Files of another node or group mean a wrong data directory, whichever step finds them.
+    const isForeign = cause instanceof LogError && cause.code === "DT_LOG_FOREIGN_FILE";
+    throw new ServerError(
+      { code: "DT_SERVER_START", exitCode: isForeign ? ExitCode.dataDirectory : exitCode, action },
+      { cause },
+    );
   }
 }
 
@@ -162,6 +183,7 @@ function describe(fault: ServerFault, cause: unknown): string {
       return fault.known.includes(fault.kind)
         ? `the kind ${fault.kind} is registered already`
         : `no kind ${fault.kind} is registered; there is ${fault.known.join(", ")}`;
+    case "DT_SERVER_NOT_READY":
     case "DT_SERVER_RIGHTS_DENIED":
     case "DT_SERVER_RIGHTS_INVALID":
       return fault.reason;

@@ -3,7 +3,7 @@ import { areSameNodes } from "../groups/next-members.ts";
 import { countReplicas, describeUnderReplication } from "../groups/under-replication.ts";
 import { KV_GROUP_ID } from "../kv-group.ts";
 import { ServerError } from "../server-error.ts";
-import type { ListedGroup } from "./group-directory.ts";
+import type { ListedGroup } from "../groups/group-entry.ts";
 import {
   followedIn,
   NO_RECORD_SPARE,

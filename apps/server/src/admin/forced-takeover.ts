@@ -1,10 +1,17 @@
 import type { Member, RaftClient } from "@dt/raft";
 import { REPLICAS_WITH_WITNESS } from "../groups/wanted-replicas.ts";
 import { ServerError } from "../server-error.ts";
-import type { ClusterAdmin } from "./cluster-admin.ts";
 import { hasVoters, type ClusterPicture, type GroupRow, type NodeRow } from "./cluster-picture.ts";
 import { pending } from "./cluster-refusals.ts";
 import { askNodes, nodeService } from "./node-answers.ts";
+import type { GroupDirectory } from "./group-directory.ts";
+
+/** The part of `ClusterAdmin` that a takeover uses. */
+interface Admin {
+  readonly groups: GroupDirectory;
+  look(): Promise<ClusterPicture>;
+  until(isOver: (picture: ClusterPicture) => boolean): Promise<ClusterPicture>;
+}
 
 /** What is lost when an operator gives up the node that had the newest entries of a group. */
 export interface TakeOverPlan {
@@ -25,7 +32,7 @@ export interface TakeOverPlan {
  */
 export async function planTakeOver(
   raft: RaftClient,
-  admin: ClusterAdmin,
+  admin: Admin,
   groupId: number,
   timeoutMs: number,
 ): Promise<TakeOverPlan> {
@@ -73,7 +80,7 @@ export async function planTakeOver(
 /** Rejects with DT_SERVER_GROUP_INVALID when a node is back that was to be given up: what it has need not be lost. */
 export async function takeOver(
   raft: RaftClient,
-  admin: ClusterAdmin,
+  admin: Admin,
   plan: TakeOverPlan,
   timeoutMs: number,
 ): Promise<ClusterPicture> {

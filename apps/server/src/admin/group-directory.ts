@@ -10,25 +10,16 @@ import {
   groupKey,
   GROUPS,
   type GroupEntry,
+  type ListedGroup,
 } from "../groups/group-entry.ts";
 import { needsTopicCount, topicCounts, wantedReplicas } from "../groups/wanted-replicas.ts";
-import { KV_GROUP_ID } from "../kv-group.ts";
+import { KV_GROUP_ID, TOPICS } from "../kv-group.ts";
 import { ServerError } from "../server-error.ts";
-import { TOPICS } from "../topics/topic-entry.ts";
 import { ClusterWitnessStore } from "../witness/cluster-witness-store.ts";
 import { witnessesOf, witnessKey, WITNESSES } from "../witness/witness-entry.ts";
 import { checkNewGroup, hasBegun, isEnding } from "./new-group-check.ts";
 import { askNodes, type NodeAnswer } from "./node-answers.ts";
 import { whenKnown } from "./when-known.ts";
-
-/** A group as the directory has it. */
-export interface ListedGroup {
-  readonly groupId: number;
-  /** What makes no sense in it instead of an entry. */
-  readonly entry: GroupEntry | ServerError;
-  /** Of the last write to the entry. */
-  readonly revision: number;
-}
 
 export interface NewGroup {
   /** Default: the one after the highest that was ever used. */

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { ReportedGroup } from "../gen/groups.ts";
-import type { ListedGroup } from "./group-directory.ts";
+import type { ListedGroup } from "../groups/group-entry.ts";
 import { isEnding, problemsOf } from "./new-group-check.ts";
 import type { NodeAnswer } from "./node-answers.ts";
 

@@ -1,7 +1,6 @@
-import type { GroupEntry } from "../groups/group-entry.ts";
+import type { GroupEntry, ListedGroup } from "../groups/group-entry.ts";
 import { areSameNodes } from "../groups/next-members.ts";
 import { ServerError } from "../server-error.ts";
-import type { ListedGroup } from "./group-directory.ts";
 import type { NodeAnswer } from "./node-answers.ts";
 
 /** A group that is to be added. */

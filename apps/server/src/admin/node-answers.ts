@@ -2,7 +2,7 @@ import { createClient, RpcError, type Channel, type ServiceClient } from "@dt/rp
 import type { Member, RaftClient } from "@dt/raft";
 import type { HostPort } from "../address.ts";
 import { GroupsDefinition, type NodeReport } from "../gen/groups.ts";
-import { REPORT_COMMANDS } from "../groups/report-service.ts";
+import { REPORT_COMMANDS } from "../commands.ts";
 import { KV_GROUP_ID } from "../kv-group.ts";
 import { errorCode } from "./error-code.ts";
 

@@ -11,17 +11,15 @@ import {
 import { RaftAdmin, type RaftClient } from "@dt/raft";
 import { countReplicas } from "../groups/under-replication.ts";
 import { DEFAULT_REPLICAS, problemOfReplicas } from "../groups/wanted-replicas.ts";
-import { KV_GROUP_ID } from "../kv-group.ts";
+import { KV_GROUP_ID, PARTITION_KIND, COORDINATOR_KIND, TOPICS } from "../kv-group.ts";
 import { ServerError } from "../server-error.ts";
-import { COORDINATOR_KIND, COORDINATORS, encodeCoordinators } from "../topics/coordinators.ts";
+import { COORDINATORS, encodeCoordinators } from "../topics/coordinators.ts";
 import {
   checkTopicEntry,
   decodeTopicEntry,
   topicKey,
-  TOPICS,
   type TopicEntry,
 } from "../topics/topic-entry.ts";
-import { PARTITION_KIND } from "../topics/partition-kind.ts";
 import { errorCode } from "./error-code.ts";
 import { addPlacedGroups } from "./add-placed-groups.ts";
 import { ClusterAdmin, type ClusterAdminOptions } from "./cluster-admin.ts";

@@ -1,18 +1,23 @@
 import type { GroupOptions, ResolvedGroupOptions } from "@dt/raft";
-import { DEFAULTS } from "@dt/rpc";
-import type { ServerConfig } from "./server-config.ts";
+import { DEFAULTS, type ServerOptions } from "@dt/rpc";
 
 /** Headers of a frame and of the append message in it, with room to spare. */
 export const FRAME_OVERHEAD_BYTES = 4096;
 /** The largest segment of a log, less the headers of the segment, the flush and the record. */
 const MAX_STORED_BYTES = (1 << 30) - 8192;
 
+/** The default options of the groups of a node, and the limits of its port. */
+export interface GroupLimits {
+  readonly group: ResolvedGroupOptions;
+  readonly rpc: Pick<ServerOptions, "maxFrameBytes">;
+}
+
 /**
  * The options of one group on this node. Later `layers` override earlier ones and the configuration, but the limits of the
  * node cap every size. The group therefore starts on any node, and rejects a larger write with DT_RAFT_ENTRY_TOO_LARGE.
  */
 export function groupOptionsOn(
-  { group, rpc }: Pick<ServerConfig, "group" | "rpc">,
+  { group, rpc }: GroupLimits,
   ...layers: readonly (GroupOptions | undefined)[]
 ): ResolvedGroupOptions {
   const wanted: ResolvedGroupOptions = Object.assign({}, group, ...layers);

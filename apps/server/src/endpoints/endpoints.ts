@@ -5,7 +5,7 @@ import { formatAddress, type HostPort } from "../address.ts";
 import { tlsMaterial } from "../security/tls-options.ts";
 import type { NodeEndpoints } from "../gen/endpoints.ts";
 import { KV_GROUP_ID } from "../kv-group.ts";
-import { ServerError } from "../server-error.ts";
+import { startStep } from "../server-error.ts";
 import type { ClientAccess } from "./client-access.ts";
 import type { EndpointNode } from "./endpoint-node.ts";
 import { addEndpointService, Neighbours } from "./neighbours.ts";
@@ -75,15 +75,8 @@ export class Endpoints {
   }
 
   async #listen(endpoint: Endpoint, address: HostPort, name: string): Promise<void> {
-    try {
-      await endpoint.listen(address);
-      this.#open.push(endpoint);
-    } catch (cause) {
-      const action = `cannot listen for clients of ${name} on ${formatAddress(address)}`;
-      throw new ServerError(
-        { code: "DT_SERVER_START", exitCode: ExitCode.listen, action },
-        { cause },
-      );
-    }
+    const action = `cannot listen for clients of ${name} on ${formatAddress(address)}`;
+    await startStep(ExitCode.listen, action, () => endpoint.listen(address));
+    this.#open.push(endpoint);
   }
 }

@@ -4,9 +4,8 @@ import type { RaftClient } from "@dt/raft";
 import * as z from "zod";
 import { addPlacedGroups } from "../admin/add-placed-groups.ts";
 import { ClusterAdmin } from "../admin/cluster-admin.ts";
-import { FLAT_KIND } from "../groups/flat-kind.ts";
+import { FLAT_KIND, KV_GROUP_ID } from "../kv-group.ts";
 import { DEFAULT_REPLICAS } from "../groups/wanted-replicas.ts";
-import { KV_GROUP_ID } from "../kv-group.ts";
 
 /** Where the directory of the cluster names the group whose keys clients of etcd see. */
 const PLACE = "etcd/store";

@@ -47,6 +47,15 @@ const ENTRY = z
 /** What the directory says of a group. Fields that this version does not know are kept. */
 export type GroupEntry = Readonly<z.output<typeof ENTRY>>;
 
+/** A group as the directory has it. */
+export interface ListedGroup {
+  readonly groupId: number;
+  /** What makes no sense in it instead of an entry. */
+  readonly entry: GroupEntry | ServerError;
+  /** Of the last write to the entry. */
+  readonly revision: number;
+}
+
 export function groupKey(groupId: number): string {
   return `${GROUPS}/${groupId}`;
 }

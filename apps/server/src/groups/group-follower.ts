@@ -1,5 +1,4 @@
-import type { Configuration, GroupStatus, Member, RaftGroup } from "@dt/raft";
-import type { Logger } from "pino";
+import type { Configuration, GroupStatus, Member, RaftGroup, Logger } from "@dt/raft";
 import { ServerError } from "../server-error.ts";
 import type { GroupEntry } from "./group-entry.ts";
 import type { GroupRecords } from "./group-records.ts";

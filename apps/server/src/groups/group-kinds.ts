@@ -1,107 +1,98 @@
 import { addKvCommands, KvStateMachine } from "@dt/kv";
-import { coordinatorParts, type PartitionHost } from "@dt/mq";
 import type { GroupOptions, RaftGroup, StateMachine, WitnessStore } from "@dt/raft";
 import type { CommandTable } from "@dt/rpc";
+import { FLAT_KIND, TREE_KIND } from "../kv-group.ts";
 import type { RightsGuard } from "../rights/rights-guard.ts";
 import { ServerError } from "../server-error.ts";
-import { COORDINATOR_KIND, COORDINATOR_OPTIONS } from "../topics/coordinators.ts";
-import type { LocalTopics } from "../topics/local-topics.ts";
-import { PARTITION_KIND, PARTITION_OPTIONS } from "../topics/partition-kind.ts";
-import { groupGuard, guardTopic } from "../topics/topic-rights.ts";
-import { FLAT_KIND } from "./flat-kind.ts";
 import type { GroupEntry } from "./group-entry.ts";
 
 /** What the groups of one node share. */
 export interface GroupNode {
-  /** Who has which rights. */
+  /** Checks permissions. */
   readonly guard: RightsGuard | null;
-  readonly topics: LocalTopics;
-  readonly partitions: PartitionHost;
-  /** Whether trees may get larger. */
+  /** False while the disk is nearly full. Reject writes that add data then. */
   readonly hasSpace: () => boolean;
-  /** Of the groups with two replicas. */
+  /** The witness records of the groups with two replicas. */
   readonly witnesses: WitnessStore;
 }
 
-/** What one group of a kind consists of on one node. */
+/** The parts of one replica of a group. */
 export interface GroupMake<R = unknown> {
-  /** New, and of this group alone. */
+  /** A new state machine that no other group uses. */
   readonly stateMachine: StateMachine<R>;
-  /** Adds what clients may call, 256 and above or commands of a package; before the first request can arrive. */
+  /** Adds the commands for clients, before the first request arrives. Numbers from 256 are free. */
   commands?(table: CommandTable, group: RaftGroup<R>): void;
   /** As `onLeading` of `addGroup` of `@dt/raft`. */
   onLeading?(term: number | null): void;
-  /** Options that groups of this kind need. Those of an entry win, and these win over those of the server. */
+  /** Called after a running node has stopped this replica, because the group has moved or was removed. */
+  onStopped?(): void;
+  /** These override the group options of the node. The options of the group's entry override these. */
   readonly options?: GroupOptions;
 }
 
-/** Called for each start of a group. One that throws keeps this group from starting on this node, and no other. */
+/** Called whenever a replica starts. If it throws, only that replica fails to start. */
 export type GroupKind<R = unknown> = (
   groupId: number,
   entry: GroupEntry,
   node: GroupNode,
 ) => GroupMake<R>;
 
-const kinds = new Map<string, GroupKind<never>>();
-
-/**
- * Makes a kind of groups known to the servers of this process, by the name that entries of the directory have. Every node
- * that is to run such groups registers it before it starts. Throws DT_SERVER_GROUP_KIND when the name is taken.
- */
-export function registerGroupKind<R>(name: string, make: GroupKind<R>): void {
-  if (kinds.has(name)) {
-    throw new ServerError({ code: "DT_SERVER_GROUP_KIND", kind: name, known: groupKinds() });
-  }
-  kinds.set(name, make as GroupKind<never>);
+/** Kinds by name, such as a `Map`. It is read whenever a replica starts. */
+export interface KindSource {
+  keys(): Iterable<string>;
+  get(name: string): GroupKind | undefined;
 }
 
-/** The names that are registered. */
-export function groupKinds(): string[] {
-  return [...kinds.keys()];
-}
-
-/** Throws DT_SERVER_GROUP_KIND for a kind that is not registered, and what the kind throws. */
-export function makeGroup(groupId: number, entry: GroupEntry, node: GroupNode): GroupMake<never> {
-  const make = kinds.get(entry.kind);
-  if (make === undefined) {
-    const fault = { code: "DT_SERVER_GROUP_KIND", kind: entry.kind, known: groupKinds() } as const;
-    throw new ServerError(fault);
-  }
-  return make(groupId, entry, node);
-}
-
-registerGroupKind("tree", (_, __, { guard, hasSpace }) => {
+const tree: GroupKind = (_, __, { guard, hasSpace }) => {
   const stateMachine = new KvStateMachine();
+  return kvParts(stateMachine, { guard, hasSpace, joinPuts: true });
+};
+
+const flat: GroupKind = (_, __, { guard, hasSpace }) =>
+  kvParts(KvStateMachine.flat(), { guard, hasSpace });
+
+function kvParts(
+  stateMachine: KvStateMachine,
+  options: Parameters<typeof addKvCommands>[3],
+): GroupMake {
   return {
     stateMachine,
-    commands: (table, group) =>
-      addKvCommands(table, group, stateMachine, { guard, hasSpace, joinPuts: true }),
+    commands: (table, group: Parameters<typeof addKvCommands>[1]) =>
+      addKvCommands(table, group, stateMachine, options),
   };
-});
+}
 
-registerGroupKind(FLAT_KIND, (_, __, { guard, hasSpace }) => {
-  const stateMachine = KvStateMachine.flat();
-  return {
-    stateMachine,
-    commands: (table, group) => addKvCommands(table, group, stateMachine, { guard, hasSpace }),
-  };
-});
+/** The kinds of groups that one node can host. `tree` and `flat` are built in. */
+export class GroupKinds {
+  readonly #sources: KindSource[] = [
+    new Map([
+      [TREE_KIND, tree],
+      [FLAT_KIND, flat],
+    ]),
+  ];
 
-registerGroupKind(COORDINATOR_KIND, (_, __, { guard, topics }) => ({
-  ...coordinatorParts(topics, guard === null ? null : groupGuard(guard)),
-  options: COORDINATOR_OPTIONS,
-}));
+  get names(): string[] {
+    return this.#sources.flatMap((source) => [...source.keys()]);
+  }
 
-registerGroupKind(PARTITION_KIND, (groupId, _, { guard, topics, partitions }) => {
-  const parts = partitions.parts(() => topics.optionsOf(groupId));
-  return {
-    ...parts,
-    commands: (table, group) => {
-      parts.commands(table, group);
-      if (guard !== null) {
-        guardTopic(table, guard, topics);
+  /** Throws DT_SERVER_GROUP_KIND if a name is taken. */
+  add(source: KindSource): void {
+    const known = this.names;
+    const kind = [...source.keys()].find((name) => known.includes(name));
+    if (kind !== undefined) {
+      throw new ServerError({ code: "DT_SERVER_GROUP_KIND", kind, known });
+    }
+    this.#sources.push(source);
+  }
+
+  /** Throws DT_SERVER_GROUP_KIND for an unknown kind. */
+  get(kind: string): GroupKind {
+    for (const source of this.#sources) {
+      const found = source.get(kind);
+      if (found !== undefined) {
+        return found;
       }
-    },
-    options: PARTITION_OPTIONS,
-  };
-});
+    }
+    throw new ServerError({ code: "DT_SERVER_GROUP_KIND", kind, known: this.names });
+  }
+}

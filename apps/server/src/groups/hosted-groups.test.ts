@@ -1,18 +1,11 @@
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
-import { KvStateMachine } from "@dt/kv";
-import { PartitionHost } from "@dt/mq";
 import { MemoryWitnessStore, RaftServer, resolveGroupOptions } from "@dt/raft";
 import { DataDirectory, resolveFileLogOptions } from "@dt/raft-log-file";
 import { FaultyDisk } from "@dt/raft-log-file/testing";
-import { pino } from "pino";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import type { GroupEntry } from "./group-entry.ts";
-import { LocalTopics } from "../topics/local-topics.ts";
 import { HostedGroups } from "./hosted-groups.ts";
+import { GroupKinds } from "./group-kinds.ts";
 
-setFlagsFromString("--expose-gc");
-const collectGarbage = runInNewContext("gc") as () => void;
 const MEMBERS = [{ nodeId: 1, host: "127.0.0.1", port: 1 }];
 const START = { members: MEMBERS, firstLeader: 1 };
 const EVENTS = { onLeading: () => {}, onFailed: () => {} };
@@ -34,13 +27,15 @@ async function start() {
   const config = { group: resolveGroupOptions(), storage: resolveFileLogOptions({}), rpc: {} };
   const node = {
     guard: null,
-    topics: new LocalTopics(new KvStateMachine()),
-    partitions: new PartitionHost(),
     hasSpace: () => true,
     witnesses: new MemoryWitnessStore(),
   };
-  const logger = pino({ level: "silent" });
-  return { disk, data, hosted: new HostedGroups(raft, data, config, logger, node) };
+  const logger = { debug() {}, info() {}, warn() {}, error() {} };
+  return {
+    disk,
+    data,
+    hosted: new HostedGroups(raft, data, config, logger, node, new GroupKinds()),
+  };
 }
 
 test("a group starts after it was refused for its options, and after its disk has failed", async () => {
@@ -63,22 +58,4 @@ test("a group that was refused can be removed", async () => {
   expect(await data.groups()).toEqual([2]);
   await hosted.remove(2);
   expect(await data.groups()).toEqual([]);
-});
-
-test("a partition that was removed takes no memory", async () => {
-  const { data, hosted } = await start();
-  const kept: WeakRef<object>[] = [];
-  const open = data.snapshots.bind(data);
-  data.snapshots = (...options) => {
-    const store = open(...options);
-    kept.push(new WeakRef(store));
-    return store;
-  };
-  const entry = { ...entryWith({}), kind: "partition" };
-  kept.push(new WeakRef(await hosted.open(2, entry, START, EVENTS)));
-  await hosted.remove(2);
-  await vi.waitFor(() => {
-    collectGarbage();
-    expect(kept.map((each) => each.deref() === undefined)).toEqual([true, true, true]);
-  });
 });

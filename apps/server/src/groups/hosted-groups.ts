@@ -4,17 +4,20 @@ import {
   type Member,
   type RaftGroup,
   type RaftServer,
+  type Logger,
 } from "@dt/raft";
-import type { DataDirectory } from "@dt/raft-log-file";
-import type { Logger } from "pino";
+import type { DataDirectory, FileLogOptions } from "@dt/raft-log-file";
 import { addBackupService } from "../backup/backup-service.ts";
-import { groupOptionsOn } from "../config/group-limits.ts";
-import type { ServerConfig } from "../config/server-config.ts";
+import { groupOptionsOn, type GroupLimits } from "../config/group-limits.ts";
 import { KV_GROUP_ID } from "../kv-group.ts";
 import { logRecovery } from "../recovery-log.ts";
 import { requireFreeFiles } from "./free-files.ts";
 import { FIRST_WITNESS, type GroupEntry } from "./group-entry.ts";
-import { makeGroup, type GroupNode } from "./group-kinds.ts";
+import type { GroupKinds, GroupMake, GroupNode } from "./group-kinds.ts";
+
+interface HostOptions extends GroupLimits {
+  readonly storage: FileLogOptions;
+}
 
 /** What a group starts with. */
 export interface GroupStart {
@@ -33,21 +36,24 @@ export interface GroupEvents {
 export class HostedGroups {
   readonly #raft: RaftServer;
   readonly #data: DataDirectory;
-  readonly #config: Pick<ServerConfig, "group" | "storage" | "rpc">;
+  readonly #config: HostOptions;
   readonly #logger: Logger;
   readonly #node: GroupNode;
-  /** Of the kind of each group that was opened. */
-  readonly #kindOptions = new Map<number, GroupOptions>();
+  readonly #kinds: GroupKinds;
+  /** Of each group that was opened. */
+  readonly #opened = new Map<number, Pick<GroupMake, "options" | "onStopped">>();
   /** Groups that start now. */
   #starting = 0;
 
   constructor(
     raft: RaftServer,
     data: DataDirectory,
-    config: Pick<ServerConfig, "group" | "storage" | "rpc">,
+    config: HostOptions,
     logger: Logger,
     node: GroupNode,
+    kinds: GroupKinds,
   ) {
+    this.#kinds = kinds;
     this.#node = node;
     this.#raft = raft;
     this.#data = data;
@@ -62,8 +68,8 @@ export class HostedGroups {
     { members, firstLeader }: GroupStart,
     events: GroupEvents,
   ): Promise<RaftGroup<never>> {
-    const made = makeGroup(groupId, entry, this.#node);
-    this.#kindOptions.set(groupId, made.options ?? {});
+    const made = this.#kinds.get(entry.kind)(groupId, entry, this.#node) as GroupMake<never>;
+    this.#opened.set(groupId, made);
     const { storage } = this.#config;
     // One that could not start may hold the log for the others.
     await this.#raft.removeGroup(groupId, { keepData: true });
@@ -133,11 +139,12 @@ export class HostedGroups {
   }
 
   #forget(groupId: number): void {
-    this.#kindOptions.delete(groupId);
-    this.#node.partitions.forgetStopped();
+    const made = this.#opened.get(groupId);
+    this.#opened.delete(groupId);
+    made?.onStopped?.();
   }
 
   #optionsOf(groupId: number, entry: GroupEntry): GroupOptions {
-    return groupOptionsOn(this.#config, this.#kindOptions.get(groupId), entry.options);
+    return groupOptionsOn(this.#config, this.#opened.get(groupId)?.options, entry.options);
   }
 }

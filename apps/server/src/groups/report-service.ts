@@ -11,25 +11,28 @@ import type { ReplicaCheck } from "../replicas/replica-check.ts";
 import type { Drain } from "./drain.ts";
 import type { TreeSpace } from "./tree-space.ts";
 import type { GroupFollower, GroupReport } from "./group-follower.ts";
-import { groupKinds } from "./group-kinds.ts";
+import type { GroupKinds } from "./group-kinds.ts";
+import { REPORT_COMMANDS } from "../commands.ts";
 
-/** Of the numbers for administration, which `security/permission.ts` keeps for trusted clients. 72 to 87 are the directory's. */
-export const REPORT_COMMANDS = { report: 88, drain: 89, takeOver: 95 } as const;
+interface ReportSources {
+  readonly nodeId: number;
+  readonly follower: GroupFollower;
+  readonly kinds: GroupKinds;
+  readonly drain: Drain;
+  readonly check: Pick<ReplicaCheck, "differences">;
+  readonly space: Pick<TreeSpace, "isLow">;
+  readonly underReplicated: () => NodeReport["underReplicated"];
+}
 
 /** Lets administrators ask a node about the groups that the directory gives to it, and keep their lead away from it. */
 export function addReportService(
   table: CommandTable,
-  nodeId: number,
-  follower: GroupFollower,
-  drain: Drain,
-  check: Pick<ReplicaCheck, "differences">,
-  space: Pick<TreeSpace, "isLow">,
-  underReplicated: () => NodeReport["underReplicated"],
+  { nodeId, follower, kinds, drain, check, space, underReplicated }: ReportSources,
 ): void {
   const report = async (): Promise<NodeReport> => ({
     nodeId,
     revision: follower.revision,
-    kinds: groupKinds(),
+    kinds: kinds.names,
     groups: follower.reports().map(toReported),
     isDrained: drain.isOn,
     differences: [...check.differences],

@@ -1,10 +1,6 @@
 import { valuesIn, type KvStateMachine } from "@dt/kv";
-import { MqError } from "@dt/mq";
 import { ServerError } from "../server-error.ts";
-import { COORDINATOR_KIND } from "../topics/coordinators.ts";
-import { PARTITION_KIND } from "../topics/partition-kind.ts";
-import { decodeTopicEntry, TOPICS } from "../topics/topic-entry.ts";
-import { FLAT_KIND } from "./flat-kind.ts";
+import { COORDINATOR_KIND, PARTITION_KIND, FLAT_KIND, TOPICS } from "../kv-group.ts";
 import { decodeGroupEntry, groupIdOf, GROUPS, type GroupEntry } from "./group-entry.ts";
 
 type Directory = KvStateMachine["directory"];
@@ -79,13 +75,22 @@ export function topicCounts(
 ): ReadonlyMap<string, number> {
   const counts = new Map<string, number>();
   for (const { key, value } of values) {
-    const name = key.slice(TOPICS.length + 1);
-    const entry = decodeTopicEntry(name, value);
-    if (!(entry instanceof MqError)) {
-      counts.set(name, entry.replicas);
+    const replicas = replicasOfTopic(value);
+    if (replicas !== null) {
+      counts.set(key.slice(TOPICS.length + 1), replicas);
     }
   }
   return counts;
+}
+
+/** Null for an invalid entry. Listing the topics reports those. */
+function replicasOfTopic(entry: Buffer): number | null {
+  try {
+    const { replicas } = JSON.parse(entry.toString()) as { readonly replicas?: unknown };
+    return Number.isInteger(replicas) ? Number(replicas) : null;
+  } catch {
+    return null;
+  }
 }
 
 /** `wantedReplicas` for a local copy of the cluster metadata. A caller that has decoded its groups passes them. */

@@ -49,6 +49,9 @@ export function failureOf(error: unknown, isRead: boolean, logger: Logger): Json
   if (error instanceof HttpError) {
     return error.answer();
   }
+  if (error instanceof ServerError && error.fault.code === "DT_SERVER_NOT_READY") {
+    return new HttpError("DT_HTTP_STARTING", error.fault.reason).answer();
+  }
   if (error instanceof KvError || error instanceof RaftError || error instanceof RpcError) {
     const { code, message } = nameOf(error);
     const mayHaveExecuted = !isRead && error.mayHaveExecuted;

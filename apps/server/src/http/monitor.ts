@@ -20,9 +20,7 @@ import { HttpError } from "./http-error.ts";
 import { lookAt } from "./node-view.ts";
 import { partitionsOf } from "./partition-view.ts";
 import type { Query, Route } from "./route.ts";
-
-/** Of the numbers for administration, which `security/permission.ts` keeps for trusted clients. */
-export const MONITOR_COMMANDS = { metrics: 92, load: 94, look: 70, partitions: 71 } as const;
+import { MONITOR_COMMANDS } from "./console/ask-nodes.ts";
 
 /** What a node shows of itself over HTTP: whether it runs, whether it can serve, and its metrics. */
 export class Monitor {

@@ -1,13 +1,11 @@
 import { hostname } from "node:os";
 import { readCertificates, type AuthIdentity } from "@dt/rpc";
-import type { RaftServer } from "@dt/raft";
-import type { DataDirectory } from "@dt/raft-log-file";
 import type { Logger } from "pino";
 import type { HttpConfig, ServerConfig } from "../config/server-config.ts";
 import { KV_GROUP_ID } from "../kv-group.ts";
 import type { MetricSources } from "../metrics/node-metrics.ts";
 import type { FreshRights } from "../rights/fresh-rights.ts";
-import type { ReplicaCheck } from "../replicas/replica-check.ts";
+import type { StartingNode } from "../node-options.ts";
 import type { Security } from "../security/security.ts";
 import { Admission } from "./console/admission.ts";
 import { clusterRoutes } from "./console/cluster-routes.ts";
@@ -34,30 +32,36 @@ export class NodeHttp {
   readonly #security: Security;
   readonly #login: HttpLogin;
   readonly #sessions: SessionLogin;
-  readonly #port: HttpPort;
-  readonly #tree: TreeRoutes;
+  readonly #config: ServerConfig;
+  readonly #logger: Logger;
+  /** Both are null until `listen`. */
+  #port: HttpPort | null = null;
+  #tree: TreeRoutes | null = null;
   readonly #admission: Admission;
-  readonly #client: NodeClient;
   /** Empty until the config group is open. */
   #underReplicated: MetricSources["underReplicated"] = () => [];
 
-  /** `client` calls the cluster in the name of the node. */
-  constructor(
-    http: HttpConfig,
-    config: ServerConfig,
-    security: Security,
-    client: NodeClient,
-    logger: Logger,
-  ) {
+  constructor(http: HttpConfig, config: ServerConfig, security: Security, logger: Logger) {
     this.#http = http;
-    this.#client = client;
+    this.#config = config;
+    this.#logger = logger;
     this.#security = security;
     this.#login = new HttpLogin(() => security.serverOptions);
     this.#sessions = new SessionLogin(this.#login);
     const load = http.console ? new LoadHistory() : null;
     this.monitor = new Monitor(KV_GROUP_ID, this.#sessions, load);
-    this.#tree = new TreeRoutes(this.#sessions, client, http.maxConnections, logger);
     this.#admission = new Admission(this.#sessions);
+  }
+
+  /** Rejects with the system's error. */
+  async listen({ raft, directory, check, client }: StartingNode): Promise<void> {
+    const [http, config, security, logger] = [
+      this.#http,
+      this.#config,
+      this.#security,
+      this.#logger,
+    ];
+    this.#tree = new TreeRoutes(this.#sessions, client, http.maxConnections, logger);
     this.#port = new HttpPort({
       routes: new Map([
         ...this.monitor.routes,
@@ -69,10 +73,6 @@ export class NodeHttp {
       maxConnections: http.maxConnections,
       logger,
     });
-  }
-
-  /** Rejects with the system's error. */
-  async listen(raft: RaftServer, directory: DataDirectory, check: ReplicaCheck): Promise<void> {
     this.monitor.watch({
       raft,
       directory,
@@ -81,7 +81,7 @@ export class NodeHttp {
       underReplicated: () => this.#underReplicated(),
     });
     if (this.#http.console) {
-      this.monitor.copies = new LoadCopies(raft.nodeId, this.#client, raft);
+      this.monitor.copies = new LoadCopies(raft.nodeId, client, raft);
     }
     await this.#port.listen(this.#http.listen);
   }
@@ -89,7 +89,7 @@ export class NodeHttp {
   /** This node knows who may do what: it can serve the tree. */
   open(rights: FreshRights, underReplicated: MetricSources["underReplicated"]): void {
     this.#underReplicated = underReplicated;
-    this.#tree.open(rights);
+    this.#tree?.open(rights);
     this.#admission.open(rights);
   }
 
@@ -99,13 +99,13 @@ export class NodeHttp {
     this.#login.reload();
     this.#sessions.endAll();
     if (tls !== undefined) {
-      this.#port.reloadTls(tls);
+      this.#port?.reloadTls(tls);
     }
   }
 
   async close(): Promise<void> {
     this.monitor.close();
-    await this.#port.close();
+    await this.#port?.close();
   }
 
   #consoleRoutes({ clusterId, nodeId }: ServerConfig, client: NodeClient): [string, Route][] {

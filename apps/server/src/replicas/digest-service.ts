@@ -2,7 +2,7 @@ import { digestPart, KvStateMachine } from "@dt/kv";
 import { asServiceError, type RaftGroup, type RaftServer } from "@dt/raft";
 import { addService, type CommandTable } from "@dt/rpc";
 import { ReplicasDefinition, type DigestReply, type DigestRequest } from "../gen/replicas.ts";
-import { REPLICA_COMMANDS } from "./replica-commands.ts";
+import { REPLICA_COMMANDS } from "../commands.ts";
 
 const NOTHING: DigestReply = { digest: "", isBehind: false };
 

@@ -1,10 +1,9 @@
 import { digestNext, KvStateMachine, type PartDigest } from "@dt/kv";
-import type { Member, RaftGroup, RaftServer } from "@dt/raft";
+import type { Member, RaftGroup, RaftServer, Logger } from "@dt/raft";
 import { createClient, type ServiceClient } from "@dt/rpc";
-import type { Logger } from "pino";
 import { ReplicasDefinition } from "../gen/replicas.ts";
 import type { NodeClient } from "../http/tree/node-client.ts";
-import { REPLICA_COMMANDS } from "./replica-commands.ts";
+import { REPLICA_COMMANDS } from "../commands.ts";
 
 /** Of a tree that is looked at in one go: well under a millisecond, here and at the others. */
 const PART_BYTES = 64 << 10;

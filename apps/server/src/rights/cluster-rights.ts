@@ -11,7 +11,7 @@ import {
 } from "../gen/rights.ts";
 import { KV_GROUP_ID } from "../kv-group.ts";
 import { ServerError } from "../server-error.ts";
-import { RIGHTS_COMMANDS } from "./rights-commands.ts";
+import { RIGHTS_COMMANDS } from "../commands.ts";
 import type { Right } from "./rights-entry.ts";
 
 /** The group of a tree, or all topics. */

@@ -1,4 +1,4 @@
-import type { Logger } from "pino";
+import type { Logger } from "@dt/raft";
 
 /** Repeats are counted for so long, and then logged as one. */
 const WINDOW_MS = 10_000;

@@ -1,6 +1,6 @@
 import { ByteWriter } from "@dt/codec";
 import { DIRECTORY_KINDS, encodeDelete, encodePut, EntryKind, type KvResult } from "@dt/kv";
-import { asServiceError, type RaftError, type RaftGroup } from "@dt/raft";
+import { asServiceError, type RaftError, type RaftGroup, type Logger } from "@dt/raft";
 import {
   addService,
   ServiceError,
@@ -9,7 +9,6 @@ import {
   type CommandTable,
   type ServiceContext,
 } from "@dt/rpc";
-import type { Logger } from "pino";
 import {
   RightsDefinition,
   type CanIReply,
@@ -22,9 +21,8 @@ import {
   type UserChange,
 } from "../gen/rights.ts";
 import { KV_GROUP_ID } from "../kv-group.ts";
-import type { Security } from "../security/security.ts";
 import type { LocalRights } from "./local-rights.ts";
-import { RIGHTS_COMMANDS } from "./rights-commands.ts";
+import { RIGHTS_COMMANDS } from "../commands.ts";
 import {
   identityOf,
   problemsOfGrant,
@@ -42,10 +40,20 @@ import {
 } from "./rights-entry.ts";
 import { nameOf } from "./rights-guard.ts";
 
+/** Who is privileged by the configuration of a node, whatever the stored ACL says. */
+export interface AdminPolicy {
+  /** Whether the ACL does not apply to an identity. True for nodes and administrators. */
+  hasAllRights(identity: AuthIdentity): boolean;
+  /** Whether an identity may read and change the whole ACL. */
+  isAdmin(identity: AuthIdentity): boolean;
+  /** Whether administrators are configured by name. The ACL can be enabled only then. */
+  readonly namesAdmins: boolean;
+}
+
 export interface RightsParts {
   readonly group: Pick<RaftGroup<KvResult>, "read" | "propose">;
   readonly rights: LocalRights;
-  readonly security: Security;
+  readonly security: AdminPolicy;
   readonly logger: Logger;
 }
 
@@ -274,7 +282,7 @@ function store(
   });
 }
 
-function mustAdministrate(security: Security, identity: AuthIdentity): void {
+function mustAdministrate(security: AdminPolicy, identity: AuthIdentity): void {
   if (!security.isAdmin(identity)) {
     const message = `${nameOf(identity)} is no administrator, and has no right to change this`;
     throw new ServiceError(Status.denied, "DT_SERVER_RIGHTS_DENIED", message);

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { BACKUP_COMMANDS } from "../backup/backup-service.ts";
-import { REPORT_COMMANDS } from "../groups/report-service.ts";
+import { REPORT_COMMANDS } from "../commands.ts";
 import { mayUse } from "./permission.ts";
 
 const trusted = { members: new Set(["scram:node"]), admins: new Set(["scram:admin"]) };

@@ -1,6 +1,5 @@
 import type { AuthIdentity } from "@dt/rpc";
-import { REPORT_COMMANDS } from "../groups/report-service.ts";
-import { RIGHTS_COMMANDS } from "../rights/rights-commands.ts";
+import { REPORT_COMMANDS, RIGHTS_COMMANDS } from "../commands.ts";
 
 /** For everybody: what a node says of itself, the sessions of clients, where a group lives, and what somebody may do. */
 const STATUS_COMMAND = 30;

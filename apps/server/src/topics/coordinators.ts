@@ -1,9 +1,7 @@
 import type { GroupOptions } from "@dt/raft";
 import * as z from "zod";
 
-/** The kind of the groups that keep the consumer groups. */
-export const COORDINATOR_KIND = "consumers";
-/** Their log is short, and a new leader has to have all of it. */
+/** The log of a coordinator is kept short, because a new leader must apply all of it. */
 export const COORDINATOR_OPTIONS: GroupOptions = { snapshotEveryBytes: 16 << 20 };
 
 /** Where the directory of the cluster names them. They never change: which one keeps a group follows from their number. */

@@ -8,7 +8,8 @@ import {
   type TopicSource,
 } from "@dt/mq";
 import { COORDINATORS, decodeCoordinators } from "./coordinators.ts";
-import { decodeTopicEntry, optionsOfTopic, TOPICS } from "./topic-entry.ts";
+import { decodeTopicEntry, optionsOfTopic } from "./topic-entry.ts";
+import { TOPICS } from "../kv-group.ts";
 
 interface KnownTopic {
   readonly revision: number;

@@ -1,8 +1,6 @@
 import { MqError, resolvePartitionOptions, type PartitionOptions } from "@dt/mq";
 import * as z from "zod";
-
-/** Where the entries of topics are in the directory of the cluster: `topics/<name>`. */
-export const TOPICS = "topics";
+import { TOPICS } from "../kv-group.ts";
 
 /** As Kafka has it, so that its clients can name every topic. */
 const NAME = /^[A-Za-z0-9._-]{1,249}$/u;

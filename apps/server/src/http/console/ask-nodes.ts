@@ -1,8 +1,10 @@
 import type { Member } from "@dt/raft";
 import { createClient, type ServiceClient } from "@dt/rpc";
 import { MonitorDefinition } from "../../gen/monitor.ts";
-import { MONITOR_COMMANDS } from "../monitor.ts";
 import type { NodeClient } from "../tree/node-client.ts";
+
+/** Administration commands: only nodes and administrators may send them. */
+export const MONITOR_COMMANDS = { metrics: 92, load: 94, look: 70, partitions: 71 } as const;
 
 /** For one look of a page. */
 export const LOOK_MS = 3000;

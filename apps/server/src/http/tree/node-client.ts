@@ -2,7 +2,7 @@ import { KvClient } from "@dt/kv";
 import { RaftClient, type Configuration } from "@dt/raft";
 import type { ClientOptions } from "@dt/rpc";
 import { KV_GROUP_ID } from "../../kv-group.ts";
-import { HttpError } from "../http-error.ts";
+import { ServerError } from "../../server-error.ts";
 
 const CALL_MS = 10_000;
 /** What connections for clients of other protocols call themselves. */
@@ -36,12 +36,12 @@ export class NodeClient {
     return this.#known();
   }
 
-  /** Throws DT_HTTP_STARTING. */
+  /** Throws DT_SERVER_NOT_READY. */
   get tree(): KvClient {
     return (this.#tree ??= this.#open());
   }
 
-  /** Throws DT_HTTP_STARTING. */
+  /** Throws DT_SERVER_NOT_READY. */
   get raft(): RaftClient {
     return (this.#raft ??= this.#connect());
   }
@@ -75,11 +75,14 @@ export class NodeClient {
 
   #connect(): RaftClient {
     if (this.#isClosed) {
-      throw new HttpError("DT_HTTP_STARTING", "this node stops");
+      throw new ServerError({ code: "DT_SERVER_NOT_READY", reason: "this node stops" });
     }
     const endpoints = this.known.members;
     if (endpoints.length === 0) {
-      throw new HttpError("DT_HTTP_STARTING", "this node is no member of the cluster yet");
+      throw new ServerError({
+        code: "DT_SERVER_NOT_READY",
+        reason: "this node is no member of the cluster yet",
+      });
     }
     const rpc = { ...this.#credentials(), identity: { role: ENDPOINTS_ROLE } };
     return new RaftClient({ endpoints, timeoutMs: CALL_MS, rpc });

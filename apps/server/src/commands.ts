@@ -1,0 +1,6 @@
+// Numbers from 64 to 95 are for administration. `mayUse` decides who may send them. 72 to 79 and 84 to 87 are those of the cluster metadata.
+
+export const REPORT_COMMANDS = { report: 88, drain: 89, takeOver: 95 } as const;
+export const REPLICA_COMMANDS = { digest: 83 } as const;
+/** Every client may send these. The service itself checks the caller. */
+export const RIGHTS_COMMANDS = { canI: 80, show: 81, change: 82 } as const;

@@ -1,2 +1,0 @@
-/** The kind of groups that are a store without directories. */
-export const FLAT_KIND = "flat";

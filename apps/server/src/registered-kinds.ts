@@ -1,0 +1,42 @@
+import { COORDINATOR_KIND, FLAT_KIND, PARTITION_KIND, TREE_KIND } from "./kv-group.ts";
+import type { GroupEntry } from "./groups/group-entry.ts";
+import type { GroupMake, GroupNode as ClusterGroupNode, KindSource } from "./groups/group-kinds.ts";
+import { ServerError } from "./server-error.ts";
+import type { Broker } from "./topics/add-broker.ts";
+
+/** What the groups of one server share. */
+export type GroupNode = ClusterGroupNode & Broker;
+
+/** Called whenever a replica starts. If it throws, only that replica fails to start. */
+export type GroupKind<R = unknown> = (
+  groupId: number,
+  entry: GroupEntry,
+  node: GroupNode,
+) => GroupMake<R>;
+
+const BUILT_IN = [TREE_KIND, FLAT_KIND, COORDINATOR_KIND, PARTITION_KIND];
+const kinds = new Map<string, GroupKind>();
+
+/**
+ * Adds a kind of groups to all servers of this process. Call it before `runServer`, on every node that is to host such groups.
+ * Throws DT_SERVER_GROUP_KIND if the name is taken.
+ */
+export function registerGroupKind<R>(name: string, make: GroupKind<R>): void {
+  const known = [...BUILT_IN, ...kinds.keys()];
+  if (known.includes(name)) {
+    throw new ServerError({ code: "DT_SERVER_GROUP_KIND", kind: name, known });
+  }
+  kinds.set(name, make);
+}
+
+/** The registered kinds for one server, including those that are registered later. */
+export function registeredKinds(broker: Broker): KindSource {
+  let shared: GroupNode | undefined;
+  return {
+    keys: () => kinds.keys(),
+    get(name) {
+      const make = kinds.get(name);
+      return make && ((id, entry, node) => make(id, entry, (shared ??= { ...node, ...broker })));
+    },
+  };
+}

@@ -1,0 +1,55 @@
+import { addTopicCommands, coordinatorParts, PartitionHost } from "@dt/mq";
+import type { GroupKind, GroupMake } from "../groups/group-kinds.ts";
+import { COORDINATOR_KIND, KV_GROUP_ID, PARTITION_KIND } from "../kv-group.ts";
+import type { OpenNode } from "../node-options.ts";
+import { COORDINATOR_OPTIONS } from "./coordinators.ts";
+import { LocalTopics } from "./local-topics.ts";
+import { SpaceReserve } from "./space-reserve.ts";
+import { groupGuard, guardTopic } from "./topic-rights.ts";
+
+/** The message queue on one node. */
+export interface Broker {
+  readonly topics: LocalTopics;
+  readonly partitions: PartitionHost;
+}
+
+const PARTITION_OPTIONS = {
+  /** The largest batch that a topic may accept, and its header. */
+  maxEntryBytes: (8 << 20) + 1024,
+  /** Disk space is reclaimed at each snapshot. Snapshots of partitions are small. */
+  snapshotEveryBytes: 64 << 20,
+};
+
+/** Makes a cluster node host partitions and consumer group coordinators. Pass it to `startNode` as `setup`. */
+export function addBroker(node: OpenNode): Broker {
+  const { maxEntryBytes } = node.groupOptions(PARTITION_OPTIONS);
+  const topics = new LocalTopics(node.configState, maxEntryBytes);
+  const reserve = new SpaceReserve(node.directory.path, node.loggerFor("topics"));
+  const partitions = new PartitionHost(() => !reserve.isTouched);
+  addTopicCommands(node.raft.commands(KV_GROUP_ID), node.configGroup, topics);
+  const coordinator: GroupKind = (_, __, { guard }) => ({
+    ...coordinatorParts(topics, guard === null ? null : groupGuard(guard)),
+    options: COORDINATOR_OPTIONS,
+  });
+  const partition: GroupKind = (groupId, _, { guard }): GroupMake => {
+    const parts = partitions.parts(() => topics.optionsOf(groupId));
+    return {
+      ...parts,
+      commands: (table, group: Parameters<typeof parts.commands>[1]) => {
+        parts.commands(table, group);
+        if (guard !== null) {
+          guardTopic(table, guard, topics);
+        }
+      },
+      onStopped: () => partitions.forgetStopped(),
+      options: PARTITION_OPTIONS,
+    };
+  };
+  node.addKinds(
+    new Map([
+      [COORDINATOR_KIND, coordinator],
+      [PARTITION_KIND, partition],
+    ]),
+  );
+  return { topics, partitions };
+}
