@@ -1,4 +1,6 @@
 import { constants, fstatSync, openSync, writeSync } from "node:fs";
+import { pino, stdSerializers, stdTimeFunctions, type Logger } from "pino";
+import type { ServerConfig } from "./config/server-config.ts";
 
 const STDOUT = 1;
 
@@ -62,4 +64,21 @@ function openStdout(): number {
     process.stdout.on("error", () => undefined);
     return STDOUT;
   }
+}
+
+/** The logger that all others descend from: one JSON object per line on the standard output, none per message. */
+export function createRootLogger({ clusterId, nodeId, logLevel }: ServerConfig): Logger {
+  const logger = pino(
+    {
+      level: logLevel,
+      // A node that has to find its id adds it then.
+      base: { cluster: clusterId, ...(nodeId === 0 ? {} : { node: nodeId }), pid: process.pid },
+      timestamp: stdTimeFunctions.isoTime,
+      serializers: { error: stdSerializers.errWithCause, err: stdSerializers.errWithCause },
+    },
+    new LogOutput((lines) =>
+      logger.warn({ lines }, "lines of this log are missing, nobody read it"),
+    ),
+  );
+  return logger;
 }

@@ -11,7 +11,7 @@ import { isLaunched, leaveLauncher, tellLauncher } from "./launcher.ts";
 import { findPlace } from "./place/node-place.ts";
 import { takePlace } from "./place/successor.ts";
 import { ReloadSignal } from "./reload-signal.ts";
-import { createRootLogger } from "./root-logger.ts";
+import { createRootLogger } from "./log-output.ts";
 import { endingSoon } from "./security/certificate-validity.ts";
 import { Security } from "./security/security.ts";
 import { startServer, type ServerDeps } from "./start-server.ts";

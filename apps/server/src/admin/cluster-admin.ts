@@ -29,6 +29,7 @@ import { askNodes, nodeService } from "./node-answers.ts";
 import { planTakeOver, takeOver, type TakeOverPlan } from "./forced-takeover.ts";
 import { toPlaced } from "./placed-groups.ts";
 import { planReplicas, planWidening, type Resize } from "./resize-plan.ts";
+import { retryUntil } from "../retry-until.ts";
 
 /** A step of a longer piece of work. */
 export type AdminStep = DepartureStep | ({ readonly kind: "place" } & Placement);
@@ -118,14 +119,7 @@ export class ClusterAdmin {
     isOver: (picture: ClusterPicture) => boolean,
     timeoutMs: number = this.#timeoutMs,
   ): Promise<ClusterPicture> {
-    const endMs = performance.now() + timeoutMs;
-    for (;;) {
-      const picture = await this.look();
-      if (isOver(picture) || performance.now() + PAUSE_MS >= endMs) {
-        return picture;
-      }
-      await sleep(PAUSE_MS);
-    }
+    return retryUntil(() => this.look(), { timeoutMs, isDone: isOver });
   }
 
   /** Adds a node to the cluster, which runs with `cluster.join`: it follows, catches up and votes. Call `widen` afterwards. */
@@ -356,18 +350,11 @@ export class ClusterAdmin {
   /** Moves the lead of a group. A node that has just started may need some tries until it has everything and takes over. */
   async transfer(groupId: number, leaderId: number): Promise<void> {
     const admin = new RaftAdmin(this.#raft, groupId);
-    const endMs = performance.now() + this.#timeoutMs;
-    for (;;) {
-      try {
-        await admin.transferLeadership(leaderId, { timeoutMs: this.#timeoutMs });
-        return;
-      } catch (error) {
-        if (errorCode(error) !== "DT_RAFT_TRANSFER_FAILED" || performance.now() >= endMs) {
-          throw error;
-        }
-        await sleep(PAUSE_MS);
-      }
-    }
+    const timeoutMs = this.#timeoutMs;
+    await retryUntil(() => admin.transferLeadership(leaderId, { timeoutMs }), {
+      timeoutMs,
+      isRetryable: (error) => errorCode(error) === "DT_RAFT_TRANSFER_FAILED",
+    });
   }
 
   /** Changes the members of a group and keeps its wanted replica count. */

@@ -1,6 +1,6 @@
 import type { Configuration, Member } from "@dt/raft";
 import { areSameNodes } from "../groups/next-members.ts";
-import { countReplicas, describeUnderReplication } from "../groups/under-replication.ts";
+import { countReplicas, describeUnderReplication } from "../groups/wanted-replicas.ts";
 import { KV_GROUP_ID } from "../kv-group.ts";
 import { ServerError } from "../server-error.ts";
 import type { ListedGroup } from "../groups/group-entry.ts";

@@ -20,6 +20,7 @@ import { witnessesOf, witnessKey, WITNESSES } from "../witness/witness-entry.ts"
 import { checkNewGroup, hasBegun, isEnding } from "./new-group-check.ts";
 import { askNodes, type NodeAnswer } from "./node-answers.ts";
 import { whenKnown } from "./when-known.ts";
+import { retryUntil } from "../retry-until.ts";
 
 export interface NewGroup {
   /** Default: the one after the highest that was ever used. */
@@ -342,7 +343,7 @@ export class GroupDirectory {
   /** Those that vote in a group, by what is decided there; waits until none has an id above `highest`. */
   async #witnesses(groupId: number, highest: number, endMs: number): Promise<readonly number[]> {
     const admin = new RaftAdmin(this.#raft, groupId);
-    for (;;) {
+    const attempt = async (): Promise<readonly number[]> => {
       const timeoutMs = Math.max(LEADER_MS, endMs - performance.now());
       const status = await admin.status({ timeoutMs }).catch(() => null);
       const { witnesses = [] } = status?.configuration ?? {};
@@ -350,13 +351,14 @@ export class GroupDirectory {
       if (isDecided && witnesses.every((id) => id <= highest)) {
         return witnesses;
       }
-      if (performance.now() > endMs) {
-        const reason = status === null ? "nobody leads it" : "its leader is at it";
-        const groups = [{ groupId, reason }];
-        throw new ServerError({ code: "DT_SERVER_GROUP_PENDING", groups });
-      }
-      await sleep(PAUSE_MS);
-    }
+      const reason = status === null ? "nobody leads it" : "its leader is at it";
+      const groups = [{ groupId, reason }];
+      throw new ServerError({ code: "DT_SERVER_GROUP_PENDING", groups });
+    };
+    return retryUntil(attempt, {
+      timeoutMs: endMs - performance.now(),
+      isRetryable: (error) => error instanceof ServerError,
+    });
   }
 
   async #whenBegun(groupId: number): Promise<void> {

@@ -9,7 +9,7 @@ import {
   type PartitionSummary,
 } from "@dt/mq";
 import { RaftAdmin, type RaftClient } from "@dt/raft";
-import { countReplicas } from "../groups/under-replication.ts";
+import { countReplicas } from "../groups/wanted-replicas.ts";
 import { DEFAULT_REPLICAS, problemOfReplicas } from "../groups/wanted-replicas.ts";
 import { KV_GROUP_ID, PARTITION_KIND, COORDINATOR_KIND, TOPICS } from "../kv-group.ts";
 import { ServerError } from "../server-error.ts";

@@ -4,8 +4,7 @@ import type { AuthIdentity, ScramSecret, ServerMechanism, ServerTls } from "@dt/
 import type { DenialLog } from "../rights/denial-log.ts";
 import { TOPICS, type Right } from "../rights/rights-entry.ts";
 import { nameOf, type Caller, type RightsGuard } from "../rights/rights-guard.ts";
-import { ClientLogins, isPrivate } from "../security/client-logins.ts";
-import { plainMechanism } from "../security/plain-mechanism.ts";
+import { ClientLogins, isPrivate, LoginRefusal } from "../security/client-logins.ts";
 import type { Security } from "../security/security.ts";
 
 /** Who clients of other software are, and what they may do: the same as at the node's own port. */
@@ -74,4 +73,30 @@ export class ClientAccess implements KafkaAccess {
     }
     return isAllowed;
   }
+}
+
+/** Name and password in one message (RFC 4616). Only for connections that nobody else can read. */
+function plainMechanism(logins: ClientLogins): ServerMechanism {
+  return {
+    name: "PLAIN",
+    start: ({ socket }) => ({
+      step: async (data) => {
+        const [actsAs = "", user = "", password = "", ...more] = data.toString("utf8").split("\0");
+        if (more.length > 0 || (actsAs !== "" && actsAs !== user)) {
+          return { kind: "reject", reason: "a malformed message, or one in the name of another" };
+        }
+        try {
+          const identity = await logins.byPassword(socket, user, password);
+          return identity === null
+            ? { kind: "reject", reason: `wrong password of "${user}", or no such user` }
+            : { kind: "accept", identity, data: Buffer.alloc(0) };
+        } catch (error) {
+          if (error instanceof LoginRefusal) {
+            return { kind: "reject", reason: `${error.message} of "${user}"` };
+          }
+          throw error;
+        }
+      },
+    }),
+  };
 }

@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import { KvClient, KvError } from "@dt/kv";
 import type { RaftClient } from "@dt/raft";
 import * as z from "zod";
@@ -6,6 +5,7 @@ import { addPlacedGroups } from "../admin/add-placed-groups.ts";
 import { ClusterAdmin } from "../admin/cluster-admin.ts";
 import { FLAT_KIND, KV_GROUP_ID } from "../kv-group.ts";
 import { DEFAULT_REPLICAS } from "../groups/wanted-replicas.ts";
+import { retryUntil } from "../retry-until.ts";
 
 /** Where the directory of the cluster names the group whose keys clients of etcd see. */
 const PLACE = "etcd/store";
@@ -64,18 +64,10 @@ export class EtcdGroup {
   /** Waits for a leader. With members of an earlier version, the group rejects transactions until its feature level has risen. */
   async #begin(raft: RaftClient, groupId: number): Promise<void> {
     const store = new KvClient(raft, { groupId, flat: true });
-    const endMs = performance.now() + BEGIN_MS;
-    for (;;) {
-      try {
-        await store.txn({});
-        return;
-      } catch (error) {
-        const isEarly = error instanceof KvError && error.code === "DT_KV_UNKNOWN_COMMAND";
-        if (!isEarly || performance.now() > endMs) {
-          throw error;
-        }
-        await sleep(LOOK_MS);
-      }
-    }
+    await retryUntil(() => store.txn({}), {
+      timeoutMs: BEGIN_MS,
+      pauseMs: LOOK_MS,
+      isRetryable: (error) => error instanceof KvError && error.code === "DT_KV_UNKNOWN_COMMAND",
+    });
   }
 }

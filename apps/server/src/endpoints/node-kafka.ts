@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import type { SecureContextOptions } from "node:tls";
 import {
   KafkaPort,
@@ -16,6 +15,7 @@ import { tlsOptions } from "../security/tls-options.ts";
 import type { LocalTopics } from "../topics/local-topics.ts";
 import type { EndpointNode } from "./endpoint-node.ts";
 import { oneForEachAddress } from "./shared-addresses.ts";
+import { retryUntil } from "../retry-until.ts";
 
 /** Until this node knows what has become of a topic. */
 const KNOWN_MS = 5000;
@@ -124,9 +124,6 @@ export class NodeKafka implements KafkaHost {
   }
 
   async #until(isKnown: () => boolean | Promise<boolean>): Promise<void> {
-    const endMs = performance.now() + KNOWN_MS;
-    while (!(await isKnown()) && performance.now() < endMs) {
-      await sleep(LOOK_MS);
-    }
+    await retryUntil(isKnown, { timeoutMs: KNOWN_MS, pauseMs: LOOK_MS, isDone: Boolean });
   }
 }

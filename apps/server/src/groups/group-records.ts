@@ -1,10 +1,9 @@
-import { join } from "node:path";
-import type { DataDirectory, FileSystem } from "@dt/raft-log-file";
+import { join, dirname } from "node:path";
+import type { DataDirectory, FileSystem, StoredFile } from "@dt/raft-log-file";
 import * as z from "zod";
 import { KV_GROUP_ID } from "../kv-group.ts";
 import { checkGroupEntry } from "./group-entry.ts";
 import type { GroupRecord } from "./next-step.ts";
-import { readText, removeText, writeText } from "./stored-text.ts";
 
 /** Beside the log and the snapshots of the group. */
 const NAME = "group.json";
@@ -86,4 +85,70 @@ function parse(groupId: number, text: string): GroupRecord | null {
   } catch {
     return null;
   }
+}
+
+/** A small text file; null when there is none. */
+async function readText(fileSystem: FileSystem, path: string): Promise<string | null> {
+  let file: StoredFile;
+  try {
+    file = await fileSystem.open(path, "read");
+  } catch (error) {
+    if (isMissing(error)) {
+      return null;
+    }
+    throw error;
+  }
+  try {
+    const bytes = Buffer.alloc(await file.size());
+    let at = 0;
+    while (at < bytes.length) {
+      const read = await moved((done) => file.read(bytes, at, bytes.length, at, done));
+      if (read === 0) {
+        break;
+      }
+      at += read;
+    }
+    return bytes.toString("utf8", 0, at);
+  } finally {
+    await file.close();
+  }
+}
+
+/** Replaces a text file: after a crash it is as before, or has the new text. Durable when the promise resolves. */
+async function writeText(fileSystem: FileSystem, path: string, text: string): Promise<void> {
+  const temporary = `${path}.tmp`;
+  await removeText(fileSystem, temporary);
+  const file = await fileSystem.open(temporary, "create");
+  try {
+    const bytes = Buffer.from(text);
+    for (let at = 0; at < bytes.length;) {
+      at += await moved((done) => file.write(bytes, at, bytes.length, at, done));
+    }
+    await moved((done) => file.sync((error) => done(error, 0)));
+  } finally {
+    await file.close();
+  }
+  await fileSystem.rename(temporary, path);
+  await fileSystem.syncDirectory(dirname(path));
+}
+
+/** Nothing happens when it is not there. */
+async function removeText(fileSystem: FileSystem, path: string): Promise<void> {
+  try {
+    await fileSystem.remove(path);
+  } catch (error) {
+    if (!isMissing(error)) {
+      throw error;
+    }
+  }
+}
+
+function isMissing(error: unknown): boolean {
+  return error instanceof Error && "code" in error && error.code === "ENOENT";
+}
+
+function moved(start: (done: (error: Error | null, bytes: number) => void) => void) {
+  return new Promise<number>((resolve, reject) => {
+    start((error, bytes) => (error === null ? resolve(bytes) : reject(error)));
+  });
 }

@@ -5,7 +5,7 @@ import { KV_GROUP_ID } from "../kv-group.ts";
 import { ServerError } from "../server-error.ts";
 import { decodeGroupEntry, groupIdOf, GROUPS } from "./group-entry.ts";
 import type { SeenEntry } from "./next-step.ts";
-import { countReplicas } from "./under-replication.ts";
+import { countReplicas } from "./wanted-replicas.ts";
 import { wantedReplicasIn } from "./wanted-replicas.ts";
 
 /** What a node learns from the directory of its cluster. */

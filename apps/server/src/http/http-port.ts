@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import {
   createServer,
+  STATUS_CODES,
   type IncomingMessage,
   type Server,
   type ServerOptions,
@@ -16,8 +17,34 @@ import type { Answer } from "./answer.ts";
 import { failureOf } from "./failure-answer.ts";
 import type { HostGuard } from "./host-guard.ts";
 import { HttpError } from "./http-error.ts";
-import { refuseUnreadable } from "./unreadable-request.ts";
 import { Routes, type Route } from "./route.ts";
+import type { Duplex } from "node:stream";
+
+const MESSAGES = {
+  HPE_HEADER_OVERFLOW: ["DT_HTTP_HEADERS_TOO_LARGE", "the headers are too large"],
+  ERR_HTTP_REQUEST_TIMEOUT: ["DT_HTTP_TOO_SLOW", "the request did not arrive in time"],
+  HPE_INVALID_URL: [
+    "DT_HTTP_REQUEST",
+    "characters beyond ASCII stand in a path as % and two digits for each byte",
+  ],
+} as const;
+
+/** Answers what Node cannot read as a request, and ends its connection. */
+function refuseUnreadable(error: Error & { readonly code?: string }, socket: Duplex): void {
+  if (!socket.writable || error.code === "ECONNRESET") {
+    socket.destroy();
+    return;
+  }
+  const [code, message] = MESSAGES[error.code as keyof typeof MESSAGES] ?? [
+    "DT_HTTP_REQUEST",
+    "this is no HTTP/1.1 request",
+  ];
+  const { status, body, contentType } = new HttpError(code, message).answer();
+  socket.end(
+    `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nConnection: close\r\n` +
+      `Content-Type: ${contentType}\r\nContent-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`,
+  );
+}
 
 const LIMITS: ServerOptions = {
   // With the path, which may have a key of 8 KiB, three characters for each byte.

@@ -12,13 +12,13 @@ import { NodeMetrics, type MetricSources } from "../metrics/node-metrics.ts";
 import type { Answer } from "./answer.ts";
 import type { LoadCopies } from "./console/load-copies.ts";
 import type { LoadHistory } from "./console/load-history.ts";
-import { MessageCount } from "./console/message-count.ts";
+import { MessageCount } from "./console/load-history.ts";
 import { OffsetHistory } from "./console/offset-history.ts";
 import type { Login } from "./console/session-login.ts";
 import { describeChecks, readiness, type Check } from "./health.ts";
 import { HttpError } from "./http-error.ts";
 import { lookAt } from "./node-view.ts";
-import { partitionsOf } from "./partition-view.ts";
+import { partitionsOf } from "./node-view.ts";
 import type { Query, Route } from "./route.ts";
 import { MONITOR_COMMANDS } from "./console/ask-nodes.ts";
 

@@ -1,15 +1,24 @@
 import { readFileSync } from "node:fs";
 import { KvStateMachine, watchersOf } from "@dt/kv";
-import type { LookRequest, NodeView, Watcher } from "../gen/monitor.ts";
+import type {
+  LookRequest,
+  NodeView,
+  Watcher,
+  PartitionsReply,
+  PartitionsRequest,
+  WorkQueueSum,
+} from "../gen/monitor.ts";
 import { KV_GROUP_ID } from "../kv-group.ts";
 import { DiskSpace } from "../metrics/disk-space.ts";
 import type { MetricSources } from "../metrics/node-metrics.ts";
 import { nameOf } from "../rights/rights-guard.ts";
 import { endingSoon } from "../security/certificate-validity.ts";
-import { describeDifference } from "../replicas/describe-difference.ts";
+import { describeDifference } from "../replicas/replica-check.ts";
 import { reservedBytes } from "../topics/space-reserve.ts";
 import type { OffsetHistory } from "./console/offset-history.ts";
 import { ENDPOINTS_ROLE } from "./tree/node-client.ts";
+import { PartitionState } from "@dt/mq";
+import type { RaftServer } from "@dt/raft";
 
 interface Sources extends Pick<MetricSources, "validities" | "check"> {
   readonly raft: Pick<MetricSources["raft"], "group" | "groups">;
@@ -59,4 +68,32 @@ export function lookAt(
 function versionOfPackage(): string {
   const file = new URL("../../../package.json", import.meta.url);
   return (JSON.parse(readFileSync(file, "utf8")) as { readonly version: string }).version;
+}
+
+/** What this node's replicas know of partitions: one answer for all, however many are asked for. */
+export function partitionsOf(
+  raft: Pick<RaftServer, "groups">,
+): (request: PartitionsRequest) => Promise<PartitionsReply> {
+  return async ({ groupIds, workedGroupIds }) => {
+    const [wanted, worked] = [new Set(groupIds), new Set(workedGroupIds)];
+    const replicas: PartitionsReply["replicas"] = [];
+    const workQueues = new Map<string, WorkQueueSum>();
+    for (const group of raft.groups()) {
+      const { groupId, nodeId, stateMachine } = group;
+      if (!(stateMachine instanceof PartitionState)) {
+        continue;
+      }
+      if (wanted.has(groupId)) {
+        const { startOffset, nextOffset, retainedBytes: bytes } = stateMachine;
+        replicas.push({ groupId, startOffset, nextOffset, bytes });
+      }
+      if (worked.has(groupId) && group.leader()?.nodeId === nodeId) {
+        for (const { queue, left, open } of stateMachine.queueSummaries()) {
+          const sum = workQueues.get(queue) ?? { left: 0, open: 0 };
+          workQueues.set(queue, { queue, left: sum.left + left, open: sum.open + open });
+        }
+      }
+    }
+    return { replicas, workQueues: [...workQueues.values()] };
+  };
 }

@@ -8,7 +8,7 @@ import type { ReplicaCheck } from "../replicas/replica-check.ts";
 import { DiskSpace } from "./disk-space.ts";
 import { gauge, type Family } from "./family.ts";
 import { logMetrics } from "./log-metrics.ts";
-import { LoopDelay } from "./loop-delay.ts";
+import { LoopDelay } from "./process-metrics.ts";
 import { NodeMeter } from "./node-meter.ts";
 import { processMetrics } from "./process-metrics.ts";
 import { QueueMetrics } from "./queue-metrics.ts";

@@ -1,7 +1,29 @@
 import { getHeapStatistics } from "node:v8";
 import type { CertificateValidity } from "../security/certificate-validity.ts";
 import { counter, gauge, histogram, type Family } from "./family.ts";
-import type { LoopDelay } from "./loop-delay.ts";
+import { LatencyHistogram } from "@dt/rpc";
+
+const INTERVAL_MS = 100;
+
+/** How late a timer runs: as long waits everything else that arrives at this process. */
+export class LoopDelay {
+  readonly delays = new LatencyHistogram();
+  readonly #timer: NodeJS.Timeout;
+  #dueMs = performance.now() + INTERVAL_MS;
+
+  constructor() {
+    this.#timer = setInterval(() => this.#look(performance.now()), INTERVAL_MS).unref();
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+  }
+
+  #look(nowMs: number): void {
+    this.delays.record(Math.max(0, nowMs - this.#dueMs) / 1000);
+    this.#dueMs = nowMs + INTERVAL_MS;
+  }
+}
 
 /** The process and its certificates. Names that begin with `process_` are those that all clients of Prometheus use. */
 export function processMetrics(

@@ -1,8 +1,8 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import { KvError, type KvRight } from "@dt/kv";
 import { RaftError, type RaftGroup } from "@dt/raft";
 import { KV_GROUP_ID } from "../kv-group.ts";
 import type { Caller, RightsGuard } from "./rights-guard.ts";
+import { retryUntil } from "../retry-until.ts";
 
 /** A node that has not heard of a leader for so long may not know that rights are on. */
 const MAX_AGE_MS = 5000;
@@ -22,21 +22,15 @@ export class FreshRights {
 
   /** Resolves when nothing counts any more that was revoked before the call. Rejects as a read of the group does. */
   async renew(): Promise<void> {
-    const endMs = performance.now() + LEADERLESS_MS;
-    while (this.guard.isOn || this.#group.freshness().ageMs > MAX_AGE_MS) {
-      try {
-        await new Promise<void>((resolve, reject) => {
-          this.#group.read({ ready: resolve, fail: reject }, true);
-        });
-        return;
-      } catch (error) {
-        const isLeaderless = error instanceof RaftError && error.code === "DT_RAFT_NOT_LEADER";
-        if (!isLeaderless || performance.now() >= endMs) {
-          throw error;
-        }
-        await sleep(RETRY_MS);
-      }
-    }
+    const confirm = (): Promise<void> | undefined =>
+      this.guard.isOn || this.#group.freshness().ageMs > MAX_AGE_MS
+        ? new Promise((ready, fail) => this.#group.read({ ready, fail }, true))
+        : undefined;
+    await retryUntil(confirm, {
+      timeoutMs: LEADERLESS_MS,
+      pauseMs: RETRY_MS,
+      isRetryable: (error) => error instanceof RaftError && error.code === "DT_RAFT_NOT_LEADER",
+    });
   }
 
   /**

@@ -1,4 +1,4 @@
-import type { Cluster, GroupRow, NodeRow, Risk as ShownRisk } from "@dt/console/answers";
+import type { Cluster, GroupRow, NodeRow, Risk as ShownRisk, Moves } from "@dt/console/answers";
 import type { RaftClient } from "@dt/raft";
 import type { AuthIdentity } from "@dt/rpc";
 import { ClusterAdmin } from "../../admin/cluster-admin.ts";
@@ -18,7 +18,6 @@ import type { Monitor } from "../monitor.ts";
 import type { Query, Route } from "../route.ts";
 import type { NodeClient } from "../tree/node-client.ts";
 import { askEach, LOOK_MS } from "./ask-nodes.ts";
-import { administrate, CLUSTER_ACTION } from "./cluster-action.ts";
 import { pageOf } from "./group-page.ts";
 import type { LoadCopies } from "./load-copies.ts";
 import { currentSlot } from "./load-history.ts";
@@ -26,6 +25,47 @@ import { mergeLoad } from "./merge-load.ts";
 import { nameSome, overviewOf } from "./overview.ts";
 import { parseBody } from "./parse-body.ts";
 import { guarded, type Login } from "./session-login.ts";
+import { z } from "zod";
+
+/** Without progress; a browser waits longer. */
+const ACTION_TIMEOUT_MS = 20_000;
+
+const id = z.int().positive();
+
+const CLUSTER_ACTION = z.discriminatedUnion("action", [
+  z.strictObject({ action: z.literal("drain"), nodeId: id, ends: z.boolean() }),
+  z.strictObject({ action: z.literal("balance"), isTrial: z.boolean() }),
+  z.strictObject({ action: z.literal("transfer"), groupId: id, leaderId: id }),
+  /** With null for the successor, its groups go to the other nodes. */
+  z.strictObject({
+    action: z.literal("replace"),
+    nodeId: id,
+    successor: z
+      .strictObject({ nodeId: id, host: z.string().min(1), port: z.int().min(1).max(65_535) })
+      .nullable(),
+  }),
+]);
+
+/** Resolves with the moves of a balance, and for others when it is done. */
+async function administrate(
+  action: z.infer<typeof CLUSTER_ACTION>,
+  { raft }: NodeClient,
+): Promise<Moves> {
+  const admin = new ClusterAdmin(raft, { timeoutMs: ACTION_TIMEOUT_MS });
+  switch (action.action) {
+    case "balance":
+      return { moves: await admin.balance({ isTrial: action.isTrial }) };
+    case "drain":
+      await admin.drain(action.nodeId, action.ends);
+      break;
+    case "transfer":
+      await admin.transfer(action.groupId, action.leaderId);
+      break;
+    case "replace":
+      await admin.replaceNode(action.nodeId, action.successor);
+  }
+  return { moves: [] };
+}
 
 const MAX_ACTION_BYTES = 10_000;
 const SHOWN_GROUPS = 100;

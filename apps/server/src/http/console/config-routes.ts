@@ -1,11 +1,13 @@
-import type { Difference } from "@dt/console/answers";
+import type { Difference, Namespace, Shown } from "@dt/console/answers";
 import {
   KvError,
   listNamespaces,
   Releases,
   resolveRelease,
+  diffValues,
   type GrayRule,
   type ReleaseState,
+  type Release,
 } from "@dt/kv";
 import { jsonAnswer, type Answer } from "../answer.ts";
 import { HttpError } from "../http-error.ts";
@@ -16,8 +18,58 @@ import { keyOf } from "../tree/key-path.ts";
 import type { NodeClient } from "../tree/node-client.ts";
 import type { Admission } from "./admission.ts";
 import { CONFIG_ACTION, GRAY_TARGET, type ConfigAction } from "./config-action.ts";
-import { nameOf, viewDifferences, viewNamespace } from "./config-view.ts";
 import { parseBody } from "./parse-body.ts";
+import { isUtf8 } from "node:buffer";
+
+/** Steps of the time line that a page has. */
+const SHOWN_CHANGES = 30;
+
+/** What the console shows of a namespace. */
+async function viewNamespace(releases: Releases, state: ReleaseState): Promise<Namespace> {
+  const [history, instances] = await Promise.all([
+    releases.history(SHOWN_CHANGES),
+    releases.instances(),
+  ]);
+  const { base, current, draft, values } = state;
+  return {
+    namespace: releases.namespace,
+    seen: nameOf(state),
+    current,
+    base: base === null ? null : { release: base.release },
+    values: [...values]
+      .toSorted(([a], [b]) => (a < b ? -1 : 1))
+      .map(([key, value]) => ({ key, value: show(value) })),
+    changes: viewDifferences(base?.values ?? new Map(), values),
+    editors: [...new Set(draft.map(({ author }) => author))],
+    history: history.filter(isRead),
+    instances: instances.filter(isRead).toSorted((a, b) => (a.id < b.id ? -1 : 1)),
+    damaged: [...history, ...instances].filter((each) => !isRead(each)).map(String),
+  };
+}
+
+function viewDifferences(from: Release["values"], to: Release["values"]): Difference[] {
+  return diffValues(from, to).map(({ key, before, after }) => ({
+    key,
+    ...(before === undefined ? {} : { before: show(before) }),
+    ...(after === undefined ? {} : { after: show(after) }),
+  }));
+}
+
+function isRead<T>(record: T | KvError): record is T {
+  return !(record instanceof KvError);
+}
+
+/** Other states have other names. */
+function nameOf({ currentRevision, draftRevision }: ReleaseState): string {
+  return `${currentRevision}.${draftRevision}`;
+}
+
+function show(value: Buffer | null): Shown {
+  if (value === null) {
+    return null;
+  }
+  return isUtf8(value) ? value.toString("utf8") : { bytes: value.length };
+}
 
 /** Where @dt/kv keeps releases. */
 const ROOT = "config";

@@ -1,7 +1,39 @@
 // Hot path while the console is on: `onAnswer`, per request. No closures, no promises.
 import { KvCommand } from "@dt/kv";
-import { MqCommand } from "@dt/mq";
+import { MqCommand, PartitionState } from "@dt/mq";
 import { LatencyHistogram, type IncomingRequest, type Interceptor, type Status } from "@dt/rpc";
+import type { RaftServer } from "@dt/raft";
+
+type Groups = ReturnType<RaftServer["groups"]>;
+
+/** Counts the messages of the partitions that this node leads. */
+export class MessageCount {
+  readonly #groups: () => Groups;
+  /** Where each replica ended the last time, also of those that another node leads: it may hand them over. */
+  #ends = new Map<number, number>();
+
+  constructor(groups: () => Groups) {
+    this.#groups = groups;
+  }
+
+  /** Those since the last time. */
+  take(): number {
+    const before = this.#ends;
+    this.#ends = new Map();
+    let count = 0;
+    for (const group of this.#groups()) {
+      const { groupId, nodeId, stateMachine } = group;
+      if (stateMachine instanceof PartitionState) {
+        const { nextOffset } = stateMachine;
+        this.#ends.set(groupId, nextOffset);
+        if (group.leader()?.nodeId === nodeId) {
+          count += nextOffset - (before.get(groupId) ?? nextOffset);
+        }
+      }
+    }
+    return count;
+  }
+}
 
 /** Seconds of one slot, and how many are kept: those of an hour. */
 export const SLOT_SECONDS = 5;
