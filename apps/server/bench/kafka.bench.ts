@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { decodeFetchReply, decodeOffset, encodeFetch, MqClient, MqCommand } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
-import { startCluster, TopicDirectory } from "../src/index.ts";
+import { startCluster, TopicAdmin } from "../src/index.ts";
 import { KafkaProducer } from "./kafka-producer.ts";
 import { processorMs } from "./processor-time.ts";
 
@@ -73,7 +73,7 @@ const cluster = await startCluster({
 });
 const raft = new RaftClient({ endpoints: cluster.nodes });
 try {
-  const topics = new TopicDirectory(raft, { timeoutMs: 60_000 });
+  const topics = new TopicAdmin(raft, { timeoutMs: 60_000 });
   const [groupId = 0] = (await topics.create({ name: TOPIC })).groups;
   const batch = await makeBatch(raft, groupId);
   const producer = await KafkaProducer.open(port, TOPIC, batch);

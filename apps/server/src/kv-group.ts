@@ -1,5 +1,5 @@
 /** The config group. It holds the configuration tree and the cluster metadata. */
-export const KV_GROUP_ID = 1;
+export const CONFIG_GROUP_ID = 1;
 
 /** The kind of the groups that are a key-value store with directories. */
 export const TREE_KIND = "tree";

@@ -17,7 +17,7 @@ import type { GroupKind, KindSource } from "./groups/group-kinds.ts";
 import type { NodeClient, NodeCredentials } from "./http/tree/node-client.ts";
 import type { ReplicaCheck } from "./replicas/replica-check.ts";
 import type { DenialLog } from "./rights/denial-log.ts";
-import type { RightsGuard } from "./rights/rights-guard.ts";
+import type { AclGuard } from "./rights/rights-guard.ts";
 import type { AdminPolicy } from "./rights/rights-service.ts";
 
 /** TLS, logins and privileged identities of a node. */
@@ -81,7 +81,7 @@ export interface StartingNode {
   /** Calls the cluster with the credentials of this node. */
   readonly client: NodeClient;
   /** Checks permissions. */
-  readonly guard: RightsGuard;
+  readonly guard: AclGuard;
   /** The audit log of denied requests. */
   readonly denials: DenialLog;
   /** Reports the replicas that differ from their leader on this node. */

@@ -1,6 +1,10 @@
 import { COORDINATOR_KIND, FLAT_KIND, PARTITION_KIND, TREE_KIND } from "./kv-group.ts";
 import type { GroupEntry } from "./groups/group-entry.ts";
-import type { GroupMake, GroupNode as ClusterGroupNode, KindSource } from "./groups/group-kinds.ts";
+import type {
+  GroupParts,
+  GroupNode as ClusterGroupNode,
+  KindSource,
+} from "./groups/group-kinds.ts";
 import { ServerError } from "./server-error.ts";
 import type { Broker } from "./topics/add-broker.ts";
 
@@ -12,7 +16,7 @@ export type GroupKind<R = unknown> = (
   groupId: number,
   entry: GroupEntry,
   node: GroupNode,
-) => GroupMake<R>;
+) => GroupParts<R>;
 
 const BUILT_IN = [TREE_KIND, FLAT_KIND, COORDINATOR_KIND, PARTITION_KIND];
 const kinds = new Map<string, GroupKind>();

@@ -3,13 +3,13 @@ import type { RaftError } from "@dt/raft";
 import type { Logger } from "pino";
 import { parseServerCommand, USAGE } from "./arguments.ts";
 import { formatAddress } from "./address.ts";
-import { obeyCuts } from "./cluster/obey-cuts.ts";
+import { applyLinkCuts } from "./cluster/obey-cuts.ts";
 import { loadConfig } from "./config/load-config.ts";
 import type { ServerConfig } from "./config/server-config.ts";
 import { ExitCode } from "./exit-code.ts";
 import { isLaunched, leaveLauncher, tellLauncher } from "./launcher.ts";
-import { findPlace } from "./place/node-place.ts";
-import { takePlace } from "./place/successor.ts";
+import { resolveNodeIdentity } from "./place/node-place.ts";
+import { joinCluster } from "./place/successor.ts";
 import { ReloadSignal } from "./reload-signal.ts";
 import { createRootLogger } from "./log-output.ts";
 import { endingSoon } from "./security/certificate-validity.ts";
@@ -70,7 +70,7 @@ async function serve(config: ServerConfig, logger: Logger, deps: ServerDeps): Pr
   });
   const reload = new ReloadSignal(logger);
   if (isLaunched()) {
-    obeyCuts();
+    applyLinkCuts();
   }
   const isOver = new AbortController();
   try {
@@ -124,7 +124,7 @@ async function serveUntilStopped(
   let logger = rootLogger;
   if (given.nodeId === 0) {
     try {
-      config = await findPlace(given, rootLogger, stopping.signal, deps.fileSystem);
+      config = await resolveNodeIdentity(given, rootLogger, stopping.signal, deps.fileSystem);
       logger = rootLogger.child({ node: config.nodeId });
     } catch (error) {
       if (stopping.signal.aborted) {
@@ -143,7 +143,7 @@ async function serveUntilStopped(
   if (given.nodeId === 0 && config.members.length === 0) {
     const security = new Security(config.security);
     const way = { ...config, members: given.members };
-    void takePlace(way, security, logger, stopping.signal);
+    void joinCluster(way, security, logger, stopping.signal);
   }
 
   const cause = await stop.cause;

@@ -16,15 +16,15 @@ import { ExitCode } from "./exit-code.ts";
 import type { UnderReplicatedGroup } from "./gen/groups.ts";
 import { Drain } from "./groups/drain.ts";
 import { GROUPS } from "./groups/group-entry.ts";
-import { GroupFollower } from "./groups/group-follower.ts";
+import { GroupReconciler } from "./groups/group-follower.ts";
 import { GroupKinds } from "./groups/group-kinds.ts";
 import { GroupRecords } from "./groups/group-records.ts";
 import { HostedGroups } from "./groups/hosted-groups.ts";
-import { LocalDirectory } from "./groups/local-directory.ts";
+import { LocalMetadata } from "./groups/local-directory.ts";
 import { addReportService } from "./groups/report-service.ts";
-import { TreeSpace } from "./groups/tree-space.ts";
+import { DiskGuard } from "./groups/tree-space.ts";
 import { NodeClient } from "./http/tree/node-client.ts";
-import { KV_GROUP_ID } from "./kv-group.ts";
+import { CONFIG_GROUP_ID } from "./kv-group.ts";
 import type {
   ClusterSecurity,
   NodeDeps,
@@ -38,10 +38,10 @@ import { logRecoveredDamage, logRecovery } from "./recovery-log.ts";
 import { addDigestService } from "./replicas/digest-service.ts";
 import { ReplicaCheck } from "./replicas/replica-check.ts";
 import { DenialLog } from "./rights/denial-log.ts";
-import { LocalRights } from "./rights/local-rights.ts";
-import { RIGHTS } from "./rights/rights-entry.ts";
-import { RightsGuard } from "./rights/rights-guard.ts";
-import { addRightsService } from "./rights/rights-service.ts";
+import { LocalAcl } from "./rights/local-rights.ts";
+import { ACL_ROOT } from "./rights/rights-entry.ts";
+import { AclGuard } from "./rights/rights-guard.ts";
+import { addAclService } from "./rights/rights-service.ts";
 import { startStep } from "./server-error.ts";
 import { ClusterWitnessStore } from "./witness/cluster-witness-store.ts";
 import { addWitnessService } from "./witness/witness-service.ts";
@@ -56,7 +56,7 @@ const NO_SECURITY: ClusterSecurity = {
   serverOptions: {},
   clientOptions: {},
   isMember: undefined,
-  hasAllRights: () => true,
+  hasAllPermissions: () => true,
   isAdmin: () => true,
   namesAdmins: false,
 };
@@ -136,8 +136,8 @@ class NodeHost {
   readonly node: StartingNode;
   readonly #settings: Settings;
   readonly #deps: NodeDeps;
-  readonly #space: TreeSpace;
-  #follower: GroupFollower | null = null;
+  readonly #space: DiskGuard;
+  #reconciler: GroupReconciler | null = null;
   #closing: Promise<void> | null = null;
 
   constructor(settings: Settings, directory: DataDirectory, deps: NodeDeps) {
@@ -158,7 +158,9 @@ class NodeHost {
     );
     const client = new NodeClient(
       () => {
-        const known = raft.groups().find(({ groupId }) => groupId === KV_GROUP_ID)?.configuration;
+        const known = raft
+          .groups()
+          .find(({ groupId }) => groupId === CONFIG_GROUP_ID)?.configuration;
         return known === undefined || known.members.length === 0
           ? { members, voters: members.map((member) => member.nodeId) }
           : known;
@@ -169,13 +171,13 @@ class NodeHost {
     addDigestService(raft.rpc.commands, raft);
     this.#settings = settings;
     this.#deps = deps;
-    this.#space = new TreeSpace(directory.path, raft, client, loggerFor("disk"));
+    this.#space = new DiskGuard(directory.path, raft, client, loggerFor("disk"));
     this.node = {
       raft,
       directory,
       client,
       denials,
-      guard: new RightsGuard((caller) => security.hasAllRights(caller), denials),
+      guard: new AclGuard((caller) => security.hasAllPermissions(caller), denials),
       check: new ReplicaCheck(raft, client, loggerFor("replicas"), settings.compareEveryMs),
       loggerFor,
       groupOptions: (options) => groupOptionsOn(settings, options),
@@ -191,13 +193,16 @@ class NodeHost {
     const { nodeId, members } = identity;
     const space = this.#space;
     const stateMachine = new KvStateMachine();
-    const snapshots = directory.snapshots(KV_GROUP_ID);
+    const snapshots = directory.snapshots(CONFIG_GROUP_ID);
     const [firstId] = members.map((member) => member.nodeId).toSorted((a, b) => a - b);
     let onApplied = (): void => {};
     const group = await raft.addGroup({
-      groupId: KV_GROUP_ID,
+      groupId: CONFIG_GROUP_ID,
       stateMachine,
-      log: directory.log(KV_GROUP_ID, { ...storage, onRecovery: logRecovery(logger, KV_GROUP_ID) }),
+      log: directory.log(CONFIG_GROUP_ID, {
+        ...storage,
+        onRecovery: logRecovery(logger, CONFIG_GROUP_ID),
+      }),
       snapshots,
       options: node.groupOptions(),
       // Only on the first start of this node.
@@ -207,49 +212,49 @@ class NodeHost {
       onFailed,
       onApplied: () => onApplied(),
     });
-    const commands = raft.commands(KV_GROUP_ID);
-    const rights = new LocalRights(stateMachine);
+    const commands = raft.commands(CONFIG_GROUP_ID);
+    const rights = new LocalAcl(stateMachine);
     guard.follow(rights);
     const hasSpace = (): boolean => space.hasSpace;
     addKvCommands(commands, group, stateMachine, { guard, hasSpace, joinPuts: true });
     addDirectoryCommands(commands, group, stateMachine);
     addBackupService(commands, { group, snapshots, identity: () => directory.identity });
-    const source = new LocalDirectory(group, stateMachine);
+    const source = new LocalMetadata(group, stateMachine);
     addLocateCommand(raft.rpc.commands, (groupId) => source.locate(groupId));
     const groupsLogger = node.loggerFor("groups");
     const shared = { guard, hasSpace, witnesses: new ClusterWitnessStore(() => client.raft) };
-    const follower = new GroupFollower({
+    const reconciler = new GroupReconciler({
       nodeId,
       source,
       records: new GroupRecords(directory, this.#deps.fileSystem ?? nodeFileSystem),
       hosted: new HostedGroups(raft, directory, this.#settings, groupsLogger, shared, kinds),
       logger: groupsLogger,
     });
-    this.#follower = follower;
-    onChange(stateMachine.directory, GROUPS, () => follower.look());
+    this.#reconciler = reconciler;
+    onChange(stateMachine.directory, GROUPS, () => reconciler.look());
     onApplied = () => {
       if (source.hasOtherNodes()) {
-        follower.look();
+        reconciler.look();
       }
     };
-    onChange(stateMachine.directory, RIGHTS, () => guard.renew());
+    onChange(stateMachine.directory, ACL_ROOT, () => guard.renew());
     const underReplicated = (): UnderReplicatedGroup[] =>
       source.underReplicated((groupId) => raft.group(groupId)?.configuration.voters ?? []);
     const drain = new Drain(raft);
-    addReportService(commands, { nodeId, follower, kinds, drain, check, space, underReplicated });
+    addReportService(commands, { nodeId, reconciler, kinds, drain, check, space, underReplicated });
     addWitnessService(commands, group, stateMachine);
-    addRightsService(commands, { group, rights, security, logger: node.loggerFor("audit") });
+    addAclService(commands, { group, rights, security, logger: node.loggerFor("audit") });
     return { ...node, configGroup: group, configState: stateMachine, underReplicated };
   }
 
   /** Starts the other groups and listens. Resolves with the port. */
   async serve(): Promise<number> {
-    const follower = this.#follower;
+    const reconciler = this.#reconciler;
     await startStep(ExitCode.dataDirectory, "cannot read which groups there are", () =>
-      follower?.start(),
+      reconciler?.start(),
     );
     // A group that waits for other members to repair its log may take longer.
-    await Promise.race([follower?.settled(), sleep(OPENING_MS, null, { ref: false })]);
+    await Promise.race([reconciler?.settled(), sleep(OPENING_MS, null, { ref: false })]);
     const {
       nodeId,
       members,
@@ -265,7 +270,7 @@ class NodeHost {
 
   async #close(): Promise<void> {
     const { raft, directory, client, check } = this.node;
-    this.#follower?.stop();
+    this.#reconciler?.stop();
     check.close();
     await this.#space.close();
     // Other nodes take over leadership first, so that no client waits for an election.
@@ -273,7 +278,7 @@ class NodeHost {
     try {
       await raft.close();
     } finally {
-      await this.#follower?.settled();
+      await this.#reconciler?.settled();
       await client.close();
       await directory.close();
     }

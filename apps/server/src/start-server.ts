@@ -9,7 +9,7 @@ import { findConsole } from "./http/console/console-files.ts";
 import { NodeHttp } from "./http/node-http.ts";
 import type { RunningNode } from "./node-options.ts";
 import { registeredKinds } from "./registered-kinds.ts";
-import { FreshRights } from "./rights/fresh-rights.ts";
+import { FreshAcl } from "./rights/fresh-rights.ts";
 import { CertificateWatch } from "./security/certificate-watch.ts";
 import { Security } from "./security/security.ts";
 import { startStep } from "./server-error.ts";
@@ -80,14 +80,14 @@ export async function startServer(
         logger,
         onFailed: onGroupFailed,
         async beforeOpen(starting) {
-          security.useRights(starting.guard, starting.denials);
+          security.useAcl(starting.guard, starting.denials);
           // Probes get a response while a long log is read.
           await startStep(ExitCode.listen, "cannot listen for HTTP", () => http?.listen(starting));
         },
         setup(open) {
           const broker = addBroker(open);
           open.addKinds(registeredKinds(broker));
-          http?.open(new FreshRights(open.guard, open.configGroup), open.underReplicated);
+          http?.open(new FreshAcl(open.guard, open.configGroup), open.underReplicated);
           return broker;
         },
       },

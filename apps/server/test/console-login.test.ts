@@ -4,9 +4,9 @@ import { RaftClient } from "@dt/raft";
 import { makeScramSecret, scramCredentials } from "@dt/rpc";
 import { chromium } from "playwright-core";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { ClusterRights } from "../src/rights/cluster-rights.ts";
+import { ClusterAcl } from "../src/rights/cluster-rights.ts";
 import { findChromium } from "./e2e/find-chromium.ts";
-import { PATIENCE_MS, waitFor } from "./e2e/wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./e2e/wait-for.ts";
 import {
   ask,
   scratch,
@@ -124,7 +124,7 @@ it("whoever has the right to one namespace of the configuration works with it", 
     rpc: { auth: scramCredentials("alice", PASSWORD) },
   });
   atEnd(() => raft.close());
-  const rights = new ClusterRights(raft);
+  const rights = new ClusterAcl(raft);
   await waitFor("rights", () => rights.turn(true).then(String, () => null));
   await rights.assign("scram:bob", ["web"]);
   await rights.grant("web", "read", "config/web");
@@ -153,7 +153,7 @@ it("a session that ends in one tab ends in all", async (context) => {
   const browser = await chromium.launch({ executablePath, args: ["--no-sandbox"] });
   atEnd(() => browser.close());
   const tabs = await browser.newContext();
-  tabs.setDefaultTimeout(PATIENCE_MS);
+  tabs.setDefaultTimeout(TIMEOUT_MS);
   const address = `http://127.0.0.1:${node.httpPort}/console/`;
   const first = await tabs.newPage();
   await first.goto(`${address}#/keys`);

@@ -1,15 +1,15 @@
 import { RaftClient } from "@dt/raft";
 import { expect, onTestFinished, test } from "vitest";
 import { ClusterAdmin } from "../src/index.ts";
-import { PATIENCE_MS } from "./e2e/wait-for.ts";
+import { TIMEOUT_MS } from "./e2e/wait-for.ts";
 import { startNodes } from "./monitored-nodes.ts";
 
 test("the groups of a drained node are spread over the others that take them", async () => {
   const nodes = await startNodes(3);
   const endpoints = nodes.map(({ port }) => ({ host: "127.0.0.1", port }));
-  const raft = new RaftClient({ endpoints, timeoutMs: PATIENCE_MS });
+  const raft = new RaftClient({ endpoints, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
-  const admin = new ClusterAdmin(raft, { timeoutMs: PATIENCE_MS });
+  const admin = new ClusterAdmin(raft, { timeoutMs: TIMEOUT_MS });
   const wanted = Array.from({ length: 8 }, () => ({ kind: "tree", members: [1, 2, 3] }));
   await admin.groups.addAll(wanted);
   const begun = await admin.until(({ groups }) => groups.every(({ leaderId }) => leaderId > 0));
@@ -23,6 +23,8 @@ test("the groups of a drained node are spread over the others that take them", a
   // Two that give theirs away do not pass them to each other for ever.
   await admin.drain(2);
   const count = wanted.length + 1;
-  const { nodes: rest } = await admin.until((picture) => picture.nodes[2]?.leads === count);
+  const { nodes: rest } = await admin.until(
+    (clusterStatus) => clusterStatus.nodes[2]?.leads === count,
+  );
   expect(rest.map((node) => node.leads)).toEqual([0, 0, count]);
 });

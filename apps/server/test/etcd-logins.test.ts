@@ -6,11 +6,11 @@ import { Etcd3, Range } from "etcd3";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { LoginTokens } from "../src/endpoints/login-tokens.ts";
 import { needPrograms } from "./e2e/need-programs.ts";
-import { PATIENCE_MS, waitFor } from "./e2e/wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./e2e/wait-for.ts";
 import { ask, type AtEnd } from "./monitored-nodes.ts";
 import { startSecured, type SecuredNode } from "./secured-node.ts";
 
-vi.setConfig({ testTimeout: 3 * PATIENCE_MS, hookTimeout: 3 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 3 * TIMEOUT_MS, hookTimeout: 3 * TIMEOUT_MS });
 
 const run = promisify(execFile);
 const ends: (() => void | Promise<void>)[] = [];

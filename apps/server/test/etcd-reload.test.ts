@@ -2,10 +2,10 @@ import { once } from "node:events";
 import { request as sendRequest, type IncomingMessage } from "node:http";
 import { freePorts } from "@dt/raft/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { PATIENCE_MS, waitFor } from "./e2e/wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./e2e/wait-for.ts";
 import { ask, startNodes } from "./monitored-nodes.ts";
 
-vi.setConfig({ testTimeout: 2 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 
 /** What the gateway says about a key from now on, line by line. */
 async function watch(port: number, key: string): Promise<readonly string[]> {

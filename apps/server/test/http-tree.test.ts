@@ -5,7 +5,7 @@ import { connect } from "node:net";
 import { KvClient, MAX_VALUE_BYTES } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { HTTP_REFUSALS } from "../src/http/http-error.ts";
+import { HTTP_REJECTIONS } from "../src/http/http-error.ts";
 import { waitFor } from "./e2e/wait-for.ts";
 import {
   ask,
@@ -441,5 +441,5 @@ it("has the codes that docs/http.md lists", () => {
     text.matchAll(/^\| `(DT_HTTP_\w+)` \| (\d+) /gmu),
     ([, code, status]) => [code, Number(status)],
   );
-  expect(listed).toEqual([...Object.entries(HTTP_REFUSALS), ["DT_HTTP_FAILED", 500]]);
+  expect(listed).toEqual([...Object.entries(HTTP_REJECTIONS), ["DT_HTTP_FAILED", 500]]);
 });

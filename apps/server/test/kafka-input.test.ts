@@ -3,12 +3,12 @@ import { decodeFetchReply, encodeFetch, MqClient, MqCommand } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { TopicDirectory } from "../src/admin/topic-directory.ts";
-import { PATIENCE_MS, waitFor } from "./e2e/wait-for.ts";
+import { TopicAdmin } from "../src/admin/topic-directory.ts";
+import { TIMEOUT_MS, waitFor } from "./e2e/wait-for.ts";
 import { blob, int16, int32, openFrames, request, text, type Frames } from "./kafka-frames.ts";
 import { scratch, startNodes, type AtEnd } from "./monitored-nodes.ts";
 
-vi.setConfig({ testTimeout: 3 * PATIENCE_MS, hookTimeout: 3 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 3 * TIMEOUT_MS, hookTimeout: 3 * TIMEOUT_MS });
 
 const ends: (() => void | Promise<void>)[] = [];
 const atEnd: AtEnd = (end) => void ends.unshift(end);
@@ -66,7 +66,7 @@ beforeAll(async () => {
   const [node] = await startNodes(1, 1, { kafka: { listen: { port } } }, scratch(atEnd), atEnd);
   const raft = new RaftClient({ endpoints: [{ host: "127.0.0.1", port: node?.port ?? 0 }] });
   atEnd(() => raft.close());
-  const topics = new TopicDirectory(raft, { timeoutMs: PATIENCE_MS });
+  const topics = new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS });
   const { groups } = await waitFor("a topic", () =>
     topics.create({ name: "orders", replicas: 1 }).catch(() => null),
   );

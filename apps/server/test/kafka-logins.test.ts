@@ -4,12 +4,12 @@ import { ConsumerGroups } from "@dt/mq";
 import { Producer, SASLMechanisms, stringSerializers } from "@platformatic/kafka";
 import { Kafka, logLevel, type SASLOptions } from "kafkajs";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
-import { PATIENCE_MS, waitFor } from "./e2e/wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./e2e/wait-for.ts";
 import { int16, int32, openFrames, request, text, type Frames } from "./kafka-frames.ts";
 import type { AtEnd } from "./monitored-nodes.ts";
 import { startSecured, type SecuredNode } from "./secured-node.ts";
 
-vi.setConfig({ testTimeout: 3 * PATIENCE_MS, hookTimeout: 3 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 3 * TIMEOUT_MS, hookTimeout: 3 * TIMEOUT_MS });
 
 const run = promisify(execFile);
 const DENIED = /not authorized|authorization failed/iu;
@@ -52,8 +52,8 @@ describe.each([
       logLevel: logLevel.NOTHING,
       ...(hasTls ? { ssl: { ca: node.ca } } : {}),
       sasl: { mechanism, username: user, password } as SASLOptions,
-      connectionTimeout: PATIENCE_MS,
-      authenticationTimeout: PATIENCE_MS,
+      connectionTimeout: TIMEOUT_MS,
+      authenticationTimeout: TIMEOUT_MS,
       retry: { retries: 2, initialRetryTime: 50 },
     });
   }
@@ -175,7 +175,7 @@ describe.each([
         bootstrapBrokers: [`${node.host}:${node.port}`],
         serializers: stringSerializers,
         retries: 0,
-        connectTimeout: PATIENCE_MS,
+        connectTimeout: TIMEOUT_MS,
         ...(hasTls ? { tls: { ca: node.ca } } : {}),
         sasl: { mechanism: SASLMechanisms.SCRAM_SHA_256, username: user, password },
       });
@@ -209,7 +209,7 @@ describe.each([
         "sasl.mechanisms": mechanism,
         "sasl.username": user,
         "sasl.password": "alice",
-        "message.timeout.ms": String(PATIENCE_MS),
+        "message.timeout.ms": String(TIMEOUT_MS),
         ...(hasTls ? { "ssl.ca.location": node.caFile } : {}),
       };
       const options = Object.entries(settings).flatMap(([name, value]) => [

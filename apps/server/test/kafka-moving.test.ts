@@ -1,10 +1,10 @@
 import { freePorts } from "@dt/raft/testing";
 import { Kafka, logLevel, type KafkaMessage } from "kafkajs";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { PATIENCE_MS, waitFor } from "./e2e/wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./e2e/wait-for.ts";
 import { startNodes } from "./monitored-nodes.ts";
 
-vi.setConfig({ testTimeout: 3 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 async function startKafka(): Promise<Kafka> {
   const [port = 0] = await freePorts(1);
@@ -12,7 +12,7 @@ async function startKafka(): Promise<Kafka> {
   const kafka = new Kafka({
     brokers: [`127.0.0.1:${port}`],
     logLevel: logLevel.NOTHING,
-    connectionTimeout: PATIENCE_MS,
+    connectionTimeout: TIMEOUT_MS,
   });
   const admin = kafka.admin();
   await admin.connect();

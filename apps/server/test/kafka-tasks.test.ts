@@ -10,10 +10,10 @@ import {
 } from "@platformatic/kafka";
 import { Kafka, logLevel } from "kafkajs";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { PATIENCE_MS, waitFor } from "./e2e/wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./e2e/wait-for.ts";
 import { scratch, startNodes, type AtEnd } from "./monitored-nodes.ts";
 
-vi.setConfig({ testTimeout: 3 * PATIENCE_MS, hookTimeout: 3 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 3 * TIMEOUT_MS, hookTimeout: 3 * TIMEOUT_MS });
 
 const run = promisify(execFile);
 const ends: (() => void | Promise<void>)[] = [];
@@ -41,7 +41,7 @@ function kafkajs(): Client {
     clientId: "kafkajs",
     brokers: [broker],
     logLevel: logLevel.NOTHING,
-    connectionTimeout: PATIENCE_MS,
+    connectionTimeout: TIMEOUT_MS,
   });
   const admin = kafka.admin();
   const connected = admin.connect();

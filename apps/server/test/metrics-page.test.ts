@@ -13,7 +13,7 @@ import {
 } from "@dt/rpc";
 import { generate } from "selfsigned";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { TopicDirectory } from "../src/admin/topic-directory.ts";
+import { TopicAdmin } from "../src/admin/topic-directory.ts";
 import { waitFor } from "./e2e/wait-for.ts";
 import {
   ask,
@@ -90,7 +90,7 @@ beforeAll(async () => {
   });
   atEnd(() => client.close());
   await new KvClient(client, { groupId: 1 }).put("a", "b");
-  await new TopicDirectory(client, { timeoutMs: 60_000 }).create({ name: "orders" });
+  await new TopicAdmin(client, { timeoutMs: 60_000 }).create({ name: "orders" });
   await new ConsumerGroups(client).seek("billing", "orders", "latest");
   for (const { port } of nodes) {
     const rpc = new RpcClient({

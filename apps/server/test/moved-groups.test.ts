@@ -4,7 +4,7 @@ import { RaftClient } from "@dt/raft";
 import pino from "pino";
 import { expect, onTestFinished, test } from "vitest";
 import { ClusterAdmin, type GroupRow } from "../src/index.ts";
-import { PATIENCE_MS } from "./e2e/wait-for.ts";
+import { TIMEOUT_MS } from "./e2e/wait-for.ts";
 import { loadConfig } from "../src/config/load-config.ts";
 import { startServer } from "../src/start-server.ts";
 import { scratch, startNodes } from "./monitored-nodes.ts";
@@ -32,7 +32,7 @@ async function start(): Promise<{ admin: ClusterAdmin; raft: RaftClient; restart
   const directory = scratch();
   const nodes = await startNodes(5, 5, {}, directory);
   const endpoints = nodes.map(({ port }) => ({ host: "127.0.0.1", port }));
-  const raft = new RaftClient({ endpoints, timeoutMs: PATIENCE_MS });
+  const raft = new RaftClient({ endpoints, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
   const restart = async (nodeId: number): Promise<void> => {
     await nodes[nodeId - 1]?.server.close();
@@ -40,7 +40,7 @@ async function start(): Promise<{ admin: ClusterAdmin; raft: RaftClient; restart
     const server = await startServer(config, pino({ level: "silent" }), () => {});
     onTestFinished(() => server.close());
   };
-  return { admin: new ClusterAdmin(raft, { timeoutMs: PATIENCE_MS }), raft, restart };
+  return { admin: new ClusterAdmin(raft, { timeoutMs: TIMEOUT_MS }), raft, restart };
 }
 
 test("a group is moved again before it has arrived", async () => {
@@ -53,7 +53,10 @@ test("a group is moved again before it has arrived", async () => {
     await new KvClient(raft, { groupId }).put("a", "1");
   };
   await Promise.all(Array.from({ length: 5 }, move));
-  const { groups } = await admin.until((picture) => picture.groups.every(isPlaced), SETTLED_MS);
+  const { groups } = await admin.until(
+    (clusterStatus) => clusterStatus.groups.every(isPlaced),
+    SETTLED_MS,
+  );
   const wanted = sorted(PLACES.at(-1) ?? []);
   const moved = groups.slice(1).map(({ voters }) => sorted(voters));
   expect(moved).toEqual(moved.map(() => wanted));
@@ -67,6 +70,9 @@ test("a group begins although its nodes restart and it is moved as soon as it wa
   await restarted;
   const tree = new KvClient(raft, { groupId });
   await tree.put("a", "1");
-  const { groups } = await admin.until((picture) => picture.groups.every(isPlaced), SETTLED_MS);
+  const { groups } = await admin.until(
+    (clusterStatus) => clusterStatus.groups.every(isPlaced),
+    SETTLED_MS,
+  );
   expect(sorted(groups.at(-1)?.voters ?? [])).toEqual([1, 4, 5]);
 });

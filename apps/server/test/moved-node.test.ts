@@ -9,10 +9,10 @@ import { parse, stringify } from "yaml";
 import { ClusterAdmin } from "../src/index.ts";
 import { loadConfig } from "../src/config/load-config.ts";
 import { NodeRecords } from "../src/place/node-records.ts";
-import { getId } from "../src/place/successor.ts";
+import { allocateNodeId } from "../src/place/successor.ts";
 import { Security } from "../src/security/security.ts";
 import { startServer } from "../src/start-server.ts";
-import { PATIENCE_MS, waitFor } from "./e2e/wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./e2e/wait-for.ts";
 import { scratch, startNodes } from "./monitored-nodes.ts";
 
 test("N13 a node that has moved is found by every group when the cluster is told where it is", async () => {
@@ -20,9 +20,9 @@ test("N13 a node that has moved is found by every group when the cluster is told
   const nodes = await startNodes(3, 3, {}, directory);
   const host = "127.0.0.1";
   const endpoints = nodes.map(({ port }) => ({ host, port }));
-  const raft = new RaftClient({ endpoints, timeoutMs: PATIENCE_MS });
+  const raft = new RaftClient({ endpoints, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
-  const admin = new ClusterAdmin(raft, { timeoutMs: PATIENCE_MS });
+  const admin = new ClusterAdmin(raft, { timeoutMs: TIMEOUT_MS });
   const { groupId } = await admin.groups.add({ kind: "tree", members: [1, 2, 3] });
   const tree = new KvClient(raft, { groupId });
   await tree.put("a", "1");
@@ -38,7 +38,7 @@ test("N13 a node that has moved is found by every group when the cluster is told
   const revision = await tree.put("a", "2");
   expect(revision).toBe(2);
   const lastOf = async (node: { readonly host: string; readonly port: number }) => {
-    const { groups } = await raft.status(node, PATIENCE_MS);
+    const { groups } = await raft.status(node, TIMEOUT_MS);
     return groups.find((group) => group.groupId === groupId)?.appliedIndex ?? 0;
   };
   const applied = Math.max(...(await Promise.all(endpoints.slice(0, 2).map(lastOf))));
@@ -62,6 +62,6 @@ test("a new node where another one began takes the place of those that are gone,
   };
   const { signal } = new AbortController();
   const security = new Security(config.security);
-  const nodeId = await getId(config, security, pino({ level: "silent" }), signal);
+  const nodeId = await allocateNodeId(config, security, pino({ level: "silent" }), signal);
   expect((await records.all()).get(nodeId)).toEqual({ host, port, replaces: [2] });
 });

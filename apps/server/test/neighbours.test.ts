@@ -2,8 +2,8 @@ import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { CommandTable, RpcServer } from "@dt/rpc";
 import { expect, onTestFinished, test } from "vitest";
-import { addEndpointService, Neighbours } from "../src/endpoints/neighbours.ts";
-import { KV_GROUP_ID } from "../src/kv-group.ts";
+import { addEndpointService, PeerEndpoints } from "../src/endpoints/neighbours.ts";
+import { CONFIG_GROUP_ID } from "../src/kv-group.ts";
 
 test("who looks for a leader while others are asked hears of one that has just been elected", async () => {
   const host = "127.0.0.1";
@@ -18,7 +18,7 @@ test("who looks for a leader while others are asked hears of one that has just b
     { nodeId: 1, host, port: 1 },
     { nodeId: 2, host, port },
   ];
-  const neighbours = new Neighbours(
+  const peers = new PeerEndpoints(
     1,
     () => ({ ...nowhere, leads: [] }),
     () => client,
@@ -29,14 +29,14 @@ test("who looks for a leader while others are asked hears of one that has just b
   addEndpointService(table, () => {
     const isElected = later.length > 0;
     if (!isElected) {
-      later.push(neighbours.renew());
+      later.push(peers.renew());
     }
     return { ...nowhere, leads: isElected ? [7] : [] };
   });
-  server.groups.register(KV_GROUP_ID, table);
+  server.groups.register(CONFIG_GROUP_ID, table);
 
-  await neighbours.renew();
-  expect(neighbours.leaderOf(7)).toBe(0);
+  await peers.renew();
+  expect(peers.leaderOf(7)).toBe(0);
   await later[0];
-  expect(neighbours.leaderOf(7)).toBe(2);
+  expect(peers.leaderOf(7)).toBe(2);
 });

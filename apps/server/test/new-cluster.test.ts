@@ -4,11 +4,11 @@ import { KNOWN_LEVEL, RaftAdmin, RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { Kafka, logLevel } from "kafkajs";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import { ClusterAdmin, ClusterRights, KV_GROUP_ID, TopicDirectory } from "../src/index.ts";
-import { PATIENCE_MS } from "./e2e/wait-for.ts";
+import { ClusterAdmin, ClusterAcl, CONFIG_GROUP_ID, TopicAdmin } from "../src/index.ts";
+import { TIMEOUT_MS } from "./e2e/wait-for.ts";
 import { ask, scratch, startNodes, type AtEnd } from "./monitored-nodes.ts";
 
-vi.setConfig({ testTimeout: 2 * PATIENCE_MS, hookTimeout: PATIENCE_MS });
+vi.setConfig({ testTimeout: 2 * TIMEOUT_MS, hookTimeout: TIMEOUT_MS });
 
 describe.each([
   ["a single new node", 1, 1],
@@ -28,7 +28,7 @@ describe.each([
     });
     const nodes = await startNodes(count, started, { endpointsOf }, scratch(atEnd), atEnd);
     const endpoints = nodes.map(({ port }) => ({ host: "127.0.0.1", port }));
-    raft = new RaftClient({ endpoints, timeoutMs: PATIENCE_MS });
+    raft = new RaftClient({ endpoints, timeoutMs: TIMEOUT_MS });
     atEnd(() => raft.close());
   });
 
@@ -39,11 +39,11 @@ describe.each([
   });
 
   it("accepts permissions, transactions and leases as its first requests", async () => {
-    const kv = new KvClient(raft, { groupId: KV_GROUP_ID });
+    const kv = new KvClient(raft, { groupId: CONFIG_GROUP_ID });
     const [revision, txn, lease] = await Promise.all([
-      new ClusterRights(raft).grant("dev", "write", "app"),
+      new ClusterAcl(raft).grant("dev", "write", "app"),
       kv.txn({ success: [{ op: "put", key: "a", value: "1" }] }),
-      kv.leases.grant(PATIENCE_MS),
+      kv.leases.grant(TIMEOUT_MS),
     ]);
     expect(revision).toBeGreaterThan(0);
     expect(txn).toMatchObject({ isSuccess: true });
@@ -60,7 +60,7 @@ describe.each([
   });
 
   it("serves topics", async () => {
-    await new TopicDirectory(raft, { timeoutMs: PATIENCE_MS }).create({ name: "orders" });
+    await new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS }).create({ name: "orders" });
     const producer = new MqClient(raft).producer();
     onTestFinished(() => producer.close());
     expect(await producer.send("orders", { value: "a" })).toMatchObject({ offset: 0 });
@@ -70,7 +70,7 @@ describe.each([
     const kafka = new Kafka({
       brokers: [`127.0.0.1:${ports[1]}`],
       logLevel: logLevel.NOTHING,
-      connectionTimeout: PATIENCE_MS,
+      connectionTimeout: TIMEOUT_MS,
     });
     const producer = kafka.producer();
     await producer.connect();
@@ -80,7 +80,7 @@ describe.each([
   });
 
   it("has created its groups at the highest level, with three wanted replicas", async () => {
-    const { groups } = await new ClusterAdmin(raft, { timeoutMs: PATIENCE_MS }).look();
+    const { groups } = await new ClusterAdmin(raft, { timeoutMs: TIMEOUT_MS }).look();
     expect(new Set(groups.map(({ kind }) => kind))).toEqual(
       new Set(["config", "flat", "consumers", "partition"]),
     );
@@ -88,7 +88,7 @@ describe.each([
       expect([replicas, wantedReplicas]).toEqual([started, 3]);
       const level = async (): Promise<number> =>
         (await new RaftAdmin(raft, groupId).status()).level;
-      await expect.poll(level, { timeout: PATIENCE_MS }).toBe(KNOWN_LEVEL);
+      await expect.poll(level, { timeout: TIMEOUT_MS }).toBe(KNOWN_LEVEL);
     }
   });
 });

@@ -5,9 +5,9 @@ import { SimRandom } from "@dt/raft/testing";
 import pino from "pino";
 import { expect, onTestFinished, test } from "vitest";
 import { loadConfig } from "../src/config/load-config.ts";
-import { ClusterAdmin, KV_GROUP_ID } from "../src/index.ts";
+import { ClusterAdmin, CONFIG_GROUP_ID } from "../src/index.ts";
 import { startServer } from "../src/start-server.ts";
-import { PATIENCE_MS } from "./e2e/wait-for.ts";
+import { TIMEOUT_MS } from "./e2e/wait-for.ts";
 import { scratch, startNodes } from "./monitored-nodes.ts";
 
 /** More with STEPS=500; another way with SEED. */
@@ -63,15 +63,15 @@ test("groups come, move and go in any order while nodes restart, and no call fai
   const endpoints = nodes.map(({ port }) => ({ host: "127.0.0.1", port }));
   const servers = new Map(nodes.map(({ server }, at) => [at + 1, server]));
   const client = (): RaftClient => {
-    const raft = new RaftClient({ endpoints, timeoutMs: PATIENCE_MS });
+    const raft = new RaftClient({ endpoints, timeoutMs: TIMEOUT_MS });
     onTestFinished(() => raft.close());
     return raft;
   };
-  const admin = new ClusterAdmin(client(), { timeoutMs: PATIENCE_MS });
+  const admin = new ClusterAdmin(client(), { timeoutMs: TIMEOUT_MS });
   const random = new SimRandom(SEED);
-  const writers = new Map([[KV_GROUP_ID, new Writer(client(), KV_GROUP_ID)]]);
+  const writers = new Map([[CONFIG_GROUP_ID, new Writer(client(), CONFIG_GROUP_ID)]]);
   const removed = new Set<number>();
-  const trees = (): number[] => [...writers.keys()].filter((id) => id !== KV_GROUP_ID);
+  const trees = (): number[] => [...writers.keys()].filter((id) => id !== CONFIG_GROUP_ID);
 
   const restart = async (nodeId: number): Promise<void> => {
     await servers.get(nodeId)?.close();

@@ -17,9 +17,9 @@ import { RaftClient } from "@dt/raft";
 import { makeScramSecret, scramCredentials, tokenDigest } from "@dt/rpc";
 import pino from "pino";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { TopicDirectory } from "../src/admin/topic-directory.ts";
-import { GroupDirectory } from "../src/index.ts";
-import { ClusterRights } from "../src/rights/cluster-rights.ts";
+import { TopicAdmin } from "../src/admin/topic-directory.ts";
+import { GroupAdmin } from "../src/index.ts";
+import { ClusterAcl } from "../src/rights/cluster-rights.ts";
 import { waitFor } from "./e2e/wait-for.ts";
 import {
   ask,
@@ -40,7 +40,7 @@ const logged: Record<string, unknown>[] = [];
 let nodes: readonly MonitoredNode[] = [];
 /** Of the topics, one of each. */
 const partitions: number[] = [];
-let rights: ClusterRights;
+let rights: ClusterAcl;
 let root: KvClient;
 let alice: KvClient;
 
@@ -88,7 +88,7 @@ beforeAll(async () => {
   };
   const logger = pino({ level: "warn" }, { write: (line) => void logged.push(JSON.parse(line)) });
   nodes = await startNodes(2, 2, { auth, http: { api: true } }, directory, atEnd, logger);
-  rights = new ClusterRights(connect("root"));
+  rights = new ClusterAcl(connect("root"));
   root = new KvClient(connect("root"), { groupId: 1 });
   alice = new KvClient(connect("alice"), { groupId: 1 });
   await waitFor("a leader", () => root.put("app/db/host", "1").catch(() => null));
@@ -106,7 +106,7 @@ afterAll(async () => {
 
 it("are off until they are switched on", async () => {
   expect(await alice.put("other/key", "1")).toBeGreaterThan(0);
-  expect(await new ClusterRights(connect("alice")).canI({ right: "write", key: "x" })).toEqual({
+  expect(await new ClusterAcl(connect("alice")).canI({ right: "write", key: "x" })).toEqual({
     isAllowed: true,
     user: "scram:alice",
     reason: "rights are off: everybody may read and write",
@@ -164,7 +164,7 @@ describe("a user", () => {
     const session = new KvClient(connect("alice"), { groupId: 1, session: true });
     expect(await session.put("app/db/a", "")).toBeGreaterThan(0);
     await expect(session.put("secret", "")).rejects.toMatchObject(DENIED);
-    const groups = new GroupDirectory(connect("root"));
+    const groups = new GroupAdmin(connect("root"));
     const { groupId } = await groups.add({ kind: "tree", members: [1, 2] });
     const other = new KvClient(connect("alice"), { groupId });
     await waitFor("the other tree", () =>
@@ -184,7 +184,7 @@ describe("a user", () => {
   });
 
   it("reads and writes the topics that the roles allow", async () => {
-    const topics = new TopicDirectory(connect("root"));
+    const topics = new TopicAdmin(connect("root"));
     for (const name of ["orders", "ledger", "orders.eu"]) {
       partitions.push(...(await topics.create({ name, replicas: 1 })).groups);
     }
@@ -373,7 +373,7 @@ it("end a watch when they end", async () => {
 
 describe("only administrators", () => {
   it("change and see them, save for whoever has the right to a prefix", async () => {
-    const bob = new ClusterRights(connect("bob"));
+    const bob = new ClusterAcl(connect("bob"));
     const refused = { code: "DT_SERVER_RIGHTS_DENIED" };
     await expect(bob.assign("scram:bob", ["dev"])).rejects.toMatchObject(refused);
     await expect(bob.grant("dev", "read", "team")).rejects.toMatchObject(refused);

@@ -4,7 +4,7 @@ import { freePorts } from "@dt/raft/testing";
 import { RaftClient } from "@dt/raft";
 import { makeScramSecret, scramCredentials } from "@dt/rpc";
 import { generate } from "selfsigned";
-import { ClusterRights } from "../src/rights/cluster-rights.ts";
+import { ClusterAcl } from "../src/rights/cluster-rights.ts";
 import { waitFor } from "./e2e/wait-for.ts";
 import { scratch, startNodes, type AtEnd } from "./monitored-nodes.ts";
 
@@ -17,7 +17,7 @@ export interface SecuredNode {
   /** Empty without TLS. */
   readonly ca: string;
   readonly caFile: string;
-  readonly rights: ClusterRights;
+  readonly rights: ClusterAcl;
   /** As every program does: the password is the name. */
   connect(user: string): RaftClient;
 }
@@ -72,7 +72,7 @@ export async function startSecured(
     atEnd?.(() => client.close());
     return client;
   };
-  const rights = new ClusterRights(connect("root"));
+  const rights = new ClusterAcl(connect("root"));
   await waitFor("rights", () =>
     rights.turn(true).then(
       () => true,

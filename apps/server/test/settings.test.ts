@@ -5,7 +5,7 @@ import { KvClient, openSettings } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
-import { KV_GROUP_ID, startCluster } from "../src/index.ts";
+import { CONFIG_GROUP_ID, startCluster } from "../src/index.ts";
 
 it("settings take a schema of zod, with its types, defaults and messages", async () => {
   const directory = mkdtempSync(join(tmpdir(), "dt-settings-"));
@@ -14,7 +14,7 @@ it("settings take a schema of zod, with its types, defaults and messages", async
   onTestFinished(() => cluster.close());
   const client = new RaftClient({ endpoints: cluster.nodes });
   onTestFinished(() => client.close());
-  const kv = new KvClient(client, { groupId: KV_GROUP_ID });
+  const kv = new KvClient(client, { groupId: CONFIG_GROUP_ID });
   const schema = z.object({
     name: z.string().default("web"),
     db: z.object({ port: z.number().int(), password: z.string() }),

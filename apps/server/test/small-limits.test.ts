@@ -2,12 +2,12 @@ import { MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { TopicDirectory } from "../src/admin/topic-directory.ts";
-import { PATIENCE_MS, waitFor } from "./e2e/wait-for.ts";
+import { TopicAdmin } from "../src/admin/topic-directory.ts";
+import { TIMEOUT_MS, waitFor } from "./e2e/wait-for.ts";
 import { blob, int16, int32, openFrames, request, text } from "./kafka-frames.ts";
 import { ask, startNodes } from "./monitored-nodes.ts";
 
-vi.setConfig({ testTimeout: 3 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 const MIB = 1 << 20;
 /** Frames that are smaller than a snapshot chunk, a batch of a producer and the largest value. */
@@ -21,7 +21,7 @@ async function producerOn(sections: object) {
   const [node] = await startNodes(1, 1, { ...sections });
   const raft = new RaftClient({ endpoints: [{ host: "127.0.0.1", port: node?.port ?? 0 }] });
   onTestFinished(() => raft.close());
-  const topics = new TopicDirectory(raft, { timeoutMs: PATIENCE_MS });
+  const topics = new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS });
   const topic = { name: "files", options: { maxBatchBytes: 6 * MIB } };
   await waitFor("a topic", () => topics.create(topic).catch(() => null));
   const producer = new MqClient(raft).producer();

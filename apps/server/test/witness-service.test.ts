@@ -2,12 +2,12 @@ import { KvStateMachine } from "@dt/kv";
 import { MemoryLog, NEW_WITNESS, RaftClient, RaftServer } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { expect, onTestFinished, test } from "vitest";
-import { whenKnown } from "../src/admin/when-known.ts";
-import { KV_GROUP_ID } from "../src/kv-group.ts";
+import { whenSupported } from "../src/admin/when-known.ts";
+import { CONFIG_GROUP_ID } from "../src/kv-group.ts";
 import { ClusterWitnessStore } from "../src/witness/cluster-witness-store.ts";
 import { addWitnessService } from "../src/witness/witness-service.ts";
 
-const PATIENCE_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 
 async function start(): Promise<ClusterWitnessStore> {
   const [port = 0] = await freePorts(1);
@@ -16,10 +16,10 @@ async function start(): Promise<ClusterWitnessStore> {
   onTestFinished(() => server.close());
   const stateMachine = new KvStateMachine();
   const log = new MemoryLog();
-  const group = await server.addGroup({ groupId: KV_GROUP_ID, stateMachine, log });
-  addWitnessService(server.commands(KV_GROUP_ID), group, stateMachine);
+  const group = await server.addGroup({ groupId: CONFIG_GROUP_ID, stateMachine, log });
+  addWitnessService(server.commands(CONFIG_GROUP_ID), group, stateMachine);
   await server.listen();
-  const client = new RaftClient({ endpoints: [node], timeoutMs: PATIENCE_MS });
+  const client = new RaftClient({ endpoints: [node], timeoutMs: TIMEOUT_MS });
   onTestFinished(() => client.close());
   return new ClusterWitnessStore(() => client);
 }
@@ -28,7 +28,7 @@ test("of records that are asked for together, one that is refused holds up no ot
   const store = await start();
   const place = { groupId: 7, incarnation: 1, witness: 9 };
   // As soon as the group takes such writes, which the errors before that say by their code.
-  await whenKnown(PATIENCE_MS, () => store.create(place));
+  await whenSupported(TIMEOUT_MS, () => store.create(place));
   const wrong = store.swap({ ...place, groupId: 8 }, 0, { ...NEW_WITNESS, term: 3 });
   const read = store.read(place);
   await expect(wrong).rejects.toThrow("a witness begins with");

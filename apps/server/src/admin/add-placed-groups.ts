@@ -18,9 +18,9 @@ export async function addPlacedGroups(
   size: number,
   siblings: readonly number[] = [],
 ): Promise<number[]> {
-  const picture = await cluster.look();
-  const ids = picture.nodes.filter(({ reason }) => reason === "").map(({ nodeId }) => nodeId);
-  const places = placeTogether(count, size, siblings, toPlaced(picture.groups), ids);
+  const clusterStatus = await cluster.look();
+  const ids = clusterStatus.nodes.filter(({ reason }) => reason === "").map(({ nodeId }) => nodeId);
+  const places = placeTogether(count, size, siblings, toPlaced(clusterStatus.groups), ids);
   // Of two copies neither is a majority.
   const wanted = places.map((members) => ({
     kind,

@@ -1,14 +1,14 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { RaftAdmin, type Member, type MemberTarget, type RaftClient } from "@dt/raft";
-import { placeEvenly, type Placement, type Placing } from "../groups/placing.ts";
+import { placeEvenly, type Placement, type PlacementStrategy } from "../groups/placing.ts";
 import { problemOfReplicas } from "../groups/wanted-replicas.ts";
-import { KV_GROUP_ID } from "../kv-group.ts";
+import { CONFIG_GROUP_ID } from "../kv-group.ts";
 import { ServerError } from "../server-error.ts";
 import {
-  drawCluster,
+  buildClusterStatus,
   hasVoters,
-  type ClusterPicture,
-  type FirstGroup,
+  type ClusterStatus,
+  type ConfigGroupStatus,
   type GroupRow,
   type Listed,
   type NodeRow,
@@ -23,7 +23,7 @@ import {
 } from "./cluster-refusals.ts";
 import { MOVES, nextDeparture, type DepartureStep } from "./departure.ts";
 import { errorCode } from "./error-code.ts";
-import { ADMIN_TIMEOUT_MS, GroupDirectory, type AdminOptions } from "./group-directory.ts";
+import { ADMIN_TIMEOUT_MS, GroupAdmin, type AdminOptions } from "./group-directory.ts";
 import { followedIn } from "./group-outlook.ts";
 import { askNodes, nodeService } from "./node-answers.ts";
 import { planTakeOver, takeOver, type TakeOverPlan } from "./forced-takeover.ts";
@@ -36,7 +36,7 @@ export type AdminStep = DepartureStep | ({ readonly kind: "place" } & Placement)
 
 export interface ClusterAdminOptions extends AdminOptions {
   /** Says where groups should be. Default: `placeEvenly`. */
-  readonly placing?: Placing;
+  readonly placing?: PlacementStrategy;
   /** Hears of each step before it begins. */
   readonly onStep?: (step: AdminStep) => void;
 }
@@ -48,12 +48,12 @@ export interface BalanceOptions {
   readonly isTrial?: boolean;
 }
 
-const ANSWER_MS = 2000;
+const RESPONSE_MS = 2000;
 const PAUSE_MS = 100;
 /** A node that was started again is found within this time. */
 const RETURN_MS = 6000;
 /** Of versions that have no other groups than that of the cluster itself. */
-const NO_DIRECTORY = "DT_RPC_UNKNOWN_COMMAND";
+const NO_METADATA = "DT_RPC_UNKNOWN_COMMAND";
 const NOTHING_LISTED: Listed = { groups: [], withoutWitness: new Set(), wantedReplicas: new Map() };
 /** What a look ends with when nobody leads the group of the cluster itself. */
 const NO_LEADER: ReadonlySet<string> = new Set([
@@ -67,58 +67,63 @@ const NO_LEADER: ReadonlySet<string> = new Set([
  * done stays done, and the next try goes on from there.
  */
 export class ClusterAdmin {
-  readonly groups: GroupDirectory;
+  readonly groups: GroupAdmin;
   readonly #raft: RaftClient;
   readonly #cluster: RaftAdmin;
   readonly #timeoutMs: number;
-  readonly #placing: Placing;
+  readonly #placing: PlacementStrategy;
   readonly #onStep: (step: AdminStep) => void;
 
   constructor(raft: RaftClient, options: ClusterAdminOptions = {}) {
     const { timeoutMs = ADMIN_TIMEOUT_MS, placing = placeEvenly, onStep = () => {} } = options;
-    this.groups = new GroupDirectory(raft, { timeoutMs });
+    this.groups = new GroupAdmin(raft, { timeoutMs });
     this.#raft = raft;
-    this.#cluster = new RaftAdmin(raft, KV_GROUP_ID);
+    this.#cluster = new RaftAdmin(raft, CONFIG_GROUP_ID);
     this.#timeoutMs = timeoutMs;
     this.#placing = placing;
     this.#onStep = onStep;
   }
 
-  async look(timeoutMs: number = this.#timeoutMs): Promise<ClusterPicture> {
+  async look(timeoutMs: number = this.#timeoutMs): Promise<ClusterStatus> {
     const [first, directory] = await Promise.all([
       this.#cluster.status({ timeoutMs }),
       this.#list(),
     ]);
     const nodes = first.configuration?.members ?? [];
-    const answers = await askNodes(this.#raft, nodes, Math.min(ANSWER_MS, timeoutMs));
-    return drawCluster(first, directory, answers);
+    const answers = await askNodes(this.#raft, nodes, Math.min(RESPONSE_MS, timeoutMs));
+    return buildClusterStatus(first, directory, answers);
+  }
+
+  /** The standard name of `look`. */
+  status(timeoutMs?: number): Promise<ClusterStatus> {
+    return this.look(timeoutMs);
   }
 
   /**
    * As `look`, also while no leader of the cluster's own group answers: it is what the nodes say that do, and the directory as
    * one of them knows it, which may be old. The group has the leader 0 when they know none. Half of the time is for the leader.
    */
-  async lookAnyway(): Promise<ClusterPicture> {
+  async lookAnyway(): Promise<ClusterStatus> {
     try {
       return await this.look(this.#timeoutMs / 2);
     } catch (error) {
-      const first = NO_LEADER.has(errorCode(error)) ? await this.#askFirstGroup() : null;
+      const first = NO_LEADER.has(errorCode(error)) ? await this.#askConfigGroup() : null;
       if (first === null) {
         throw error;
       }
       const [directory, answers] = await Promise.all([
         this.#list(true).catch(() => NOTHING_LISTED),
-        askNodes(this.#raft, first.configuration?.members ?? [], ANSWER_MS),
+        askNodes(this.#raft, first.configuration?.members ?? [], RESPONSE_MS),
       ]);
-      return drawCluster(first, directory, answers);
+      return buildClusterStatus(first, directory, answers);
     }
   }
 
   /** Looks until `isOver` says so, or the time is over; the last picture. */
   async until(
-    isOver: (picture: ClusterPicture) => boolean,
+    isOver: (clusterStatus: ClusterStatus) => boolean,
     timeoutMs: number = this.#timeoutMs,
-  ): Promise<ClusterPicture> {
+  ): Promise<ClusterStatus> {
     return retryUntil(() => this.look(), { timeoutMs, isDone: isOver });
   }
 
@@ -135,9 +140,9 @@ export class ClusterAdmin {
    * Rejects with DT_SERVER_GROUP_PENDING for groups without a leader, and after `timeoutMs` without progress.
    */
   async widen(): Promise<Placement[]> {
-    const picture = await this.look();
-    const plan = planWidening(picture, this.#placing);
-    await this.#resize(picture, plan);
+    const clusterStatus = await this.look();
+    const plan = planWidening(clusterStatus, this.#placing);
+    await this.#resize(clusterStatus, plan);
     return plan.map(toPlacement);
   }
 
@@ -145,24 +150,24 @@ export class ClusterAdmin {
    * Sets the wanted replica count of groups, and adds or removes replicas to match. A group stays under-replicated if too few
    * nodes respond. Rejects with DT_SERVER_GROUP_UNKNOWN and DT_SERVER_GROUP_INVALID before any change, and as `widen`.
    */
-  async setReplicas(groupIds: readonly number[], count: number): Promise<ClusterPicture> {
-    const picture = await this.look();
-    const rows = rowsById(picture);
+  async setReplicas(groupIds: readonly number[], count: number): Promise<ClusterStatus> {
+    const clusterStatus = await this.look();
+    const rows = rowsById(clusterStatus);
     const groups = [...new Set(groupIds)].map((groupId) => {
       const group = rows.get(groupId);
       if (group?.state !== "wanted") {
         throw new ServerError({ code: "DT_SERVER_GROUP_UNKNOWN", groupId });
       }
       const problem =
-        groupId === KV_GROUP_ID
+        groupId === CONFIG_GROUP_ID
           ? "its replicas are the nodes of the cluster: use dt cluster add or dt cluster remove"
-          : problemOfReplicas(count, picture.nodes.length);
+          : problemOfReplicas(count, clusterStatus.nodes.length);
       if (problem !== null) {
         throw new ServerError({ code: "DT_SERVER_GROUP_INVALID", groupId, problems: [problem] });
       }
       return group;
     });
-    await this.#resize(picture, planReplicas(picture, groups, count, this.#placing));
+    await this.#resize(clusterStatus, planReplicas(clusterStatus, groups, count, this.#placing));
     return this.look();
   }
 
@@ -187,10 +192,10 @@ export class ClusterAdmin {
     let last = "";
     let endMs = 0;
     for (;;) {
-      const picture = await this.look();
-      const step = nextDeparture(picture, nodeId, successor, this.#placing);
-      if (last === "" && !isKnown(picture, nodeId) && step?.kind !== "groups") {
-        assertReplaced(picture, nodeId, successor);
+      const clusterStatus = await this.look();
+      const step = nextDeparture(clusterStatus, nodeId, successor, this.#placing);
+      if (last === "" && !isKnown(clusterStatus, nodeId) && step?.kind !== "groups") {
+        assertReplaced(clusterStatus, nodeId, successor);
       }
       if (step === null) {
         return;
@@ -204,12 +209,12 @@ export class ClusterAdmin {
       if (step.kind === "members") {
         await this.#cluster.changeMembers(step.target, { timeoutMs: this.#timeoutMs });
       } else if (step.kind === "groups") {
-        const rows = rowsById(picture);
+        const rows = rowsById(clusterStatus);
         await Promise.all(
           step.moves.map(({ groupId, members }) => this.#move(rows.get(groupId), groupId, members)),
         );
       } else if (performance.now() >= endMs) {
-        throw pending(picture, step.groupIds);
+        throw pending(clusterStatus, step.groupIds);
       } else {
         await sleep(PAUSE_MS);
       }
@@ -251,23 +256,26 @@ export class ClusterAdmin {
     Placement[]
   > {
     const done = new Map<string, Placement>();
-    let picture = await this.until(
+    let clusterStatus = await this.until(
       ({ nodes }) => nodes.some(({ isDrained }) => isDrained) || nodes.every(isHeard),
       Math.min(this.#timeoutMs, RETURN_MS),
     );
     // The usual refusal comes before any change.
-    idsOfPresent(picture);
-    const widened = leadersOnly ? [] : planWidening(picture, this.#placing);
+    idsOfPresent(clusterStatus);
+    const widened = leadersOnly ? [] : planWidening(clusterStatus, this.#placing);
     if (widened.length > 0 && !isTrial) {
-      await this.#resize(picture, widened);
-      picture = await this.look();
+      await this.#resize(clusterStatus, widened);
+      clusterStatus = await this.look();
     }
     const planned = new Map(widened.map(({ groupId, members }) => [groupId, members]));
     let placed = toPlaced(
-      picture.groups.map((row) => ({ ...row, members: planned.get(row.groupId) ?? row.members })),
+      clusterStatus.groups.map((row) => ({
+        ...row,
+        members: planned.get(row.groupId) ?? row.members,
+      })),
     );
     for (;;) {
-      const ids = idsOfPresent(picture);
+      const ids = idsOfPresent(clusterStatus);
       const groups = placed.map((group) => (leadersOnly ? { ...group, isFixed: true } : group));
       const next = this.#placing(groups, ids, new Map());
       const text = JSON.stringify(next);
@@ -281,8 +289,8 @@ export class ClusterAdmin {
         placed = placed.map((group) => (group.groupId === groupId ? { ...group, ...next } : group));
       } else {
         this.#onStep({ kind: "place", ...next });
-        picture = await this.#place(next);
-        placed = toPlaced(picture.groups);
+        clusterStatus = await this.#place(next);
+        placed = toPlaced(clusterStatus.groups);
       }
     }
   }
@@ -291,7 +299,7 @@ export class ClusterAdmin {
    * Keeps the lead of every group away from a node until its process starts again, or with `ends` lets it lead again. Resolves
    * when it leads no group that another voter can lead, or after `timeoutMs`.
    */
-  async drain(nodeId: number, ends: boolean = false): Promise<ClusterPicture> {
+  async drain(nodeId: number, ends: boolean = false): Promise<ClusterStatus> {
     const { nodes } = await this.look();
     const node = nodes.find((each) => each.nodeId === nodeId);
     if (node === undefined) {
@@ -314,18 +322,18 @@ export class ClusterAdmin {
    * Gives up the node that had the newest entries of a group with two replicas: the other one leads with what it has, and a third
    * node takes the place. May be repeated with the same plan.
    */
-  takeOver(plan: TakeOverPlan): Promise<ClusterPicture> {
+  takeOver(plan: TakeOverPlan): Promise<ClusterStatus> {
     return takeOver(this.#raft, this, plan, this.#timeoutMs);
   }
 
   /** The group of the cluster itself as the node knows it that has its newest members; null when none answers. */
-  async #askFirstGroup(): Promise<FirstGroup | null> {
+  async #askConfigGroup(): Promise<ConfigGroupStatus | null> {
     const replies = await Promise.allSettled(
-      this.#raft.endpoints().map((endpoint) => this.#raft.status(endpoint, ANSWER_MS)),
+      this.#raft.endpoints().map((endpoint) => this.#raft.status(endpoint, RESPONSE_MS)),
     );
     const known = replies
       .flatMap((reply) => (reply.status === "fulfilled" ? reply.value.groups : []))
-      .filter(({ groupId }) => groupId === KV_GROUP_ID);
+      .filter(({ groupId }) => groupId === CONFIG_GROUP_ID);
     const [newest] = known.toSorted((a, b) => b.configurationIndex - a.configurationIndex);
     return newest === undefined ? null : { ...newest, leaderId: followedIn(known) };
   }
@@ -340,7 +348,7 @@ export class ClusterAdmin {
       ]);
       return { groups, withoutWitness, wantedReplicas };
     } catch (error) {
-      if (errorCode(error) === NO_DIRECTORY) {
+      if (errorCode(error) === NO_METADATA) {
         return NOTHING_LISTED;
       }
       throw error;
@@ -371,12 +379,16 @@ export class ClusterAdmin {
   }
 
   /** Resizes a few groups at a time. A group without a leader waits, and does not hold up the others. */
-  async #resize(first: ClusterPicture, plan: readonly Resize[]): Promise<void> {
+  async #resize(first: ClusterStatus, plan: readonly Resize[]): Promise<void> {
     const waiting = new Set(plan);
     const running = new Set<Resize>();
     let endMs = performance.now() + this.#timeoutMs;
-    for (let picture = first; waiting.size + running.size > 0; picture = await this.look()) {
-      const rows = rowsById(picture);
+    for (
+      let clusterStatus = first;
+      waiting.size + running.size > 0;
+      clusterStatus = await this.look()
+    ) {
+      const rows = rowsById(clusterStatus);
       const isLed = ({ groupId }: Resize): boolean => (rows.get(groupId)?.leaderId ?? 0) !== 0;
       const isRemoved = ({ groupId }: Resize): boolean => rows.get(groupId)?.state !== "wanted";
       for (const resize of [...waiting, ...running].filter(isRemoved)) {
@@ -408,38 +420,38 @@ export class ClusterAdmin {
       if (arrived.length + next.length > 0) {
         endMs = performance.now() + this.#timeoutMs;
       } else if (left.length > 0 && performance.now() >= endMs) {
-        throw pending(picture, left);
+        throw pending(clusterStatus, left);
       } else {
         await sleep(PAUSE_MS);
       }
     }
   }
 
-  async #place({ groupId, members, leaderId }: Placement): Promise<ClusterPicture> {
-    const isThere = ({ groups }: ClusterPicture): boolean => {
+  async #place({ groupId, members, leaderId }: Placement): Promise<ClusterStatus> {
+    const isThere = ({ groups }: ClusterStatus): boolean => {
       const group = groups.find((each) => each.groupId === groupId);
       return group !== undefined && group.leaderId !== 0 && hasVoters(group, members);
     };
-    let picture = await this.look();
-    if (!isThere(picture)) {
-      await this.#move(rowsById(picture).get(groupId), groupId, members);
-      picture = await this.until(isThere);
+    let clusterStatus = await this.look();
+    if (!isThere(clusterStatus)) {
+      await this.#move(rowsById(clusterStatus).get(groupId), groupId, members);
+      clusterStatus = await this.until(isThere);
     }
-    if (!isThere(picture)) {
-      throw pending(picture, [groupId]);
+    if (!isThere(clusterStatus)) {
+      throw pending(clusterStatus, [groupId]);
     }
-    const now = picture.groups.find((each) => each.groupId === groupId)?.leaderId;
+    const now = clusterStatus.groups.find((each) => each.groupId === groupId)?.leaderId;
     if (leaderId !== 0 && leaderId !== now) {
       await this.transfer(groupId, leaderId);
-      picture = await this.until(({ groups }) =>
+      clusterStatus = await this.until(({ groups }) =>
         groups.some((each) => each.groupId === groupId && each.leaderId !== 0),
       );
     }
-    return picture;
+    return clusterStatus;
   }
 }
 
-function rowsById({ groups }: ClusterPicture): ReadonlyMap<number, GroupRow> {
+function rowsById({ groups }: ClusterStatus): ReadonlyMap<number, GroupRow> {
   return new Map(groups.map((group) => [group.groupId, group]));
 }
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { drawCluster } from "./cluster-picture.ts";
+import { buildClusterStatus } from "./cluster-picture.ts";
 
 const CONFIG_GROUP = { leaderId: 1, term: 1, lastIndex: 1, leaderlessMs: 0, progress: [] };
 const REPORT = {
@@ -22,7 +22,7 @@ test("a group whose nodes are all silent names them, and one that has not begun 
     { nodeId: 2, report: null, reason: "DT_RPC_CONNECT" },
     { nodeId: 3, report: null, reason: "DT_RPC_CONNECT" },
   ];
-  const [, silent, begins] = drawCluster(
+  const [, silent, begins] = buildClusterStatus(
     CONFIG_GROUP,
     { groups, withoutWitness: new Set(), wantedReplicas: new Map() },
     answers,

@@ -1,18 +1,18 @@
 import type { Configuration, Member } from "@dt/raft";
 import { areSameNodes } from "../groups/next-members.ts";
 import { countReplicas, describeUnderReplication } from "../groups/wanted-replicas.ts";
-import { KV_GROUP_ID } from "../kv-group.ts";
+import { CONFIG_GROUP_ID } from "../kv-group.ts";
 import { ServerError } from "../server-error.ts";
 import type { ListedGroup } from "../groups/group-entry.ts";
 import {
   followedIn,
   NO_RECORD_SPARE,
-  outlookOf,
+  healthOf,
   recordSpareOf,
-  type GroupOutlook,
+  type GroupHealth,
   type NodeFacts,
 } from "./group-outlook.ts";
-import type { NodeAnswer } from "./node-answers.ts";
+import type { NodeResponse } from "./node-answers.ts";
 
 /** What a node does about a group. */
 export interface GroupOnNode {
@@ -40,7 +40,7 @@ export interface GroupRow {
   /** 0 for none that is known. */
   readonly leaderId: number;
   readonly nodes: readonly GroupOnNode[];
-  readonly outlook: GroupOutlook;
+  readonly outlook: GroupHealth;
   readonly problems: readonly {
     readonly nodeId: number;
     readonly code: string;
@@ -64,7 +64,7 @@ export interface NodeRow {
 }
 
 /** A cluster at one moment: what is wanted, and what its nodes say. */
-export interface ClusterPicture {
+export interface ClusterStatus {
   readonly nodes: readonly NodeRow[];
   /** That of the cluster itself is the first one. */
   readonly groups: readonly GroupRow[];
@@ -77,7 +77,7 @@ export function hasVoters(group: GroupRow | undefined, members: readonly number[
 }
 
 /** The group of the cluster itself, as its leader sees it, or another node while there is none. */
-export interface FirstGroup {
+export interface ConfigGroupStatus {
   readonly configuration?: Pick<Configuration, "members" | "voters"> | undefined;
   readonly leaderId: number;
   readonly term: number;
@@ -89,25 +89,25 @@ export interface FirstGroup {
 /** What the directory says. */
 export interface Listed {
   readonly groups: readonly ListedGroup[];
-  /** See `GroupDirectory.withoutWitness`. */
+  /** See `GroupAdmin.withoutWitness`. */
   readonly withoutWitness: ReadonlySet<number>;
-  /** See `GroupDirectory.wantedReplicas`. */
+  /** See `GroupAdmin.wantedReplicas`. */
   readonly wantedReplicas: ReadonlyMap<number, number>;
 }
 
 /** Brings together what the directory wants and what the nodes say. */
-export function drawCluster(
-  first: FirstGroup,
+export function buildClusterStatus(
+  first: ConfigGroupStatus,
   listed: Listed,
-  answers: readonly NodeAnswer[],
-): ClusterPicture {
+  answers: readonly NodeResponse[],
+): ClusterStatus {
   const config = firstRow(first, answers);
   const groups = [config, ...otherRows(listed, answers, config)];
   const { members = [], voters = [] } = first.configuration ?? {};
   return { groups, nodes: members.map((member) => nodeRow(member, voters, groups, answers)) };
 }
 
-function firstRow(first: FirstGroup, answers: readonly NodeAnswer[]): GroupRow {
+function firstRow(first: ConfigGroupStatus, answers: readonly NodeResponse[]): GroupRow {
   const { configuration, leaderId, term, lastIndex, leaderlessMs, progress } = first;
   const members = (configuration?.voters ?? []).toSorted((a, b) => a - b);
   const nodes = members.flatMap((nodeId) =>
@@ -119,7 +119,7 @@ function firstRow(first: FirstGroup, answers: readonly NodeAnswer[]): GroupRow {
     .filter(({ nodeId }) => members.includes(nodeId))
     .map(({ matchIndex }) => lastIndex - matchIndex);
   const said = { term, lag: Math.max(0, ...lags), aloneMs: 0, leaderlessMs, witnessFault: "" };
-  const row = { groupId: KV_GROUP_ID, voters: members, hasWitness: false, leaderId };
+  const row = { groupId: CONFIG_GROUP_ID, voters: members, hasWitness: false, leaderId };
   const running = nodes.map(({ nodeId }) => ({ ...said, nodeId }));
   return {
     ...row,
@@ -130,14 +130,14 @@ function firstRow(first: FirstGroup, answers: readonly NodeAnswer[]): GroupRow {
     wantedReplicas: members.length,
     lacksRecord: false,
     nodes,
-    outlook: outlookOf({ ...row, recordSpare: 0, running }),
+    outlook: healthOf({ ...row, recordSpare: 0, running }),
     problems: [],
   };
 }
 
 function otherRows(
   { groups, withoutWitness, wantedReplicas }: Listed,
-  answers: readonly NodeAnswer[],
+  answers: readonly NodeResponse[],
   config: GroupRow,
 ): GroupRow[] {
   const heard = new Set(answers.flatMap(({ nodeId, report }) => (report === null ? [] : nodeId)));
@@ -156,7 +156,7 @@ function otherRows(
     .filter((row) => row.state !== "removed" || row.nodes.length > 0);
 }
 
-type Found = NonNullable<NodeAnswer["report"]>["groups"][number] & { readonly nodeId: number };
+type Found = NonNullable<NodeResponse["report"]>["groups"][number] & { readonly nodeId: number };
 
 /** What a group depends on besides its own nodes. */
 interface Around extends Omit<Listed, "groups"> {
@@ -192,7 +192,7 @@ function rowOf(
   const members = entry?.members ?? voters;
   // When all are silent, only the directory says who they are.
   const isSilent = !members.some((id) => heard.has(id));
-  const outlook = outlookOf({ ...facts, voters: isSilent ? members : voters });
+  const outlook = healthOf({ ...facts, voters: isSilent ? members : voters });
   const replicas = countReplicas(members, voters, nodes);
   const wanted = wantedReplicas.get(groupId) ?? replicas;
   const isShort = replicas < wanted && outlook.spare >= 0;
@@ -220,7 +220,7 @@ function nodeRow(
   { nodeId, host, port }: Member,
   voters: readonly number[],
   groups: readonly GroupRow[],
-  answers: readonly NodeAnswer[],
+  answers: readonly NodeResponse[],
 ): NodeRow {
   const { report, reason } = answers.find((each) => each.nodeId === nodeId) ?? SILENT;
   return {

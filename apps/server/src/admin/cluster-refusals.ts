@@ -1,22 +1,22 @@
 import { RaftError, type Member } from "@dt/raft";
 import { ServerError } from "../server-error.ts";
-import type { ClusterPicture, NodeRow } from "./cluster-picture.ts";
+import type { ClusterStatus, NodeRow } from "./cluster-picture.ts";
 
 export function isHeard({ reason }: NodeRow): boolean {
   return reason === "";
 }
 
-export function isKnown({ nodes }: ClusterPicture, nodeId: number): boolean {
+export function isKnown({ nodes }: ClusterStatus, nodeId: number): boolean {
   return nodes.some((each) => each.nodeId === nodeId);
 }
 
 /** Nothing is left of the node: fine for one that has been replaced, and a slip otherwise. */
 export function assertReplaced(
-  picture: ClusterPicture,
+  clusterStatus: ClusterStatus,
   nodeId: number,
   successor: Member | null,
 ): void {
-  if (successor === null || !isKnown(picture, successor.nodeId)) {
+  if (successor === null || !isKnown(clusterStatus, successor.nodeId)) {
     throw notAMember(nodeId);
   }
 }
@@ -26,7 +26,7 @@ export function notAMember(nodeId: number): RaftError {
   return new RaftError({ code: "DT_RAFT_MEMBERS_INVALID", problems });
 }
 
-export function idsOfPresent({ nodes }: ClusterPicture): number[] {
+export function idsOfPresent({ nodes }: ClusterStatus): number[] {
   const away = nodes.filter(({ reason, isDrained }) => reason !== "" || isDrained);
   if (away.length > 0) {
     throw new ServerError({
@@ -37,7 +37,7 @@ export function idsOfPresent({ nodes }: ClusterPicture): number[] {
   return nodes.map(({ nodeId }) => nodeId);
 }
 
-export function pending({ groups }: ClusterPicture, groupIds: readonly number[]): ServerError {
+export function pending({ groups }: ClusterStatus, groupIds: readonly number[]): ServerError {
   const waiting = groups.filter(({ groupId }) => groupIds.includes(groupId));
   return new ServerError({
     code: "DT_SERVER_GROUP_PENDING",

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { placeEvenly } from "../groups/placing.ts";
-import type { ClusterPicture, GroupRow, NodeRow } from "./cluster-picture.ts";
+import type { ClusterStatus, GroupRow, NodeRow } from "./cluster-picture.ts";
 import { nextDeparture } from "./departure.ts";
 import { riskOfAbsence, riskOfDeparture } from "./fault-tolerance.ts";
 
@@ -28,8 +28,8 @@ function group(groupId: number, members: readonly number[], voters = members): G
 
 const four = { nodeId: 4, host: "10.0.0.1", port: 7004 };
 
-function next(picture: ClusterPicture, successor: typeof four | null) {
-  return nextDeparture(picture, 2, successor, placeEvenly);
+function next(clusterStatus: ClusterStatus, successor: typeof four | null) {
+  return nextDeparture(clusterStatus, 2, successor, placeEvenly);
 }
 
 function idsOf(step: ReturnType<typeof next>): unknown {
@@ -91,12 +91,12 @@ it("says which groups a step leaves worse off", () => {
   const nodes = [node(1), node(2), node(3), node(4, { reason: "DT_RPC_CONNECT" })];
   const pair = { ...group(6, [1, 2]), hasWitness: true };
   const groups = [group(1, [1, 2, 3]), pair, group(7, [2]), group(8, [2, 3, 4]), group(9, [1, 3])];
-  const picture = { nodes, groups };
-  expect(riskOfAbsence(picture, 2)).toEqual({ stopped: [7, 8], fragile: [1, 6] });
+  const clusterStatus = { nodes, groups };
+  expect(riskOfAbsence(clusterStatus, 2)).toEqual({ stopped: [7, 8], fragile: [1, 6] });
   // Node 1 takes 7 and 8; the cluster itself has nobody to take the place.
   // Then one failure takes it away, and with it the third vote of 6.
-  expect(riskOfDeparture(picture, 2, null)).toEqual({ stopped: [], fragile: [1, 6] });
-  expect(riskOfDeparture(picture, 2, 5)).toEqual({ stopped: [], fragile: [] });
+  expect(riskOfDeparture(clusterStatus, 2, null)).toEqual({ stopped: [], fragile: [1, 6] });
+  expect(riskOfDeparture(clusterStatus, 2, 5)).toEqual({ stopped: [], fragile: [] });
 });
 
 it("counts the third vote of a pair only while the cluster's own group can give it", () => {

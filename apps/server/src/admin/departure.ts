@@ -1,8 +1,8 @@
 import type { Member, MemberTarget } from "@dt/raft";
-import { KV_GROUP_ID } from "../kv-group.ts";
-import type { Placing } from "../groups/placing.ts";
+import { CONFIG_GROUP_ID } from "../kv-group.ts";
+import type { PlacementStrategy } from "../groups/placing.ts";
 import { ServerError } from "../server-error.ts";
-import type { ClusterPicture, GroupRow } from "./cluster-picture.ts";
+import type { ClusterStatus, GroupRow } from "./cluster-picture.ts";
 import { toPlaced } from "./placed-groups.ts";
 
 /** One step on the way of a node out of its cluster. */
@@ -28,21 +28,21 @@ export const MOVES = 16;
  * interrupted begins again. The node follows until its groups have left it, and only then is it removed.
  */
 export function nextDeparture(
-  picture: ClusterPicture,
+  clusterStatus: ClusterStatus,
   nodeId: number,
   successor: Member | null,
-  placing: Placing,
+  placing: PlacementStrategy,
 ): DepartureStep | null {
-  const { nodes, groups } = picture;
+  const { nodes, groups } = clusterStatus;
   const node = nodes.find((each) => each.nodeId === nodeId);
   const isThere = nodes.some((each) => each.nodeId === successor?.nodeId);
   const staying = groups.filter((group) => isOn(group, nodeId));
   const isFollowing = staying.length > 0 && node !== undefined;
   const hasToStepDown = isFollowing && node.role === "voter";
   if ((successor !== null && !isThere) || hasToStepDown || (node !== undefined && !isFollowing)) {
-    return { kind: "members", target: targetOf(picture, nodeId, successor, isFollowing) };
+    return { kind: "members", target: targetOf(clusterStatus, nodeId, successor, isFollowing) };
   }
-  const moves = movesOf(staying, picture, nodeId, successor, placing);
+  const moves = movesOf(staying, clusterStatus, nodeId, successor, placing);
   if (moves.length > 0) {
     return { kind: "groups", moves };
   }
@@ -52,13 +52,13 @@ export function nextDeparture(
 }
 
 function isOn({ groupId, state, members, voters }: GroupRow, nodeId: number): boolean {
-  const isListed = groupId !== KV_GROUP_ID && state === "wanted";
+  const isListed = groupId !== CONFIG_GROUP_ID && state === "wanted";
   return isListed && (members.includes(nodeId) || voters.includes(nodeId));
 }
 
 /** The successor gets the role that the node has. A node that is to follow for a while observes. */
 function targetOf(
-  { nodes }: ClusterPicture,
+  { nodes }: ClusterStatus,
   nodeId: number,
   successor: Member | null,
   isFollowing: boolean,
@@ -82,16 +82,16 @@ function memberOf({ nodeId, host, port }: Member): Member {
 
 function movesOf(
   staying: readonly GroupRow[],
-  picture: ClusterPicture,
+  clusterStatus: ClusterStatus,
   nodeId: number,
   successor: Member | null,
-  placing: Placing,
+  placing: PlacementStrategy,
 ): GroupMove[] {
   const moving = staying.filter(({ members }) => members.includes(nodeId)).slice(0, MOVES);
-  const ids = picture.nodes
+  const ids = clusterStatus.nodes
     .filter((each) => each.nodeId !== nodeId && each.reason === "")
     .map((each) => each.nodeId);
-  let placed = toPlaced(picture.groups).map((group) => ({ ...group, isFixed: true }));
+  let placed = toPlaced(clusterStatus.groups).map((group) => ({ ...group, isFixed: true }));
   return moving.map(({ groupId, members }) => {
     const rest = members.filter((id) => id !== nodeId);
     let next: readonly number[];

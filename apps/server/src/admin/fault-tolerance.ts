@@ -1,5 +1,5 @@
-import { KV_GROUP_ID } from "../kv-group.ts";
-import type { ClusterPicture, GroupRow } from "./cluster-picture.ts";
+import { CONFIG_GROUP_ID } from "../kv-group.ts";
+import type { ClusterStatus, GroupRow } from "./cluster-picture.ts";
 import { NO_RECORD_SPARE, recordSpareOf, spareOf } from "./group-outlook.ts";
 
 /** Groups that a step leaves worse off. */
@@ -11,32 +11,32 @@ export interface Risk {
 }
 
 /** By group: how many of its voters may still fail; below 0 it stands still already. */
-export function sparesOf(picture: ClusterPicture): ReadonlyMap<number, number> {
-  return sparesWith(picture.groups, idsUp(picture));
+export function sparesOf(clusterStatus: ClusterStatus): ReadonlyMap<number, number> {
+  return sparesWith(clusterStatus.groups, idsUp(clusterStatus));
 }
 
 /** What it means when a node stops for a while. */
-export function riskOfAbsence(picture: ClusterPicture, nodeId: number): Risk {
-  const upThen = new Set([...idsUp(picture)].filter((id) => id !== nodeId));
-  return compare(sparesOf(picture), sparesWith(picture.groups, upThen));
+export function riskOfAbsence(clusterStatus: ClusterStatus, nodeId: number): Risk {
+  const upThen = new Set([...idsUp(clusterStatus)].filter((id) => id !== nodeId));
+  return compare(sparesOf(clusterStatus), sparesWith(clusterStatus.groups, upThen));
 }
 
 /** What it means when a node leaves its cluster: groups that no other node can take get smaller. */
 export function riskOfDeparture(
-  picture: ClusterPicture,
+  clusterStatus: ClusterStatus,
   nodeId: number,
   successorId: number | null,
 ): Risk {
-  const up = idsUp(picture);
+  const up = idsUp(clusterStatus);
   const takers = [...up, ...(successorId === null ? [] : [successorId])];
   const isReplaced = ({ groupId, voters }: GroupRow): boolean =>
-    (groupId === KV_GROUP_ID ? [successorId] : takers).some(
+    (groupId === CONFIG_GROUP_ID ? [successorId] : takers).some(
       (id) => id !== null && id !== nodeId && !voters.includes(id),
     );
-  const groupsThen = picture.groups.map((group) =>
+  const groupsThen = clusterStatus.groups.map((group) =>
     isReplaced(group) ? group : { ...group, voters: group.voters.filter((id) => id !== nodeId) },
   );
-  return compare(sparesOf(picture), sparesWith(groupsThen, up));
+  return compare(sparesOf(clusterStatus), sparesWith(groupsThen, up));
 }
 
 /** By group: how many of its voters may fail, before a step and after it. */
@@ -53,7 +53,7 @@ function sparesWith(
   groups: readonly GroupRow[],
   up: ReadonlySet<number>,
 ): ReadonlyMap<number, number> {
-  const config = groups.find(({ groupId }) => groupId === KV_GROUP_ID)?.voters ?? [];
+  const config = groups.find(({ groupId }) => groupId === CONFIG_GROUP_ID)?.voters ?? [];
   const present = (ids: readonly number[]): number[] => ids.filter((id) => up.has(id));
   const configSpare = spareOf(
     { voters: config, hasWitness: false, recordSpare: 0 },
@@ -71,6 +71,6 @@ function sparesWith(
   return new Map(groups.map((group) => [group.groupId, spare(group)]));
 }
 
-function idsUp({ nodes }: ClusterPicture): Set<number> {
+function idsUp({ nodes }: ClusterStatus): Set<number> {
   return new Set(nodes.filter(({ reason }) => reason === "").map(({ nodeId }) => nodeId));
 }

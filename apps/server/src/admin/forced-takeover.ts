@@ -1,16 +1,16 @@
 import type { Member, RaftClient } from "@dt/raft";
 import { REPLICAS_WITH_WITNESS } from "../groups/wanted-replicas.ts";
 import { ServerError } from "../server-error.ts";
-import { hasVoters, type ClusterPicture, type GroupRow, type NodeRow } from "./cluster-picture.ts";
+import { hasVoters, type ClusterStatus, type GroupRow, type NodeRow } from "./cluster-picture.ts";
 import { pending } from "./cluster-refusals.ts";
 import { askNodes, nodeService } from "./node-answers.ts";
-import type { GroupDirectory } from "./group-directory.ts";
+import type { GroupAdmin } from "./group-directory.ts";
 
 /** The part of `ClusterAdmin` that a takeover uses. */
 interface Admin {
-  readonly groups: GroupDirectory;
-  look(): Promise<ClusterPicture>;
-  until(isOver: (picture: ClusterPicture) => boolean): Promise<ClusterPicture>;
+  readonly groups: GroupAdmin;
+  look(): Promise<ClusterStatus>;
+  until(isOver: (clusterStatus: ClusterStatus) => boolean): Promise<ClusterStatus>;
 }
 
 /** What is lost when an operator gives up the node that had the newest entries of a group. */
@@ -83,9 +83,9 @@ export async function takeOver(
   admin: Admin,
   plan: TakeOverPlan,
   timeoutMs: number,
-): Promise<ClusterPicture> {
+): Promise<ClusterStatus> {
   const { groupId, survivor, givenUp } = plan;
-  const rowIn = ({ groups }: ClusterPicture): GroupRow | undefined =>
+  const rowIn = ({ groups }: ClusterStatus): GroupRow | undefined =>
     groups.find((each) => each.groupId === groupId);
   const row = rowIn(await admin.look());
   const { leaderId = -1, nodes = [], wantedReplicas: replicas = REPLICAS_WITH_WITNESS } = row ?? {};
@@ -100,13 +100,13 @@ export async function takeOver(
   }
   // Whoever is given up must not come back with what others never had.
   await admin.groups.change(groupId, { members: [survivor.nodeId], replicas });
-  const picture = await admin.until((now) => hasVoters(rowIn(now), [survivor.nodeId]));
-  if (!hasVoters(rowIn(picture), [survivor.nodeId])) {
-    throw pending(picture, [groupId]);
+  const clusterStatus = await admin.until((now) => hasVoters(rowIn(now), [survivor.nodeId]));
+  if (!hasVoters(rowIn(clusterStatus), [survivor.nodeId])) {
+    throw pending(clusterStatus, [groupId]);
   }
-  const next = nextReplica(picture, plan);
+  const next = nextReplica(clusterStatus, plan);
   if (next === null) {
-    return picture;
+    return clusterStatus;
   }
   const members = [survivor.nodeId, next];
   await admin.groups.change(groupId, { members, replicas });
@@ -114,10 +114,7 @@ export async function takeOver(
 }
 
 /** The node with the fewest groups that can take the place; null when there is none. */
-function nextReplica(
-  { nodes }: ClusterPicture,
-  { survivor, givenUp }: TakeOverPlan,
-): number | null {
+function nextReplica({ nodes }: ClusterStatus, { survivor, givenUp }: TakeOverPlan): number | null {
   const free = nodes.filter(
     ({ nodeId, reason }) =>
       reason === "" && nodeId !== survivor.nodeId && !givenUp.includes(nodeId),

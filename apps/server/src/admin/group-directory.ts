@@ -13,13 +13,13 @@ import {
   type ListedGroup,
 } from "../groups/group-entry.ts";
 import { needsTopicCount, topicCounts, wantedReplicas } from "../groups/wanted-replicas.ts";
-import { KV_GROUP_ID, TOPICS } from "../kv-group.ts";
+import { CONFIG_GROUP_ID, TOPICS } from "../kv-group.ts";
 import { ServerError } from "../server-error.ts";
 import { ClusterWitnessStore } from "../witness/cluster-witness-store.ts";
 import { witnessesOf, witnessKey, WITNESSES } from "../witness/witness-entry.ts";
 import { checkNewGroup, hasBegun, isEnding } from "./new-group-check.ts";
-import { askNodes, type NodeAnswer } from "./node-answers.ts";
-import { whenKnown } from "./when-known.ts";
+import { askNodes, type NodeResponse } from "./node-answers.ts";
+import { whenSupported } from "./when-known.ts";
 import { retryUntil } from "../retry-until.ts";
 
 export interface NewGroup {
@@ -61,7 +61,7 @@ interface StoredValue {
 export const ADMIN_TIMEOUT_MS = 10_000;
 const PAUSE_MS = 100;
 /** For one node to say what it has. */
-const ANSWER_MS = 2000;
+const RESPONSE_MS = 2000;
 /** For a group to say that it has a leader, before its nodes are asked one by one. */
 const LEADER_MS = 500;
 
@@ -69,7 +69,7 @@ const LEADER_MS = 500;
  * Says which groups a cluster has. Its servers follow it by themselves: a group is there some time after a call, and gone some
  * time after it was removed.
  */
-export class GroupDirectory {
+export class GroupAdmin {
   readonly #raft: RaftClient;
   readonly #tree: KvClient;
   readonly #timeoutMs: number;
@@ -78,7 +78,7 @@ export class GroupDirectory {
 
   constructor(raft: RaftClient, { timeoutMs = ADMIN_TIMEOUT_MS }: AdminOptions = {}) {
     this.#raft = raft;
-    this.#tree = new KvClient(raft, { groupId: KV_GROUP_ID, tree: "directory", timeoutMs });
+    this.#tree = new KvClient(raft, { groupId: CONFIG_GROUP_ID, tree: "directory", timeoutMs });
     this.#timeoutMs = timeoutMs;
   }
 
@@ -187,7 +187,7 @@ export class GroupDirectory {
     for (;;) {
       const groupId = group.groupId ?? (await this.#freeId());
       const before = await this.get(groupId);
-      const previous = removedLife(before);
+      const previous = removedIncarnation(before);
       // An id that was free a moment ago may be somebody else's by now: then there is another one.
       const mayLookAgain = group.groupId === undefined && performance.now() < endMs;
       if (before !== null && previous === null) {
@@ -392,7 +392,7 @@ export class GroupDirectory {
   async #createWitness(groupId: number, { incarnation, witness }: GroupEntry): Promise<void> {
     if (witness !== undefined) {
       const store = new ClusterWitnessStore(() => this.#raft);
-      await whenKnown(this.#timeoutMs, () => store.create({ groupId, incarnation, witness }));
+      await whenSupported(this.#timeoutMs, () => store.create({ groupId, incarnation, witness }));
     }
   }
 
@@ -420,17 +420,19 @@ export class GroupDirectory {
     }
   }
 
-  async #askNodes(): Promise<NodeAnswer[]> {
+  async #askNodes(): Promise<NodeResponse[]> {
     const timeoutMs = this.#timeoutMs;
-    const { configuration } = await new RaftAdmin(this.#raft, KV_GROUP_ID).status({ timeoutMs });
+    const { configuration } = await new RaftAdmin(this.#raft, CONFIG_GROUP_ID).status({
+      timeoutMs,
+    });
     const nodes = configuration?.members ?? [];
-    return askNodes(this.#raft, nodes, Math.min(timeoutMs, ANSWER_MS));
+    return askNodes(this.#raft, nodes, Math.min(timeoutMs, RESPONSE_MS));
   }
 
   /** Null when the entry has changed since `revision`; 0 = there was none. */
   async #store(groupId: number, entry: GroupEntry, revision: number): Promise<number | null> {
     const text = encodeGroupEntry(groupId, entry);
-    const result = await whenKnown(this.#timeoutMs, () =>
+    const result = await whenSupported(this.#timeoutMs, () =>
       this.#tree.cas(groupKey(groupId), { revision }, text),
     );
     return result.isSwapped ? result.revision : null;
@@ -438,7 +440,7 @@ export class GroupDirectory {
 
   async #freeId(): Promise<number> {
     const ids = (await this.list()).map(({ groupId }) => groupId);
-    return Math.max(KV_GROUP_ID, ...ids) + 1;
+    return Math.max(CONFIG_GROUP_ID, ...ids) + 1;
   }
 }
 
@@ -464,7 +466,7 @@ function newEntry(
 }
 
 /** The incarnation of a group that was removed; null for one that was not. */
-function removedLife(listed: ListedGroup | null): number | null {
+function removedIncarnation(listed: ListedGroup | null): number | null {
   const entry = listed?.entry;
   return entry === undefined || entry instanceof ServerError || entry.state !== "removed"
     ? null

@@ -1,7 +1,7 @@
 import type { ReportedGroup } from "../gen/groups.ts";
 
 /** How a group stands at one moment. */
-export interface GroupOutlook {
+export interface GroupHealth {
   readonly term: number;
   /** Entries that the last of its nodes does not have on its disk. */
   readonly lag: number;
@@ -32,7 +32,7 @@ export type NodeFacts = { readonly nodeId: number } & Pick<
   "term" | "lag" | "aloneMs" | "leaderlessMs" | "witnessFault"
 >;
 
-export function outlookOf(facts: GroupFacts): GroupOutlook {
+export function healthOf(facts: GroupFacts): GroupHealth {
   const { running, leaderId, voters } = facts;
   const leader = running.find(({ nodeId }) => nodeId === leaderId) ?? null;
   const up = running.filter(({ nodeId }) => voters.includes(nodeId)).length;
@@ -49,7 +49,7 @@ export function outlookOf(facts: GroupFacts): GroupOutlook {
     spare: leader === null ? -1 : aloneMs > 0 ? 0 : spareOf(facts, up),
     aloneMs,
     leaderlessMs: leader === null ? Math.max(0, ...running.map((each) => each.leaderlessMs)) : 0,
-    advice: leader === null ? adviceOnStandstill(facts, up) : adviceOnAlone(facts, aloneMs),
+    advice: leader === null ? adviceOnOutage(facts, up) : adviceOnDegraded(facts, aloneMs),
   };
 }
 
@@ -86,7 +86,7 @@ export function recordSpareOf(
   return spare >= 0 && !members.some((id) => configVoters.includes(id)) ? Infinity : spare;
 }
 
-function adviceOnAlone({ voters, leaderId, running }: GroupFacts, aloneMs: number): string {
+function adviceOnDegraded({ voters, leaderId, running }: GroupFacts, aloneMs: number): string {
   if (aloneMs === 0) {
     return "";
   }
@@ -101,7 +101,7 @@ function adviceOnAlone({ voters, leaderId, running }: GroupFacts, aloneMs: numbe
   return `node ${leaderId} has had the only copy of new entries for ${span(aloneMs)}. If it fails, the group stands still until it is back: ${help}`;
 }
 
-function adviceOnStandstill(facts: GroupFacts, up: number): string {
+function adviceOnOutage(facts: GroupFacts, up: number): string {
   const { groupId, voters, running, hasWitness } = facts;
   const missing = voters.filter((id) => !running.some(({ nodeId }) => nodeId === id));
   const sinceMs = Math.max(0, ...running.map(({ leaderlessMs }) => leaderlessMs));

@@ -2,11 +2,11 @@ import { expect, it } from "vitest";
 import type { ReportedGroup } from "../gen/groups.ts";
 import type { ListedGroup } from "../groups/group-entry.ts";
 import { isEnding, problemsOf } from "./new-group-check.ts";
-import type { NodeAnswer } from "./node-answers.ts";
+import type { NodeResponse } from "./node-answers.ts";
 
 const WANTED = { groupId: 2, kind: "tree", members: [1, 2] };
 
-function answer(nodeId: number, groupIds: readonly number[] = [], revision = 10): NodeAnswer {
+function answer(nodeId: number, groupIds: readonly number[] = [], revision = 10): NodeResponse {
   const groups = groupIds.map((groupId) => ({ groupId }) as ReportedGroup);
   const report = {
     nodeId,
@@ -21,7 +21,11 @@ function answer(nodeId: number, groupIds: readonly number[] = [], revision = 10)
   return { nodeId, report, reason: "" };
 }
 
-const silent = (nodeId: number): NodeAnswer => ({ nodeId, report: null, reason: "DT_RPC_CONNECT" });
+const silent = (nodeId: number): NodeResponse => ({
+  nodeId,
+  report: null,
+  reason: "DT_RPC_CONNECT",
+});
 
 function removed(members: readonly number[]): ListedGroup {
   const was = { kind: "tree", members: [...members], founders: [...members], options: {} };

@@ -1,7 +1,7 @@
 import type { GroupEntry, ListedGroup } from "../groups/group-entry.ts";
 import { areSameNodes } from "../groups/next-members.ts";
 import { ServerError } from "../server-error.ts";
-import type { NodeAnswer } from "./node-answers.ts";
+import type { NodeResponse } from "./node-answers.ts";
 
 /** A group that is to be added. */
 export interface WantedGroup {
@@ -18,7 +18,7 @@ export interface WantedGroup {
 export function problemsOf(
   { groupId, kind, members }: WantedGroup,
   before: ListedGroup | null,
-  answers: readonly NodeAnswer[],
+  answers: readonly NodeResponse[],
 ): string[] {
   const problems: string[] = [];
   /** Of the members that lack this one: by the kinds that they know. */
@@ -54,7 +54,7 @@ export function problemsOf(
 export function isEnding(
   groupId: number,
   before: ListedGroup | null,
-  answers: readonly NodeAnswer[],
+  answers: readonly NodeResponse[],
 ): boolean {
   const late = lateNodes(groupId, before, answers);
   const silent = late.filter(({ report }) => report === null);
@@ -64,12 +64,12 @@ export function isEnding(
 function lateNodes(
   groupId: number,
   before: ListedGroup | null,
-  answers: readonly NodeAnswer[],
-): NodeAnswer[] {
+  answers: readonly NodeResponse[],
+): NodeResponse[] {
   return answers.filter(({ report }) => mayHave(groupId, report, before?.revision ?? 0));
 }
 
-function mayHave(groupId: number, report: NodeAnswer["report"], revision: number): boolean {
+function mayHave(groupId: number, report: NodeResponse["report"], revision: number): boolean {
   return report === null
     ? revision > 0
     : report.revision < revision || report.groups.some((each) => each.groupId === groupId);
@@ -92,7 +92,7 @@ function maxLate(before: ListedGroup | null): number {
 export function hasBegun(
   groupId: number,
   { members, founders = [], incarnation }: GroupEntry,
-  answers: readonly NodeAnswer[],
+  answers: readonly NodeResponse[],
 ): boolean {
   const groups = answers.flatMap(({ report }) => report?.groups ?? []);
   return (
@@ -107,7 +107,7 @@ export function hasBegun(
 export function checkNewGroup(
   wanted: WantedGroup,
   before: ListedGroup | null,
-  answers: readonly NodeAnswer[],
+  answers: readonly NodeResponse[],
 ): void {
   const problems = problemsOf(wanted, before, answers);
   if (problems.length > 0) {

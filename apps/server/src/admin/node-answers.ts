@@ -3,11 +3,11 @@ import type { Member, RaftClient } from "@dt/raft";
 import type { HostPort } from "../address.ts";
 import { GroupsDefinition, type NodeReport } from "../gen/groups.ts";
 import { REPORT_COMMANDS } from "../commands.ts";
-import { KV_GROUP_ID } from "../kv-group.ts";
+import { CONFIG_GROUP_ID } from "../kv-group.ts";
 import { errorCode } from "./error-code.ts";
 
 /** What a node says about the groups of the directory, or why it says nothing. */
-export interface NodeAnswer {
+export interface NodeResponse {
   readonly nodeId: number;
   readonly report: NodeReport | null;
   readonly reason: string;
@@ -20,7 +20,7 @@ export async function nodeService(
   timeoutMs: number,
 ): Promise<ServiceClient<typeof GroupsDefinition>> {
   const channel = await connectWithin(raft, { host, port }, timeoutMs);
-  const options = { groupId: KV_GROUP_ID, commands: REPORT_COMMANDS, timeoutMs };
+  const options = { groupId: CONFIG_GROUP_ID, commands: REPORT_COMMANDS, timeoutMs };
   return createClient(GroupsDefinition, channel, options);
 }
 
@@ -44,7 +44,7 @@ export function askNodes(
   raft: RaftClient,
   nodes: readonly Member[],
   timeoutMs: number,
-): Promise<NodeAnswer[]> {
+): Promise<NodeResponse[]> {
   return Promise.all(
     nodes.map(async (node) => {
       const { nodeId } = node;

@@ -1,4 +1,4 @@
-import { KV_GROUP_ID } from "../kv-group.ts";
+import { CONFIG_GROUP_ID } from "../kv-group.ts";
 import type { PlacedGroup } from "../groups/placing.ts";
 import type { GroupRow } from "./cluster-picture.ts";
 
@@ -12,6 +12,6 @@ export function toPlaced(groups: readonly GroupRow[]): PlacedGroup[] {
       leaderId,
       // `planWidening` adds missing replicas, because that may also change the witness.
       size: members.length,
-      isFixed: groupId === KV_GROUP_ID || state === "unknown",
+      isFixed: groupId === CONFIG_GROUP_ID || state === "unknown",
     }));
 }

@@ -1,8 +1,8 @@
 import { areSameNodes } from "../groups/next-members.ts";
-import type { PlacedGroup, Placement, Placing } from "../groups/placing.ts";
+import type { PlacedGroup, Placement, PlacementStrategy } from "../groups/placing.ts";
 import { REPLICAS_WITH_WITNESS } from "../groups/wanted-replicas.ts";
-import { KV_GROUP_ID } from "../kv-group.ts";
-import type { ClusterPicture, GroupRow } from "./cluster-picture.ts";
+import { CONFIG_GROUP_ID } from "../kv-group.ts";
+import type { ClusterStatus, GroupRow } from "./cluster-picture.ts";
 import { isHeard } from "./cluster-refusals.ts";
 import { toPlaced } from "./placed-groups.ts";
 
@@ -16,14 +16,14 @@ export interface Resize extends Placement {
  * Gives every under-replicated group further members, as far as there are nodes. It also finishes an interrupted widening, and
  * drops members that have left the cluster. It never removes a replica from a node of the cluster.
  */
-export function planWidening(picture: ClusterPicture, placing: Placing): Resize[] {
-  const planner = new Planner(picture, placing);
-  return picture.groups.flatMap((group) => {
+export function planWidening(clusterStatus: ClusterStatus, placing: PlacementStrategy): Resize[] {
+  const planner = new Planner(clusterStatus, placing);
+  return clusterStatus.groups.flatMap((group) => {
     const { groupId, state, members, replicas, wantedReplicas, hasWitness } = group;
     const present = planner.presentOf(group);
     const hasSpareWitness = hasWitness && !needsWitness(present.length, wantedReplicas, true);
     const isComplete = replicas >= wantedReplicas && present.length === members.length;
-    const isManaged = groupId !== KV_GROUP_ID && state === "wanted" && present.length > 0;
+    const isManaged = groupId !== CONFIG_GROUP_ID && state === "wanted" && present.length > 0;
     if (!isManaged || (isComplete && !hasSpareWitness)) {
       return [];
     }
@@ -35,12 +35,12 @@ export function planWidening(picture: ClusterPicture, placing: Placing): Resize[
 
 /** Gives each of `groups` exactly `count` members, as far as there are nodes. */
 export function planReplicas(
-  picture: ClusterPicture,
+  clusterStatus: ClusterStatus,
   groups: readonly GroupRow[],
   count: number,
-  placing: Placing,
+  placing: PlacementStrategy,
 ): Resize[] {
-  const planner = new Planner(picture, placing);
+  const planner = new Planner(clusterStatus, placing);
   return groups.map((group) => planner.resize(group, count, count));
 }
 
@@ -51,13 +51,13 @@ function needsWitness(size: number, wantedReplicas: number, hasWitness: boolean)
 
 /** Chooses members group by group. Each choice counts toward the load of the nodes for the next one. */
 class Planner {
-  readonly #placing: Placing;
+  readonly #placing: PlacementStrategy;
   readonly #nodes: ReadonlySet<number>;
   /** The nodes that may get a replica. */
   readonly #available: readonly number[];
   readonly #placed: Map<number, PlacedGroup>;
 
-  constructor({ nodes, groups }: ClusterPicture, placing: Placing) {
+  constructor({ nodes, groups }: ClusterStatus, placing: PlacementStrategy) {
     this.#placing = placing;
     this.#nodes = new Set(nodes.map(({ nodeId }) => nodeId));
     this.#available = nodes

@@ -11,7 +11,7 @@ import {
 import { RaftAdmin, type RaftClient } from "@dt/raft";
 import { countReplicas } from "../groups/wanted-replicas.ts";
 import { DEFAULT_REPLICAS, problemOfReplicas } from "../groups/wanted-replicas.ts";
-import { KV_GROUP_ID, PARTITION_KIND, COORDINATOR_KIND, TOPICS } from "../kv-group.ts";
+import { CONFIG_GROUP_ID, PARTITION_KIND, COORDINATOR_KIND, TOPICS } from "../kv-group.ts";
 import { ServerError } from "../server-error.ts";
 import { COORDINATORS, encodeCoordinators } from "../topics/coordinators.ts";
 import {
@@ -24,7 +24,7 @@ import { errorCode } from "./error-code.ts";
 import { addPlacedGroups } from "./add-placed-groups.ts";
 import { ClusterAdmin, type ClusterAdminOptions } from "./cluster-admin.ts";
 import { ADMIN_TIMEOUT_MS } from "./group-directory.ts";
-import { whenKnown } from "./when-known.ts";
+import { whenSupported } from "./when-known.ts";
 
 /** A topic as the directory has it. */
 export interface ListedTopic {
@@ -74,9 +74,9 @@ const NOT_YET: readonly string[] = ["DT_RAFT_NO_LEADER", "DT_RAFT_OUTCOME_UNKNOW
 
 /**
  * Creates, changes and removes the topics of a cluster. Everything may be repeated after an error. Rejects with DT_MQ_TOPIC_
- * codes, and as `GroupDirectory` does.
+ * codes, and as `GroupAdmin` does.
  */
-export class TopicDirectory {
+export class TopicAdmin {
   readonly #raft: RaftClient;
   readonly #tree: KvClient;
   readonly #cluster: ClusterAdmin;
@@ -86,7 +86,7 @@ export class TopicDirectory {
     const { timeoutMs = ADMIN_TIMEOUT_MS } = options;
     this.#raft = raft;
     this.#timeoutMs = timeoutMs;
-    this.#tree = new KvClient(raft, { groupId: KV_GROUP_ID, tree: "directory", timeoutMs });
+    this.#tree = new KvClient(raft, { groupId: CONFIG_GROUP_ID, tree: "directory", timeoutMs });
     this.#cluster = new ClusterAdmin(raft, options);
   }
 
@@ -134,7 +134,7 @@ export class TopicDirectory {
     }
     const [listed, { configuration }] = await Promise.all([
       this.#cluster.groups.list(),
-      new RaftAdmin(this.#raft, KV_GROUP_ID).status({ timeoutMs: this.#timeoutMs }),
+      new RaftAdmin(this.#raft, CONFIG_GROUP_ID).status({ timeoutMs: this.#timeoutMs }),
     ]);
     const wanted = await this.#cluster.groups.wantedReplicas(listed);
     const nodes = new Set(configuration?.members.map(({ nodeId }) => nodeId));
@@ -366,7 +366,7 @@ export class TopicDirectory {
       COORDINATOR_COUNT,
       DEFAULT_REPLICAS,
     );
-    const result = await whenKnown(this.#timeoutMs, () =>
+    const result = await whenSupported(this.#timeoutMs, () =>
       this.#tree.cas(COORDINATORS, { revision: 0 }, encodeCoordinators(groups)),
     );
     if (!result.isSwapped) {
@@ -398,7 +398,7 @@ export class TopicDirectory {
 
   /** Null when the entry has changed since `revision`; 0 = there was none. */
   async #store(name: string, entry: TopicEntry, revision: number): Promise<number | null> {
-    const result = await whenKnown(this.#timeoutMs, () =>
+    const result = await whenSupported(this.#timeoutMs, () =>
       this.#tree.cas(topicKey(name), { revision }, JSON.stringify(entry)),
     );
     return result.isSwapped ? result.revision : null;

@@ -5,6 +5,6 @@ import { retryUntil } from "../retry-until.ts";
 const TOO_EARLY: ReadonlySet<string> = new Set(["DT_KV_UNKNOWN_COMMAND", "DT_RAFT_ENTRY_UNKNOWN"]);
 
 /** Retries a write to the cluster metadata until the cluster accepts such writes, or the time is over. */
-export function whenKnown<T>(timeoutMs: number, write: () => Promise<T>): Promise<T> {
+export function whenSupported<T>(timeoutMs: number, write: () => Promise<T>): Promise<T> {
   return retryUntil(write, { timeoutMs, isRetryable: (error) => TOO_EARLY.has(errorCode(error)) });
 }

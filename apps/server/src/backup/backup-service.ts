@@ -20,9 +20,9 @@ const ENTRIES_BYTES = 1 << 20;
 /** Well below what a stream takes in one message. */
 const PART_BYTES = 128 << 10;
 /** How often the caller hears that the snapshot is still being taken. */
-const SIGN_OF_LIFE_MS = 1000;
+const KEEPALIVE_MS = 1000;
 const NOTHING: Buffer = Buffer.alloc(0);
-const SIGN_OF_LIFE: BackupPart = { head: undefined, entries: undefined, content: NOTHING };
+const KEEPALIVE: BackupPart = { head: undefined, entries: undefined, content: NOTHING };
 
 /** The log and the snapshots of one replica. */
 interface BackupSource {
@@ -55,11 +55,11 @@ async function* send(parts: BackupParts, { withLog }: SaveRequest): AsyncGenerat
   let reader: SnapshotReader | null = null;
   try {
     for (;;) {
-      reader = await Promise.race([opening, sleep(SIGN_OF_LIFE_MS, null, { ref: false })]);
+      reader = await Promise.race([opening, sleep(KEEPALIVE_MS, null, { ref: false })]);
       if (reader !== null) {
         break;
       }
-      yield SIGN_OF_LIFE;
+      yield KEEPALIVE;
     }
     yield* backupParts(parts, reader, withLog);
   } catch (error) {

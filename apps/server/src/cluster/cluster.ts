@@ -8,7 +8,7 @@ import { ServerError, type NodeExit } from "../server-error.ts";
 import { ClusterNode } from "./cluster-node.ts";
 import { readClusterFile, writeClusterFile, type ClusterDescription } from "./cluster-file.ts";
 import { findFreePort } from "./free-port.ts";
-import { Cluster, HOST, type NodePlace } from "./local-cluster.ts";
+import { Cluster, HOST, type NodeAddress } from "./local-cluster.ts";
 import { isClusterAt, type ConnectOptions } from "./serving.ts";
 
 export interface ClusterOptions {
@@ -120,7 +120,7 @@ export async function prepareCluster(options: ClusterOptions): Promise<Cluster> 
       return { ...known, host: HOST, port };
     }),
   };
-  const makeNode = (place: NodePlace): ClusterNode =>
+  const makeNode = (place: NodeAddress): ClusterNode =>
     new ClusterNode({
       ...place,
       directory: join(directory, `node-${place.nodeId}`),
@@ -129,7 +129,7 @@ export async function prepareCluster(options: ClusterOptions): Promise<Cluster> 
       onExit: options.onExit ?? ignoreExit,
     });
   const taken = new Set(ports);
-  const withHttp = async (place: NodePlace): Promise<NodePlace> => {
+  const withHttp = async (place: NodeAddress): Promise<NodeAddress> => {
     if (options.http !== true) {
       return place;
     }
@@ -148,7 +148,7 @@ export async function prepareCluster(options: ClusterOptions): Promise<Cluster> 
   }
   writeClusterFile(directory, description);
   const { readyTimeoutMs = READY_TIMEOUT_MS, connect } = options;
-  const makeJoining = async (place: NodePlace): Promise<ClusterNode> => {
+  const makeJoining = async (place: NodeAddress): Promise<ClusterNode> => {
     const node = makeNode(await withHttp(place));
     writeNodeConfig(node, joinSections(node, clusterId), settings);
     return node;

@@ -1,7 +1,7 @@
 import { RaftAdmin, RaftClient } from "@dt/raft";
 import { formatAddress } from "../address.ts";
 import { ClusterAdmin } from "../admin/cluster-admin.ts";
-import { KV_GROUP_ID } from "../kv-group.ts";
+import { CONFIG_GROUP_ID } from "../kv-group.ts";
 import { ServerError } from "../server-error.ts";
 import type { ClusterNode } from "./cluster-node.ts";
 import { writeClusterFile, type ClusterDescription } from "./cluster-file.ts";
@@ -10,7 +10,7 @@ import { findFreePort } from "./free-port.ts";
 import { findLeader, waitUntilServing, type ConnectOptions } from "./serving.ts";
 
 /** Which node, and where it listens. */
-export interface NodePlace {
+export interface NodeAddress {
   readonly nodeId: number;
   readonly host: string;
   readonly port: number;
@@ -25,7 +25,7 @@ export class Cluster {
   readonly clusterId: string;
   readonly directory: string;
   readonly #nodes: ClusterNode[];
-  readonly #makeNode: (place: NodePlace) => Promise<ClusterNode>;
+  readonly #makeNode: (place: NodeAddress) => Promise<ClusterNode>;
   readonly #readyTimeoutMs: number;
   readonly #connect: ConnectOptions;
   readonly #cuts = new CutLinks();
@@ -39,7 +39,7 @@ export class Cluster {
     nodes: readonly ClusterNode[],
     readyTimeoutMs: number,
     connect: ConnectOptions | undefined,
-    makeNode: (place: NodePlace) => Promise<ClusterNode>,
+    makeNode: (place: NodeAddress) => Promise<ClusterNode>,
     remembered: ClusterDescription = { clusterId, nodes: nodes.map(placeOf) },
   ) {
     this.#remembered = remembered;
@@ -79,7 +79,7 @@ export class Cluster {
     let highestId = 0;
     await this.#administrate(async (_, raft) => {
       // Somebody may have added and removed nodes by other means: their ids never come back.
-      const { configuration } = await new RaftAdmin(raft, KV_GROUP_ID).status();
+      const { configuration } = await new RaftAdmin(raft, CONFIG_GROUP_ID).status();
       const { members = [], removed = [] } = configuration ?? {};
       highestId = Math.max(0, ...members.map(idOf), ...removed);
     });
@@ -199,10 +199,10 @@ export class Cluster {
   }
 }
 
-function placeOf({ nodeId, host, port }: Omit<NodePlace, "httpPort">): NodePlace {
+function placeOf({ nodeId, host, port }: Omit<NodeAddress, "httpPort">): NodeAddress {
   return { nodeId, host, port };
 }
 
-function idOf({ nodeId }: Pick<NodePlace, "nodeId">): number {
+function idOf({ nodeId }: Pick<NodeAddress, "nodeId">): number {
   return nodeId;
 }

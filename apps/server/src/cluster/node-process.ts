@@ -7,7 +7,7 @@ import { serverNodeFlags } from "../node-flags.ts";
 import { ServerError, type NodeExit } from "../server-error.ts";
 
 const MAIN = fileURLToPath(new URL("../main.js", import.meta.url));
-const LAST_WORDS_CHARACTERS = 2000;
+const OUTPUT_TAIL_CHARACTERS = 2000;
 const COMMAND_NOT_RUN = 127;
 
 export interface NodeProcessOptions {
@@ -63,7 +63,7 @@ export class NodeProcess {
   async untilExited(): Promise<never> {
     const { nodeId, logFile } = this.#options;
     const exit = await this.exited;
-    const lastWords = readFileSync(logFile, "utf8").slice(-LAST_WORDS_CHARACTERS).trimEnd();
+    const lastWords = readFileSync(logFile, "utf8").slice(-OUTPUT_TAIL_CHARACTERS).trimEnd();
     throw new ServerError({ code: "DT_SERVER_NODE_EXITED", nodeId, exit, logFile, lastWords });
   }
 

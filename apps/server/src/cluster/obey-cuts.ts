@@ -12,7 +12,7 @@ export interface CutMessage {
  * Lets the launcher of a local cluster cut the links between its nodes. Every node dials the others to send to them; what it
  * sends is held back without an error, as when a network loses everything. Connections with TLS are not seen.
  */
-export function obeyCuts(): void {
+export function applyLinkCuts(): void {
   const sockets = new Set<Socket>();
   let ports: readonly number[] = [];
   const adjust = (socket: Socket): void => {

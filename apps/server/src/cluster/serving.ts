@@ -3,7 +3,7 @@ import { KvClient } from "@dt/kv";
 import { KNOWN_LEVEL, RaftClient, type RaftClientOptions, type StatusReply } from "@dt/raft";
 import { formatAddress, type HostPort } from "../address.ts";
 import { ServerError } from "../server-error.ts";
-import { KV_GROUP_ID } from "../kv-group.ts";
+import { CONFIG_GROUP_ID } from "../kv-group.ts";
 
 const STATUS_TIMEOUT_MS = 1000;
 const PAUSE_MS = 20;
@@ -30,7 +30,7 @@ export async function waitUntilServing(
   const onAbort = (): void => void client.close();
   signal.addEventListener("abort", onAbort);
   try {
-    await new KvClient(client, { groupId: KV_GROUP_ID }).count("");
+    await new KvClient(client, { groupId: CONFIG_GROUP_ID }).count("");
     for (const address of addresses) {
       while (leaderIdOf(await readStatus(client, address)) === 0) {
         if (signal.aborted || performance.now() > deadlineMs) {
@@ -88,7 +88,7 @@ function leaderIdOf(reply: StatusReply | null): number {
 }
 
 function groupOf(reply: StatusReply | null) {
-  return reply?.groups.find(({ groupId }) => groupId === KV_GROUP_ID) ?? null;
+  return reply?.groups.find(({ groupId }) => groupId === CONFIG_GROUP_ID) ?? null;
 }
 
 /** Null for a node that does not answer. */

@@ -2,7 +2,7 @@ import { formatAddress } from "../address.ts";
 import type { ConfigProblem } from "../server-error.ts";
 
 /** A member as it was given, with its place in the list. */
-export interface PlacedMember {
+export interface LocatedMember {
   readonly index: number;
   readonly id: number;
   readonly host: string;
@@ -58,7 +58,7 @@ export interface JoinFacts {
 
 /** Relations between the members, and of this node to them. `nodeId` null: it has been reported before. */
 export function checkMembership(
-  members: readonly PlacedMember[],
+  members: readonly LocatedMember[],
   nodeId: number | null,
   problems: ConfigProblem[],
 ): void {

@@ -9,7 +9,7 @@ import {
   checkJoin,
   checkMembership,
   type JoinFacts,
-  type PlacedMember,
+  type LocatedMember,
 } from "./check-membership.ts";
 import { resolveOptions, type PackageOptions } from "./resolve-options.ts";
 import { resolveSecurity } from "./resolve-security.ts";
@@ -157,7 +157,7 @@ function checkHttp({ http, auth }: RawConfig, problems: ConfigProblem[]): void {
 }
 
 /** The members that are right in themselves, so that they can be compared with each other. */
-function validMembers(input: unknown): PlacedMember[] {
+function validMembers(input: unknown): LocatedMember[] {
   const list = property(property(input, "cluster"), "members");
   return (Array.isArray(list) ? list : []).flatMap((given: unknown, index) => {
     const result = MEMBER.safeParse(given);

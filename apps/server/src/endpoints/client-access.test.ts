@@ -3,7 +3,7 @@ import type { RaftClient } from "@dt/raft";
 import type { ServerMechanism } from "@dt/rpc";
 import { expect, it } from "vitest";
 import type { DenialLog } from "../rights/denial-log.ts";
-import type { RightsGuard } from "../rights/rights-guard.ts";
+import type { AclGuard } from "../rights/rights-guard.ts";
 import type { Security } from "../security/security.ts";
 import { ClientAccess } from "./client-access.ts";
 import type { EtcdGroup } from "./etcd-group.ts";
@@ -16,7 +16,7 @@ const scram: ServerMechanism = {
   },
 };
 const security = { serverOptions: { auth: { mechanisms: [scram] } } } as unknown as Security;
-const guard = { onChange: new Set() } as unknown as RightsGuard;
+const guard = { onChange: new Set() } as unknown as AclGuard;
 const access = new ClientAccess(security, guard, {} as DenialLog);
 
 const from = (remoteAddress: string): Socket => ({ remoteAddress }) as Socket;

@@ -2,19 +2,19 @@ import type { Socket } from "node:net";
 import type { KafkaAccess } from "@dt/mq-kafka";
 import type { AuthIdentity, ScramSecret, ServerMechanism, ServerTls } from "@dt/rpc";
 import type { DenialLog } from "../rights/denial-log.ts";
-import { TOPICS, type Right } from "../rights/rights-entry.ts";
-import { nameOf, type Caller, type RightsGuard } from "../rights/rights-guard.ts";
-import { ClientLogins, isPrivate, LoginRefusal } from "../security/client-logins.ts";
+import { TOPIC_SPACE, type Permission } from "../rights/rights-entry.ts";
+import { nameOf, type Caller, type AclGuard } from "../rights/rights-guard.ts";
+import { ClientLogins, isPrivate, LoginRejection } from "../security/client-logins.ts";
 import type { Security } from "../security/security.ts";
 
 /** Who clients of other software are, and what they may do: the same as at the node's own port. */
 export class ClientAccess implements KafkaAccess {
   readonly logins: ClientLogins;
-  readonly guard: RightsGuard;
+  readonly guard: AclGuard;
   readonly #security: Security;
   readonly #denials: DenialLog;
 
-  constructor(security: Security, guard: RightsGuard, denials: DenialLog) {
+  constructor(security: Security, guard: AclGuard, denials: DenialLog) {
     this.logins = new ClientLogins(() => security.serverOptions);
     this.#security = security;
     this.guard = guard;
@@ -54,9 +54,9 @@ export class ClientAccess implements KafkaAccess {
       : [scram, ...(isPrivate(socket) ? [plainMechanism(this.logins)] : [])];
   }
 
-  allows(caller: Caller, right: Right, topic: string): boolean {
+  allows(caller: Caller, right: Permission, topic: string): boolean {
     return right === "admin"
-      ? this.administrates(caller, topic, TOPICS)
+      ? this.administrates(caller, topic, TOPIC_SPACE)
       : this.guard.allowsTopic(caller, right, topic);
   }
 
@@ -91,7 +91,7 @@ function plainMechanism(logins: ClientLogins): ServerMechanism {
             ? { kind: "reject", reason: `wrong password of "${user}", or no such user` }
             : { kind: "accept", identity, data: Buffer.alloc(0) };
         } catch (error) {
-          if (error instanceof LoginRefusal) {
+          if (error instanceof LoginRejection) {
             return { kind: "reject", reason: `${error.message} of "${user}"` };
           }
           throw error;

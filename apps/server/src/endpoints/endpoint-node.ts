@@ -4,7 +4,7 @@ import type { Logger } from "pino";
 import type { ServerConfig } from "../config/server-config.ts";
 import type { LocalTopics } from "../topics/local-topics.ts";
 import type { ClientAccess } from "./client-access.ts";
-import type { Neighbours } from "./neighbours.ts";
+import type { PeerEndpoints } from "./neighbours.ts";
 
 /** What the endpoints of a node share. */
 export interface EndpointNode {
@@ -15,6 +15,6 @@ export interface EndpointNode {
   readonly topics: LocalTopics;
   readonly partitions: PartitionHost;
   readonly access: ClientAccess;
-  readonly neighbours: Neighbours;
+  readonly peers: PeerEndpoints;
   readonly logger: Logger;
 }

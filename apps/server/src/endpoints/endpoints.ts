@@ -4,11 +4,11 @@ import { ExitCode } from "../exit-code.ts";
 import { formatAddress, type HostPort } from "../address.ts";
 import { tlsMaterial } from "../security/tls-options.ts";
 import type { NodeEndpoints } from "../gen/endpoints.ts";
-import { KV_GROUP_ID } from "../kv-group.ts";
+import { CONFIG_GROUP_ID } from "../kv-group.ts";
 import { startStep } from "../server-error.ts";
 import type { ClientAccess } from "./client-access.ts";
 import type { EndpointNode } from "./endpoint-node.ts";
-import { addEndpointService, Neighbours } from "./neighbours.ts";
+import { addEndpointService, PeerEndpoints } from "./neighbours.ts";
 import { isOutOfReach } from "./shared-addresses.ts";
 
 interface Endpoint {
@@ -23,7 +23,7 @@ export class Endpoints {
   #access: ClientAccess | null = null;
 
   /** Rejects with DT_SERVER_START; then nothing listens. */
-  async start(parts: Omit<EndpointNode, "neighbours">): Promise<void> {
+  async start(parts: Omit<EndpointNode, "peers">): Promise<void> {
     const { raft, client, config } = parts;
     const { kafka, etcd } = config;
     if (kafka === null && etcd === null) {
@@ -38,13 +38,13 @@ export class Endpoints {
         .filter((group) => group.leader()?.nodeId === raft.nodeId)
         .map(({ groupId }) => groupId),
     });
-    addEndpointService(raft.commands(KV_GROUP_ID), own);
+    addEndpointService(raft.commands(CONFIG_GROUP_ID), own);
     const members = (): readonly Member[] => {
-      const group = raft.group(KV_GROUP_ID);
+      const group = raft.group(CONFIG_GROUP_ID);
       return group?.configuration.members ?? [];
     };
-    const neighbours = new Neighbours(raft.nodeId, own, client, members);
-    const node = { ...parts, neighbours };
+    const peers = new PeerEndpoints(raft.nodeId, own, client, members);
+    const node = { ...parts, peers };
     if (kafka !== null) {
       const { NodeKafka } = await import("./node-kafka.ts");
       await this.#listen(new NodeKafka(node), kafka.listen, "Kafka");

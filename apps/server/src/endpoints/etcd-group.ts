@@ -3,7 +3,7 @@ import type { RaftClient } from "@dt/raft";
 import * as z from "zod";
 import { addPlacedGroups } from "../admin/add-placed-groups.ts";
 import { ClusterAdmin } from "../admin/cluster-admin.ts";
-import { FLAT_KIND, KV_GROUP_ID } from "../kv-group.ts";
+import { FLAT_KIND, CONFIG_GROUP_ID } from "../kv-group.ts";
 import { DEFAULT_REPLICAS } from "../groups/wanted-replicas.ts";
 import { retryUntil } from "../retry-until.ts";
 
@@ -38,7 +38,7 @@ export class EtcdGroup {
 
   async #look(): Promise<number> {
     const raft = this.#client();
-    const directory = new KvClient(raft, { groupId: KV_GROUP_ID, tree: "directory" });
+    const directory = new KvClient(raft, { groupId: CONFIG_GROUP_ID, tree: "directory" });
     const node = await directory.get(PLACE);
     if (node?.kind === "value") {
       return ENTRY.parse(JSON.parse(node.value.toString())).group;

@@ -1,6 +1,6 @@
 import { EtcdError, GrpcStatus, type EtcdRole, type EtcdRoles, type EtcdUser } from "@dt/kv-etcd";
 import type { RaftClient } from "@dt/raft";
-import { ClusterRights } from "../rights/cluster-rights.ts";
+import { ClusterAcl } from "../rights/cluster-rights.ts";
 import { ServerError } from "../server-error.ts";
 import type { ClientAccess } from "./client-access.ts";
 
@@ -58,8 +58,8 @@ export class ClusterRoles implements EtcdRoles {
     await this.#rights.assign(`${KIND}${user}`, added, removed).catch(refuse);
   }
 
-  get #rights(): ClusterRights {
-    return new ClusterRights(this.#client());
+  get #rights(): ClusterAcl {
+    return new ClusterAcl(this.#client());
   }
 }
 

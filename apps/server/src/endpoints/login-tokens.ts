@@ -3,7 +3,7 @@ import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
 import { KvClient } from "@dt/kv";
 import type { RaftClient } from "@dt/raft";
 import type { AuthIdentity, ScramSecret } from "@dt/rpc";
-import { KV_GROUP_ID } from "../kv-group.ts";
+import { CONFIG_GROUP_ID } from "../kv-group.ts";
 
 /** Where the directory of the cluster keeps what tokens are signed with. */
 const PLACE = "etcd/tokens";
@@ -65,7 +65,7 @@ export class LoginTokens {
 
   /** It is made for the first login. */
   async #readKey(): Promise<Buffer> {
-    const directory = new KvClient(this.#client(), { groupId: KV_GROUP_ID, tree: "directory" });
+    const directory = new KvClient(this.#client(), { groupId: CONFIG_GROUP_ID, tree: "directory" });
     const node = await directory.get(PLACE);
     if (node?.kind === "value") {
       return node.value;

@@ -1,7 +1,7 @@
 import type { Member, RaftClient } from "@dt/raft";
 import { addService, createClient, type CommandTable } from "@dt/rpc";
 import { EndpointsDefinition, type NodeEndpoints } from "../gen/endpoints.ts";
-import { KV_GROUP_ID } from "../kv-group.ts";
+import { CONFIG_GROUP_ID } from "../kv-group.ts";
 
 /** Of the numbers for administration, which members of the cluster may send, too. */
 const ENDPOINT_COMMANDS = { find: 93 } as const;
@@ -9,10 +9,10 @@ const ENDPOINT_COMMANDS = { find: 93 } as const;
 /** What the others have said is good for so long. */
 const FRESH_MS = 2000;
 /** A node that does not answer by then is not told of now. */
-const ANSWER_MS = 500;
+const RESPONSE_MS = 500;
 
 /** A node, and where clients of Kafka and etcd find it; null for a node that does not say so. */
-export interface Neighbour {
+export interface PeerEndpoint {
   readonly member: Member;
   readonly endpoints: NodeEndpoints | null;
 }
@@ -28,15 +28,15 @@ export function addEndpointService(table: CommandTable, own: () => NodeEndpoints
 }
 
 /** All nodes of the cluster, with where clients find those that answer at this time. */
-export class Neighbours {
+export class PeerEndpoints {
   readonly #nodeId: number;
   readonly #own: () => NodeEndpoints;
   readonly #client: () => RaftClient;
   readonly #members: () => readonly Member[];
-  #known: Promise<readonly Neighbour[]> | null = null;
+  #known: Promise<readonly PeerEndpoint[]> | null = null;
   /** While the others are asked. */
-  #asking: Promise<readonly Neighbour[]> | null = null;
-  #next: Promise<readonly Neighbour[]> | null = null;
+  #asking: Promise<readonly PeerEndpoint[]> | null = null;
+  #next: Promise<readonly PeerEndpoint[]> | null = null;
   #askedMs = 0;
   /** Who leads each group, as the leaders said last. */
   #leaders: ReadonlyMap<number, number> = new Map();
@@ -54,14 +54,14 @@ export class Neighbours {
   }
 
   /** By their ids. Never rejects. */
-  all(): Promise<readonly Neighbour[]> {
+  all(): Promise<readonly PeerEndpoint[]> {
     return this.#known === null || performance.now() - this.#askedMs > FRESH_MS
       ? this.renew()
       : this.#known;
   }
 
   /** As `all`, with what the others say from now on. Those who want that at the same time share the answers. */
-  renew(): Promise<readonly Neighbour[]> {
+  renew(): Promise<readonly PeerEndpoint[]> {
     if (this.#asking === null) {
       this.#askedMs = performance.now();
       this.#asking = this.#askAll();
@@ -81,7 +81,7 @@ export class Neighbours {
     return this.#leaders.get(groupId) ?? 0;
   }
 
-  async #askAll(): Promise<readonly Neighbour[]> {
+  async #askAll(): Promise<readonly PeerEndpoint[]> {
     const members = this.#members().toSorted((a, b) => a.nodeId - b.nodeId);
     const found = await Promise.all(members.map((member) => this.#ask(member)));
     this.#leaders = new Map(
@@ -93,16 +93,16 @@ export class Neighbours {
     return found;
   }
 
-  async #ask(member: Member): Promise<Neighbour> {
+  async #ask(member: Member): Promise<PeerEndpoint> {
     if (member.nodeId === this.#nodeId) {
       return { member, endpoints: this.#own() };
     }
     const { host, port } = member;
     const node = createClient(EndpointsDefinition, this.#client().channelTo({ host, port }), {
-      groupId: KV_GROUP_ID,
+      groupId: CONFIG_GROUP_ID,
       commands: ENDPOINT_COMMANDS,
       waitForConnection: true,
-      timeoutMs: ANSWER_MS,
+      timeoutMs: RESPONSE_MS,
     });
     try {
       return { member, endpoints: await node.find({}) };

@@ -14,7 +14,7 @@ import { RaftAdmin, type RaftClient } from "@dt/raft";
 import { formatAddress, type HostPort } from "../address.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import { HostGuard } from "../http/host-guard.ts";
-import { HTTP_REFUSALS, HttpError } from "../http/http-error.ts";
+import { HTTP_REJECTIONS, HttpError } from "../http/http-error.ts";
 import { tlsOptions } from "../security/tls-options.ts";
 import type { EndpointNode } from "./endpoint-node.ts";
 import { EtcdLogins } from "./etcd-logins.ts";
@@ -54,7 +54,7 @@ export class NodeEtcd implements EtcdHost {
           guard.check({ headers });
           return null;
         } catch (error) {
-          const status = error instanceof HttpError ? HTTP_REFUSALS[error.code] : 500;
+          const status = error instanceof HttpError ? HTTP_REJECTIONS[error.code] : 500;
           return { status, message: error instanceof Error ? error.message : String(error) };
         }
       },
@@ -109,7 +109,7 @@ export class NodeEtcd implements EtcdHost {
   }
 
   async members(): Promise<readonly EtcdMember[]> {
-    const nodes = await this.#node.neighbours.all();
+    const nodes = await this.#node.peers.all();
     return nodes.map(({ member, endpoints }) => ({
       nodeId: member.nodeId,
       peerUrls: [this.#urlOf(member)],

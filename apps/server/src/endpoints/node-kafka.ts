@@ -9,7 +9,7 @@ import {
 } from "@dt/mq-kafka";
 import type { PartitionHost, PartitionOptions } from "@dt/mq";
 import type { RaftClient } from "@dt/raft";
-import { TopicDirectory } from "../admin/topic-directory.ts";
+import { TopicAdmin } from "../admin/topic-directory.ts";
 import type { HostPort } from "../address.ts";
 import { tlsOptions } from "../security/tls-options.ts";
 import type { LocalTopics } from "../topics/local-topics.ts";
@@ -51,7 +51,7 @@ export class NodeKafka implements KafkaHost {
   }
 
   async brokers(): Promise<readonly Broker[]> {
-    const nodes = await this.#node.neighbours.all();
+    const nodes = await this.#node.peers.all();
     const brokers = nodes.flatMap(({ member: { nodeId }, endpoints }) =>
       endpoints?.kafka === undefined ? [] : [{ nodeId, ...endpoints.kafka }],
     );
@@ -60,23 +60,23 @@ export class NodeKafka implements KafkaHost {
 
   leaderOf(groupId: number): number {
     const group = this.#node.raft.group(groupId);
-    return group === null ? this.#node.neighbours.leaderOf(groupId) : (group.leader()?.nodeId ?? 0);
+    return group === null ? this.#node.peers.leaderOf(groupId) : (group.leader()?.nodeId ?? 0);
   }
 
   async findLeaders(groupIds: readonly number[]): Promise<void> {
     if (!this.#areLed(groupIds)) {
-      await this.#node.neighbours.renew();
+      await this.#node.peers.renew();
     }
   }
 
   async createTopic(topic: WantedTopic): Promise<number> {
-    const { groups, replicas } = await new TopicDirectory(this.channel).create(topic);
+    const { groups, replicas } = await new TopicAdmin(this.channel).create(topic);
     await this.#untilLed(topic.name, groups);
     return replicas;
   }
 
   async alterTopic(name: string, change: TopicChange): Promise<void> {
-    const { groups } = await new TopicDirectory(this.channel).alter(name, change);
+    const { groups } = await new TopicAdmin(this.channel).alter(name, change);
     await this.#untilLed(name, groups);
   }
 
@@ -85,7 +85,7 @@ export class NodeKafka implements KafkaHost {
   }
 
   async deleteTopic(name: string): Promise<void> {
-    await new TopicDirectory(this.channel).delete(name);
+    await new TopicAdmin(this.channel).delete(name);
     await this.#until(() => this.topics.find(name) === null);
   }
 
@@ -113,7 +113,7 @@ export class NodeKafka implements KafkaHost {
       if (this.#areLed(groupIds)) {
         return true;
       }
-      const nodes = await this.#node.neighbours.renew();
+      const nodes = await this.#node.peers.renew();
       // One that does not answer may lead what is missing.
       return this.#areLed(groupIds) || nodes.some(({ endpoints }) => endpoints === null);
     });

@@ -4,7 +4,7 @@ import { RaftAdmin, type RaftClient, type RaftServer } from "@dt/raft";
 /** What the leader has said is good for so long: everybody who wants to know shares one question. */
 const FRESH_MS = 1000;
 /** A leader that does not answer by then is none for this node. */
-const ANSWER_MS = 2000;
+const RESPONSE_MS = 2000;
 
 const NO_LEADER: EtcdStatus = { leaderId: 0, term: 0, index: 0 };
 
@@ -51,7 +51,11 @@ export class StoreStatus {
   async #askLeader(groupId: number): Promise<EtcdStatus> {
     try {
       const admin = new RaftAdmin(this.#client(), groupId);
-      const { leaderId, term, appliedIndex: index } = await admin.status({ timeoutMs: ANSWER_MS });
+      const {
+        leaderId,
+        term,
+        appliedIndex: index,
+      } = await admin.status({ timeoutMs: RESPONSE_MS });
       this.#heard = { leaderId, term, index };
     } catch {
       this.#heard = { ...this.#heard, leaderId: 0 };

@@ -1,6 +1,6 @@
 import { RaftError, resolveGroupOptions, type GroupOptions } from "@dt/raft";
 import * as z from "zod";
-import { KV_GROUP_ID } from "../kv-group.ts";
+import { CONFIG_GROUP_ID } from "../kv-group.ts";
 import { ServerError } from "../server-error.ts";
 
 /** Where the entries of groups are in the directory of the cluster: `groups/<id>`. */
@@ -63,14 +63,14 @@ export function groupKey(groupId: number): string {
 /** Null for a key that is of no group that may stand there. */
 export function groupIdOf(key: string): number | null {
   const id = Number(KEY.exec(key)?.[1] ?? 0);
-  return id > KV_GROUP_ID && id <= MAX_ID ? id : null;
+  return id > CONFIG_GROUP_ID && id <= MAX_ID ? id : null;
 }
 
 /** Checks an entry before it is stored, and when it is read. Throws DT_SERVER_GROUP_INVALID with every problem. */
 export function checkGroupEntry(groupId: number, value: unknown): GroupEntry {
   const problems: string[] = [];
   if (groupIdOf(groupKey(groupId)) === null) {
-    problems.push(`the id is not within ${KV_GROUP_ID + 1}..${MAX_ID}`);
+    problems.push(`the id is not within ${CONFIG_GROUP_ID + 1}..${MAX_ID}`);
   }
   const result = ENTRY.safeParse(value);
   if (result.success) {

@@ -3,7 +3,7 @@ import { ServerError } from "../server-error.ts";
 import type { GroupEntry } from "./group-entry.ts";
 import type { GroupRecords } from "./group-records.ts";
 import type { HostedGroups } from "./hosted-groups.ts";
-import type { DirectorySource } from "./local-directory.ts";
+import type { MetadataSource } from "./local-directory.ts";
 import { areSameNodes, nextMembers, nextWitness } from "./next-members.ts";
 import { nextStep, type SeenEntry, type Step, type GroupRecord } from "./next-step.ts";
 
@@ -23,7 +23,7 @@ interface Failure {
 const MAX_PAUSE_MS = 60_000;
 
 /** One group of the directory, or of the disk, as a node has it. */
-class FollowedGroup {
+class ReconciledGroup {
   readonly groupId: number;
   /** Null while there is nothing of it on the disk. */
   record: GroupRecord | null;
@@ -71,9 +71,9 @@ class FollowedGroup {
   }
 }
 
-export interface FollowerParts {
+export interface ReconcilerParts {
   readonly nodeId: number;
-  readonly source: DirectorySource;
+  readonly source: MetadataSource;
   readonly records: Pick<GroupRecords, "read" | "write" | "remove">;
   readonly hosted: Pick<HostedGroups, "open" | "update" | "stop" | "remove">;
   readonly logger: Logger;
@@ -106,9 +106,9 @@ const NO_WITNESS = 0;
  * it has with all that is wanted, and works on each group by itself: one that hangs or fails holds up no other. Without the
  * directory it runs what it ran before.
  */
-export class GroupFollower {
-  readonly #parts: FollowerParts;
-  readonly #groups = new Map<number, FollowedGroup>();
+export class GroupReconciler {
+  readonly #parts: ReconcilerParts;
+  readonly #groups = new Map<number, ReconciledGroup>();
   readonly #work = new Set<Promise<void>>();
   #isConfirming = false;
   /** The directory was seen as it is since the node started; before that, what it lacks may be there. */
@@ -117,14 +117,14 @@ export class GroupFollower {
   #timer: NodeJS.Timeout | null = null;
   #isClosed = false;
 
-  constructor(parts: FollowerParts) {
+  constructor(parts: ReconcilerParts) {
     this.#parts = parts;
   }
 
   /** Reads what is here, and begins to run it. Rejects when the disk cannot be read. */
   async start(): Promise<void> {
     for (const [groupId, record] of await this.#parts.records.read()) {
-      this.#groups.set(groupId, new FollowedGroup(groupId, record));
+      this.#groups.set(groupId, new ReconciledGroup(groupId, record));
     }
     this.#pass(false);
   }
@@ -189,7 +189,7 @@ export class GroupFollower {
     for (const [groupId, seen] of entries) {
       const isNew = !this.#groups.has(groupId);
       if (isNew && nextStep(groupId, this.#parts.nodeId, null, seen).kind !== "none") {
-        this.#groups.set(groupId, new FollowedGroup(groupId, null));
+        this.#groups.set(groupId, new ReconciledGroup(groupId, null));
       }
     }
     let mustConfirm = false;
@@ -213,7 +213,7 @@ export class GroupFollower {
     }
   }
 
-  #stepOf({ groupId, record }: FollowedGroup, seen: SeenEntry | null): Step {
+  #stepOf({ groupId, record }: ReconciledGroup, seen: SeenEntry | null): Step {
     const isMissing = seen === null && !this.#hasConfirmed && record !== null;
     const before =
       isMissing && record.entry !== null
@@ -222,7 +222,7 @@ export class GroupFollower {
     return nextStep(groupId, this.#parts.nodeId, record, before ?? seen);
   }
 
-  #note(followed: FollowedGroup, step: Step): void {
+  #note(followed: ReconciledGroup, step: Step): void {
     const problem = "problem" in step ? step.problem : null;
     if (problem !== null && problem.message !== followed.problem?.message) {
       const { groupId } = followed;
@@ -251,7 +251,7 @@ export class GroupFollower {
   }
 
   /** Begins what there is to do about a group. */
-  #follow(followed: FollowedGroup, step: Step, revision: number): void {
+  #follow(followed: ReconciledGroup, step: Step, revision: number): void {
     const { record, group, groupId } = followed;
     switch (step.kind) {
       case "none":
@@ -283,7 +283,7 @@ export class GroupFollower {
   }
 
   /** One piece of work on a group. It never rejects. */
-  #begin(followed: FollowedGroup, revision: number, work: () => Promise<void>): void {
+  #begin(followed: ReconciledGroup, revision: number, work: () => Promise<void>): void {
     followed.isBusy = true;
     const run = async (): Promise<void> => {
       try {
@@ -301,7 +301,7 @@ export class GroupFollower {
     this.#work.add(running);
   }
 
-  #failed(followed: FollowedGroup, revision: number, error: Error): void {
+  #failed(followed: ReconciledGroup, revision: number, error: Error): void {
     const { groupId, failure } = followed;
     if (!this.#isClosed && failure?.error.message !== error.message) {
       this.#parts.logger.error({ groupId, error }, "a group cannot follow the directory");
@@ -309,12 +309,12 @@ export class GroupFollower {
     followed.fail(revision, error, this.#parts.retryMs ?? RETRY_MS);
   }
 
-  async #join(followed: FollowedGroup, entry: GroupEntry, revision: number): Promise<void> {
+  async #join(followed: ReconciledGroup, entry: GroupEntry, revision: number): Promise<void> {
     const { groupId } = followed;
     // Where the members have changed since, the others add this node.
     const { founders = [], members } = entry;
-    const isFounding = areSameNodes(founders, members);
-    const began = isFounding ? founders.map((nodeId) => this.#memberOf(groupId, nodeId)) : [];
+    const isBootstrapping = areSameNodes(founders, members);
+    const began = isBootstrapping ? founders.map((nodeId) => this.#memberOf(groupId, nodeId)) : [];
     const record = { entry, revision, phase: "here", began } as const;
     await this.#parts.records.write(groupId, record);
     followed.record = record;
@@ -324,7 +324,7 @@ export class GroupFollower {
   }
 
   /** `firstLeader`: as in `GroupStart`. */
-  async #open(followed: FollowedGroup, firstLeader: number | null = null): Promise<void> {
+  async #open(followed: ReconciledGroup, firstLeader: number | null = null): Promise<void> {
     const { groupId, record } = followed;
     if (record === null || record.entry === null) {
       return;
@@ -345,7 +345,7 @@ export class GroupFollower {
     this.#parts.logger.info({ groupId, kind, incarnation }, "a group runs");
   }
 
-  async #update(followed: FollowedGroup, entry: GroupEntry, revision: number): Promise<void> {
+  async #update(followed: ReconciledGroup, entry: GroupEntry, revision: number): Promise<void> {
     const { groupId, record } = followed;
     await this.#parts.hosted.update(groupId, entry);
     const next = { began: [], ...record, entry, revision, phase: "here" } as const;
@@ -353,7 +353,7 @@ export class GroupFollower {
     followed.record = next;
   }
 
-  async #remove(followed: FollowedGroup): Promise<void> {
+  async #remove(followed: ReconciledGroup): Promise<void> {
     const { groupId, record } = followed;
     const removing = { entry: null, revision: 0, began: [], ...record, phase: "removing" } as const;
     // From here on it is not run again, whatever the directory looks like after a restart.
@@ -368,7 +368,7 @@ export class GroupFollower {
   }
 
   /** Ends a group here when a voter has said that this node is no member any more, or when it never was one. */
-  #leave(followed: FollowedGroup, revision: number): void {
+  #leave(followed: ReconciledGroup, revision: number): void {
     const { group, groupId, record } = followed;
     const isMember =
       group?.configuration.members.length !== 0 && group?.status().isRemoved !== true;
@@ -387,7 +387,7 @@ export class GroupFollower {
   }
 
   /** Takes the next step from the voters that a group has to those that the directory wants. */
-  #changeMembers(followed: FollowedGroup, entry: GroupEntry): void {
+  #changeMembers(followed: ReconciledGroup, entry: GroupEntry): void {
     const { group, groupId } = followed;
     const { members, retiredWitness } = entry;
     const wanted = entry.witness ?? (retiredWitness === undefined ? undefined : NO_WITNESS);

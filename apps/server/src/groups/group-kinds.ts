@@ -2,14 +2,14 @@ import { addKvCommands, KvStateMachine } from "@dt/kv";
 import type { GroupOptions, RaftGroup, StateMachine, WitnessStore } from "@dt/raft";
 import type { CommandTable } from "@dt/rpc";
 import { FLAT_KIND, TREE_KIND } from "../kv-group.ts";
-import type { RightsGuard } from "../rights/rights-guard.ts";
+import type { AclGuard } from "../rights/rights-guard.ts";
 import { ServerError } from "../server-error.ts";
 import type { GroupEntry } from "./group-entry.ts";
 
 /** What the groups of one node share. */
 export interface GroupNode {
   /** Checks permissions. */
-  readonly guard: RightsGuard | null;
+  readonly guard: AclGuard | null;
   /** False while the disk is nearly full. Reject writes that add data then. */
   readonly hasSpace: () => boolean;
   /** The witness records of the groups with two replicas. */
@@ -17,7 +17,7 @@ export interface GroupNode {
 }
 
 /** The parts of one replica of a group. */
-export interface GroupMake<R = unknown> {
+export interface GroupParts<R = unknown> {
   /** A new state machine that no other group uses. */
   readonly stateMachine: StateMachine<R>;
   /** Adds the commands for clients, before the first request arrives. Numbers from 256 are free. */
@@ -35,7 +35,7 @@ export type GroupKind<R = unknown> = (
   groupId: number,
   entry: GroupEntry,
   node: GroupNode,
-) => GroupMake<R>;
+) => GroupParts<R>;
 
 /** Kinds by name, such as a `Map`. It is read whenever a replica starts. */
 export interface KindSource {
@@ -54,7 +54,7 @@ const flat: GroupKind = (_, __, { guard, hasSpace }) =>
 function kvParts(
   stateMachine: KvStateMachine,
   options: Parameters<typeof addKvCommands>[3],
-): GroupMake {
+): GroupParts {
   return {
     stateMachine,
     commands: (table, group: Parameters<typeof addKvCommands>[1]) =>

@@ -1,7 +1,7 @@
 import { join, dirname } from "node:path";
 import type { DataDirectory, FileSystem, StoredFile } from "@dt/raft-log-file";
 import * as z from "zod";
-import { KV_GROUP_ID } from "../kv-group.ts";
+import { CONFIG_GROUP_ID } from "../kv-group.ts";
 import { checkGroupEntry } from "./group-entry.ts";
 import type { GroupRecord } from "./next-step.ts";
 
@@ -35,7 +35,7 @@ export class GroupRecords {
   async read(): Promise<Map<number, GroupRecord>> {
     const names = await this.#fileSystem.list(this.#data.path);
     const ids = names.filter((name) => /^[1-9]\d{0,9}$/u.test(name)).map(Number);
-    const others = ids.filter((id) => id !== KV_GROUP_ID);
+    const others = ids.filter((id) => id !== CONFIG_GROUP_ID);
     const records = new Map<number, GroupRecord>();
     for (let at = 0; at < others.length; at += WIDTH) {
       const some = others.slice(at, at + WIDTH);
@@ -49,7 +49,7 @@ export class GroupRecords {
     // A removed group leaves its directory, with term and vote.
     if (records.size < others.length) {
       const stored = await this.#data.groups();
-      for (const id of stored.filter((each) => each !== KV_GROUP_ID && !records.has(each))) {
+      for (const id of stored.filter((each) => each !== CONFIG_GROUP_ID && !records.has(each))) {
         records.set(id, { entry: null, revision: 0, phase: "here", began: [] });
       }
     }

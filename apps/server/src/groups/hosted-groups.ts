@@ -9,11 +9,11 @@ import {
 import type { DataDirectory, FileLogOptions } from "@dt/raft-log-file";
 import { addBackupService } from "../backup/backup-service.ts";
 import { groupOptionsOn, type GroupLimits } from "../config/group-limits.ts";
-import { KV_GROUP_ID } from "../kv-group.ts";
+import { CONFIG_GROUP_ID } from "../kv-group.ts";
 import { logRecovery } from "../recovery-log.ts";
 import { requireFreeFiles } from "./free-files.ts";
 import { FIRST_WITNESS, type GroupEntry } from "./group-entry.ts";
-import type { GroupKinds, GroupMake, GroupNode } from "./group-kinds.ts";
+import type { GroupKinds, GroupParts, GroupNode } from "./group-kinds.ts";
 
 interface HostOptions extends GroupLimits {
   readonly storage: FileLogOptions;
@@ -41,7 +41,7 @@ export class HostedGroups {
   readonly #node: GroupNode;
   readonly #kinds: GroupKinds;
   /** Of each group that was opened. */
-  readonly #opened = new Map<number, Pick<GroupMake, "options" | "onStopped">>();
+  readonly #opened = new Map<number, Pick<GroupParts, "options" | "onStopped">>();
   /** Groups that start now. */
   #starting = 0;
 
@@ -68,7 +68,7 @@ export class HostedGroups {
     { members, firstLeader }: GroupStart,
     events: GroupEvents,
   ): Promise<RaftGroup<never>> {
-    const made = this.#kinds.get(entry.kind)(groupId, entry, this.#node) as GroupMake<never>;
+    const made = this.#kinds.get(entry.kind)(groupId, entry, this.#node) as GroupParts<never>;
     this.#opened.set(groupId, made);
     const { storage } = this.#config;
     // One that could not start may hold the log for the others.
@@ -98,7 +98,7 @@ export class HostedGroups {
         options: this.#optionsOf(groupId, entry),
         firstLeader: firstLeader ?? undefined,
         // Every node supports the config group's level. A higher one would lock out a slow node during a rolling upgrade.
-        assumedLevel: this.#raft.group(KV_GROUP_ID)?.status().level ?? 0,
+        assumedLevel: this.#raft.group(CONFIG_GROUP_ID)?.status().level ?? 0,
         ...events,
         onLeading: (term) => {
           made.onLeading?.(term);

@@ -1,7 +1,7 @@
 import { valuesIn, type KvStateMachine } from "@dt/kv";
 import type { Configuration, Member, RaftError, RaftGroup } from "@dt/raft";
 import type { UnderReplicatedGroup } from "../gen/groups.ts";
-import { KV_GROUP_ID } from "../kv-group.ts";
+import { CONFIG_GROUP_ID } from "../kv-group.ts";
 import { ServerError } from "../server-error.ts";
 import { decodeGroupEntry, groupIdOf, GROUPS } from "./group-entry.ts";
 import type { SeenEntry } from "./next-step.ts";
@@ -9,7 +9,7 @@ import { countReplicas } from "./wanted-replicas.ts";
 import { wantedReplicasIn } from "./wanted-replicas.ts";
 
 /** What a node learns from the directory of its cluster. */
-export interface DirectorySource {
+export interface MetadataSource {
   /** Of the last write. Asked often. */
   readonly revision: number;
   /** The groups that it has, by id. */
@@ -21,7 +21,7 @@ export interface DirectorySource {
 }
 
 /** The directory as this node's own replica of it has it: a look costs no message. */
-export class LocalDirectory implements DirectorySource {
+export class LocalMetadata implements MetadataSource {
   readonly #group: Pick<RaftGroup, "read" | "configuration">;
   readonly #stateMachine: KvStateMachine;
   #entries: ReadonlyMap<number, SeenEntry> = new Map();
@@ -67,7 +67,7 @@ export class LocalDirectory implements DirectorySource {
   /** Where a group is, for clients that ask a node which does not have it; none for one that is not known. */
   locate(groupId: number): readonly Member[] {
     const { members, voters } = this.#group.configuration;
-    if (groupId === KV_GROUP_ID) {
+    if (groupId === CONFIG_GROUP_ID) {
       return members.filter(({ nodeId }) => voters.includes(nodeId));
     }
     const entry = this.entries().get(groupId)?.entry;

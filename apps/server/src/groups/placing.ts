@@ -22,14 +22,14 @@ export interface Placement {
  * Says what to move next: one group gets its first members, or one member or the leader of one group changes. Null when all is
  * well. `loads` has what a group costs a node, 1 where it is not named. Nothing calls it by itself.
  */
-export type Placing = (
+export type PlacementStrategy = (
   groups: readonly PlacedGroup[],
   nodes: readonly number[],
   loads: ReadonlyMap<number, number>,
 ) => Placement | null;
 
 /** Spreads groups evenly over the nodes, then their leaders. Each step brings nodes closer together, so it comes to an end. */
-export const placeEvenly: Placing = (groups, nodes, loads) => {
+export const placeEvenly: PlacementStrategy = (groups, nodes, loads) => {
   const loadOf = ({ groupId }: PlacedGroup): number => loads.get(groupId) ?? 1;
   const stored = new Tally(nodes);
   const led = new Tally(nodes);

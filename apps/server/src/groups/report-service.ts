@@ -9,31 +9,31 @@ import {
 } from "../gen/groups.ts";
 import type { ReplicaCheck } from "../replicas/replica-check.ts";
 import type { Drain } from "./drain.ts";
-import type { TreeSpace } from "./tree-space.ts";
-import type { GroupFollower, GroupReport } from "./group-follower.ts";
+import type { DiskGuard } from "./tree-space.ts";
+import type { GroupReconciler, GroupReport } from "./group-follower.ts";
 import type { GroupKinds } from "./group-kinds.ts";
 import { REPORT_COMMANDS } from "../commands.ts";
 
 interface ReportSources {
   readonly nodeId: number;
-  readonly follower: GroupFollower;
+  readonly reconciler: GroupReconciler;
   readonly kinds: GroupKinds;
   readonly drain: Drain;
   readonly check: Pick<ReplicaCheck, "differences">;
-  readonly space: Pick<TreeSpace, "isLow">;
+  readonly space: Pick<DiskGuard, "isLow">;
   readonly underReplicated: () => NodeReport["underReplicated"];
 }
 
 /** Lets administrators ask a node about the groups that the directory gives to it, and keep their lead away from it. */
 export function addReportService(
   table: CommandTable,
-  { nodeId, follower, kinds, drain, check, space, underReplicated }: ReportSources,
+  { nodeId, reconciler, kinds, drain, check, space, underReplicated }: ReportSources,
 ): void {
   const report = async (): Promise<NodeReport> => ({
     nodeId,
-    revision: follower.revision,
+    revision: reconciler.revision,
     kinds: kinds.names,
-    groups: follower.reports().map(toReported),
+    groups: reconciler.reports().map(toReported),
     isDrained: drain.isOn,
     differences: [...check.differences],
     lacksSpace: space.isLow,
@@ -50,15 +50,15 @@ export function addReportService(
       return {};
     },
     takeOver: async ({ groupId }: TakeOverRequest) => {
-      await takeOver(follower, groupId);
+      await takeOver(reconciler, groupId);
       return {};
     },
   };
   addService(table, GroupsDefinition, service, { commands: REPORT_COMMANDS });
 }
 
-async function takeOver(follower: GroupFollower, groupId: number): Promise<void> {
-  const group = follower.running(groupId);
+async function takeOver(reconciler: GroupReconciler, groupId: number): Promise<void> {
+  const group = reconciler.running(groupId);
   if (group === null) {
     const message = `group ${groupId} does not run on this node`;
     throw new ServiceError(Status.notReady, "DT_SERVER_GROUP_UNKNOWN", message);

@@ -17,13 +17,13 @@ const MAX_LEFT_BYTES = 64 << 20;
 const MAX_HELD_BYTES = 4 << 20;
 const RANDOM_BYTES = 1 << 20;
 /** In the data directory. */
-export const HELD_FILE = "reserve";
+export const RESERVE_FILE = "reserve";
 
 /**
  * Keeps space on the disk of a node for what deletes keys: puts are refused before it is used up. A file holds some of it against
  * everybody else who writes to the disk, and makes room when that is full.
  */
-export class TreeSpace {
+export class DiskGuard {
   /** Whether trees may get larger. */
   hasSpace = true;
   readonly #raft: Pick<RaftServer, "groups" | "nodeId">;
@@ -49,7 +49,7 @@ export class TreeSpace {
     this.#client = client;
     this.#logger = logger;
     this.#disk = new DiskSpace(path);
-    this.#file = join(path, HELD_FILE);
+    this.#file = join(path, RESERVE_FILE);
     this.#timer = setInterval(() => {
       this.#looking ??= this.#look().finally(() => {
         this.#looking = null;

@@ -1,5 +1,5 @@
 /** What a client gets. */
-export interface Answer {
+export interface HttpResponse {
   readonly status: number;
   /** What comes in pieces is sent as fast as the client reads. */
   readonly body: string | Uint8Array | AsyncIterable<string>;
@@ -8,15 +8,15 @@ export interface Answer {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-export interface JsonAnswer extends Answer {
+export interface JsonResponse extends HttpResponse {
   readonly body: string;
 }
 
-export function jsonAnswer(
+export function jsonResponse(
   status: number,
   value: object,
   headers: Readonly<Record<string, string>> = {},
-): JsonAnswer {
+): JsonResponse {
   const contentType = "application/json; charset=utf-8";
   return { status, body: `${JSON.stringify(value)}\n`, contentType, headers };
 }

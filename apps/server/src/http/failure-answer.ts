@@ -4,7 +4,7 @@ import { RaftError } from "@dt/raft";
 import { RpcError } from "@dt/rpc";
 import type { Logger } from "pino";
 import { ServerError } from "../server-error.ts";
-import { jsonAnswer, type JsonAnswer } from "./answer.ts";
+import { jsonResponse, type JsonResponse } from "./answer.ts";
 import { HttpError } from "./http-error.ts";
 
 /** Where the status of a refusal by the cluster is not that of "come back later". */
@@ -42,10 +42,10 @@ const STATUSES: Readonly<Record<string, number>> = {
 /** Where what is asked for does not fit the queue or the cluster as they are. */
 const CONFLICT = 409;
 const UNAVAILABLE = 503;
-const NO_ANSWER = 504;
+const GATEWAY_TIMEOUT = 504;
 
 /** What a client is told about an error. One that is no refusal is logged, and the client reads no more than that. */
-export function failureOf(error: unknown, isRead: boolean, logger: Logger): JsonAnswer {
+export function failureOf(error: unknown, isRead: boolean, logger: Logger): JsonResponse {
   if (error instanceof HttpError) {
     return error.answer();
   }
@@ -55,9 +55,9 @@ export function failureOf(error: unknown, isRead: boolean, logger: Logger): Json
   if (error instanceof KvError || error instanceof RaftError || error instanceof RpcError) {
     const { code, message } = nameOf(error);
     const mayHaveExecuted = !isRead && error.mayHaveExecuted;
-    const status = STATUSES[code] ?? (error.mayHaveExecuted ? NO_ANSWER : UNAVAILABLE);
+    const status = STATUSES[code] ?? (error.mayHaveExecuted ? GATEWAY_TIMEOUT : UNAVAILABLE);
     const { oldestRevision } = { oldestRevision: undefined, ...error.fault };
-    return jsonAnswer(
+    return jsonResponse(
       status,
       { code, message, mayHaveExecuted, oldestRevision },
       status === UNAVAILABLE ? { "Retry-After": "1" } : {},
@@ -69,11 +69,11 @@ export function failureOf(error: unknown, isRead: boolean, logger: Logger): Json
       !isRead &&
       (error instanceof MqError ? error.mayHaveExecuted : code === "DT_SERVER_GROUP_PENDING");
     const message = withoutCode(code, error.message);
-    return jsonAnswer(STATUSES[code] ?? CONFLICT, { code, message, mayHaveExecuted });
+    return jsonResponse(STATUSES[code] ?? CONFLICT, { code, message, mayHaveExecuted });
   }
   logger.error({ error }, "an HTTP request failed");
   const message = "this failed; the log of the node says why";
-  return jsonAnswer(500, { code: "DT_HTTP_FAILED", message, mayHaveExecuted: !isRead });
+  return jsonResponse(500, { code: "DT_HTTP_FAILED", message, mayHaveExecuted: !isRead });
 }
 
 /** The code that the cluster gave, which for a refusal is inside of the error of the connection. */

@@ -1,7 +1,7 @@
-import { jsonAnswer, type JsonAnswer } from "./answer.ts";
+import { jsonResponse, type JsonResponse } from "./answer.ts";
 
 /** Why a request is refused before anything of the cluster was asked, and the status that goes with it. */
-export const HTTP_REFUSALS = {
+export const HTTP_REJECTIONS = {
   DT_HTTP_REQUEST: 400,
   DT_HTTP_LOGIN: 401,
   DT_HTTP_NOT_PRIVATE: 403,
@@ -22,18 +22,18 @@ export const HTTP_REFUSALS = {
   DT_HTTP_STARTING: 503,
 } as const;
 
-export type HttpRefusal = keyof typeof HTTP_REFUSALS;
+export type HttpRejection = keyof typeof HTTP_REJECTIONS;
 
 /** Thrown by what answers a request: its client is told everything that is in it. */
 export class HttpError extends Error {
   override readonly name = "HttpError" as const;
-  readonly code: HttpRefusal;
+  readonly code: HttpRejection;
   readonly headers: Readonly<Record<string, string>>;
   /** More for programs, beside `code` and `message`. */
   readonly facts: object;
 
   constructor(
-    code: HttpRefusal,
+    code: HttpRejection,
     message: string,
     headers: Readonly<Record<string, string>> = {},
     facts: object = {},
@@ -44,9 +44,9 @@ export class HttpError extends Error {
     this.facts = facts;
   }
 
-  answer(): JsonAnswer {
+  answer(): JsonResponse {
     const { code, message, facts, headers } = this;
     const body = { code, message, mayHaveExecuted: false, ...facts };
-    return jsonAnswer(HTTP_REFUSALS[code], body, headers);
+    return jsonResponse(HTTP_REJECTIONS[code], body, headers);
   }
 }

@@ -3,7 +3,7 @@ import type { AuthIdentity } from "@dt/rpc";
 import {
   ClientLogins,
   isPrivate,
-  LoginRefusal,
+  LoginRejection,
   type NodeSecurity,
 } from "../security/client-logins.ts";
 import { HttpError } from "./http-error.ts";
@@ -52,7 +52,7 @@ export class HttpLogin {
 }
 
 function refuse(error: unknown): never {
-  if (error instanceof LoginRefusal) {
+  if (error instanceof LoginRejection) {
     const code = error.isBusy ? "DT_HTTP_BUSY" : "DT_HTTP_LOGIN_LIMIT";
     const seconds = String(Math.ceil(error.waitMs / 1000));
     throw new HttpError(code, error.message, { "Retry-After": seconds });

@@ -13,7 +13,7 @@ import type { ServerTls } from "@dt/rpc";
 import type { Logger } from "pino";
 import type { HostPort } from "../address.ts";
 import { tlsMaterial, tlsOptions } from "../security/tls-options.ts";
-import type { Answer } from "./answer.ts";
+import type { HttpResponse } from "./answer.ts";
 import { failureOf } from "./failure-answer.ts";
 import type { HostGuard } from "./host-guard.ts";
 import { HttpError } from "./http-error.ts";
@@ -30,7 +30,7 @@ const MESSAGES = {
 } as const;
 
 /** Answers what Node cannot read as a request, and ends its connection. */
-function refuseUnreadable(error: Error & { readonly code?: string }, socket: Duplex): void {
+function rejectUnreadable(error: Error & { readonly code?: string }, socket: Duplex): void {
   if (!socket.writable || error.code === "ECONNRESET") {
     socket.destroy();
     return;
@@ -57,7 +57,7 @@ const LIMITS: ServerOptions = {
 /** A client that reads nothing for so long is gone. */
 const IDLE_MS = 30_000;
 
-const NOBODY_HEARS: Answer = { status: 400, body: "" };
+const CLIENT_GONE: HttpResponse = { status: 400, body: "" };
 
 export interface HttpPortParts {
   readonly routes: ReadonlyMap<string, Route>;
@@ -95,7 +95,7 @@ export class HttpPort {
       if (this.#busy.has(nameOf(socket as Socket))) {
         socket.destroy(); // Its answer may be on the way.
       } else {
-        refuseUnreadable(error, socket);
+        rejectUnreadable(error, socket);
       }
     });
     this.#server.setTimeout(IDLE_MS);
@@ -191,7 +191,7 @@ export class HttpPort {
   }
 
   /** Never rejects. */
-  async #find(request: IncomingMessage, signal: AbortSignal): Promise<Answer> {
+  async #find(request: IncomingMessage, signal: AbortSignal): Promise<HttpResponse> {
     try {
       this.#parts.guard.check(request);
       const [path = "", ...query] = (request.url ?? "").split("?");
@@ -211,7 +211,7 @@ export class HttpPort {
       return await handle({ request, rest, parameters, signal });
     } catch (error) {
       if (signal.aborted || (request.destroyed && !request.complete)) {
-        return NOBODY_HEARS;
+        return CLIENT_GONE;
       }
       const isRead = request.method === "GET" || request.method === "HEAD";
       return failureOf(error, isRead, this.#parts.logger);

@@ -9,7 +9,7 @@ import {
 } from "../gen/monitor.ts";
 import { negotiate, PLAIN_TEXT } from "../metrics/exposition.ts";
 import { NodeMetrics, type MetricSources } from "../metrics/node-metrics.ts";
-import type { Answer } from "./answer.ts";
+import type { HttpResponse } from "./answer.ts";
 import type { LoadCopies } from "./console/load-copies.ts";
 import type { LoadHistory } from "./console/load-history.ts";
 import { MessageCount } from "./console/load-history.ts";
@@ -46,7 +46,7 @@ export class Monitor {
     return [
       ["/livez", { GET: ({ parameters }) => probe("livez", [RUNNING], parameters) }],
       ["/readyz", { GET: ({ parameters }) => probe("readyz", this.#readiness(), parameters) }],
-      ["/metrics", { GET: (query) => this.#answerMetrics(query) }],
+      ["/metrics", { GET: (query) => this.#serveMetrics(query) }],
     ];
   }
 
@@ -111,7 +111,7 @@ export class Monitor {
     return readiness(group, this.#isStopping);
   }
 
-  async #answerMetrics({ request }: Query): Promise<Answer> {
+  async #serveMetrics({ request }: Query): Promise<HttpResponse> {
     await this.#login.identify(request);
     if (this.#sources === null) {
       throw new HttpError("DT_HTTP_STARTING", "the node starts");
@@ -125,7 +125,7 @@ export class Monitor {
 /** That this answers says it all. */
 const RUNNING: Check = { name: "process", problem: null };
 
-function probe(name: string, checks: readonly Check[], parameters: URLSearchParams): Answer {
+function probe(name: string, checks: readonly Check[], parameters: URLSearchParams): HttpResponse {
   const isPassed = checks.every(({ problem }) => problem === null);
   const body = describeChecks(name, checks, parameters.has("verbose"));
   return { status: isPassed ? 200 : 503, body };

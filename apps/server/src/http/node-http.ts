@@ -2,9 +2,9 @@ import { hostname } from "node:os";
 import { readCertificates, type AuthIdentity } from "@dt/rpc";
 import type { Logger } from "pino";
 import type { HttpConfig, ServerConfig } from "../config/server-config.ts";
-import { KV_GROUP_ID } from "../kv-group.ts";
+import { CONFIG_GROUP_ID } from "../kv-group.ts";
 import type { MetricSources } from "../metrics/node-metrics.ts";
-import type { FreshRights } from "../rights/fresh-rights.ts";
+import type { FreshAcl } from "../rights/fresh-rights.ts";
 import type { StartingNode } from "../node-options.ts";
 import type { Security } from "../security/security.ts";
 import { Admission } from "./console/admission.ts";
@@ -49,7 +49,7 @@ export class NodeHttp {
     this.#login = new HttpLogin(() => security.serverOptions);
     this.#sessions = new SessionLogin(this.#login);
     const load = http.console ? new LoadHistory() : null;
-    this.monitor = new Monitor(KV_GROUP_ID, this.#sessions, load);
+    this.monitor = new Monitor(CONFIG_GROUP_ID, this.#sessions, load);
     this.#admission = new Admission(this.#sessions);
   }
 
@@ -87,7 +87,7 @@ export class NodeHttp {
   }
 
   /** This node knows who may do what: it can serve the tree. */
-  open(rights: FreshRights, underReplicated: MetricSources["underReplicated"]): void {
+  open(rights: FreshAcl, underReplicated: MetricSources["underReplicated"]): void {
     this.#underReplicated = underReplicated;
     this.#tree?.open(rights);
     this.#admission.open(rights);

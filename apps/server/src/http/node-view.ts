@@ -8,7 +8,7 @@ import type {
   PartitionsRequest,
   WorkQueueSum,
 } from "../gen/monitor.ts";
-import { KV_GROUP_ID } from "../kv-group.ts";
+import { CONFIG_GROUP_ID } from "../kv-group.ts";
 import { DiskSpace } from "../metrics/disk-space.ts";
 import type { MetricSources } from "../metrics/node-metrics.ts";
 import { nameOf } from "../rights/rights-guard.ts";
@@ -33,7 +33,7 @@ export function lookAt(
   const disk = new DiskSpace(directory.path);
   const version = versionOfPackage();
   const watchers = (key: string): Watcher[] => {
-    const group = raft.group(KV_GROUP_ID);
+    const group = raft.group(CONFIG_GROUP_ID);
     const tree = group?.stateMachine;
     return tree instanceof KvStateMachine
       ? watchersOf(tree.tree, key)

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from "node:http";
-import type { Answer } from "./answer.ts";
+import type { HttpResponse } from "./answer.ts";
 
 export interface Query {
   readonly request: IncomingMessage;
@@ -11,7 +11,7 @@ export interface Query {
 }
 
 /** What it throws is the answer, too: see `HttpError`. */
-export type Handle = (query: Query) => Answer | Promise<Answer>;
+export type Handle = (query: Query) => HttpResponse | Promise<HttpResponse>;
 
 export type Method = "GET" | "PUT" | "POST" | "DELETE";
 

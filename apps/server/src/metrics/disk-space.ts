@@ -6,7 +6,7 @@ export interface Space {
   readonly sizeBytes: number;
 }
 
-const PATIENCE_MS = 1000;
+const TIMEOUT_MS = 1000;
 
 /** Space of the file system that a directory is on. */
 export class DiskSpace {
@@ -24,7 +24,7 @@ export class DiskSpace {
       this.#reading = null;
     });
     const over = new AbortController();
-    const late = sleep(PATIENCE_MS, null, { signal: over.signal, ref: false }).catch(() => null);
+    const late = sleep(TIMEOUT_MS, null, { signal: over.signal, ref: false }).catch(() => null);
     try {
       return await Promise.race([this.#reading, late]);
     } finally {

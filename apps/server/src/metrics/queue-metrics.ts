@@ -1,7 +1,7 @@
 import { KvStateMachine } from "@dt/kv";
 import { CoordinatorState, PartitionState, readPartitionName } from "@dt/mq";
 import type { RaftServer } from "@dt/raft";
-import { KV_GROUP_ID } from "../kv-group.ts";
+import { CONFIG_GROUP_ID } from "../kv-group.ts";
 import { LocalTopics } from "../topics/local-topics.ts";
 import { counter, gauge, type Family, type Labels, type Value } from "./family.ts";
 
@@ -62,7 +62,7 @@ export class QueueMetrics {
   }
 
   #partitions(groups: Groups): { readonly labels: Labels; readonly state: PartitionState }[] {
-    const tree = groups.find(({ groupId }) => groupId === KV_GROUP_ID)?.stateMachine;
+    const tree = groups.find(({ groupId }) => groupId === CONFIG_GROUP_ID)?.stateMachine;
     if (this.#topics === null && tree instanceof KvStateMachine) {
       this.#topics = new LocalTopics(tree);
     }

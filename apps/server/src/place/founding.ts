@@ -11,8 +11,8 @@ import type { Security } from "../security/security.ts";
  * Of the numbers for administration: a founder without data tells another one that it is there. Only one that has no data
  * either answers; a node that serves does not know the command.
  */
-const MEET_COMMAND = 91;
-const KNOWS_NOTHING_OF_IT = "DT_RPC_UNKNOWN_COMMAND";
+const DISCOVER_COMMAND = 91;
+const UNKNOWN_COMMAND = "DT_RPC_UNKNOWN_COMMAND";
 
 const PAUSE_MS = 500;
 const CALL_MS = 1000;
@@ -20,7 +20,7 @@ const CALL_MS = 1000;
 const TELL_MS = 30_000;
 
 /** What a founder without data has seen of the others since its process began. */
-export class Meeting {
+export class Discovery {
   readonly #others: readonly number[];
   /** They had no data either at that time. */
   readonly #met = new Set<number>();
@@ -59,7 +59,7 @@ export class Meeting {
  * no data either while this process ran: then no cluster can have been there. A node that has lost its disk meets others that
  * serve; and as long as one is silent, nobody begins anything. Resolves with false when the cluster is there.
  */
-export async function isFounding(
+export async function isBootstrapping(
   config: ServerConfig,
   nodeId: number,
   security: Security,
@@ -68,12 +68,12 @@ export async function isFounding(
 ): Promise<boolean> {
   const { clusterId, listen, rpc } = config;
   const others = config.members.filter((member) => member.nodeId !== nodeId);
-  const meeting = new Meeting(others.map((member) => member.nodeId));
+  const discovery = new Discovery(others.map((member) => member.nodeId));
   const server = new RpcServer({ ...rpc, ...security.serverOptions });
-  server.commands.on(MEET_COMMAND, (request, body, start, end) => {
+  server.commands.on(DISCOVER_COMMAND, (request, body, start, end) => {
     const [cluster, caller] = body.toString("utf8", start, end).split(" ");
     if (cluster === clusterId) {
-      meeting.onCaller(Number(caller));
+      discovery.onCaller(Number(caller));
     }
     request.replyBytes(Buffer.from(clusterId));
   });
@@ -95,12 +95,14 @@ export async function isFounding(
     for (let toldMs = -Infinity; ;) {
       signal.throwIfAborted();
       const isThere = await Promise.all(
-        others.map((member, at) => meet(clients[at] as RpcClient, member, nodeId, config, meeting)),
+        others.map((member, at) =>
+          meet(clients[at] as RpcClient, member, nodeId, config, discovery),
+        ),
       );
       if (isThere.includes(true)) {
         return false;
       }
-      const missing = others.filter((member) => meeting.missing.includes(member.nodeId));
+      const missing = others.filter((member) => discovery.missing.includes(member.nodeId));
       if (nodeId !== 0 && missing.length === 0) {
         return true;
       }
@@ -122,18 +124,18 @@ async function meet(
   member: Member,
   nodeId: number,
   { clusterId }: ServerConfig,
-  meeting: Meeting,
+  discovery: Discovery,
 ): Promise<boolean> {
   try {
     await client.connect({ timeoutMs: CALL_MS });
     const text = `${clusterId} ${nodeId}`;
-    const answer = await client.request(MEET_COMMAND, text, { timeoutMs: CALL_MS });
+    const answer = await client.request(DISCOVER_COMMAND, text, { timeoutMs: CALL_MS });
     if (String(answer) === clusterId) {
-      meeting.onAnswer(member.nodeId);
+      discovery.onAnswer(member.nodeId);
     }
     return false;
   } catch (error) {
     // Silent, starting, or with other credentials: asked again.
-    return errorCode(error) === KNOWS_NOTHING_OF_IT && !meeting.onServing(member.nodeId);
+    return errorCode(error) === UNKNOWN_COMMAND && !discovery.onServing(member.nodeId);
   }
 }

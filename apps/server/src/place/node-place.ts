@@ -2,15 +2,15 @@ import { nodeFileSystem, readIdentity, type FileSystem } from "@dt/raft-log-file
 import type { Logger } from "pino";
 import type { ServerConfig } from "../config/server-config.ts";
 import { Security } from "../security/security.ts";
-import { isFounding } from "./founding.ts";
-import { getId } from "./successor.ts";
+import { isBootstrapping } from "./founding.ts";
+import { allocateNodeId } from "./successor.ts";
 
 /**
  * Finds out which node this is, where the configuration leaves that open: the one whose data it has; without data, the founder
  * with its address in a new cluster, or a new node of one that is there. What it has lost nobody may expect of it, so it never
  * comes back under its old id.
  */
-export async function findPlace(
+export async function resolveNodeIdentity(
   config: ServerConfig,
   logger: Logger,
   signal: AbortSignal,
@@ -22,21 +22,21 @@ export async function findPlace(
     return asNode(config, identity.nodeId);
   }
   const security = new Security(config.security);
-  const founder = members.find(
+  const initialMember = members.find(
     ({ host, port }) => host === advertise.host && port === advertise.port,
   );
-  const founderId = founder?.nodeId ?? 0;
-  if (await isFounding(config, founderId, security, logger, signal)) {
-    logger.info({ nodeId: founderId }, "this node begins a new cluster with the others");
-    return asNode(config, founderId);
+  const initialId = initialMember?.nodeId ?? 0;
+  if (await isBootstrapping(config, initialId, security, logger, signal)) {
+    logger.info({ nodeId: initialId }, "this node begins a new cluster with the others");
+    return asNode(config, initialId);
   }
-  const nodeId = await getId(config, security, logger, signal);
+  const nodeId = await allocateNodeId(config, security, logger, signal);
   logger.info({ nodeId }, "the cluster has given this node an id");
   return asNode(config, nodeId);
 }
 
 /** One that is no founder waits until the others add it. */
 function asNode(config: ServerConfig, nodeId: number): ServerConfig {
-  const isFounder = config.members.some((member) => member.nodeId === nodeId);
-  return { ...config, nodeId, members: isFounder ? config.members : [] };
+  const isInitialMember = config.members.some((member) => member.nodeId === nodeId);
+  return { ...config, nodeId, members: isInitialMember ? config.members : [] };
 }

@@ -1,7 +1,7 @@
 import { KvClient } from "@dt/kv";
 import type { RaftClient } from "@dt/raft";
 import * as z from "zod";
-import { KV_GROUP_ID } from "../kv-group.ts";
+import { CONFIG_GROUP_ID } from "../kv-group.ts";
 
 /** Where the directory of the cluster has the nodes that got their id from it: `nodes/<id>`. */
 const NODES = "nodes";
@@ -20,7 +20,7 @@ export class NodeRecords {
   readonly #tree: KvClient;
 
   constructor(raft: RaftClient) {
-    this.#tree = new KvClient(raft, { groupId: KV_GROUP_ID, tree: "directory" });
+    this.#tree = new KvClient(raft, { groupId: CONFIG_GROUP_ID, tree: "directory" });
   }
 
   async all(): Promise<ReadonlyMap<number, NodeRecord>> {

@@ -4,7 +4,7 @@ import type { Logger } from "pino";
 import { ClusterAdmin } from "../admin/cluster-admin.ts";
 import { errorCode } from "../admin/error-code.ts";
 import type { ServerConfig } from "../config/server-config.ts";
-import { KV_GROUP_ID } from "../kv-group.ts";
+import { CONFIG_GROUP_ID } from "../kv-group.ts";
 import type { Security } from "../security/security.ts";
 import { NodeRecords } from "./node-records.ts";
 
@@ -12,7 +12,7 @@ const TRY_MS = 10_000;
 const PAUSE_MS = 1000;
 
 /** Gets an id from a cluster that is there. Waits until it has a leader. */
-export async function getId(
+export async function allocateNodeId(
   config: ServerConfig,
   security: Security,
   logger: Logger,
@@ -20,7 +20,9 @@ export async function getId(
 ): Promise<number> {
   const { host, port } = config.advertise;
   return untilDone(config, security, logger, signal, async (raft) => {
-    const { configuration } = await new RaftAdmin(raft, KV_GROUP_ID).status({ timeoutMs: TRY_MS });
+    const { configuration } = await new RaftAdmin(raft, CONFIG_GROUP_ID).status({
+      timeoutMs: TRY_MS,
+    });
     const { members = [], removed = [] } = configuration ?? {};
     const records = new NodeRecords(raft);
     const given = await records.all();
@@ -46,7 +48,7 @@ export async function getId(
  * Has a node that got its id from the cluster take part in it, with the places of those that had its address before. Begins
  * again where an earlier start has ended. Never rejects.
  */
-export async function takePlace(
+export async function joinCluster(
   config: ServerConfig,
   security: Security,
   logger: Logger,

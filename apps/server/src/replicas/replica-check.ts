@@ -9,9 +9,9 @@ import { REPLICA_COMMANDS } from "../commands.ts";
 const PART_BYTES = 64 << 10;
 /** Between two parts. A million keys of 256 bytes take ten minutes, and a hundredth of a processor. */
 const PAUSE_MS = 100;
-const ANSWER_MS = 5000;
+const RESPONSE_MS = 5000;
 /** A busy tree may have forgotten a revision before it is asked about. */
-const MAX_REPEATS = 3;
+const MAX_RETRIES = 3;
 
 /** A replica that does not hold what the leader's does. */
 export interface ReplicaDifference {
@@ -133,9 +133,9 @@ export class ReplicaCheck {
   /** Null for one that does not answer. */
   async #connect({ host, port }: Member): Promise<Replicas | null> {
     try {
-      const signal = AbortSignal.timeout(ANSWER_MS);
+      const signal = AbortSignal.timeout(RESPONSE_MS);
       const channel = await this.#client.raft.connectTo({ host, port }, signal);
-      const options = { groupId: 0, commands: REPLICA_COMMANDS, timeoutMs: ANSWER_MS };
+      const options = { groupId: 0, commands: REPLICA_COMMANDS, timeoutMs: RESPONSE_MS };
       return createClient(ReplicasDefinition, channel, options);
     } catch {
       return null;
@@ -163,7 +163,7 @@ export class ReplicaCheck {
         })),
       );
       const isForgotten = verdicts.some(({ verdict }) => verdict === "forgotten");
-      const isRepeated = isForgotten && ++repeats <= MAX_REPEATS;
+      const isRepeated = isForgotten && ++repeats <= MAX_RETRIES;
       for (const { nodeId, verdict } of verdicts) {
         if (verdict === "different") {
           const { revision } = part;

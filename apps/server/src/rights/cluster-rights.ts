@@ -9,16 +9,16 @@ import {
   type RightsChanged,
   type RoleChange,
 } from "../gen/rights.ts";
-import { KV_GROUP_ID } from "../kv-group.ts";
+import { CONFIG_GROUP_ID } from "../kv-group.ts";
 import { ServerError } from "../server-error.ts";
-import { RIGHTS_COMMANDS } from "../commands.ts";
-import type { Right } from "./rights-entry.ts";
+import { ACL_COMMANDS } from "../commands.ts";
+import type { Permission } from "./rights-entry.ts";
 
 /** The group of a tree, or all topics. */
 export type Space = number | "topics";
 
 export interface Question {
-  readonly right: Right;
+  readonly right: Permission;
   readonly key: string;
   /** The tree that the key is in, or `topics` for the name of a topic. Default: the configuration tree. */
   readonly of?: Space | undefined;
@@ -33,7 +33,7 @@ export interface QuotaLimits {
   readonly groupId?: number | undefined;
 }
 
-type Method = keyof typeof RIGHTS_COMMANDS;
+type Method = keyof typeof ACL_COMMANDS;
 
 /**
  * Who may read and write which keys of a cluster. Users log in as the files of the nodes say; here they have roles, and roles
@@ -41,7 +41,7 @@ type Method = keyof typeof RIGHTS_COMMANDS;
  *
  * Rejects with DT_SERVER_RIGHTS_DENIED, with DT_SERVER_RIGHTS_INVALID, and as calls of `RaftClient` do.
  */
-export class ClusterRights {
+export class ClusterAcl {
   readonly #raft: RaftClient;
 
   constructor(raft: RaftClient) {
@@ -54,7 +54,12 @@ export class ClusterRights {
   }
 
   /** Gives a role a right to a key and to everything below it, in place of the one that it had to the same key. */
-  grant(role: string, right: Right, prefix: string, of: Space = KV_GROUP_ID): Promise<number> {
+  grant(
+    role: string,
+    right: Permission,
+    prefix: string,
+    of: Space = CONFIG_GROUP_ID,
+  ): Promise<number> {
     return this.#changeRole({ name: role, grant: { right, prefix, ...requestOf(of) } });
   }
 
@@ -72,7 +77,7 @@ export class ClusterRights {
     return this.#changeRole({ name, grant: undefined, isRemoved: true });
   }
 
-  revoke(role: string, prefix: string, of: Space = KV_GROUP_ID): Promise<number> {
+  revoke(role: string, prefix: string, of: Space = CONFIG_GROUP_ID): Promise<number> {
     return this.#changeRole({ name: role, grant: { right: "", prefix, ...requestOf(of) } });
   }
 
@@ -92,7 +97,7 @@ export class ClusterRights {
    */
   limit(
     prefix: string,
-    { maxKeys = 0, maxBytes = 0, groupId = KV_GROUP_ID }: QuotaLimits,
+    { maxKeys = 0, maxBytes = 0, groupId = CONFIG_GROUP_ID }: QuotaLimits,
   ): Promise<number> {
     return this.#change({ quota: { prefix, groupId, maxKeys, maxBytes } });
   }
@@ -102,7 +107,7 @@ export class ClusterRights {
     return this.#call<RightsBook>("show", {}, true);
   }
 
-  canI({ right, key, of = KV_GROUP_ID, user = "" }: Question): Promise<CanIReply> {
+  canI({ right, key, of = CONFIG_GROUP_ID, user = "" }: Question): Promise<CanIReply> {
     return this.#call<CanIReply>("canI", { right, key, user, ...requestOf(of) }, true);
   }
 
@@ -119,8 +124,8 @@ export class ClusterRights {
   #call<T>(name: Method, request: object, idempotent: boolean): Promise<T> {
     const { requestType, responseType } = RightsDefinition.methods[name];
     return this.#raft.call(
-      RIGHTS_COMMANDS[name],
-      KV_GROUP_ID,
+      ACL_COMMANDS[name],
+      CONFIG_GROUP_ID,
       (writer: ByteWriter, message: unknown) =>
         encodeMessage(writer, requestType as MessageCodec<unknown>, message),
       request,

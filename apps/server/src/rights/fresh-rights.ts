@@ -1,7 +1,7 @@
 import { KvError, type KvRight } from "@dt/kv";
 import { RaftError, type RaftGroup } from "@dt/raft";
-import { KV_GROUP_ID } from "../kv-group.ts";
-import type { Caller, RightsGuard } from "./rights-guard.ts";
+import { CONFIG_GROUP_ID } from "../kv-group.ts";
+import type { Caller, AclGuard } from "./rights-guard.ts";
 import { retryUntil } from "../retry-until.ts";
 
 /** A node that has not heard of a leader for so long may not know that rights are on. */
@@ -11,11 +11,11 @@ const LEADERLESS_MS = 5000;
 const RETRY_MS = 50;
 
 /** Rights to the configuration tree, for callers in whose place this node asks the cluster with rights of its own. */
-export class FreshRights {
-  readonly guard: RightsGuard;
+export class FreshAcl {
+  readonly guard: AclGuard;
   readonly #group: Pick<RaftGroup, "read" | "freshness">;
 
-  constructor(guard: RightsGuard, group: Pick<RaftGroup, "read" | "freshness">) {
+  constructor(guard: AclGuard, group: Pick<RaftGroup, "read" | "freshness">) {
     this.guard = guard;
     this.#group = group;
   }
@@ -53,6 +53,8 @@ export class FreshRights {
 
   /** As this node knows it. */
   allows(caller: Caller, right: KvRight, key: string, isPrefix: boolean): boolean {
-    return !this.guard.isOn || this.guard.allowsCaller(caller, right, KV_GROUP_ID, key, isPrefix);
+    return (
+      !this.guard.isOn || this.guard.allowsCaller(caller, right, CONFIG_GROUP_ID, key, isPrefix)
+    );
   }
 }

@@ -1,9 +1,9 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { Holder, type HeldGrant } from "./holder.ts";
-import { RIGHT_NAMES, TOPICS, type Right } from "./rights-entry.ts";
+import { Principal, type RoleGrant } from "./holder.ts";
+import { PERMISSIONS, TOPIC_SPACE, type Permission } from "./rights-entry.ts";
 
-function grant(prefix: string, right: Right, groupId = 1): HeldGrant {
+function grant(prefix: string, right: Permission, groupId = 1): RoleGrant {
   return { prefix, right, groupId, role: "role" };
 }
 
@@ -19,32 +19,32 @@ it.each([
   ["app/d", true, false],
   ["", true, false],
 ])("who may read app/db may read %j, as a prefix %s: %s", (key, isPrefix, isAllowed) => {
-  const holder = new Holder([grant("app/db", "read")]);
+  const holder = new Principal([grant("app/db", "read")]);
   expect(holder.find("read", 1, key, isPrefix) !== null).toBe(isAllowed);
   expect(holder.find("write", 1, key, isPrefix)).toBeNull();
   expect(holder.find("read", 2, key, isPrefix)).toBeNull();
 });
 
 it("divides the names of topics by dots", () => {
-  const holder = new Holder([grant("orders", "write", TOPICS)]);
-  expect(holder.find("read", TOPICS, "orders.eu", false)).not.toBeNull();
-  expect(holder.find("read", TOPICS, "orders-eu", false)).toBeNull();
+  const holder = new Principal([grant("orders", "write", TOPIC_SPACE)]);
+  expect(holder.find("read", TOPIC_SPACE, "orders.eu", false)).not.toBeNull();
+  expect(holder.find("read", TOPIC_SPACE, "orders-eu", false)).toBeNull();
 });
 
 it("allows what one of the grants allows, and nothing else", () => {
   const path = fc
     .array(fc.constantFrom("a", "b", "ab"), { maxLength: 3 })
     .map((all) => all.join("/"));
-  const right = fc.constantFrom(...RIGHT_NAMES);
+  const right = fc.constantFrom(...PERMISSIONS);
   const grants = fc.array(fc.tuple(path, right).map(([prefix, name]) => grant(prefix, name)));
   fc.assert(
     fc.property(grants, path, right, (held, key, wanted) => {
       const isAllowed = held.some(
         ({ prefix, right: name }) =>
-          RIGHT_NAMES.indexOf(name) >= RIGHT_NAMES.indexOf(wanted) &&
+          PERMISSIONS.indexOf(name) >= PERMISSIONS.indexOf(wanted) &&
           (prefix === "" || `${key}/`.startsWith(`${prefix}/`)),
       );
-      expect(new Holder(held).find(wanted, 1, key, false) !== null).toBe(isAllowed);
+      expect(new Principal(held).find(wanted, 1, key, false) !== null).toBe(isAllowed);
     }),
   );
 });

@@ -1,6 +1,6 @@
 // Hot path: `isOn` and `quotasOf`, per request.
 import { valuesIn, type KvStateMachine, type LocalValue } from "@dt/kv";
-import { Holder } from "./holder.ts";
+import { Principal } from "./holder.ts";
 import {
   decodeQuotas,
   decodeRole,
@@ -8,7 +8,7 @@ import {
   decodeUser,
   nameIn,
   QUOTAS_KEY,
-  RIGHTS,
+  ACL_ROOT,
   ROLES,
   SWITCH_KEY,
   USERS,
@@ -17,7 +17,7 @@ import {
   type UserEntry,
 } from "./rights-entry.ts";
 
-const NOBODY = new Holder([]);
+const NOBODY = new Principal([]);
 const NO_QUOTAS: readonly Quota[] = [];
 
 interface Seen<T> {
@@ -26,7 +26,7 @@ interface Seen<T> {
 }
 
 /** Rights as this node's own replica of the directory has them: a look costs no message, and nothing when they are the same. */
-export class LocalRights {
+export class LocalAcl {
   readonly #tree: KvStateMachine["directory"];
   #revision = -1;
   #isOn = false;
@@ -35,7 +35,7 @@ export class LocalRights {
   #quotas: readonly Quota[] = [];
   #quotasByGroup: ReadonlyMap<number, readonly Quota[]> = new Map();
   #quotasRevision = 0;
-  #holders = new Map<string, Holder>();
+  #principals = new Map<string, Principal>();
 
   constructor(stateMachine: KvStateMachine) {
     this.#tree = stateMachine.directory;
@@ -83,20 +83,20 @@ export class LocalRights {
   }
 
   /** What somebody may do by his roles. */
-  holder(identity: string): Holder {
+  holder(identity: string): Principal {
     this.#follow();
-    let holder = this.#holders.get(identity);
+    let holder = this.#principals.get(identity);
     const roles = this.#users.get(identity)?.entry.roles;
     if (roles === undefined) {
       return NOBODY;
     }
     if (holder === undefined) {
-      holder = new Holder(
+      holder = new Principal(
         roles.flatMap((role) =>
           (this.#roles.get(role)?.entry.grants ?? []).map((grant) => ({ ...grant, role })),
         ),
       );
-      this.#holders.set(identity, holder);
+      this.#principals.set(identity, holder);
     }
     return holder;
   }
@@ -109,8 +109,8 @@ export class LocalRights {
     this.#revision = tree.revision;
     this.#roles = readEntries(tree, ROLES, this.#roles, decodeRole);
     this.#users = readEntries(tree, USERS, this.#users, decodeUser);
-    this.#holders = new Map();
-    const others = new Map(Array.from(valuesIn(tree, RIGHTS), (value) => [value.key, value]));
+    this.#principals = new Map();
+    const others = new Map(Array.from(valuesIn(tree, ACL_ROOT), (value) => [value.key, value]));
     const turn = others.get(SWITCH_KEY);
     // One that makes no sense does not open everything.
     this.#isOn = turn !== undefined && decodeSwitch(turn.copyValue())?.isOn !== false;

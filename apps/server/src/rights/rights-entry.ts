@@ -1,16 +1,16 @@
 import * as z from "zod";
-import { KV_GROUP_ID } from "../kv-group.ts";
+import { CONFIG_GROUP_ID } from "../kv-group.ts";
 import { identitySet } from "../security/identity-set.ts";
 
 /** Where rights are in the directory of the cluster. */
-export const RIGHTS = "rights";
+export const ACL_ROOT = "rights";
 export const ROLES = "rights/roles";
 export const USERS = "rights/users";
 export const SWITCH_KEY = "rights/switch";
 export const QUOTAS_KEY = "rights/quotas";
 
 /** Stands in place of a group for rights to topics, which are all in one space. */
-export const TOPICS = 0;
+export const TOPIC_SPACE = 0;
 
 /** Which keys are meant, by what a request says. */
 export function spaceOf({
@@ -20,12 +20,12 @@ export function spaceOf({
   readonly groupId: number;
   readonly isTopic: boolean;
 }): number {
-  return isTopic ? TOPICS : groupId === 0 ? KV_GROUP_ID : groupId;
+  return isTopic ? TOPIC_SPACE : groupId === 0 ? CONFIG_GROUP_ID : groupId;
 }
 
 /** Each has those before it, too. `admin` may also change who has rights below the prefix. */
-export const RIGHT_NAMES = ["read", "write", "admin"] as const;
-export type Right = (typeof RIGHT_NAMES)[number];
+export const PERMISSIONS = ["read", "write", "admin"] as const;
+export type Permission = (typeof PERMISSIONS)[number];
 
 const MAX_NAME = 1000;
 /** One slash between names, none around them. */
@@ -39,11 +39,11 @@ const roleName = z
   );
 
 const GRANT = z.object({
-  right: z.enum(RIGHT_NAMES),
+  right: z.enum(PERMISSIONS),
   /** A key; the right is to it and to everything below it. */
   prefix: z.string().regex(PREFIX, "not names separated by single slashes"),
-  /** TOPICS for those. */
-  groupId: z.int().min(0).max(0xffff_ffff).default(KV_GROUP_ID),
+  /** TOPIC_SPACE for those. */
+  groupId: z.int().min(0).max(0xffff_ffff).default(CONFIG_GROUP_ID),
 });
 
 /** Fields that this version does not know are kept. */
@@ -53,7 +53,7 @@ const SWITCH = z.looseObject({ isOn: z.boolean() });
 
 const QUOTA = z.object({
   prefix: GRANT.shape.prefix,
-  groupId: z.int().min(1).max(0xffff_ffff).default(KV_GROUP_ID),
+  groupId: z.int().min(1).max(0xffff_ffff).default(CONFIG_GROUP_ID),
   maxKeys: z.int().min(1).nullable(),
   maxBytes: z.int().min(1).nullable(),
 });

@@ -2,9 +2,9 @@
 import type { KvGuard, KvQuota } from "@dt/kv";
 import type { AuthIdentity, IncomingRequest } from "@dt/rpc";
 import type { DenialLog } from "./denial-log.ts";
-import type { Holder } from "./holder.ts";
-import type { LocalRights } from "./local-rights.ts";
-import { TOPICS, type Right } from "./rights-entry.ts";
+import type { Principal } from "./holder.ts";
+import type { LocalAcl } from "./local-rights.ts";
+import { TOPIC_SPACE, type Permission } from "./rights-entry.ts";
 
 const NO_QUOTAS: readonly KvQuota[] = [];
 
@@ -15,14 +15,14 @@ export interface Caller {
 }
 
 /** Decides on this node who may read and write what, by the rights that it has followed. */
-export class RightsGuard implements KvGuard {
+export class AclGuard implements KvGuard {
   readonly onChange: Set<() => void> = new Set();
   /** Tells members and administrators from others. */
   readonly hasAll: (identity: AuthIdentity) => boolean;
   readonly #denials: DenialLog;
-  #rights: LocalRights | null = null;
+  #rights: LocalAcl | null = null;
   /** By the object that a connection has; null for somebody who may do everything. */
-  #holders = new WeakMap<AuthIdentity, Holder | null>();
+  #principals = new WeakMap<AuthIdentity, Principal | null>();
   #revision = -1;
 
   constructor(hasAll: (identity: AuthIdentity) => boolean, denials: DenialLog) {
@@ -31,7 +31,7 @@ export class RightsGuard implements KvGuard {
   }
 
   /** Before it is called, everything is open, and nothing is served. */
-  follow(rights: LocalRights): void {
+  follow(rights: LocalAcl): void {
     this.#rights = rights;
   }
 
@@ -43,29 +43,29 @@ export class RightsGuard implements KvGuard {
     return this.#rights?.quotasOf(groupId) ?? NO_QUOTAS;
   }
 
-  allows(request: IncomingRequest, right: Right, key: string, isPrefix: boolean): boolean {
+  allows(request: IncomingRequest, right: Permission, key: string, isPrefix: boolean): boolean {
     return this.allowsCaller(request.connection.peer, right, request.groupId, key, isPrefix);
   }
 
   /** Whether somebody may read or write a topic. For a pattern: all that begin with what stands before its first star. */
-  allowsTopic(caller: Caller, right: Right, topic: string): boolean {
+  allowsTopic(caller: Caller, right: Permission, topic: string): boolean {
     if (!this.isOn) {
       return true;
     }
     const star = topic.indexOf("*");
     const start = star < 0 ? topic : topic.slice(0, star);
-    return this.allowsCaller(caller, right, TOPICS, start, star >= 0);
+    return this.allowsCaller(caller, right, TOPIC_SPACE, start, star >= 0);
   }
 
   /** As `allows`, for callers that come another way. What is denied is written down. */
   allowsCaller(
     { identity, address }: Caller,
-    right: Right,
+    right: Permission,
     groupId: number,
     key: string,
     isPrefix: boolean,
   ): boolean {
-    const holder = this.#holderOf(identity);
+    const holder = this.#principalOf(identity);
     // Where keys are any text, they may begin with a slash; prefixes never do.
     const path = key.startsWith("/") ? key.slice(1) : key;
     if (holder === null || holder.find(right, groupId, path, isPrefix) !== null) {
@@ -80,19 +80,19 @@ export class RightsGuard implements KvGuard {
     this.onChange.forEach((listener) => listener());
   }
 
-  #holderOf(identity: AuthIdentity): Holder | null {
+  #principalOf(identity: AuthIdentity): Principal | null {
     const rights = this.#rights;
     if (rights === null) {
       return null;
     }
     if (rights.revision !== this.#revision) {
       this.#revision = rights.revision;
-      this.#holders = new WeakMap();
+      this.#principals = new WeakMap();
     }
-    let holder = this.#holders.get(identity);
+    let holder = this.#principals.get(identity);
     if (holder === undefined) {
       holder = this.hasAll(identity) ? null : rights.holder(nameOf(identity));
-      this.#holders.set(identity, holder);
+      this.#principals.set(identity, holder);
     }
     return holder;
   }

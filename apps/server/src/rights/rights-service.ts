@@ -20,39 +20,39 @@ import {
   type RoleChange,
   type UserChange,
 } from "../gen/rights.ts";
-import { KV_GROUP_ID } from "../kv-group.ts";
-import type { LocalRights } from "./local-rights.ts";
-import { RIGHTS_COMMANDS } from "../commands.ts";
+import { CONFIG_GROUP_ID } from "../kv-group.ts";
+import type { LocalAcl } from "./local-rights.ts";
+import { ACL_COMMANDS } from "../commands.ts";
 import {
   identityOf,
   problemsOfGrant,
   problemsOfQuota,
   problemsOfRoles,
   QUOTAS_KEY,
-  RIGHT_NAMES,
+  PERMISSIONS,
   roleKey,
   spaceOf,
   SWITCH_KEY,
-  TOPICS,
+  TOPIC_SPACE,
   userKey,
   type Grant,
-  type Right,
+  type Permission,
 } from "./rights-entry.ts";
 import { nameOf } from "./rights-guard.ts";
 
 /** Who is privileged by the configuration of a node, whatever the stored ACL says. */
 export interface AdminPolicy {
   /** Whether the ACL does not apply to an identity. True for nodes and administrators. */
-  hasAllRights(identity: AuthIdentity): boolean;
+  hasAllPermissions(identity: AuthIdentity): boolean;
   /** Whether an identity may read and change the whole ACL. */
   isAdmin(identity: AuthIdentity): boolean;
   /** Whether administrators are configured by name. The ACL can be enabled only then. */
   readonly namesAdmins: boolean;
 }
 
-export interface RightsParts {
+export interface AclParts {
   readonly group: Pick<RaftGroup<KvResult>, "read" | "propose">;
-  readonly rights: LocalRights;
+  readonly rights: LocalAcl;
   readonly security: AdminPolicy;
   readonly logger: Logger;
 }
@@ -64,7 +64,7 @@ interface Write {
 }
 
 /** Answers what somebody may do, and changes it. The leader does, one change after the other. */
-export function addRightsService(table: CommandTable, parts: RightsParts): void {
+export function addAclService(table: CommandTable, parts: AclParts): void {
   const { rights, security } = parts;
   let last: Promise<unknown> = Promise.resolve();
   const implementation = {
@@ -72,17 +72,20 @@ export function addRightsService(table: CommandTable, parts: RightsParts): void 
       const { identity } = connection.peer;
       const user = request.user === "" ? nameOf(identity) : checkedIdentity(request.user);
       if (user !== nameOf(identity)) {
-        mustAdministrate(security, identity);
+        requireAdmin(security, identity);
       }
       return answer(parts, user, request);
     },
     show: async (_request: object, { connection }: ServiceContext): Promise<RightsBook> => {
-      mustAdministrate(security, connection.peer.identity);
+      requireAdmin(security, connection.peer.identity);
       return {
         isOn: rights.isOn,
         roles: Array.from(rights.roles, ([name, { entry }]) => ({
           name,
-          grants: entry.grants.map((grant) => ({ ...grant, isTopic: grant.groupId === TOPICS })),
+          grants: entry.grants.map((grant) => ({
+            ...grant,
+            isTopic: grant.groupId === TOPIC_SPACE,
+          })),
         })),
         users: Array.from(rights.users, ([name, { entry }]) => ({ name, roles: entry.roles })),
         quotas: rights.quotas.map((quota) => ({
@@ -98,20 +101,20 @@ export function addRightsService(table: CommandTable, parts: RightsParts): void 
       return changed;
     },
   };
-  addService(table, RightsDefinition, implementation, { commands: RIGHTS_COMMANDS });
+  addService(table, RightsDefinition, implementation, { commands: ACL_COMMANDS });
 }
 
 function answer(
-  { rights, security }: RightsParts,
+  { rights, security }: AclParts,
   user: string,
   { right: wanted, key, groupId, isTopic }: CanIRequest,
 ): CanIReply {
-  const right = RIGHT_NAMES.find((name) => name === wanted);
+  const right = PERMISSIONS.find((name) => name === wanted);
   if (right === undefined) {
-    throw invalid([`right: not one of ${RIGHT_NAMES.join(", ")}`]);
+    throw invalid([`right: not one of ${PERMISSIONS.join(", ")}`]);
   }
   const [kind = "", ...name] = user.split(":");
-  if (security.hasAllRights({ kind, name: name.join(":") })) {
+  if (security.hasAllPermissions({ kind, name: name.join(":") })) {
     return { isAllowed: true, user, reason: "members and administrators may do everything" };
   }
   if (!rights.isOn) {
@@ -130,7 +133,7 @@ function answer(
 }
 
 async function carryOut(
-  parts: RightsParts,
+  parts: AclParts,
   identity: AuthIdentity,
   change: RightsChange,
 ): Promise<RightsChanged> {
@@ -148,23 +151,23 @@ async function carryOut(
 }
 
 function plan(
-  { rights, security }: RightsParts,
+  { rights, security }: AclParts,
   identity: AuthIdentity,
   { turn, role, user, quota }: RightsChange,
 ): Write | null {
   if (role?.isRemoved === true) {
-    mustAdministrate(security, identity);
+    requireAdmin(security, identity);
     return rights.role(role.name) === null ? null : { key: roleKey(role.name), entry: null };
   }
   if (role !== undefined) {
     return planRole(rights, role, (right, groupId, prefix) => {
       const holder = rights.holder(nameOf(identity));
       if (holder.find(right, groupId, prefix, false) === null) {
-        mustAdministrate(security, identity);
+        requireAdmin(security, identity);
       }
     });
   }
-  mustAdministrate(security, identity);
+  requireAdmin(security, identity);
   if (user !== undefined) {
     return planUser(rights, user);
   }
@@ -184,9 +187,9 @@ function plan(
 
 /** `check` throws for somebody without the right. */
 function planRole(
-  rights: LocalRights,
+  rights: LocalAcl,
   { name, grant: given }: RoleChange,
-  check: (right: Right, groupId: number, prefix: string) => void,
+  check: (right: Permission, groupId: number, prefix: string) => void,
 ): Write | null {
   // Without a right, the change is that there is such a role.
   const { right, prefix: written, ...space } = given ?? { ...WHOLE, right: "" };
@@ -214,10 +217,7 @@ function planRole(
 
 const WHOLE = { prefix: "", groupId: 0, isTopic: false } as const;
 
-function planUser(
-  rights: LocalRights,
-  { name, addedRoles, removedRoles }: UserChange,
-): Write | null {
+function planUser(rights: LocalAcl, { name, addedRoles, removedRoles }: UserChange): Write | null {
   const user = checkedIdentity(name);
   const problems = problemsOfRoles(addedRoles);
   if (problems.length > 0) {
@@ -230,9 +230,9 @@ function planUser(
   return isSame ? null : { key: userKey(user), entry: { ...entry, roles } };
 }
 
-function planQuota(rights: LocalRights, given: RightsQuota): Write | null {
+function planQuota(rights: LocalAcl, given: RightsQuota): Write | null {
   const quota = {
-    groupId: given.groupId === 0 ? KV_GROUP_ID : given.groupId,
+    groupId: given.groupId === 0 ? CONFIG_GROUP_ID : given.groupId,
     prefix: given.prefix.replace(/^\//u, ""),
     maxKeys: given.maxKeys === 0 ? null : given.maxKeys,
     maxBytes: given.maxBytes === 0 ? null : given.maxBytes,
@@ -282,7 +282,7 @@ function store(
   });
 }
 
-function mustAdministrate(security: AdminPolicy, identity: AuthIdentity): void {
+function requireAdmin(security: AdminPolicy, identity: AuthIdentity): void {
   if (!security.isAdmin(identity)) {
     const message = `${nameOf(identity)} is no administrator, and has no right to change this`;
     throw new ServiceError(Status.denied, "DT_SERVER_RIGHTS_DENIED", message);

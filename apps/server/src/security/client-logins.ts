@@ -22,7 +22,7 @@ const SCRAM = "SCRAM-SHA-256";
 export type NodeSecurity = Pick<ServerOptions, "tls" | "auth">;
 
 /** A password that was not looked at: too many failures before it, or too many logins at the same time. */
-export class LoginRefusal extends Error {
+export class LoginRejection extends Error {
   override readonly name = "LoginRefusal";
   readonly isBusy: boolean;
   readonly waitMs: number;
@@ -82,7 +82,7 @@ export class ClientLogins {
     return this.#accepts("TOKEN", socket, token);
   }
 
-  /** Null for a wrong one. Rejects with a LoginRefusal. */
+  /** Null for a wrong one. Rejects with a LoginRejection. */
   async byPassword(socket: Socket, user: string, password: string): Promise<AuthIdentity | null> {
     const mechanism = this.#find(SCRAM);
     if (mechanism === null || user === "" || password === "") {
@@ -97,10 +97,10 @@ export class ClientLogins {
     const { remoteAddress = "" } = socket;
     const waitMs = this.#limit.waitMs(remoteAddress, user, performance.now());
     if (waitMs > 0) {
-      throw new LoginRefusal(false, waitMs);
+      throw new LoginRejection(false, waitMs);
     }
     if (this.#waiting >= MAX_WAITING) {
-      throw new LoginRefusal(true, 1000);
+      throw new LoginRejection(true, 1000);
     }
     const identity = await this.#inTurn(() => byPassword(mechanism, socket, user, password));
     if (identity === null) {

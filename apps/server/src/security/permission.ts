@@ -1,5 +1,5 @@
 import type { AuthIdentity } from "@dt/rpc";
-import { REPORT_COMMANDS, RIGHTS_COMMANDS } from "../commands.ts";
+import { REPORT_COMMANDS, ACL_COMMANDS } from "../commands.ts";
 
 /** For everybody: what a node says of itself, the sessions of clients, where a group lives, and what somebody may do. */
 const STATUS_COMMAND = 30;
@@ -8,7 +8,7 @@ const CLIENT_COMMANDS: ReadonlySet<number> = new Set([
   66,
   67,
   69,
-  ...Object.values(RIGHTS_COMMANDS),
+  ...Object.values(ACL_COMMANDS),
 ]);
 const RAFT_COMMANDS = { first: 16, last: 31 } as const;
 const ADMINISTRATION = { first: 64, last: 95 } as const;

@@ -49,13 +49,13 @@ export class Security {
   }
 
   /** From now on it matters who has which rights, and denied commands are written down. */
-  useRights(rights: Switch, denials: DenialLog): void {
+  useAcl(rights: Switch, denials: DenialLog): void {
     this.#rights = rights;
     this.#denials = denials;
   }
 
   /** Whether somebody may do everything with the keys of users. */
-  hasAllRights(identity: AuthIdentity): boolean {
+  hasAllPermissions(identity: AuthIdentity): boolean {
     const name = `${identity.kind}:${identity.name}`;
     return (
       this.#config.auth === null || this.#named.members.has(name) || this.#named.admins.has(name)

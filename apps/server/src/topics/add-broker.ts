@@ -1,6 +1,6 @@
 import { addTopicCommands, coordinatorParts, PartitionHost } from "@dt/mq";
-import type { GroupKind, GroupMake } from "../groups/group-kinds.ts";
-import { COORDINATOR_KIND, KV_GROUP_ID, PARTITION_KIND } from "../kv-group.ts";
+import type { GroupKind, GroupParts } from "../groups/group-kinds.ts";
+import { COORDINATOR_KIND, CONFIG_GROUP_ID, PARTITION_KIND } from "../kv-group.ts";
 import type { OpenNode } from "../node-options.ts";
 import { COORDINATOR_OPTIONS } from "./coordinators.ts";
 import { LocalTopics } from "./local-topics.ts";
@@ -26,12 +26,12 @@ export function addBroker(node: OpenNode): Broker {
   const topics = new LocalTopics(node.configState, maxEntryBytes);
   const reserve = new SpaceReserve(node.directory.path, node.loggerFor("topics"));
   const partitions = new PartitionHost(() => !reserve.isTouched);
-  addTopicCommands(node.raft.commands(KV_GROUP_ID), node.configGroup, topics);
+  addTopicCommands(node.raft.commands(CONFIG_GROUP_ID), node.configGroup, topics);
   const coordinator: GroupKind = (_, __, { guard }) => ({
     ...coordinatorParts(topics, guard === null ? null : groupGuard(guard)),
     options: COORDINATOR_OPTIONS,
   });
-  const partition: GroupKind = (groupId, _, { guard }): GroupMake => {
+  const partition: GroupKind = (groupId, _, { guard }): GroupParts => {
     const parts = partitions.parts(() => topics.optionsOf(groupId));
     return {
       ...parts,

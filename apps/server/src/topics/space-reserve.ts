@@ -2,7 +2,7 @@
 import type { Logger } from "@dt/raft";
 import { DiskSpace, type Space } from "../metrics/disk-space.ts";
 
-const LOOK_EVERY_MS = 1000;
+const CHECK_EVERY_MS = 1000;
 /** Of the file system, but no more than the bytes. */
 const RESERVED_SHARE = 0.05;
 const MAX_RESERVED_BYTES = 2 ** 30;
@@ -26,7 +26,7 @@ export class SpaceReserve {
   /** Less is free than is to be left, as of a moment ago. */
   get isTouched(): boolean {
     const nowMs = performance.now();
-    if (nowMs - this.#lookedMs > LOOK_EVERY_MS) {
+    if (nowMs - this.#lookedMs > CHECK_EVERY_MS) {
       this.#lookedMs = nowMs;
       void this.#look();
     }

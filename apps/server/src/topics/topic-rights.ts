@@ -1,12 +1,12 @@
 // Hot path while rights are on: per request.
 import { MqCommand, readFetch, type GroupGuard } from "@dt/mq";
 import { Status, type CommandTable, type Handler, type IncomingRequest } from "@dt/rpc";
-import type { RightsGuard } from "../rights/rights-guard.ts";
-import type { Right } from "../rights/rights-entry.ts";
+import type { AclGuard } from "../rights/rights-guard.ts";
+import type { Permission } from "../rights/rights-entry.ts";
 import type { LocalTopics } from "./local-topics.ts";
 
 /** What a client of a partition needs the right for. */
-const NEEDS: readonly (readonly [command: number, right: Right])[] = [
+const NEEDS: readonly (readonly [command: number, right: Permission])[] = [
   [MqCommand.produce, "write"],
   [MqCommand.trim, "admin"],
   [MqCommand.fetch, "read"],
@@ -22,8 +22,8 @@ const NEEDS: readonly (readonly [command: number, right: Right])[] = [
 const VERBS = { read: "read", write: "write", admin: "administrate" } as const;
 
 /** Has the commands of a partition ask who may do what with its topic. */
-export function guardTopic(table: CommandTable, guard: RightsGuard, topics: LocalTopics): void {
-  const allows = (request: IncomingRequest, right: Right, groupId: number): boolean =>
+export function guardTopic(table: CommandTable, guard: AclGuard, topics: LocalTopics): void {
+  const allows = (request: IncomingRequest, right: Permission, groupId: number): boolean =>
     guard.allowsTopic(request.connection.peer, right, topics.nameOf(groupId));
   for (const [command, right] of NEEDS) {
     const handler = table.find(command);
@@ -46,7 +46,7 @@ export function guardTopic(table: CommandTable, guard: RightsGuard, topics: Loca
 }
 
 /** Lets those use a consumer group who may read its topics. */
-export function groupGuard(guard: RightsGuard): GroupGuard {
+export function groupGuard(guard: AclGuard): GroupGuard {
   return {
     get isOn() {
       return guard.isOn;

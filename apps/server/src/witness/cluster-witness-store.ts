@@ -14,7 +14,7 @@ import {
   type WitnessOutcome,
   type WitnessQuestion,
 } from "../gen/witness.ts";
-import { KV_GROUP_ID } from "../kv-group.ts";
+import { CONFIG_GROUP_ID } from "../kv-group.ts";
 import { toRecord, toWord, WITNESS_COMMANDS } from "./witness-entry.ts";
 
 /** Questions in one call: those of groups that lose a host together do not hold each other up for long. */
@@ -73,7 +73,7 @@ export class ClusterWitnessStore implements WitnessStore {
   async #call(questions: WitnessQuestion[]): Promise<readonly WitnessOutcome[]> {
     const { outcomes } = await this.#client().call(
       WITNESS_COMMANDS.ask,
-      KV_GROUP_ID,
+      CONFIG_GROUP_ID,
       (writer: ByteWriter, message: WitnessQuestions) =>
         encodeMessage(writer, WitnessQuestions, message),
       { questions },

@@ -6,12 +6,12 @@ import { nodeFileSystem, readIdentity } from "@dt/raft-log-file";
 import { freePorts } from "@dt/raft/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { stringify } from "yaml";
-import { ClusterAdmin, KV_GROUP_ID } from "../../src/index.ts";
+import { ClusterAdmin, CONFIG_GROUP_ID } from "../../src/index.ts";
 import { QUICK, scratchDirectory } from "./scratch.ts";
 import { ServerProcess } from "./server-process.ts";
-import { PATIENCE_MS } from "./wait-for.ts";
+import { TIMEOUT_MS } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 4 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 
 /** Pods of a StatefulSet: the same configuration for all of them, but for the address. */
 class Pods {
@@ -54,7 +54,7 @@ class Pods {
 
   client(): RaftClient {
     const endpoints = this.#ports.map((port) => ({ host: "127.0.0.1", port }));
-    const raft = new RaftClient({ endpoints, timeoutMs: PATIENCE_MS });
+    const raft = new RaftClient({ endpoints, timeoutMs: TIMEOUT_MS });
     onTestFinished(() => raft.close());
     return raft;
   }
@@ -71,9 +71,9 @@ test("pods find their ids, keep them, and come back as new nodes in their places
   expect(await Promise.all([0, 1, 2].map((pod) => pods.idOf(pod)))).toEqual([1, 2, 3]);
 
   const raft = pods.client();
-  const tree = new KvClient(raft, { groupId: KV_GROUP_ID });
+  const tree = new KvClient(raft, { groupId: CONFIG_GROUP_ID });
   await tree.put("a", "1");
-  const admin = new ClusterAdmin(raft, { timeoutMs: PATIENCE_MS });
+  const admin = new ClusterAdmin(raft, { timeoutMs: TIMEOUT_MS });
   const { groupId } = await admin.groups.add({ kind: "tree", members: [1, 2, 3] });
   const second = new KvClient(raft, { groupId });
   await second.put("b", "2");
@@ -98,7 +98,7 @@ test("pods find their ids, keep them, and come back as new nodes in their places
     [1, 2, 4],
     [1, 2, 4],
   ];
-  await expect.poll(idsOf, { timeout: PATIENCE_MS, interval: 200 }).toEqual(replaced);
+  await expect.poll(idsOf, { timeout: TIMEOUT_MS, interval: 200 }).toEqual(replaced);
   expect(await pods.idOf(2)).toBe(4);
 
   // One more than the founders joins, too.
@@ -107,7 +107,7 @@ test("pods find their ids, keep them, and come back as new nodes in their places
     [1, 2, 4, 5],
     [1, 2, 4],
   ];
-  await expect.poll(idsOf, { timeout: PATIENCE_MS, interval: 200 }).toEqual(grown);
+  await expect.poll(idsOf, { timeout: TIMEOUT_MS, interval: 200 }).toEqual(grown);
   expect(await tree.get("a")).toMatchObject({ value: Buffer.from("1") });
   expect(await second.get("b")).toMatchObject({ value: Buffer.from("2") });
 });
@@ -116,7 +116,7 @@ test("two pods that have lost their disks begin no second cluster while the thir
   const pods = new Pods(await freePorts(3));
   const all = [0, 1, 2].map((pod) => pods.start(pod));
   await Promise.all(all.map((pod) => pod.untilLogged("serving")));
-  await new KvClient(pods.client(), { groupId: KV_GROUP_ID }).put("a", "1");
+  await new KvClient(pods.client(), { groupId: CONFIG_GROUP_ID }).put("a", "1");
   all.forEach((pod) => pod.kill("SIGTERM"));
   await Promise.all(all.map((pod) => pod.exit));
   for (const pod of [0, 1]) {

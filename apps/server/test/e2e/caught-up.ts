@@ -1,5 +1,5 @@
 import { RaftClient, type GroupStatus } from "@dt/raft";
-import { KV_GROUP_ID, type Cluster, type ClusterNode } from "../../src/index.ts";
+import { CONFIG_GROUP_ID, type Cluster, type ClusterNode } from "../../src/index.ts";
 import { waitFor } from "./wait-for.ts";
 
 /** Resolves with the commit index when every node has applied what the leader had committed. */
@@ -25,9 +25,9 @@ async function groupStatus(
   node: ClusterNode,
 ): Promise<Pick<GroupStatus, "appliedIndex" | "commitIndex">> {
   const { groups } = await client.status(node, 2000);
-  const group = groups.find(({ groupId }) => groupId === KV_GROUP_ID);
+  const group = groups.find(({ groupId }) => groupId === CONFIG_GROUP_ID);
   if (group === undefined) {
-    throw new Error(`node ${node.nodeId} does not serve group ${KV_GROUP_ID}`);
+    throw new Error(`node ${node.nodeId} does not serve group ${CONFIG_GROUP_ID}`);
   }
   return group;
 }

@@ -3,19 +3,19 @@ import { RaftClient } from "@dt/raft";
 import { expect, onTestFinished, test, vi } from "vitest";
 import {
   ClusterAdmin,
-  KV_GROUP_ID,
+  CONFIG_GROUP_ID,
   type AdminStep,
   type Cluster,
   type ClusterNode,
-  type Placing,
+  type PlacementStrategy,
 } from "../../src/index.ts";
 import { scratchCluster } from "./scratch.ts";
-import { PATIENCE_MS } from "./wait-for.ts";
+import { TIMEOUT_MS } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 3 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 function clientOf({ nodes }: Pick<Cluster, "nodes">): RaftClient {
-  const raft = new RaftClient({ endpoints: nodes, timeoutMs: PATIENCE_MS });
+  const raft = new RaftClient({ endpoints: nodes, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
   return raft;
 }
@@ -46,16 +46,16 @@ test("a client that knew A, B, C goes on when the whole cluster has moved to D, 
   const cluster = await scratchCluster();
   const raft = clientOf({ nodes: [...cluster.nodes] });
   const admin = new ClusterAdmin(clientOf({ nodes: [...cluster.nodes] }), {
-    timeoutMs: PATIENCE_MS,
+    timeoutMs: TIMEOUT_MS,
   });
   const { groupId } = await admin.groups.add({ kind: "tree", members: [1, 2, 3] });
-  const trees = [KV_GROUP_ID, groupId].map((id) => new KvClient(raft, { groupId: id }));
+  const trees = [CONFIG_GROUP_ID, groupId].map((id) => new KvClient(raft, { groupId: id }));
   const stop = writeTo(trees);
   const before = cluster.nodes.slice(); // Those that join stand in the same list.
   for (const old of before) {
     const { nodeId, host, port } = await cluster.startJoining();
     await admin.replaceNode(old.nodeId, { nodeId, host, port });
-    await old.stop(PATIENCE_MS);
+    await old.stop(TIMEOUT_MS);
   }
   const counts = await stop();
   for (const [at, tree] of trees.entries()) {
@@ -73,7 +73,7 @@ test("a client that knew A, B, C goes on when the whole cluster has moved to D, 
 
 test("a dead node is replaced, and a drained one leads nothing until it starts again", async () => {
   const cluster = await scratchCluster({ nodeCount: 4 });
-  const admin = new ClusterAdmin(clientOf(cluster), { timeoutMs: PATIENCE_MS });
+  const admin = new ClusterAdmin(clientOf(cluster), { timeoutMs: TIMEOUT_MS });
   const { groupId } = await admin.groups.add({ kind: "tree", members: [1, 2, 3] });
   const [first, , dead] = cluster.nodes as [ClusterNode, ClusterNode, ClusterNode];
   await dead.kill("SIGKILL");
@@ -83,7 +83,7 @@ test("a dead node is replaced, and a drained one leads nothing until it starts a
       throw new Error("interrupted");
     }
   };
-  const interrupted = new ClusterAdmin(clientOf(cluster), { timeoutMs: PATIENCE_MS, onStep });
+  const interrupted = new ClusterAdmin(clientOf(cluster), { timeoutMs: TIMEOUT_MS, onStep });
   await expect(interrupted.replaceNode(3, null)).rejects.toThrow("interrupted");
   const halfway = await admin.look();
   expect(halfway.nodes.find(({ nodeId }) => nodeId === 3)).toMatchObject({ role: "observer" });
@@ -102,11 +102,11 @@ test("a dead node is replaced, and a drained one leads nothing until it starts a
   expect(nodes.map(({ leads }) => leads).toSorted(byValue)).toEqual([0, 1, 1]);
 
   // A program may have its own idea of where things should be.
-  const placing: Placing = (groups) => {
+  const placing: PlacementStrategy = (groups) => {
     const { members = [], leaderId = 4 } = groups.find((each) => each.groupId === groupId) ?? {};
     return leaderId === 4 ? null : { groupId, members, leaderId: 4 };
   };
-  await new ClusterAdmin(clientOf(cluster), { timeoutMs: PATIENCE_MS, placing }).balance();
+  await new ClusterAdmin(clientOf(cluster), { timeoutMs: TIMEOUT_MS, placing }).balance();
   const placed = (await admin.look()).groups.find((each) => each.groupId === groupId);
   expect(placed).toMatchObject({ leaderId: 4 });
 });

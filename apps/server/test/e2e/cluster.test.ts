@@ -8,7 +8,7 @@ import { RaftClient } from "@dt/raft";
 import { verifyLogs } from "@dt/raft-log-file";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import {
-  KV_GROUP_ID,
+  CONFIG_GROUP_ID,
   readClusterFile,
   startCluster,
   type Cluster,
@@ -16,14 +16,14 @@ import {
 } from "../../src/index.ts";
 import { waitUntilCaughtUp } from "./caught-up.ts";
 import { QUICK, scratchCluster, scratchDirectory } from "./scratch.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 2 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 
 const LAUNCHER = fileURLToPath(new URL("launcher.kit.js", import.meta.url));
 
 function clientOf(cluster: Cluster): RaftClient {
-  const client = new RaftClient({ endpoints: cluster.nodes, timeoutMs: PATIENCE_MS });
+  const client = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => client.close());
   return client;
 }
@@ -46,7 +46,7 @@ describe("a cluster of three processes", () => {
   it("goes on writing when its leader is killed; the killed one catches up to an equal log", async () => {
     const cluster = await scratchCluster();
     const client = clientOf(cluster);
-    const tree = new KvClient(client, { groupId: KV_GROUP_ID });
+    const tree = new KvClient(client, { groupId: CONFIG_GROUP_ID });
     await Promise.all(Array.from({ length: 200 }, (_, i) => tree.put(`before/${i}`, `${i}`)));
 
     const killed = await leaderOf(cluster);
@@ -61,7 +61,7 @@ describe("a cluster of three processes", () => {
     const commitIndex = await waitUntilCaughtUp(cluster);
     await cluster.close();
     const [log] = await verifyLogs(cluster.nodes.map(({ dataDir }) => dataDir));
-    expect(log).toMatchObject({ groupId: KV_GROUP_ID, difference: null });
+    expect(log).toMatchObject({ groupId: CONFIG_GROUP_ID, difference: null });
     expect(log?.copies.map(({ damage }) => damage)).toEqual([null, null, null]);
     expect(log?.equalTo).toBeGreaterThanOrEqual(commitIndex);
   });
@@ -69,7 +69,7 @@ describe("a cluster of three processes", () => {
   it("does not accept writes without a majority, and says so", async () => {
     const cluster = await scratchCluster();
     const client = clientOf(cluster);
-    const tree = new KvClient(client, { groupId: KV_GROUP_ID });
+    const tree = new KvClient(client, { groupId: CONFIG_GROUP_ID });
     await tree.put("a", "1");
     const leader = await leaderOf(cluster);
     const followers = cluster.nodes.filter((node) => node !== leader);
@@ -89,7 +89,7 @@ describe("a directory of a cluster", () => {
     const directory = scratchDirectory();
     const first = await startCluster({ directory, nodeCount: 1, settings: QUICK });
     const ports = first.nodes.map(({ port }) => port);
-    await new KvClient(clientOf(first), { groupId: KV_GROUP_ID }).put("kept", "yes");
+    await new KvClient(clientOf(first), { groupId: CONFIG_GROUP_ID }).put("kept", "yes");
     await first.close();
 
     const thief = createServer().listen(ports[0], "127.0.0.1");
@@ -101,7 +101,7 @@ describe("a directory of a cluster", () => {
     expect(readClusterFile(directory)?.nodes.map(({ port }) => port)).toEqual(
       second.nodes.map(({ port }) => port),
     );
-    const kept = await new KvClient(clientOf(second), { groupId: KV_GROUP_ID }).get("kept");
+    const kept = await new KvClient(clientOf(second), { groupId: CONFIG_GROUP_ID }).get("kept");
     expect(kept?.kind === "value" && kept.value.toString()).toBe("yes");
   });
 

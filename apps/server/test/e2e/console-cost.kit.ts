@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { RaftClient } from "@dt/raft";
 import { chromium } from "playwright-core";
-import { startCluster, TopicDirectory } from "../../src/index.ts";
+import { startCluster, TopicAdmin } from "../../src/index.ts";
 import { findChromium } from "./find-chromium.ts";
 import { temporaryDirectory } from "./temporary-directory.ts";
 
@@ -47,7 +47,7 @@ async function sample(): Promise<number> {
 try {
   if (partitions > 0) {
     const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: SETUP_MS });
-    await new TopicDirectory(raft, { timeoutMs: SETUP_MS }).create({ name: "many", partitions });
+    await new TopicAdmin(raft, { timeoutMs: SETUP_MS }).create({ name: "many", partitions });
     await raft.close();
   }
   const address = `http://127.0.0.1:${cluster.nodes[0]?.httpPort}/console/#${place}`;

@@ -7,7 +7,7 @@ import { MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import { chromium, type Page } from "playwright-core";
 import { z } from "zod";
-import { KV_GROUP_ID, startCluster, TopicDirectory } from "../../src/index.ts";
+import { CONFIG_GROUP_ID, startCluster, TopicAdmin } from "../../src/index.ts";
 import { findChromium } from "./find-chromium.ts";
 import { temporaryDirectory } from "./temporary-directory.ts";
 import { waitFor } from "./wait-for.ts";
@@ -27,7 +27,7 @@ mkdirSync(target, { recursive: true });
 const directory = temporaryDirectory();
 const cluster = await startCluster({ directory: directory.path, http: true });
 const raft = new RaftClient({ endpoints: cluster.nodes });
-const kv = new KvClient(raft, { groupId: KV_GROUP_ID });
+const kv = new KvClient(raft, { groupId: CONFIG_GROUP_ID });
 const mq = new MqClient(raft);
 const browser = await chromium.launch({ executablePath, args: ["--no-sandbox"] });
 try {
@@ -79,7 +79,7 @@ async function writeKeys(): Promise<void> {
 
 /** Two consumer groups read; one of them is slow. */
 async function work(): Promise<void> {
-  await new TopicDirectory(raft).create({ name: "orders", partitions: 2 });
+  await new TopicAdmin(raft).create({ name: "orders", partitions: 2 });
   const stop = AbortSignal.timeout(LOAD_MS);
   const read = async (group: string, pauseMs: number): Promise<void> => {
     const consumer = mq.group(group, "orders", { from: "earliest" });

@@ -2,13 +2,13 @@ import { ConsumerGroups, MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import type { Page } from "playwright-core";
 import { expect, onTestFinished, test } from "vitest";
-import { TopicDirectory, type Cluster } from "../../src/index.ts";
+import { TopicAdmin, type Cluster } from "../../src/index.ts";
 import { scratchCluster } from "./scratch.ts";
 import { CHROMIUM, consoleAddress, scratchPage } from "./scratch-page.ts";
-import { PATIENCE_MS } from "./wait-for.ts";
+import { TIMEOUT_MS } from "./wait-for.ts";
 
 function clientOf({ nodes }: Cluster): RaftClient {
-  const raft = new RaftClient({ endpoints: nodes, timeoutMs: PATIENCE_MS });
+  const raft = new RaftClient({ endpoints: nodes, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
   return raft;
 }
@@ -26,11 +26,11 @@ test.skipIf(CHROMIUM === null)(
   async () => {
     const cluster = await scratchCluster({ nodeCount: 1, http: true });
     const raft = clientOf(cluster);
-    await new TopicDirectory(raft, { timeoutMs: PATIENCE_MS }).create({
+    await new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS }).create({
       name: "long",
       partitions: 120,
     });
-    await using producer = new MqClient(raft).producer({ timeoutMs: PATIENCE_MS });
+    await using producer = new MqClient(raft).producer({ timeoutMs: TIMEOUT_MS });
     await producer.send("long", { value: "far behind", partition: 77 });
     await new ConsumerGroups(raft).seek("billing", "long", "earliest");
 
@@ -45,10 +45,10 @@ test.skipIf(CHROMIUM === null)(
       Array.from({ length: to - from }, (_, at) => String(from + at));
     expect(await shown()).toEqual(numbers(50, 100));
     await page.getByRole("button", { name: "Later partitions" }).click();
-    await expect.poll(shown, { timeout: PATIENCE_MS }).toEqual(numbers(100, 120));
+    await expect.poll(shown, { timeout: TIMEOUT_MS }).toEqual(numbers(100, 120));
     await page.getByLabel("from", { exact: true }).fill("7");
     await page.keyboard.press("Enter");
-    await expect.poll(shown, { timeout: PATIENCE_MS }).toEqual(numbers(7, 57));
+    await expect.poll(shown, { timeout: TIMEOUT_MS }).toEqual(numbers(7, 57));
   },
 );
 
@@ -56,7 +56,7 @@ test.skipIf(CHROMIUM === null)(
   "of many topics a page shows some, finds others, and asks for nothing while nobody sees it",
   async () => {
     const cluster = await scratchCluster({ nodeCount: 1, http: true });
-    const topics = new TopicDirectory(clientOf(cluster), { timeoutMs: PATIENCE_MS });
+    const topics = new TopicAdmin(clientOf(cluster), { timeoutMs: TIMEOUT_MS });
     const page = await scratchPage();
     await page.clock.install();
     await page.goto(consoleAddress(cluster, "/queue"));
@@ -67,14 +67,14 @@ test.skipIf(CHROMIUM === null)(
     const names = page.getByRole("link", { name: /^topic-/u });
     const count = (): Promise<number> => names.count();
     await page.clock.runFor(60_000);
-    await expect.poll(count, { timeout: PATIENCE_MS }).toBe(100);
+    await expect.poll(count, { timeout: TIMEOUT_MS }).toBe(100);
     await page.getByLabel("Find a topic or a consumer group").fill("C-100");
     await page.clock.runFor(1000);
-    await expect.poll(count, { timeout: PATIENCE_MS }).toBe(1);
+    await expect.poll(count, { timeout: TIMEOUT_MS }).toBe(1);
     await page.getByLabel("Find a topic or a consumer group").fill("");
     await page.clock.runFor(1000);
     await page.getByRole("button", { name: "Show more topics" }).click();
-    await expect.poll(count, { timeout: PATIENCE_MS }).toBe(101);
+    await expect.poll(count, { timeout: TIMEOUT_MS }).toBe(101);
 
     await hide(page, true);
     const asked: string[] = [];
@@ -82,6 +82,6 @@ test.skipIf(CHROMIUM === null)(
     await page.clock.runFor(600_000);
     expect(asked).toEqual([]);
     await hide(page, false);
-    await expect.poll(() => asked.length, { timeout: PATIENCE_MS }).toBe(1);
+    await expect.poll(() => asked.length, { timeout: TIMEOUT_MS }).toBe(1);
   },
 );

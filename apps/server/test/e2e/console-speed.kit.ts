@@ -3,7 +3,7 @@ import { KvClient } from "@dt/kv";
 import { ConsumerGroups, MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import { chromium, type Page } from "playwright-core";
-import { KV_GROUP_ID, startCluster, TopicDirectory } from "../../src/index.ts";
+import { CONFIG_GROUP_ID, startCluster, TopicAdmin } from "../../src/index.ts";
 import { findChromium } from "./find-chromium.ts";
 import { temporaryDirectory } from "./temporary-directory.ts";
 
@@ -67,7 +67,7 @@ try {
 
 /** So many groups, partitions and consumer groups, and so many keys in one directory. */
 async function fill(): Promise<void> {
-  const kv = new KvClient(raft, { groupId: KV_GROUP_ID });
+  const kv = new KvClient(raft, { groupId: CONFIG_GROUP_ID });
   for (let at = 0; at < keys; at += BATCH) {
     const entries = Array.from({ length: Math.min(BATCH, keys - at) }, (_, more) => ({
       key: `many/key-${String(at + more).padStart(5, "0")}`,
@@ -75,7 +75,7 @@ async function fill(): Promise<void> {
     }));
     await kv.batchPut(entries);
   }
-  await new TopicDirectory(raft, { timeoutMs: SETUP_MS }).create({
+  await new TopicAdmin(raft, { timeoutMs: SETUP_MS }).create({
     name: "many",
     partitions: count,
   });

@@ -6,9 +6,9 @@ import { chromium, type Browser, type Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { z } from "zod";
 import {
-  KV_GROUP_ID,
+  CONFIG_GROUP_ID,
   startCluster,
-  TopicDirectory,
+  TopicAdmin,
   type Cluster,
   type ClusterNode,
 } from "../../src/index.ts";
@@ -17,7 +17,7 @@ import { SLOT_SECONDS } from "../../src/http/console/load-history.ts";
 import type { LoadSlot } from "../../src/gen/monitor.ts";
 import { findChromium } from "./find-chromium.ts";
 import { temporaryDirectory } from "./temporary-directory.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 import { QUICK } from "./scratch.ts";
 
 const CHROMIUM = findChromium();
@@ -37,11 +37,11 @@ beforeAll(async () => {
     return;
   }
   cluster = await startCluster({ directory: directory.path, settings: QUICK, http: true });
-  raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: PATIENCE_MS });
-  kv = new KvClient(raft, { groupId: KV_GROUP_ID });
+  raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
+  kv = new KvClient(raft, { groupId: CONFIG_GROUP_ID });
   browser = await chromium.launch({ executablePath: CHROMIUM, args: ["--no-sandbox"] });
   page = await browser.newPage();
-  page.setDefaultTimeout(PATIENCE_MS);
+  page.setDefaultTimeout(TIMEOUT_MS);
   page.on("pageerror", (error) => void complaints.push(String(error)));
 });
 
@@ -110,7 +110,7 @@ test("plots can be read when it gets dark", async () => {
     })()`);
   expect(await lightPixels()).toBe(0);
   await page.emulateMedia({ colorScheme: "dark" });
-  await expect.poll(lightPixels, { timeout: PATIENCE_MS }).toBeGreaterThan(0);
+  await expect.poll(lightPixels, { timeout: TIMEOUT_MS }).toBeGreaterThan(0);
   await page.emulateMedia({ colorScheme: null });
 });
 
@@ -120,7 +120,7 @@ test("whoever watches a value while its leader dies sees the next one, and the l
   await kv.put("watched/value", "before");
   await open("/keys/watched%2Fvalue", other);
   const shown = (): Promise<string> => page.getByLabel("Value").inputValue();
-  await expect.poll(shown, { timeout: PATIENCE_MS }).toBe("before");
+  await expect.poll(shown, { timeout: TIMEOUT_MS }).toBe("before");
   const { slot } = await waitFor("what the leader has done, at another node", async () => {
     const question = { afterSlot: 0, copies: true };
     const [reply] = await askEach({ raft }, [other], (monitor) => monitor.load(question));
@@ -130,7 +130,7 @@ test("whoever watches a value while its leader dies sees the next one, and the l
   });
   await leader.kill("SIGKILL");
   await kv.put("watched/value", "after");
-  await expect.poll(shown, { timeout: PATIENCE_MS }).toBe("after");
+  await expect.poll(shown, { timeout: TIMEOUT_MS }).toBe("after");
   await open("/", other);
   await page.getByText("Requests and messages a second").waitFor();
   const load = await fetch(`http://127.0.0.1:${other.httpPort}/console/load`);
@@ -146,7 +146,7 @@ test("text of users stays text", async () => {
   await open("/keys/odd");
   await page.getByRole("link", { name: "<script>" }).click();
   await expect
-    .poll(() => page.getByLabel("Value").inputValue(), { timeout: PATIENCE_MS })
+    .poll(() => page.getByLabel("Value").inputValue(), { timeout: TIMEOUT_MS })
     .toBe(SCRIPT);
   expect(await page.title()).toBe("dt");
 });
@@ -238,7 +238,7 @@ test("a setting is changed, compared, published to some and then to all, and tak
   await page.getByRole("textbox", { name: "port" }).fill("8080");
   await page.getByRole("button", { name: "Keep in the draft" }).click();
   const draft = (): Promise<string[]> => page.locator(".draft tbody td").allInnerTexts();
-  await expect.poll(draft, { timeout: PATIENCE_MS }).toEqual(["port", "80", "8080"]);
+  await expect.poll(draft, { timeout: TIMEOUT_MS }).toEqual(["port", "80", "8080"]);
   await page.getByLabel("some of them").check();
   await page.getByRole("button", { name: "there", exact: true }).click();
   await page.getByText("now there", { exact: true }).waitFor();
@@ -248,7 +248,7 @@ test("a setting is changed, compared, published to some and then to all, and tak
   await page.getByLabel("Comment").fill(`a port of its own ${SCRIPT}`);
   await page.getByRole("button", { name: "Publish" }).click();
   await page.getByText("zone=eu: release 2; all others: release 1.").waitFor();
-  await expect.poll(() => here.current.port, { timeout: PATIENCE_MS }).toBe(8080);
+  await expect.poll(() => here.current.port, { timeout: TIMEOUT_MS }).toBe(8080);
   expect(there.current.port).toBe(80);
   await page.locator(".time-line").getByText(`: a port of its own ${SCRIPT}`).waitFor();
   const [made] = await new Releases(kv, "shop").history(1);
@@ -258,13 +258,13 @@ test("a setting is changed, compared, published to some and then to all, and tak
   // The page hears of the change before it has the answer, and somebody goes on.
   const giveAnswer = await holdAnswer("**/console/config/shop");
   await page.getByRole("button", { name: "Release", exact: true }).click();
-  await expect.poll(() => there.current.port, { timeout: PATIENCE_MS }).toBe(8080);
+  await expect.poll(() => there.current.port, { timeout: TIMEOUT_MS }).toBe(8080);
   await page.getByRole("button", { name: "Roll back to 1" }).click();
   await giveAnswer();
   const back = (): Promise<string[]> => page.locator(".time-line tbody td").allInnerTexts();
-  await expect.poll(back, { timeout: PATIENCE_MS }).toEqual(["port", "8080", "80"]);
+  await expect.poll(back, { timeout: TIMEOUT_MS }).toEqual(["port", "8080", "80"]);
   await page.getByRole("button", { name: "Roll back", exact: true }).click();
-  await expect.poll(() => here.current.port, { timeout: PATIENCE_MS }).toBe(80);
+  await expect.poll(() => here.current.port, { timeout: TIMEOUT_MS }).toBe(80);
 });
 
 test("a release that an instance cannot use is seen at once", async () => {
@@ -331,7 +331,7 @@ test("of two who publish at once the second one is told what the first one has d
 });
 
 test("messages are read from the end and from an offset", async () => {
-  await new TopicDirectory(raft, { timeoutMs: PATIENCE_MS }).create({ name: "orders" });
+  await new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS }).create({ name: "orders" });
   const producer = new MqClient(raft).producer();
   for (let at = 0; at < 120; at++) {
     void producer.send("orders", { value: at === 119 ? '{"last":true}' : `${SCRIPT} ${at}` });
@@ -342,24 +342,24 @@ test("messages are read from the end and from an offset", async () => {
   await page.getByText('{"last":true}').click();
   await page.getByText('{\n  "last": true\n}').waitFor();
   const texts = page.locator(".messages .preview");
-  await expect.poll(() => texts.count(), { timeout: PATIENCE_MS }).toBe(50);
+  await expect.poll(() => texts.count(), { timeout: TIMEOUT_MS }).toBe(50);
   await page.getByLabel("From offset").fill("7");
   await page.getByRole("button", { name: "Show" }).click();
   const first = (): Promise<string> => texts.first().innerText();
-  await expect.poll(first, { timeout: PATIENCE_MS }).toBe(`${SCRIPT} 7`);
+  await expect.poll(first, { timeout: TIMEOUT_MS }).toBe(`${SCRIPT} 7`);
   await page.getByLabel("From offset").fill("");
   await page.getByLabel("or time").fill("2020-01-01T00:00:00");
   await page.getByRole("button", { name: "Show" }).click();
-  await expect.poll(first, { timeout: PATIENCE_MS }).toBe(`${SCRIPT} 0`);
+  await expect.poll(first, { timeout: TIMEOUT_MS }).toBe(`${SCRIPT} 0`);
   expect(await page.title()).toBe("dt");
 });
 
 test("consumer groups show how far they are behind, and dead letters go back", async () => {
-  const topics = new TopicDirectory(raft, { timeoutMs: PATIENCE_MS });
+  const topics = new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS });
   await topics.create({ name: "jobs" });
   await topics.create({ name: "dead" });
   const mq = new MqClient(raft);
-  await using producer = mq.producer({ timeoutMs: PATIENCE_MS });
+  await using producer = mq.producer({ timeoutMs: TIMEOUT_MS });
   await producer.send("jobs", { key: "k", value: SCRIPT, headers: { own: "header" } });
   const seen: string[] = [];
   const worker = mq.worker("mail", "jobs", { deadLetterTopic: "dead", maxTries: 1 });
@@ -378,10 +378,10 @@ test("consumer groups show how far they are behind, and dead letters go back", a
     await page.getByRole("button", { name: "The last ones" }).click();
     return page.locator(".reason", { hasText: "no such address" }).count();
   };
-  await expect.poll(lookAgain, { timeout: PATIENCE_MS }).toBe(1);
+  await expect.poll(lookAgain, { timeout: TIMEOUT_MS }).toBe(1);
   await page.getByRole("button", { name: "Send them back" }).click();
   await page.getByText("1 sent back to jobs.").waitFor();
-  await expect.poll(() => seen.length, { timeout: PATIENCE_MS }).toBe(2);
+  await expect.poll(() => seen.length, { timeout: TIMEOUT_MS }).toBe(2);
   const [first, second] = seen.map((text) => JSON.parse(text) as Record<string, unknown>);
   expect(second).toMatchObject({ key: "k", value: SCRIPT, headers: { own: "header" } });
   expect(first).toMatchObject({ key: "k", value: SCRIPT, headers: { own: "header" } });
@@ -401,7 +401,7 @@ test("a lock counts down, and ends when somebody says so", async () => {
   await page.getByLabel("Name of what is ended").fill("nightly");
   await page.getByRole("button", { name: "End", exact: true }).click();
   await page.getByText("Nobody holds one.").waitFor();
-  await expect.poll(() => lock.signal.aborted, { timeout: PATIENCE_MS }).toBe(true);
+  await expect.poll(() => lock.signal.aborted, { timeout: TIMEOUT_MS }).toBe(true);
 });
 
 test("a node is drained by whoever types its number, and leads again", async () => {
@@ -432,12 +432,12 @@ test("the lead of a group is moved to the node that somebody names", async () =>
   const other = cluster.nodes.find((node) => node !== leader);
   await open("/nodes");
   const rows = page.getByRole("button", { name: /^Move the lead of group/u });
-  await expect.poll(() => rows.count(), { timeout: PATIENCE_MS }).toBeGreaterThan(1);
+  await expect.poll(() => rows.count(), { timeout: TIMEOUT_MS }).toBeGreaterThan(1);
   await page.getByLabel("Filter the groups").fill("config");
-  await expect.poll(() => rows.count(), { timeout: PATIENCE_MS }).toBe(1);
+  await expect.poll(() => rows.count(), { timeout: TIMEOUT_MS }).toBe(1);
   await page.getByRole("button", { name: "Move the lead of group 1", exact: true }).click();
   await page.getByRole("button", { name: String(other?.nodeId), exact: true }).click();
-  await expect.poll(() => cluster.leader(), { timeout: PATIENCE_MS }).toBe(other);
+  await expect.poll(() => cluster.leader(), { timeout: TIMEOUT_MS }).toBe(other);
 });
 
 test("another node takes the place of one that somebody names", async () => {
@@ -454,8 +454,8 @@ test("another node takes the place of one that somebody names", async () => {
   await page.getByRole("button", { name: "Replace" }).click();
   const ids = (): Promise<string[]> =>
     page.locator("section:first-of-type tbody td:first-child").allInnerTexts();
-  await expect.poll(ids, { timeout: PATIENCE_MS }).toEqual(["1", "2", "4"]);
-  await old.stop(PATIENCE_MS);
+  await expect.poll(ids, { timeout: TIMEOUT_MS }).toEqual(["1", "2", "4"]);
+  await old.stop(TIMEOUT_MS);
 });
 
 test("no page is wider than a phone, and the keyboard leads to all of them", async () => {
@@ -479,8 +479,8 @@ test("a value shows what it was, who watches it and when it goes", async () => {
   const lease = await kv.leases.hold(600_000);
   await kv.put("was/here", "first");
   await kv.put("was/here", "second", { lease: lease.id });
-  const own = new RaftClient({ endpoints: cluster.nodes, timeoutMs: PATIENCE_MS });
-  const watch = await new KvClient(own, { groupId: KV_GROUP_ID }).watch("was/here");
+  const own = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
+  const watch = await new KvClient(own, { groupId: CONFIG_GROUP_ID }).watch("was/here");
   await open("/keys/was%2Fhere");
   await page.getByText(/^in \d+ s, unless its lease of 600 s is renewed$/u).waitFor();
   await page.getByText(/^127\.0\.0\.1:\d+$/u).waitFor();
@@ -494,7 +494,7 @@ test("a value shows what it was, who watches it and when it goes", async () => {
   await page.getByRole("button", { name: "Edit from here" }).click();
   await page.getByRole("button", { name: "Save" }).click();
   await expect
-    .poll(async () => (await kv.get("was/here"))?.version, { timeout: PATIENCE_MS })
+    .poll(async () => (await kv.get("was/here"))?.version, { timeout: TIMEOUT_MS })
     .toBe(3);
   expect(await kv.get("was/here")).toMatchObject({ value: Buffer.from("first") });
   await lease.release();
@@ -510,7 +510,7 @@ test("an answer about a key that comes late does not hide the key that is shown 
   await waitFor("the question", async () => (held.length > 0 ? true : null));
   await open("/keys/late%2Ftwo");
   const value = page.getByLabel("Value", { exact: true });
-  await expect.poll(() => value.inputValue(), { timeout: PATIENCE_MS }).toBe("2");
+  await expect.poll(() => value.inputValue(), { timeout: TIMEOUT_MS }).toBe("2");
   const answers = held.map((go) => Promise.all([page.waitForResponse(pattern), go()]));
   await Promise.all(answers);
   await page.unroute(pattern);
@@ -535,9 +535,9 @@ test("a page that a node could not serve at first shows what there is as soon as
   await open("/keys/early");
   await page.getByRole("link", { name: "key", exact: true }).click();
   const shown = (): Promise<string> => page.getByLabel("Value", { exact: true }).inputValue();
-  await expect.poll(shown, { timeout: PATIENCE_MS }).toBe("1");
+  await expect.poll(shown, { timeout: TIMEOUT_MS }).toBe("1");
   await kv.put("early/key", "2");
-  await expect.poll(shown, { timeout: PATIENCE_MS }).toBe("2");
+  await expect.poll(shown, { timeout: TIMEOUT_MS }).toBe("2");
   await page.unrouteAll();
   expect([...refused].toSorted()).toEqual([
     "/console/session",

@@ -1,17 +1,17 @@
 import { MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { TopicDirectory } from "../../src/admin/topic-directory.ts";
+import { TopicAdmin } from "../../src/admin/topic-directory.ts";
 import { scratchCluster } from "./scratch.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 3 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 test("a consumer group reads everything once while nodes are killed", async () => {
   const cluster = await scratchCluster();
-  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: PATIENCE_MS });
+  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
-  await new TopicDirectory(raft, { timeoutMs: PATIENCE_MS }).create({
+  await new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS }).create({
     name: "jobs",
     partitions: 3,
   });

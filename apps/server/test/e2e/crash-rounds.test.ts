@@ -2,7 +2,7 @@ import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { verifyLogs } from "@dt/raft-log-file";
 import { expect, it } from "vitest";
-import { KV_GROUP_ID } from "../../src/index.ts";
+import { CONFIG_GROUP_ID } from "../../src/index.ts";
 import { waitUntilCaughtUp } from "./caught-up.ts";
 import { runCrashRounds } from "./crash-rounds.ts";
 import { scratchCluster } from "./scratch.ts";
@@ -20,7 +20,9 @@ it(
     const commitIndex = await waitUntilCaughtUp(cluster);
     // The revision counts the writes; an entry may hold many.
     const raft = new RaftClient({ endpoints: cluster.nodes });
-    const { revision } = await new KvClient(raft, { groupId: KV_GROUP_ID }).list("", { limit: 1 });
+    const { revision } = await new KvClient(raft, { groupId: CONFIG_GROUP_ID }).list("", {
+      limit: 1,
+    });
     await raft.close();
     expect(revision).toBeGreaterThanOrEqual(report.acknowledged);
     await cluster.close();

@@ -1,7 +1,7 @@
 import { randomInt } from "node:crypto";
 import { KvClient, MAX_BATCH_KEYS } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
-import { KV_GROUP_ID, type Cluster } from "../../src/index.ts";
+import { CONFIG_GROUP_ID, type Cluster } from "../../src/index.ts";
 import { waitFor } from "./wait-for.ts";
 
 const WRITERS = 64;
@@ -39,7 +39,7 @@ export async function runCrashRounds(cluster: Cluster, rounds: number): Promise<
 /** The value is the key: what is read back tells whose write it was. */
 function startWriters(cluster: Cluster, round: number, acknowledged: string[]) {
   const client = new RaftClient({ endpoints: cluster.nodes, timeoutMs: 5000 });
-  const tree = new KvClient(client, { groupId: KV_GROUP_ID });
+  const tree = new KvClient(client, { groupId: CONFIG_GROUP_ID });
   let isStopping = false;
   let unknown = 0;
   let sequence = 0;
@@ -69,7 +69,7 @@ function startWriters(cluster: Cluster, round: number, acknowledged: string[]) {
 
 async function findLost(cluster: Cluster, keys: readonly string[]): Promise<string[]> {
   const client = new RaftClient({ endpoints: cluster.nodes });
-  const tree = new KvClient(client, { groupId: KV_GROUP_ID });
+  const tree = new KvClient(client, { groupId: CONFIG_GROUP_ID });
   const lost: string[] = [];
   try {
     for (let at = 0; at < keys.length; at += MAX_BATCH_KEYS) {

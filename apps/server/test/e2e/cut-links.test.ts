@@ -1,11 +1,11 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { KV_GROUP_ID, type ClusterNode } from "../../src/index.ts";
+import { CONFIG_GROUP_ID, type ClusterNode } from "../../src/index.ts";
 import { scratchCluster } from "./scratch.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 3 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 test("a leader that is cut off from the others is replaced, also after a restart, and follows when it is back", async () => {
   const cluster = await scratchCluster();
@@ -17,9 +17,9 @@ test("a leader that is cut off from the others is replaced, also after a restart
     return leader === old ? null : leader;
   });
   // Clients reach every node: those that ask the old leader are told nothing, or where to go.
-  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: PATIENCE_MS });
+  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
-  const tree = new KvClient(raft, { groupId: KV_GROUP_ID });
+  const tree = new KvClient(raft, { groupId: CONFIG_GROUP_ID });
   await tree.put("a", "without it");
 
   const own = new RaftClient({ endpoints: [old] });
@@ -32,5 +32,5 @@ test("a leader that is cut off from the others is replaced, also after a restart
   cluster.heal(old.nodeId, other.nodeId);
   expect(cluster.cuts).toHaveLength(1);
   cluster.heal();
-  await expect.poll(() => lastIndex(old), { timeout: PATIENCE_MS }).toBe(await lastIndex(next));
+  await expect.poll(() => lastIndex(old), { timeout: TIMEOUT_MS }).toBe(await lastIndex(next));
 });

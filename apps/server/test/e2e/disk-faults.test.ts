@@ -4,15 +4,15 @@ import { RaftClient } from "@dt/raft";
 import { RpcError } from "@dt/rpc";
 import type { InjectedFault } from "@dt/raft-log-file/testing";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { type ClusterNode, ExitCode, KV_GROUP_ID, type NodeSettings } from "../../src/index.ts";
+import { type ClusterNode, ExitCode, CONFIG_GROUP_ID, type NodeSettings } from "../../src/index.ts";
 import type { FaultMessage } from "./faulty-server.kit.ts";
 import { QUICK, scratchCluster } from "./scratch.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 3 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 const PROGRAM = fileURLToPath(new URL("faulty-server.kit.js", import.meta.url));
-const SEGMENTS = `/${KV_GROUP_ID}/log/`;
+const SEGMENTS = `/${CONFIG_GROUP_ID}/log/`;
 
 async function faultyCluster(nodeCount: number, limits: NodeSettings["limits"] = {}) {
   const cluster = await scratchCluster({
@@ -22,7 +22,7 @@ async function faultyCluster(nodeCount: number, limits: NodeSettings["limits"] =
   });
   const client = new RaftClient({ endpoints: cluster.nodes, timeoutMs: 10_000 });
   onTestFinished(() => client.close());
-  return { cluster, client, tree: new KvClient(client, { groupId: KV_GROUP_ID }) };
+  return { cluster, client, tree: new KvClient(client, { groupId: CONFIG_GROUP_ID }) };
 }
 
 function inject(node: ClusterNode | null | undefined, ...faults: InjectedFault[]): void {

@@ -5,13 +5,13 @@ import { RaftAdmin, RaftClient, RaftError } from "@dt/raft";
 import { RpcError } from "@dt/rpc";
 import pino from "pino";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { HELD_FILE, TreeSpace } from "../../src/groups/tree-space.ts";
-import { KV_GROUP_ID, prepareCluster, type ClusterNode } from "../../src/index.ts";
+import { RESERVE_FILE, DiskGuard } from "../../src/groups/tree-space.ts";
+import { CONFIG_GROUP_ID, prepareCluster, type ClusterNode } from "../../src/index.ts";
 import { QUICK, scratchCluster, scratchDirectory } from "./scratch.ts";
 import { fillDisk, mountSmallDisk } from "./small-disk.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 3 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 const DISK_BYTES = 160 << 20;
 
@@ -23,7 +23,7 @@ function takeRest(file: string, disk: string): void {
 
 /** The node has its reserve, a hundredth of the disk. */
 async function untilReserved(node: ClusterNode | undefined): Promise<void> {
-  const file = join(node?.dataDir ?? "", HELD_FILE);
+  const file = join(node?.dataDir ?? "", RESERVE_FILE);
   await waitFor("the reserve", () => {
     const bytes = statSync(file, { throwIfNoEntry: false })?.size ?? 0;
     return bytes >= Math.floor(DISK_BYTES / 100) ? true : null;
@@ -57,7 +57,7 @@ it("takes deletes on a disk without any space, and refuses puts until there is s
   });
   const client = new RaftClient({ endpoints: cluster.nodes });
   onTestFinished(() => client.close());
-  const tree = new KvClient(client, { groupId: KV_GROUP_ID });
+  const tree = new KvClient(client, { groupId: CONFIG_GROUP_ID });
   const keys = Array.from({ length: 300 }, (_, i) => `old/${i}`);
   await Promise.all(keys.map((key) => tree.put(key, "x")));
   const lease = await tree.leases.grant(3_600_000);
@@ -104,16 +104,16 @@ it("no put fails when the leader alone runs out of space: another node leads bef
       storage: { segmentBytes: 1 << 20 },
       limits: { maxEntryBytes: 256 << 10 },
     },
-    readyTimeoutMs: PATIENCE_MS,
+    readyTimeoutMs: TIMEOUT_MS,
   });
   onTestFinished(() => cluster.close());
   const [small] = cluster.nodes;
   symlinkSync(disk, small?.dataDir ?? "");
   await cluster.start();
   await cluster.waitUntilServing();
-  const client = new RaftClient({ endpoints: cluster.nodes, timeoutMs: PATIENCE_MS });
+  const client = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => client.close());
-  const admin = new RaftAdmin(client, KV_GROUP_ID);
+  const admin = new RaftAdmin(client, CONFIG_GROUP_ID);
   await waitFor("the node with the small disk leads", async () => {
     const { leaderId } = await admin.status();
     if (leaderId !== small?.nodeId) {
@@ -125,7 +125,7 @@ it("no put fails when the leader alone runs out of space: another node leads bef
 
   await untilReserved(small);
   fillDisk(join(disk, "ballast"), 1 << 20);
-  const tree = new KvClient(client, { groupId: KV_GROUP_ID });
+  const tree = new KvClient(client, { groupId: CONFIG_GROUP_ID });
   await waitFor("another leader", async () => {
     await tree.put("goes/on", "yes");
     return (await admin.status()).leaderId === small?.nodeId ? null : true;
@@ -148,7 +148,7 @@ it("a node that does not answer is waited for once before puts are refused, howe
     configuration: { members, voters: [1, 2] },
   };
   const connectTo = vi.fn<() => Promise<never>>(() => Promise.reject(new Error("silent")));
-  const space = new TreeSpace(
+  const space = new DiskGuard(
     disk,
     { nodeId: 1, groups: () => [tree, tree, tree] as never },
     { raft: { connectTo } as never },

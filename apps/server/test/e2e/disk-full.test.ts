@@ -4,12 +4,12 @@ import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { RpcError } from "@dt/rpc";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { KV_GROUP_ID } from "../../src/index.ts";
+import { CONFIG_GROUP_ID } from "../../src/index.ts";
 import { QUICK, scratchCluster } from "./scratch.ts";
 import { fillDisk, mountSmallDisk } from "./small-disk.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 2 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 
 const DISK_BYTES = { tmpfs: 12 << 20, btrfs: 160 << 20 } as const;
 const LEFT_BYTES = 8 << 20;
@@ -50,7 +50,7 @@ it.for([
     });
     const client = new RaftClient({ endpoints: cluster.nodes });
     onTestFinished(() => client.close());
-    const tree = new KvClient(client, { groupId: KV_GROUP_ID });
+    const tree = new KvClient(client, { groupId: CONFIG_GROUP_ID });
 
     const value = Buffer.alloc(VALUE_BYTES, 7);
     const acknowledged: string[] = [];

@@ -2,9 +2,9 @@ import { isDeepStrictEqual } from "node:util";
 import { expect, test, vi } from "vitest";
 import { startWithEndpoint } from "./endpoint-cluster.ts";
 import { startEtcd } from "./start-etcd.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 3 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 type Json = string | number | boolean | null | readonly Json[] | { readonly [name: string]: Json };
 type Call = readonly [path: string, body: Json];

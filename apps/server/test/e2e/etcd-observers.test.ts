@@ -1,9 +1,9 @@
 import { connect } from "node:http2";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { startWithEndpoint } from "./endpoint-cluster.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 3 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 const encode = (text: string): string => Buffer.from(text).toString("base64");
 const name = encode("head");

@@ -2,9 +2,9 @@ import { expect, test, vi } from "vitest";
 import { startWithEndpoint } from "./endpoint-cluster.ts";
 import { findPython, runPython } from "./python.ts";
 import { startEtcd } from "./start-etcd.ts";
-import { PATIENCE_MS } from "./wait-for.ts";
+import { TIMEOUT_MS } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 3 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 /** Prints what each call gives. */
 const PROGRAM = `

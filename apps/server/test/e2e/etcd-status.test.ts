@@ -1,12 +1,12 @@
 import { KvClient } from "@dt/kv";
 import { RaftAdmin, RaftClient } from "@dt/raft";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { KV_GROUP_ID } from "../../src/index.ts";
+import { CONFIG_GROUP_ID } from "../../src/index.ts";
 import { startWithEndpoint } from "./endpoint-cluster.ts";
 import { watchWithLeader } from "./leader-watch.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 3 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 interface Status {
   readonly leader?: string;
@@ -25,7 +25,7 @@ test("a node without a replica of the store says who leads it, and when it is cu
 
   const raft = new RaftClient({ endpoints: cluster.nodes });
   onTestFinished(() => raft.close());
-  const directory = new KvClient(raft, { groupId: KV_GROUP_ID, tree: "directory" });
+  const directory = new KvClient(raft, { groupId: CONFIG_GROUP_ID, tree: "directory" });
   const place = await directory.get("etcd/store");
   const { group } = JSON.parse(String(place?.kind === "value" ? place.value : "")) as {
     readonly group: number;

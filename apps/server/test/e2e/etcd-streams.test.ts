@@ -3,22 +3,22 @@ import { Etcd3 } from "etcd3";
 import { expect, onTestFinished, test, vi, type TestContext } from "vitest";
 import { startWithEndpoint } from "./endpoint-cluster.ts";
 import { startEtcd } from "./start-etcd.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 3 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 interface Stream<T> {
   write(request: T): unknown;
   cancel(): void;
 }
 
-interface Answer {
+interface HttpResponse {
   readonly header: { readonly revision: string };
 }
 
 /** The next answer, without what each server has of its own. Rejects when the stream ends with an error. */
 async function nextOf(stream: object): Promise<object> {
-  const [{ header, ...answer }] = (await once(stream as EventEmitter, "data")) as [Answer];
+  const [{ header, ...answer }] = (await once(stream as EventEmitter, "data")) as [HttpResponse];
   return { ...answer, revision: header.revision };
 }
 
@@ -107,7 +107,7 @@ test("progress is never told behind an event that was sent", async () => {
   const keys = ["busy", "quiet"].map((key) => ({ create_request: { key: Buffer.from(key) } }));
   await converse(stream, keys);
   const revisions: number[] = [];
-  stream.on("data", (answer) => revisions.push(Number((answer as Answer).header.revision)));
+  stream.on("data", (answer) => revisions.push(Number((answer as HttpResponse).header.revision)));
   for (let round = 0; round < 10; round++) {
     await client.put("other").value("1");
     stream.write({ progress_request: {} });

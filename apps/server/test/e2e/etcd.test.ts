@@ -8,9 +8,9 @@ import { startWithEndpoint } from "./endpoint-cluster.ts";
 import { watchWithLeader } from "./leader-watch.ts";
 import { needPrograms } from "./need-programs.ts";
 import { startEtcd } from "./start-etcd.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 3 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 const run = promisify(execFile);
 
@@ -304,7 +304,7 @@ test("the npm package etcd3 runs a transaction of its own again when somebody el
   expect(await client.getAll().numbers()).toEqual({ stock: 2, sold: 1 });
 });
 
-interface Answer {
+interface HttpResponse {
   readonly error?: string;
   readonly key?: string;
   readonly count?: string;
@@ -315,12 +315,12 @@ interface Answer {
 test("locks and elections are services, too", async () => {
   const { addresses } = await startWithEndpoint("etcd", 1);
   const encode = (text: string): string => Buffer.from(text).toString("base64");
-  const post = async (path: string, body: object): Promise<Answer> => {
+  const post = async (path: string, body: object): Promise<HttpResponse> => {
     const response = await fetch(`http://${addresses[0]}/v3/${path}`, {
       method: "POST",
       body: JSON.stringify(body),
     });
-    return (await response.json()) as Answer;
+    return (await response.json()) as HttpResponse;
   };
   for (const ID of ["16", "17"]) {
     await post("lease/grant", { ID, TTL: "600" });

@@ -6,9 +6,9 @@ import { RaftClient } from "@dt/raft";
 import { createClient, RpcClient } from "@dt/rpc";
 import { expect, onTestFinished, test, vi } from "vitest";
 import {
-  GroupDirectory,
+  GroupAdmin,
   GroupsDefinition,
-  KV_GROUP_ID,
+  CONFIG_GROUP_ID,
   REPORT_COMMANDS,
   type Cluster,
   type ClusterNode,
@@ -16,26 +16,26 @@ import {
 } from "../../src/index.ts";
 import { COUNT_COMMAND } from "./counter-command.ts";
 import { scratchCluster } from "./scratch.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 3 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 /** As any client asks; see locate.ts of @dt/raft. */
 const LOCATE_COMMAND = 69;
 
 interface Clients {
-  readonly groups: GroupDirectory;
+  readonly groups: GroupAdmin;
   readonly directory: KvClient;
   tree(groupId: number): KvClient;
 }
 
 function clientsOf(cluster: Cluster): Clients {
-  const raft = new RaftClient({ endpoints: cluster.nodes.slice(0, 3), timeoutMs: PATIENCE_MS });
+  const raft = new RaftClient({ endpoints: cluster.nodes.slice(0, 3), timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
-  const directory = new KvClient(raft, { groupId: KV_GROUP_ID, tree: "directory" });
+  const directory = new KvClient(raft, { groupId: CONFIG_GROUP_ID, tree: "directory" });
   return {
     directory,
-    groups: new GroupDirectory(raft, { timeoutMs: PATIENCE_MS }),
+    groups: new GroupAdmin(raft, { timeoutMs: TIMEOUT_MS }),
     tree: (groupId) => new KvClient(raft, { groupId }),
   };
 }
@@ -44,7 +44,7 @@ async function reportOf({ host, port }: ClusterNode): Promise<NodeReport> {
   const client = new RpcClient({ address: { host, port } });
   try {
     await client.connect();
-    const options = { groupId: KV_GROUP_ID, commands: REPORT_COMMANDS };
+    const options = { groupId: CONFIG_GROUP_ID, commands: REPORT_COMMANDS };
     return await createClient(GroupsDefinition, client, options).report({});
   } finally {
     await client.close();
@@ -81,7 +81,7 @@ test("a group is added, survives a restart of all nodes, is removed with its dat
   const { groupId } = await clients.groups.add({ kind: "tree", members: [1, 2, 3] });
   expect(groupId).toBe(2);
   await clients.tree(groupId).put("a", FIRST);
-  expect(await clients.tree(KV_GROUP_ID).get("a")).toBeNull();
+  expect(await clients.tree(CONFIG_GROUP_ID).get("a")).toBeNull();
 
   await Promise.all(cluster.nodes.map((node) => node.kill("SIGKILL")));
   await cluster.start();
@@ -163,9 +163,9 @@ test("what a node cannot follow it reports, and follows the rest; what the direc
     "8 failed DT_SERVER_GROUP_KIND",
     `${last} running `,
   ];
-  await expect.poll(codes, { timeout: PATIENCE_MS }).toEqual(expected);
+  await expect.poll(codes, { timeout: TIMEOUT_MS }).toEqual(expected);
   await Promise.all(cluster.nodes.map((each) => each.restart()));
-  await expect.poll(codes, { timeout: PATIENCE_MS }).toEqual(expected);
+  await expect.poll(codes, { timeout: TIMEOUT_MS }).toEqual(expected);
   expect(await clients.tree(groupId).get("a")).toMatchObject({ value: Buffer.from(FIRST) });
 });
 
@@ -185,7 +185,7 @@ test("the leader of a group gives it the members that the directory names", asyn
       const group = (await reportOf(node)).groups.find((each) => each.groupId === groupId);
       return { code: group?.code, voters: group?.voters.toSorted((a, b) => a - b) };
     };
-    await expect.poll(seen, { timeout: PATIENCE_MS }).toEqual({ code: "", voters: [2, 3, 4] });
+    await expect.poll(seen, { timeout: TIMEOUT_MS }).toEqual({ code: "", voters: [2, 3, 4] });
   }
   expect(holds(one, groupId, FIRST)).toBe(true);
   // A node that has left comes back with what it has.
@@ -193,7 +193,7 @@ test("the leader of a group gives it the members that the directory names", asyn
   await untilReported(others.slice(2), groupId, "left");
   await clients.tree(groupId).put("b", FIRST);
   await expect
-    .poll(() => reportOf(one), { timeout: PATIENCE_MS })
+    .poll(() => reportOf(one), { timeout: TIMEOUT_MS })
     .toMatchObject({ groups: [{ groupId, phase: "running", code: "", voters: { length: 3 } }] });
   await clients.groups.remove(groupId);
   await untilReported(cluster.nodes, groupId, undefined);
@@ -216,7 +216,7 @@ test("G7 an id is used again while a member of the earlier group is away, which 
   await clients.groups.change(groupId, { members });
   expect(await clients.tree(groupId).put("b", "second")).toBe(1);
   await away.start();
-  await expect.poll(() => holds(away, groupId, "second"), { timeout: PATIENCE_MS }).toBe(true);
+  await expect.poll(() => holds(away, groupId, "second"), { timeout: TIMEOUT_MS }).toBe(true);
   expect(await clients.tree(groupId).get("a")).toBeNull();
   expect(holds(away, groupId, FIRST)).toBe(false);
 });
@@ -234,10 +234,10 @@ test("a node tells clients where a group is that it does not have", async () => 
     request.writeUInt32BE(id);
     return String(await one.request(LOCATE_COMMAND, request)).split("127.0.0.1").length - 1;
   };
-  await expect.poll(() => placesOf(groupId), { timeout: PATIENCE_MS }).toBe(2);
-  expect(await placesOf(KV_GROUP_ID)).toBe(3);
+  await expect.poll(() => placesOf(groupId), { timeout: TIMEOUT_MS }).toBe(2);
+  expect(await placesOf(CONFIG_GROUP_ID)).toBe(3);
   expect(await placesOf(77)).toBe(0);
-  const raft = new RaftClient({ endpoints: [{ host, port }], timeoutMs: PATIENCE_MS });
+  const raft = new RaftClient({ endpoints: [{ host, port }], timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
   expect(await new KvClient(raft, { groupId }).put("a", "1")).toBe(1);
 });
@@ -247,7 +247,7 @@ test("a program adds a kind of its own, which goes on counting after a restart",
   const cluster = await scratchCluster({ program });
   const clients = clientsOf(cluster);
   const { groupId } = await clients.groups.add({ kind: "counter", members: [1, 2, 3] });
-  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: PATIENCE_MS });
+  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
   const count = (): Promise<number> =>
     raft.call(

@@ -2,18 +2,18 @@ import assert from "node:assert/strict";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { type ClusterNode, KV_GROUP_ID } from "../../src/index.ts";
+import { type ClusterNode, CONFIG_GROUP_ID } from "../../src/index.ts";
 import { scratchCluster } from "./scratch.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 2 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 
 /** Three processes, and a client that knows their leader, which then stands still. */
 async function fixture(session = false) {
   const cluster = await scratchCluster({ nodeCount: 3 });
   const client = new RaftClient({ endpoints: cluster.nodes });
   onTestFinished(() => client.close());
-  const tree = new KvClient(client, { groupId: KV_GROUP_ID, session });
+  const tree = new KvClient(client, { groupId: CONFIG_GROUP_ID, session });
   await tree.put("before", "1");
   const leader = await waitFor("a leader", () => cluster.leader());
   stop(leader);

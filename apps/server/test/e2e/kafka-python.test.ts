@@ -1,11 +1,11 @@
 import { RaftAdmin, RaftClient } from "@dt/raft";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { TopicDirectory } from "../../src/index.ts";
+import { TopicAdmin } from "../../src/index.ts";
 import { startWithEndpoint } from "./endpoint-cluster.ts";
 import { findPython, runPython } from "./python.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 4 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 
 /** Each line that a program prints is a moment for another leader. */
 const PROGRAMS = {
@@ -140,7 +140,7 @@ test.for(Object.entries(PROGRAMS))(
     const { cluster, addresses } = await startWithEndpoint("kafka", 3);
     const raft = new RaftClient({ endpoints: cluster.nodes });
     onTestFinished(() => raft.close());
-    const topics = new TopicDirectory(raft);
+    const topics = new TopicAdmin(raft);
     let changes = 0;
     await runPython(python, program, [addresses.join(",")], async () => {
       const { entry } = await topics.get("orders");

@@ -22,12 +22,12 @@ import {
   ResourcePatternTypes,
 } from "kafkajs";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { TopicDirectory } from "../../src/index.ts";
+import { TopicAdmin } from "../../src/index.ts";
 import { startWithEndpoint } from "./endpoint-cluster.ts";
 import { int32, openFrames, request, text } from "../kafka-frames.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 3 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 const run = promisify(execFile);
 const DT = fileURLToPath(new URL("../../../../cli/bin/dt.mjs", import.meta.url));
@@ -242,7 +242,7 @@ test("a partition without a leader keeps nobody from the messages of the others"
   const { cluster, addresses } = await startWithEndpoint("kafka", 3);
   const raft = new RaftClient({ endpoints: cluster.nodes });
   onTestFinished(() => raft.close());
-  const topics = new TopicDirectory(raft, { timeoutMs: PATIENCE_MS });
+  const topics = new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS });
   await topics.create({ name: "orders", partitions: 3, replicas: 1 });
   await using producer = new MqClient(raft).producer();
   const partitions = [0, 1, 2];
@@ -330,7 +330,7 @@ test("what one client sends with any codec all others read, whoever leads", asyn
   onTestFinished(() => raft.close());
   const sender = new MqClient(raft, { codecs: bringCodecs() });
   const { groups } = await waitFor("a topic", () =>
-    new TopicDirectory(raft).create({ name: "all" }).catch(() => null),
+    new TopicAdmin(raft).create({ name: "all" }).catch(() => null),
   );
   const admin = new RaftAdmin(raft, groups[0] ?? 0);
 

@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { expect, it, onTestFinished } from "vitest";
-import { KV_GROUP_ID } from "../../src/index.ts";
+import { CONFIG_GROUP_ID } from "../../src/index.ts";
 import { scratchCluster } from "./scratch.ts";
 import { waitFor } from "./wait-for.ts";
 
@@ -44,7 +44,7 @@ it("a lock whose holder stands still for longer than it lives is safe by its tok
   const cluster = await scratchCluster();
   const client = new RaftClient({ endpoints: cluster.nodes });
   onTestFinished(() => client.close());
-  const kv = new KvClient(client, { groupId: KV_GROUP_ID });
+  const kv = new KvClient(client, { groupId: CONFIG_GROUP_ID });
   // A new cluster has locks when its members know each other's versions.
   await waitFor("transactions", () => kv.txn({}).catch(() => null));
   const workers = [1, 2, 3].map(() => new Worker(cluster.endpoints));

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { acquireLock, KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
-import { KV_GROUP_ID } from "../../src/index.ts";
+import { CONFIG_GROUP_ID } from "../../src/index.ts";
 
 // Counts in the tree under a lock, and says each number that it has reached. Whoever stops this process in between, for
 // longer than the lock lives without it, finds out whether the count is safe.
@@ -12,7 +12,7 @@ const client = new RaftClient({
     return { host, port: Number(port) };
   }),
 });
-const kv = new KvClient(client, { groupId: KV_GROUP_ID });
+const kv = new KvClient(client, { groupId: CONFIG_GROUP_ID });
 for (;;) {
   const lock = await acquireLock(kv, "count/lock", { ttlMs: 1000 });
   process.stdout.write("holds\n");

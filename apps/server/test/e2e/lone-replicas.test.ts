@@ -9,9 +9,9 @@ import {
   type GroupRow,
 } from "../../src/index.ts";
 import { scratchCluster } from "./scratch.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 5 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 5 * TIMEOUT_MS });
 
 interface LonePair {
   readonly cluster: Cluster;
@@ -30,9 +30,9 @@ interface LonePair {
 /** A group with two replicas, of which one was killed, and the other one has written since. */
 async function lonePair(): Promise<LonePair> {
   const cluster = await scratchCluster();
-  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: PATIENCE_MS });
+  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
-  const admin = new ClusterAdmin(raft, { timeoutMs: PATIENCE_MS });
+  const admin = new ClusterAdmin(raft, { timeoutMs: TIMEOUT_MS });
   const added = await admin.groups.add({ kind: "tree", members: [2, 3], hasWitness: true });
   const { groupId } = added;
   const tree = new KvClient(raft, { groupId, session: true });
@@ -122,9 +122,9 @@ test("a witness votes on while its group cannot replace it", async () => {
 
 test("a pair whose witness has lost its record may lose no node until it has a new one", async () => {
   const cluster = await scratchCluster();
-  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: PATIENCE_MS });
+  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
-  const admin = new ClusterAdmin(raft, { timeoutMs: PATIENCE_MS });
+  const admin = new ClusterAdmin(raft, { timeoutMs: TIMEOUT_MS });
   const { groupId } = await admin.groups.add({ kind: "tree", members: [2, 3], hasWitness: true });
   await untilGroup(admin, groupId, ({ outlook }) => outlook.spare === 1);
   expect(riskOfAbsence(await admin.look(), 2).stopped).toEqual([]);
@@ -132,9 +132,9 @@ test("a pair whose witness has lost its record may lose no node until it has a n
   // As after dt log recover of the cluster's own group.
   const directory = new KvClient(raft, { groupId: 1, tree: "directory" });
   await directory.delete("witnesses", { recursive: true });
-  const picture = await admin.look();
-  expect(picture.groups[1]).toMatchObject({ hasWitness: true, outlook: { spare: 0 } });
-  expect(riskOfAbsence(picture, 2).stopped).toEqual([groupId]);
+  const clusterStatus = await admin.look();
+  expect(clusterStatus.groups[1]).toMatchObject({ hasWitness: true, outlook: { spare: 0 } });
+  expect(riskOfAbsence(clusterStatus, 2).stopped).toEqual([groupId]);
 
   await admin.groups.renewWitness(groupId);
   expect((await admin.look()).groups[1]).toMatchObject({ outlook: { spare: 1 } });

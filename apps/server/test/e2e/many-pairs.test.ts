@@ -1,9 +1,9 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { ClusterAdmin, KV_GROUP_ID, type NodeSettings } from "../../src/index.ts";
+import { ClusterAdmin, CONFIG_GROUP_ID, type NodeSettings } from "../../src/index.ts";
 import { scratchCluster } from "./scratch.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 /** `DT_PAIRS=10000` shows the same for many more, in some minutes. */
 const PAIRS = Number(process.env["DT_PAIRS"] ?? 30);
@@ -16,7 +16,7 @@ const PATIENT: NodeSettings = {
     tickMs: 250,
   },
 };
-const limitMs = PATIENCE_MS + PAIRS * 100;
+const limitMs = TIMEOUT_MS + PAIRS * 100;
 const WRITES = 10;
 
 vi.setConfig({ testTimeout: 4 * limitMs });
@@ -48,7 +48,7 @@ test("groups with a witness cost the cluster's own group nothing while nothing f
   const lastIndexes = async (): Promise<readonly number[]> => {
     const statuses = await Promise.all(cluster.nodes.map((node) => raft.status(node)));
     return statuses.map(
-      ({ groups }) => groups.find(({ groupId }) => groupId === KV_GROUP_ID)?.lastIndex ?? 0,
+      ({ groups }) => groups.find(({ groupId }) => groupId === CONFIG_GROUP_ID)?.lastIndex ?? 0,
     );
   };
   const before = await lastIndexes();

@@ -6,12 +6,12 @@ import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { ExitCode, KV_GROUP_ID } from "../../src/index.ts";
+import { ExitCode, CONFIG_GROUP_ID } from "../../src/index.ts";
 import { scratchCluster, scratchDirectory } from "./scratch.ts";
 import { ServerProcess, writeConfig } from "./server-process.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 2 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 
 const MAIN = fileURLToPath(new URL("../../src/main.js", import.meta.url));
 const LOADING = new URL("hangup-while-loading.kit.js", import.meta.url).href;
@@ -26,7 +26,7 @@ async function configAt(more: object = {}): Promise<{ file: string; port: number
 function treeAt(port: number): KvClient {
   const client = new RaftClient({ endpoints: [{ host: "127.0.0.1", port }] });
   onTestFinished(() => client.close());
-  return new KvClient(client, { groupId: KV_GROUP_ID });
+  return new KvClient(client, { groupId: CONFIG_GROUP_ID });
 }
 
 describe("the process of a server", () => {

@@ -12,8 +12,8 @@ import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { nodeFileSystem, readIdentity } from "@dt/raft-log-file";
 import { parseAllDocuments } from "yaml";
-import { ClusterAdmin, KV_GROUP_ID } from "../../src/index.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { ClusterAdmin, CONFIG_GROUP_ID } from "../../src/index.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 const MAIN = fileURLToPath(new URL("../../src/main.js", import.meta.url));
 const DT = fileURLToPath(new URL("../../../../cli/bin/dt.mjs", import.meta.url));
@@ -134,9 +134,9 @@ for (const pod of [2, 0, 1]) {
 }
 await Promise.all([0, 1, 2].map((pod) => untilLogged(pod, '"msg":"serving"')));
 const endpoints = [0, 1, 2].map((pod) => ({ host: `dt-${pod}.dt`, port: 7001 }));
-const raft = new RaftClient({ endpoints, timeoutMs: PATIENCE_MS });
-const admin = new ClusterAdmin(raft, { timeoutMs: PATIENCE_MS });
-const tree = new KvClient(raft, { groupId: KV_GROUP_ID });
+const raft = new RaftClient({ endpoints, timeoutMs: TIMEOUT_MS });
+const admin = new ClusterAdmin(raft, { timeoutMs: TIMEOUT_MS });
+const tree = new KvClient(raft, { groupId: CONFIG_GROUP_ID });
 await tree.put("a", "1");
 const { startupProbe, livenessProbe, readinessProbe } = container;
 const probes = await Promise.all(

@@ -2,7 +2,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { scratchDirectory } from "./scratch.ts";
-import { PATIENCE_MS } from "./wait-for.ts";
+import { TIMEOUT_MS } from "./wait-for.ts";
 
 const PODS = fileURLToPath(new URL("pods.kit.js", import.meta.url));
 /** A user, mounts and a network of their own; it ends with everything in it. */
@@ -15,7 +15,7 @@ test.runIf(canPlay)(
   () => {
     const seen = execFileSync("unshare", [...OWN, process.execPath, PODS, scratchDirectory()], {
       encoding: "utf8",
-      timeout: 4 * PATIENCE_MS,
+      timeout: 4 * TIMEOUT_MS,
     });
     expect(JSON.parse(seen)).toEqual({
       value: "without 1",
@@ -23,5 +23,5 @@ test.runIf(canPlay)(
       drained: [true, true, true],
     });
   },
-  5 * PATIENCE_MS,
+  5 * TIMEOUT_MS,
 );

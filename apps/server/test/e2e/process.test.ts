@@ -5,13 +5,13 @@ import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { ClusterAdmin, ExitCode, KV_GROUP_ID } from "../../src/index.ts";
+import { ClusterAdmin, ExitCode, CONFIG_GROUP_ID } from "../../src/index.ts";
 import { scratchDirectory } from "./scratch.ts";
 import { ServerProcess, writeConfig } from "./server-process.ts";
 import type { Strange } from "./strange-server.kit.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 2 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 
 /** Of the format, in the file `identity`. */
 const VERSION_AT = 8;
@@ -28,12 +28,12 @@ function clientAt(port: number): RaftClient {
 }
 
 function treeAt(port: number): KvClient {
-  return new KvClient(clientAt(port), { groupId: KV_GROUP_ID });
+  return new KvClient(clientAt(port), { groupId: CONFIG_GROUP_ID });
 }
 
 /** At once: the server makes files there meanwhile. */
 function loseLog(directory: string): void {
-  const log = join(directory, "data", String(KV_GROUP_ID), "log");
+  const log = join(directory, "data", String(CONFIG_GROUP_ID), "log");
   renameSync(log, `${log}.lost`);
 }
 
@@ -177,7 +177,7 @@ describe("a server process", () => {
     }
     writer.kill("SIGTERM");
     await writer.exit;
-    const log = join(directory, "data", String(KV_GROUP_ID), "log");
+    const log = join(directory, "data", String(CONFIG_GROUP_ID), "log");
     const [name = ""] = readdirSync(log).filter((file) => file.endsWith(".log"));
     const bytes = readFileSync(join(log, name));
     const at = bytes.indexOf("key-3");

@@ -3,9 +3,9 @@ import { join } from "node:path";
 import { MqClient, type Producer } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { TopicDirectory, type Cluster, type ClusterNode } from "../../src/index.ts";
+import { TopicAdmin, type Cluster, type ClusterNode } from "../../src/index.ts";
 import { scratchCluster, scratchDirectory } from "./scratch.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 /** `DT_PARTITIONS=1000` shows the same for many more, in some minutes. */
 const PARTITIONS = Number(process.env["DT_PARTITIONS"] ?? 20);
@@ -13,7 +13,7 @@ const PARTITIONS = Number(process.env["DT_PARTITIONS"] ?? 20);
 const MINUTES = Number(process.env["DT_MINUTES"] ?? 0);
 /** The space of the first messages comes back after some time, and as much as was written until then is always in use. */
 const SETTLED_MS = 40_000;
-const limitMs = PATIENCE_MS + PARTITIONS * 200;
+const limitMs = TIMEOUT_MS + PARTITIONS * 200;
 const TOPIC = "events";
 const MIB = 1 << 20;
 /** What is left of a group that was removed. */
@@ -30,7 +30,7 @@ async function fixture(nodeFlags: readonly string[] = []) {
   const cluster = await scratchCluster({ settings: {}, nodeFlags });
   const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: limitMs });
   onTestFinished(() => raft.close());
-  const topics = new TopicDirectory(raft, { timeoutMs: limitMs });
+  const topics = new TopicAdmin(raft, { timeoutMs: limitMs });
   const mq = new MqClient(raft);
   const producer = mq.producer({ timeoutMs: limitMs });
   onTestFinished(() => producer.close());

@@ -2,12 +2,12 @@ import { fileURLToPath } from "node:url";
 import { MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { TopicDirectory, type ClusterNode } from "../../src/index.ts";
+import { TopicAdmin, type ClusterNode } from "../../src/index.ts";
 import type { FaultMessage } from "./faulty-server.kit.ts";
 import { QUICK, scratchCluster } from "./scratch.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 4 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 
 const PROGRAM = fileURLToPath(new URL("faulty-server.kit.js", import.meta.url));
 
@@ -25,12 +25,12 @@ function release(node: ClusterNode): void {
 
 test("a message is acknowledged when a majority has it on disk, and not before", async () => {
   const cluster = await scratchCluster({ nodeCount: 3, program: PROGRAM, settings: QUICK });
-  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: PATIENCE_MS });
+  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
-  const topics = new TopicDirectory(raft, { timeoutMs: PATIENCE_MS });
+  const topics = new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS });
   const { groups } = await topics.create({ name: "orders" });
   const mq = new MqClient(raft);
-  await using producer = mq.producer({ timeoutMs: PATIENCE_MS });
+  await using producer = mq.producer({ timeoutMs: TIMEOUT_MS });
   await producer.send("orders", { value: "first" });
   const partition = async () => {
     const answers = await Promise.all(cluster.nodes.map((node) => raft.status(node)));

@@ -1,19 +1,19 @@
 import { RaftClient } from "@dt/raft";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { TopicDirectory } from "../../src/admin/topic-directory.ts";
+import { TopicAdmin } from "../../src/admin/topic-directory.ts";
 import { QueueLoad } from "./queue-load.ts";
 import { scratchCluster } from "./scratch.ts";
-import { PATIENCE_MS } from "./wait-for.ts";
+import { TIMEOUT_MS } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 4 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 
 const TOPIC = "history";
 
 test("nothing is lost, doubled or out of order while nodes are killed, stand still and are cut off", async () => {
   const cluster = await scratchCluster();
-  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: PATIENCE_MS });
+  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
-  await new TopicDirectory(raft, { timeoutMs: PATIENCE_MS }).create({ name: TOPIC, partitions: 2 });
+  await new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS }).create({ name: TOPIC, partitions: 2 });
   const load = new QueueLoad(raft, TOPIC);
   for (const node of cluster.nodes) {
     await load.goOn();

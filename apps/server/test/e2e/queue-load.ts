@@ -17,7 +17,7 @@ import {
 } from "@dt/mq";
 import { RaftError, type RaftClient } from "@dt/raft";
 import { onTestFinished } from "vitest";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 const CHECKER = fileURLToPath(
   new URL("../../../../../tools/dist/src/queue-histories/main.js", import.meta.url),
@@ -59,7 +59,7 @@ async function produce(
   over: AbortSignal,
   pauseMs: number,
 ): Promise<void> {
-  await using producer = mq.producer({ batchBytes: 2048, timeoutMs: PATIENCE_MS });
+  await using producer = mq.producer({ batchBytes: 2048, timeoutMs: TIMEOUT_MS });
   let number = 0;
   const events: object[] = [];
   const send = async (): Promise<void> => {

@@ -3,11 +3,11 @@ import { join } from "node:path";
 import { MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { ClusterAdmin, TopicDirectory } from "../../src/index.ts";
+import { ClusterAdmin, TopicAdmin } from "../../src/index.ts";
 import { QUICK, scratchCluster } from "./scratch.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 6 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 6 * TIMEOUT_MS });
 
 const TOPIC = "logs";
 const RETAINED_BYTES = 1 << 20;
@@ -22,10 +22,10 @@ const SETTINGS = {
 
 test("a new replica gets every message that is kept, while the leader dies and the oldest ones go", async () => {
   const cluster = await scratchCluster({ nodeCount: 4, settings: SETTINGS });
-  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: PATIENCE_MS });
+  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
-  const topics = new TopicDirectory(raft, { timeoutMs: PATIENCE_MS });
-  const admin = new ClusterAdmin(raft, { timeoutMs: PATIENCE_MS });
+  const topics = new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS });
+  const admin = new ClusterAdmin(raft, { timeoutMs: TIMEOUT_MS });
   const options = { retentionBytes: RETAINED_BYTES };
   const { groups } = await topics.create({ name: TOPIC, replicas: 3, options });
   const [groupId = 0] = groups;
@@ -34,7 +34,7 @@ test("a new replica gets every message that is kept, while the leader dies and t
   const fresh = [1, 2, 3, 4].find((id) => !members.includes(id)) ?? 0;
 
   const mq = new MqClient(raft);
-  await using producer = mq.producer({ batchBytes: 1 << 15, timeoutMs: PATIENCE_MS });
+  await using producer = mq.producer({ batchBytes: 1 << 15, timeoutMs: TIMEOUT_MS });
   const stored: string[] = [];
   let isOver = false;
   const send = async (): Promise<void> => {
@@ -54,7 +54,7 @@ test("a new replica gets every message that is kept, while the leader dies and t
   });
   /** Logs give their head back behind the second snapshot. */
   const takeSnapshots = (ids: readonly number[]) =>
-    Promise.all(ids.map((id) => raft.takeSnapshot(cluster.node(id), groupId, PATIENCE_MS)));
+    Promise.all(ids.map((id) => raft.takeSnapshot(cluster.node(id), groupId, TIMEOUT_MS)));
   const startOffset = async (): Promise<number> => (await mq.describe(TOPIC))[0]?.startOffset ?? 0;
 
   for (let round = 1; round <= 3; round++) {

@@ -4,18 +4,18 @@ import { fileURLToPath } from "node:url";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { askNodes, KV_GROUP_ID, prepareCluster, type NodeReport } from "../../src/index.ts";
+import { askNodes, CONFIG_GROUP_ID, prepareCluster, type NodeReport } from "../../src/index.ts";
 import { FLIPPED_FILE, FLIPPED_KEY } from "./flipped-server.kit.ts";
 import { QUICK, scratchDirectory } from "./scratch.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 3 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 it("finds the replica whose memory is wrong by one bit, says so loudly, and until it is mended", async () => {
   const cluster = await prepareCluster({
     directory: scratchDirectory(),
     settings: { ...QUICK, compare: { everySeconds: 1 } },
-    readyTimeoutMs: PATIENCE_MS,
+    readyTimeoutMs: TIMEOUT_MS,
     program: fileURLToPath(new URL("flipped-server.kit.js", import.meta.url)),
   });
   onTestFinished(() => cluster.close());
@@ -23,11 +23,11 @@ it("finds the replica whose memory is wrong by one bit, says so loudly, and unti
   writeFileSync(join(dirname(wrong?.configFile ?? ""), FLIPPED_FILE), "");
   await cluster.start();
   await cluster.waitUntilServing();
-  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: PATIENCE_MS });
+  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
-  const tree = new KvClient(raft, { groupId: KV_GROUP_ID });
+  const tree = new KvClient(raft, { groupId: CONFIG_GROUP_ID });
   const differences = async (): Promise<NodeReport["differences"]> => {
-    const answers = await askNodes(raft, cluster.nodes, PATIENCE_MS);
+    const answers = await askNodes(raft, cluster.nodes, TIMEOUT_MS);
     return answers.flatMap(({ report }) => report?.differences ?? []);
   };
 
@@ -43,7 +43,7 @@ it("finds the replica whose memory is wrong by one bit, says so loudly, and unti
     return all.length > 0 ? all : null;
   });
   for (const { groupId, nodeId, leaderId, after, to } of found) {
-    expect(groupId).toBe(KV_GROUP_ID);
+    expect(groupId).toBe(CONFIG_GROUP_ID);
     expect([nodeId, leaderId]).toContain(wrong?.nodeId);
     expect(after < FLIPPED_KEY && (to === "" || to >= FLIPPED_KEY)).toBe(true);
   }

@@ -4,17 +4,17 @@ import { RaftAdmin, RaftClient } from "@dt/raft";
 import { expect, onTestFinished, test, vi } from "vitest";
 import {
   ClusterAdmin,
-  KV_GROUP_ID,
-  TopicDirectory,
+  CONFIG_GROUP_ID,
+  TopicAdmin,
   type Cluster,
   type ClusterNode,
   type GroupRow,
 } from "../../src/index.ts";
 import { QueueLoad } from "./queue-load.ts";
 import { scratchCluster } from "./scratch.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 10 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 10 * TIMEOUT_MS });
 
 /** Of all faults, one after the other, each of some 80 seconds: `DT_ROUNDS=8` goes on for ten minutes. */
 const ROUNDS = Number(process.env["DT_ROUNDS"] ?? 1);
@@ -30,9 +30,9 @@ interface Fixture {
 
 async function fixture(): Promise<Fixture> {
   const cluster = await scratchCluster();
-  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: PATIENCE_MS });
+  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
-  return { cluster, raft, admin: new ClusterAdmin(raft, { timeoutMs: PATIENCE_MS }) };
+  return { cluster, raft, admin: new ClusterAdmin(raft, { timeoutMs: TIMEOUT_MS }) };
 }
 
 /**
@@ -44,7 +44,7 @@ function untilPair({ admin }: Fixture, groupId: number): Promise<GroupRow> {
     const { groups } = await admin.look().catch(() => ({ groups: [] }));
     return groups.find((each) => each.groupId === groupId && each.outlook.spare === 1) ?? null;
   };
-  return waitFor(`both replicas of group ${groupId} are well`, isPair, 4 * PATIENCE_MS);
+  return waitFor(`both replicas of group ${groupId} are well`, isPair, 4 * TIMEOUT_MS);
 }
 
 async function rowOf({ admin }: Fixture, groupId: number): Promise<GroupRow | null> {
@@ -64,7 +64,7 @@ async function isLeaderless(
 
 /** A topic of one partition with two replicas, under load. */
 async function loadedPair(given: Fixture) {
-  const topics = new TopicDirectory(given.raft, { timeoutMs: PATIENCE_MS });
+  const topics = new TopicAdmin(given.raft, { timeoutMs: TIMEOUT_MS });
   const { groups } = await topics.create({ name: TOPIC, replicas: 2 });
   const [groupId = 0] = groups;
   return { groupId, load: new QueueLoad(given.raft, TOPIC) };
@@ -72,7 +72,7 @@ async function loadedPair(given: Fixture) {
 
 test(
   "a topic with two replicas keeps every message, whichever is killed, stands still or is cut off",
-  { timeout: 10 * PATIENCE_MS * ROUNDS },
+  { timeout: 10 * TIMEOUT_MS * ROUNDS },
   async () => {
     const given = await fixture();
     const { cluster } = given;
@@ -158,7 +158,7 @@ test("a pair goes on when its leader is cut off from the cluster's own group onl
   const { groupId, load } = await loadedPair(given);
   const { leaderId, voters, outlook } = await untilPair(given, groupId);
   const third = cluster.nodes.find(({ nodeId }) => !voters.includes(nodeId))?.nodeId ?? 0;
-  await new RaftAdmin(raft, KV_GROUP_ID).transferLeadership(third);
+  await new RaftAdmin(raft, CONFIG_GROUP_ID).transferLeadership(third);
   cluster.cut(leaderId, third);
   await load.goOn();
   const group = await rowOf(given, groupId);

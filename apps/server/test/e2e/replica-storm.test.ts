@@ -1,10 +1,10 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { RaftClient } from "@dt/raft";
 import { expect, onTestFinished, test } from "vitest";
-import { TopicDirectory } from "../../src/index.ts";
+import { TopicAdmin } from "../../src/index.ts";
 import { QueueLoad } from "./queue-load.ts";
 import { scratchCluster } from "./scratch.ts";
-import { PATIENCE_MS } from "./wait-for.ts";
+import { TIMEOUT_MS } from "./wait-for.ts";
 
 /** `DT_SECONDS=600` goes on for ten minutes; `DT_SEED` draws other faults. */
 const SECONDS = Number(process.env["DT_SECONDS"] ?? 16);
@@ -25,12 +25,12 @@ function draws(seed: number): (count: number) => number {
 
 test(
   "a topic with two replicas keeps every message when every two seconds another node fails",
-  { timeout: SECONDS * 1000 + 10 * PATIENCE_MS },
+  { timeout: SECONDS * 1000 + 10 * TIMEOUT_MS },
   async () => {
     const cluster = await scratchCluster();
-    const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: PATIENCE_MS });
+    const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
     onTestFinished(() => raft.close());
-    const topics = new TopicDirectory(raft, { timeoutMs: PATIENCE_MS });
+    const topics = new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS });
     await topics.create({ name: TOPIC, replicas: 2 });
     const load = new QueueLoad(raft, TOPIC, PAUSE_MS);
     await load.goOn();

@@ -4,12 +4,12 @@ import { fileURLToPath } from "node:url";
 import { KvClient } from "@dt/kv";
 import { KNOWN_LEVEL, RaftClient } from "@dt/raft";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { KV_GROUP_ID, prepareCluster, type ClusterNode } from "../../src/index.ts";
+import { CONFIG_GROUP_ID, prepareCluster, type ClusterNode } from "../../src/index.ts";
 import { EARLIER_FILE } from "./earlier-wire.kit.ts";
 import { QUICK, scratchDirectory } from "./scratch.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 4 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 
 const earlierFile = ({ configFile }: ClusterNode): string =>
   join(dirname(configFile), EARLIER_FILE);
@@ -19,21 +19,21 @@ test("N11 no call fails while the nodes of a cluster are upgraded one by one, an
   const cluster = await prepareCluster({
     directory: scratchDirectory(),
     settings: QUICK,
-    readyTimeoutMs: PATIENCE_MS,
+    readyTimeoutMs: TIMEOUT_MS,
     program,
   });
   onTestFinished(() => cluster.close());
   cluster.nodes.forEach((node) => writeFileSync(earlierFile(node), ""));
   await cluster.start();
   await cluster.waitUntilServing();
-  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: PATIENCE_MS });
+  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
   const levelsOf = async (nodes: readonly ClusterNode[]): Promise<(number | undefined)[]> => {
     const statuses = await Promise.all(nodes.map(({ host, port }) => raft.status({ host, port })));
     return statuses.map(({ groups }) => groups[0]?.level);
   };
 
-  const tree = new KvClient(raft, { groupId: KV_GROUP_ID });
+  const tree = new KvClient(raft, { groupId: CONFIG_GROUP_ID });
   let isOver = false;
   let writes = 0;
   const load = (async () => {
@@ -45,14 +45,14 @@ test("N11 no call fails while the nodes of a cluster are upgraded one by one, an
   load.catch(() => {}); // It is awaited at the end.
   for (const node of cluster.nodes) {
     expect(await levelsOf(cluster.nodes)).toEqual([0, 0, 0]);
-    await node.stop(PATIENCE_MS);
+    await node.stop(TIMEOUT_MS);
     rmSync(earlierFile(node));
     await node.start();
     const before = writes;
     await waitFor("writes of both versions", () => (writes > before + 20 ? true : null));
   }
   await expect
-    .poll(() => levelsOf(cluster.nodes), { timeout: PATIENCE_MS })
+    .poll(() => levelsOf(cluster.nodes), { timeout: TIMEOUT_MS })
     .toEqual(cluster.nodes.map(() => KNOWN_LEVEL));
   isOver = true;
   await load;
@@ -63,30 +63,30 @@ test("an earlier version that starts after its new cluster is rejected, and rece
   const cluster = await prepareCluster({
     directory: scratchDirectory(),
     settings: QUICK,
-    readyTimeoutMs: PATIENCE_MS,
+    readyTimeoutMs: TIMEOUT_MS,
     program,
   });
   onTestFinished(() => cluster.close());
   const [first, second, late] = [cluster.node(1), cluster.node(2), cluster.node(3)];
   await Promise.all([first.start(), second.start()]);
-  const raft = new RaftClient({ endpoints: [first, second], timeoutMs: PATIENCE_MS });
+  const raft = new RaftClient({ endpoints: [first, second], timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
-  const tree = new KvClient(raft, { groupId: KV_GROUP_ID });
+  const tree = new KvClient(raft, { groupId: CONFIG_GROUP_ID });
   await tree.txn({ success: [{ op: "put", key: "a", value: "1" }] });
   const statusOf = ({ host, port }: ClusterNode) => raft.status({ host, port });
 
   writeFileSync(earlierFile(late), "");
   await late.start();
   await expect
-    .poll(async () => (await statusOf(first)).refusals, { timeout: PATIENCE_MS })
+    .poll(async () => (await statusOf(first)).refusals, { timeout: TIMEOUT_MS })
     .toMatchObject([{ nodeId: 3, code: "DT_RAFT_LEVEL" }]);
   await tree.put("b", "2");
   expect((await statusOf(late)).groups).toMatchObject([{ lastIndex: 0 }]);
 
-  await late.stop(PATIENCE_MS);
+  await late.stop(TIMEOUT_MS);
   rmSync(earlierFile(late));
   await late.start();
   await expect
-    .poll(async () => (await statusOf(late)).groups[0]?.level, { timeout: PATIENCE_MS })
+    .poll(async () => (await statusOf(late)).groups[0]?.level, { timeout: TIMEOUT_MS })
     .toBe(KNOWN_LEVEL);
 });

@@ -2,7 +2,7 @@ import { chromium, type Page } from "playwright-core";
 import { onTestFinished } from "vitest";
 import type { Cluster } from "../../src/index.ts";
 import { findChromium } from "./find-chromium.ts";
-import { PATIENCE_MS } from "./wait-for.ts";
+import { TIMEOUT_MS } from "./wait-for.ts";
 
 export const CHROMIUM: string | null = findChromium();
 
@@ -14,7 +14,7 @@ export async function scratchPage(): Promise<Page> {
   });
   onTestFinished(() => browser.close());
   const page = await browser.newPage();
-  page.setDefaultTimeout(PATIENCE_MS);
+  page.setDefaultTimeout(TIMEOUT_MS);
   return page;
 }
 

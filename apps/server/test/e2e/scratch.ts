@@ -8,7 +8,7 @@ import {
   type ClusterOptions,
   type NodeSettings,
 } from "../../src/index.ts";
-import { PATIENCE_MS } from "./wait-for.ts";
+import { TIMEOUT_MS } from "./wait-for.ts";
 
 /** Elections in a fraction of a second, so that tests with crashes stay short. */
 export const QUICK: NodeSettings = {
@@ -42,7 +42,7 @@ export async function scratchCluster(options: Partial<ClusterOptions> = {}): Pro
   const cluster = await startCluster({
     directory: scratchDirectory(),
     settings: QUICK,
-    readyTimeoutMs: PATIENCE_MS,
+    readyTimeoutMs: TIMEOUT_MS,
     ...options,
   });
   onTestFinished(async () => {

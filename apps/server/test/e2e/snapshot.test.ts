@@ -1,12 +1,12 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { KV_GROUP_ID } from "../../src/index.ts";
+import { CONFIG_GROUP_ID } from "../../src/index.ts";
 import { waitUntilCaughtUp } from "./caught-up.ts";
 import { QUICK, scratchCluster } from "./scratch.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 2 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 
 const VALUE = Buffer.alloc(4096, "v");
 
@@ -24,7 +24,7 @@ describe("a cluster that takes snapshots", () => {
     const cluster = await scratchCluster({ settings: COMPACTING });
     const client = new RaftClient({ endpoints: cluster.nodes });
     onTestFinished(() => client.close());
-    const tree = new KvClient(client, { groupId: KV_GROUP_ID });
+    const tree = new KvClient(client, { groupId: CONFIG_GROUP_ID });
     await tree.put("before", "1");
     const leader = await waitFor("a leader", () => cluster.leader());
     const away = cluster.nodes.find((node) => node !== leader);
@@ -32,7 +32,7 @@ describe("a cluster that takes snapshots", () => {
     for (let round = 0; round < 5; round++) {
       await Promise.all(Array.from({ length: 200 }, (_, i) => tree.put(`k/${round}/${i}`, VALUE)));
     }
-    const taken = await client.takeSnapshot(leader, KV_GROUP_ID);
+    const taken = await client.takeSnapshot(leader, CONFIG_GROUP_ID);
     expect(taken.index).toBeGreaterThan(1000);
     await away?.start();
     await waitUntilCaughtUp(cluster);

@@ -4,13 +4,13 @@ import { KvClient } from "@dt/kv";
 import { MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { TopicDirectory } from "../../src/admin/topic-directory.ts";
-import { KV_GROUP_ID } from "../../src/index.ts";
+import { TopicAdmin } from "../../src/admin/topic-directory.ts";
+import { CONFIG_GROUP_ID } from "../../src/index.ts";
 import { scratchCluster, scratchDirectory, QUICK } from "./scratch.ts";
 import { fillDisk, mountSmallDisk } from "./small-disk.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 3 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
 const DISK_BYTES = 160 << 20;
 /** Below the reserve, which is a twentieth, and enough for the tree. */
@@ -33,9 +33,9 @@ it("refuses messages first when the disk gets full, and the configuration tree g
     nodeCount: 1,
     settings: SETTINGS,
   });
-  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: PATIENCE_MS });
+  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
-  const topics = new TopicDirectory(raft, { timeoutMs: PATIENCE_MS });
+  const topics = new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS });
   await topics.create({ name: "orders" });
   await using producer = new MqClient(raft).producer();
   const codeOfSend = async (): Promise<string> =>
@@ -53,7 +53,7 @@ it("refuses messages first when the disk gets full, and the configuration tree g
     expect(["", "DT_MQ_NO_SPACE false"]).toContain(code);
     return code === "" ? null : true;
   });
-  const tree = new KvClient(raft, { groupId: KV_GROUP_ID });
+  const tree = new KvClient(raft, { groupId: CONFIG_GROUP_ID });
   await tree.put("goes/on", "yes");
   expect(await topics.trim("orders", 0, 1)).toBe(1);
 
@@ -78,9 +78,9 @@ it("refuses the messages of every partition that a node with a full disk has, wh
   mkdirSync(join(disk, "node"));
   symlinkSync(join(disk, "node"), join(directory, "node-2"));
   const cluster = await scratchCluster({ directory, settings: SETTINGS });
-  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: PATIENCE_MS });
+  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
-  await new TopicDirectory(raft, { timeoutMs: PATIENCE_MS }).create({
+  await new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS }).create({
     name: "orders",
     partitions: 3,
   });

@@ -2,10 +2,10 @@ import { randomInt } from "node:crypto";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { expect, it, onTestFinished } from "vitest";
-import { KV_GROUP_ID, startCluster } from "../../src/index.ts";
+import { CONFIG_GROUP_ID, startCluster } from "../../src/index.ts";
 import { QUICK, scratchDirectory } from "./scratch.ts";
 import { findDisorder, readTruth, startCalling, type Call } from "./store-calls.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 const ROUNDS = Number(process.env["DT_CRASH_ROUNDS"] ?? 3);
 
@@ -13,12 +13,12 @@ it("all calls on a store have one order, whatever keys they are about, also when
   const cluster = await startCluster({
     directory: scratchDirectory(),
     settings: QUICK,
-    readyTimeoutMs: PATIENCE_MS,
+    readyTimeoutMs: TIMEOUT_MS,
   });
   onTestFinished(() => cluster.close());
   const client = new RaftClient({ endpoints: cluster.nodes });
   onTestFinished(() => client.close());
-  const kv = new KvClient(client, { groupId: KV_GROUP_ID });
+  const kv = new KvClient(client, { groupId: CONFIG_GROUP_ID });
   const from = (await kv.put("before", "0")) + 1;
   const calling = startCalling(kv);
   const moreCalls = (count: number): Promise<true> => {

@@ -26,7 +26,7 @@ interface Held {
   readonly isBefore: boolean;
 }
 
-type Answer = Pick<Call, "revision" | "found" | "held">;
+type HttpResponse = Pick<Call, "revision" | "found" | "held">;
 
 export interface Calling {
   readonly calls: readonly Call[];
@@ -64,7 +64,7 @@ export function startCalling(kv: KvClient): Calling {
   };
 }
 
-async function read(kv: KvClient): Promise<Answer> {
+async function read(kv: KvClient): Promise<HttpResponse> {
   const ways = [{}, { replica: true }, { stale: true, minRevision: kv.seenRevision }];
   const options = { recursive: true, ...ways[randomInt(ways.length)] };
   const { entries, revision } = await kv.list(DIRECTORY, options);
@@ -74,7 +74,7 @@ async function read(kv: KvClient): Promise<Answer> {
   return { revision, found: Object.fromEntries(found) };
 }
 
-async function write(kv: KvClient, value: string): Promise<Answer> {
+async function write(kv: KvClient, value: string): Promise<HttpResponse> {
   const directory = `${DIRECTORY}/${randomInt(4)}`;
   const kind = randomInt(10);
   if (kind >= 7) {
@@ -91,7 +91,7 @@ async function write(kv: KvClient, value: string): Promise<Answer> {
 }
 
 /** Stores a key that is not there; one that is there is read. */
-async function create(kv: KvClient, key: string, value: string): Promise<Answer> {
+async function create(kv: KvClient, key: string, value: string): Promise<HttpResponse> {
   const { isSuccess, revision, results } = await kv.txn({
     compare: [{ key, exists: false }],
     success: [{ op: "put", key, value, previous: true }],

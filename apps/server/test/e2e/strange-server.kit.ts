@@ -1,6 +1,6 @@
 import { nodeFileSystem, type FileSystem, type OpenMode, type StoredFile } from "@dt/raft-log-file";
 import { FaultInjector } from "@dt/raft-log-file/testing";
-import { KV_GROUP_ID, runServer } from "../../src/index.ts";
+import { CONFIG_GROUP_ID, runServer } from "../../src/index.ts";
 
 /** What happens with files of the log, by the variable DT_TEST_STRANGE. */
 export type Strange =
@@ -11,8 +11,8 @@ export type Strange =
   /** A segment that flushes go to cannot be closed. */
   | "no-close";
 
-const STATUS = `/${KV_GROUP_ID}/status`;
-const SEGMENTS = `/${KV_GROUP_ID}/log/`;
+const STATUS = `/${CONFIG_GROUP_ID}/status`;
+const SEGMENTS = `/${CONFIG_GROUP_ID}/log/`;
 const FOREVER_MS = 0x7fff_ffff;
 const strange = process.env["DT_TEST_STRANGE"] as Strange;
 

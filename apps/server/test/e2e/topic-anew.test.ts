@@ -1,19 +1,19 @@
 import { MqClient, MqError, type ReceivedMessage } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { GroupDirectory, TopicDirectory, type Cluster } from "../../src/index.ts";
+import { GroupAdmin, TopicAdmin, type Cluster } from "../../src/index.ts";
 import { scratchCluster } from "./scratch.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 4 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 
 const TOPIC = "orders";
 
-async function oneNode(): Promise<{ cluster: Cluster; raft: RaftClient; topics: TopicDirectory }> {
+async function oneNode(): Promise<{ cluster: Cluster; raft: RaftClient; topics: TopicAdmin }> {
   const cluster = await scratchCluster({ nodeCount: 1 });
-  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: PATIENCE_MS });
+  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
-  const topics = new TopicDirectory(raft, { timeoutMs: PATIENCE_MS });
+  const topics = new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS });
   return { cluster, raft, topics };
 }
 
@@ -21,7 +21,7 @@ test("producers and readers go on with a topic that was deleted and made again",
   const { raft, topics } = await oneNode();
   await topics.create({ name: TOPIC });
   const mq = new MqClient(raft);
-  await using producer = mq.producer({ timeoutMs: PATIENCE_MS });
+  await using producer = mq.producer({ timeoutMs: TIMEOUT_MS });
   using consumer = mq.consumer(TOPIC, { from: "earliest" });
   await using member = mq.group("billing", TOPIC, { commitEveryMs: 50 });
   const read = { alone: new Set<string>(), group: new Set<string>() };
@@ -115,7 +115,7 @@ test("who deletes a topic slowly leaves the next one of its name alone", async (
   for (let callsBefore = 1; callsBefore <= 4; callsBefore++) {
     const name = `slow-${callsBefore}`;
     await topics.create({ name });
-    const slow = new RaftClient({ endpoints: cluster.nodes, timeoutMs: PATIENCE_MS });
+    const slow = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
     onTestFinished(() => slow.close());
     const next = Promise.withResolvers<void>();
     const stopped = Promise.withResolvers<void>();
@@ -128,7 +128,7 @@ test("who deletes a topic slowly leaves the next one of its name alone", async (
       }
       return call(...args);
     }) as typeof slow.call;
-    const deleting = new TopicDirectory(slow, { timeoutMs: PATIENCE_MS }).delete(name);
+    const deleting = new TopicAdmin(slow, { timeoutMs: TIMEOUT_MS }).delete(name);
     await stopped.promise;
     await topics.delete(name);
     const { groups } = await topics.create({ name });
@@ -147,7 +147,7 @@ test("a topic that could not be made is not in the way of the next try", async (
   let failures = 0;
   for (let callsBefore = 0; ; callsBefore++) {
     const name = `failed-${callsBefore}`;
-    const shaky = new RaftClient({ endpoints: cluster.nodes, timeoutMs: PATIENCE_MS });
+    const shaky = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
     onTestFinished(() => shaky.close());
     const call = shaky.call.bind(shaky) as (...args: unknown[]) => Promise<unknown>;
     let calls = 0;
@@ -158,7 +158,7 @@ test("a topic that could not be made is not in the way of the next try", async (
       }
       return call(...args);
     }) as typeof shaky.call;
-    const making = new TopicDirectory(shaky, { timeoutMs: PATIENCE_MS }).create({ name });
+    const making = new TopicAdmin(shaky, { timeoutMs: TIMEOUT_MS }).create({ name });
     const error = await making.then(
       () => null,
       (reason: unknown) => reason,
@@ -186,7 +186,7 @@ test("two who want more partitions at once get as many as they want", async () =
 
 /** All that run for a topic, whether it knows them or not. */
 async function groupsOf(topic: string, raft: RaftClient): Promise<number[]> {
-  const listed = await new GroupDirectory(raft, { timeoutMs: PATIENCE_MS }).list();
+  const listed = await new GroupAdmin(raft, { timeoutMs: TIMEOUT_MS }).list();
   const own = listed.filter(({ entry }) => "topic" in entry && entry["topic"] === topic);
   const wanted = own.filter(({ entry }) => "state" in entry && entry.state === "wanted");
   return wanted.map(({ groupId }) => groupId);
@@ -196,11 +196,11 @@ test.each([false, true])(
   "a topic that is deleted while it gets more partitions leaves none behind, made anew: %s",
   async (isAnew) => {
     const cluster = await scratchCluster({ nodeCount: 1 });
-    const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: PATIENCE_MS });
+    const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
     onTestFinished(() => raft.close());
-    const slow = new RaftClient({ endpoints: cluster.nodes, timeoutMs: PATIENCE_MS });
+    const slow = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
     onTestFinished(() => slow.close());
-    const topics = new TopicDirectory(raft, { timeoutMs: PATIENCE_MS });
+    const topics = new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS });
     await topics.create({ name: TOPIC });
     let next: readonly number[] = [];
     const call = slow.call.bind(slow) as (...args: unknown[]) => Promise<unknown>;
@@ -213,7 +213,7 @@ test.each([false, true])(
       }
       return call(...args);
     }) as typeof slow.call;
-    const altering = new TopicDirectory(slow, { timeoutMs: PATIENCE_MS });
+    const altering = new TopicAdmin(slow, { timeoutMs: TIMEOUT_MS });
     await expect(altering.alter(TOPIC, { partitions: 3 })).rejects.toMatchObject({
       code: "DT_MQ_TOPIC_UNKNOWN",
     });

@@ -1,11 +1,11 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { GroupDirectory, type ClusterNode } from "../../src/index.ts";
+import { GroupAdmin, type ClusterNode } from "../../src/index.ts";
 import { scratchCluster } from "./scratch.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 4 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 
 /** The nodes that have the group. The third one has only the record of its witness, as they have, too. */
 const REPLICAS = [2, 3];
@@ -14,9 +14,9 @@ const LEADER = 3;
 
 test("a group with two replicas loses nothing, whichever of its nodes is killed", async () => {
   const cluster = await scratchCluster();
-  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: PATIENCE_MS });
+  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
-  const groups = new GroupDirectory(raft, { timeoutMs: PATIENCE_MS });
+  const groups = new GroupAdmin(raft, { timeoutMs: TIMEOUT_MS });
   const { groupId } = await groups.add({ kind: "tree", members: REPLICAS, hasWitness: true });
   const tree = new KvClient(raft, { groupId, session: true });
   const stored: string[] = [];

@@ -5,7 +5,7 @@ import type { KvChange } from "@dt/kv";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { startCluster, type Cluster } from "../../src/index.ts";
 import { QUICK } from "./scratch.ts";
-import { PATIENCE_MS } from "./wait-for.ts";
+import { TIMEOUT_MS } from "./wait-for.ts";
 import { watchCrashes, type WatchedRun } from "./watch-history.ts";
 
 const ROUNDS = Number(process.env["DT_CRASH_ROUNDS"] ?? 3);
@@ -15,7 +15,7 @@ let cluster: Cluster;
 let run: WatchedRun;
 
 beforeAll(async () => {
-  cluster = await startCluster({ directory, settings: QUICK, readyTimeoutMs: PATIENCE_MS });
+  cluster = await startCluster({ directory, settings: QUICK, readyTimeoutMs: TIMEOUT_MS });
   run = await watchCrashes(cluster, ROUNDS);
 });
 

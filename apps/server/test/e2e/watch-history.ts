@@ -1,7 +1,7 @@
 import { randomInt } from "node:crypto";
 import { KvClient, type KvChange, type WatchOptions } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
-import { KV_GROUP_ID, type Cluster } from "../../src/index.ts";
+import { CONFIG_GROUP_ID, type Cluster } from "../../src/index.ts";
 import { waitFor } from "./wait-for.ts";
 
 const WRITERS = 8;
@@ -28,7 +28,7 @@ export async function watchCrashes(cluster: Cluster, rounds: number): Promise<Wa
   const connect = (): KvClient => {
     const client = new RaftClient({ endpoints: cluster.nodes });
     clients.push(client);
-    return new KvClient(client, { groupId: KV_GROUP_ID });
+    return new KvClient(client, { groupId: CONFIG_GROUP_ID });
   };
   try {
     const kv = connect();

@@ -3,11 +3,11 @@ import { fileURLToPath } from "node:url";
 import { MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { TopicDirectory } from "../../src/admin/topic-directory.ts";
+import { TopicAdmin } from "../../src/admin/topic-directory.ts";
 import { scratchCluster } from "./scratch.ts";
-import { PATIENCE_MS, waitFor } from "./wait-for.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
-vi.setConfig({ testTimeout: 4 * PATIENCE_MS });
+vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 
 const WORKER = fileURLToPath(new URL("queue-worker.kit.js", import.meta.url));
 
@@ -35,14 +35,14 @@ class WorkerProcess {
 
 test("no job is lost with its worker or with any node, and none that is done comes again", async () => {
   const cluster = await scratchCluster();
-  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: PATIENCE_MS });
+  const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
-  await new TopicDirectory(raft, { timeoutMs: PATIENCE_MS }).create({
+  await new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS }).create({
     name: "jobs",
     partitions: 2,
   });
   const mq = new MqClient(raft);
-  await using producer = mq.producer({ timeoutMs: PATIENCE_MS });
+  await using producer = mq.producer({ timeoutMs: TIMEOUT_MS });
   const sent: string[] = [];
   const send = async (count: number): Promise<void> => {
     const values = Array.from({ length: count }, () => String(sent.length + Math.random()));

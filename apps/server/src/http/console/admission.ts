@@ -1,5 +1,5 @@
 import type { IncomingMessage } from "node:http";
-import type { FreshRights } from "../../rights/fresh-rights.ts";
+import type { FreshAcl } from "../../rights/fresh-rights.ts";
 import type { Caller } from "../../rights/rights-guard.ts";
 import { HttpError } from "../http-error.ts";
 import type { Login } from "./session-login.ts";
@@ -7,20 +7,20 @@ import type { Login } from "./session-login.ts";
 /** Somebody who asks, and what decides what he may. */
 export interface Admitted {
   readonly caller: Caller;
-  readonly rights: FreshRights;
+  readonly rights: FreshAcl;
 }
 
 /** Says who asks for something of the configuration tree. */
 export class Admission {
   readonly #login: Login;
   /** Null until this node knows who has which. */
-  #rights: FreshRights | null = null;
+  #rights: FreshAcl | null = null;
 
   constructor(login: Login) {
     this.#login = login;
   }
 
-  open(rights: FreshRights): void {
+  open(rights: FreshAcl): void {
     this.#rights = rights;
   }
 

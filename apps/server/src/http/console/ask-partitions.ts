@@ -3,7 +3,7 @@ import type { PartitionSummary } from "@dt/mq";
 import type { NodeClient } from "../tree/node-client.ts";
 import { askEach } from "./ask-nodes.ts";
 
-export interface PartitionAnswers {
+export interface PartitionResponses {
   /** By group; those that no node knows are not there. */
   readonly summaries: ReadonlyMap<number, PartitionSummary>;
   readonly workQueues: readonly WorkQueue[];
@@ -16,7 +16,7 @@ export async function askPartitions(
   { known, raft }: NodeClient,
   groupIds: readonly number[],
   worked: readonly number[] = [],
-): Promise<PartitionAnswers> {
+): Promise<PartitionResponses> {
   const summaries = new Map<number, PartitionSummary>();
   const workQueues = new Map<string, WorkQueue>();
   const question = { groupIds: [...groupIds], workedGroupIds: [...worked] };

@@ -2,15 +2,15 @@ import type { Cluster, GroupRow, NodeRow, Risk as ShownRisk, Moves } from "@dt/c
 import type { RaftClient } from "@dt/raft";
 import type { AuthIdentity } from "@dt/rpc";
 import { ClusterAdmin } from "../../admin/cluster-admin.ts";
-import type { ClusterPicture } from "../../admin/cluster-picture.ts";
+import type { ClusterStatus } from "../../admin/cluster-picture.ts";
 import {
   riskOfAbsence,
   riskOfDeparture,
   sparesOf,
   type Risk,
 } from "../../admin/fault-tolerance.ts";
-import { KV_GROUP_ID } from "../../kv-group.ts";
-import { jsonAnswer, type Answer } from "../answer.ts";
+import { CONFIG_GROUP_ID } from "../../kv-group.ts";
+import { jsonResponse, type HttpResponse } from "../answer.ts";
 import { HttpError } from "../http-error.ts";
 import { Parameters } from "../parameters.ts";
 import { readBody } from "../read-body.ts";
@@ -95,26 +95,26 @@ export function clusterRoutes(
   ];
 }
 
-async function showOverview(names: Names, client: NodeClient): Promise<Answer> {
+async function showOverview(names: Names, client: NodeClient): Promise<HttpResponse> {
   const { nodes, groups } = await look(client);
-  return jsonAnswer(200, overviewOf(names, nodes, groups));
+  return jsonResponse(200, overviewOf(names, nodes, groups));
 }
 
 async function showCluster(
   { parameters }: Query,
   names: Names,
   client: NodeClient,
-): Promise<Answer> {
+): Promise<HttpResponse> {
   const given = new Parameters(parameters);
   const wanted = { find: given.text("find") ?? "", limit: given.integer("limit") ?? SHOWN_GROUPS };
   given.finish();
-  const { picture, nodes, groups } = await look(client);
+  const { clusterStatus, nodes, groups } = await look(client);
   const managed = nodes.map((node) => ({
     ...node,
-    absence: view(riskOfAbsence(picture, node.nodeId)),
-    departure: view(riskOfDeparture(picture, node.nodeId, null)),
+    absence: view(riskOfAbsence(clusterStatus, node.nodeId)),
+    departure: view(riskOfDeparture(clusterStatus, node.nodeId, null)),
   }));
-  return jsonAnswer(200, {
+  return jsonResponse(200, {
     ...names,
     nodes: managed,
     ...pageOf(groups, wanted),
@@ -126,22 +126,25 @@ function view({ fragile, stopped }: Risk): ShownRisk {
 }
 
 interface Look {
-  readonly picture: ClusterPicture;
+  readonly clusterStatus: ClusterStatus;
   readonly nodes: readonly NodeRow[];
   readonly groups: readonly GroupRow[];
 }
 
 async function look({ raft }: NodeClient): Promise<Look> {
-  const picture = await adminOf(raft).lookAnyway();
-  const spares = sparesOf(picture);
-  const heard = picture.nodes.filter(({ reason }) => reason === "");
+  const clusterStatus = await adminOf(raft).lookAnyway();
+  const spares = sparesOf(clusterStatus);
+  const heard = clusterStatus.nodes.filter(({ reason }) => reason === "");
   const views = await askEach({ raft }, heard, (monitor) =>
     monitor.look({ topic: "", partitionGroups: [] }),
   );
   return {
-    picture,
-    nodes: picture.nodes.map((node) => ({ ...node, own: views[heard.indexOf(node)] ?? null })),
-    groups: picture.groups.map((group) => ({
+    clusterStatus,
+    nodes: clusterStatus.nodes.map((node) => ({
+      ...node,
+      own: views[heard.indexOf(node)] ?? null,
+    })),
+    groups: clusterStatus.groups.map((group) => ({
       ...group,
       spare: isLeaderless(group) ? -1 : (spares.get(group.groupId) ?? 0),
     })),
@@ -150,7 +153,7 @@ async function look({ raft }: NodeClient): Promise<Look> {
 
 /** The group of the cluster itself: others get a leader as soon as they have the voters. */
 function isLeaderless({ groupId, leaderId }: Pick<GroupRow, "groupId" | "leaderId">): boolean {
-  return groupId === KV_GROUP_ID && leaderId === 0;
+  return groupId === CONFIG_GROUP_ID && leaderId === 0;
 }
 
 /** The one that has looked before: it knows what has not changed. */
@@ -162,17 +165,17 @@ function adminOf(raft: RaftClient): ClusterAdmin {
   return admin;
 }
 
-async function act({ request }: Query, client: NodeClient): Promise<Answer> {
+async function act({ request }: Query, client: NodeClient): Promise<HttpResponse> {
   const tooLarge = (): Error => new HttpError("DT_HTTP_REQUEST", "too much for an action");
   const body = await readBody(request, MAX_ACTION_BYTES, tooLarge);
-  return jsonAnswer(200, await administrate(parseBody(CLUSTER_ACTION, body), client));
+  return jsonResponse(200, await administrate(parseBody(CLUSTER_ACTION, body), client));
 }
 
 async function showLoad(
   { parameters }: Query,
   { known, raft }: NodeClient,
   copies: LoadCopies | null,
-): Promise<Answer> {
+): Promise<HttpResponse> {
   const given = new Parameters(parameters);
   const afterSlot = given.integer("after") ?? 0;
   given.finish();
@@ -184,5 +187,5 @@ async function showLoad(
     const said = replies[at]?.slots ?? [];
     return copies?.complete(nodeId, said, afterSlot) ?? said;
   });
-  return jsonAnswer(200, mergeLoad(slots, currentSlot()));
+  return jsonResponse(200, mergeLoad(slots, currentSlot()));
 }

@@ -4,7 +4,7 @@ const text = z.string();
 const seen = z.string();
 const comment = z.string().default("");
 /** Some of the instances, as a gray rule names them. */
-export const GRAY_TARGET = z.strictObject({
+export const CANARY_TARGET = z.strictObject({
   labels: z.record(text, text).optional(),
   addresses: z.array(text).optional(),
   percent: z.number().optional(),
@@ -22,13 +22,13 @@ export const CONFIG_ACTION = z.discriminatedUnion("action", [
     ),
   }),
   z.strictObject({ action: z.literal("discard"), seen }),
-  z.strictObject({ action: z.literal("publish"), seen, comment, only: GRAY_TARGET.optional() }),
+  z.strictObject({ action: z.literal("publish"), seen, comment, only: CANARY_TARGET.optional() }),
   z.strictObject({
     action: z.literal("assign"),
     seen,
     comment,
     release: z.number(),
-    only: GRAY_TARGET.optional(),
+    only: CANARY_TARGET.optional(),
   }),
 ]);
 export type ConfigAction = z.infer<typeof CONFIG_ACTION>;

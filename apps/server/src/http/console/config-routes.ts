@@ -9,7 +9,7 @@ import {
   type ReleaseState,
   type Release,
 } from "@dt/kv";
-import { jsonAnswer, type Answer } from "../answer.ts";
+import { jsonResponse, type HttpResponse } from "../answer.ts";
 import { HttpError } from "../http-error.ts";
 import { Parameters } from "../parameters.ts";
 import { readBody } from "../read-body.ts";
@@ -17,7 +17,7 @@ import type { Query, Route } from "../route.ts";
 import { keyOf } from "../tree/key-path.ts";
 import type { NodeClient } from "../tree/node-client.ts";
 import type { Admission } from "./admission.ts";
-import { CONFIG_ACTION, GRAY_TARGET, type ConfigAction } from "./config-action.ts";
+import { CONFIG_ACTION, CANARY_TARGET, type ConfigAction } from "./config-action.ts";
 import { parseBody } from "./parse-body.ts";
 import { isUtf8 } from "node:buffer";
 
@@ -92,7 +92,7 @@ export class ConfigRoutes {
     return { GET: (query) => this.#show(query), POST: (query) => this.#act(query) };
   }
 
-  async #show(query: Query): Promise<Answer> {
+  async #show(query: Query): Promise<HttpResponse> {
     const namespace = keyOf(query.rest);
     const { caller, rights } = await this.#admission.admit(query.request);
     const key = namespace === "" ? ROOT : `${ROOT}/${namespace}`;
@@ -102,14 +102,14 @@ export class ConfigRoutes {
     const [from, to] = [given.integer("from"), given.integer("to")];
     given.finish();
     if (namespace === "") {
-      return jsonAnswer(200, { namespaces: await listNamespaces(this.#client.tree) });
+      return jsonResponse(200, { namespaces: await listNamespaces(this.#client.tree) });
     }
     if (from !== null && to !== null) {
-      return jsonAnswer(200, { differences: await this.#compare(namespace, from, to) });
+      return jsonResponse(200, { differences: await this.#compare(namespace, from, to) });
     }
     return only === null
       ? this.#view(namespace)
-      : jsonAnswer(200, { hits: await this.#findHits(namespace, only) });
+      : jsonResponse(200, { hits: await this.#findHits(namespace, only) });
   }
 
   /** Two releases; 0 stands for no settings. */
@@ -125,7 +125,7 @@ export class ConfigRoutes {
 
   /** Which of the instances that run now a rule would select. */
   async #findHits(namespace: string, only: string): Promise<string[]> {
-    const rules = [{ ...parseBody(GRAY_TARGET, Buffer.from(only)), release: 1 }];
+    const rules = [{ ...parseBody(CANARY_TARGET, Buffer.from(only)), release: 1 }];
     const releases = new Releases(this.#client.tree, namespace);
     return (await releases.instances())
       .flatMap((instance) =>
@@ -137,7 +137,7 @@ export class ConfigRoutes {
       .toSorted();
   }
 
-  async #act(query: Query): Promise<Answer> {
+  async #act(query: Query): Promise<HttpResponse> {
     const namespace = keyOf(query.rest);
     const { caller, rights } = await this.#admission.admit(query.request);
     const tooLarge = (): Error => new HttpError("DT_HTTP_REQUEST", "the edits are too large");
@@ -177,7 +177,7 @@ export class ConfigRoutes {
     }
   }
 
-  async #view(namespace: string): Promise<Answer> {
+  async #view(namespace: string): Promise<HttpResponse> {
     const releases = new Releases(this.#client.tree, namespace);
     const state = await releases.state();
     const name = `${releases.namespace} ${nameOf(state)}`;
@@ -187,7 +187,7 @@ export class ConfigRoutes {
     if (this.#states.size > MAX_STATES && oldest !== undefined) {
       this.#states.delete(oldest);
     }
-    return jsonAnswer(200, await viewNamespace(releases, state));
+    return jsonResponse(200, await viewNamespace(releases, state));
   }
 }
 

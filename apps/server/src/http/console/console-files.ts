@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { dirname, extname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { Answer } from "../answer.ts";
+import type { HttpResponse } from "../answer.ts";
 import { HttpError } from "../http-error.ts";
 import type { Route } from "../route.ts";
 
@@ -32,7 +32,7 @@ export function findConsole(): string {
 /** The files of `@dt/console`, which are read once. */
 export function consoleFiles(): Route {
   const page = findConsole();
-  const answers = new Map<string, Answer>();
+  const answers = new Map<string, HttpResponse>();
   for (const name of FILES) {
     const body = readFileSync(join(dirname(page), name));
     const contentType = TYPES[extname(name)] ?? "";
@@ -52,6 +52,6 @@ export function consoleFiles(): Route {
   };
 }
 
-export function toConsole(): Answer {
+export function toConsole(): HttpResponse {
   return { status: 302, body: "", headers: { Location: "/console/" } };
 }

@@ -6,7 +6,7 @@ import {
   readPartitionName,
   type GroupDescription,
 } from "@dt/mq";
-import { KV_GROUP_ID } from "../../kv-group.ts";
+import { CONFIG_GROUP_ID } from "../../kv-group.ts";
 import type { NodeClient } from "../tree/node-client.ts";
 import { askPartitions } from "./ask-partitions.ts";
 
@@ -16,7 +16,7 @@ export async function listConsumers(client: NodeClient): Promise<Consumer[]> {
   const options = { idempotent: true };
   const coordinators = await raft.call(
     MqCommand.coordinators,
-    KV_GROUP_ID,
+    CONFIG_GROUP_ID,
     () => {},
     null,
     decodeJson<readonly number[]>,

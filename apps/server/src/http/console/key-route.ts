@@ -1,5 +1,5 @@
 import type { KeyFacts } from "@dt/console/answers";
-import { jsonAnswer, type Answer } from "../answer.ts";
+import { jsonResponse, type HttpResponse } from "../answer.ts";
 import type { Query, Route } from "../route.ts";
 import { keyOf } from "../tree/key-path.ts";
 import type { NodeClient } from "../tree/node-client.ts";
@@ -15,7 +15,7 @@ async function showKey(
   { request, rest }: Query,
   { known, raft, tree }: NodeClient,
   admission: Admission,
-): Promise<Answer> {
+): Promise<HttpResponse> {
   const key = keyOf(rest);
   const { caller, rights } = await admission.admit(request);
   rights.check(caller, "read", key);
@@ -27,7 +27,7 @@ async function showKey(
     id === undefined ? [] : tree.leases.list([id]),
   ]);
   const [lease] = leases;
-  return jsonAnswer(200, {
+  return jsonResponse(200, {
     watchers: views.flatMap((view) => view?.watchers ?? []),
     lease: lease === undefined ? null : { remainingMs: lease.remainingMs, ttlMs: lease.ttlMs },
   } satisfies KeyFacts);

@@ -1,6 +1,6 @@
 import type { Leases } from "@dt/console/answers";
 import type { AuthIdentity } from "@dt/rpc";
-import { jsonAnswer, type Answer } from "../answer.ts";
+import { jsonResponse, type HttpResponse } from "../answer.ts";
 import { HttpError } from "../http-error.ts";
 import type { Query, Route } from "../route.ts";
 import type { NodeClient } from "../tree/node-client.ts";
@@ -22,19 +22,19 @@ export function leaseRoutes(
   return [["/console/leases/", route]];
 }
 
-async function showLeases({ tree }: NodeClient): Promise<Answer> {
+async function showLeases({ tree }: NodeClient): Promise<HttpResponse> {
   const all = await tree.leases.list();
   const first = all.toSorted((a, b) => a.remainingMs - b.remainingMs).slice(0, SHOWN_LEASES);
   const leases = first.length === 0 ? [] : await tree.leases.list(first.map(({ id }) => id));
-  return jsonAnswer(200, {
+  return jsonResponse(200, {
     count: all.length,
     leases: leases.map(({ id, ...lease }) => ({ id: String(id), ...lease })),
   } satisfies Leases);
 }
 
-async function endLease({ rest }: Query, { tree }: NodeClient): Promise<Answer> {
+async function endLease({ rest }: Query, { tree }: NodeClient): Promise<HttpResponse> {
   if (!/^\d{1,20}$/u.test(rest)) {
     throw new HttpError("DT_HTTP_REQUEST", "the path ends with the id of a lease");
   }
-  return jsonAnswer(200, { revision: await tree.leases.revoke(BigInt(rest)) });
+  return jsonResponse(200, { revision: await tree.leases.revoke(BigInt(rest)) });
 }

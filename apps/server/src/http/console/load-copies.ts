@@ -1,6 +1,6 @@
 import type { RaftServer } from "@dt/raft";
 import type { LoadSlot } from "../../gen/monitor.ts";
-import { KV_GROUP_ID } from "../../kv-group.ts";
+import { CONFIG_GROUP_ID } from "../../kv-group.ts";
 import type { NodeClient } from "../tree/node-client.ts";
 import { askEach } from "./ask-nodes.ts";
 import { currentSlot, KEPT_SLOTS } from "./load-history.ts";
@@ -47,7 +47,7 @@ export class LoadCopies {
 
   /** Never rejects. */
   async #look(): Promise<void> {
-    const group = this.#raft.group(KV_GROUP_ID);
+    const group = this.#raft.group(CONFIG_GROUP_ID);
     const members = group?.configuration.members ?? [];
     const others = members.filter(({ nodeId }) => nodeId !== this.#nodeId);
     if (this.#isLooking || others.length === 0) {

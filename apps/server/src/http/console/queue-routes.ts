@@ -11,8 +11,8 @@ import {
 import type { RaftClient } from "@dt/raft";
 import type { AuthIdentity } from "@dt/rpc";
 import { z } from "zod";
-import { TopicDirectory } from "../../admin/topic-directory.ts";
-import { jsonAnswer, type Answer } from "../answer.ts";
+import { TopicAdmin } from "../../admin/topic-directory.ts";
+import { jsonResponse, type HttpResponse } from "../answer.ts";
 import { HttpError } from "../http-error.ts";
 import { Parameters } from "../parameters.ts";
 import { readBody } from "../read-body.ts";
@@ -51,7 +51,7 @@ export function queueRoutes(
   return [["/console/queue/", route]];
 }
 
-async function showQueue({ rest, parameters }: Query, client: NodeClient): Promise<Answer> {
+async function showQueue({ rest, parameters }: Query, client: NodeClient): Promise<HttpResponse> {
   const topic = keyOf(rest);
   const given = new Parameters(parameters);
   if (topic === "") {
@@ -61,7 +61,7 @@ async function showQueue({ rest, parameters }: Query, client: NodeClient): Promi
       consumers: given.integer("consumers") ?? SHOWN_NAMES,
     };
     given.finish();
-    return jsonAnswer(200, await describeQueue(client, wanted));
+    return jsonResponse(200, await describeQueue(client, wanted));
   }
   const partition = given.integer("partition");
   const offset = given.integer("offset");
@@ -69,12 +69,12 @@ async function showQueue({ rest, parameters }: Query, client: NodeClient): Promi
   const from = given.integer("from");
   const wantsLag = given.flag("lag");
   given.finish();
-  const { entry } = await new TopicDirectory(client.raft).get(topic);
+  const { entry } = await new TopicAdmin(client.raft).get(topic);
   if (wantsLag) {
-    return jsonAnswer(200, await showLag(client, topic, entry.groups));
+    return jsonResponse(200, await showLag(client, topic, entry.groups));
   }
   if (partition === null) {
-    return jsonAnswer(200, await showTopic(client, entry.groups, from));
+    return jsonResponse(200, await showTopic(client, entry.groups, from));
   }
   const groupId = entry.groups[partition];
   if (groupId === undefined) {
@@ -84,7 +84,7 @@ async function showQueue({ rest, parameters }: Query, client: NodeClient): Promi
   const start = timestampMs === null ? { offset: startOf(summary, offset) } : { timestampMs };
   const mq = new MqClient(client.raft);
   const messages = await readMessages(mq, topic, partition, start, countFrom(summary, start));
-  return jsonAnswer(200, { ...summary, messages: messages.map(show) } satisfies Messages);
+  return jsonResponse(200, { ...summary, messages: messages.map(show) } satisfies Messages);
 }
 
 /** With all messages that were acknowledged before. */
@@ -133,7 +133,7 @@ interface WantedNames {
 async function describeQueue(client: NodeClient, wanted: WantedNames): Promise<Queue> {
   const text = wanted.find.trim().toLowerCase();
   const [{ topics, hasMore }, groups] = await Promise.all([
-    new TopicDirectory(client.raft).find(text, wanted.topics),
+    new TopicAdmin(client.raft).find(text, wanted.topics),
     listConsumers(client),
   ]);
   const found = groups.filter((consumer) =>
@@ -177,12 +177,12 @@ const ACTION = z.strictObject({
   count: z.int().min(1).max(SHOWN_MESSAGES),
 });
 
-async function act({ request, rest }: Query, { raft }: NodeClient): Promise<Answer> {
+async function act({ request, rest }: Query, { raft }: NodeClient): Promise<HttpResponse> {
   const tooLarge = (): Error => new HttpError("DT_HTTP_REQUEST", "too much for an action");
   const body = await readBody(request, MAX_ACTION_BYTES, tooLarge);
   const { partition, offset, count } = parseBody(ACTION, body);
   const sent = await sendBack(new MqClient(raft), keyOf(rest), partition, offset, count);
-  return jsonAnswer(200, { sent });
+  return jsonResponse(200, { sent });
 }
 
 function show(message: ReceivedMessage): Message {

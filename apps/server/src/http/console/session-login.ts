@@ -1,7 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import { TLSSocket } from "node:tls";
 import type { AuthIdentity } from "@dt/rpc";
-import { jsonAnswer, type Answer } from "../answer.ts";
+import { jsonResponse, type HttpResponse } from "../answer.ts";
 import { HttpError } from "../http-error.ts";
 import type { HttpLogin } from "../http-login.ts";
 import type { Method, Query, Route } from "../route.ts";
@@ -65,25 +65,25 @@ export class SessionLogin implements Login {
     }
   }
 
-  async #show(request: IncomingMessage): Promise<Answer> {
+  async #show(request: IncomingMessage): Promise<HttpResponse> {
     const session = this.#find(request);
     const { name } = session?.identity ?? (await this.#identifyAnew(request));
-    return jsonAnswer(200, { user: name, token: session?.token ?? "" });
+    return jsonResponse(200, { user: name, token: session?.token ?? "" });
   }
 
   /** For the password or token in `Authorization`. */
-  async #begin(request: IncomingMessage): Promise<Answer> {
+  async #begin(request: IncomingMessage): Promise<HttpResponse> {
     const session = this.#sessions.begin(await this.#identifyAnew(request));
     const { identity, token } = session;
-    return jsonAnswer(200, { user: identity.name, token }, cookie(request, session.id));
+    return jsonResponse(200, { user: identity.name, token }, cookie(request, session.id));
   }
 
-  #end(request: IncomingMessage): Answer {
+  #end(request: IncomingMessage): HttpResponse {
     const session = this.#find(request);
     if (session !== null) {
       this.#sessions.end(session);
     }
-    return jsonAnswer(200, {}, cookie(request, "", "; Max-Age=0"));
+    return jsonResponse(200, {}, cookie(request, "", "; Max-Age=0"));
   }
 }
 
@@ -98,7 +98,7 @@ export function guarded(
   login: Login,
   isAllowed: (identity: AuthIdentity) => boolean,
   method: Method,
-  handle: (query: Query) => Promise<Answer>,
+  handle: (query: Query) => Promise<HttpResponse>,
 ): Route {
   return {
     [method]: async (query: Query) => {

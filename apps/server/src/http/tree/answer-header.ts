@@ -1,5 +1,5 @@
 import type { KvCallOptions, KvHeader } from "@dt/kv";
-import type { Answer } from "../answer.ts";
+import type { HttpResponse } from "../answer.ts";
 import type { Query } from "../route.ts";
 
 /** What every call to the tree is made with, for one request. */
@@ -8,8 +8,8 @@ export type OwnOptions = Required<Pick<KvCallOptions, "signal" | "onHeader">>;
 /** Answers with what `run` makes of the request, and in its headers which member of the cluster that comes from. */
 export async function withHeader(
   { signal }: Query,
-  run: (own: OwnOptions) => Promise<Answer>,
-): Promise<Answer> {
+  run: (own: OwnOptions) => Promise<HttpResponse>,
+): Promise<HttpResponse> {
   const heard: KvHeader[] = [];
   const answer = await run({ signal, onHeader: (header) => heard.push(header) });
   const last = heard.at(-1);

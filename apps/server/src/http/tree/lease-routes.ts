@@ -1,5 +1,5 @@
 import { KvError, type KvClient } from "@dt/kv";
-import { jsonAnswer, type Answer } from "../answer.ts";
+import { jsonResponse, type HttpResponse } from "../answer.ts";
 import { HttpError } from "../http-error.ts";
 import { Parameters } from "../parameters.ts";
 import type { Query } from "../route.ts";
@@ -9,23 +9,31 @@ import type { OwnOptions } from "./answer-header.ts";
 type CheckWrite = (key: string) => void;
 
 /** A lease for `ttlMs`, which the cluster judges: what is no time that a lease can live is refused by its own code. */
-export async function grantLease(tree: KvClient, query: Query, own: OwnOptions): Promise<Answer> {
+export async function grantLease(
+  tree: KvClient,
+  query: Query,
+  own: OwnOptions,
+): Promise<HttpResponse> {
   const parameters = new Parameters(query.parameters);
   const ttlMs = Number(parameters.text("ttlMs") ?? Number.NaN);
   parameters.finish();
   const lease = await tree.leases.grant(ttlMs, own);
-  return jsonAnswer(200, { lease: String(lease), ttlMs });
+  return jsonResponse(200, { lease: String(lease), ttlMs });
 }
 
 /** The id alone is enough, as it is for other clients. */
-export async function renewLease(tree: KvClient, query: Query, own: OwnOptions): Promise<Answer> {
+export async function renewLease(
+  tree: KvClient,
+  query: Query,
+  own: OwnOptions,
+): Promise<HttpResponse> {
   const id = leaseIn(query);
   const [remainingMs = 0] = await tree.leases.renew([id], own);
   if (remainingMs === 0) {
     const reason = "there is no such lease, or no longer";
     throw new KvError({ code: "DT_KV_LEASE_UNKNOWN", reason });
   }
-  return jsonAnswer(200, { lease: String(id), remainingMs });
+  return jsonResponse(200, { lease: String(id), remainingMs });
 }
 
 /** Whoever ends a lease deletes its keys. */
@@ -34,13 +42,13 @@ export async function revokeLease(
   query: Query,
   own: OwnOptions,
   checkWrite: CheckWrite,
-): Promise<Answer> {
+): Promise<HttpResponse> {
   const id = leaseIn(query);
   for (const { keys } of await tree.leases.list([id], own)) {
     keys.forEach(checkWrite);
   }
   const revision = await tree.leases.revoke(id, own);
-  return jsonAnswer(200, { lease: String(id), revision });
+  return jsonResponse(200, { lease: String(id), revision });
 }
 
 function leaseIn({ rest, parameters }: Query): bigint {

@@ -1,7 +1,7 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient, type Configuration } from "@dt/raft";
 import type { ClientOptions } from "@dt/rpc";
-import { KV_GROUP_ID } from "../../kv-group.ts";
+import { CONFIG_GROUP_ID } from "../../kv-group.ts";
 import { ServerError } from "../../server-error.ts";
 
 const CALL_MS = 10_000;
@@ -70,7 +70,7 @@ export class NodeClient {
   }
 
   #open(): KvClient {
-    return new KvClient(this.raft, { groupId: KV_GROUP_ID, session: true });
+    return new KvClient(this.raft, { groupId: CONFIG_GROUP_ID, session: true });
   }
 
   #connect(): RaftClient {

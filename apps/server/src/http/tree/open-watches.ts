@@ -1,5 +1,5 @@
 import { KvError, type KvWatch } from "@dt/kv";
-import type { FreshRights } from "../../rights/fresh-rights.ts";
+import type { FreshAcl } from "../../rights/fresh-rights.ts";
 import type { Caller } from "../../rights/rights-guard.ts";
 import { HttpError } from "../http-error.ts";
 
@@ -39,7 +39,7 @@ export class OpenWatches {
   }
 
   /** Ends those of whom may not read any more what they follow. */
-  review(rights: FreshRights): void {
+  review(rights: FreshAcl): void {
     for (const served of this.#watches) {
       const { caller, key, isPrefix, watch } = served;
       if (!rights.allows(caller, "read", key, isPrefix)) {

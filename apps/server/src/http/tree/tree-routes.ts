@@ -1,9 +1,9 @@
 import type { IncomingMessage } from "node:http";
 import { KvError, MAX_VALUE_BYTES, type KvClient, type KvRight, type WatchOptions } from "@dt/kv";
 import type { Logger } from "pino";
-import type { FreshRights } from "../../rights/fresh-rights.ts";
+import type { FreshAcl } from "../../rights/fresh-rights.ts";
 import type { Caller } from "../../rights/rights-guard.ts";
-import { jsonAnswer, type Answer } from "../answer.ts";
+import { jsonResponse, type HttpResponse } from "../answer.ts";
 import type { Login } from "../console/session-login.ts";
 import { HttpError } from "../http-error.ts";
 import { Parameters } from "../parameters.ts";
@@ -17,7 +17,7 @@ import type { NodeClient } from "./node-client.ts";
 import { nodeJson } from "./node-json.ts";
 import { OpenWatches } from "./open-watches.ts";
 import { parseTxn, txnJson } from "./txn-json.ts";
-import { rightsFor } from "./txn-keys.ts";
+import { permissionsFor } from "./txn-keys.ts";
 
 /** What a request for a watch says. */
 interface WatchChoice {
@@ -64,7 +64,7 @@ const MAX_TXN_BYTES = 4 << 20;
 /** Who asks, and what decides what he may. */
 interface Admitted {
   readonly caller: Caller;
-  readonly rights: FreshRights;
+  readonly rights: FreshAcl;
 }
 
 /** A request of somebody who has the right to the key. */
@@ -83,7 +83,7 @@ export class TreeRoutes {
   readonly #logger: Logger;
   readonly #watches: OpenWatches;
   /** Null until this node knows who has which. */
-  #rights: FreshRights | null = null;
+  #rights: FreshAcl | null = null;
   #requests = 0;
 
   /** Watches leave some of the `connections` to others. */
@@ -119,12 +119,12 @@ export class TreeRoutes {
   }
 
   /** From now on requests are answered. */
-  open(rights: FreshRights): void {
+  open(rights: FreshAcl): void {
     this.#rights = rights;
     rights.guard.onChange.add(() => this.#watches.review(rights));
   }
 
-  async #watch({ tree, key, parameters, query, caller, rights }: TreeCall): Promise<Answer> {
+  async #watch({ tree, key, parameters, query, caller, rights }: TreeCall): Promise<HttpResponse> {
     const { request, signal } = query;
     const { options, fallback } = watchOptions(parameters, request.headers["last-event-id"]);
     const isPrefix = options.prefix === true;
@@ -165,18 +165,18 @@ export class TreeRoutes {
     }
   }
 
-  #lease(run: (tree: KvClient, query: Query, own: OwnOptions) => Promise<Answer>): Handle {
+  #lease(run: (tree: KvClient, query: Query, own: OwnOptions) => Promise<HttpResponse>): Handle {
     return this.#admit((query) => withHeader(query, (own) => run(this.#client.tree, query, own)));
   }
 
-  async #revoke(query: Query, { caller, rights }: Admitted): Promise<Answer> {
+  async #revoke(query: Query, { caller, rights }: Admitted): Promise<HttpResponse> {
     await rights.renew();
     return withHeader(query, (own) =>
       revokeLease(this.#client.tree, query, own, (key) => rights.check(caller, "write", key)),
     );
   }
 
-  async #txn(query: Query, { caller, rights }: Admitted): Promise<Answer> {
+  async #txn(query: Query, { caller, rights }: Admitted): Promise<HttpResponse> {
     const { request, parameters } = query;
     new Parameters(parameters).finish();
     const txn = parseTxn(await readBody(request, MAX_TXN_BYTES, txnTooLarge));
@@ -184,16 +184,16 @@ export class TreeRoutes {
       throw new HttpError("DT_HTTP_REQUEST", txn);
     }
     await rights.renew();
-    for (const { right, key, isPrefix } of rightsFor(txn)) {
+    for (const { right, key, isPrefix } of permissionsFor(txn)) {
       rights.check(caller, right, key, isPrefix);
     }
     return withHeader(query, async (own) =>
-      jsonAnswer(200, txnJson(txn, await this.#client.tree.txn(txn, own))),
+      jsonResponse(200, txnJson(txn, await this.#client.tree.txn(txn, own))),
     );
   }
 
   /** Answers about the key in the path, for whoever has the right to it. */
-  #call(right: KvRight, run: (call: TreeCall) => Promise<Answer>): Handle {
+  #call(right: KvRight, run: (call: TreeCall) => Promise<HttpResponse>): Handle {
     return this.#admit(async (query, { caller, rights }) => {
       const key = keyOf(query.rest);
       const parameters = new Parameters(query.parameters);
@@ -206,7 +206,7 @@ export class TreeRoutes {
     });
   }
 
-  #admit(run: (query: Query, admitted: Admitted) => Promise<Answer>): Handle {
+  #admit(run: (query: Query, admitted: Admitted) => Promise<HttpResponse>): Handle {
     return async (query) => {
       const { socket } = query.request;
       const identity = await this.#login.identify(query.request);
@@ -233,7 +233,7 @@ function txnTooLarge(): Error {
   return new KvError({ code: "DT_KV_BATCH_TOO_LARGE", reason });
 }
 
-async function getKey({ tree, own, key, parameters }: TreeCall): Promise<Answer> {
+async function getKey({ tree, own, key, parameters }: TreeCall): Promise<HttpResponse> {
   const isRaw = parameters.flag("raw");
   const stale = parameters.flag("stale");
   const revision = parameters.integer("revision") ?? undefined;
@@ -245,7 +245,7 @@ async function getKey({ tree, own, key, parameters }: TreeCall): Promise<Answer>
   }
   const headers = { "Dt-Revision": String(node.modRevision) };
   if (!isRaw) {
-    return jsonAnswer(200, nodeJson(key, node), headers);
+    return jsonResponse(200, nodeJson(key, node), headers);
   }
   if (node.kind === "directory") {
     throw new KvError({ code: "DT_KV_IS_DIRECTORY", reason: "the key is a directory", key });
@@ -253,7 +253,7 @@ async function getKey({ tree, own, key, parameters }: TreeCall): Promise<Answer>
   return { status: 200, body: node.value, contentType: "application/octet-stream", headers };
 }
 
-async function putKey({ tree, own, key, parameters, query }: TreeCall): Promise<Answer> {
+async function putKey({ tree, own, key, parameters, query }: TreeCall): Promise<HttpResponse> {
   const ifRevision = parameters.integer("ifRevision");
   parameters.finish();
   const value = await readBody(query.request, MAX_VALUE_BYTES, () => {
@@ -261,7 +261,7 @@ async function putKey({ tree, own, key, parameters, query }: TreeCall): Promise<
     return new KvError({ code: "DT_KV_VALUE_TOO_LARGE", reason, key });
   });
   if (ifRevision === null) {
-    return jsonAnswer(200, { key, revision: await tree.put(key, value, own) });
+    return jsonResponse(200, { key, revision: await tree.put(key, value, own) });
   }
   const result = await tree.cas(key, { revision: ifRevision }, value, own);
   if (!result.isSwapped) {
@@ -269,16 +269,16 @@ async function putKey({ tree, own, key, parameters, query }: TreeCall): Promise<
     const found = modRevision === 0 ? "nothing" : `something else, of revision ${modRevision}`;
     throw new HttpError("DT_HTTP_CHANGED", `${key} holds ${found}`, {}, { modRevision });
   }
-  return jsonAnswer(200, { key, revision: result.revision });
+  return jsonResponse(200, { key, revision: result.revision });
 }
 
-async function deleteKey({ tree, own, key, parameters }: TreeCall): Promise<Answer> {
+async function deleteKey({ tree, own, key, parameters }: TreeCall): Promise<HttpResponse> {
   const recursive = parameters.flag("recursive");
   parameters.finish();
-  return jsonAnswer(200, { key, revision: await tree.delete(key, { ...own, recursive }) });
+  return jsonResponse(200, { key, revision: await tree.delete(key, { ...own, recursive }) });
 }
 
-async function listKeys({ tree, own, key, parameters }: TreeCall): Promise<Answer> {
+async function listKeys({ tree, own, key, parameters }: TreeCall): Promise<HttpResponse> {
   const isKeysOnly = parameters.flag("keysOnly");
   const options = {
     ...own,
@@ -295,5 +295,5 @@ async function listKeys({ tree, own, key, parameters }: TreeCall): Promise<Answe
   const entries = page.entries.map((entry) =>
     "node" in entry ? nodeJson(entry.key, entry.node) : entry,
   );
-  return jsonAnswer(200, { revision, hasMore, entries });
+  return jsonResponse(200, { revision, hasMore, entries });
 }

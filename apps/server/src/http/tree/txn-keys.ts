@@ -1,7 +1,7 @@
 import type { KvRight, Txn, TxnOperation, TxnTarget } from "@dt/kv";
 
 /** A right that somebody needs for a transaction. */
-export interface NeededRight {
+export interface RequiredPermission {
   readonly right: KvRight;
   readonly key: string;
   /** To every key that begins like this. */
@@ -9,11 +9,11 @@ export interface NeededRight {
 }
 
 /** For everything that any branch may do, and for each comparison: its outcome tells what the key holds. */
-export function* rightsFor({
+export function* permissionsFor({
   compare = [],
   success = [],
   failure = [],
-}: Txn): Generator<NeededRight> {
+}: Txn): Generator<RequiredPermission> {
   for (const each of compare) {
     yield target("read", each);
   }
@@ -22,10 +22,10 @@ export function* rightsFor({
   }
 }
 
-function* rightsForOperation(operation: TxnOperation): Generator<NeededRight> {
+function* rightsForOperation(operation: TxnOperation): Generator<RequiredPermission> {
   switch (operation.op) {
     case "txn":
-      yield* rightsFor(operation);
+      yield* permissionsFor(operation);
       break;
     case "list": {
       const { range } = operation;
@@ -37,7 +37,7 @@ function* rightsForOperation(operation: TxnOperation): Generator<NeededRight> {
   }
 }
 
-function target(right: KvRight, given: TxnTarget): NeededRight {
+function target(right: KvRight, given: TxnTarget): RequiredPermission {
   if ("from" in given) {
     return { right, key: commonBegin(given.from, given.to ?? ""), isPrefix: true };
   }
