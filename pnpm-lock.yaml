@@ -375,6 +375,9 @@ importers:
 
   apps/server:
     dependencies:
+      '@dt/cluster':
+        specifier: workspace:^
+        version: link:../../packages/cluster
       '@dt/codec':
         specifier: workspace:^
         version: link:../../packages/codec
@@ -440,6 +443,37 @@ importers:
       '@dt/console':
         specifier: workspace:^
         version: link:../console
+
+  packages/cluster:
+    dependencies:
+      '@dt/codec':
+        specifier: workspace:^
+        version: link:../codec
+      '@dt/kv':
+        specifier: workspace:^
+        version: link:../kv
+      '@dt/raft':
+        specifier: workspace:^
+        version: link:../raft
+      '@dt/raft-log-file':
+        specifier: workspace:^
+        version: link:../raft-log-file
+      '@dt/rpc':
+        specifier: workspace:^
+        version: link:../rpc
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
+    devDependencies:
+      '@types/node':
+        specifier: 'catalog:'
+        version: 26.6.6
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.0(@opentelemetry/api@1.10.0)(@types/node@26.6.6)(vite@8.3.8(@types/node@26.6.6)(yaml@2.9.1))
 
   packages/codec:
     dependencies:
@@ -512,15 +546,24 @@ importers:
 
   packages/mq:
     dependencies:
+      '@dt/cluster':
+        specifier: workspace:^
+        version: link:../cluster
       '@dt/codec':
         specifier: workspace:^
         version: link:../codec
+      '@dt/kv':
+        specifier: workspace:^
+        version: link:../kv
       '@dt/raft':
         specifier: workspace:^
         version: link:../raft
       '@dt/rpc':
         specifier: workspace:^
         version: link:../rpc
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
     devDependencies:
       '@types/node':
         specifier: 'catalog:'

@@ -11,7 +11,18 @@ import { expectServerWithAllPorts, untilPrinted } from "./start-server.kit.ts";
 vi.setConfig({ testTimeout: 900_000 });
 
 const root = fileURLToPath(new URL("../../../", import.meta.url));
-const LAYERS = ["codec", "fiber", "rpc", "raft", "raft-log-file", "kv", "mq", "server"];
+const LAYERS = [
+  "codec",
+  "fiber",
+  "rpc",
+  "raft",
+  "raft-log-file",
+  "kv",
+  "cluster",
+  "mq",
+  "mq/broker",
+  "server",
+];
 /** As a user has it: this Node, and nothing of this repository. */
 const env: NodeJS.ProcessEnv = { ...process.env };
 env["PATH"] = [

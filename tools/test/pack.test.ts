@@ -156,7 +156,7 @@ describe("packed packages", () => {
 
   test("each can be imported, and their dt serves the console, etcd and Kafka", async () => {
     const directory = project("server-user", [...PACKAGES, ...APPS]);
-    const imports = [...PACKAGES, "server"].map((name) => `import "@dt/${name}";`);
+    const imports = [...PACKAGES, "mq/broker", "server"].map((name) => `import "@dt/${name}";`);
     writeFileSync(join(directory, "layers.js"), imports.join("\n"));
     run(directory, "layers.js");
     // `dt log` reads this file.

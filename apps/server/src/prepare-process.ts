@@ -1,6 +1,6 @@
-import { missingNodeFlags } from "./node-flags.ts";
+import { missingNodeFlags } from "./process/node-flags.ts";
 
-export { serverNodeFlags } from "./node-flags.ts";
+export { serverNodeFlags } from "./process/node-flags.ts";
 
 /**
  * The first thing that a server process does, before it loads the rest of its code: from here on no SIGHUP ends it, and

@@ -1,12 +1,12 @@
-import { COORDINATOR_KIND, FLAT_KIND, PARTITION_KIND, TREE_KIND } from "./kv-group.ts";
-import type { GroupEntry } from "./groups/group-entry.ts";
-import type {
-  GroupParts,
-  GroupNode as ClusterGroupNode,
-  KindSource,
-} from "./groups/group-kinds.ts";
-import { ServerError } from "./server-error.ts";
-import type { Broker } from "./topics/add-broker.ts";
+import {
+  ServerError,
+  type GroupEntry,
+  type GroupParts,
+  type GroupNode as ClusterGroupNode,
+  type KindSource,
+} from "@dt/cluster";
+import { COORDINATOR_KIND, FLAT_KIND, PARTITION_KIND, TREE_KIND } from "@dt/cluster/internal";
+import type { Broker } from "@dt/mq/broker";
 
 /** What the groups of one server share. */
 export type GroupNode = ClusterGroupNode & Broker;

@@ -1,22 +1,20 @@
 import { constants } from "node:os";
+import { formatAddress, ExitCode, ServerError } from "@dt/cluster";
 import type { RaftError } from "@dt/raft";
 import type { Logger } from "pino";
-import { parseServerCommand, USAGE } from "./arguments.ts";
-import { formatAddress } from "./address.ts";
-import { applyLinkCuts } from "./cluster/obey-cuts.ts";
+import { joinCluster } from "./bootstrap/join-cluster.ts";
+import { resolveNodeIdentity } from "./bootstrap/node-identity.ts";
 import { loadConfig } from "./config/load-config.ts";
 import type { ServerConfig } from "./config/server-config.ts";
-import { ExitCode } from "./exit-code.ts";
-import { isLaunched, leaveLauncher, tellLauncher } from "./launcher.ts";
-import { resolveNodeIdentity } from "./place/node-place.ts";
-import { joinCluster } from "./place/successor.ts";
-import { ReloadSignal } from "./reload-signal.ts";
-import { createRootLogger } from "./log-output.ts";
+import { applyLinkCuts } from "./local-cluster/apply-link-cuts.ts";
+import { parseServerCommand, USAGE } from "./process/arguments.ts";
+import { isLaunched, leaveLauncher, tellLauncher } from "./process/launcher.ts";
+import { createRootLogger } from "./process/log-output.ts";
+import { ReloadSignal } from "./process/reload-signal.ts";
+import { StopRequest, type StopCause } from "./process/stop-request.ts";
 import { endingSoon } from "./security/certificate-validity.ts";
 import { Security } from "./security/security.ts";
 import { startServer, type ServerDeps } from "./start-server.ts";
-import { ServerError } from "./server-error.ts";
-import { StopRequest, type StopCause } from "./stop-request.ts";
 
 /**
  * The whole life of a server process: from its arguments to its exit code. Nothing of it is left running when

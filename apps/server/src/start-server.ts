@@ -1,20 +1,17 @@
+import { ExitCode, startNode, type RunningNode } from "@dt/cluster";
+import { FreshAcl, startStep } from "@dt/cluster/internal";
+import { addBroker, type Broker } from "@dt/mq/broker";
 import type { RaftError } from "@dt/raft";
 import type { FileSystem } from "@dt/raft-log-file";
 import type { Logger } from "pino";
 import type { ServerConfig } from "./config/server-config.ts";
 import { ClientAccess } from "./endpoints/client-access.ts";
 import { Endpoints } from "./endpoints/endpoints.ts";
-import { ExitCode } from "./exit-code.ts";
 import { findConsole } from "./http/console/console-files.ts";
 import { NodeHttp } from "./http/node-http.ts";
-import type { RunningNode } from "./node-options.ts";
 import { registeredKinds } from "./registered-kinds.ts";
-import { FreshAcl } from "./rights/fresh-rights.ts";
 import { CertificateWatch } from "./security/certificate-watch.ts";
 import { Security } from "./security/security.ts";
-import { startStep } from "./server-error.ts";
-import { startNode } from "./start-node.ts";
-import { addBroker, type Broker } from "./topics/add-broker.ts";
 
 /** What a program that embeds the server may replace. */
 export interface ServerDeps {

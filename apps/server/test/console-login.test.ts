@@ -1,10 +1,10 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { ClusterAcl } from "@dt/cluster";
 import { RaftClient } from "@dt/raft";
 import { makeScramSecret, scramCredentials } from "@dt/rpc";
 import { chromium } from "playwright-core";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { ClusterAcl } from "../src/rights/cluster-rights.ts";
 import { findChromium } from "./e2e/find-chromium.ts";
 import { TIMEOUT_MS, waitFor } from "./e2e/wait-for.ts";
 import {

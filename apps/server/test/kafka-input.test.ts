@@ -1,9 +1,9 @@
 import { crc32c } from "@dt/codec";
 import { decodeFetchReply, encodeFetch, MqClient, MqCommand } from "@dt/mq";
+import { TopicAdmin } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { TopicAdmin } from "../src/admin/topic-directory.ts";
 import { TIMEOUT_MS, waitFor } from "./e2e/wait-for.ts";
 import { blob, int16, int32, openFrames, request, text, type Frames } from "./kafka-frames.ts";
 import { scratch, startNodes, type AtEnd } from "./monitored-nodes.ts";

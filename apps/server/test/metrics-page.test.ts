@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { KvClient, KvCommand } from "@dt/kv";
 import { ConsumerGroups } from "@dt/mq";
+import { TopicAdmin } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
 import {
   makeScramSecret,
@@ -13,7 +14,6 @@ import {
 } from "@dt/rpc";
 import { generate } from "selfsigned";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { TopicAdmin } from "../src/admin/topic-directory.ts";
 import { waitFor } from "./e2e/wait-for.ts";
 import {
   ask,

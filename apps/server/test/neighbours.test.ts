@@ -1,9 +1,9 @@
+import { CONFIG_GROUP_ID } from "@dt/cluster";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { CommandTable, RpcServer } from "@dt/rpc";
 import { expect, onTestFinished, test } from "vitest";
-import { addEndpointService, PeerEndpoints } from "../src/endpoints/neighbours.ts";
-import { CONFIG_GROUP_ID } from "../src/kv-group.ts";
+import { addEndpointService, PeerEndpoints } from "../src/endpoints/peer-endpoints.ts";
 
 test("who looks for a leader while others are asked hears of one that has just been elected", async () => {
   const host = "127.0.0.1";

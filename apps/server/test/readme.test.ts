@@ -8,7 +8,10 @@ import { SECTIONS } from "../src/config/schema.ts";
 import { ExitCode } from "../src/index.ts";
 
 const README = readFileSync(new URL("../../README.md", import.meta.url), "utf8");
-const SOURCE = readFileSync(new URL("../../src/server-error.ts", import.meta.url), "utf8");
+const SOURCE = readFileSync(
+  new URL("../../../../packages/cluster/src/errors.ts", import.meta.url),
+  "utf8",
+);
 
 function section(heading: string): string {
   return README.split(`## ${heading}\n`)[1]?.split("\n## ")[0] ?? "";

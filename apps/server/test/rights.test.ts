@@ -1,5 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { ClusterAcl } from "@dt/cluster";
 import { KvClient, type KvError } from "@dt/kv";
 import {
   ConsumerGroups,
@@ -13,13 +14,12 @@ import {
   MqCommand,
   partitionOf,
 } from "@dt/mq";
+import { TopicAdmin } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
 import { makeScramSecret, scramCredentials, tokenDigest } from "@dt/rpc";
 import pino from "pino";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { TopicAdmin } from "../src/admin/topic-directory.ts";
 import { GroupAdmin } from "../src/index.ts";
-import { ClusterAcl } from "../src/rights/cluster-rights.ts";
 import { waitFor } from "./e2e/wait-for.ts";
 import {
   ask,

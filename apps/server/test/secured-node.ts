@@ -1,10 +1,10 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { freePorts } from "@dt/raft/testing";
+import { ClusterAcl } from "@dt/cluster";
 import { RaftClient } from "@dt/raft";
+import { freePorts } from "@dt/raft/testing";
 import { makeScramSecret, scramCredentials } from "@dt/rpc";
 import { generate } from "selfsigned";
-import { ClusterAcl } from "../src/rights/cluster-rights.ts";
 import { waitFor } from "./e2e/wait-for.ts";
 import { scratch, startNodes, type AtEnd } from "./monitored-nodes.ts";
 

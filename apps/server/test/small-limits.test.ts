@@ -1,8 +1,8 @@
 import { MqClient } from "@dt/mq";
+import { TopicAdmin } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { TopicAdmin } from "../src/admin/topic-directory.ts";
 import { TIMEOUT_MS, waitFor } from "./e2e/wait-for.ts";
 import { blob, int16, int32, openFrames, request, text } from "./kafka-frames.ts";
 import { ask, startNodes } from "./monitored-nodes.ts";

@@ -37,15 +37,14 @@ export const IMPORT_TABLE: ImportTable = {
   },
   "raft-log-file": { imports: ["codec", "fiber", "raft"] },
   kv: { imports: ["codec", "rpc", "raft"] },
-  mq: { imports: ["codec", "rpc", "raft"] },
+  cluster: { imports: ["codec", "rpc", "raft", "raft-log-file", "kv"] },
+  mq: {
+    imports: ["codec", "rpc", "raft", "kv", "cluster"],
+    importsOnlyFrom: { kv: ["topic", "broker"], cluster: ["topic", "broker"] },
+  },
   "kv-etcd": { imports: ["kv"] },
   "mq-kafka": { imports: ["codec", "rpc", "raft", "mq"] },
 };
 
 /** These still have import cycles and are exempt from that check. Remove one when its cycles are gone; add none. */
-export const WORKSPACES_WITH_CYCLES: readonly string[] = [
-  "apps/bench",
-  "apps/cli",
-  "apps/console",
-  "apps/server",
-];
+export const WORKSPACES_WITH_CYCLES: readonly string[] = ["apps/bench", "apps/cli", "apps/console"];

@@ -1,5 +1,4 @@
-import { formatAddress } from "../address.ts";
-import type { ConfigProblem } from "../server-error.ts";
+import { formatAddress, type ConfigProblem } from "@dt/cluster";
 
 /** A member as it was given, with its place in the list. */
 export interface LocatedMember {

@@ -1,5 +1,5 @@
+import type { ConfigProblem } from "@dt/cluster";
 import type * as z from "zod";
-import type { ConfigProblem } from "../server-error.ts";
 import { childPath } from "./substitute.ts";
 
 type Issue = z.core.$ZodIssue;

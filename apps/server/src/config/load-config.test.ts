@@ -1,6 +1,6 @@
 import { join } from "node:path";
+import { ServerError, type ConfigProblem } from "@dt/cluster";
 import { describe, expect, it } from "vitest";
-import { ServerError, type ConfigProblem } from "../server-error.ts";
 import { loadConfig, parseConfig } from "./load-config.ts";
 
 const FILE = "/etc/dt/server.yaml";

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { ServerError, type ConfigProblem } from "../server-error.ts";
+import { ServerError, type ConfigProblem } from "@dt/cluster";
 import { applyOverrides, type Overrides } from "./overrides.ts";
 import { readDocument, type ConfigDocument } from "./read-document.ts";
 import { resolveConfig } from "./resolve-config.ts";

@@ -1,6 +1,5 @@
 import { resolve } from "node:path";
-import { parseAddress } from "../address.ts";
-import type { ConfigProblem } from "../server-error.ts";
+import { parseAddress, type ConfigProblem } from "@dt/cluster";
 
 /** Values that win over the file: a flag over its environment variable, and that over the file. */
 export interface Overrides {

@@ -1,5 +1,5 @@
+import type { ConfigProblem } from "@dt/cluster";
 import { LineCounter, isNode, parseDocument, visit, type Document } from "yaml";
-import type { ConfigProblem } from "../server-error.ts";
 
 /** A configuration file as it was written: the values, and where each of them stands. */
 export interface ConfigDocument {

@@ -1,19 +1,19 @@
 import assert from "node:assert/strict";
 import { resolve } from "node:path";
+import type { ConfigProblem } from "@dt/cluster";
 import type * as z from "zod";
-import type { ConfigProblem } from "../server-error.ts";
-import { describeIssue } from "./describe-issue.ts";
-import { AUTO, MEMBER, SCHEMA, SECTIONS, type RawConfig } from "./schema.ts";
-import type { EndpointConfig, ServerConfig } from "./server-config.ts";
+import { Security } from "../security/security.ts";
 import {
   checkJoin,
   checkMembership,
   type JoinFacts,
   type LocatedMember,
 } from "./check-membership.ts";
+import { describeIssue } from "./describe-issue.ts";
 import { resolveOptions, type PackageOptions } from "./resolve-options.ts";
 import { resolveSecurity } from "./resolve-security.ts";
-import { Security } from "../security/security.ts";
+import { AUTO, MEMBER, SCHEMA, SECTIONS, type RawConfig } from "./schema.ts";
+import type { EndpointConfig, ServerConfig } from "./server-config.ts";
 
 const EVERYWHERE: ReadonlySet<string> = new Set(["0.0.0.0", "::"]);
 

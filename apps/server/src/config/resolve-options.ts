@@ -1,3 +1,5 @@
+import type { ConfigProblem } from "@dt/cluster";
+import { FRAME_OVERHEAD_BYTES, groupOptionsOn } from "@dt/cluster/internal";
 import {
   RaftError,
   resolveGroupOptions,
@@ -11,8 +13,6 @@ import {
   type ResolvedFileLogOptions,
 } from "@dt/raft-log-file";
 import { DEFAULTS, RpcError, RpcServer } from "@dt/rpc";
-import type { ConfigProblem } from "../server-error.ts";
-import { FRAME_OVERHEAD_BYTES, groupOptionsOn } from "./group-limits.ts";
 import { GROUP_LIMIT_KEYS, RPC_LIMIT_KEYS, type RawConfig } from "./schema.ts";
 import type { RpcLimits } from "./server-config.ts";
 

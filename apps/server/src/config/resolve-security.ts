@@ -1,11 +1,11 @@
 import { resolve } from "node:path";
+import type { ConfigProblem } from "@dt/cluster";
 import type {
   AuthConfig,
   SecurityConfig,
   SelfConfig,
   TlsConfig,
 } from "../security/security-config.ts";
-import type { ConfigProblem } from "../server-error.ts";
 import type { RawConfig } from "./schema.ts";
 
 type RawTls = NonNullable<RawConfig["tls"]>;

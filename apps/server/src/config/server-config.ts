@@ -1,6 +1,6 @@
+import type { HostPort } from "@dt/cluster";
 import type { Member, ResolvedGroupOptions } from "@dt/raft";
 import type { ResolvedFileLogOptions } from "@dt/raft-log-file";
-import type { HostPort } from "../address.ts";
 import type { SecurityConfig } from "../security/security-config.ts";
 import type { LOG_LEVELS, RPC_LIMIT_KEYS } from "./schema.ts";
 
@@ -30,7 +30,7 @@ export interface EndpointConfig {
 /** Everything that one server process is told, checked and complete. */
 export interface ServerConfig {
   readonly clusterId: string;
-  /** 0 where it has to be found out before the node can start: see node-place.ts. */
+  /** 0 where it has to be found out before the node can start: see bootstrap/node-identity.ts. */
   readonly nodeId: number;
   /** The voters that a new cluster starts with, this node included; empty for a node that waits to be added. */
   readonly members: readonly Member[];

@@ -1,4 +1,4 @@
-import type { ConfigProblem } from "../server-error.ts";
+import type { ConfigProblem } from "@dt/cluster";
 
 /** Adds a step to the path of a value: `.name` into a map, `[3]` into a list. */
 export function childPath(parent: string, step: string | number): string {

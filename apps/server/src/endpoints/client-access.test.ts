@@ -1,9 +1,8 @@
 import type { Socket } from "node:net";
+import type { DenialLog, AclGuard } from "@dt/cluster/internal";
 import type { RaftClient } from "@dt/raft";
 import type { ServerMechanism } from "@dt/rpc";
 import { expect, it } from "vitest";
-import type { DenialLog } from "../rights/denial-log.ts";
-import type { AclGuard } from "../rights/rights-guard.ts";
 import type { Security } from "../security/security.ts";
 import { ClientAccess } from "./client-access.ts";
 import type { EtcdGroup } from "./etcd-group.ts";

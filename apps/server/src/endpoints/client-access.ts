@@ -1,9 +1,14 @@
 import type { Socket } from "node:net";
+import type { Permission } from "@dt/cluster";
+import {
+  TOPIC_SPACE,
+  nameOf,
+  type DenialLog,
+  type Caller,
+  type AclGuard,
+} from "@dt/cluster/internal";
 import type { KafkaAccess } from "@dt/mq-kafka";
 import type { AuthIdentity, ScramSecret, ServerMechanism, ServerTls } from "@dt/rpc";
-import type { DenialLog } from "../rights/denial-log.ts";
-import { TOPIC_SPACE, type Permission } from "../rights/rights-entry.ts";
-import { nameOf, type Caller, type AclGuard } from "../rights/rights-guard.ts";
 import { ClientLogins, isPrivate, LoginRejection } from "../security/client-logins.ts";
 import type { Security } from "../security/security.ts";
 

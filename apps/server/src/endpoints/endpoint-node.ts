@@ -1,10 +1,10 @@
 import type { PartitionHost } from "@dt/mq";
+import type { LocalTopics } from "@dt/mq/broker";
 import type { RaftClient, RaftServer } from "@dt/raft";
 import type { Logger } from "pino";
 import type { ServerConfig } from "../config/server-config.ts";
-import type { LocalTopics } from "../topics/local-topics.ts";
 import type { ClientAccess } from "./client-access.ts";
-import type { PeerEndpoints } from "./neighbours.ts";
+import type { PeerEndpoints } from "./peer-endpoints.ts";
 
 /** What the endpoints of a node share. */
 export interface EndpointNode {

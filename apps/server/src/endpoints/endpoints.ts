@@ -1,14 +1,12 @@
 import type { SecureContextOptions } from "node:tls";
+import { ExitCode, formatAddress, CONFIG_GROUP_ID, type HostPort } from "@dt/cluster";
+import { startStep } from "@dt/cluster/internal";
 import type { Member } from "@dt/raft";
-import { ExitCode } from "../exit-code.ts";
-import { formatAddress, type HostPort } from "../address.ts";
-import { tlsMaterial } from "../security/tls-options.ts";
 import type { NodeEndpoints } from "../gen/endpoints.ts";
-import { CONFIG_GROUP_ID } from "../kv-group.ts";
-import { startStep } from "../server-error.ts";
+import { tlsMaterial } from "../security/tls-options.ts";
 import type { ClientAccess } from "./client-access.ts";
 import type { EndpointNode } from "./endpoint-node.ts";
-import { addEndpointService, PeerEndpoints } from "./neighbours.ts";
+import { addEndpointService, PeerEndpoints } from "./peer-endpoints.ts";
 import { isOutOfReach } from "./shared-addresses.ts";
 
 interface Endpoint {

@@ -1,11 +1,8 @@
+import { ClusterAdmin, CONFIG_GROUP_ID } from "@dt/cluster";
+import { addPlacedGroups, FLAT_KIND, DEFAULT_REPLICAS, retryUntil } from "@dt/cluster/internal";
 import { KvClient, KvError } from "@dt/kv";
 import type { RaftClient } from "@dt/raft";
 import * as z from "zod";
-import { addPlacedGroups } from "../admin/add-placed-groups.ts";
-import { ClusterAdmin } from "../admin/cluster-admin.ts";
-import { FLAT_KIND, CONFIG_GROUP_ID } from "../kv-group.ts";
-import { DEFAULT_REPLICAS } from "../groups/wanted-replicas.ts";
-import { retryUntil } from "../retry-until.ts";
 
 /** Where the directory of the cluster names the group whose keys clients of etcd see. */
 const PLACE = "etcd/store";

@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import type { Caller } from "@dt/cluster/internal";
 import {
   EtcdError,
   GrpcStatus,
@@ -8,7 +9,6 @@ import {
 } from "@dt/kv-etcd";
 import type { RaftClient } from "@dt/raft";
 import type { AuthIdentity } from "@dt/rpc";
-import type { Caller } from "../rights/rights-guard.ts";
 import { isPrivate } from "../security/client-logins.ts";
 import type { ClientAccess } from "./client-access.ts";
 import type { EtcdGroup } from "./etcd-group.ts";

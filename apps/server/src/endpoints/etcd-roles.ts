@@ -1,7 +1,6 @@
+import { ClusterAcl, ServerError } from "@dt/cluster";
 import { EtcdError, GrpcStatus, type EtcdRole, type EtcdRoles, type EtcdUser } from "@dt/kv-etcd";
 import type { RaftClient } from "@dt/raft";
-import { ClusterAcl } from "../rights/cluster-rights.ts";
-import { ServerError } from "../server-error.ts";
 import type { ClientAccess } from "./client-access.ts";
 
 /** Users who log in by password. */

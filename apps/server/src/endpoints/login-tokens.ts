@@ -1,9 +1,9 @@
 // Hot path while logins are on: `find`, per request of a client of etcd.
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
+import { CONFIG_GROUP_ID } from "@dt/cluster";
 import { KvClient } from "@dt/kv";
 import type { RaftClient } from "@dt/raft";
 import type { AuthIdentity, ScramSecret } from "@dt/rpc";
-import { CONFIG_GROUP_ID } from "../kv-group.ts";
 
 /** Where the directory of the cluster keeps what tokens are signed with. */
 const PLACE = "etcd/tokens";

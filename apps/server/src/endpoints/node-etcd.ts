@@ -2,6 +2,7 @@ import { readdir, stat } from "node:fs/promises";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import type { SecureContextOptions } from "node:tls";
+import { formatAddress, type HostPort } from "@dt/cluster";
 import { KvClient } from "@dt/kv";
 import {
   EtcdPort,
@@ -11,14 +12,13 @@ import {
   type EtcdStatus,
 } from "@dt/kv-etcd";
 import { RaftAdmin, type RaftClient } from "@dt/raft";
-import { formatAddress, type HostPort } from "../address.ts";
 import type { ServerConfig } from "../config/server-config.ts";
 import { HostGuard } from "../http/host-guard.ts";
 import { HTTP_REJECTIONS, HttpError } from "../http/http-error.ts";
 import { tlsOptions } from "../security/tls-options.ts";
 import type { EndpointNode } from "./endpoint-node.ts";
-import { EtcdLogins } from "./etcd-logins.ts";
 import { EtcdGroup } from "./etcd-group.ts";
+import { EtcdLogins } from "./etcd-logins.ts";
 import { StoreStatus } from "./store-status.ts";
 
 /** Unit in which the system counts what a file takes. */

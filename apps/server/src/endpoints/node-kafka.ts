@@ -1,4 +1,7 @@
 import type { SecureContextOptions } from "node:tls";
+import type { HostPort } from "@dt/cluster";
+import { retryUntil } from "@dt/cluster/internal";
+import type { PartitionHost, PartitionOptions } from "@dt/mq";
 import {
   KafkaPort,
   type Broker,
@@ -7,15 +10,11 @@ import {
   type TopicChange,
   type WantedTopic,
 } from "@dt/mq-kafka";
-import type { PartitionHost, PartitionOptions } from "@dt/mq";
+import { TopicAdmin, type LocalTopics } from "@dt/mq/broker";
 import type { RaftClient } from "@dt/raft";
-import { TopicAdmin } from "../admin/topic-directory.ts";
-import type { HostPort } from "../address.ts";
 import { tlsOptions } from "../security/tls-options.ts";
-import type { LocalTopics } from "../topics/local-topics.ts";
 import type { EndpointNode } from "./endpoint-node.ts";
 import { oneForEachAddress } from "./shared-addresses.ts";
-import { retryUntil } from "../retry-until.ts";
 
 /** Until this node knows what has become of a topic. */
 const KNOWN_MS = 5000;

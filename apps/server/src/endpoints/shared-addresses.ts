@@ -1,5 +1,5 @@
 import { isIP } from "node:net";
-import { formatAddress, type HostPort } from "../address.ts";
+import { formatAddress, type HostPort } from "@dt/cluster";
 
 interface Place extends HostPort {
   readonly nodeId: number;

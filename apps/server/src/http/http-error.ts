@@ -1,4 +1,4 @@
-import { jsonResponse, type JsonResponse } from "./answer.ts";
+import { jsonResponse, type JsonResponse } from "./response.ts";
 
 /** Why a request is refused before anything of the cluster was asked, and the status that goes with it. */
 export const HTTP_REJECTIONS = {

@@ -9,16 +9,16 @@ import {
 } from "node:http";
 import { createServer as createTlsServer, type Server as TlsServer } from "node:https";
 import type { Socket } from "node:net";
+import type { Duplex } from "node:stream";
+import type { HostPort } from "@dt/cluster";
 import type { ServerTls } from "@dt/rpc";
 import type { Logger } from "pino";
-import type { HostPort } from "../address.ts";
 import { tlsMaterial, tlsOptions } from "../security/tls-options.ts";
-import type { HttpResponse } from "./answer.ts";
-import { failureOf } from "./failure-answer.ts";
+import { failureOf } from "./error-response.ts";
 import type { HostGuard } from "./host-guard.ts";
 import { HttpError } from "./http-error.ts";
+import type { HttpResponse } from "./response.ts";
 import { Routes, type Route } from "./route.ts";
-import type { Duplex } from "node:stream";
 
 const MESSAGES = {
   HPE_HEADER_OVERFLOW: ["DT_HTTP_HEADERS_TOO_LARGE", "the headers are too large"],

@@ -9,18 +9,16 @@ import {
 } from "../gen/monitor.ts";
 import { negotiate, PLAIN_TEXT } from "../metrics/exposition.ts";
 import { NodeMetrics, type MetricSources } from "../metrics/node-metrics.ts";
-import type { HttpResponse } from "./answer.ts";
-import type { LoadCopies } from "./console/load-copies.ts";
-import type { LoadHistory } from "./console/load-history.ts";
-import { MessageCount } from "./console/load-history.ts";
-import { OffsetHistory } from "./console/offset-history.ts";
+import { MONITOR_COMMANDS } from "./console/ask-nodes.ts";
+import type { LoadCopies } from "./console/load/load-copies.ts";
+import { MessageCount, type LoadHistory } from "./console/load/load-history.ts";
+import { OffsetHistory } from "./console/queue/offset-history.ts";
 import type { Login } from "./console/session-login.ts";
 import { describeChecks, readiness, type Check } from "./health.ts";
 import { HttpError } from "./http-error.ts";
-import { lookAt } from "./node-view.ts";
-import { partitionsOf } from "./node-view.ts";
+import { lookAt, partitionsOf } from "./node-view.ts";
+import type { HttpResponse } from "./response.ts";
 import type { Query, Route } from "./route.ts";
-import { MONITOR_COMMANDS } from "./console/ask-nodes.ts";
 
 /** What a node shows of itself over HTTP: whether it runs, whether it can serve, and its metrics. */
 export class Monitor {

@@ -1,28 +1,26 @@
 import { hostname } from "node:os";
+import { CONFIG_GROUP_ID, type StartingNode } from "@dt/cluster";
+import type { FreshAcl, NodeClient } from "@dt/cluster/internal";
 import { readCertificates, type AuthIdentity } from "@dt/rpc";
 import type { Logger } from "pino";
 import type { HttpConfig, ServerConfig } from "../config/server-config.ts";
-import { CONFIG_GROUP_ID } from "../kv-group.ts";
 import type { MetricSources } from "../metrics/node-metrics.ts";
-import type { FreshAcl } from "../rights/fresh-rights.ts";
-import type { StartingNode } from "../node-options.ts";
 import type { Security } from "../security/security.ts";
 import { Admission } from "./console/admission.ts";
-import { clusterRoutes } from "./console/cluster-routes.ts";
-import { ConfigRoutes } from "./console/config-routes.ts";
+import { clusterRoutes } from "./console/cluster/cluster-routes.ts";
+import { ConfigRoutes } from "./console/config/config-routes.ts";
+import { keyRoute } from "./console/config/key-route.ts";
+import { leaseRoutes } from "./console/config/lease-routes.ts";
 import { consoleFiles, toConsole } from "./console/console-files.ts";
-import { keyRoute } from "./console/key-route.ts";
-import { LoadHistory } from "./console/load-history.ts";
-import { leaseRoutes } from "./console/lease-routes.ts";
-import { queueRoutes } from "./console/queue-routes.ts";
+import { LoadCopies } from "./console/load/load-copies.ts";
+import { LoadHistory } from "./console/load/load-history.ts";
+import { queueRoutes } from "./console/queue/queue-routes.ts";
 import { SessionLogin } from "./console/session-login.ts";
 import { HostGuard } from "./host-guard.ts";
-import { LoadCopies } from "./console/load-copies.ts";
 import { HttpLogin } from "./http-login.ts";
 import { HttpPort } from "./http-port.ts";
 import { Monitor } from "./monitor.ts";
 import type { Route } from "./route.ts";
-import type { NodeClient } from "./tree/node-client.ts";
 import { TreeRoutes } from "./tree/tree-routes.ts";
 
 /** What a node offers over HTTP: probes and metrics, and where it is wanted the configuration tree. */

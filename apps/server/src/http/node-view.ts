@@ -1,5 +1,10 @@
 import { readFileSync } from "node:fs";
+import { CONFIG_GROUP_ID } from "@dt/cluster";
+import { DiskSpace, nameOf, describeDifference, ENDPOINTS_ROLE } from "@dt/cluster/internal";
 import { KvStateMachine, watchersOf } from "@dt/kv";
+import { PartitionState } from "@dt/mq";
+import { reservedBytes } from "@dt/mq/broker";
+import type { RaftServer } from "@dt/raft";
 import type {
   LookRequest,
   NodeView,
@@ -8,17 +13,9 @@ import type {
   PartitionsRequest,
   WorkQueueSum,
 } from "../gen/monitor.ts";
-import { CONFIG_GROUP_ID } from "../kv-group.ts";
-import { DiskSpace } from "../metrics/disk-space.ts";
 import type { MetricSources } from "../metrics/node-metrics.ts";
-import { nameOf } from "../rights/rights-guard.ts";
 import { endingSoon } from "../security/certificate-validity.ts";
-import { describeDifference } from "../replicas/replica-check.ts";
-import { reservedBytes } from "../topics/space-reserve.ts";
-import type { OffsetHistory } from "./console/offset-history.ts";
-import { ENDPOINTS_ROLE } from "./tree/node-client.ts";
-import { PartitionState } from "@dt/mq";
-import type { RaftServer } from "@dt/raft";
+import type { OffsetHistory } from "./console/queue/offset-history.ts";
 
 interface Sources extends Pick<MetricSources, "validities" | "check"> {
   readonly raft: Pick<MetricSources["raft"], "group" | "groups">;

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from "node:http";
-import type { HttpResponse } from "./answer.ts";
+import type { HttpResponse } from "./response.ts";
 
 export interface Query {
   readonly request: IncomingMessage;

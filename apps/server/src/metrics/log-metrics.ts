@@ -1,5 +1,5 @@
+import type { DiskSpace } from "@dt/cluster/internal";
 import type { DataDirectory } from "@dt/raft-log-file";
-import type { DiskSpace } from "./disk-space.ts";
 import { counter, gauge, histogram, type Family } from "./family.ts";
 import type { NodeMeter } from "./node-meter.ts";
 

@@ -1,16 +1,13 @@
+import { DiskSpace, type UnderReplicatedGroup, type ReplicaCheck } from "@dt/cluster/internal";
 import type { RaftServer } from "@dt/raft";
 import type { DataDirectory } from "@dt/raft-log-file";
 import { RpcMetrics } from "@dt/rpc";
-import type { UnderReplicatedGroup } from "../gen/groups.ts";
 import type { CertificateValidity } from "../security/certificate-validity.ts";
 import { commandName } from "./command-names.ts";
-import type { ReplicaCheck } from "../replicas/replica-check.ts";
-import { DiskSpace } from "./disk-space.ts";
 import { gauge, type Family } from "./family.ts";
 import { logMetrics } from "./log-metrics.ts";
-import { LoopDelay } from "./process-metrics.ts";
 import { NodeMeter } from "./node-meter.ts";
-import { processMetrics } from "./process-metrics.ts";
+import { LoopDelay, processMetrics } from "./process-metrics.ts";
 import { QueueMetrics } from "./queue-metrics.ts";
 import { raftMetrics } from "./raft-metrics.ts";
 import { internalErrors, rpcMetrics } from "./rpc-metrics.ts";

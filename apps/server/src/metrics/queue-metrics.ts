@@ -1,8 +1,8 @@
+import { CONFIG_GROUP_ID } from "@dt/cluster";
 import { KvStateMachine } from "@dt/kv";
 import { CoordinatorState, PartitionState, readPartitionName } from "@dt/mq";
+import { LocalTopics } from "@dt/mq/broker";
 import type { RaftServer } from "@dt/raft";
-import { CONFIG_GROUP_ID } from "../kv-group.ts";
-import { LocalTopics } from "../topics/local-topics.ts";
 import { counter, gauge, type Family, type Labels, type Value } from "./family.ts";
 
 type Groups = ReturnType<RaftServer["groups"]>;

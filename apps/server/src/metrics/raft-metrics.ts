@@ -1,7 +1,7 @@
+import type { ReplicaCheck, ReplicaDifference } from "@dt/cluster/internal";
 import { KvStateMachine } from "@dt/kv";
 import type { GroupStatus, RaftServer } from "@dt/raft";
 import { counter, gauge, histogram, type Family, type Value } from "./family.ts";
-import type { ReplicaCheck, ReplicaDifference } from "../replicas/replica-check.ts";
 import type { NodeMeter } from "./node-meter.ts";
 
 /** What the groups of this node say of themselves. */

@@ -1,7 +1,7 @@
+import { mayUse } from "@dt/cluster";
 import { makeScramSecret, tokenDigest } from "@dt/rpc";
 import { expect, it } from "vitest";
 import { parseTokens, parseUsers } from "./credential-file.ts";
-import { mayUse } from "./permission.ts";
 
 it("reads users and says which lines are wrong, without quoting them", async () => {
   const secret = await makeScramSecret("x", { iterations: 4096 });

@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import type { ConfigProblem } from "@dt/cluster";
 import {
   RpcClient,
   RpcError,
@@ -11,7 +12,6 @@ import {
   type ServerTls,
   type TokenEntry,
 } from "@dt/rpc";
-import type { ConfigProblem } from "../server-error.ts";
 import { validitiesOf, type CertificateValidity } from "./certificate-validity.ts";
 import { parseTokens, parseUsers } from "./credential-file.ts";
 import { passwordLogin } from "./password-login.ts";

@@ -1,3 +1,6 @@
+import { ServerError, mayUse, type ConfigProblem, type Trusted } from "@dt/cluster";
+import { identitySet, type DenialLog } from "@dt/cluster/internal";
+import type { RaftServer } from "@dt/raft";
 import {
   anonymousAuth,
   certificateAuth,
@@ -10,12 +13,7 @@ import {
   type ServerMechanism,
   type ServerOptions,
 } from "@dt/rpc";
-import type { RaftServer } from "@dt/raft";
-import type { DenialLog } from "../rights/denial-log.ts";
-import { ServerError, type ConfigProblem } from "../server-error.ts";
 import { invalidity, type CertificateValidity } from "./certificate-validity.ts";
-import { identitySet } from "./identity-set.ts";
-import { mayUse, type Trusted } from "./permission.ts";
 import { readContents, type Contents } from "./read-contents.ts";
 import type { AuthConfig, SecurityConfig } from "./security-config.ts";
 import { userAuth } from "./user-auth.ts";

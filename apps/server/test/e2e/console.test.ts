@@ -5,6 +5,9 @@ import { RaftClient } from "@dt/raft";
 import { chromium, type Browser, type Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { z } from "zod";
+import type { LoadSlot } from "../../src/gen/monitor.ts";
+import { askEach } from "../../src/http/console/ask-nodes.ts";
+import { SLOT_SECONDS } from "../../src/http/console/load/load-history.ts";
 import {
   CONFIG_GROUP_ID,
   startCluster,
@@ -12,13 +15,10 @@ import {
   type Cluster,
   type ClusterNode,
 } from "../../src/index.ts";
-import { askEach } from "../../src/http/console/ask-nodes.ts";
-import { SLOT_SECONDS } from "../../src/http/console/load-history.ts";
-import type { LoadSlot } from "../../src/gen/monitor.ts";
 import { findChromium } from "./find-chromium.ts";
+import { QUICK } from "./scratch.ts";
 import { temporaryDirectory } from "./temporary-directory.ts";
 import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
-import { QUICK } from "./scratch.ts";
 
 const CHROMIUM = findChromium();
 const SCRIPT = "<script>document.title = 'hit'</script>";

@@ -1,11 +1,11 @@
 import { rmSync, statfsSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { RESERVE_FILE, DiskGuard } from "@dt/cluster/internal";
 import { KvClient, KvStateMachine } from "@dt/kv";
 import { RaftAdmin, RaftClient, RaftError } from "@dt/raft";
 import { RpcError } from "@dt/rpc";
 import pino from "pino";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { RESERVE_FILE, DiskGuard } from "../../src/groups/tree-space.ts";
 import { CONFIG_GROUP_ID, prepareCluster, type ClusterNode } from "../../src/index.ts";
 import { QUICK, scratchCluster, scratchDirectory } from "./scratch.ts";
 import { fillDisk, mountSmallDisk } from "./small-disk.ts";

@@ -1,6 +1,6 @@
+import { TopicAdmin } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { TopicAdmin } from "../../src/admin/topic-directory.ts";
 import { QueueLoad } from "./queue-load.ts";
 import { scratchCluster } from "./scratch.ts";
 import { TIMEOUT_MS } from "./wait-for.ts";

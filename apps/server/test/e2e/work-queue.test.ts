@@ -1,9 +1,9 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { MqClient } from "@dt/mq";
+import { TopicAdmin } from "@dt/mq/broker";
 import { RaftClient } from "@dt/raft";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { TopicAdmin } from "../../src/admin/topic-directory.ts";
 import { scratchCluster } from "./scratch.ts";
 import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 

@@ -1,6 +1,5 @@
 import type { IncomingMessage } from "node:http";
-import type { FreshAcl } from "../../rights/fresh-rights.ts";
-import type { Caller } from "../../rights/rights-guard.ts";
+import type { FreshAcl, Caller } from "@dt/cluster/internal";
 import { HttpError } from "../http-error.ts";
 import type { Login } from "./session-login.ts";
 

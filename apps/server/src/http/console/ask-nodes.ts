@@ -1,7 +1,7 @@
+import type { NodeClient } from "@dt/cluster/internal";
 import type { Member } from "@dt/raft";
 import { createClient, type ServiceClient } from "@dt/rpc";
 import { MonitorDefinition } from "../../gen/monitor.ts";
-import type { NodeClient } from "../tree/node-client.ts";
 
 /** Administration commands: only nodes and administrators may send them. */
 export const MONITOR_COMMANDS = { metrics: 92, load: 94, look: 70, partitions: 71 } as const;

@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { dirname, extname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { HttpResponse } from "../answer.ts";
 import { HttpError } from "../http-error.ts";
+import type { HttpResponse } from "../response.ts";
 import type { Route } from "../route.ts";
 
 const FILES = ["index.html", "console.js", "console.css"] as const;

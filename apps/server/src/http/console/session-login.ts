@@ -1,9 +1,9 @@
 import type { IncomingMessage } from "node:http";
 import { TLSSocket } from "node:tls";
 import type { AuthIdentity } from "@dt/rpc";
-import { jsonResponse, type HttpResponse } from "../answer.ts";
 import { HttpError } from "../http-error.ts";
 import type { HttpLogin } from "../http-login.ts";
+import { jsonResponse, type HttpResponse } from "../response.ts";
 import type { Method, Query, Route } from "../route.ts";
 import { cookieName, Sessions, type Session } from "./sessions.ts";
 

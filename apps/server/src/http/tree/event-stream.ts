@@ -1,6 +1,6 @@
 import type { KvChange } from "@dt/kv";
 import type { Logger } from "pino";
-import { failureOf } from "../failure-answer.ts";
+import { failureOf } from "../error-response.ts";
 import { nodeOrNull } from "./node-json.ts";
 import type { ServedWatch } from "./open-watches.ts";
 

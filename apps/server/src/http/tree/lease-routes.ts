@@ -1,9 +1,9 @@
 import { KvError, type KvClient } from "@dt/kv";
-import { jsonResponse, type HttpResponse } from "../answer.ts";
 import { HttpError } from "../http-error.ts";
 import { Parameters } from "../parameters.ts";
+import { jsonResponse, type HttpResponse } from "../response.ts";
 import type { Query } from "../route.ts";
-import type { OwnOptions } from "./answer-header.ts";
+import type { OwnOptions } from "./response-header.ts";
 
 /** Throws DT_KV_DENIED for a key that the caller may not write. */
 type CheckWrite = (key: string) => void;

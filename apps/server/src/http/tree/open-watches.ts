@@ -1,6 +1,5 @@
+import type { FreshAcl, Caller } from "@dt/cluster/internal";
 import { KvError, type KvWatch } from "@dt/kv";
-import type { FreshAcl } from "../../rights/fresh-rights.ts";
-import type { Caller } from "../../rights/rights-guard.ts";
 import { HttpError } from "../http-error.ts";
 
 /** A watch of somebody whose rights may change. */

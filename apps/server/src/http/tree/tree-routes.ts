@@ -1,21 +1,19 @@
 import type { IncomingMessage } from "node:http";
+import type { FreshAcl, Caller, NodeClient } from "@dt/cluster/internal";
 import { KvError, MAX_VALUE_BYTES, type KvClient, type KvRight, type WatchOptions } from "@dt/kv";
 import type { Logger } from "pino";
-import type { FreshAcl } from "../../rights/fresh-rights.ts";
-import type { Caller } from "../../rights/rights-guard.ts";
-import { jsonResponse, type HttpResponse } from "../answer.ts";
 import type { Login } from "../console/session-login.ts";
 import { HttpError } from "../http-error.ts";
 import { Parameters } from "../parameters.ts";
 import { readBody } from "../read-body.ts";
+import { jsonResponse, type HttpResponse } from "../response.ts";
 import type { Handle, Query, Route } from "../route.ts";
 import { eventStream } from "./event-stream.ts";
 import { keyOf } from "./key-path.ts";
 import { grantLease, renewLease, revokeLease } from "./lease-routes.ts";
-import { withHeader, type OwnOptions } from "./answer-header.ts";
-import type { NodeClient } from "./node-client.ts";
 import { nodeJson } from "./node-json.ts";
 import { OpenWatches } from "./open-watches.ts";
+import { withHeader, type OwnOptions } from "./response-header.ts";
 import { parseTxn, txnJson } from "./txn-json.ts";
 import { permissionsFor } from "./txn-keys.ts";
 

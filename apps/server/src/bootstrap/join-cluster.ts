@@ -1,0 +1,114 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { ClusterAdmin, CONFIG_GROUP_ID } from "@dt/cluster";
+import { errorCode } from "@dt/cluster/internal";
+import { RaftAdmin, RaftClient } from "@dt/raft";
+import type { Logger } from "pino";
+import type { ServerConfig } from "../config/server-config.ts";
+import type { Security } from "../security/security.ts";
+import { NodeRecords } from "./node-records.ts";
+
+const TRY_MS = 10_000;
+const PAUSE_MS = 1000;
+
+/** Gets an id from a cluster that is there. Waits until it has a leader. */
+export async function allocateNodeId(
+  config: ServerConfig,
+  security: Security,
+  logger: Logger,
+  signal: AbortSignal,
+): Promise<number> {
+  const { host, port } = config.advertise;
+  return untilDone(config, security, logger, signal, async (raft) => {
+    const { configuration } = await new RaftAdmin(raft, CONFIG_GROUP_ID).status({
+      timeoutMs: TRY_MS,
+    });
+    const { members = [], removed = [] } = configuration ?? {};
+    const records = new NodeRecords(raft);
+    const given = await records.all();
+    const isHere = (place: { readonly host: string; readonly port: number }): boolean =>
+      place.host === host && place.port === port;
+    const known = members.map(({ nodeId }) => nodeId);
+    const nodeId = Math.max(0, ...known, ...removed, ...given.keys()) + 1;
+    const replaces = [
+      ...members.filter(isHere).map((member) => member.nodeId),
+      ...[...given]
+        .filter(([, record]) => isHere(record))
+        .flatMap(([id, each]) => [id, ...each.replaces]),
+    ];
+    // A record has the first address of a node, which may have moved since.
+    const elsewhere = members.filter((member) => !isHere(member)).map((member) => member.nodeId);
+    const gone = replaces.filter((id) => !elsewhere.includes(id));
+    const record = { host, port, replaces: [...new Set(gone)] };
+    return (await records.give(nodeId, record)) ? nodeId : null;
+  });
+}
+
+/**
+ * Has a node that got its id from the cluster take part in it, with the places of those that had its address before. Begins
+ * again where an earlier start has ended. Never rejects.
+ */
+export async function joinCluster(
+  config: ServerConfig,
+  security: Security,
+  logger: Logger,
+  signal: AbortSignal,
+): Promise<void> {
+  const { nodeId, advertise } = config;
+  const { host, port } = advertise;
+  try {
+    await untilDone(config, security, logger, signal, async (raft) => {
+      const record = (await new NodeRecords(raft).all()).get(nodeId);
+      if (record !== undefined) {
+        const admin = new ClusterAdmin(raft, { timeoutMs: TRY_MS });
+        await admin.takePlaces({ nodeId, host, port }, record.replaces);
+      }
+      return nodeId;
+    });
+  } catch (error) {
+    if (!signal.aborted) {
+      logger.error({ error }, "this node cannot take its place in the cluster");
+    }
+  }
+}
+
+/** Tries until there is a number. Rejects when it is aborted, and when the cluster does not want the node any more. */
+async function untilDone(
+  config: ServerConfig,
+  security: Security,
+  logger: Logger,
+  signal: AbortSignal,
+  work: (raft: RaftClient) => Promise<number | null>,
+): Promise<number> {
+  const raft = new RaftClient({
+    endpoints: config.members,
+    timeoutMs: TRY_MS,
+    rpc: security.clientOptions,
+  });
+  const onAbort = (): void => void raft.close();
+  signal.addEventListener("abort", onAbort);
+  try {
+    for (let lastCode = ""; ;) {
+      signal.throwIfAborted();
+      try {
+        const done = await work(raft);
+        if (done !== null) {
+          return done;
+        }
+      } catch (error) {
+        signal.throwIfAborted();
+        const code = errorCode(error);
+        if (code === "DT_RAFT_MEMBERS_INVALID") {
+          throw error;
+        }
+        if (code !== lastCode) {
+          lastCode = code;
+          logger.warn({ error }, "the cluster cannot take in this node yet");
+        }
+      }
+      await sleep(PAUSE_MS, null, { signal });
+    }
+  } finally {
+    signal.removeEventListener("abort", onAbort);
+    await raft.close();
+  }
+}

@@ -1,0 +1,52 @@
+import { CONFIG_GROUP_ID } from "@dt/cluster";
+import { KvClient } from "@dt/kv";
+import type { RaftClient } from "@dt/raft";
+import * as z from "zod";
+
+/** Where the directory of the cluster has the nodes that got their id from it: `nodes/<id>`. */
+const NODES = "nodes";
+
+const RECORD = z.object({
+  host: z.string(),
+  port: z.int(),
+  /** Nodes that had its address before: it takes their places. */
+  replaces: z.array(z.int()),
+});
+
+export type NodeRecord = Readonly<z.output<typeof RECORD>>;
+
+/** Ids that the cluster has given away. None is given twice. */
+export class NodeRecords {
+  readonly #tree: KvClient;
+
+  constructor(raft: RaftClient) {
+    this.#tree = new KvClient(raft, { groupId: CONFIG_GROUP_ID, tree: "directory" });
+  }
+
+  async all(): Promise<ReadonlyMap<number, NodeRecord>> {
+    const records = new Map<number, NodeRecord>();
+    for (let startAfter = ""; ;) {
+      const page = await this.#tree.list(NODES, startAfter === "" ? {} : { startAfter });
+      for (const { key, node } of page.entries) {
+        if (node.kind === "value") {
+          const id = Number(key.slice(NODES.length + 1));
+          records.set(id, RECORD.parse(JSON.parse(node.value.toString())));
+        }
+      }
+      startAfter = page.entries.at(-1)?.key ?? "";
+      if (!page.hasMore || startAfter === "") {
+        return records;
+      }
+    }
+  }
+
+  /** False when the id was given away meanwhile. */
+  async give(nodeId: number, record: NodeRecord): Promise<boolean> {
+    const { isSwapped } = await this.#tree.cas(
+      `${NODES}/${nodeId}`,
+      { revision: 0 },
+      JSON.stringify(record),
+    );
+    return isSwapped;
+  }
+}

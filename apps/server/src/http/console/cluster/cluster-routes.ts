@@ -1,0 +1,190 @@
+import {
+  ClusterAdmin,
+  riskOfAbsence,
+  riskOfDeparture,
+  CONFIG_GROUP_ID,
+  type ClusterStatus,
+  type Risk,
+} from "@dt/cluster";
+import { sparesOf, type NodeClient } from "@dt/cluster/internal";
+import type { Cluster, GroupRow, NodeRow, Risk as ShownRisk, Moves } from "@dt/console/answers";
+import type { RaftClient } from "@dt/raft";
+import type { AuthIdentity } from "@dt/rpc";
+import { z } from "zod";
+import { HttpError } from "../../http-error.ts";
+import type { Monitor } from "../../monitor.ts";
+import { Parameters } from "../../parameters.ts";
+import { readBody } from "../../read-body.ts";
+import { jsonResponse, type HttpResponse } from "../../response.ts";
+import type { Query, Route } from "../../route.ts";
+import { askEach, LOOK_MS } from "../ask-nodes.ts";
+import type { LoadCopies } from "../load/load-copies.ts";
+import { currentSlot } from "../load/load-history.ts";
+import { mergeLoad } from "../load/merge-load.ts";
+import { parseBody } from "../parse-body.ts";
+import { guarded, type Login } from "../session-login.ts";
+import { pageOf } from "./group-page.ts";
+import { nameSome, overviewOf } from "./overview.ts";
+
+/** Without progress; a browser waits longer. */
+const ACTION_TIMEOUT_MS = 20_000;
+
+const id = z.int().positive();
+
+const CLUSTER_ACTION = z.discriminatedUnion("action", [
+  z.strictObject({ action: z.literal("drain"), nodeId: id, ends: z.boolean() }),
+  z.strictObject({ action: z.literal("balance"), isTrial: z.boolean() }),
+  z.strictObject({ action: z.literal("transfer"), groupId: id, leaderId: id }),
+  /** With null for the successor, its groups go to the other nodes. */
+  z.strictObject({
+    action: z.literal("replace"),
+    nodeId: id,
+    successor: z
+      .strictObject({ nodeId: id, host: z.string().min(1), port: z.int().min(1).max(65_535) })
+      .nullable(),
+  }),
+]);
+
+/** Resolves with the moves of a balance, and for others when it is done. */
+async function administrate(
+  action: z.infer<typeof CLUSTER_ACTION>,
+  { raft }: NodeClient,
+): Promise<Moves> {
+  const admin = new ClusterAdmin(raft, { timeoutMs: ACTION_TIMEOUT_MS });
+  switch (action.action) {
+    case "balance":
+      return { moves: await admin.balance({ isTrial: action.isTrial }) };
+    case "drain":
+      await admin.drain(action.nodeId, action.ends);
+      break;
+    case "transfer":
+      await admin.transfer(action.groupId, action.leaderId);
+      break;
+    case "replace":
+      await admin.replaceNode(action.nodeId, action.successor);
+  }
+  return { moves: [] };
+}
+
+const MAX_ACTION_BYTES = 10_000;
+const SHOWN_GROUPS = 100;
+type Names = Pick<Cluster, "clusterId" | "nodeId">;
+
+/** What the console shows of the whole cluster, whichever node is asked. */
+export function clusterRoutes(
+  names: Names,
+  client: NodeClient,
+  login: Login,
+  isAdmin: (identity: AuthIdentity) => boolean,
+  monitor: Pick<Monitor, "copies">,
+): [string, Route][] {
+  return [
+    ["/console/overview", guarded(login, isAdmin, "GET", () => showOverview(names, client))],
+    [
+      "/console/cluster",
+      {
+        ...guarded(login, isAdmin, "GET", (query) => showCluster(query, names, client)),
+        ...guarded(login, isAdmin, "POST", (query) => act(query, client)),
+      },
+    ],
+    [
+      "/console/load",
+      guarded(login, isAdmin, "GET", (query) => showLoad(query, client, monitor.copies)),
+    ],
+  ];
+}
+
+async function showOverview(names: Names, client: NodeClient): Promise<HttpResponse> {
+  const { nodes, groups } = await look(client);
+  return jsonResponse(200, overviewOf(names, nodes, groups));
+}
+
+async function showCluster(
+  { parameters }: Query,
+  names: Names,
+  client: NodeClient,
+): Promise<HttpResponse> {
+  const given = new Parameters(parameters);
+  const wanted = { find: given.text("find") ?? "", limit: given.integer("limit") ?? SHOWN_GROUPS };
+  given.finish();
+  const { clusterStatus, nodes, groups } = await look(client);
+  const managed = nodes.map((node) => ({
+    ...node,
+    absence: view(riskOfAbsence(clusterStatus, node.nodeId)),
+    departure: view(riskOfDeparture(clusterStatus, node.nodeId, null)),
+  }));
+  return jsonResponse(200, {
+    ...names,
+    nodes: managed,
+    ...pageOf(groups, wanted),
+  } satisfies Cluster);
+}
+
+function view({ fragile, stopped }: Risk): ShownRisk {
+  return { fragile: nameSome(fragile), stopped: nameSome(stopped) };
+}
+
+interface Look {
+  readonly clusterStatus: ClusterStatus;
+  readonly nodes: readonly NodeRow[];
+  readonly groups: readonly GroupRow[];
+}
+
+async function look({ raft }: NodeClient): Promise<Look> {
+  const clusterStatus = await adminOf(raft).lookAnyway();
+  const spares = sparesOf(clusterStatus);
+  const heard = clusterStatus.nodes.filter(({ reason }) => reason === "");
+  const views = await askEach({ raft }, heard, (monitor) =>
+    monitor.look({ topic: "", partitionGroups: [] }),
+  );
+  return {
+    clusterStatus,
+    nodes: clusterStatus.nodes.map((node) => ({
+      ...node,
+      own: views[heard.indexOf(node)] ?? null,
+    })),
+    groups: clusterStatus.groups.map((group) => ({
+      ...group,
+      spare: isLeaderless(group) ? -1 : (spares.get(group.groupId) ?? 0),
+    })),
+  };
+}
+
+/** The group of the cluster itself: others get a leader as soon as they have the voters. */
+function isLeaderless({ groupId, leaderId }: Pick<GroupRow, "groupId" | "leaderId">): boolean {
+  return groupId === CONFIG_GROUP_ID && leaderId === 0;
+}
+
+/** The one that has looked before: it knows what has not changed. */
+const admins = new WeakMap<RaftClient, ClusterAdmin>();
+
+function adminOf(raft: RaftClient): ClusterAdmin {
+  const admin = admins.get(raft) ?? new ClusterAdmin(raft, { timeoutMs: 2 * LOOK_MS });
+  admins.set(raft, admin);
+  return admin;
+}
+
+async function act({ request }: Query, client: NodeClient): Promise<HttpResponse> {
+  const tooLarge = (): Error => new HttpError("DT_HTTP_REQUEST", "too much for an action");
+  const body = await readBody(request, MAX_ACTION_BYTES, tooLarge);
+  return jsonResponse(200, await administrate(parseBody(CLUSTER_ACTION, body), client));
+}
+
+async function showLoad(
+  { parameters }: Query,
+  { known, raft }: NodeClient,
+  copies: LoadCopies | null,
+): Promise<HttpResponse> {
+  const given = new Parameters(parameters);
+  const afterSlot = given.integer("after") ?? 0;
+  given.finish();
+  const nodes = known.members;
+  const replies = await askEach({ raft }, nodes, (monitor) =>
+    monitor.load({ afterSlot, copies: false }),
+  );
+  const slots = nodes.flatMap(({ nodeId }, at) => {
+    const said = replies[at]?.slots ?? [];
+    return copies?.complete(nodeId, said, afterSlot) ?? said;
+  });
+  return jsonResponse(200, mergeLoad(slots, currentSlot()));
+}

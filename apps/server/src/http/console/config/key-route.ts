@@ -1,0 +1,34 @@
+import type { NodeClient } from "@dt/cluster/internal";
+import type { KeyFacts } from "@dt/console/answers";
+import { jsonResponse, type HttpResponse } from "../../response.ts";
+import type { Query, Route } from "../../route.ts";
+import { keyOf } from "../../tree/key-path.ts";
+import type { Admission } from "../admission.ts";
+import { askEach } from "../ask-nodes.ts";
+
+/** What the console shows of a key besides its value, for whoever may read that. */
+export function keyRoute(client: NodeClient, admission: Admission): Route {
+  return { GET: (query) => showKey(query, client, admission) };
+}
+
+async function showKey(
+  { request, rest }: Query,
+  { known, raft, tree }: NodeClient,
+  admission: Admission,
+): Promise<HttpResponse> {
+  const key = keyOf(rest);
+  const { caller, rights } = await admission.admit(request);
+  rights.check(caller, "read", key);
+  const id = (await tree.get(key))?.lease;
+  const [views, leases] = await Promise.all([
+    askEach({ raft }, known.members, (monitor) =>
+      monitor.look({ watchedKey: key, topic: "", partitionGroups: [] }),
+    ),
+    id === undefined ? [] : tree.leases.list([id]),
+  ]);
+  const [lease] = leases;
+  return jsonResponse(200, {
+    watchers: views.flatMap((view) => view?.watchers ?? []),
+    lease: lease === undefined ? null : { remainingMs: lease.remainingMs, ttlMs: lease.ttlMs },
+  } satisfies KeyFacts);
+}

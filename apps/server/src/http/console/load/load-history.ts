@@ -1,0 +1,158 @@
+// Hot path while the console is on: `onAnswer`, per request. No closures, no promises.
+import { KvCommand } from "@dt/kv";
+import { MqCommand, PartitionState } from "@dt/mq";
+import type { RaftServer } from "@dt/raft";
+import { LatencyHistogram, type IncomingRequest, type Interceptor, type Status } from "@dt/rpc";
+
+type Groups = ReturnType<RaftServer["groups"]>;
+
+/** Counts the messages of the partitions that this node leads. */
+export class MessageCount {
+  readonly #groups: () => Groups;
+  /** Where each replica ended the last time, also of those that another node leads: it may hand them over. */
+  #ends = new Map<number, number>();
+
+  constructor(groups: () => Groups) {
+    this.#groups = groups;
+  }
+
+  /** Those since the last time. */
+  take(): number {
+    const before = this.#ends;
+    this.#ends = new Map();
+    let count = 0;
+    for (const group of this.#groups()) {
+      const { groupId, nodeId, stateMachine } = group;
+      if (stateMachine instanceof PartitionState) {
+        const { nextOffset } = stateMachine;
+        this.#ends.set(groupId, nextOffset);
+        if (group.leader()?.nodeId === nodeId) {
+          count += nextOffset - (before.get(groupId) ?? nextOffset);
+        }
+      }
+    }
+    return count;
+  }
+}
+
+/** Seconds of one slot, and how many are kept: those of an hour. */
+export const SLOT_SECONDS = 5;
+export const KEPT_SLOTS = 720;
+const SESSION_CALL = 67;
+
+export const LOAD_KINDS = ["reads", "writes", "produced"] as const;
+export type LoadKind = (typeof LOAD_KINDS)[number];
+
+/** How many requests of each kind took how long: counts by the bounds of `LatencyHistogram`. */
+export interface LoadSlot extends Readonly<Record<LoadKind, readonly number[]>> {
+  /** Since the epoch, in units of SLOT_SECONDS: nodes count alike. */
+  readonly slot: number;
+  /** A request may bring many of them. */
+  readonly messages: number;
+}
+
+const {
+  batchGet,
+  batchPut,
+  cas,
+  delete: remove,
+  get,
+  joinedPuts,
+  list,
+  mkdir,
+  put,
+  range,
+  txn,
+} = KvCommand;
+const COMMANDS: Readonly<Record<LoadKind, readonly number[]>> = {
+  reads: [get, list, batchGet, range],
+  writes: [put, remove, cas, batchPut, joinedPuts, mkdir, txn, SESSION_CALL],
+  produced: [MqCommand.produce],
+};
+const KINDS: ReadonlyMap<number, LoadKind> = new Map(
+  LOAD_KINDS.flatMap((kind) =>
+    COMMANDS[kind].map((command): [number, LoadKind] => [command, kind]),
+  ),
+);
+
+/** What this node has answered within the last hour, so that a page that is opened after an incident shows it. */
+export class LoadHistory implements Interceptor {
+  readonly #slots: LoadSlot[] = [];
+  readonly #timer: NodeJS.Timeout;
+  /** Messages that this node has got since the last time. */
+  countMessages: () => number = () => 0;
+  #slot = currentSlot();
+  #work = newWork();
+
+  constructor() {
+    this.#timer = setInterval(() => this.#turn(), 1000);
+    this.#timer.unref();
+  }
+
+  onAnswer(
+    { command }: IncomingRequest,
+    _status: Status,
+    _code: string | null,
+    durationMs: number,
+  ): void {
+    const kind = KINDS.get(command);
+    if (kind !== undefined) {
+      this.#work[kind].record(durationMs / 1000);
+    }
+  }
+
+  /** Those after `slot` that are over and had something in them; all when the clock has been set back behind it. */
+  after(slot: number): LoadSlot[] {
+    return this.#slots.filter((each) => each.slot > slot || slot > this.#slot);
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+  }
+
+  #turn(): void {
+    const slot = currentSlot();
+    if (slot === this.#slot) {
+      return;
+    }
+    const work = this.#work;
+    const messages = this.countMessages();
+    if (messages > 0 || LOAD_KINDS.some((kind) => work[kind].count > 0)) {
+      const [reads, written, produced] = LOAD_KINDS.map((kind) => countsOf(work[kind]));
+      this.#slots.push({
+        slot: this.#slot,
+        reads: reads ?? [],
+        writes: written ?? [],
+        produced: produced ?? [],
+        messages,
+      });
+      this.#work = newWork();
+    }
+    this.#slot = slot;
+    // A clock that was set back leaves none of what is to come.
+    while ((this.#slots.at(-1)?.slot ?? 0) > slot) {
+      this.#slots.pop();
+    }
+    while ((this.#slots[0]?.slot ?? slot) < slot - KEPT_SLOTS) {
+      this.#slots.shift();
+    }
+  }
+}
+
+export function currentSlot(): number {
+  return Math.floor(Date.now() / 1000 / SLOT_SECONDS);
+}
+
+function newWork(): Record<LoadKind, LatencyHistogram> {
+  return {
+    reads: new LatencyHistogram(),
+    writes: new LatencyHistogram(),
+    produced: new LatencyHistogram(),
+  };
+}
+
+/** By bucket, not summed up. Nothing for nothing. */
+function countsOf(histogram: LatencyHistogram): number[] {
+  const sums = histogram.count === 0 ? [] : histogram.cumulative();
+  return sums.map((sum, at) => sum - (sums[at - 1] ?? 0));
+}

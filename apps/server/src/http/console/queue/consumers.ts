@@ -1,0 +1,63 @@
+import { CONFIG_GROUP_ID } from "@dt/cluster";
+import type { NodeClient } from "@dt/cluster/internal";
+import type { Consumer } from "@dt/console/answers";
+import {
+  decodeJson,
+  encodeJson,
+  MqCommand,
+  readPartitionName,
+  type GroupDescription,
+} from "@dt/mq";
+import { askPartitions } from "./ask-partitions.ts";
+
+/** All consumer groups: a call for each of the groups that keep them, and one for each node. */
+export async function listConsumers(client: NodeClient): Promise<Consumer[]> {
+  const { raft } = client;
+  const options = { idempotent: true };
+  const coordinators = await raft.call(
+    MqCommand.coordinators,
+    CONFIG_GROUP_ID,
+    () => {},
+    null,
+    decodeJson<readonly number[]>,
+    options,
+  );
+  const lists = await Promise.all(
+    coordinators.map((groupId) =>
+      raft.call(
+        MqCommand.describeGroup,
+        groupId,
+        encodeJson,
+        { group: "" },
+        decodeJson<readonly GroupDescription[]>,
+        options,
+      ),
+    ),
+  );
+  const groups = lists.flat();
+  const read = groups.flatMap(({ positions }) => positions.map(([, { groupId }]) => groupId ?? 0));
+  const { summaries } = await askPartitions(client, [...new Set(read)]);
+  return groups.map(({ group, members, classic, positions }) => {
+    const names = [
+      ...positions.map(([name]) => name),
+      ...members.flatMap(({ partitions }) => partitions),
+    ];
+    return {
+      group,
+      members: members.length + (classic?.members.length ?? 0),
+      topics: [...new Set(names.map((name) => readPartitionName(name).topic))].toSorted(),
+      lag: positions.reduce((sum, [, { groupId = 0, offset }]) => {
+        const end = summaries.get(groupId)?.nextOffset ?? offset;
+        return sum + Math.max(0, end - offset);
+      }, 0),
+    };
+  });
+}
+
+/** The `limit` that are furthest behind, by name, so that they stay in their places. */
+export function furthestBehind(consumers: readonly Consumer[], limit: number): Consumer[] {
+  return consumers
+    .toSorted((a, b) => b.lag - a.lag || (a.group < b.group ? -1 : 1))
+    .slice(0, limit)
+    .toSorted((a, b) => (a.group < b.group ? -1 : 1));
+}

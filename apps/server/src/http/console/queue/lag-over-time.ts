@@ -1,0 +1,76 @@
+import type { LagHistory } from "@dt/console/answers";
+import type { OffsetSeries } from "../../../gen/monitor.ts";
+import { LOOK_SECONDS } from "./offset-history.ts";
+
+/**
+ * How many messages of a topic each consumer group had still to read, by what the nodes have seen. `groupIds` are the topic's
+ * partitions.
+ */
+export function lagOverTime(
+  series: readonly OffsetSeries[],
+  groupIds: readonly number[],
+  from: number,
+  to: number,
+): LagHistory {
+  const looks = Array.from({ length: Math.max(0, to - from) }, (_, at) => from + at);
+  /** A replica may be behind: the highest offset counts. */
+  const offsetsOf = (same: readonly OffsetSeries[]): (number | null)[] =>
+    same
+      .map((each) => valuesAt(each, looks))
+      .reduce<(number | null)[]>(
+        (sum, values) => sum.map((value, at) => higher(value, values[at] ?? null)),
+        looks.map(() => null),
+      );
+  const numbers = new Map(groupIds.map((groupId, at) => [groupId, at]));
+  const byPartition = Map.groupBy(
+    series.filter(({ consumerGroup }) => consumerGroup === ""),
+    ({ partition }) => numbers.get(partition) ?? -1,
+  );
+  const ends = new Map<number, (number | null)[]>();
+  /** Of those that somebody reads. */
+  const endsOf = (partition: number): (number | null)[] => {
+    const known = ends.get(partition) ?? offsetsOf(byPartition.get(partition) ?? []);
+    ends.set(partition, known);
+    return known;
+  };
+  const consumers = Map.groupBy(
+    series.filter(({ consumerGroup }) => consumerGroup !== ""),
+    ({ consumerGroup }) => consumerGroup,
+  );
+  return {
+    times: looks.map((look) => look * LOOK_SECONDS),
+    consumers: Array.from(consumers, ([group, own]) => {
+      const positions = Map.groupBy(own, ({ partition }) => partition);
+      const lags = Array.from(positions, ([partition, same]) => {
+        const end = endsOf(partition);
+        return offsetsOf(same).map((offset, at) => lagOf(offset, end[at] ?? null));
+      });
+      return { group, lags: looks.map((_, at) => total(lags.map((lag) => lag[at] ?? null))) };
+    }).toSorted((a, b) => (a.group < b.group ? -1 : 1)),
+  };
+}
+
+/** What was last seen at each of these looks; null before the first time. */
+function valuesAt({ looks, offsets }: OffsetSeries, wanted: readonly number[]): (number | null)[] {
+  let next = 0;
+  return wanted.map((look) => {
+    while (next < looks.length && (looks[next] ?? 0) <= look) {
+      next++;
+    }
+    return offsets[next - 1] ?? null;
+  });
+}
+
+function higher(a: number | null, b: number | null): number | null {
+  return a === null || b === null ? (a ?? b) : Math.max(a, b);
+}
+
+function lagOf(offset: number | null, end: number | null): number | null {
+  return offset === null || end === null ? null : Math.max(0, end - offset);
+}
+
+/** Null when nothing is known. */
+function total(lags: readonly (number | null)[]): number | null {
+  const known = lags.filter((lag) => lag !== null);
+  return known.length === 0 ? null : known.reduce((sum, lag) => sum + lag, 0);
+}

@@ -1,0 +1,28 @@
+import type { KvCallOptions, KvHeader } from "@dt/kv";
+import type { HttpResponse } from "../response.ts";
+import type { Query } from "../route.ts";
+
+/** What every call to the tree is made with, for one request. */
+export type OwnOptions = Required<Pick<KvCallOptions, "signal" | "onHeader">>;
+
+/** Answers with what `run` makes of the request, and in its headers which member of the cluster that comes from. */
+export async function withHeader(
+  { signal }: Query,
+  run: (own: OwnOptions) => Promise<HttpResponse>,
+): Promise<HttpResponse> {
+  const heard: KvHeader[] = [];
+  const answer = await run({ signal, onHeader: (header) => heard.push(header) });
+  const last = heard.at(-1);
+  return last === undefined
+    ? answer
+    : { ...answer, headers: { ...headerFields(last), ...answer.headers } };
+}
+
+function headerFields({ clusterId, memberId, revision, term }: KvHeader): Record<string, string> {
+  return {
+    "Dt-Cluster-Id": encodeURIComponent(clusterId),
+    "Dt-Member-Id": String(memberId),
+    ...(revision === null ? {} : { "Dt-Store-Revision": String(revision) }),
+    ...(term === null ? {} : { "Dt-Raft-Term": String(term) }),
+  };
+}

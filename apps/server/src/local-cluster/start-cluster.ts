@@ -1,0 +1,248 @@
+import { randomBytes, randomInt } from "node:crypto";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { formatAddress, ExitCode, ServerError, type NodeExit } from "@dt/cluster";
+import { stringify } from "yaml";
+import { readClusterFile, writeClusterFile, type ClusterDescription } from "./cluster-file.ts";
+import { ClusterNode } from "./cluster-node.ts";
+import { findFreePort } from "./free-port.ts";
+import { Cluster, HOST, type NodeAddress } from "./local-cluster.ts";
+import { isClusterAt, type ConnectOptions } from "./serving.ts";
+
+export interface ClusterOptions {
+  /** Holds everything of the cluster; made when it is missing. A cluster that is in it is started again. */
+  readonly directory: string;
+  /** Default: as many as the directory holds, else 3. */
+  readonly nodeCount?: number;
+  /**
+   * First port; the nodes get the next free ones from here on. Default: the ports of the last time where they
+   * are free, else some below the range from which outgoing connections take theirs.
+   */
+  readonly basePort?: number;
+  /** Sections of every node's configuration: all but `cluster`, `node`, `dataDir` and `listen`. */
+  readonly settings?: NodeSettings;
+  /** Every node also has an HTTP port, with probes, metrics, the tree and the console: `httpPort` of the node. Default false. */
+  readonly http?: boolean;
+  /** How to connect to the nodes that `settings` makes: `tls` and `auth` of @dt/rpc. */
+  readonly connect?: ConnectOptions;
+  /** Flags for Node itself in every server process. */
+  readonly nodeFlags?: readonly string[];
+  /** The program of the server processes, which runs `runServer`. Default: this package's own. */
+  readonly program?: string;
+  /** Milliseconds until the cluster must serve. Default 30 000. */
+  readonly readyTimeoutMs?: number;
+  /** Gives up starting when it is aborted. */
+  readonly signal?: AbortSignal;
+  /** Called whenever a process ends, asked for or not. */
+  readonly onExit?: (node: ClusterNode, exit: NodeExit) => void;
+}
+
+export interface NodeSettings {
+  readonly raft?: Readonly<Record<string, number | boolean>>;
+  readonly storage?: Readonly<Record<string, number | string>>;
+  readonly snapshot?: Readonly<Record<string, number>>;
+  readonly compare?: { readonly everySeconds: number };
+  readonly limits?: Readonly<Record<string, number>>;
+  readonly log?: { readonly level: string };
+  readonly stop?: { readonly timeoutMs: number };
+  /** For a cluster of one node: others would want the same port. */
+  readonly kafka?: { readonly listen: { readonly port: number } };
+  readonly etcd?: { readonly listen: { readonly port: number } };
+  readonly tls?: Readonly<Record<string, string>>;
+  readonly auth?: Readonly<Record<string, string | boolean | readonly string[] | object>>;
+}
+
+const DEFAULT_NODE_COUNT = 3;
+/** Processes that one machine may be asked for. */
+const MAX_NODE_COUNT = 99;
+const READY_TIMEOUT_MS = 30_000;
+/** Below what Linux, macOS and Windows hand out to outgoing connections. */
+const RANDOM_PORTS = { from: 12_000, to: 30_000 } as const;
+const PORT_ATTEMPTS = 3;
+/** From the port of a node to its HTTP port, where that one is free. */
+const HTTP_DISTANCE = 100;
+
+/**
+ * Starts a cluster and resolves when it serves. Rejects with a `ServerError`, or with the reason of `signal`, and
+ * then no process of it is left.
+ */
+export async function startCluster(options: ClusterOptions): Promise<Cluster> {
+  const { signal } = options;
+  for (let attempt = 1; ; attempt++) {
+    const cluster = await prepareCluster(options);
+    const onAbort = (): void => void cluster.close();
+    signal?.addEventListener("abort", onAbort);
+    try {
+      signal?.throwIfAborted();
+      await cluster.start();
+      await cluster.waitUntilServing();
+      return cluster;
+    } catch (error) {
+      await cluster.close();
+      signal?.throwIfAborted();
+      if (attempt === PORT_ATTEMPTS || !isPortTaken(error)) {
+        throw error;
+      }
+    } finally {
+      signal?.removeEventListener("abort", onAbort);
+    }
+  }
+}
+
+/**
+ * Writes the configuration of every node, without starting any. Rejects with DT_SERVER_OPTION, DT_SERVER_NODE_COUNT,
+ * DT_SERVER_RUNNING, DT_SERVER_CLUSTER_FILE or DT_SERVER_NO_PORT before anything is changed.
+ */
+export async function prepareCluster(options: ClusterOptions): Promise<Cluster> {
+  const directory = resolve(options.directory);
+  const before = readClusterFile(directory);
+  const wanted = options.nodeCount ?? before?.nodes.length ?? DEFAULT_NODE_COUNT;
+  if (!Number.isInteger(wanted) || wanted < 1 || wanted > MAX_NODE_COUNT) {
+    throw new ServerError({
+      code: "DT_SERVER_OPTION",
+      option: "nodeCount",
+      value: wanted,
+      max: MAX_NODE_COUNT,
+    });
+  }
+  if (before !== null) {
+    await checkReuse(directory, before, wanted, options.connect);
+  }
+  const clusterId = before?.clusterId ?? `local-${randomBytes(4).toString("hex")}`;
+  const ports = await choosePorts(wanted, options.basePort, before);
+  const description: ClusterDescription = {
+    ...before,
+    clusterId,
+    nodes: ports.map((port, index) => {
+      const known = before?.nodes[index] ?? { nodeId: index + 1 };
+      return { ...known, host: HOST, port };
+    }),
+  };
+  const makeNode = (place: NodeAddress): ClusterNode =>
+    new ClusterNode({
+      ...place,
+      directory: join(directory, `node-${place.nodeId}`),
+      nodeFlags: options.nodeFlags ?? [],
+      program: options.program,
+      onExit: options.onExit ?? ignoreExit,
+    });
+  const taken = new Set(ports);
+  const withHttp = async (place: NodeAddress): Promise<NodeAddress> => {
+    if (options.http !== true) {
+      return place;
+    }
+    const httpPort = await findFreePort(HOST, place.port + HTTP_DISTANCE, taken);
+    taken.add(httpPort);
+    return { ...place, httpPort };
+  };
+  const nodes: ClusterNode[] = [];
+  for (const place of description.nodes) {
+    nodes.push(makeNode(await withHttp(place)));
+  }
+  const settings = options.settings ?? {};
+  mkdirSync(directory, { recursive: true });
+  for (const node of nodes) {
+    writeNodeConfig(node, nodeSections(node, description), settings);
+  }
+  writeClusterFile(directory, description);
+  const { readyTimeoutMs = READY_TIMEOUT_MS, connect } = options;
+  const makeJoining = async (place: NodeAddress): Promise<ClusterNode> => {
+    const node = makeNode(await withHttp(place));
+    writeNodeConfig(node, joinSections(node, clusterId), settings);
+    return node;
+  };
+  return new Cluster(
+    clusterId,
+    directory,
+    nodes,
+    readyTimeoutMs,
+    connect,
+    makeJoining,
+    description,
+  );
+}
+
+function ignoreExit(): void {
+  // Whoever does not ask sees it in `ClusterNode.exited`.
+}
+
+async function checkReuse(
+  directory: string,
+  { clusterId, nodes }: ClusterDescription,
+  wanted: number,
+  connect: ConnectOptions | undefined,
+): Promise<void> {
+  if (nodes.length !== wanted) {
+    throw new ServerError({
+      code: "DT_SERVER_NODE_COUNT",
+      directory,
+      found: nodes.length,
+      wanted,
+    });
+  }
+  for (const node of nodes) {
+    if (await isClusterAt(node, clusterId, connect)) {
+      throw new ServerError({
+        code: "DT_SERVER_RUNNING",
+        directory,
+        address: formatAddress(node),
+      });
+    }
+  }
+}
+
+async function choosePorts(
+  count: number,
+  basePort: number | undefined,
+  before: ClusterDescription | null,
+): Promise<number[]> {
+  const ports = new Set<number>();
+  let next = basePort ?? randomInt(RANDOM_PORTS.from, RANDOM_PORTS.to);
+  for (let index = 0; index < count; index++) {
+    const last = basePort === undefined ? before?.nodes[index]?.port : undefined;
+    const port = await findFreePort(HOST, last ?? next, ports);
+    ports.add(port);
+    next = last === undefined ? port + 1 : next;
+  }
+  return [...ports];
+}
+
+/** Those that were added later have asked the others who the members are. */
+function nodeSections(node: ClusterNode, { clusterId, nodes }: ClusterDescription): object {
+  const { nodeId } = node;
+  const founders = nodes.filter(({ joins = false }) => !joins);
+  if (!founders.some((each) => each.nodeId === nodeId)) {
+    return joinSections(node, clusterId);
+  }
+  const members = founders.map(({ nodeId: id, host, port }) => ({ id, host, port }));
+  return { cluster: { id: clusterId, members }, node: { id: nodeId } };
+}
+
+/** Of a node that waits to be added. */
+function joinSections({ nodeId, host, port }: ClusterNode, clusterId: string): object {
+  return {
+    cluster: { id: clusterId, join: true },
+    node: { id: nodeId },
+    listen: { host, port },
+  };
+}
+
+function writeNodeConfig(node: ClusterNode, sections: object, settings: NodeSettings): void {
+  const { httpPort } = node;
+  const http =
+    httpPort === null ? {} : { http: { listen: { port: httpPort }, api: true, console: true } };
+  mkdirSync(join(node.configFile, ".."), { recursive: true });
+  writeFileSync(
+    node.configFile,
+    stringify({ ...sections, dataDir: "./data", ...http, ...settings }),
+  );
+}
+
+/** Somebody else took a port after it had been found free. */
+function isPortTaken(error: unknown): boolean {
+  return (
+    error instanceof ServerError &&
+    error.fault.code === "DT_SERVER_NODE_EXITED" &&
+    error.fault.exit.code === ExitCode.listen
+  );
+}

@@ -1,0 +1,103 @@
+// Hot path while rights are on: `allows`, per request.
+import type { KvGuard, KvQuota } from "@dt/kv";
+import type { AuthIdentity, IncomingRequest } from "@dt/rpc";
+import { TOPIC_SPACE, type Permission } from "./acl-entry.ts";
+import type { DenialLog } from "./denial-log.ts";
+import type { LocalAcl } from "./local-acl.ts";
+import type { Principal } from "./principal.ts";
+
+const NO_QUOTAS: readonly KvQuota[] = [];
+
+/** Who asks, and from where. */
+export interface Caller {
+  readonly identity: AuthIdentity;
+  readonly address: string;
+}
+
+/** Decides on this node who may read and write what, by the rights that it has followed. */
+export class AclGuard implements KvGuard {
+  readonly onChange: Set<() => void> = new Set();
+  /** Tells members and administrators from others. */
+  readonly hasAll: (identity: AuthIdentity) => boolean;
+  readonly #denials: DenialLog;
+  #rights: LocalAcl | null = null;
+  /** By the object that a connection has; null for somebody who may do everything. */
+  #principals = new WeakMap<AuthIdentity, Principal | null>();
+  #revision = -1;
+
+  constructor(hasAll: (identity: AuthIdentity) => boolean, denials: DenialLog) {
+    this.hasAll = hasAll;
+    this.#denials = denials;
+  }
+
+  /** Before it is called, everything is open, and nothing is served. */
+  follow(rights: LocalAcl): void {
+    this.#rights = rights;
+  }
+
+  get isOn(): boolean {
+    return this.#rights !== null && this.#rights.isOn;
+  }
+
+  quotas(groupId: number): readonly KvQuota[] {
+    return this.#rights?.quotasOf(groupId) ?? NO_QUOTAS;
+  }
+
+  allows(request: IncomingRequest, right: Permission, key: string, isPrefix: boolean): boolean {
+    return this.allowsCaller(request.connection.peer, right, request.groupId, key, isPrefix);
+  }
+
+  /** Whether somebody may read or write a topic. For a pattern: all that begin with what stands before its first star. */
+  allowsTopic(caller: Caller, right: Permission, topic: string): boolean {
+    if (!this.isOn) {
+      return true;
+    }
+    const star = topic.indexOf("*");
+    const start = star < 0 ? topic : topic.slice(0, star);
+    return this.allowsCaller(caller, right, TOPIC_SPACE, start, star >= 0);
+  }
+
+  /** As `allows`, for callers that come another way. What is denied is written down. */
+  allowsCaller(
+    { identity, address }: Caller,
+    right: Permission,
+    groupId: number,
+    key: string,
+    isPrefix: boolean,
+  ): boolean {
+    const holder = this.#principalOf(identity);
+    // Where keys are any text, they may begin with a slash; prefixes never do.
+    const path = key.startsWith("/") ? key.slice(1) : key;
+    if (holder === null || holder.find(right, groupId, path, isPrefix) !== null) {
+      return true;
+    }
+    this.#denials.note({ user: nameOf(identity), right, key, groupId, address });
+    return false;
+  }
+
+  /** Rights have changed: whoever is at something for longer is asked for again. */
+  renew(): void {
+    this.onChange.forEach((listener) => listener());
+  }
+
+  #principalOf(identity: AuthIdentity): Principal | null {
+    const rights = this.#rights;
+    if (rights === null) {
+      return null;
+    }
+    if (rights.revision !== this.#revision) {
+      this.#revision = rights.revision;
+      this.#principals = new WeakMap();
+    }
+    let holder = this.#principals.get(identity);
+    if (holder === undefined) {
+      holder = this.hasAll(identity) ? null : rights.holder(nameOf(identity));
+      this.#principals.set(identity, holder);
+    }
+    return holder;
+  }
+}
+
+export function nameOf({ kind, name }: AuthIdentity): string {
+  return `${kind}:${name}`;
+}

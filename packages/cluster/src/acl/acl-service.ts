@@ -1,0 +1,302 @@
+import { ByteWriter } from "@dt/codec";
+import { DIRECTORY_KINDS, encodeDelete, encodePut, EntryKind, type KvResult } from "@dt/kv";
+import { asServiceError, type RaftError, type RaftGroup, type Logger } from "@dt/raft";
+import {
+  addService,
+  ServiceError,
+  Status,
+  type AuthIdentity,
+  type CommandTable,
+  type ServiceContext,
+} from "@dt/rpc";
+import { ACL_COMMANDS } from "../commands.ts";
+import {
+  RightsDefinition,
+  type CanIReply,
+  type CanIRequest,
+  type RightsBook,
+  type RightsChange,
+  type RightsChanged,
+  type RightsQuota,
+  type RoleChange,
+  type UserChange,
+} from "../gen/rights.ts";
+import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import {
+  identityOf,
+  problemsOfGrant,
+  problemsOfQuota,
+  problemsOfRoles,
+  QUOTAS_KEY,
+  PERMISSIONS,
+  roleKey,
+  spaceOf,
+  SWITCH_KEY,
+  TOPIC_SPACE,
+  userKey,
+  type Grant,
+  type Permission,
+} from "./acl-entry.ts";
+import { nameOf } from "./acl-guard.ts";
+import type { LocalAcl } from "./local-acl.ts";
+
+/** Who is privileged by the configuration of a node, whatever the stored ACL says. */
+export interface AdminPolicy {
+  /** Whether the ACL does not apply to an identity. True for nodes and administrators. */
+  hasAllPermissions(identity: AuthIdentity): boolean;
+  /** Whether an identity may read and change the whole ACL. */
+  isAdmin(identity: AuthIdentity): boolean;
+  /** Whether administrators are configured by name. The ACL can be enabled only then. */
+  readonly namesAdmins: boolean;
+}
+
+export interface AclParts {
+  readonly group: Pick<RaftGroup<KvResult>, "read" | "propose">;
+  readonly rights: LocalAcl;
+  readonly security: AdminPolicy;
+  readonly logger: Logger;
+}
+
+/** An entry as it is to be; null for none. */
+interface Write {
+  readonly key: string;
+  readonly entry: object | null;
+}
+
+/** Answers what somebody may do, and changes it. The leader does, one change after the other. */
+export function addAclService(table: CommandTable, parts: AclParts): void {
+  const { rights, security } = parts;
+  let last: Promise<unknown> = Promise.resolve();
+  const implementation = {
+    canI: async (request: CanIRequest, { connection }: ServiceContext): Promise<CanIReply> => {
+      const { identity } = connection.peer;
+      const user = request.user === "" ? nameOf(identity) : checkedIdentity(request.user);
+      if (user !== nameOf(identity)) {
+        requireAdmin(security, identity);
+      }
+      return answer(parts, user, request);
+    },
+    show: async (_request: object, { connection }: ServiceContext): Promise<RightsBook> => {
+      requireAdmin(security, connection.peer.identity);
+      return {
+        isOn: rights.isOn,
+        roles: Array.from(rights.roles, ([name, { entry }]) => ({
+          name,
+          grants: entry.grants.map((grant) => ({
+            ...grant,
+            isTopic: grant.groupId === TOPIC_SPACE,
+          })),
+        })),
+        users: Array.from(rights.users, ([name, { entry }]) => ({ name, roles: entry.roles })),
+        quotas: rights.quotas.map((quota) => ({
+          ...quota,
+          maxKeys: quota.maxKeys ?? 0,
+          maxBytes: quota.maxBytes ?? 0,
+        })),
+      };
+    },
+    change: (change: RightsChange, { connection }: ServiceContext): Promise<RightsChanged> => {
+      const changed = last.then(() => carryOut(parts, connection.peer.identity, change));
+      last = changed.catch(() => {}); // Its caller hears of it.
+      return changed;
+    },
+  };
+  addService(table, RightsDefinition, implementation, { commands: ACL_COMMANDS });
+}
+
+function answer(
+  { rights, security }: AclParts,
+  user: string,
+  { right: wanted, key, groupId, isTopic }: CanIRequest,
+): CanIReply {
+  const right = PERMISSIONS.find((name) => name === wanted);
+  if (right === undefined) {
+    throw invalid([`right: not one of ${PERMISSIONS.join(", ")}`]);
+  }
+  const [kind = "", ...name] = user.split(":");
+  if (security.hasAllPermissions({ kind, name: name.join(":") })) {
+    return { isAllowed: true, user, reason: "members and administrators may do everything" };
+  }
+  if (!rights.isOn) {
+    const isAllowed = right !== "admin";
+    return { isAllowed, user, reason: "rights are off: everybody may read and write" };
+  }
+  const group = spaceOf({ groupId, isTopic });
+  const grant = rights.holder(user).find(right, group, key.replace(/^\//u, ""), false);
+  return grant === null
+    ? { isAllowed: false, user, reason: "no role of this user has the right" }
+    : {
+        isAllowed: true,
+        user,
+        reason: `the role ${grant.role} may ${grant.right} ${grant.prefix || "everything"}`,
+      };
+}
+
+async function carryOut(
+  parts: AclParts,
+  identity: AuthIdentity,
+  change: RightsChange,
+): Promise<RightsChanged> {
+  // What was acknowledged before is there then, also right after an election.
+  await new Promise<void>((resolve, reject) => {
+    parts.group.read({ ready: resolve, fail: (error) => reject(asServiceError(error)) });
+  });
+  const write = plan(parts, identity, change);
+  if (write === null) {
+    return { revision: 0 };
+  }
+  const revision = await store(parts.group, write);
+  parts.logger.info({ by: nameOf(identity), ...write, revision }, "rights changed");
+  return { revision };
+}
+
+function plan(
+  { rights, security }: AclParts,
+  identity: AuthIdentity,
+  { turn, role, user, quota }: RightsChange,
+): Write | null {
+  if (role?.isRemoved === true) {
+    requireAdmin(security, identity);
+    return rights.role(role.name) === null ? null : { key: roleKey(role.name), entry: null };
+  }
+  if (role !== undefined) {
+    return planRole(rights, role, (right, groupId, prefix) => {
+      const holder = rights.holder(nameOf(identity));
+      if (holder.find(right, groupId, prefix, false) === null) {
+        requireAdmin(security, identity);
+      }
+    });
+  }
+  requireAdmin(security, identity);
+  if (user !== undefined) {
+    return planUser(rights, user);
+  }
+  if (quota !== undefined) {
+    return planQuota(rights, quota);
+  }
+  if (turn === undefined) {
+    throw invalid(["a change of nothing that this node knows"]);
+  }
+  if (turn.isOn && !security.namesAdmins) {
+    throw invalid([
+      "auth.admins is not in the configuration of this node: nobody could administrate any more",
+    ]);
+  }
+  return turn.isOn === rights.isOn ? null : { key: SWITCH_KEY, entry: { isOn: turn.isOn } };
+}
+
+/** `check` throws for somebody without the right. */
+function planRole(
+  rights: LocalAcl,
+  { name, grant: given }: RoleChange,
+  check: (right: Permission, groupId: number, prefix: string) => void,
+): Write | null {
+  // Without a right, the change is that there is such a role.
+  const { right, prefix: written, ...space } = given ?? { ...WHOLE, right: "" };
+  const groupId = spaceOf(space);
+  const prefix = written.replace(/^\//u, "");
+  const isRevoked = right === "";
+  const grant = { right: isRevoked ? "read" : right, prefix, groupId };
+  const problems = problemsOfGrant(name, grant);
+  if (problems.length > 0) {
+    throw invalid(problems);
+  }
+  check("admin", groupId, prefix);
+  const known = rights.role(name);
+  if (given === undefined) {
+    return known === null ? { key: roleKey(name), entry: { grants: [] } } : null;
+  }
+  const entry = known ?? { grants: [] };
+  const others = entry.grants.filter((each) => each.groupId !== groupId || each.prefix !== prefix);
+  const grants = isRevoked ? others : [...others, grant as Grant];
+  const isSame =
+    grants.length === entry.grants.length &&
+    (isRevoked || entry.grants.some((each) => isEqual(each, grant as Grant)));
+  return isSame ? null : { key: roleKey(name), entry: { ...entry, grants } };
+}
+
+const WHOLE = { prefix: "", groupId: 0, isTopic: false } as const;
+
+function planUser(rights: LocalAcl, { name, addedRoles, removedRoles }: UserChange): Write | null {
+  const user = checkedIdentity(name);
+  const problems = problemsOfRoles(addedRoles);
+  if (problems.length > 0) {
+    throw invalid(problems);
+  }
+  const entry = rights.user(user) ?? { roles: [] };
+  const kept = entry.roles.filter((role) => !removedRoles.includes(role));
+  const roles = [...new Set([...kept, ...addedRoles])].toSorted();
+  const isSame = JSON.stringify(roles) === JSON.stringify(entry.roles);
+  return isSame ? null : { key: userKey(user), entry: { ...entry, roles } };
+}
+
+function planQuota(rights: LocalAcl, given: RightsQuota): Write | null {
+  const quota = {
+    groupId: given.groupId === 0 ? CONFIG_GROUP_ID : given.groupId,
+    prefix: given.prefix.replace(/^\//u, ""),
+    maxKeys: given.maxKeys === 0 ? null : given.maxKeys,
+    maxBytes: given.maxBytes === 0 ? null : given.maxBytes,
+  };
+  const problems = problemsOfQuota(quota);
+  if (problems.length > 0) {
+    throw invalid(problems);
+  }
+  const others = rights.quotas.filter(
+    ({ groupId, prefix }) => groupId !== quota.groupId || prefix !== quota.prefix,
+  );
+  const isLimited = quota.maxKeys !== null || quota.maxBytes !== null;
+  const quotas = isLimited ? [...others, quota] : others;
+  const isSame = quotas.length === 0 && rights.quotas.length === 0;
+  return isSame ? null : { key: QUOTAS_KEY, entry: { quotas } };
+}
+
+function isEqual(a: Grant, b: Grant): boolean {
+  return a.right === b.right && a.prefix === b.prefix && a.groupId === b.groupId;
+}
+
+/** Resolves with the revision of the directory. */
+function store(
+  group: Pick<RaftGroup<KvResult>, "propose">,
+  { key, entry }: Write,
+): Promise<number> {
+  const writer = new ByteWriter();
+  if (entry === null) {
+    encodeDelete(writer, { key, isRecursive: false });
+  } else {
+    encodePut(writer, { key, value: JSON.stringify(entry) });
+  }
+  const kind = DIRECTORY_KINDS + (entry === null ? EntryKind.delete : EntryKind.put);
+  return new Promise((resolve, reject) => {
+    group.propose(kind, writer.buf, 0, writer.pos, {
+      succeed: (result) => {
+        if (typeof result === "number" && result > 0) {
+          resolve(result);
+        } else {
+          const message =
+            "every node has to run this version first, which is known a moment after a start";
+          reject(new ServiceError(Status.notSupported, "DT_KV_UNKNOWN_COMMAND", message));
+        }
+      },
+      fail: (error: RaftError) => reject(asServiceError(error)),
+    });
+  });
+}
+
+function requireAdmin(security: AdminPolicy, identity: AuthIdentity): void {
+  if (!security.isAdmin(identity)) {
+    const message = `${nameOf(identity)} is no administrator, and has no right to change this`;
+    throw new ServiceError(Status.denied, "DT_SERVER_RIGHTS_DENIED", message);
+  }
+}
+
+function checkedIdentity(text: string): string {
+  const identity = identityOf(text);
+  if (identity === null) {
+    throw invalid([`${JSON.stringify(text)}: not kind:name, such as scram:alice or token:ci`]);
+  }
+  return identity;
+}
+
+function invalid(problems: readonly string[]): ServiceError {
+  return new ServiceError(Status.invalid, "DT_SERVER_RIGHTS_INVALID", problems.join("; "));
+}

@@ -1,0 +1,35 @@
+import { expect, it } from "vitest";
+import { BACKUP_COMMANDS } from "../backup/backup-service.ts";
+import { REPORT_COMMANDS } from "../commands.ts";
+import { mayUse } from "./command-access.ts";
+
+const trusted = { members: new Set(["scram:node"]), admins: new Set(["scram:admin"]) };
+
+function whoMay(command: number, by: typeof trusted | null = trusted): string[] {
+  const kinds = ["scram:admin", "scram:node", "scram:alice", "anonymous:"];
+  return kinds.filter((each) => {
+    const [kind = "", name = ""] = each.split(":");
+    return mayUse({ kind, name }, command, by);
+  });
+}
+
+const DIRECTORY = { changes: [72, 74, 76, 77, 79, 85, 87], reads: [73, 75, 78, 84, 86] };
+
+it("keeps backups, reports and reading the directory for members and administrators", () => {
+  for (const command of [BACKUP_COMMANDS.save, REPORT_COMMANDS.report, ...DIRECTORY.reads]) {
+    expect([command, whoMay(command)]).toEqual([command, ["scram:admin", "scram:node"]]);
+  }
+});
+
+it("lets only administrators change the directory and drain nodes, and all that log in where none are named", () => {
+  for (const command of [REPORT_COMMANDS.drain, ...DIRECTORY.changes]) {
+    expect([command, whoMay(command)]).toEqual([command, ["scram:admin"]]);
+    expect(whoMay(command, null)).toHaveLength(3);
+  }
+});
+
+it("lets everybody ask for the status, for sessions, for where a group is and for rights", () => {
+  for (const command of [30, 32, 66, 67, 69, 80, 81, 82, 256]) {
+    expect(whoMay(command)).toHaveLength(4);
+  }
+});

@@ -1,0 +1,154 @@
+// Hot path: `isOn` and `quotasOf`, per request.
+import { valuesIn, type KvStateMachine, type LocalValue } from "@dt/kv";
+import {
+  decodeQuotas,
+  decodeRole,
+  decodeSwitch,
+  decodeUser,
+  nameIn,
+  QUOTAS_KEY,
+  ACL_ROOT,
+  ROLES,
+  SWITCH_KEY,
+  USERS,
+  type Quota,
+  type RoleEntry,
+  type UserEntry,
+} from "./acl-entry.ts";
+import { Principal } from "./principal.ts";
+
+const NOBODY = new Principal([]);
+const NO_QUOTAS: readonly Quota[] = [];
+
+interface Seen<T> {
+  readonly entry: T;
+  readonly revision: number;
+}
+
+/** Rights as this node's own replica of the directory has them: a look costs no message, and nothing when they are the same. */
+export class LocalAcl {
+  readonly #tree: KvStateMachine["directory"];
+  #revision = -1;
+  #isOn = false;
+  #roles: ReadonlyMap<string, Seen<RoleEntry>> = new Map();
+  #users: ReadonlyMap<string, Seen<UserEntry>> = new Map();
+  #quotas: readonly Quota[] = [];
+  #quotasByGroup: ReadonlyMap<number, readonly Quota[]> = new Map();
+  #quotasRevision = 0;
+  #principals = new Map<string, Principal>();
+
+  constructor(stateMachine: KvStateMachine) {
+    this.#tree = stateMachine.directory;
+  }
+
+  /** Of the directory. */
+  get revision(): number {
+    this.#follow();
+    return this.#revision;
+  }
+
+  get isOn(): boolean {
+    this.#follow();
+    return this.#isOn;
+  }
+
+  role(name: string): RoleEntry | null {
+    this.#follow();
+    return this.#roles.get(name)?.entry ?? null;
+  }
+
+  user(identity: string): UserEntry | null {
+    this.#follow();
+    return this.#users.get(identity)?.entry ?? null;
+  }
+
+  get roles(): ReadonlyMap<string, Seen<RoleEntry>> {
+    this.#follow();
+    return this.#roles;
+  }
+
+  get users(): ReadonlyMap<string, Seen<UserEntry>> {
+    this.#follow();
+    return this.#users;
+  }
+
+  get quotas(): readonly Quota[] {
+    this.#follow();
+    return this.#quotas;
+  }
+
+  quotasOf(groupId: number): readonly Quota[] {
+    this.#follow();
+    return this.#quotas.length === 0 ? NO_QUOTAS : (this.#quotasByGroup.get(groupId) ?? NO_QUOTAS);
+  }
+
+  /** What somebody may do by his roles. */
+  holder(identity: string): Principal {
+    this.#follow();
+    let holder = this.#principals.get(identity);
+    const roles = this.#users.get(identity)?.entry.roles;
+    if (roles === undefined) {
+      return NOBODY;
+    }
+    if (holder === undefined) {
+      holder = new Principal(
+        roles.flatMap((role) =>
+          (this.#roles.get(role)?.entry.grants ?? []).map((grant) => ({ ...grant, role })),
+        ),
+      );
+      this.#principals.set(identity, holder);
+    }
+    return holder;
+  }
+
+  #follow(): void {
+    const tree = this.#tree;
+    if (tree.revision === this.#revision) {
+      return;
+    }
+    this.#revision = tree.revision;
+    this.#roles = readEntries(tree, ROLES, this.#roles, decodeRole);
+    this.#users = readEntries(tree, USERS, this.#users, decodeUser);
+    this.#principals = new Map();
+    const others = new Map(Array.from(valuesIn(tree, ACL_ROOT), (value) => [value.key, value]));
+    const turn = others.get(SWITCH_KEY);
+    // One that makes no sense does not open everything.
+    this.#isOn = turn !== undefined && decodeSwitch(turn.copyValue())?.isOn !== false;
+    this.#readQuotas(others.get(QUOTAS_KEY));
+  }
+
+  /** They stay the same objects until they change: whoever counts by them begins anew for others. */
+  #readQuotas(value: LocalValue | undefined): void {
+    const { modRevision = 0 } = value ?? {};
+    if (modRevision === this.#quotasRevision) {
+      return;
+    }
+    this.#quotasRevision = modRevision;
+    this.#quotas = value === undefined ? [] : (decodeQuotas(value.copyValue())?.quotas ?? []);
+    this.#quotasByGroup = Map.groupBy(this.#quotas, ({ groupId }) => groupId);
+  }
+}
+
+/** Decodes only what has changed; what makes no sense gives no rights. */
+function readEntries<T>(
+  tree: KvStateMachine["directory"],
+  at: string,
+  known: ReadonlyMap<string, Seen<T>>,
+  decode: (bytes: Buffer) => T | null,
+): ReadonlyMap<string, Seen<T>> {
+  const entries = new Map<string, Seen<T>>();
+  for (const value of valuesIn(tree, at)) {
+    const name = nameIn(value.key);
+    const before = known.get(name);
+    const { modRevision: revision } = value;
+    if (before?.revision === revision) {
+      entries.set(name, before);
+    } else {
+      const entry = decode(value.copyValue());
+      if (entry !== null) {
+        entries.set(name, { entry, revision });
+      }
+    }
+  }
+  return entries;
+}

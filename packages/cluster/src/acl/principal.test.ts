@@ -1,0 +1,50 @@
+import fc from "fast-check";
+import { expect, it } from "vitest";
+import { PERMISSIONS, TOPIC_SPACE, type Permission } from "./acl-entry.ts";
+import { Principal, type RoleGrant } from "./principal.ts";
+
+function grant(prefix: string, right: Permission, groupId = 1): RoleGrant {
+  return { prefix, right, groupId, role: "role" };
+}
+
+it.each([
+  ["app/db", false, true],
+  ["app/db/host", false, true],
+  ["app/dbx", false, false],
+  ["app", false, false],
+  ["", false, false],
+  ["app/db", true, false],
+  ["app/db/", true, true],
+  ["app/db/h", true, true],
+  ["app/d", true, false],
+  ["", true, false],
+])("who may read app/db may read %j, as a prefix %s: %s", (key, isPrefix, isAllowed) => {
+  const holder = new Principal([grant("app/db", "read")]);
+  expect(holder.find("read", 1, key, isPrefix) !== null).toBe(isAllowed);
+  expect(holder.find("write", 1, key, isPrefix)).toBeNull();
+  expect(holder.find("read", 2, key, isPrefix)).toBeNull();
+});
+
+it("divides the names of topics by dots", () => {
+  const holder = new Principal([grant("orders", "write", TOPIC_SPACE)]);
+  expect(holder.find("read", TOPIC_SPACE, "orders.eu", false)).not.toBeNull();
+  expect(holder.find("read", TOPIC_SPACE, "orders-eu", false)).toBeNull();
+});
+
+it("allows what one of the grants allows, and nothing else", () => {
+  const path = fc
+    .array(fc.constantFrom("a", "b", "ab"), { maxLength: 3 })
+    .map((all) => all.join("/"));
+  const right = fc.constantFrom(...PERMISSIONS);
+  const grants = fc.array(fc.tuple(path, right).map(([prefix, name]) => grant(prefix, name)));
+  fc.assert(
+    fc.property(grants, path, right, (held, key, wanted) => {
+      const isAllowed = held.some(
+        ({ prefix, right: name }) =>
+          PERMISSIONS.indexOf(name) >= PERMISSIONS.indexOf(wanted) &&
+          (prefix === "" || `${key}/`.startsWith(`${prefix}/`)),
+      );
+      expect(new Principal(held).find(wanted, 1, key, false) !== null).toBe(isAllowed);
+    }),
+  );
+});

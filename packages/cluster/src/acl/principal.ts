@@ -1,0 +1,44 @@
+// Hot path while rights are on: `find`, per key of a request.
+import { TOPIC_SPACE, type Grant, type Permission } from "./acl-entry.ts";
+
+/** A grant, and the role that has it. */
+export interface RoleGrant extends Grant {
+  readonly role: string;
+}
+
+const LEVELS: Readonly<Record<Permission, number>> = { read: 0, write: 1, admin: 2 };
+
+/** What somebody may do. */
+export class Principal {
+  /** The highest right to each prefix, by group. */
+  readonly #groups = new Map<number, Map<string, RoleGrant>>();
+
+  constructor(grants: readonly RoleGrant[]) {
+    for (const grant of grants.toSorted((a, b) => LEVELS[a.right] - LEVELS[b.right])) {
+      const prefixes = this.#groups.get(grant.groupId) ?? new Map<string, RoleGrant>();
+      this.#groups.set(grant.groupId, prefixes.set(grant.prefix, grant));
+    }
+  }
+
+  /**
+   * By which grant somebody has a right to `key` and everything below it; with `isPrefix`, to every key that begins with this
+   * text. Null for none.
+   */
+  find(right: Permission, groupId: number, key: string, isPrefix: boolean): RoleGrant | null {
+    const prefixes = this.#groups.get(groupId);
+    if (prefixes === undefined) {
+      return null;
+    }
+    // The names of topics are divided by dots.
+    const separator = groupId === TOPIC_SPACE ? "." : "/";
+    let end = isPrefix ? key.lastIndexOf(separator) : key.length;
+    for (; end > 0; end = key.lastIndexOf(separator, end - 1)) {
+      const grant = prefixes.get(key.slice(0, end));
+      if (grant !== undefined && LEVELS[grant.right] >= LEVELS[right]) {
+        return grant;
+      }
+    }
+    const whole = prefixes.get("");
+    return whole !== undefined && LEVELS[whole.right] >= LEVELS[right] ? whole : null;
+  }
+}

@@ -1,0 +1,473 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { RaftAdmin, type Member, type MemberTarget, type RaftClient } from "@dt/raft";
+import { errorCode } from "../error-code.ts";
+import { ServerError } from "../errors.ts";
+import { ADMIN_TIMEOUT_MS, GroupAdmin, type AdminOptions } from "../metadata/group-admin.ts";
+import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import { problemOfReplicas } from "../metadata/wanted-replicas.ts";
+import { MOVES, nextDeparture, type DepartureStep } from "../placement/departure.ts";
+import { toPlaced } from "../placement/placed-groups.ts";
+import { placeEvenly, type Placement, type PlacementStrategy } from "../placement/placement.ts";
+import { planReplicas, planWidening, type Resize } from "../placement/resize-plan.ts";
+import { retryUntil } from "../retry-until.ts";
+import {
+  assertReplaced,
+  idsOfPresent,
+  isHeard,
+  isKnown,
+  notAMember,
+  pending,
+} from "./admin-errors.ts";
+import {
+  buildClusterStatus,
+  hasVoters,
+  type ClusterStatus,
+  type ConfigGroupStatus,
+  type GroupRow,
+  type Listed,
+  type NodeRow,
+} from "./cluster-status.ts";
+import { planTakeOver, takeOver, type TakeOverPlan } from "./forced-takeover.ts";
+import { followedIn } from "./group-health.ts";
+import { askNodes, nodeService } from "./node-reports.ts";
+
+/** A step of a longer piece of work. */
+export type AdminStep = DepartureStep | ({ readonly kind: "place" } & Placement);
+
+export interface ClusterAdminOptions extends AdminOptions {
+  /** Says where groups should be. Default: `placeEvenly`. */
+  readonly placing?: PlacementStrategy;
+  /** Hears of each step before it begins. */
+  readonly onStep?: (step: AdminStep) => void;
+}
+
+export interface BalanceOptions {
+  /** Only the lead of groups moves, no data. Default false. */
+  readonly leadersOnly?: boolean;
+  /** Only say what would move. Default false. */
+  readonly isTrial?: boolean;
+}
+
+const RESPONSE_MS = 2000;
+const PAUSE_MS = 100;
+/** A node that was started again is found within this time. */
+const RETURN_MS = 6000;
+/** Of versions that have no other groups than that of the cluster itself. */
+const NO_METADATA = "DT_RPC_UNKNOWN_COMMAND";
+const NOTHING_LISTED: Listed = { groups: [], withoutWitness: new Set(), wantedReplicas: new Map() };
+/** What a look ends with when nobody leads the group of the cluster itself. */
+const NO_LEADER: ReadonlySet<string> = new Set([
+  "DT_RAFT_NO_LEADER",
+  "DT_RAFT_NOT_LEADER",
+  "DT_RPC_TIMEOUT",
+]);
+
+/**
+ * Administration of a whole cluster with all of its groups. Everything may be repeated after an error, by whomever: what is
+ * done stays done, and the next try goes on from there.
+ */
+export class ClusterAdmin {
+  readonly groups: GroupAdmin;
+  readonly #raft: RaftClient;
+  readonly #cluster: RaftAdmin;
+  readonly #timeoutMs: number;
+  readonly #placing: PlacementStrategy;
+  readonly #onStep: (step: AdminStep) => void;
+
+  constructor(raft: RaftClient, options: ClusterAdminOptions = {}) {
+    const { timeoutMs = ADMIN_TIMEOUT_MS, placing = placeEvenly, onStep = () => {} } = options;
+    this.groups = new GroupAdmin(raft, { timeoutMs });
+    this.#raft = raft;
+    this.#cluster = new RaftAdmin(raft, CONFIG_GROUP_ID);
+    this.#timeoutMs = timeoutMs;
+    this.#placing = placing;
+    this.#onStep = onStep;
+  }
+
+  async look(timeoutMs: number = this.#timeoutMs): Promise<ClusterStatus> {
+    const [first, directory] = await Promise.all([
+      this.#cluster.status({ timeoutMs }),
+      this.#list(),
+    ]);
+    const nodes = first.configuration?.members ?? [];
+    const answers = await askNodes(this.#raft, nodes, Math.min(RESPONSE_MS, timeoutMs));
+    return buildClusterStatus(first, directory, answers);
+  }
+
+  /** The standard name of `look`. */
+  status(timeoutMs?: number): Promise<ClusterStatus> {
+    return this.look(timeoutMs);
+  }
+
+  /**
+   * As `look`, also while no leader of the cluster's own group answers: it is what the nodes say that do, and the directory as
+   * one of them knows it, which may be old. The group has the leader 0 when they know none. Half of the time is for the leader.
+   */
+  async lookAnyway(): Promise<ClusterStatus> {
+    try {
+      return await this.look(this.#timeoutMs / 2);
+    } catch (error) {
+      const first = NO_LEADER.has(errorCode(error)) ? await this.#askConfigGroup() : null;
+      if (first === null) {
+        throw error;
+      }
+      const [directory, answers] = await Promise.all([
+        this.#list(true).catch(() => NOTHING_LISTED),
+        askNodes(this.#raft, first.configuration?.members ?? [], RESPONSE_MS),
+      ]);
+      return buildClusterStatus(first, directory, answers);
+    }
+  }
+
+  /** Looks until `isOver` says so, or the time is over; the last picture. */
+  async until(
+    isOver: (clusterStatus: ClusterStatus) => boolean,
+    timeoutMs: number = this.#timeoutMs,
+  ): Promise<ClusterStatus> {
+    return retryUntil(() => this.look(), { timeoutMs, isDone: isOver });
+  }
+
+  /** Adds a node to the cluster, which runs with `cluster.join`: it follows, catches up and votes. Call `widen` afterwards. */
+  async addNode(node: Member): Promise<void> {
+    const { nodes } = await this.look();
+    const { voters, observers } = targetWith(nodes.filter(({ nodeId }) => nodeId !== node.nodeId));
+    const target = { voters: [...voters, node], observers };
+    await this.#cluster.changeMembers(target, { timeoutMs: this.#timeoutMs });
+  }
+
+  /**
+   * Adds replicas to the groups that have fewer than they want, on the nodes that respond. Resolves with the groups that changed.
+   * Rejects with DT_SERVER_GROUP_PENDING for groups without a leader, and after `timeoutMs` without progress.
+   */
+  async widen(): Promise<Placement[]> {
+    const clusterStatus = await this.look();
+    const plan = planWidening(clusterStatus, this.#placing);
+    await this.#resize(clusterStatus, plan);
+    return plan.map(toPlacement);
+  }
+
+  /**
+   * Sets the wanted replica count of groups, and adds or removes replicas to match. A group stays under-replicated if too few
+   * nodes respond. Rejects with DT_SERVER_GROUP_UNKNOWN and DT_SERVER_GROUP_INVALID before any change, and as `widen`.
+   */
+  async setReplicas(groupIds: readonly number[], count: number): Promise<ClusterStatus> {
+    const clusterStatus = await this.look();
+    const rows = rowsById(clusterStatus);
+    const groups = [...new Set(groupIds)].map((groupId) => {
+      const group = rows.get(groupId);
+      if (group?.state !== "wanted") {
+        throw new ServerError({ code: "DT_SERVER_GROUP_UNKNOWN", groupId });
+      }
+      const problem =
+        groupId === CONFIG_GROUP_ID
+          ? "its replicas are the nodes of the cluster: use dt cluster add or dt cluster remove"
+          : problemOfReplicas(count, clusterStatus.nodes.length);
+      if (problem !== null) {
+        throw new ServerError({ code: "DT_SERVER_GROUP_INVALID", groupId, problems: [problem] });
+      }
+      return group;
+    });
+    await this.#resize(clusterStatus, planReplicas(clusterStatus, groups, count, this.#placing));
+    return this.look();
+  }
+
+  /** The nodes that a new group should have: those that have least. */
+  async choose(size: number): Promise<readonly number[]> {
+    const { nodes, groups } = await this.look();
+    const heard = nodes.filter(isHeard);
+    // A group gets no smaller because a node is down: whoever adds it hears of that.
+    const ids = (heard.length < size ? nodes : heard).map(({ nodeId }) => nodeId);
+    const wanted = { groupId: 0, members: [], leaderId: 0, size };
+    // What is uneven elsewhere stays so.
+    const others = toPlaced(groups).map((group) => ({ ...group, isFixed: true }));
+    return this.#placing([wanted, ...others], ids, new Map())?.members ?? [];
+  }
+
+  /**
+   * Takes a node out of the cluster and of all groups. `successor`, which is new or a member already, gets its place in each
+   * of them; with null, other nodes do. `timeoutMs` is the time without progress. Rejects with DT_RAFT_MEMBERS_INVALID, and
+   * with DT_SERVER_GROUP_PENDING.
+   */
+  async replaceNode(nodeId: number, successor: Member | null): Promise<void> {
+    let last = "";
+    let endMs = 0;
+    for (;;) {
+      const clusterStatus = await this.look();
+      const step = nextDeparture(clusterStatus, nodeId, successor, this.#placing);
+      if (last === "" && !isKnown(clusterStatus, nodeId) && step?.kind !== "groups") {
+        assertReplaced(clusterStatus, nodeId, successor);
+      }
+      if (step === null) {
+        return;
+      }
+      const text = JSON.stringify(step);
+      if (text !== last) {
+        this.#onStep(step);
+        last = text;
+        endMs = performance.now() + this.#timeoutMs;
+      }
+      if (step.kind === "members") {
+        await this.#cluster.changeMembers(step.target, { timeoutMs: this.#timeoutMs });
+      } else if (step.kind === "groups") {
+        const rows = rowsById(clusterStatus);
+        await Promise.all(
+          step.moves.map(({ groupId, members }) => this.#move(rows.get(groupId), groupId, members)),
+        );
+      } else if (performance.now() >= endMs) {
+        throw pending(clusterStatus, step.groupIds);
+      } else {
+        await sleep(PAUSE_MS);
+      }
+    }
+  }
+
+  /**
+   * Gives a node the places of others that had its address before and are gone for good, in the cluster and in all groups.
+   * Nothing happens where it has them already. A new node also gets the missing replicas of groups. Rejects as `replaceNode`.
+   */
+  async takePlaces(node: Member, earlier: readonly number[]): Promise<void> {
+    for (;;) {
+      const { nodes } = await this.look();
+      const before = nodes.find((each) => isAt(each, node) && each.nodeId !== node.nodeId);
+      if (before === undefined) {
+        break;
+      }
+      // Two of one address cannot be members at a time.
+      const target = targetWith(nodes.filter((each) => each !== before));
+      await this.#cluster.changeMembers(target, { timeoutMs: this.#timeoutMs });
+    }
+    const isNew = !isKnown(await this.look(), node.nodeId);
+    if (isNew) {
+      await this.addNode(node);
+    }
+    for (const nodeId of earlier) {
+      await this.replaceNode(nodeId, node);
+    }
+    if (isNew) {
+      await this.widen();
+    }
+  }
+
+  /**
+   * Widens under-replicated groups. Then moves members and leaders, one after the other, until `placing` finds nothing to move.
+   * Resolves with what was moved. Rejects with DT_SERVER_NODES_AWAY while a node does not answer or is drained, and with DT_SERVER_GROUP_PENDING.
+   */
+  async balance({ leadersOnly = false, isTrial = false }: BalanceOptions = {}): Promise<
+    Placement[]
+  > {
+    const done = new Map<string, Placement>();
+    let clusterStatus = await this.until(
+      ({ nodes }) => nodes.some(({ isDrained }) => isDrained) || nodes.every(isHeard),
+      Math.min(this.#timeoutMs, RETURN_MS),
+    );
+    // The usual refusal comes before any change.
+    idsOfPresent(clusterStatus);
+    const widened = leadersOnly ? [] : planWidening(clusterStatus, this.#placing);
+    if (widened.length > 0 && !isTrial) {
+      await this.#resize(clusterStatus, widened);
+      clusterStatus = await this.look();
+    }
+    const planned = new Map(widened.map(({ groupId, members }) => [groupId, members]));
+    let placed = toPlaced(
+      clusterStatus.groups.map((row) => ({
+        ...row,
+        members: planned.get(row.groupId) ?? row.members,
+      })),
+    );
+    for (;;) {
+      const ids = idsOfPresent(clusterStatus);
+      const groups = placed.map((group) => (leadersOnly ? { ...group, isFixed: true } : group));
+      const next = this.#placing(groups, ids, new Map());
+      const text = JSON.stringify(next);
+      // What does not stay where it was put is left alone.
+      if (next === null || done.has(text)) {
+        return [...widened.map(toPlacement), ...done.values()];
+      }
+      done.set(text, next);
+      if (isTrial) {
+        const { groupId } = next;
+        placed = placed.map((group) => (group.groupId === groupId ? { ...group, ...next } : group));
+      } else {
+        this.#onStep({ kind: "place", ...next });
+        clusterStatus = await this.#place(next);
+        placed = toPlaced(clusterStatus.groups);
+      }
+    }
+  }
+
+  /**
+   * Keeps the lead of every group away from a node until its process starts again, or with `ends` lets it lead again. Resolves
+   * when it leads no group that another voter can lead, or after `timeoutMs`.
+   */
+  async drain(nodeId: number, ends: boolean = false): Promise<ClusterStatus> {
+    const { nodes } = await this.look();
+    const node = nodes.find((each) => each.nodeId === nodeId);
+    if (node === undefined) {
+      throw notAMember(nodeId);
+    }
+    const service = await nodeService(this.#raft, node, this.#timeoutMs);
+    await service.drain({ ends });
+    return this.until(
+      ({ groups }) =>
+        ends || !groups.some(({ leaderId, voters }) => leaderId === nodeId && voters.length > 1),
+    );
+  }
+
+  /** What a takeover by force would give up. Nothing changes. Rejects as `planTakeOver` does. */
+  planTakeOver(groupId: number): Promise<TakeOverPlan> {
+    return planTakeOver(this.#raft, this, groupId, this.#timeoutMs);
+  }
+
+  /**
+   * Gives up the node that had the newest entries of a group with two replicas: the other one leads with what it has, and a third
+   * node takes the place. May be repeated with the same plan.
+   */
+  takeOver(plan: TakeOverPlan): Promise<ClusterStatus> {
+    return takeOver(this.#raft, this, plan, this.#timeoutMs);
+  }
+
+  /** The group of the cluster itself as the node knows it that has its newest members; null when none answers. */
+  async #askConfigGroup(): Promise<ConfigGroupStatus | null> {
+    const replies = await Promise.allSettled(
+      this.#raft.endpoints().map((endpoint) => this.#raft.status(endpoint, RESPONSE_MS)),
+    );
+    const known = replies
+      .flatMap((reply) => (reply.status === "fulfilled" ? reply.value.groups : []))
+      .filter(({ groupId }) => groupId === CONFIG_GROUP_ID);
+    const [newest] = known.toSorted((a, b) => b.configurationIndex - a.configurationIndex);
+    return newest === undefined ? null : { ...newest, leaderId: followedIn(known) };
+  }
+
+  async #list(stale: boolean = false): Promise<Listed> {
+    try {
+      const groups = await this.groups.list({ stale });
+      // A record is there before its group is, so it is looked for afterwards.
+      const [withoutWitness, wantedReplicas] = await Promise.all([
+        this.groups.withoutWitness(groups, { stale }),
+        this.groups.wantedReplicas(groups, { stale }),
+      ]);
+      return { groups, withoutWitness, wantedReplicas };
+    } catch (error) {
+      if (errorCode(error) === NO_METADATA) {
+        return NOTHING_LISTED;
+      }
+      throw error;
+    }
+  }
+
+  /** Moves the lead of a group. A node that has just started may need some tries until it has everything and takes over. */
+  async transfer(groupId: number, leaderId: number): Promise<void> {
+    const admin = new RaftAdmin(this.#raft, groupId);
+    const timeoutMs = this.#timeoutMs;
+    await retryUntil(() => admin.transferLeadership(leaderId, { timeoutMs }), {
+      timeoutMs,
+      isRetryable: (error) => errorCode(error) === "DT_RAFT_TRANSFER_FAILED",
+    });
+  }
+
+  /** Changes the members of a group and keeps its wanted replica count. */
+  async #move(
+    row: GroupRow | undefined,
+    groupId: number,
+    members: readonly number[],
+  ): Promise<void> {
+    const isResized = row !== undefined && row.members.length !== members.length;
+    await this.groups.change(
+      groupId,
+      isResized ? { members, replicas: row.wantedReplicas } : { members },
+    );
+  }
+
+  /** Resizes a few groups at a time. A group without a leader waits, and does not hold up the others. */
+  async #resize(first: ClusterStatus, plan: readonly Resize[]): Promise<void> {
+    const waiting = new Set(plan);
+    const running = new Set<Resize>();
+    let endMs = performance.now() + this.#timeoutMs;
+    for (
+      let clusterStatus = first;
+      waiting.size + running.size > 0;
+      clusterStatus = await this.look()
+    ) {
+      const rows = rowsById(clusterStatus);
+      const isLed = ({ groupId }: Resize): boolean => (rows.get(groupId)?.leaderId ?? 0) !== 0;
+      const isRemoved = ({ groupId }: Resize): boolean => rows.get(groupId)?.state !== "wanted";
+      for (const resize of [...waiting, ...running].filter(isRemoved)) {
+        waiting.delete(resize);
+        running.delete(resize);
+      }
+      const arrived = [...running].filter(
+        (each) => isLed(each) && hasVoters(rows.get(each.groupId), each.members),
+      );
+      await Promise.all(
+        arrived.map(({ groupId, hasWitness }) => this.groups.setWitness(groupId, hasWitness)),
+      );
+      arrived.forEach((resize) => running.delete(resize));
+      const next = [...waiting].filter(isLed).slice(0, MOVES - running.size);
+      const moves = next.filter(({ groupId, members }) => !hasVoters(rows.get(groupId), members));
+      if (moves.length > 0) {
+        this.#onStep({ kind: "groups", moves: moves.map(toPlacement) });
+      }
+      await Promise.all(
+        next.map(({ groupId, members, wantedReplicas: replicas }) =>
+          this.groups.change(groupId, { members, replicas }),
+        ),
+      );
+      for (const resize of next) {
+        waiting.delete(resize);
+        running.add(resize);
+      }
+      const left = [...running, ...waiting].map(({ groupId }) => groupId);
+      if (arrived.length + next.length > 0) {
+        endMs = performance.now() + this.#timeoutMs;
+      } else if (left.length > 0 && performance.now() >= endMs) {
+        throw pending(clusterStatus, left);
+      } else {
+        await sleep(PAUSE_MS);
+      }
+    }
+  }
+
+  async #place({ groupId, members, leaderId }: Placement): Promise<ClusterStatus> {
+    const isThere = ({ groups }: ClusterStatus): boolean => {
+      const group = groups.find((each) => each.groupId === groupId);
+      return group !== undefined && group.leaderId !== 0 && hasVoters(group, members);
+    };
+    let clusterStatus = await this.look();
+    if (!isThere(clusterStatus)) {
+      await this.#move(rowsById(clusterStatus).get(groupId), groupId, members);
+      clusterStatus = await this.until(isThere);
+    }
+    if (!isThere(clusterStatus)) {
+      throw pending(clusterStatus, [groupId]);
+    }
+    const now = clusterStatus.groups.find((each) => each.groupId === groupId)?.leaderId;
+    if (leaderId !== 0 && leaderId !== now) {
+      await this.transfer(groupId, leaderId);
+      clusterStatus = await this.until(({ groups }) =>
+        groups.some((each) => each.groupId === groupId && each.leaderId !== 0),
+      );
+    }
+    return clusterStatus;
+  }
+}
+
+function rowsById({ groups }: ClusterStatus): ReadonlyMap<number, GroupRow> {
+  return new Map(groups.map((group) => [group.groupId, group]));
+}
+
+function toPlacement({ groupId, members, leaderId }: Placement): Placement {
+  return { groupId, members, leaderId };
+}
+
+/** The members of a cluster that consists of these nodes. */
+function targetWith(nodes: readonly NodeRow[]): MemberTarget {
+  const ofRole = (wanted: NodeRow["role"]): Member[] =>
+    nodes
+      .filter(({ role }) => role === wanted)
+      .map(({ nodeId, host, port }) => ({ nodeId, host, port }));
+  return { voters: ofRole("voter"), observers: ofRole("observer") };
+}
+
+function isAt(one: Member, other: Member): boolean {
+  return one.host === other.host && one.port === other.port;
+}

@@ -1,0 +1,238 @@
+import type { Configuration, Member } from "@dt/raft";
+import { ServerError } from "../errors.ts";
+import { areSameNodes } from "../groups/next-members.ts";
+import type { ListedGroup } from "../metadata/group-entry.ts";
+import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import { countReplicas, describeUnderReplication } from "../metadata/wanted-replicas.ts";
+import {
+  followedIn,
+  NO_RECORD_SPARE,
+  healthOf,
+  recordSpareOf,
+  type GroupHealth,
+  type NodeFacts,
+} from "./group-health.ts";
+import type { NodeResponse } from "./node-reports.ts";
+
+/** What a node does about a group. */
+export interface GroupOnNode {
+  readonly nodeId: number;
+  readonly phase: string;
+}
+
+export interface GroupRow {
+  readonly groupId: number;
+  readonly kind: string;
+  /** `wanted`, `removed` while a node still has data of it, or `unknown` to the directory. */
+  readonly state: "wanted" | "removed" | "unknown";
+  /** The nodes that are to vote; of a group that the directory does not know, those that do. */
+  readonly members: readonly number[];
+  /** Those that do, as the leader says, or another node when none is known. */
+  readonly voters: readonly number[];
+  /** How many nodes of the cluster have a replica, whether they are up or down. */
+  readonly replicas: number;
+  /** The group is under-replicated while `replicas` is lower. */
+  readonly wantedReplicas: number;
+  /** A record of the cluster has one more vote. */
+  readonly hasWitness: boolean;
+  /** That record is lost: it gives no vote until there is a new one. */
+  readonly lacksRecord: boolean;
+  /** 0 for none that is known. */
+  readonly leaderId: number;
+  readonly nodes: readonly GroupOnNode[];
+  readonly outlook: GroupHealth;
+  readonly problems: readonly {
+    readonly nodeId: number;
+    readonly code: string;
+    readonly reason: string;
+  }[];
+}
+
+export interface NodeRow {
+  readonly nodeId: number;
+  readonly host: string;
+  readonly port: number;
+  /** In the group of the cluster itself. */
+  readonly role: "voter" | "observer";
+  /** Why it does not answer; empty when it does. */
+  readonly reason: string;
+  /** It gives away the lead of its groups. */
+  readonly isDrained: boolean;
+  /** How many groups it has, and how many of them it leads. */
+  readonly groups: number;
+  readonly leads: number;
+}
+
+/** A cluster at one moment: what is wanted, and what its nodes say. */
+export interface ClusterStatus {
+  readonly nodes: readonly NodeRow[];
+  /** That of the cluster itself is the first one. */
+  readonly groups: readonly GroupRow[];
+}
+
+/** Whether exactly these nodes vote in a group; undefined for one that is not there. */
+export function hasVoters(group: GroupRow | undefined, members: readonly number[]): boolean {
+  const { voters = [] } = group ?? {};
+  return areSameNodes(voters, members);
+}
+
+/** The group of the cluster itself, as its leader sees it, or another node while there is none. */
+export interface ConfigGroupStatus {
+  readonly configuration?: Pick<Configuration, "members" | "voters"> | undefined;
+  readonly leaderId: number;
+  readonly term: number;
+  readonly lastIndex: number;
+  readonly leaderlessMs: number;
+  readonly progress: readonly { readonly nodeId: number; readonly matchIndex: number }[];
+}
+
+/** What the directory says. */
+export interface Listed {
+  readonly groups: readonly ListedGroup[];
+  /** See `GroupAdmin.withoutWitness`. */
+  readonly withoutWitness: ReadonlySet<number>;
+  /** See `GroupAdmin.wantedReplicas`. */
+  readonly wantedReplicas: ReadonlyMap<number, number>;
+}
+
+/** Brings together what the directory wants and what the nodes say. */
+export function buildClusterStatus(
+  first: ConfigGroupStatus,
+  listed: Listed,
+  answers: readonly NodeResponse[],
+): ClusterStatus {
+  const config = firstRow(first, answers);
+  const groups = [config, ...otherRows(listed, answers, config)];
+  const { members = [], voters = [] } = first.configuration ?? {};
+  return { groups, nodes: members.map((member) => nodeRow(member, voters, groups, answers)) };
+}
+
+function firstRow(first: ConfigGroupStatus, answers: readonly NodeResponse[]): GroupRow {
+  const { configuration, leaderId, term, lastIndex, leaderlessMs, progress } = first;
+  const members = (configuration?.voters ?? []).toSorted((a, b) => a - b);
+  const nodes = members.flatMap((nodeId) =>
+    answers.some((each) => each.nodeId === nodeId && each.report !== null)
+      ? [{ nodeId, phase: "running" }]
+      : [],
+  );
+  const lags = progress
+    .filter(({ nodeId }) => members.includes(nodeId))
+    .map(({ matchIndex }) => lastIndex - matchIndex);
+  const said = { term, lag: Math.max(0, ...lags), aloneMs: 0, leaderlessMs, witnessFault: "" };
+  const row = { groupId: CONFIG_GROUP_ID, voters: members, hasWitness: false, leaderId };
+  const running = nodes.map(({ nodeId }) => ({ ...said, nodeId }));
+  return {
+    ...row,
+    kind: "config",
+    state: "wanted",
+    members,
+    replicas: members.length,
+    wantedReplicas: members.length,
+    lacksRecord: false,
+    nodes,
+    outlook: healthOf({ ...row, recordSpare: 0, running }),
+    problems: [],
+  };
+}
+
+function otherRows(
+  { groups, withoutWitness, wantedReplicas }: Listed,
+  answers: readonly NodeResponse[],
+  config: GroupRow,
+): GroupRow[] {
+  const heard = new Set(answers.flatMap(({ nodeId, report }) => (report === null ? [] : nodeId)));
+  const nodes = new Set(answers.map(({ nodeId }) => nodeId));
+  const cluster = { config, nodes, heard, withoutWitness, wantedReplicas };
+  const wanted = new Map(groups.map((group) => [group.groupId, group]));
+  const found = Map.groupBy(
+    answers.flatMap(({ nodeId, report }) =>
+      (report?.groups ?? []).map((group) => ({ ...group, nodeId })),
+    ),
+    ({ groupId }) => groupId,
+  );
+  return [...new Set([...wanted.keys(), ...found.keys()])]
+    .toSorted((a, b) => a - b)
+    .map((groupId) => rowOf(groupId, wanted.get(groupId), found.get(groupId) ?? [], cluster))
+    .filter((row) => row.state !== "removed" || row.nodes.length > 0);
+}
+
+type Found = NonNullable<NodeResponse["report"]>["groups"][number] & { readonly nodeId: number };
+
+/** What a group depends on besides its own nodes. */
+interface Around extends Omit<Listed, "groups"> {
+  readonly config: GroupRow;
+  readonly nodes: ReadonlySet<number>;
+  readonly heard: ReadonlySet<number>;
+}
+
+function rowOf(
+  groupId: number,
+  listed: ListedGroup | undefined,
+  found: readonly Found[],
+  { config, nodes, heard, withoutWitness, wantedReplicas }: Around,
+): GroupRow {
+  const entry = listed === undefined || listed.entry instanceof ServerError ? null : listed.entry;
+  // One that stood still may not know yet that another one leads.
+  const [leads] = found
+    .filter(({ nodeId, leaderId }) => leaderId === nodeId)
+    .toSorted((a, b) => b.term - a.term);
+  const voters = (leads ?? found.find((each) => each.voters.length > 0))?.voters ?? [];
+  const hasWitness = entry?.witness !== undefined;
+  const leaderId = leads?.leaderId ?? 0;
+  const running: readonly NodeFacts[] = found.filter(({ phase }) => phase === "running");
+  const there = running.map(({ nodeId }) => nodeId);
+  const lacksRecord = withoutWitness.has(groupId);
+  const recordSpare = lacksRecord
+    ? NO_RECORD_SPARE
+    : recordSpareOf(config.outlook.spare, config.voters, there);
+  const followed = followedIn(found);
+  const silentId = heard.has(followed) ? 0 : followed;
+  const leader = { leaderId: there.includes(leaderId) ? leaderId : silentId };
+  const facts = { groupId, hasWitness, recordSpare, ...leader, running };
+  const members = entry?.members ?? voters;
+  // When all are silent, only the directory says who they are.
+  const isSilent = !members.some((id) => heard.has(id));
+  const outlook = healthOf({ ...facts, voters: isSilent ? members : voters });
+  const replicas = countReplicas(members, voters, nodes);
+  const wanted = wantedReplicas.get(groupId) ?? replicas;
+  const isShort = replicas < wanted && outlook.spare >= 0;
+  const advice = outlook.advice || (isShort ? describeUnderReplication(replicas, wanted) : "");
+  return {
+    groupId,
+    kind: entry?.kind ?? found.find(({ kind }) => kind !== "")?.kind ?? "",
+    state: entry?.state ?? "unknown",
+    members,
+    voters,
+    replicas,
+    wantedReplicas: wanted,
+    hasWitness,
+    lacksRecord,
+    leaderId,
+    nodes: found.map(({ nodeId, phase }) => ({ nodeId, phase })),
+    outlook: { ...outlook, advice: entry?.state === "wanted" ? advice : "" },
+    problems: found
+      .filter(({ reason }) => reason !== "")
+      .map(({ nodeId, code, reason }) => ({ nodeId, code, reason })),
+  };
+}
+
+function nodeRow(
+  { nodeId, host, port }: Member,
+  voters: readonly number[],
+  groups: readonly GroupRow[],
+  answers: readonly NodeResponse[],
+): NodeRow {
+  const { report, reason } = answers.find((each) => each.nodeId === nodeId) ?? SILENT;
+  return {
+    nodeId,
+    host,
+    port,
+    role: voters.includes(nodeId) ? "voter" : "observer",
+    reason,
+    isDrained: report?.isDrained === true,
+    groups: groups.filter((group) => group.voters.includes(nodeId)).length,
+    leads: groups.filter(({ leaderId }) => leaderId === nodeId).length,
+  };
+}
+
+const SILENT = { report: null, reason: "it was not asked" };

@@ -1,0 +1,135 @@
+import type { Member, RaftClient } from "@dt/raft";
+import { ServerError } from "../errors.ts";
+import type { GroupAdmin } from "../metadata/group-admin.ts";
+import { REPLICAS_WITH_WITNESS } from "../metadata/wanted-replicas.ts";
+import { pending } from "./admin-errors.ts";
+import { hasVoters, type ClusterStatus, type GroupRow, type NodeRow } from "./cluster-status.ts";
+import { askNodes, nodeService } from "./node-reports.ts";
+
+/** The part of `ClusterAdmin` that a takeover uses. */
+interface Admin {
+  readonly groups: GroupAdmin;
+  look(): Promise<ClusterStatus>;
+  until(isOver: (clusterStatus: ClusterStatus) => boolean): Promise<ClusterStatus>;
+}
+
+/** What is lost when an operator gives up the node that had the newest entries of a group. */
+export interface TakeOverPlan {
+  readonly groupId: number;
+  /** Leads afterwards, with what it has. */
+  readonly survivor: Member;
+  /** Never start again with the data that they have. */
+  readonly givenUp: readonly number[];
+  /** The newest entry that stays; `stampMs` is when it was written, 0 = not known. */
+  readonly last: { readonly index: number; readonly stampMs: number };
+  /** So many acknowledged entries are lost at least: the survivor has heard of them. */
+  readonly missing: number;
+}
+
+/**
+ * Rejects with DT_SERVER_GROUP_UNKNOWN, and with DT_SERVER_GROUP_INVALID when nothing has to be given up, or the node that would be
+ * answers.
+ */
+export async function planTakeOver(
+  raft: RaftClient,
+  admin: Admin,
+  groupId: number,
+  timeoutMs: number,
+): Promise<TakeOverPlan> {
+  const { groups, nodes } = await admin.look();
+  const group = groups.find((each) => each.groupId === groupId);
+  if (group === undefined) {
+    throw new ServerError({ code: "DT_SERVER_GROUP_UNKNOWN", groupId });
+  }
+  const refuse = (problem: string): ServerError => refusal(groupId, problem);
+  if (!group.hasWitness) {
+    throw refuse("it has no witness: dt log recover is for groups with three replicas");
+  }
+  if (group.leaderId !== 0) {
+    throw refuse(`node ${group.leaderId} leads it: replace the other one with dt cluster replace`);
+  }
+  const running = nodes.filter(
+    ({ nodeId }) => group.voters.includes(nodeId) && group.nodes.some(runs(nodeId)),
+  );
+  const [survivor] = running;
+  if (survivor === undefined) {
+    throw refuse("none of its nodes answers: start one");
+  }
+  if (running.length > 1) {
+    const ids = running.map(({ nodeId }) => nodeId).join(" and ");
+    throw refuse(`nodes ${ids} run: stop the one that is to be given up`);
+  }
+  const [answer] = await askNodes(raft, [survivor], timeoutMs);
+  const own = answer?.report?.groups.find((each) => each.groupId === groupId);
+  if (own === undefined) {
+    throw refuse(`node ${survivor.nodeId} does not answer any more`);
+  }
+  const { leaderId, lastIndex, lastStampMs, heardCommitIndex } = own;
+  if (leaderId !== 0) {
+    throw refuse(`node ${leaderId} leads it, which only does not answer here`);
+  }
+  return {
+    groupId,
+    survivor: memberOf(survivor),
+    givenUp: group.voters.filter((id) => id !== survivor.nodeId),
+    last: { index: lastIndex, stampMs: lastStampMs },
+    missing: Math.max(0, heardCommitIndex - lastIndex),
+  };
+}
+
+/** Rejects with DT_SERVER_GROUP_INVALID when a node is back that was to be given up: what it has need not be lost. */
+export async function takeOver(
+  raft: RaftClient,
+  admin: Admin,
+  plan: TakeOverPlan,
+  timeoutMs: number,
+): Promise<ClusterStatus> {
+  const { groupId, survivor, givenUp } = plan;
+  const rowIn = ({ groups }: ClusterStatus): GroupRow | undefined =>
+    groups.find((each) => each.groupId === groupId);
+  const row = rowIn(await admin.look());
+  const { leaderId = -1, nodes = [], wantedReplicas: replicas = REPLICAS_WITH_WITNESS } = row ?? {};
+  const isBack = (id: number): boolean => (leaderId === 0 ? nodes.some(runs(id)) : leaderId === id);
+  const back = givenUp.find(isBack);
+  if (back !== undefined) {
+    throw refusal(groupId, `node ${back} is back: nothing was changed`);
+  }
+  if (leaderId === 0) {
+    const service = await nodeService(raft, survivor, timeoutMs);
+    await service.takeOver({ groupId });
+  }
+  // Whoever is given up must not come back with what others never had.
+  await admin.groups.change(groupId, { members: [survivor.nodeId], replicas });
+  const clusterStatus = await admin.until((now) => hasVoters(rowIn(now), [survivor.nodeId]));
+  if (!hasVoters(rowIn(clusterStatus), [survivor.nodeId])) {
+    throw pending(clusterStatus, [groupId]);
+  }
+  const next = nextReplica(clusterStatus, plan);
+  if (next === null) {
+    return clusterStatus;
+  }
+  const members = [survivor.nodeId, next];
+  await admin.groups.change(groupId, { members, replicas });
+  return admin.until((now) => hasVoters(rowIn(now), members));
+}
+
+/** The node with the fewest groups that can take the place; null when there is none. */
+function nextReplica({ nodes }: ClusterStatus, { survivor, givenUp }: TakeOverPlan): number | null {
+  const free = nodes.filter(
+    ({ nodeId, reason }) =>
+      reason === "" && nodeId !== survivor.nodeId && !givenUp.includes(nodeId),
+  );
+  return free.toSorted((a, b) => a.groups - b.groups)[0]?.nodeId ?? null;
+}
+
+function refusal(groupId: number, problem: string): ServerError {
+  return new ServerError({ code: "DT_SERVER_GROUP_INVALID", groupId, problems: [problem] });
+}
+
+function runs(nodeId: number): (each: { nodeId: number; phase: string }) => boolean {
+  return (each) => each.nodeId === nodeId && each.phase === "running";
+}
+
+function memberOf({ nodeId, host, port }: NodeRow): Member {
+  return { nodeId, host, port };
+}

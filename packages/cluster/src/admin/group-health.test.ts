@@ -1,0 +1,51 @@
+import { expect, test } from "vitest";
+import { healthOf, type GroupFacts, type NodeFacts } from "./group-health.ts";
+
+const WELL = { term: 3, lag: 0, aloneMs: 0, leaderlessMs: 0, witnessFault: "" };
+
+function pair(leaderId: number, running: readonly NodeFacts[]): GroupFacts {
+  return { groupId: 7, voters: [1, 2], hasWitness: true, recordSpare: 1, leaderId, running };
+}
+
+test("a pair may lose one node, and none while one of them is alone", () => {
+  const both = pair(1, [
+    { nodeId: 1, ...WELL },
+    { nodeId: 2, ...WELL },
+  ]);
+  expect(healthOf(both)).toMatchObject({ spare: 1, term: 3, advice: "" });
+  // Whoever fails takes the majority of the cluster's own group away, which has the third vote.
+  expect(healthOf({ ...both, recordSpare: 0 })).toMatchObject({ spare: 0 });
+  const alone = { nodeId: 1, ...WELL, aloneMs: 200_000 };
+  const { spare, advice } = healthOf(pair(1, [alone]));
+  expect(spare).toBe(0);
+  expect(advice).toContain("node 1 has had the only copy of new entries for 3 min");
+  expect(advice).toContain("start node 2, or give its place to another node");
+  const back = healthOf(pair(1, [alone, { nodeId: 2, ...WELL }]));
+  expect(back).toMatchObject({
+    spare: 0,
+    advice: expect.stringContaining("node 2 is catching up"),
+  });
+});
+
+test.each([
+  ["behind", "node 2 may lack acknowledged entries. Start node 1. If it is gone for good"],
+  ["silent", "the cluster's own group, which has a vote in it, does not answer. Start node 1"],
+  ["absent", "dt cluster renew-witnesses makes one. Start node 1. If it is gone for good"],
+])("a pair that stands still says why: %s", (witnessFault, text) => {
+  const left = { nodeId: 2, ...WELL, leaderlessMs: 90_000, witnessFault };
+  const { spare, advice, leaderlessMs } = healthOf(pair(0, [left]));
+  expect([spare, leaderlessMs]).toEqual([-1, 90_000]);
+  expect(advice).toContain("it has stood still for 90 s");
+  expect(advice).toContain(text);
+});
+
+test("a group with three replicas names the nodes that it needs, and an election needs nobody", () => {
+  const three = { groupId: 7, voters: [1, 2, 3], hasWitness: false, recordSpare: 1, leaderId: 0 };
+  const left = { nodeId: 2, ...WELL, leaderlessMs: 5000 };
+  const still = healthOf({ ...three, running: [left] });
+  expect(still.advice).toBe(
+    "it has stood still for 5 s: too few of its nodes run. Start node 1, 3",
+  );
+  const electing = healthOf({ ...three, running: [left, { nodeId: 3, ...WELL }] });
+  expect(electing).toMatchObject({ spare: -1, advice: "" });
+});

@@ -1,0 +1,59 @@
+import type { Member, RaftClient } from "@dt/raft";
+import { createClient, RpcError, type Channel, type ServiceClient } from "@dt/rpc";
+import type { HostPort } from "../address.ts";
+import { REPORT_COMMANDS } from "../commands.ts";
+import { errorCode } from "../error-code.ts";
+import { GroupsDefinition, type NodeReport } from "../gen/groups.ts";
+import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+
+/** What a node says about the groups of the directory, or why it says nothing. */
+export interface NodeResponse {
+  readonly nodeId: number;
+  readonly report: NodeReport | null;
+  readonly reason: string;
+}
+
+/** What one node can be asked. Rejects as soon as it cannot be reached, and with DT_RPC_TIMEOUT. */
+export async function nodeService(
+  raft: RaftClient,
+  { host, port }: Member,
+  timeoutMs: number,
+): Promise<ServiceClient<typeof GroupsDefinition>> {
+  const channel = await connectWithin(raft, { host, port }, timeoutMs);
+  const options = { groupId: CONFIG_GROUP_ID, commands: REPORT_COMMANDS, timeoutMs };
+  return createClient(GroupsDefinition, channel, options);
+}
+
+async function connectWithin(
+  raft: RaftClient,
+  address: HostPort,
+  timeoutMs: number,
+): Promise<Channel> {
+  const signal = AbortSignal.timeout(timeoutMs);
+  try {
+    return await raft.connectTo(address, signal);
+  } catch (cause) {
+    throw signal.aborted
+      ? new RpcError({ code: "DT_RPC_TIMEOUT", timeoutMs, wasSent: false }, { cause })
+      : cause;
+  }
+}
+
+/** Asks each node at the same time. Never rejects. */
+export function askNodes(
+  raft: RaftClient,
+  nodes: readonly Member[],
+  timeoutMs: number,
+): Promise<NodeResponse[]> {
+  return Promise.all(
+    nodes.map(async (node) => {
+      const { nodeId } = node;
+      try {
+        const service = await nodeService(raft, node, timeoutMs);
+        return { nodeId, report: await service.report({}), reason: "" };
+      } catch (error) {
+        return { nodeId, report: null, reason: errorCode(error) };
+      }
+    }),
+  );
+}

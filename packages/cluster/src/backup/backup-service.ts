@@ -1,0 +1,180 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import {
+  isSnapshotNotFound,
+  RaftError,
+  sliceBatch,
+  type EntryBatch,
+  type RaftGroup,
+  type SnapshotReader,
+  type StateMachine,
+} from "@dt/raft";
+import type { FileSnapshotStore, Identity } from "@dt/raft-log-file";
+import { addService, ServiceError, Status, type CommandTable } from "@dt/rpc";
+import { BackupDefinition, type BackupPart, type SaveRequest } from "../gen/backup.ts";
+
+/** Administration commands: only nodes and administrators may send them. */
+export const BACKUP_COMMANDS = { save: 68 } as const;
+
+/** Read from the log at a time. */
+const ENTRIES_BYTES = 1 << 20;
+/** Well below what a stream takes in one message. */
+const PART_BYTES = 128 << 10;
+/** How often the caller hears that the snapshot is still being taken. */
+const KEEPALIVE_MS = 1000;
+const NOTHING: Buffer = Buffer.alloc(0);
+const KEEPALIVE: BackupPart = { head: undefined, entries: undefined, content: NOTHING };
+
+/** The log and the snapshots of one replica. */
+interface BackupSource {
+  readonly group: {
+    batches(
+      firstIndex: number,
+      maxBytes: number,
+    ): Promise<{ readonly batches: readonly EntryBatch[] }>;
+    readonly stateMachine: Pick<StateMachine, "firstRetainedIndex">;
+  };
+  /** Open. */
+  readonly snapshots: Pick<FileSnapshotStore, "finished" | "read">;
+  readonly identity: () => Identity;
+}
+
+export interface BackupParts extends BackupSource {
+  readonly group: BackupSource["group"] & Pick<RaftGroup, "read" | "takeSnapshot">;
+}
+
+/** Lets administrators copy the state of a group while it runs. */
+export function addBackupService(table: CommandTable, parts: BackupParts): void {
+  const save = (request: SaveRequest): AsyncGenerator<BackupPart> => send(parts, request);
+  addService(table, BackupDefinition, { save }, { commands: BACKUP_COMMANDS });
+}
+
+async function* send(parts: BackupParts, { withLog }: SaveRequest): AsyncGenerator<BackupPart> {
+  const opening = open(parts);
+  // It is waited for below; a caller that leaves before does not.
+  opening.catch(() => {});
+  let reader: SnapshotReader | null = null;
+  try {
+    for (;;) {
+      reader = await Promise.race([opening, sleep(KEEPALIVE_MS, null, { ref: false })]);
+      if (reader !== null) {
+        break;
+      }
+      yield KEEPALIVE;
+    }
+    yield* backupParts(parts, reader, withLog);
+  } catch (error) {
+    throw explained(error);
+  } finally {
+    void opening.then(
+      (opened) => opened.close(),
+      () => {},
+    );
+  }
+}
+
+/** The backup of a replica as of the snapshot of `reader`. `withLog` adds the log of a group that keeps its data there. */
+export async function* backupParts(
+  source: BackupSource,
+  reader: SnapshotReader,
+  withLog: boolean,
+): AsyncGenerator<BackupPart> {
+  if (withLog) {
+    yield* logBefore(source, reader.meta.index);
+  }
+  yield* contentOf(reader, reader.meta.index, source.identity());
+}
+
+/**
+ * What a group that keeps its data in its log has besides the newest snapshot: the one that the log begins with, unless it
+ * has its first entry, then the entries, and the snapshots in between, by which space is given back later.
+ */
+async function* logBefore(parts: BackupSource, endIndex: number): AsyncGenerator<BackupPart> {
+  const { group, identity, snapshots } = parts;
+  const first = group.stateMachine.firstRetainedIndex?.() ?? Infinity;
+  if (first > endIndex) {
+    return;
+  }
+  const earlier = snapshots.finished.filter(({ index }) => index < endIndex);
+  const start = earlier.find(({ index }) => index < first) ?? null;
+  let next = 1;
+  for (const { id, index } of earlier.toReversed()) {
+    if (start !== null && index < start.index) {
+      continue;
+    }
+    const reader = await snapshots.read(id).catch((error: unknown) => {
+      if (index === start?.index || !isSnapshotNotFound(error)) {
+        throw error;
+      }
+      return null; // Its messages have gone meanwhile.
+    });
+    try {
+      if (index !== start?.index) {
+        yield* entriesOf(group, next, index);
+      }
+      next = index + 1;
+      if (reader !== null) {
+        yield* contentOf(reader, endIndex, identity());
+      }
+    } finally {
+      await reader?.close();
+    }
+  }
+  yield* entriesOf(group, next, endIndex);
+}
+
+async function* entriesOf(
+  group: BackupSource["group"],
+  firstIndex: number,
+  endIndex: number,
+): AsyncGenerator<BackupPart> {
+  for (let next = firstIndex; next <= endIndex;) {
+    const read = await group.batches(next, ENTRIES_BYTES);
+    const batches = read.batches
+      .filter((batch) => batch.firstIndex <= endIndex)
+      .map((batch) => sliceBatch(batch, batch.firstIndex, Math.min(batch.lastIndex, endIndex)));
+    const byteLength = batches.reduce((sum, { bytes }) => sum + bytes.length, 0);
+    const lastIndex = batches.at(-1)?.lastIndex ?? next - 1;
+    const entries = { firstIndex: next, lastIndex, byteLength, endIndex };
+    yield { head: undefined, entries, content: NOTHING };
+    for (const { bytes } of batches) {
+      for (let at = 0; at < bytes.length; at += PART_BYTES) {
+        const content = bytes.subarray(at, at + PART_BYTES);
+        yield { head: undefined, entries: undefined, content };
+      }
+    }
+    next = lastIndex + 1;
+  }
+}
+
+async function* contentOf(
+  reader: SnapshotReader,
+  endIndex: number,
+  { clusterId, historyId, nodeId }: Identity,
+): AsyncGenerator<BackupPart> {
+  const { meta } = reader;
+  const history = historyId?.toString("hex") ?? "";
+  const head = { ...meta, endIndex, clusterId, nodeId, historyId: history };
+  yield { head, entries: undefined, content: NOTHING };
+  for (let at = 0; at < meta.byteLength; at += PART_BYTES) {
+    const content = await reader.read(at, PART_BYTES);
+    yield { head: undefined, entries: undefined, content };
+  }
+}
+
+/** A snapshot of a state that has every write acknowledged before the call, on whichever node. */
+async function open({ group, snapshots }: BackupParts): Promise<SnapshotReader> {
+  await new Promise<void>((ready, fail) => group.read({ ready, fail }, true));
+  const { id } = await group.takeSnapshot();
+  return snapshots.read(id);
+}
+
+/** Another try later does not help a group without snapshots. */
+function explained(error: unknown): unknown {
+  if (!(error instanceof RaftError)) {
+    return error;
+  }
+  const { code } = error;
+  const lasting = code === "DT_RAFT_NO_SNAPSHOTS" ? Status.notSupported : Status.notReady;
+  const status = code === "DT_RAFT_NOT_LEADER" ? Status.notLeader : lasting;
+  return new ServiceError(status, code, error.message, { cause: error });
+}

@@ -1,0 +1,67 @@
+import { ByteWriter } from "@dt/codec";
+import { DIRECTORY_KINDS, encodePut, EntryKind, valuesIn, type KvStateMachine } from "@dt/kv";
+import { ServerError } from "../errors.ts";
+import {
+  decodeGroupEntry,
+  encodeGroupEntry,
+  groupIdOf,
+  groupKey,
+  GROUPS,
+  type GroupEntry,
+} from "../metadata/group-entry.ts";
+import { REPLICAS_WITH_WITNESS, wantedReplicasIn } from "../metadata/wanted-replicas.ts";
+import { isWitnessEntry } from "../witness/witness-entry.ts";
+
+/** Where the key is in what `encodeCas` writes. */
+const CAS_KEY_AT = 3;
+
+/** Whether a log entry stores a group or a witness record. Only the config group of a cluster has such entries. */
+export function isMetadataEntry(bizType: number, payload: Buffer): boolean {
+  const isGroup =
+    bizType === DIRECTORY_KINDS + EntryKind.cas &&
+    payload.toString("latin1", CAS_KEY_AT).startsWith(`${GROUPS}/`);
+  return isGroup || isWitnessEntry(bizType, payload);
+}
+
+/** Every valid group entry of the cluster metadata, removed ones included, with its wanted replica count filled in. */
+export function groupEntriesIn(directory: KvStateMachine["directory"]): Map<number, GroupEntry> {
+  const wanted = wantedReplicasIn(directory);
+  const entries = new Map<number, GroupEntry>();
+  for (const value of valuesIn(directory, GROUPS)) {
+    const groupId = groupIdOf(value.key) ?? 0;
+    const entry = decodeGroupEntry(groupId, value.copyValue());
+    if (!(entry instanceof ServerError)) {
+      entries.set(groupId, { ...entry, replicas: wanted.get(groupId) });
+    }
+  }
+  return entries;
+}
+
+/** The entry of a group that continues on `members`. Its wanted replica count stays, so that it is widened again later. */
+export function recoveredEntry(entry: GroupEntry, members: readonly number[]): GroupEntry {
+  const { founders: _founders, witness, ...rest } = entry;
+  const { replicas = entry.members.length } = entry;
+  const keepsWitness = witness === undefined || members.length === REPLICAS_WITH_WITNESS;
+  const third = keepsWitness ? { witness } : { retiredWitness: witness };
+  return { ...rest, ...third, members: members.toSorted((a, b) => a - b), replicas };
+}
+
+/**
+ * The entry of a group that has lost every replica and starts empty on one node. It does not name the lost incarnation as
+ * `previous`, so a node that still has data of it does not delete that.
+ */
+export function restartedEntry(entry: GroupEntry, nodeId: number): GroupEntry {
+  const incarnation = Math.max(Date.now(), entry.incarnation + 1);
+  return { ...recoveredEntry(entry, [nodeId]), founders: [nodeId], incarnation };
+}
+
+/** The log entry of the config group that stores a group entry. */
+export function putGroupEntry(
+  groupId: number,
+  entry: GroupEntry,
+): { readonly bizType: number; readonly payload: Buffer } {
+  const writer = new ByteWriter();
+  encodePut(writer, { key: groupKey(groupId), value: encodeGroupEntry(groupId, entry) });
+  const payload = Buffer.from(writer.buf.subarray(0, writer.pos));
+  return { bizType: DIRECTORY_KINDS + EntryKind.put, payload };
+}

@@ -1,0 +1,81 @@
+import { valuesIn, type KvStateMachine } from "@dt/kv";
+import { nodeFileSystem, type DataDirectory } from "@dt/raft-log-file";
+import { ServerError } from "../errors.ts";
+import { GroupRecords } from "../groups/group-records.ts";
+import {
+  decodeGroupEntry,
+  encodeGroupEntry,
+  groupIdOf,
+  GROUPS,
+  type GroupEntry,
+} from "../metadata/group-entry.ts";
+import { REPLICAS_WITH_WITNESS, wantedReplicasIn } from "../metadata/wanted-replicas.ts";
+import { isWitnessKey, NO_RECORD } from "../witness/witness-entry.ts";
+
+/** The groups that a directory wants, by id. */
+export function groupsIn(directory: KvStateMachine["directory"]): ReadonlyMap<number, GroupEntry> {
+  const wanted = new Map<number, GroupEntry>();
+  for (const value of valuesIn(directory, GROUPS)) {
+    const groupId = groupIdOf(value.key) ?? 0;
+    const entry = decodeGroupEntry(groupId, value.copyValue());
+    if (!(entry instanceof ServerError) && entry.state === "wanted") {
+      wanted.set(groupId, entry);
+    }
+  }
+  return wanted;
+}
+
+/**
+ * The groups of a directory that is restored into a cluster of other nodes, spread evenly over these: the same for every node
+ * that is restored from it. Each gets its wanted replica count, as far as there are nodes. Those in `saved` have data, and the
+ * others begin anew.
+ */
+export function placeRestored(
+  directory: KvStateMachine["directory"],
+  nodes: readonly number[],
+  saved: ReadonlySet<number>,
+): ReadonlyMap<number, GroupEntry> {
+  const loads = new Map(nodes.map((id) => [id, 0]));
+  const loadOf = (id: number): number => loads.get(id) ?? 0;
+  const placed = new Map<number, GroupEntry>();
+  const wanted = wantedReplicasIn(directory);
+  for (const [groupId, entry] of groupsIn(directory)) {
+    const { founders: _founders, witness, ...kept } = entry;
+    const count = wanted.get(groupId) ?? entry.members.length;
+    // The records of a witness are of the old cluster: a third member takes its place.
+    const replicas = witness !== undefined && count === REPLICAS_WITH_WITNESS ? count + 1 : count;
+    const members = [...loads.keys()]
+      .toSorted((a, b) => loadOf(a) - loadOf(b) || a - b)
+      .slice(0, replicas)
+      .toSorted((a, b) => a - b);
+    members.forEach((id) => loads.set(id, loadOf(id) + 1));
+    const rest = {
+      ...kept,
+      replicas,
+      ...(witness === undefined ? {} : { retiredWitness: witness }),
+    };
+    // A node that has lost its part of the data waits for the others instead of beginning without it.
+    placed.set(groupId, { ...rest, members, ...(saved.has(groupId) ? {} : { founders: members }) });
+  }
+  return placed;
+}
+
+/** What stands in the directory instead; null where nothing changes. */
+export function restoredValue(placed: ReadonlyMap<number, GroupEntry>, key: string): Buffer | null {
+  if (isWitnessKey(key)) {
+    return NO_RECORD;
+  }
+  const groupId = groupIdOf(key);
+  const entry = groupId === null ? undefined : placed.get(groupId);
+  return entry === undefined ? null : Buffer.from(encodeGroupEntry(groupId as number, entry));
+}
+
+/** Has a node run a group whose data was put into its directory. */
+export async function keepRestored(
+  data: DataDirectory,
+  groupId: number,
+  entry: GroupEntry,
+): Promise<void> {
+  const record = { entry, revision: 0, phase: "here", began: [] } as const;
+  await new GroupRecords(data, nodeFileSystem).write(groupId, record);
+}

@@ -1,0 +1,39 @@
+import { digestPart, KvStateMachine } from "@dt/kv";
+import { asServiceError, type RaftGroup, type RaftServer } from "@dt/raft";
+import { addService, type CommandTable } from "@dt/rpc";
+import { REPLICA_COMMANDS } from "../commands.ts";
+import { ReplicasDefinition, type DigestReply, type DigestRequest } from "../gen/replicas.ts";
+
+const NOTHING: DigestReply = { digest: "", isBehind: false };
+
+/** Tells the leaders of groups what the replicas of this node hold. */
+export function addDigestService(table: CommandTable, raft: Pick<RaftServer, "group">): void {
+  const digest = async (request: DigestRequest): Promise<DigestReply> => {
+    const { groupId, isDirectory, revision, count } = request;
+    const group = raft.group(groupId);
+    const stateMachine = group?.stateMachine;
+    if (group === null || !(stateMachine instanceof KvStateMachine)) {
+      return NOTHING;
+    }
+    const tree = isDirectory ? stateMachine.directory : stateMachine.tree;
+    if (tree.revision < revision) {
+      await applied(group);
+    }
+    if (tree.revision < revision) {
+      return { digest: "", isBehind: true };
+    }
+    const [after, to] = [request.after, request.to].map((key) =>
+      Buffer.from(key).toString("latin1"),
+    );
+    const part = digestPart(tree, { revision, after: after ?? "", to: to ?? "", count });
+    return part === null ? NOTHING : { digest: part.digest, isBehind: false };
+  };
+  addService(table, ReplicasDefinition, { digest }, { commands: REPLICA_COMMANDS });
+}
+
+/** Resolves when this node has applied all that is committed now. */
+function applied(group: RaftGroup<never>): Promise<void> {
+  return new Promise((resolve, reject) => {
+    group.read({ ready: resolve, fail: (error) => reject(asServiceError(error)) }, true);
+  });
+}

@@ -1,0 +1,98 @@
+import { addKvCommands, KvStateMachine } from "@dt/kv";
+import type { GroupOptions, RaftGroup, StateMachine, WitnessStore } from "@dt/raft";
+import type { CommandTable } from "@dt/rpc";
+import type { AclGuard } from "../acl/acl-guard.ts";
+import { ServerError } from "../errors.ts";
+import type { GroupEntry } from "../metadata/group-entry.ts";
+import { FLAT_KIND, TREE_KIND } from "../metadata/names.ts";
+
+/** What the groups of one node share. */
+export interface GroupNode {
+  /** Checks permissions. */
+  readonly guard: AclGuard | null;
+  /** False while the disk is nearly full. Reject writes that add data then. */
+  readonly hasSpace: () => boolean;
+  /** The witness records of the groups with two replicas. */
+  readonly witnesses: WitnessStore;
+}
+
+/** The parts of one replica of a group. */
+export interface GroupParts<R = unknown> {
+  /** A new state machine that no other group uses. */
+  readonly stateMachine: StateMachine<R>;
+  /** Adds the commands for clients, before the first request arrives. Numbers from 256 are free. */
+  commands?(table: CommandTable, group: RaftGroup<R>): void;
+  /** As `onLeading` of `addGroup` of `@dt/raft`. */
+  onLeading?(term: number | null): void;
+  /** Called after a running node has stopped this replica, because the group has moved or was removed. */
+  onStopped?(): void;
+  /** These override the group options of the node. The options of the group's entry override these. */
+  readonly options?: GroupOptions;
+}
+
+/** Called whenever a replica starts. If it throws, only that replica fails to start. */
+export type GroupKind<R = unknown> = (
+  groupId: number,
+  entry: GroupEntry,
+  node: GroupNode,
+) => GroupParts<R>;
+
+/** Kinds by name, such as a `Map`. It is read whenever a replica starts. */
+export interface KindSource {
+  keys(): Iterable<string>;
+  get(name: string): GroupKind | undefined;
+}
+
+const tree: GroupKind = (_, __, { guard, hasSpace }) => {
+  const stateMachine = new KvStateMachine();
+  return kvParts(stateMachine, { guard, hasSpace, joinPuts: true });
+};
+
+const flat: GroupKind = (_, __, { guard, hasSpace }) =>
+  kvParts(KvStateMachine.flat(), { guard, hasSpace });
+
+function kvParts(
+  stateMachine: KvStateMachine,
+  options: Parameters<typeof addKvCommands>[3],
+): GroupParts {
+  return {
+    stateMachine,
+    commands: (table, group: Parameters<typeof addKvCommands>[1]) =>
+      addKvCommands(table, group, stateMachine, options),
+  };
+}
+
+/** The kinds of groups that one node can host. `tree` and `flat` are built in. */
+export class GroupKinds {
+  readonly #sources: KindSource[] = [
+    new Map([
+      [TREE_KIND, tree],
+      [FLAT_KIND, flat],
+    ]),
+  ];
+
+  get names(): string[] {
+    return this.#sources.flatMap((source) => [...source.keys()]);
+  }
+
+  /** Throws DT_SERVER_GROUP_KIND if a name is taken. */
+  add(source: KindSource): void {
+    const known = this.names;
+    const kind = [...source.keys()].find((name) => known.includes(name));
+    if (kind !== undefined) {
+      throw new ServerError({ code: "DT_SERVER_GROUP_KIND", kind, known });
+    }
+    this.#sources.push(source);
+  }
+
+  /** Throws DT_SERVER_GROUP_KIND for an unknown kind. */
+  get(kind: string): GroupKind {
+    for (const source of this.#sources) {
+      const found = source.get(kind);
+      if (found !== undefined) {
+        return found;
+      }
+    }
+    throw new ServerError({ code: "DT_SERVER_GROUP_KIND", kind, known: this.names });
+  }
+}

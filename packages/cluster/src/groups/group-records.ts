@@ -1,0 +1,154 @@
+import { join, dirname } from "node:path";
+import type { DataDirectory, FileSystem, StoredFile } from "@dt/raft-log-file";
+import * as z from "zod";
+import { checkGroupEntry } from "../metadata/group-entry.ts";
+import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import type { GroupRecord } from "./next-step.ts";
+
+/** Beside the log and the snapshots of the group. */
+const NAME = "group.json";
+
+const RECORD = z.object({
+  entry: z.unknown(),
+  revision: z.int().min(0),
+  phase: z.enum(["here", "left", "removing"]),
+  began: z.array(z.object({ nodeId: z.int(), host: z.string(), port: z.int() })),
+});
+
+/** Read together: a data directory may have many thousands. */
+const WIDTH = 32;
+
+/**
+ * What a node knows of the groups whose data it has, on its disk: so that it runs them again without asking anybody. A record
+ * is there before the data is, and until the data is gone.
+ */
+export class GroupRecords {
+  readonly #data: DataDirectory;
+  readonly #fileSystem: FileSystem;
+
+  constructor(data: DataDirectory, fileSystem: FileSystem) {
+    this.#data = data;
+    this.#fileSystem = fileSystem;
+  }
+
+  /** All groups but the one of the directory itself. Data whose record is lost or damaged has one without an entry. */
+  async read(): Promise<Map<number, GroupRecord>> {
+    const names = await this.#fileSystem.list(this.#data.path);
+    const ids = names.filter((name) => /^[1-9]\d{0,9}$/u.test(name)).map(Number);
+    const others = ids.filter((id) => id !== CONFIG_GROUP_ID);
+    const records = new Map<number, GroupRecord>();
+    for (let at = 0; at < others.length; at += WIDTH) {
+      const some = others.slice(at, at + WIDTH);
+      const found = await Promise.all(some.map((id) => this.#readOne(id)));
+      found.forEach((record, i) => {
+        if (record !== null) {
+          records.set(some[i] as number, record);
+        }
+      });
+    }
+    // A removed group leaves its directory, with term and vote.
+    if (records.size < others.length) {
+      const stored = await this.#data.groups();
+      for (const id of stored.filter((each) => each !== CONFIG_GROUP_ID && !records.has(each))) {
+        records.set(id, { entry: null, revision: 0, phase: "here", began: [] });
+      }
+    }
+    return records;
+  }
+
+  async write(groupId: number, record: GroupRecord): Promise<void> {
+    await this.#fileSystem.makeDirectory(join(this.#data.path, String(groupId)));
+    await this.#fileSystem.syncDirectory(this.#data.path);
+    await writeText(this.#fileSystem, this.#file(groupId), `${JSON.stringify(record)}\n`);
+  }
+
+  async remove(groupId: number): Promise<void> {
+    await removeText(this.#fileSystem, this.#file(groupId));
+    await this.#fileSystem.syncDirectory(join(this.#data.path, String(groupId)));
+  }
+
+  async #readOne(groupId: number): Promise<GroupRecord | null> {
+    const text = await readText(this.#fileSystem, this.#file(groupId));
+    return text === null ? null : parse(groupId, text);
+  }
+
+  #file(groupId: number): string {
+    return join(this.#data.path, String(groupId), NAME);
+  }
+}
+
+/** Null for one that makes no sense. */
+function parse(groupId: number, text: string): GroupRecord | null {
+  try {
+    const { entry, ...record } = RECORD.parse(JSON.parse(text));
+    return { ...record, entry: checkGroupEntry(groupId, entry) };
+  } catch {
+    return null;
+  }
+}
+
+/** A small text file; null when there is none. */
+async function readText(fileSystem: FileSystem, path: string): Promise<string | null> {
+  let file: StoredFile;
+  try {
+    file = await fileSystem.open(path, "read");
+  } catch (error) {
+    if (isMissing(error)) {
+      return null;
+    }
+    throw error;
+  }
+  try {
+    const bytes = Buffer.alloc(await file.size());
+    let at = 0;
+    while (at < bytes.length) {
+      const read = await moved((done) => file.read(bytes, at, bytes.length, at, done));
+      if (read === 0) {
+        break;
+      }
+      at += read;
+    }
+    return bytes.toString("utf8", 0, at);
+  } finally {
+    await file.close();
+  }
+}
+
+/** Replaces a text file: after a crash it is as before, or has the new text. Durable when the promise resolves. */
+async function writeText(fileSystem: FileSystem, path: string, text: string): Promise<void> {
+  const temporary = `${path}.tmp`;
+  await removeText(fileSystem, temporary);
+  const file = await fileSystem.open(temporary, "create");
+  try {
+    const bytes = Buffer.from(text);
+    for (let at = 0; at < bytes.length;) {
+      at += await moved((done) => file.write(bytes, at, bytes.length, at, done));
+    }
+    await moved((done) => file.sync((error) => done(error, 0)));
+  } finally {
+    await file.close();
+  }
+  await fileSystem.rename(temporary, path);
+  await fileSystem.syncDirectory(dirname(path));
+}
+
+/** Nothing happens when it is not there. */
+async function removeText(fileSystem: FileSystem, path: string): Promise<void> {
+  try {
+    await fileSystem.remove(path);
+  } catch (error) {
+    if (!isMissing(error)) {
+      throw error;
+    }
+  }
+}
+
+function isMissing(error: unknown): boolean {
+  return error instanceof Error && "code" in error && error.code === "ENOENT";
+}
+
+function moved(start: (done: (error: Error | null, bytes: number) => void) => void) {
+  return new Promise<number>((resolve, reject) => {
+    start((error, bytes) => (error === null ? resolve(bytes) : reject(error)));
+  });
+}

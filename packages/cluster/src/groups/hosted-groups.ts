@@ -1,0 +1,150 @@
+import {
+  RaftError,
+  type GroupOptions,
+  type Member,
+  type RaftGroup,
+  type RaftServer,
+  type Logger,
+} from "@dt/raft";
+import type { DataDirectory, FileLogOptions } from "@dt/raft-log-file";
+import { addBackupService } from "../backup/backup-service.ts";
+import { FIRST_WITNESS, type GroupEntry } from "../metadata/group-entry.ts";
+import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import { groupOptionsOn, type GroupLimits } from "../node/group-limits.ts";
+import { logRecovery } from "../node/recovery-log.ts";
+import { requireFreeFiles } from "./free-files.ts";
+import type { GroupKinds, GroupParts, GroupNode } from "./group-kinds.ts";
+
+interface HostOptions extends GroupLimits {
+  readonly storage: FileLogOptions;
+}
+
+/** What a group starts with. */
+export interface GroupStart {
+  /** Empty for a node that waits to be added. */
+  readonly members: readonly Member[];
+  /** Of a group that begins now; null for one that was here before, and where others add this node. */
+  readonly firstLeader: number | null;
+}
+
+export interface GroupEvents {
+  readonly onLeading: (term: number | null) => void;
+  readonly onFailed: (error: RaftError) => void;
+}
+
+/** Starts, changes and ends groups on this node, with the options that each layer of them has. */
+export class HostedGroups {
+  readonly #raft: RaftServer;
+  readonly #data: DataDirectory;
+  readonly #config: HostOptions;
+  readonly #logger: Logger;
+  readonly #node: GroupNode;
+  readonly #kinds: GroupKinds;
+  /** Of each group that was opened. */
+  readonly #opened = new Map<number, Pick<GroupParts, "options" | "onStopped">>();
+  /** Groups that start now. */
+  #starting = 0;
+
+  constructor(
+    raft: RaftServer,
+    data: DataDirectory,
+    config: HostOptions,
+    logger: Logger,
+    node: GroupNode,
+    kinds: GroupKinds,
+  ) {
+    this.#kinds = kinds;
+    this.#node = node;
+    this.#raft = raft;
+    this.#data = data;
+    this.#config = config;
+    this.#logger = logger;
+  }
+
+  /** Rejects with DT_SERVER_GROUP_KIND, with what the kind throws, and as `addGroup` of @dt/raft does. */
+  async open(
+    groupId: number,
+    entry: GroupEntry,
+    { members, firstLeader }: GroupStart,
+    events: GroupEvents,
+  ): Promise<RaftGroup<never>> {
+    const made = this.#kinds.get(entry.kind)(groupId, entry, this.#node) as GroupParts<never>;
+    this.#opened.set(groupId, made);
+    const { storage } = this.#config;
+    // One that could not start may hold the log for the others.
+    await this.#raft.removeGroup(groupId, { keepData: true });
+    requireFreeFiles(this.#data.path, this.#starting);
+    const onRecovery = logRecovery(this.#logger, groupId);
+    const log = this.#data.log(groupId, { ...storage, onRecovery });
+    const snapshots = this.#data.snapshots(groupId);
+    this.#starting++;
+    try {
+      return await this.#raft.addGroup<never>({
+        groupId,
+        incarnation: entry.incarnation,
+        members,
+        // Which one it has since stands in the group's own log.
+        witness: {
+          store: this.#node.witnesses,
+          nodeId: entry.witness === undefined ? undefined : FIRST_WITNESS,
+        },
+        stateMachine: made.stateMachine,
+        commands: (table, group) => {
+          made.commands?.(table, group);
+          addBackupService(table, { group, snapshots, identity: () => this.#data.identity });
+        },
+        log,
+        snapshots,
+        options: this.#optionsOf(groupId, entry),
+        firstLeader: firstLeader ?? undefined,
+        // Every node supports the config group's level. A higher one would lock out a slow node during a rolling upgrade.
+        assumedLevel: this.#raft.group(CONFIG_GROUP_ID)?.status().level ?? 0,
+        ...events,
+        onLeading: (term) => {
+          made.onLeading?.(term);
+          events.onLeading(term);
+        },
+      });
+    } catch (error) {
+      // A server that refuses a group leaves them open: the next try, or a removal, needs others.
+      if (!(error instanceof RaftError && error.code === "DT_RAFT_LOG_DAMAGED")) {
+        await Promise.all([log.close(), snapshots.close()]);
+      }
+      throw error;
+    } finally {
+      this.#starting--;
+    }
+  }
+
+  /** Rejects with DT_RAFT_OPTIONS, and then nothing has changed. */
+  async update(groupId: number, entry: GroupEntry): Promise<void> {
+    await this.#raft.updateGroup(groupId, this.#optionsOf(groupId, entry));
+  }
+
+  /** Ends a group and keeps its data. */
+  async stop(groupId: number): Promise<void> {
+    await this.#raft.removeGroup(groupId, { keepData: true });
+    this.#forget(groupId);
+  }
+
+  /** Ends a group and deletes its data, also where it does not run. Safe to repeat. */
+  async remove(groupId: number): Promise<void> {
+    await this.#raft.removeGroup(groupId);
+    this.#forget(groupId);
+    const log = this.#data.log(groupId, this.#config.storage);
+    await log.close();
+    await this.#data.snapshots(groupId).removeAll();
+    // Last: with its log the directory forgets the group.
+    await log.remove();
+  }
+
+  #forget(groupId: number): void {
+    const made = this.#opened.get(groupId);
+    this.#opened.delete(groupId);
+    made?.onStopped?.();
+  }
+
+  #optionsOf(groupId: number, entry: GroupEntry): GroupOptions {
+    return groupOptionsOn(this.#config, this.#opened.get(groupId)?.options, entry.options);
+  }
+}

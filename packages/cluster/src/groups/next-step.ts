@@ -1,0 +1,102 @@
+import type { Member } from "@dt/raft";
+import { ServerError } from "../errors.ts";
+import type { GroupEntry } from "../metadata/group-entry.ts";
+
+/** What a node has stored of one life of a group. */
+export interface GroupRecord {
+  /** As the directory said last; null for data whose record is lost. */
+  readonly entry: GroupEntry | null;
+  /** Of the entry in the directory. */
+  readonly revision: number;
+  /** `here`: it takes part. `left`: it does so no more, and its data stays. `removing`: its data is being deleted. */
+  readonly phase: "here" | "left" | "removing";
+  /** The voters that it began with here; empty for a node that the others added. */
+  readonly began: readonly Member[];
+}
+
+/** An entry of the directory, or why it makes no sense. */
+export interface SeenEntry {
+  readonly entry: GroupEntry | ServerError;
+  readonly revision: number;
+}
+
+/** What a node has to do about a group. */
+export type Step =
+  /** Nothing of it is here, and nothing has to be. */
+  | { readonly kind: "none" }
+  /** It takes part for the first time: only by a state of the directory that is the newest. */
+  | { readonly kind: "join"; readonly entry: GroupEntry }
+  /** It goes on taking part; `problem` says why it does not follow the directory. */
+  | { readonly kind: "run"; readonly entry: GroupEntry; readonly problem: ServerError | null }
+  /** It goes on until the group itself has let go of it. */
+  | { readonly kind: "leave"; readonly entry: GroupEntry }
+  /** Data that is not run. */
+  | { readonly kind: "rest"; readonly problem: ServerError | null }
+  | { readonly kind: "remove" };
+
+const NONE: Step = { kind: "none" };
+
+/**
+ * Compares what a node has of a group with what the directory says. Data is removed only because an entry says so, of this
+ * life or a later one: never because an entry is missing, cannot be read, or is of an earlier life.
+ */
+export function nextStep(
+  groupId: number,
+  nodeId: number,
+  local: GroupRecord | null,
+  seen: SeenEntry | null,
+): Step {
+  if (local?.phase === "removing") {
+    return { kind: "remove" };
+  }
+  if (seen === null) {
+    return keep(local, other(groupId, "the directory does not know it"));
+  }
+  const { entry } = seen;
+  if (entry instanceof ServerError) {
+    return local === null ? { kind: "rest", problem: entry } : keep(local, entry);
+  }
+  if (local === null) {
+    const isWanted = entry.state === "wanted" && entry.members.includes(nodeId);
+    return isWanted ? { kind: "join", entry } : NONE;
+  }
+  if (local.entry === null) {
+    return entry.state === "removed"
+      ? { kind: "remove" }
+      : keep(local, other(groupId, "there is data of it here, and nothing says of which life"));
+  }
+  // After a restart the directory may be seen as it was before.
+  if (seen.revision < local.revision) {
+    return keep(local, null);
+  }
+  const { incarnation } = local.entry;
+  const removed = entry.state === "removed" ? entry.incarnation : (entry.previous ?? 0);
+  if (incarnation <= removed) {
+    return { kind: "remove" };
+  }
+  if (incarnation !== entry.incarnation) {
+    const reason = `life ${incarnation} of it is here, and the directory has life ${entry.incarnation}`;
+    return keep(local, other(groupId, reason));
+  }
+  if (entry.kind !== local.entry.kind) {
+    return keep(local, other(groupId, `it is of kind ${local.entry.kind}, not ${entry.kind}`));
+  }
+  if (!entry.members.includes(nodeId)) {
+    return local.phase === "left" ? { kind: "rest", problem: null } : { kind: "leave", entry };
+  }
+  return { kind: "run", entry, problem: null };
+}
+
+/** As before. */
+function keep(local: GroupRecord | null, problem: ServerError | null): Step {
+  if (local === null) {
+    return NONE;
+  }
+  return local.entry === null || local.phase === "left"
+    ? { kind: "rest", problem }
+    : { kind: "run", entry: local.entry, problem };
+}
+
+function other(groupId: number, reason: string): ServerError {
+  return new ServerError({ code: "DT_SERVER_GROUP_OTHER", groupId, reason });
+}

@@ -1,0 +1,56 @@
+// For the other packages of this repository. These names can change in any release.
+export { TOPIC_SPACE } from "./acl/acl-entry.ts";
+export { AclGuard, nameOf, type Caller } from "./acl/acl-guard.ts";
+export { DenialLog } from "./acl/denial-log.ts";
+export { FreshAcl } from "./acl/fresh-acl.ts";
+export { identitySet } from "./acl/identity-set.ts";
+export { addPlacedGroups } from "./admin/add-placed-groups.ts";
+export { sparesOf } from "./admin/fault-tolerance.ts";
+export { askNodes, type NodeResponse } from "./admin/node-reports.ts";
+export { backupParts } from "./backup/backup-service.ts";
+export {
+  groupEntriesIn,
+  isMetadataEntry,
+  putGroupEntry,
+  recoveredEntry,
+  restartedEntry,
+} from "./backup/recovered-groups.ts";
+export { groupsIn, keepRestored, placeRestored, restoredValue } from "./backup/restored-groups.ts";
+export { REPORT_COMMANDS } from "./commands.ts";
+export {
+  describeDifference,
+  ReplicaCheck,
+  type ReplicaDifference,
+} from "./consistency/replica-check.ts";
+export { errorCode } from "./error-code.ts";
+export { startStep, describeExit } from "./errors.ts";
+export { describeExitCode } from "./exit-code.ts";
+export {
+  GroupsDefinition,
+  type NodeReport,
+  type ReportedGroup,
+  type UnderReplicatedGroup,
+} from "./gen/groups.ts";
+export type { RightsBook } from "./gen/rights.ts";
+export { GroupRecords } from "./groups/group-records.ts";
+export { ADMIN_TIMEOUT_MS } from "./metadata/group-admin.ts";
+export {
+  PARTITION_KIND,
+  COORDINATOR_KIND,
+  TOPICS,
+  FLAT_KIND,
+  TREE_KIND,
+} from "./metadata/names.ts";
+export {
+  countReplicas,
+  DEFAULT_REPLICAS,
+  problemOfReplicas,
+  describeUnderReplication,
+} from "./metadata/wanted-replicas.ts";
+export { whenSupported } from "./metadata/when-supported.ts";
+export { RESERVE_FILE, DiskGuard } from "./node/disk-guard.ts";
+export { DiskSpace, type Space } from "./node/disk-space.ts";
+export { FRAME_OVERHEAD_BYTES, groupOptionsOn } from "./node/group-limits.ts";
+export { NodeClient, ENDPOINTS_ROLE } from "./node/node-client.ts";
+export { retryUntil } from "./retry-until.ts";
+export { forgetWitnesses, isWitnessEntry } from "./witness/witness-entry.ts";

@@ -1,0 +1,117 @@
+import { RaftError, resolveGroupOptions, type GroupOptions } from "@dt/raft";
+import * as z from "zod";
+import { ServerError } from "../errors.ts";
+import { CONFIG_GROUP_ID } from "./names.ts";
+
+/** Where the entries of groups are in the directory of the cluster: `groups/<id>`. */
+export const GROUPS = "groups";
+
+const MAX_ID = 0xffff_ffff;
+/** That every group with two replicas begins with. Each later one has the id before; nodes count from 1 on. */
+export const FIRST_WITNESS = MAX_ID;
+const KEY = /^groups\/([1-9]\d{0,9})$/u;
+
+const nodeIds = z
+  .array(z.int().min(1).max(MAX_ID))
+  .min(1)
+  .refine((ids) => new Set(ids).size === ids.length, "names a node twice");
+
+const ENTRY = z
+  .looseObject({
+    /** What the group is, as registered by `registerGroupKind`. */
+    kind: z.string().regex(/^[a-z][a-z0-9-]{0,62}$/u, "lower case letters, digits, dashes"),
+    /** The nodes that are to vote in it. Who does stands in the group's own log. */
+    members: nodeIds,
+    /** The nodes that the group began with; never changed. Where it is missing, all of them wait to be added. */
+    founders: nodeIds.optional(),
+    /** The wanted replica count, which may exceed `members`. Earlier versions store none: see `wantedReplicas`. */
+    replicas: z.int().min(1).optional(),
+    /** The third vote of a group with two members: the id of a witness, which is no node. */
+    witness: z.int().min(1).max(MAX_ID).optional(),
+    /** The last witness that the group gave up. Its id cannot be used again. */
+    retiredWitness: z.int().min(1).max(MAX_ID).optional(),
+    /** Options of `@dt/raft` for this group, over those of its kind and of each server. */
+    options: z.record(z.string(), z.union([z.number(), z.boolean()])).default({}),
+    /** `removed`: its data is deleted. */
+    state: z.enum(["wanted", "removed"]),
+    /** Which life of the id this is; a later one has a higher number. */
+    incarnation: z.int().min(1),
+    /** The life before this one, which was removed. */
+    previous: z.int().min(1).optional(),
+  })
+  .refine(({ previous = 0, incarnation }) => previous < incarnation, {
+    path: ["previous"],
+    message: "is not below incarnation",
+  });
+
+/** What the directory says of a group. Fields that this version does not know are kept. */
+export type GroupEntry = Readonly<z.output<typeof ENTRY>>;
+
+/** A group as the directory has it. */
+export interface ListedGroup {
+  readonly groupId: number;
+  /** What makes no sense in it instead of an entry. */
+  readonly entry: GroupEntry | ServerError;
+  /** Of the last write to the entry. */
+  readonly revision: number;
+}
+
+export function groupKey(groupId: number): string {
+  return `${GROUPS}/${groupId}`;
+}
+
+/** Null for a key that is of no group that may stand there. */
+export function groupIdOf(key: string): number | null {
+  const id = Number(KEY.exec(key)?.[1] ?? 0);
+  return id > CONFIG_GROUP_ID && id <= MAX_ID ? id : null;
+}
+
+/** Checks an entry before it is stored, and when it is read. Throws DT_SERVER_GROUP_INVALID with every problem. */
+export function checkGroupEntry(groupId: number, value: unknown): GroupEntry {
+  const problems: string[] = [];
+  if (groupIdOf(groupKey(groupId)) === null) {
+    problems.push(`the id is not within ${CONFIG_GROUP_ID + 1}..${MAX_ID}`);
+  }
+  const result = ENTRY.safeParse(value);
+  if (result.success) {
+    problems.push(...problemsOfOptions(result.data.options));
+  } else {
+    problems.push(
+      ...result.error.issues.map(({ path, message }) => `${path.join(".") || "entry"}: ${message}`),
+    );
+  }
+  if (!result.success || problems.length > 0) {
+    throw new ServerError({ code: "DT_SERVER_GROUP_INVALID", groupId, problems });
+  }
+  return result.data;
+}
+
+/** As it stands in the directory. */
+export function encodeGroupEntry(groupId: number, entry: GroupEntry): string {
+  return JSON.stringify(checkGroupEntry(groupId, entry));
+}
+
+/** What stands in the directory, or DT_SERVER_GROUP_INVALID: one that makes no sense is no reason to miss the others. */
+export function decodeGroupEntry(groupId: number, bytes: Buffer): GroupEntry | ServerError {
+  try {
+    return checkGroupEntry(groupId, JSON.parse(bytes.toString()));
+  } catch (cause) {
+    if (cause instanceof ServerError) {
+      return cause;
+    }
+    const problems = ["the entry is no JSON"];
+    return new ServerError({ code: "DT_SERVER_GROUP_INVALID", groupId, problems }, { cause });
+  }
+}
+
+function problemsOfOptions(options: GroupOptions): readonly string[] {
+  try {
+    resolveGroupOptions(options);
+    return [];
+  } catch (error) {
+    if (error instanceof RaftError && error.fault.code === "DT_RAFT_OPTIONS") {
+      return error.fault.problems.map((problem) => `options.${problem}`);
+    }
+    throw error;
+  }
+}

@@ -1,0 +1,74 @@
+import { expect, it } from "vitest";
+import type { NodeResponse } from "../admin/node-reports.ts";
+import type { ReportedGroup } from "../gen/groups.ts";
+import type { ListedGroup } from "./group-entry.ts";
+import { isEnding, problemsOf } from "./new-group-check.ts";
+
+const WANTED = { groupId: 2, kind: "tree", members: [1, 2] };
+
+function answer(nodeId: number, groupIds: readonly number[] = [], revision = 10): NodeResponse {
+  const groups = groupIds.map((groupId) => ({ groupId }) as ReportedGroup);
+  const report = {
+    nodeId,
+    revision,
+    kinds: ["tree"],
+    groups,
+    isDrained: false,
+    differences: [],
+    lacksSpace: false,
+    underReplicated: [],
+  };
+  return { nodeId, report, reason: "" };
+}
+
+const silent = (nodeId: number): NodeResponse => ({
+  nodeId,
+  report: null,
+  reason: "DT_RPC_CONNECT",
+});
+
+function removed(members: readonly number[]): ListedGroup {
+  const was = { kind: "tree", members: [...members], founders: [...members], options: {} };
+  return { groupId: 2, entry: { ...was, state: "removed", incarnation: 1 }, revision: 10 };
+}
+
+it("lets a group begin whose members answer and know its kind", () => {
+  expect(problemsOf(WANTED, null, [answer(1), answer(2, [3]), silent(3)])).toEqual([]);
+  expect(
+    problemsOf({ ...WANTED, kind: "counter", members: [1, 2, 9] }, null, [answer(1), silent(2)]),
+  ).toEqual([
+    "node 2 does not answer (DT_RPC_CONNECT)",
+    "node 9 is no member of the cluster",
+    "node 1 knows no kind counter, only tree",
+  ]);
+  expect(problemsOf({ ...WANTED, kind: "counter" }, null, [answer(1), answer(2)])).toEqual([
+    "nodes 1, 2 know no kind counter, only tree",
+  ]);
+});
+
+it("gives an id again only when those that may have the earlier group cannot lead it", () => {
+  const others = [answer(1), answer(2)];
+  const three = removed([1, 2, 3]);
+  const late = [silent(3), answer(3, [], 9), answer(3, [2])];
+  for (const third of [answer(3), ...late]) {
+    expect(problemsOf(WANTED, three, [...others, third])).toEqual([]);
+  }
+  const mayHave = ["node 3 may still have the earlier group 2: take another id"];
+  for (const third of late) {
+    expect(problemsOf(WANTED, removed([1, 3]), [...others, third])).toEqual(mayHave);
+    expect(problemsOf(WANTED, three, [...others, third, silent(4)])).toHaveLength(2);
+  }
+  // After a restore the directory may not know of it.
+  expect(problemsOf(WANTED, null, [...others, answer(3, [2])])).toEqual(mayHave);
+});
+
+it("waits for nodes that delete the earlier group, and not for those that do not answer", () => {
+  const three = removed([1, 2, 3]);
+  expect(isEnding(2, three, [answer(1), answer(2), answer(3)])).toBe(false);
+  expect(isEnding(2, three, [answer(1), answer(2), silent(3)])).toBe(false);
+  expect(isEnding(2, three, [answer(1), answer(2), answer(3, [2])])).toBe(true);
+  expect(isEnding(2, three, [answer(1), answer(2, [], 9), answer(3, [2])])).toBe(true);
+  expect(isEnding(2, three, [answer(1), answer(2, [2]), silent(3)])).toBe(true);
+  expect(isEnding(2, three, [answer(1), silent(2), silent(3)])).toBe(false);
+  expect(isEnding(2, null, [answer(1, [2])])).toBe(false);
+});

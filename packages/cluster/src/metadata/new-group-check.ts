@@ -1,0 +1,116 @@
+import type { NodeResponse } from "../admin/node-reports.ts";
+import { ServerError } from "../errors.ts";
+import { areSameNodes } from "../groups/next-members.ts";
+import type { GroupEntry, ListedGroup } from "./group-entry.ts";
+
+/** A group that is to be added. */
+export interface WantedGroup {
+  readonly groupId: number;
+  readonly kind: string;
+  readonly members: readonly number[];
+}
+
+/**
+ * What speaks against a group before anything is changed. Its members must answer and know its kind. Where there was a group
+ * with its id, so many nodes must have seen that it was removed that the others cannot lead it any more: clients would find
+ * them. A node that comes back later removes what it has before it takes part in the new group.
+ */
+export function problemsOf(
+  { groupId, kind, members }: WantedGroup,
+  before: ListedGroup | null,
+  answers: readonly NodeResponse[],
+): string[] {
+  const problems: string[] = [];
+  /** Of the members that lack this one: by the kinds that they know. */
+  const lacking = new Map<string, number[]>();
+  for (const nodeId of members) {
+    const answer = answers.find((each) => each.nodeId === nodeId);
+    if (answer === undefined) {
+      problems.push(`node ${nodeId} is no member of the cluster`);
+    } else if (answer.report === null) {
+      problems.push(`node ${nodeId} does not answer (${answer.reason})`);
+    } else if (!answer.report.kinds.includes(kind)) {
+      const known = answer.report.kinds.join(", ");
+      lacking.set(known, [...(lacking.get(known) ?? []), nodeId]);
+    }
+  }
+  for (const [known, ids] of lacking) {
+    const who = ids.length === 1 ? `node ${ids[0]} knows` : `nodes ${ids.join(", ")} know`;
+    problems.push(`${who} no kind ${kind}, only ${known}`);
+  }
+  const late = lateNodes(groupId, before, answers);
+  if (late.length > maxLate(before)) {
+    for (const { nodeId } of late) {
+      problems.push(`node ${nodeId} may still have the earlier group ${groupId}: take another id`);
+    }
+  }
+  return problems;
+}
+
+/**
+ * Whether nodes that answer are about to delete what they have of a removed group, and its id is free then. Fewer than a majority
+ * may come later, but until they have followed, one of them would take writes for the leader of the group that ends.
+ */
+export function isEnding(
+  groupId: number,
+  before: ListedGroup | null,
+  answers: readonly NodeResponse[],
+): boolean {
+  const late = lateNodes(groupId, before, answers);
+  const silent = late.filter(({ report }) => report === null);
+  return before !== null && late.length > silent.length && silent.length <= maxLate(before);
+}
+
+function lateNodes(
+  groupId: number,
+  before: ListedGroup | null,
+  answers: readonly NodeResponse[],
+): NodeResponse[] {
+  return answers.filter(({ report }) => mayHave(groupId, report, before?.revision ?? 0));
+}
+
+function mayHave(groupId: number, report: NodeResponse["report"], revision: number): boolean {
+  return report === null
+    ? revision > 0
+    : report.revision < revision || report.groups.some((each) => each.groupId === groupId);
+}
+
+/** Fewer than a majority of the voters that the group had, whichever those were. Of one that the directory does not know, none. */
+function maxLate(before: ListedGroup | null): number {
+  const entry = before?.entry;
+  if (entry === undefined || entry instanceof ServerError) {
+    return 0;
+  }
+  const { members, founders = [] } = entry;
+  return Math.max(0, Math.ceil(Math.min(members.length, founders.length) / 2) - 1);
+}
+
+/**
+ * Whether a group has had a leader, and so most of its founders run it. Before that it must not get other members: founders that
+ * are not among them would never begin, and nobody could be elected.
+ */
+export function hasBegun(
+  groupId: number,
+  { members, founders = [], incarnation }: GroupEntry,
+  answers: readonly NodeResponse[],
+): boolean {
+  const groups = answers.flatMap(({ report }) => report?.groups ?? []);
+  return (
+    !areSameNodes(members, founders) ||
+    groups.some(
+      (each) => each.groupId === groupId && each.incarnation === incarnation && each.lastIndex > 0,
+    )
+  );
+}
+
+/** Throws DT_SERVER_GROUP_INVALID with every problem. */
+export function checkNewGroup(
+  wanted: WantedGroup,
+  before: ListedGroup | null,
+  answers: readonly NodeResponse[],
+): void {
+  const problems = problemsOf(wanted, before, answers);
+  if (problems.length > 0) {
+    throw new ServerError({ code: "DT_SERVER_GROUP_INVALID", groupId: wanted.groupId, problems });
+  }
+}

@@ -1,0 +1,129 @@
+import { valuesIn, type KvStateMachine } from "@dt/kv";
+import { ServerError } from "../errors.ts";
+import { decodeGroupEntry, groupIdOf, GROUPS, type GroupEntry } from "./group-entry.ts";
+import { COORDINATOR_KIND, PARTITION_KIND, FLAT_KIND, TOPICS } from "./names.ts";
+
+type Directory = KvStateMachine["directory"];
+
+/** The wanted replica count of every group and topic that is created without one. */
+export const DEFAULT_REPLICAS = 3;
+/** A group with this many replicas gets a witness as its third vote. */
+export const REPLICAS_WITH_WITNESS = 2;
+
+interface StoredGroup {
+  readonly groupId: number;
+  readonly entry: GroupEntry | ServerError;
+}
+
+/**
+ * The wanted replica count of each group, by id. Earlier versions stored none, so it is inferred for their groups:
+ *
+ * - The etcd store and the coordinators want the default.
+ * - A partition wants the count of its topic. If no older group had more replicas, the size of the cluster probably limited
+ *   that count, and the partition wants the default.
+ * - Any other group wants the replicas that it was created with.
+ *
+ * `topics` has the `replicas` of each topic's entry, by name.
+ */
+export function wantedReplicas(
+  groups: Iterable<StoredGroup>,
+  topics: ReadonlyMap<string, number>,
+): ReadonlyMap<number, number> {
+  const oldestFirst = [...groups]
+    .flatMap(({ groupId, entry }) => (entry instanceof ServerError ? [] : [{ groupId, entry }]))
+    .toSorted((a, b) => a.entry.incarnation - b.entry.incarnation);
+  const wanted = new Map<number, number>();
+  let largest = 0;
+  for (const { groupId, entry } of oldestFirst) {
+    const { kind, members, founders = members, witness } = entry;
+    const isPartition = kind === PARTITION_KIND;
+    const count = Math.max(
+      members.length,
+      founders.length,
+      witness === undefined ? 0 : REPLICAS_WITH_WITNESS,
+      isPartition ? (topics.get(String(entry["topic"])) ?? 0) : 0,
+    );
+    const wantsDefault =
+      kind === FLAT_KIND || kind === COORDINATOR_KIND || (isPartition && count >= largest);
+    wanted.set(groupId, entry.replicas ?? Math.max(count, wantsDefault ? DEFAULT_REPLICAS : 0));
+    largest = Math.max(largest, founders.length);
+  }
+  return wanted;
+}
+
+/** Why a group cannot want `count` replicas, or null. The default is allowed in a cluster of any size. */
+export function problemOfReplicas(count: number, nodeCount: number): string | null {
+  const most = Math.max(nodeCount, DEFAULT_REPLICAS);
+  return Number.isInteger(count) && count >= 1 && count <= most
+    ? null
+    : `replicas: ${count} is not an integer within 1..${most}`;
+}
+
+/** Whether `wantedReplicas` needs the topics for this group. */
+export function needsTopicCount({ entry }: StoredGroup): boolean {
+  return (
+    !(entry instanceof ServerError) &&
+    entry.kind === PARTITION_KIND &&
+    entry.state === "wanted" &&
+    entry.replicas === undefined
+  );
+}
+
+/** The `topics` of `wantedReplicas`, from the keys and values below `topics`. */
+export function topicCounts(
+  values: Iterable<{ readonly key: string; readonly value: Buffer }>,
+): ReadonlyMap<string, number> {
+  const counts = new Map<string, number>();
+  for (const { key, value } of values) {
+    const replicas = replicasOfTopic(value);
+    if (replicas !== null) {
+      counts.set(key.slice(TOPICS.length + 1), replicas);
+    }
+  }
+  return counts;
+}
+
+/** Null for an invalid entry. Listing the topics reports those. */
+function replicasOfTopic(entry: Buffer): number | null {
+  try {
+    const { replicas } = JSON.parse(entry.toString()) as { readonly replicas?: unknown };
+    return Number.isInteger(replicas) ? Number(replicas) : null;
+  } catch {
+    return null;
+  }
+}
+
+/** `wantedReplicas` for a local copy of the cluster metadata. A caller that has decoded its groups passes them. */
+export function wantedReplicasIn(
+  directory: Directory,
+  groups: readonly StoredGroup[] = decodeGroups(directory),
+): ReadonlyMap<number, number> {
+  const topics = groups.some(needsTopicCount) ? [...valuesIn(directory, TOPICS)] : [];
+  const values = topics.map((topic) => ({ key: topic.key, value: topic.copyValue() }));
+  return wantedReplicas(groups, topicCounts(values));
+}
+
+function decodeGroups(directory: Directory): StoredGroup[] {
+  return Array.from(valuesIn(directory, GROUPS), (value) => {
+    const groupId = groupIdOf(value.key) ?? 0;
+    return { groupId, entry: decodeGroupEntry(groupId, value.copyValue()) };
+  });
+}
+
+/**
+ * The replicas of a group on nodes of the cluster. A new member counts once it votes, and a member that leaves does not count
+ * once the cluster metadata says so. `voters` is empty if it is not known.
+ */
+export function countReplicas(
+  members: readonly number[],
+  voters: readonly number[],
+  nodes: ReadonlySet<number>,
+): number {
+  const count = (ids: readonly number[]): number => ids.filter((id) => nodes.has(id)).length;
+  return voters.length === 0 ? count(members) : Math.min(count(members), count(voters));
+}
+
+/** The warning for a group or topic that has fewer replicas than it wants. */
+export function describeUnderReplication(replicas: number, wanted: number): string {
+  return `under-replicated, ${replicas} of ${wanted} replicas. Once the cluster has ${wanted} nodes and all are up, dt cluster balance adds the rest`;
+}

@@ -1,0 +1,160 @@
+import { randomBytes } from "node:crypto";
+import { rm, stat, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { KvStateMachine } from "@dt/kv";
+import type { Member, RaftGroup, RaftServer, Logger } from "@dt/raft";
+import { askNodes } from "../admin/node-reports.ts";
+import { DiskSpace, type Space } from "./disk-space.ts";
+import type { NodeClient } from "./node-client.ts";
+
+const LOOK_MS = 500;
+const ASK_MS = 2000;
+/** Between tries to give the lead to a node that has space. */
+const HAND_OVER_MS = 10_000;
+/** Of the file system, but no more than the bytes. */
+const SHARE = 0.01;
+const MAX_LEFT_BYTES = 64 << 20;
+const MAX_HELD_BYTES = 4 << 20;
+const RANDOM_BYTES = 1 << 20;
+/** In the data directory. */
+export const RESERVE_FILE = "reserve";
+
+/**
+ * Keeps space on the disk of a node for what deletes keys: puts are refused before it is used up. A file holds some of it against
+ * everybody else who writes to the disk, and makes room when that is full.
+ */
+export class DiskGuard {
+  /** Whether trees may get larger. */
+  hasSpace = true;
+  readonly #raft: Pick<RaftServer, "groups" | "nodeId">;
+  readonly #client: Pick<NodeClient, "raft">;
+  readonly #logger: Logger;
+  readonly #disk: DiskSpace;
+  readonly #file: string;
+  readonly #timer: NodeJS.Timeout;
+  /** Of the file; 0 when there is none. */
+  #heldBytes = -1;
+  #isLow = false;
+  #looking: Promise<void> | null = null;
+  #triedMs = -Infinity;
+
+  /** `path` is the data directory. */
+  constructor(
+    path: string,
+    raft: Pick<RaftServer, "groups" | "nodeId">,
+    client: Pick<NodeClient, "raft">,
+    logger: Logger,
+  ) {
+    this.#raft = raft;
+    this.#client = client;
+    this.#logger = logger;
+    this.#disk = new DiskSpace(path);
+    this.#file = join(path, RESERVE_FILE);
+    this.#timer = setInterval(() => {
+      this.#looking ??= this.#look().finally(() => {
+        this.#looking = null;
+      });
+    }, LOOK_MS).unref();
+  }
+
+  /** What other nodes are told: this one should not lead. */
+  get isLow(): boolean {
+    return this.#isLow;
+  }
+
+  async close(): Promise<void> {
+    clearInterval(this.#timer);
+    await this.#looking;
+  }
+
+  /** Never rejects. */
+  async #look(): Promise<void> {
+    try {
+      const space = await this.#disk.read();
+      if (space !== null) {
+        await this.#judge(space);
+      }
+    } catch (error) {
+      this.#logger.debug({ reason: String(error) }, "the reserve stays as it is");
+    }
+  }
+
+  async #judge({ freeBytes, sizeBytes }: Space): Promise<void> {
+    if (this.#heldBytes < 0) {
+      this.#heldBytes = await sizeOf(this.#file);
+    }
+    const left = Math.min(sizeBytes * SHARE, MAX_LEFT_BYTES);
+    const held = Math.floor(Math.min(sizeBytes * SHARE, MAX_HELD_BYTES));
+    const isHeld = this.#heldBytes > 0;
+    // Without the file, what it has held is there to be used by deletes alone.
+    this.#isLow = freeBytes < left + (isHeld ? 0 : held);
+    if (isHeld && freeBytes < held / 4) {
+      this.#heldBytes = 0;
+      await rm(this.#file, { force: true });
+    } else if (!isHeld && freeBytes > left + 2 * held) {
+      // Bytes that no file system makes smaller.
+      await writeFile(this.#file, Buffer.alloc(held, randomBytes(RANDOM_BYTES)));
+      this.#heldBytes = held;
+    }
+    if (this.#isLow) {
+      await this.#handOver();
+    }
+    if (this.hasSpace === this.#isLow) {
+      this.hasSpace = !this.#isLow;
+      this.#logger.warn(
+        { freeBytes },
+        this.#isLow ? "the disk is nearly full: puts are refused" : "puts are taken again",
+      );
+    }
+  }
+
+  /** Gives trees to nodes that have space, as far as there are any. */
+  async #handOver(): Promise<void> {
+    const nowMs = performance.now();
+    const led = this.#raft.groups().filter((group) => this.#leadsTree(group));
+    if (led.length === 0 || nowMs - this.#triedMs < HAND_OVER_MS) {
+      return;
+    }
+    this.#triedMs = nowMs;
+    // Puts go on until all of this is over: a node that does not answer is waited for once, not for each tree.
+    const others = new Map(
+      led.flatMap((group) => this.#othersOf(group)).map((member) => [member.nodeId, member]),
+    );
+    const answers = await askNodes(this.#client.raft, [...others.values()], ASK_MS);
+    const free = answers.filter(({ report }) => report !== null && !report.lacksSpace);
+    await Promise.all(
+      led.map(async (group) => {
+        const ids = this.#othersOf(group).map(({ nodeId }) => nodeId);
+        const successor = free.find(({ nodeId }) => ids.includes(nodeId));
+        if (successor !== undefined) {
+          await group.transferLeadership(successor.nodeId).catch(() => {}); // Tried again later.
+        }
+      }),
+    );
+  }
+
+  /** Who else can lead it. */
+  #othersOf({ configuration }: RaftGroup<never>): Member[] {
+    const { members, voters, witnesses = [] } = configuration;
+    return members.filter(
+      ({ nodeId }) =>
+        nodeId !== this.#raft.nodeId && voters.includes(nodeId) && !witnesses.includes(nodeId),
+    );
+  }
+
+  #leadsTree(group: RaftGroup<never>): boolean {
+    return (
+      group.stateMachine instanceof KvStateMachine &&
+      group.stopped === null &&
+      group.status().role === "leader"
+    );
+  }
+}
+
+async function sizeOf(file: string): Promise<number> {
+  try {
+    return (await stat(file)).size;
+  } catch {
+    return 0;
+  }
+}

@@ -1,0 +1,90 @@
+import { KvClient } from "@dt/kv";
+import { RaftClient, type Configuration } from "@dt/raft";
+import type { ClientOptions } from "@dt/rpc";
+import { ServerError } from "../errors.ts";
+import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+
+const CALL_MS = 10_000;
+/** What connections for clients of other protocols call themselves. */
+export const ENDPOINTS_ROLE = "endpoints";
+
+/** How the node connects to members, itself included. */
+export type NodeCredentials = Pick<ClientOptions, "tls" | "auth">;
+
+/** The cluster as this node knows it, whether anybody leads or not. */
+export type KnownMembers = Pick<Configuration, "members" | "voters">;
+
+/**
+ * Calls the cluster in the name of this node, whichever node leads, for those who have no client of their own. Connects when
+ * it is needed for the first time.
+ */
+export class NodeClient {
+  readonly #known: () => KnownMembers;
+  readonly #credentials: () => NodeCredentials;
+  #raft: RaftClient | null = null;
+  #tree: KvClient | null = null;
+  /** With earlier credentials, until their calls are over. */
+  readonly #replaced = new Map<RaftClient, NodeJS.Timeout>();
+  #isClosed = false;
+
+  constructor(known: () => KnownMembers, credentials: () => NodeCredentials) {
+    this.#known = known;
+    this.#credentials = credentials;
+  }
+
+  get known(): KnownMembers {
+    return this.#known();
+  }
+
+  /** Throws DT_SERVER_NOT_READY. */
+  get tree(): KvClient {
+    return (this.#tree ??= this.#open());
+  }
+
+  /** Throws DT_SERVER_NOT_READY. */
+  get raft(): RaftClient {
+    return (this.#raft ??= this.#connect());
+  }
+
+  /** The credentials have changed. */
+  reload(): void {
+    const raft = this.#raft;
+    this.#raft = null;
+    this.#tree = null;
+    if (raft !== null) {
+      const close = (): void => {
+        this.#replaced.delete(raft);
+        void raft.close();
+      };
+      this.#replaced.set(raft, setTimeout(close, CALL_MS).unref());
+    }
+  }
+
+  /** Ends its calls, and takes no more. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    const all = [...this.#replaced.keys(), ...(this.#raft === null ? [] : [this.#raft])];
+    this.#replaced.forEach((timer) => clearTimeout(timer));
+    this.#replaced.clear();
+    await Promise.all(all.map((raft) => raft.close()));
+  }
+
+  #open(): KvClient {
+    return new KvClient(this.raft, { groupId: CONFIG_GROUP_ID, session: true });
+  }
+
+  #connect(): RaftClient {
+    if (this.#isClosed) {
+      throw new ServerError({ code: "DT_SERVER_NOT_READY", reason: "this node stops" });
+    }
+    const endpoints = this.known.members;
+    if (endpoints.length === 0) {
+      throw new ServerError({
+        code: "DT_SERVER_NOT_READY",
+        reason: "this node is no member of the cluster yet",
+      });
+    }
+    const rpc = { ...this.#credentials(), identity: { role: ENDPOINTS_ROLE } };
+    return new RaftClient({ endpoints, timeoutMs: CALL_MS, rpc });
+  }
+}

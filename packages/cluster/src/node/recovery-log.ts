@@ -1,0 +1,31 @@
+import type { Logger } from "@dt/raft";
+import type { DataDirectory, RecoveryProgress } from "@dt/raft-log-file";
+
+/** A recovery that takes longer than this says how far it is, and again each time as much has passed. */
+const PAUSE_MS = 2000;
+
+/** Logs the groups that lack entries after a crash, and the copies of files that recovery could not read. */
+export function logRecoveredDamage(logger: Logger, recovered: DataDirectory["recovered"]): void {
+  const { damagedGroups = [], brokenFiles = [] } = recovered ?? {};
+  if (damagedGroups.length > 0 || brokenFiles.length > 0) {
+    logger.warn({ damagedGroups, brokenFiles }, "recovery could not read all data");
+  }
+}
+
+/** Logs a long recovery; a short one says nothing. */
+export function logRecovery(
+  logger: Logger,
+  groupId: number,
+  nowMs: () => number = () => performance.now(),
+): (progress: RecoveryProgress) => void {
+  const startMs = nowMs();
+  let saidMs = startMs;
+  return (progress) => {
+    const now = nowMs();
+    if (now - saidMs >= PAUSE_MS) {
+      saidMs = now;
+      const elapsedMs = Math.round(now - startMs);
+      logger.info({ groupId, elapsedMs, ...progress }, "recovering the log");
+    }
+  };
+}

@@ -1,0 +1,102 @@
+import { asServiceError, RaftError, type GroupStatus } from "@dt/raft";
+import { addService, ServiceError, Status, type CommandTable } from "@dt/rpc";
+import { REPORT_COMMANDS } from "../commands.ts";
+import type { ReplicaCheck } from "../consistency/replica-check.ts";
+import {
+  GroupsDefinition,
+  type DrainRequest,
+  type NodeReport,
+  type ReportedGroup,
+  type TakeOverRequest,
+} from "../gen/groups.ts";
+import type { GroupKinds } from "../groups/group-kinds.ts";
+import type { GroupReconciler, GroupReport } from "../groups/group-reconciler.ts";
+import type { DiskGuard } from "./disk-guard.ts";
+import type { Drain } from "./drain.ts";
+
+interface ReportSources {
+  readonly nodeId: number;
+  readonly reconciler: GroupReconciler;
+  readonly kinds: GroupKinds;
+  readonly drain: Drain;
+  readonly check: Pick<ReplicaCheck, "differences">;
+  readonly space: Pick<DiskGuard, "isLow">;
+  readonly underReplicated: () => NodeReport["underReplicated"];
+}
+
+/** Lets administrators ask a node about the groups that the directory gives to it, and keep their lead away from it. */
+export function addReportService(
+  table: CommandTable,
+  { nodeId, reconciler, kinds, drain, check, space, underReplicated }: ReportSources,
+): void {
+  const report = async (): Promise<NodeReport> => ({
+    nodeId,
+    revision: reconciler.revision,
+    kinds: kinds.names,
+    groups: reconciler.reports().map(toReported),
+    isDrained: drain.isOn,
+    differences: [...check.differences],
+    lacksSpace: space.isLow,
+    underReplicated: underReplicated(),
+  });
+  const service = {
+    report,
+    drain: async ({ ends }: DrainRequest) => {
+      if (ends) {
+        drain.end();
+      } else {
+        drain.begin();
+      }
+      return {};
+    },
+    takeOver: async ({ groupId }: TakeOverRequest) => {
+      await takeOver(reconciler, groupId);
+      return {};
+    },
+  };
+  addService(table, GroupsDefinition, service, { commands: REPORT_COMMANDS });
+}
+
+async function takeOver(reconciler: GroupReconciler, groupId: number): Promise<void> {
+  const group = reconciler.running(groupId);
+  if (group === null) {
+    const message = `group ${groupId} does not run on this node`;
+    throw new ServiceError(Status.notReady, "DT_SERVER_GROUP_UNKNOWN", message);
+  }
+  try {
+    await group.takeOver();
+  } catch (error) {
+    throw error instanceof RaftError ? asServiceError(error) : error;
+  }
+}
+
+function toReported(report: GroupReport): ReportedGroup {
+  const { groupId, kind, incarnation, phase, problem, voters, leaderId, status } = report;
+  const code = problem !== null && "code" in problem ? String(problem.code) : "";
+  const reason = problem?.message ?? "";
+  return {
+    groupId,
+    kind,
+    incarnation,
+    phase,
+    code,
+    reason,
+    voters: [...voters],
+    leaderId,
+    term: status?.term ?? 0,
+    lag: status === null ? 0 : lagOf(status, voters),
+    aloneMs: Math.floor(status?.aloneMs ?? 0),
+    leaderlessMs: Math.floor(status?.leaderlessMs ?? 0),
+    witnessFault: status?.witnessFault ?? "",
+    lastIndex: status?.lastIndex ?? 0,
+    lastStampMs: status?.lastStampMs ?? 0,
+    heardCommitIndex: status?.heardCommitIndex ?? 0,
+  };
+}
+
+function lagOf({ lastIndex, progress }: GroupStatus, voters: readonly number[]): number {
+  const lags = progress
+    .filter(({ nodeId }) => voters.includes(nodeId))
+    .map(({ matchIndex }) => lastIndex - matchIndex);
+  return Math.max(0, ...lags);
+}

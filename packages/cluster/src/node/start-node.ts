@@ -1,0 +1,286 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { addDirectoryCommands, addKvCommands, KvStateMachine, onChange } from "@dt/kv";
+import {
+  addLocateCommand,
+  KNOWN_LEVEL,
+  RaftServer,
+  resolveGroupOptions,
+  type Logger,
+} from "@dt/raft";
+import { DataDirectory, nodeFileSystem, resolveFileLogOptions } from "@dt/raft-log-file";
+import { DEFAULTS } from "@dt/rpc";
+import { ACL_ROOT } from "../acl/acl-entry.ts";
+import { AclGuard } from "../acl/acl-guard.ts";
+import { addAclService } from "../acl/acl-service.ts";
+import { DenialLog } from "../acl/denial-log.ts";
+import { LocalAcl } from "../acl/local-acl.ts";
+import { formatAddress } from "../address.ts";
+import { addBackupService } from "../backup/backup-service.ts";
+import { addDigestService } from "../consistency/digest-service.ts";
+import { ReplicaCheck } from "../consistency/replica-check.ts";
+import { startStep } from "../errors.ts";
+import { ExitCode } from "../exit-code.ts";
+import type { UnderReplicatedGroup } from "../gen/groups.ts";
+import { GroupKinds } from "../groups/group-kinds.ts";
+import { GroupReconciler } from "../groups/group-reconciler.ts";
+import { GroupRecords } from "../groups/group-records.ts";
+import { HostedGroups } from "../groups/hosted-groups.ts";
+import { GROUPS } from "../metadata/group-entry.ts";
+import { LocalMetadata } from "../metadata/local-metadata.ts";
+import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import { ClusterWitnessStore } from "../witness/cluster-witness-store.ts";
+import { addWitnessService } from "../witness/witness-service.ts";
+import { DiskGuard } from "./disk-guard.ts";
+import { Drain } from "./drain.ts";
+import { groupOptionsOn } from "./group-limits.ts";
+import { NodeClient } from "./node-client.ts";
+import type {
+  ClusterSecurity,
+  NodeDeps,
+  NodeLogger,
+  NodeOptions,
+  OpenNode,
+  RunningNode,
+  StartingNode,
+} from "./node-options.ts";
+import { logRecoveredDamage, logRecovery } from "./recovery-log.ts";
+import { addReportService } from "./report-service.ts";
+
+/** How long a start waits for the groups before it listens. */
+const OPENING_MS = 5000;
+const COMPARE_EVERY_MS = 600_000;
+
+const SILENT: NodeLogger = { debug() {}, info() {}, warn() {}, error() {} };
+
+const NO_SECURITY: ClusterSecurity = {
+  serverOptions: {},
+  clientOptions: {},
+  isMember: undefined,
+  hasAllPermissions: () => true,
+  isAdmin: () => true,
+  namesAdmins: false,
+};
+
+/**
+ * Starts one node of a cluster: data directory, config group, the groups that the cluster metadata assigns to the node, and last
+ * the port. Rejects with DT_SERVER_START and leaves nothing open. An error of `beforeOpen` or `setup` is passed on unchanged.
+ */
+export async function startNode<S = undefined>(
+  options: NodeOptions<S>,
+  deps: NodeDeps = {},
+): Promise<RunningNode<S>> {
+  const { clusterId, nodeId, dataDir } = options;
+  const settings = await startStep(ExitCode.config, INVALID_OPTIONS, () => resolve(options));
+  const directory = await startStep(ExitCode.dataDirectory, "cannot use the data directory", () =>
+    DataDirectory.open({ path: dataDir, clusterId, nodeId }, deps),
+  );
+  logRecoveredDamage(settings.logger, directory.recovered);
+  let host: NodeHost | null = null;
+  try {
+    const created = await startStep(
+      ExitCode.config,
+      INVALID_OPTIONS,
+      () => new NodeHost(settings, directory, deps),
+    );
+    host = created;
+    await options.beforeOpen?.(host.node);
+    const node = await startStep(
+      ExitCode.group,
+      "cannot open the group of the configuration tree",
+      () => created.openConfigGroup(),
+    );
+    const services = options.setup?.(node) as S;
+    const port = await host.serve();
+    const close = (): Promise<void> => created.close();
+    return { ...node, port, services, close, [Symbol.asyncDispose]: close };
+  } catch (error) {
+    // The caller needs the reason for the failed start, even if closing fails too.
+    await (host ?? directory)
+      .close()
+      .catch((failure: unknown) => settings.logger.error({ error: failure }, "closing failed"));
+    throw error;
+  }
+}
+
+const INVALID_OPTIONS = "cannot use the options";
+
+type Settings = ReturnType<typeof resolve>;
+
+/** Fills in the defaults. Throws for invalid group or storage options, and for a kind whose name is taken. */
+function resolve(options: NodeOptions<unknown>) {
+  const { clusterId, nodeId, members, listen, advertise, logger = SILENT, rpc = {} } = options;
+  const kinds = new GroupKinds();
+  kinds.add(new Map(Object.entries(options.kinds ?? {})));
+  return {
+    identity: {
+      clusterId,
+      nodeId,
+      members,
+      ...(listen && { listen }),
+      ...(advertise && { advertise }),
+    },
+    kinds,
+    logger,
+    rpc,
+    group: resolveGroupOptions(options.group ?? {}),
+    storage: resolveFileLogOptions(options.storage ?? {}),
+    security: options.security ?? NO_SECURITY,
+    compareEveryMs: options.compareEveryMs ?? COMPARE_EVERY_MS,
+    onFailed:
+      options.onFailed ?? ((error: Error) => logger.error({ error }, "the config group failed")),
+  };
+}
+
+/** Connects the parts of a node, and stops them in reverse order. */
+class NodeHost {
+  readonly node: StartingNode;
+  readonly #settings: Settings;
+  readonly #deps: NodeDeps;
+  readonly #space: DiskGuard;
+  #reconciler: GroupReconciler | null = null;
+  #closing: Promise<void> | null = null;
+
+  constructor(settings: Settings, directory: DataDirectory, deps: NodeDeps) {
+    const { identity, security, logger, rpc, kinds } = settings;
+    const { members } = identity;
+    const loggerFor = (component: string): Logger => logger.child?.({ component }) ?? logger;
+    // A low limit on requests must not apply to the entries that this node fetches for a repair.
+    const maxFrameBytes = Math.max(rpc.maxFrameBytes ?? 0, DEFAULTS.maxFrameBytes);
+    const raft = new RaftServer(
+      {
+        ...identity,
+        stores: directory.peers,
+        rpcServer: { ...rpc, ...security.serverOptions },
+        rpcClient: { maxFrameBytes, ...security.clientOptions },
+        isMember: security.isMember,
+      },
+      { logger: loggerFor("raft"), ...deps.raft },
+    );
+    const client = new NodeClient(
+      () => {
+        const known = raft
+          .groups()
+          .find(({ groupId }) => groupId === CONFIG_GROUP_ID)?.configuration;
+        return known === undefined || known.members.length === 0
+          ? { members, voters: members.map((member) => member.nodeId) }
+          : known;
+      },
+      () => security.clientOptions,
+    );
+    const denials = new DenialLog(loggerFor("audit"));
+    addDigestService(raft.rpc.commands, raft);
+    this.#settings = settings;
+    this.#deps = deps;
+    this.#space = new DiskGuard(directory.path, raft, client, loggerFor("disk"));
+    this.node = {
+      raft,
+      directory,
+      client,
+      denials,
+      guard: new AclGuard((caller) => security.hasAllPermissions(caller), denials),
+      check: new ReplicaCheck(raft, client, loggerFor("replicas"), settings.compareEveryMs),
+      loggerFor,
+      groupOptions: (options) => groupOptionsOn(settings, options),
+      addKinds: (source) => kinds.add(source),
+    };
+  }
+
+  /** Opens the config group with its services, and creates the reconciler that follows its cluster metadata. */
+  async openConfigGroup(): Promise<OpenNode> {
+    const { node } = this;
+    const { raft, directory, client, guard, check } = node;
+    const { identity, storage, security, kinds, logger, onFailed } = this.#settings;
+    const { nodeId, members } = identity;
+    const space = this.#space;
+    const stateMachine = new KvStateMachine();
+    const snapshots = directory.snapshots(CONFIG_GROUP_ID);
+    const [firstId] = members.map((member) => member.nodeId).toSorted((a, b) => a - b);
+    let onApplied = (): void => {};
+    const group = await raft.addGroup({
+      groupId: CONFIG_GROUP_ID,
+      stateMachine,
+      log: directory.log(CONFIG_GROUP_ID, {
+        ...storage,
+        onRecovery: logRecovery(logger, CONFIG_GROUP_ID),
+      }),
+      snapshots,
+      options: node.groupOptions(),
+      // Only on the first start of this node.
+      firstLeader: directory.peers.ownStart?.number === 1 ? firstId : undefined,
+      // A new cluster does not wait for initial members that have not started yet.
+      assumedLevel: KNOWN_LEVEL,
+      onFailed,
+      onApplied: () => onApplied(),
+    });
+    const commands = raft.commands(CONFIG_GROUP_ID);
+    const rights = new LocalAcl(stateMachine);
+    guard.follow(rights);
+    const hasSpace = (): boolean => space.hasSpace;
+    addKvCommands(commands, group, stateMachine, { guard, hasSpace, joinPuts: true });
+    addDirectoryCommands(commands, group, stateMachine);
+    addBackupService(commands, { group, snapshots, identity: () => directory.identity });
+    const source = new LocalMetadata(group, stateMachine);
+    addLocateCommand(raft.rpc.commands, (groupId) => source.locate(groupId));
+    const groupsLogger = node.loggerFor("groups");
+    const shared = { guard, hasSpace, witnesses: new ClusterWitnessStore(() => client.raft) };
+    const reconciler = new GroupReconciler({
+      nodeId,
+      source,
+      records: new GroupRecords(directory, this.#deps.fileSystem ?? nodeFileSystem),
+      hosted: new HostedGroups(raft, directory, this.#settings, groupsLogger, shared, kinds),
+      logger: groupsLogger,
+    });
+    this.#reconciler = reconciler;
+    onChange(stateMachine.directory, GROUPS, () => reconciler.look());
+    onApplied = () => {
+      if (source.hasOtherNodes()) {
+        reconciler.look();
+      }
+    };
+    onChange(stateMachine.directory, ACL_ROOT, () => guard.renew());
+    const underReplicated = (): UnderReplicatedGroup[] =>
+      source.underReplicated((groupId) => raft.group(groupId)?.configuration.voters ?? []);
+    const drain = new Drain(raft);
+    addReportService(commands, { nodeId, reconciler, kinds, drain, check, space, underReplicated });
+    addWitnessService(commands, group, stateMachine);
+    addAclService(commands, { group, rights, security, logger: node.loggerFor("audit") });
+    return { ...node, configGroup: group, configState: stateMachine, underReplicated };
+  }
+
+  /** Starts the other groups and listens. Resolves with the port. */
+  async serve(): Promise<number> {
+    const reconciler = this.#reconciler;
+    await startStep(ExitCode.dataDirectory, "cannot read which groups there are", () =>
+      reconciler?.start(),
+    );
+    // A group that waits for other members to repair its log may take longer.
+    await Promise.race([reconciler?.settled(), sleep(OPENING_MS, null, { ref: false })]);
+    const {
+      nodeId,
+      members,
+      listen = members.find((member) => member.nodeId === nodeId),
+    } = this.#settings.identity;
+    const action = `cannot listen${listen === undefined ? "" : ` on ${formatAddress(listen)}`}`;
+    return startStep(ExitCode.listen, action, () => this.node.raft.listen());
+  }
+
+  close(): Promise<void> {
+    return (this.#closing ??= this.#close());
+  }
+
+  async #close(): Promise<void> {
+    const { raft, directory, client, check } = this.node;
+    this.#reconciler?.stop();
+    check.close();
+    await this.#space.close();
+    // Other nodes take over leadership first, so that no client waits for an election.
+    await raft.handOver();
+    try {
+      await raft.close();
+    } finally {
+      await this.#reconciler?.settled();
+      await client.close();
+      await directory.close();
+    }
+  }
+}

@@ -1,0 +1,120 @@
+import { expect, it } from "vitest";
+import type { ClusterStatus, GroupRow, NodeRow } from "../admin/cluster-status.ts";
+import { riskOfAbsence, riskOfDeparture } from "../admin/fault-tolerance.ts";
+import { nextDeparture } from "./departure.ts";
+import { placeEvenly } from "./placement.ts";
+
+function node(nodeId: number, more: Partial<NodeRow> = {}): NodeRow {
+  const place = { nodeId, host: "10.0.0.1", port: 7000 + nodeId };
+  return { ...place, role: "voter", reason: "", isDrained: false, groups: 0, leads: 0, ...more };
+}
+
+function group(groupId: number, members: readonly number[], voters = members): GroupRow {
+  const kind = groupId === 1 ? "config" : "tree";
+  const rest = { kind, state: "wanted", leaderId: 0, nodes: [], problems: [] } as const;
+  const outlook = { term: 1, lag: 0, spare: 1, aloneMs: 0, leaderlessMs: 0, advice: "" };
+  return {
+    groupId,
+    members,
+    voters,
+    hasWitness: false,
+    lacksRecord: false,
+    replicas: members.length,
+    wantedReplicas: members.length,
+    outlook,
+    ...rest,
+  };
+}
+
+const four = { nodeId: 4, host: "10.0.0.1", port: 7004 };
+
+function next(clusterStatus: ClusterStatus, successor: typeof four | null) {
+  return nextDeparture(clusterStatus, 2, successor, placeEvenly);
+}
+
+function idsOf(step: ReturnType<typeof next>): unknown {
+  const ids = (members: readonly { readonly nodeId: number }[]) => members.map((one) => one.nodeId);
+  return step?.kind === "members" ? [ids(step.target.voters), ids(step.target.observers)] : step;
+}
+
+it("gives the place of a node to another one, and lets it go when no group has it any more", () => {
+  const groups = [group(1, [1, 2, 3]), group(7, [1, 2, 3]), group(8, [1, 3])];
+  const before = { nodes: [node(1), node(2), node(3)], groups };
+  expect(idsOf(next(before, four))).toEqual([[1, 3, 4], [2]]);
+
+  const following = [node(1), node(3), node(4), node(2, { role: "observer" })];
+  const moves = [{ groupId: 7, members: [1, 3, 4] }];
+  expect(next({ nodes: following, groups }, four)).toEqual({ kind: "groups", moves });
+  const changing = [group(1, [1, 3, 4]), group(7, [1, 3, 4], [1, 2, 3])];
+  const waiting = { kind: "wait", groupIds: [7] };
+  expect(next({ nodes: following, groups: changing }, four)).toEqual(waiting);
+  const moved = [group(1, [1, 3, 4]), group(7, [1, 3, 4])];
+  expect(idsOf(next({ nodes: following, groups: moved }, four))).toEqual([[1, 3, 4], []]);
+  expect(next({ nodes: [node(1), node(3), node(4)], groups: moved }, four)).toBeNull();
+});
+
+it("makes a voter of a successor that only follows, and goes on for a node that is gone already", () => {
+  const nodes = [node(1), node(2), node(3), node(4, { role: "observer" })];
+  expect(idsOf(next({ nodes, groups: [group(1, [1, 2, 3])] }, four))).toEqual([[1, 3, 4], []]);
+  const without = { nodes: [node(1), node(3)], groups: [group(1, [1, 3]), group(7, [1, 2, 3])] };
+  expect(idsOf(next(without, four))).toEqual([[1, 3, 4], []]);
+  const moves = [{ groupId: 7, members: [1, 3] }];
+  expect(next(without, null)).toEqual({ kind: "groups", moves });
+});
+
+it("spreads the groups of a node without a successor, and leaves none without members", () => {
+  const nodes = [node(1), node(3), node(4), node(5), node(2, { role: "observer" })];
+  const groups = [
+    group(1, [1, 3, 4, 5]),
+    group(7, [1, 2, 3]),
+    group(8, [1, 2, 3]),
+    group(9, [1, 3]),
+  ];
+  const moves = [
+    { groupId: 7, members: [1, 3, 4] },
+    { groupId: 8, members: [1, 3, 5] },
+  ];
+  expect(next({ nodes, groups }, null)).toEqual({ kind: "groups", moves });
+  const alone = { nodes: [node(2, { role: "observer" })], groups: [group(7, [2])] };
+  expect(() => next(alone, null)).toThrow("group 7: node 2 is its last member");
+});
+
+it("replaces the node that leaves, not one that does not answer at the time", () => {
+  const silent = node(1, { reason: "DT_RPC_CONNECT" });
+  const nodes = [silent, node(3), node(4), node(5), node(2, { role: "observer" })];
+  const groups = [group(1, [1, 3, 4, 5]), group(7, [1, 2, 3])];
+  const moves = [{ groupId: 7, members: [1, 3, 4] }];
+  expect(next({ nodes, groups }, null)).toEqual({ kind: "groups", moves });
+});
+
+it("says which groups a step leaves worse off", () => {
+  const nodes = [node(1), node(2), node(3), node(4, { reason: "DT_RPC_CONNECT" })];
+  const pair = { ...group(6, [1, 2]), hasWitness: true };
+  const groups = [group(1, [1, 2, 3]), pair, group(7, [2]), group(8, [2, 3, 4]), group(9, [1, 3])];
+  const clusterStatus = { nodes, groups };
+  expect(riskOfAbsence(clusterStatus, 2)).toEqual({ stopped: [7, 8], fragile: [1, 6] });
+  // Node 1 takes 7 and 8; the cluster itself has nobody to take the place.
+  // Then one failure takes it away, and with it the third vote of 6.
+  expect(riskOfDeparture(clusterStatus, 2, null)).toEqual({ stopped: [], fragile: [1, 6] });
+  expect(riskOfDeparture(clusterStatus, 2, 5)).toEqual({ stopped: [], fragile: [] });
+});
+
+it("counts the third vote of a pair only while the cluster's own group can give it", () => {
+  const nodes = [1, 2, 3, 4, 5].map((id) => node(id));
+  const pairOf = (groupId: number, members: readonly number[]) => ({
+    ...group(groupId, members),
+    hasWitness: true,
+  });
+  const groups = [group(1, [1, 2, 3]), pairOf(6, [1, 2]), pairOf(7, [4, 5])];
+  expect(riskOfAbsence({ nodes, groups }, 3)).toEqual({ stopped: [], fragile: [1, 6] });
+  const without3 = nodes.with(2, node(3, { reason: "DT_RPC_CONNECT" }));
+  expect(riskOfAbsence({ nodes: without3, groups }, 2)).toEqual({ stopped: [1, 6], fragile: [7] });
+});
+
+it("says that a pair stands still without the node that has the only copy", () => {
+  const nodes = [node(1), node(2), node(3)];
+  const pair = { ...group(6, [1, 2]), hasWitness: true, leaderId: 1 };
+  const groups = [group(1, [1, 2, 3]), { ...pair, outlook: { ...pair.outlook, aloneMs: 5 } }];
+  expect(riskOfAbsence({ nodes, groups }, 1)).toEqual({ stopped: [6], fragile: [1] });
+  expect(riskOfAbsence({ nodes, groups }, 2)).toEqual({ stopped: [], fragile: [1] });
+});

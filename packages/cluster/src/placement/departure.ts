@@ -1,0 +1,118 @@
+import type { Member, MemberTarget } from "@dt/raft";
+import type { ClusterStatus, GroupRow } from "../admin/cluster-status.ts";
+import { ServerError } from "../errors.ts";
+import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import { toPlaced } from "./placed-groups.ts";
+import type { PlacementStrategy } from "./placement.ts";
+
+/** One step on the way of a node out of its cluster. */
+export type DepartureStep =
+  /** The cluster itself gets these members. */
+  | { readonly kind: "members"; readonly target: MemberTarget }
+  /** Groups get other members. */
+  | { readonly kind: "groups"; readonly moves: readonly GroupMove[] }
+  /** The leaders of these groups have not carried it out yet. */
+  | { readonly kind: "wait"; readonly groupIds: readonly number[] };
+
+export interface GroupMove {
+  readonly groupId: number;
+  readonly members: readonly number[];
+}
+
+/** So many groups move at a time: each may send a snapshot. */
+export const MOVES = 16;
+
+/**
+ * What comes next so that a node leaves its cluster, and `successor` takes its place in every group; null for the successor
+ * spreads its groups over the other nodes. Null when it is gone. It is found by what the cluster looks like now: whoever was
+ * interrupted begins again. The node follows until its groups have left it, and only then is it removed.
+ */
+export function nextDeparture(
+  clusterStatus: ClusterStatus,
+  nodeId: number,
+  successor: Member | null,
+  placing: PlacementStrategy,
+): DepartureStep | null {
+  const { nodes, groups } = clusterStatus;
+  const node = nodes.find((each) => each.nodeId === nodeId);
+  const isThere = nodes.some((each) => each.nodeId === successor?.nodeId);
+  const staying = groups.filter((group) => isOn(group, nodeId));
+  const isFollowing = staying.length > 0 && node !== undefined;
+  const hasToStepDown = isFollowing && node.role === "voter";
+  if ((successor !== null && !isThere) || hasToStepDown || (node !== undefined && !isFollowing)) {
+    return { kind: "members", target: targetOf(clusterStatus, nodeId, successor, isFollowing) };
+  }
+  const moves = movesOf(staying, clusterStatus, nodeId, successor, placing);
+  if (moves.length > 0) {
+    return { kind: "groups", moves };
+  }
+  return staying.length > 0
+    ? { kind: "wait", groupIds: staying.map(({ groupId }) => groupId) }
+    : null;
+}
+
+function isOn({ groupId, state, members, voters }: GroupRow, nodeId: number): boolean {
+  const isListed = groupId !== CONFIG_GROUP_ID && state === "wanted";
+  return isListed && (members.includes(nodeId) || voters.includes(nodeId));
+}
+
+/** The successor gets the role that the node has. A node that is to follow for a while observes. */
+function targetOf(
+  { nodes }: ClusterStatus,
+  nodeId: number,
+  successor: Member | null,
+  isFollowing: boolean,
+): MemberTarget {
+  const own = nodes.find((each) => each.nodeId === nodeId);
+  const others = nodes.filter((each) => each.nodeId !== nodeId);
+  const known = others.find((each) => each.nodeId === successor?.nodeId);
+  const observes = own?.role === "observer" && known?.role !== "voter";
+  const coming =
+    successor === null ? [] : [{ ...successor, role: observes ? "observer" : "voter" }];
+  const next = [...others.filter((each) => each !== known), ...coming];
+  const ofRole = (wanted: string): Member[] =>
+    next.filter(({ role }) => role === wanted).map(memberOf);
+  const following = isFollowing && own !== undefined ? [memberOf(own)] : [];
+  return { voters: ofRole("voter"), observers: [...ofRole("observer"), ...following] };
+}
+
+function memberOf({ nodeId, host, port }: Member): Member {
+  return { nodeId, host, port };
+}
+
+function movesOf(
+  staying: readonly GroupRow[],
+  clusterStatus: ClusterStatus,
+  nodeId: number,
+  successor: Member | null,
+  placing: PlacementStrategy,
+): GroupMove[] {
+  const moving = staying.filter(({ members }) => members.includes(nodeId)).slice(0, MOVES);
+  const ids = clusterStatus.nodes
+    .filter((each) => each.nodeId !== nodeId && each.reason === "")
+    .map((each) => each.nodeId);
+  let placed = toPlaced(clusterStatus.groups).map((group) => ({ ...group, isFixed: true }));
+  return moving.map(({ groupId, members }) => {
+    const rest = members.filter((id) => id !== nodeId);
+    let next: readonly number[];
+    if (successor !== null && !rest.includes(successor.nodeId)) {
+      next = [...rest, successor.nodeId];
+    } else {
+      const own = { groupId, members, leaderId: 0, size: members.length };
+      const others = placed.filter((group) => group.groupId !== groupId);
+      // One that is only silent keeps its place: else it would be replaced instead of the node that leaves.
+      const place = placing([own, ...others], [...new Set([...ids, ...rest])], new Map());
+      // With no node left for it, the group gets smaller.
+      const isPlace = place?.groupId === groupId && !place.members.includes(nodeId);
+      next = isPlace ? place.members : rest;
+    }
+    if (next.length === 0) {
+      const problems = [`node ${nodeId} is its last member: remove the group, or add a node`];
+      throw new ServerError({ code: "DT_SERVER_GROUP_INVALID", groupId, problems });
+    }
+    placed = placed.map((group) =>
+      group.groupId === groupId ? { ...group, members: next } : group,
+    );
+    return { groupId, members: next };
+  });
+}

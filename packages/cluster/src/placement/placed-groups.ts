@@ -1,0 +1,17 @@
+import type { GroupRow } from "../admin/cluster-status.ts";
+import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import type { PlacedGroup } from "./placement.ts";
+
+/** As a function that places groups takes them. Who votes for the cluster itself is not for it to say. */
+export function toPlaced(groups: readonly GroupRow[]): PlacedGroup[] {
+  return groups
+    .filter(({ state }) => state !== "removed")
+    .map(({ groupId, state, members, leaderId }) => ({
+      groupId,
+      members,
+      leaderId,
+      // `planWidening` adds missing replicas, because that may also change the witness.
+      size: members.length,
+      isFixed: groupId === CONFIG_GROUP_ID || state === "unknown",
+    }));
+}

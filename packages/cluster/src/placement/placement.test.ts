@@ -1,0 +1,100 @@
+import fc from "fast-check";
+import { expect, it } from "vitest";
+import { placeEvenly, placeTogether, type PlacedGroup } from "./placement.ts";
+
+const NO_LOADS: ReadonlyMap<number, number> = new Map();
+
+/** Follows the plan to its end; every step on the way. */
+function settle(
+  start: readonly PlacedGroup[],
+  nodes: readonly number[],
+  loads: ReadonlyMap<number, number> = NO_LOADS,
+): { groups: readonly PlacedGroup[]; moved: number[] } {
+  let groups = start;
+  const moved: number[] = [];
+  for (;;) {
+    const step = placeEvenly(groups, nodes, loads);
+    if (step === null) {
+      return { groups, moved };
+    }
+    const before = groups.find(({ groupId }) => groupId === step.groupId);
+    moved.push(step.members.filter((id) => before?.members.includes(id) === false).length);
+    groups = groups.map((group) =>
+      group.groupId === step.groupId ? { ...group, ...step } : group,
+    );
+    expect(moved.length).toBeLessThan(1000);
+  }
+}
+
+function spread(values: readonly number[], nodes: readonly number[]): number {
+  const counts = nodes.map((id) => values.filter((each) => each === id).length);
+  return Math.max(...counts) - Math.min(...counts);
+}
+
+const empty = (groupId: number): PlacedGroup => ({ groupId, members: [], leaderId: 0, size: 3 });
+
+it("gives a new group the nodes that carry least, and a leader among them", () => {
+  const groups = [{ groupId: 2, members: [1, 2, 3], leaderId: 1, size: 3 }, empty(3)];
+  expect(placeEvenly(groups, [1, 2, 3, 4, 5], NO_LOADS)).toEqual({
+    groupId: 3,
+    members: [1, 4, 5],
+    leaderId: 4,
+  });
+  expect(placeEvenly([empty(2)], [7], NO_LOADS)).toEqual({ groupId: 2, members: [7], leaderId: 7 });
+  expect(placeEvenly([empty(2)], [], NO_LOADS)).toBeNull();
+});
+
+it("spreads members and leaders evenly, one at a time, and comes to an end", () => {
+  fc.assert(
+    fc.property(
+      fc.integer({ min: 3, max: 9 }),
+      fc.integer({ min: 1, max: 30 }),
+      (nodeCount, count) => {
+        const nodes = Array.from({ length: nodeCount }, (_, i) => i + 1);
+        const packed = Array.from({ length: count }, (_, i) => ({
+          ...empty(i + 2),
+          members: [1, 2, 3],
+          leaderId: 1,
+        }));
+        const { groups, moved } = settle(packed, nodes);
+        expect(Math.max(0, ...moved)).toBeLessThanOrEqual(1);
+        expect(
+          spread(
+            groups.flatMap(({ members }) => members),
+            nodes,
+          ),
+        ).toBeLessThanOrEqual(1);
+        expect(groups.every(({ members }) => new Set(members).size === 3)).toBe(true);
+        // Who can lead depends on who has the group: a step is not always there for the last one.
+        expect(
+          spread(
+            groups.map(({ leaderId }) => leaderId),
+            nodes,
+          ),
+        ).toBeLessThanOrEqual(2);
+        expect(groups.every(({ members, leaderId }) => members.includes(leaderId))).toBe(true);
+      },
+    ),
+  );
+});
+
+it("counts what groups cost, and moves them off nodes that are gone", () => {
+  const both = [2, 3].map((groupId) => ({ groupId, members: [1], leaderId: 1, size: 1 }));
+  const three = [...both, { groupId: 4, members: [1], leaderId: 1, size: 1 }];
+  const { groups } = settle(three, [1, 2], new Map([[2, 10]]));
+  const [heavy, ...light] = groups.toSorted((a, b) => a.groupId - b.groupId);
+  expect(light.map(({ members }) => members)).toEqual([[1], [1]]);
+  expect(heavy?.members).toEqual([2]);
+  const left = settle([{ groupId: 2, members: [1, 2, 9], leaderId: 9, size: 3 }], [1, 2, 3]);
+  expect(left.groups).toEqual([{ groupId: 2, members: [1, 2, 3], leaderId: 1, size: 3 }]);
+});
+
+it("spreads the partitions of a topic, also when one node has nothing else yet", () => {
+  const there = [2, 3, 4, 5].map((groupId) => {
+    const members = [1 + (groupId % 2)];
+    return { groupId, members, leaderId: members[0] as number, size: 1 };
+  });
+  expect(placeTogether(3, 1, [], there, [1, 2, 3])).toEqual([[3], [1], [2]]);
+  // Those that it has already count.
+  expect(placeTogether(2, 1, [2], there, [1, 2, 3])).toEqual([[3], [2]]);
+});

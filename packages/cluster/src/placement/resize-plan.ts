@@ -1,0 +1,116 @@
+import { isHeard } from "../admin/admin-errors.ts";
+import type { ClusterStatus, GroupRow } from "../admin/cluster-status.ts";
+import { areSameNodes } from "../groups/next-members.ts";
+import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import { REPLICAS_WITH_WITNESS } from "../metadata/wanted-replicas.ts";
+import { toPlaced } from "./placed-groups.ts";
+import type { PlacedGroup, Placement, PlacementStrategy } from "./placement.ts";
+
+/** The members that a group gets for its wanted replica count. */
+export interface Resize extends Placement {
+  readonly wantedReplicas: number;
+  readonly hasWitness: boolean;
+}
+
+/**
+ * Gives every under-replicated group further members, as far as there are nodes. It also finishes an interrupted widening, and
+ * drops members that have left the cluster. It never removes a replica from a node of the cluster.
+ */
+export function planWidening(clusterStatus: ClusterStatus, placing: PlacementStrategy): Resize[] {
+  const planner = new Planner(clusterStatus, placing);
+  return clusterStatus.groups.flatMap((group) => {
+    const { groupId, state, members, replicas, wantedReplicas, hasWitness } = group;
+    const present = planner.presentOf(group);
+    const hasSpareWitness = hasWitness && !needsWitness(present.length, wantedReplicas, true);
+    const isComplete = replicas >= wantedReplicas && present.length === members.length;
+    const isManaged = groupId !== CONFIG_GROUP_ID && state === "wanted" && present.length > 0;
+    if (!isManaged || (isComplete && !hasSpareWitness)) {
+      return [];
+    }
+    const resize = planner.resize(group, wantedReplicas, Math.max(wantedReplicas, present.length));
+    const isSame = areSameNodes(resize.members, members) && replicas === members.length;
+    return isSame && !hasSpareWitness ? [] : [resize];
+  });
+}
+
+/** Gives each of `groups` exactly `count` members, as far as there are nodes. */
+export function planReplicas(
+  clusterStatus: ClusterStatus,
+  groups: readonly GroupRow[],
+  count: number,
+  placing: PlacementStrategy,
+): Resize[] {
+  const planner = new Planner(clusterStatus, placing);
+  return groups.map((group) => planner.resize(group, count, count));
+}
+
+/** A single replica keeps its witness while it waits for a second one. */
+function needsWitness(size: number, wantedReplicas: number, hasWitness: boolean): boolean {
+  return size === REPLICAS_WITH_WITNESS || (hasWitness && size === 1 && wantedReplicas > 1);
+}
+
+/** Chooses members group by group. Each choice counts toward the load of the nodes for the next one. */
+class Planner {
+  readonly #placing: PlacementStrategy;
+  readonly #nodes: ReadonlySet<number>;
+  /** The nodes that may get a replica. */
+  readonly #available: readonly number[];
+  readonly #placed: Map<number, PlacedGroup>;
+
+  constructor({ nodes, groups }: ClusterStatus, placing: PlacementStrategy) {
+    this.#placing = placing;
+    this.#nodes = new Set(nodes.map(({ nodeId }) => nodeId));
+    this.#available = nodes
+      .filter((node) => isHeard(node) && !node.isDrained)
+      .map(({ nodeId }) => nodeId);
+    this.#placed = new Map(
+      toPlaced(groups).map((group) => [group.groupId, { ...group, isFixed: true }]),
+    );
+  }
+
+  /** The members that are still nodes of the cluster. */
+  presentOf({ members }: GroupRow): readonly number[] {
+    return members.filter((id) => this.#nodes.has(id));
+  }
+
+  resize(group: GroupRow, wantedReplicas: number, size: number): Resize {
+    const { groupId, leaderId } = group;
+    const present = this.presentOf(group);
+    const members = (
+      present.length > size ? this.#shrink(group, present, size) : this.#grow(group, present, size)
+    ).toSorted((a, b) => a - b);
+    this.#placed.set(groupId, { groupId, members, leaderId, size, isFixed: true });
+    const hasWitness = needsWitness(members.length, wantedReplicas, group.hasWitness);
+    return { groupId, members, leaderId, wantedReplicas, hasWitness };
+  }
+
+  #grow({ groupId, leaderId }: GroupRow, present: readonly number[], size: number): number[] {
+    let members = [...present];
+    // A member that is down keeps its replica.
+    const nodes = [...new Set([...this.#available, ...present])];
+    while (members.length < Math.min(size, nodes.length)) {
+      const others = [...this.#placed.values()].filter((each) => each.groupId !== groupId);
+      const own = { groupId, members, leaderId, size };
+      const next = this.#placing([own, ...others], nodes, new Map());
+      if (next?.groupId !== groupId || next.members.length <= members.length) {
+        break;
+      }
+      members = [...next.members];
+    }
+    return members;
+  }
+
+  /** Keeps the leader, then voters that are available, then the nodes with the fewest groups. */
+  #shrink({ leaderId, voters }: GroupRow, present: readonly number[], size: number): number[] {
+    const placed = [...this.#placed.values()];
+    const ranked = present.map((id) => ({
+      id,
+      rank: id === leaderId ? 0 : voters.includes(id) && this.#available.includes(id) ? 1 : 2,
+      load: placed.filter(({ members }) => members.includes(id)).length,
+    }));
+    return ranked
+      .toSorted((a, b) => a.rank - b.rank || a.load - b.load)
+      .slice(0, size)
+      .map(({ id }) => id);
+  }
+}

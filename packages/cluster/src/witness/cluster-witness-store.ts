@@ -1,0 +1,96 @@
+import { decodeMessage, encodeMessage, type ByteWriter } from "@dt/codec";
+import {
+  NEW_WITNESS,
+  type RaftClient,
+  type WitnessPlace,
+  type WitnessRecord,
+  type WitnessState,
+  type WitnessStore,
+  type WitnessSwap,
+} from "@dt/raft";
+import {
+  WitnessAnswers,
+  WitnessQuestions,
+  type WitnessOutcome,
+  type WitnessQuestion,
+} from "../gen/witness.ts";
+import { CONFIG_GROUP_ID } from "../metadata/names.ts";
+import { toRecord, toWord, WITNESS_COMMANDS } from "./witness-entry.ts";
+
+/** Questions in one call: those of groups that lose a host together do not hold each other up for long. */
+const MAX_QUESTIONS = 500;
+
+interface Waiting {
+  readonly question: WitnessQuestion;
+  readonly resolve: (outcome: WitnessOutcome) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/** Records in the directory of the cluster, for all groups of a node: what they ask in one turn travels together. */
+export class ClusterWitnessStore implements WitnessStore {
+  readonly #client: () => RaftClient;
+  #waiting: Waiting[] = [];
+
+  /** `client` is called when one is needed. */
+  constructor(client: () => RaftClient) {
+    this.#client = client;
+  }
+
+  async read(place: WitnessPlace): Promise<WitnessState | null> {
+    return stateOf(await this.#ask({ ...place, swap: undefined }));
+  }
+
+  async swap(place: WitnessPlace, version: number, record: WitnessRecord): Promise<WitnessSwap> {
+    const outcome = await this.#ask({ ...place, swap: { version, record: toWord(record) } });
+    return { isSwapped: outcome.isSwapped, state: stateOf(outcome) };
+  }
+
+  async create(place: WitnessPlace): Promise<void> {
+    await this.swap(place, 0, NEW_WITNESS);
+  }
+
+  #ask(question: WitnessQuestion): Promise<WitnessOutcome> {
+    return new Promise((resolve, reject) => {
+      if (this.#waiting.length === 0) {
+        setImmediate(() => this.#send());
+      }
+      this.#waiting.push({ question, resolve, reject });
+    });
+  }
+
+  #send(): void {
+    const waiting = this.#waiting;
+    this.#waiting = [];
+    for (let at = 0; at < waiting.length; at += MAX_QUESTIONS) {
+      const some = waiting.slice(at, at + MAX_QUESTIONS);
+      this.#call(some.map(({ question }) => question)).then(
+        (outcomes) => some.forEach((each, i) => settle(each, outcomes[i])),
+        (error: unknown) => some.forEach(({ reject }) => reject(error)),
+      );
+    }
+  }
+
+  async #call(questions: WitnessQuestion[]): Promise<readonly WitnessOutcome[]> {
+    const { outcomes } = await this.#client().call(
+      WITNESS_COMMANDS.ask,
+      CONFIG_GROUP_ID,
+      (writer: ByteWriter, message: WitnessQuestions) =>
+        encodeMessage(writer, WitnessQuestions, message),
+      { questions },
+      (body, start, end) => decodeMessage(WitnessAnswers, body, start, end),
+    );
+    return outcomes;
+  }
+}
+
+function settle({ resolve, reject }: Waiting, outcome: WitnessOutcome | undefined): void {
+  if (outcome === undefined || outcome.failure !== "") {
+    reject(new Error(outcome?.failure ?? "the config group gave no answer"));
+  } else {
+    resolve(outcome);
+  }
+}
+
+function stateOf({ version, record }: WitnessOutcome): WitnessState | null {
+  return version === 0 || record === undefined ? null : { version, record: toRecord(record) };
+}

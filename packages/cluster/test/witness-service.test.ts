@@ -1,0 +1,36 @@
+import { KvStateMachine } from "@dt/kv";
+import { MemoryLog, NEW_WITNESS, RaftClient, RaftServer } from "@dt/raft";
+import { freePorts } from "@dt/raft/testing";
+import { expect, onTestFinished, test } from "vitest";
+import { CONFIG_GROUP_ID } from "../src/metadata/names.ts";
+import { whenSupported } from "../src/metadata/when-supported.ts";
+import { ClusterWitnessStore } from "../src/witness/cluster-witness-store.ts";
+import { addWitnessService } from "../src/witness/witness-service.ts";
+
+const TIMEOUT_MS = 20_000;
+
+async function start(): Promise<ClusterWitnessStore> {
+  const [port = 0] = await freePorts(1);
+  const node = { nodeId: 1, host: "127.0.0.1", port };
+  const server = new RaftServer({ clusterId: "test", nodeId: 1, members: [node] });
+  onTestFinished(() => server.close());
+  const stateMachine = new KvStateMachine();
+  const log = new MemoryLog();
+  const group = await server.addGroup({ groupId: CONFIG_GROUP_ID, stateMachine, log });
+  addWitnessService(server.commands(CONFIG_GROUP_ID), group, stateMachine);
+  await server.listen();
+  const client = new RaftClient({ endpoints: [node], timeoutMs: TIMEOUT_MS });
+  onTestFinished(() => client.close());
+  return new ClusterWitnessStore(() => client);
+}
+
+test("of records that are asked for together, one that is refused holds up no other one", async () => {
+  const store = await start();
+  const place = { groupId: 7, incarnation: 1, witness: 9 };
+  // As soon as the group takes such writes, which the errors before that say by their code.
+  await whenSupported(TIMEOUT_MS, () => store.create(place));
+  const wrong = store.swap({ ...place, groupId: 8 }, 0, { ...NEW_WITNESS, term: 3 });
+  const read = store.read(place);
+  await expect(wrong).rejects.toThrow("a witness begins with");
+  expect(await read).toMatchObject({ record: NEW_WITNESS });
+});

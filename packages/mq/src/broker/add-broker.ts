@@ -1,0 +1,56 @@
+import { CONFIG_GROUP_ID, type GroupKind, type GroupParts, type OpenNode } from "@dt/cluster";
+import { COORDINATOR_KIND, PARTITION_KIND } from "@dt/cluster/internal";
+import { coordinatorParts } from "../group/coordinator-parts.ts";
+import { PartitionHost } from "../server/partition-host.ts";
+import { addTopicCommands } from "../server/topic-commands.ts";
+import { COORDINATOR_OPTIONS } from "../topic/coordinators.ts";
+import { LocalTopics } from "./local-topics.ts";
+import { SpaceReserve } from "./space-reserve.ts";
+import { groupGuard, guardTopic } from "./topic-acl.ts";
+
+/** The message queue on one node. */
+export interface Broker {
+  readonly topics: LocalTopics;
+  readonly partitions: PartitionHost;
+}
+
+const PARTITION_OPTIONS = {
+  /** The largest batch that a topic may accept, and its header. */
+  maxEntryBytes: (8 << 20) + 1024,
+  /** Disk space is reclaimed at each snapshot. Snapshots of partitions are small. */
+  snapshotEveryBytes: 64 << 20,
+};
+
+/** Makes a cluster node host partitions and consumer group coordinators. Pass it to `startNode` as `setup`. */
+export function addBroker(node: OpenNode): Broker {
+  const { maxEntryBytes } = node.groupOptions(PARTITION_OPTIONS);
+  const topics = new LocalTopics(node.configState, maxEntryBytes);
+  const reserve = new SpaceReserve(node.directory.path, node.loggerFor("topics"));
+  const partitions = new PartitionHost(() => !reserve.isTouched);
+  addTopicCommands(node.raft.commands(CONFIG_GROUP_ID), node.configGroup, topics);
+  const coordinator: GroupKind = (_, __, { guard }) => ({
+    ...coordinatorParts(topics, guard === null ? null : groupGuard(guard)),
+    options: COORDINATOR_OPTIONS,
+  });
+  const partition: GroupKind = (groupId, _, { guard }): GroupParts => {
+    const parts = partitions.parts(() => topics.optionsOf(groupId));
+    return {
+      ...parts,
+      commands: (table, group: Parameters<typeof parts.commands>[1]) => {
+        parts.commands(table, group);
+        if (guard !== null) {
+          guardTopic(table, guard, topics);
+        }
+      },
+      onStopped: () => partitions.forgetStopped(),
+      options: PARTITION_OPTIONS,
+    };
+  };
+  node.addKinds(
+    new Map([
+      [COORDINATOR_KIND, coordinator],
+      [PARTITION_KIND, partition],
+    ]),
+  );
+  return { topics, partitions };
+}

@@ -1,0 +1,12 @@
+// The broker side of the queue. The client entry point does not load it.
+export { addBroker, type Broker } from "./add-broker.ts";
+export { LocalTopics } from "./local-topics.ts";
+/** @internal */
+export { reservedBytes } from "./space-reserve.ts";
+export {
+  TopicAdmin,
+  type ListedTopic,
+  type NewTopic,
+  type TopicChange,
+} from "../topic/topic-admin.ts";
+export type { TopicEntry } from "../topic/topic-entry.ts";

@@ -1,0 +1,99 @@
+import { dirname } from "node:path/posix";
+import { TOPICS } from "@dt/cluster/internal";
+import { valuesIn, type KvStateMachine } from "@dt/kv";
+import type { TopicInfo } from "../command/topics.ts";
+import { MqError } from "../errors.ts";
+import { DEFAULT_PARTITION_OPTIONS, type PartitionOptions } from "../server/partition-options.ts";
+import type { TopicSource } from "../server/topic-commands.ts";
+import { COORDINATORS, decodeCoordinators } from "../topic/coordinators.ts";
+import { decodeTopicEntry, optionsOfTopic } from "../topic/topic-entry.ts";
+
+interface KnownTopic {
+  readonly revision: number;
+  readonly info: TopicInfo;
+  readonly options: PartitionOptions;
+}
+
+/** The topics of the cluster as this node's own replica of the directory has them: a look costs no message. */
+export class LocalTopics implements TopicSource {
+  readonly #stateMachine: KvStateMachine;
+  readonly #maxEntryBytes: number;
+  #topics: ReadonlyMap<string, KnownTopic> = new Map();
+  #byGroup: ReadonlyMap<number, KnownTopic> = new Map();
+  #seenRevision = -1;
+
+  /** `maxEntryBytes` is the largest entry of a partition on this node. It caps the batches of every topic. */
+  constructor(stateMachine: KvStateMachine, maxEntryBytes: number = Infinity) {
+    this.#maxEntryBytes = maxEntryBytes;
+    this.#stateMachine = stateMachine;
+  }
+
+  find(name: string): TopicInfo | null {
+    this.#look();
+    return this.#topics.get(name)?.info ?? null;
+  }
+
+  all(): readonly TopicInfo[] {
+    this.#look();
+    return Array.from(this.#topics.values(), ({ info }) => info);
+  }
+
+  coordinators(): readonly number[] {
+    const values = [...valuesIn(this.#stateMachine.directory, dirname(COORDINATORS))];
+    const found = values.find(({ key }) => key === COORDINATORS);
+    return found === undefined ? [] : decodeCoordinators(found.copyValue());
+  }
+
+  /** The topic that a group is a partition of; empty while it is not known. */
+  nameOf(groupId: number): string {
+    this.#look();
+    return this.#byGroup.get(groupId)?.info.name ?? "";
+  }
+
+  /** Of the partition that a group is. */
+  optionsOf(groupId: number): PartitionOptions {
+    this.#look();
+    return this.#byGroup.get(groupId)?.options ?? DEFAULT_PARTITION_OPTIONS;
+  }
+
+  /** Decodes only what has changed. */
+  #look(): void {
+    const { directory } = this.#stateMachine;
+    if (directory.revision === this.#seenRevision) {
+      return;
+    }
+    this.#seenRevision = directory.revision;
+    const topics = new Map<string, KnownTopic>();
+    for (const value of valuesIn(directory, TOPICS)) {
+      const name = value.key.slice(TOPICS.length + 1);
+      const before = this.#topics.get(name);
+      const known =
+        before?.revision === value.modRevision
+          ? before
+          : toKnown(name, value.modRevision, value.copyValue(), this.#maxEntryBytes);
+      if (known !== null) {
+        topics.set(name, known);
+      }
+    }
+    this.#topics = topics;
+    const known = [...topics.values()];
+    this.#byGroup = new Map(known.flatMap((each) => each.info.groupIds.map((id) => [id, each])));
+  }
+}
+
+/** Null for an entry that makes no sense, or has no partition yet. */
+function toKnown(
+  name: string,
+  revision: number,
+  bytes: Buffer,
+  maxEntryBytes: number,
+): KnownTopic | null {
+  const entry = decodeTopicEntry(name, bytes);
+  if (entry instanceof MqError || entry.groups.length === 0) {
+    return null;
+  }
+  const wanted = optionsOfTopic(entry);
+  const maxBatchBytes = Math.min(wanted.maxBatchBytes, maxEntryBytes);
+  const options = { ...wanted, maxBatchBytes };
+  return { revision, options, info: { name, groupIds: entry.groups, maxBatchBytes } };
+}

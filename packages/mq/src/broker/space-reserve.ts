@@ -1,0 +1,58 @@
+// Hot path: per batch of messages. No closures, and a promise a second.
+import { DiskSpace, type Space } from "@dt/cluster/internal";
+import type { Logger } from "@dt/raft";
+
+const CHECK_EVERY_MS = 1000;
+/** Of the file system, but no more than the bytes. */
+const RESERVED_SHARE = 0.05;
+const MAX_RESERVED_BYTES = 2 ** 30;
+
+/**
+ * What messages leave free on the disk of a node, so that the groups of the cluster itself can go on writing there: whoever needs
+ * space then, can still delete topics and shorten what they keep.
+ */
+export class SpaceReserve {
+  readonly #disk: DiskSpace;
+  readonly #logger: Logger;
+  #lookedMs = -Infinity;
+  #isTouched = false;
+
+  /** `directory` is where the data of the node is. */
+  constructor(directory: string, logger: Logger) {
+    this.#disk = new DiskSpace(directory);
+    this.#logger = logger;
+  }
+
+  /** Less is free than is to be left, as of a moment ago. */
+  get isTouched(): boolean {
+    const nowMs = performance.now();
+    if (nowMs - this.#lookedMs > CHECK_EVERY_MS) {
+      this.#lookedMs = nowMs;
+      void this.#look();
+    }
+    return this.#isTouched;
+  }
+
+  async #look(): Promise<void> {
+    const space = await this.#disk.read();
+    if (space === null) {
+      return;
+    }
+    const { freeBytes } = space;
+    const isTouched = freeBytes < reservedBytes(space);
+    if (isTouched !== this.#isTouched) {
+      this.#isTouched = isTouched;
+      this.#logger.warn(
+        { freeBytes, reservedBytes: reservedBytes(space) },
+        isTouched
+          ? "the disk is nearly full: partitions take no more messages"
+          : "the disk has space again: partitions take messages",
+      );
+    }
+  }
+}
+
+/** How much is to be left free. */
+export function reservedBytes({ sizeBytes }: Pick<Space, "sizeBytes">): number {
+  return Math.min(sizeBytes * RESERVED_SHARE, MAX_RESERVED_BYTES);
+}

@@ -1,0 +1,64 @@
+// Hot path while rights are on: per request.
+import type { Permission } from "@dt/cluster";
+import type { AclGuard } from "@dt/cluster/internal";
+import { Status, type CommandTable, type Handler, type IncomingRequest } from "@dt/rpc";
+import { readFetch } from "../command/fetch.ts";
+import { MqCommand } from "../command/numbers.ts";
+import type { GroupGuard } from "../group/group-permissions.ts";
+import type { LocalTopics } from "./local-topics.ts";
+
+/** What a client of a partition needs the right for. */
+const NEEDS: readonly (readonly [command: number, right: Permission])[] = [
+  [MqCommand.produce, "write"],
+  [MqCommand.trim, "admin"],
+  [MqCommand.fetch, "read"],
+  [MqCommand.find, "read"],
+  [MqCommand.describe, "read"],
+  [MqCommand.take, "read"],
+  [MqCommand.settle, "read"],
+  [MqCommand.awaitWork, "read"],
+  [MqCommand.queues, "read"],
+  [MqCommand.deleteQueue, "admin"],
+];
+
+const VERBS = { read: "read", write: "write", admin: "administrate" } as const;
+
+/** Has the commands of a partition ask who may do what with its topic. */
+export function guardTopic(table: CommandTable, guard: AclGuard, topics: LocalTopics): void {
+  const allows = (request: IncomingRequest, right: Permission, groupId: number): boolean =>
+    guard.allowsTopic(request.connection.peer, right, topics.nameOf(groupId));
+  for (const [command, right] of NEEDS) {
+    const handler = table.find(command);
+    if (handler !== null) {
+      const guarded: Handler = (request, body, start, end) => {
+        if (!guard.isOn) {
+          return handler(request, body, start, end);
+        }
+        // One request fetches from many partitions.
+        const parts = command === MqCommand.fetch ? readFetch(body, start, end)?.parts : undefined;
+        if ((parts ?? [request]).every(({ groupId }) => allows(request, right, groupId))) {
+          return handler(request, body, start, end);
+        }
+        return deny(request, `may not ${VERBS[right]} the topic`);
+      };
+      table.off(command);
+      table.on(command, guarded);
+    }
+  }
+}
+
+/** Lets those use a consumer group who may read its topics. */
+export function groupGuard(guard: AclGuard): GroupGuard {
+  return {
+    get isOn() {
+      return guard.isOn;
+    },
+    mayRead: ({ connection }, topics) =>
+      topics.every((topic) => guard.allowsTopic(connection.peer, "read", topic)),
+    refuse: (request) => deny(request, "may not read all topics of the consumer group"),
+  };
+}
+
+function deny(request: IncomingRequest, what: string): void {
+  request.fail(Status.denied, "DT_SERVER_RIGHTS_DENIED", `whoever sends this ${what}`);
+}

@@ -1,0 +1,79 @@
+import { TOPICS } from "@dt/cluster/internal";
+import * as z from "zod";
+import { MqError } from "../errors.ts";
+import { resolvePartitionOptions, type PartitionOptions } from "../server/partition-options.ts";
+
+/** As Kafka has it, so that its clients can name every topic. */
+const NAME = /^[A-Za-z0-9._-]{1,249}$/u;
+
+const ENTRY = z.looseObject({
+  /** The group of each partition, in their order. */
+  groups: z.array(z.int().min(2)),
+  /** The replica count at the last create or alter. The entries of the groups have the current and the wanted count. */
+  replicas: z.int().min(1),
+  /** Of `@dt/mq`; those that are left out have their defaults. */
+  options: z.record(z.string(), z.union([z.number(), z.null()])).default({}),
+  /** While it is created or removed it has no partitions; whoever does that may have been interrupted. */
+  state: z.enum(["creating", "ready", "removing"]),
+});
+
+/** What the directory says of a topic. Fields that this version does not know are kept. */
+export type TopicEntry = Readonly<z.output<typeof ENTRY>>;
+
+export function topicKey(name: string): string {
+  return `${TOPICS}/${name}`;
+}
+
+export function isTopicName(name: string): boolean {
+  return NAME.test(name) && name !== "." && name !== "..";
+}
+
+/** Throws DT_MQ_TOPIC_INVALID with every problem. */
+export function checkTopicEntry(name: string, value: unknown): TopicEntry {
+  const problems: string[] = [];
+  if (!isTopicName(name)) {
+    problems.push("name: 1 to 249 letters, digits, dots, dashes, underscores");
+  }
+  const result = ENTRY.safeParse(value);
+  if (result.success) {
+    problems.push(...problemsOfOptions(result.data.options));
+  } else {
+    problems.push(
+      ...result.error.issues.map(({ path, message }) => `${path.join(".") || "entry"}: ${message}`),
+    );
+  }
+  if (!result.success || problems.length > 0) {
+    throw new MqError({ code: "DT_MQ_TOPIC_INVALID", topic: name, problems });
+  }
+  return result.data;
+}
+
+/** What stands in the directory, or DT_MQ_TOPIC_INVALID: one that makes no sense is no reason to miss the others. */
+export function decodeTopicEntry(name: string, bytes: Buffer): TopicEntry | MqError {
+  try {
+    return checkTopicEntry(name, JSON.parse(bytes.toString()));
+  } catch (cause) {
+    if (cause instanceof MqError) {
+      return cause;
+    }
+    const problems = ["the entry is no JSON"];
+    return new MqError({ code: "DT_MQ_TOPIC_INVALID", topic: name, problems }, { cause });
+  }
+}
+
+/** Those of its partitions, the defaults filled in. */
+export function optionsOfTopic({ options }: TopicEntry): PartitionOptions {
+  return resolvePartitionOptions(options as Partial<PartitionOptions>);
+}
+
+function problemsOfOptions(options: TopicEntry["options"]): readonly string[] {
+  try {
+    resolvePartitionOptions(options as Partial<PartitionOptions>);
+    return [];
+  } catch (error) {
+    if (error instanceof MqError && error.fault.code === "DT_MQ_OPTIONS") {
+      return error.fault.problems.map((problem) => `options.${problem}`);
+    }
+    throw error;
+  }
+}
