@@ -1,0 +1,134 @@
+import * as cluster from "@dt/cluster";
+import { KvStateMachine } from "@dt/kv";
+import { TopicAdmin } from "@dt/mq/broker";
+import { pino } from "pino";
+import { expect, test } from "vitest";
+import { failureOf } from "../src/http/error-response.ts";
+import * as server from "../src/index.ts";
+import { registeredKinds } from "../src/registered-kinds.ts";
+
+// The compiler checks that the released types exist.
+export type {
+  AdminOptions,
+  AdminStep,
+  BackupEntries,
+  BackupHead,
+  BackupPart,
+  BalanceOptions,
+  CanIReply,
+  ClusterAdminOptions,
+  ClusterDescription,
+  ClusterOptions,
+  ClusterPicture,
+  ConfigProblem,
+  GroupChange,
+  GroupEntry,
+  GroupKind,
+  GroupMake,
+  GroupOutlook,
+  GroupRow,
+  HostPort,
+  ListedGroup,
+  ListedTopic,
+  NewGroup,
+  NewTopic,
+  NodeAnswer,
+  NodeExit,
+  NodeReport,
+  NodeRow,
+  NodeSettings,
+  PlacedGroup,
+  Placement,
+  Placing,
+  Question,
+  ReportedGroup,
+  Right,
+  RightsBook,
+  Risk,
+  ServerDeps,
+  ServerFault,
+  TakeOverPlan,
+  TopicChange,
+  TopicEntry,
+} from "../src/index.ts";
+
+test("exports every released name", () => {
+  expect(Object.keys(server)).toEqual(
+    expect.arrayContaining([
+      "BACKUP_COMMANDS",
+      "BackupDefinition",
+      "Cluster",
+      "ClusterAdmin",
+      "ClusterNode",
+      "ClusterRights",
+      "ExitCode",
+      "GroupDirectory",
+      "GroupsDefinition",
+      "KV_GROUP_ID",
+      "MONITOR_COMMANDS",
+      "MonitorDefinition",
+      "PARTITION_KIND",
+      "REPORT_COMMANDS",
+      "RIGHT_NAMES",
+      "ServerError",
+      "TopicDirectory",
+      "askNodes",
+      "describeDifference",
+      "describeExit",
+      "describeExitCode",
+      "errorCode",
+      "forgetWitnesses",
+      "formatAddress",
+      "groupsIn",
+      "isWitnessEntry",
+      "keepRestored",
+      "nodeJson",
+      "parseAddress",
+      "parseTxn",
+      "passwordIn",
+      "passwordLogin",
+      "placeEvenly",
+      "placeRestored",
+      "prepareCluster",
+      "readClusterFile",
+      "registerGroupKind",
+      "restoredValue",
+      "riskOfAbsence",
+      "riskOfDeparture",
+      "runServer",
+      "startCluster",
+      "txnJson",
+    ]),
+  );
+});
+
+test("released classes are those of the packages, so that instanceof works", () => {
+  expect(server.ServerError).toBe(cluster.ServerError);
+  expect(server.GroupDirectory).toBe(cluster.GroupAdmin);
+  expect(server.ClusterRights).toBe(cluster.ClusterAcl);
+  expect(server.TopicDirectory).toBe(TopicAdmin);
+});
+
+test("a registered kind gets the topics and partitions of its server, and cannot replace a built-in one", () => {
+  const kinds = registeredKinds({ topics: "topics", partitions: "partitions" } as never);
+  const seen: unknown[] = [];
+  const kind: server.GroupKind = (_, __, { guard, topics, partitions }) => {
+    seen.push(guard, topics, partitions);
+    return { stateMachine: new KvStateMachine() };
+  };
+  server.registerGroupKind("late", kind);
+  kinds.get("late")?.(2, {} as never, { guard: null } as never);
+  expect(seen).toEqual([null, "topics", "partitions"]);
+  for (const name of ["tree", "flat", "consumers", "partition", "late"]) {
+    expect(() => server.registerGroupKind(name, kind)).toThrow("DT_SERVER_GROUP_KIND");
+  }
+});
+
+test("HTTP clients of a node that is not ready get the released code", () => {
+  const error = new server.ServerError({ code: "DT_SERVER_NOT_READY", reason: "this node stops" });
+  const { status, body } = failureOf(error, false, pino({ level: "silent" }));
+  expect([status, JSON.parse(body)]).toEqual([
+    503,
+    { code: "DT_HTTP_STARTING", message: "this node stops", mayHaveExecuted: false },
+  ]);
+});

@@ -1,0 +1,23 @@
+import { expect, test } from "vitest";
+import * as cluster from "../src/index.ts";
+
+test("exports these names and no others", () => {
+  expect(Object.keys(cluster).toSorted()).toEqual([
+    "BACKUP_COMMANDS",
+    "BackupDefinition",
+    "CONFIG_GROUP_ID",
+    "ClusterAcl",
+    "ClusterAdmin",
+    "ExitCode",
+    "GroupAdmin",
+    "PERMISSIONS",
+    "ServerError",
+    "formatAddress",
+    "mayUse",
+    "parseAddress",
+    "placeEvenly",
+    "riskOfAbsence",
+    "riskOfDeparture",
+    "startNode",
+  ]);
+});

@@ -1,0 +1,32 @@
+import { execFile } from "node:child_process";
+import { readdirSync, readFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import { freePorts } from "@dt/raft/testing";
+import { expect, test } from "vitest";
+import { scratch } from "./scratch.ts";
+
+const PACKAGE = new URL("../../", import.meta.url);
+const read = (path: string): string => readFileSync(new URL(path, PACKAGE), "utf8");
+const README = read("README.md");
+
+test("the example counts, and keeps its counters across runs", async () => {
+  expect(README).toContain(`\`\`\`ts\n${read("examples/counters.ts")}\`\`\``);
+  const program = fileURLToPath(new URL("dist/examples/counters.js", PACKAGE));
+  const args = [program, scratch(), String(await freePorts(1))];
+  for (const count of [1, 2]) {
+    const { stdout } = await promisify(execFile)(process.execPath, args);
+    expect(stdout).toBe(`counter 2 is ${count}\ncounter 3 is ${count}\n`);
+  }
+});
+
+test("lists every error code that this package produces", () => {
+  const sources = readdirSync(new URL("src", PACKAGE), { recursive: true, encoding: "utf8" })
+    .filter((name) => name.endsWith(".ts") && !name.includes(".test."))
+    .map((name) => read(`src/${name}`))
+    // Declarations and messages also cover the codes of @dt/server.
+    .map((text) => text.replaceAll(/(?:readonly code:|case) "\w+"/gu, ""));
+  const produced = sources.join("").match(/(?<=")DT_SERVER_\w+/gu);
+  const listed = README.match(/(?<=^\| `)DT_\w+/gmu);
+  expect(new Set(listed)).toEqual(new Set(produced));
+});

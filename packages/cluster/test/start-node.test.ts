@@ -1,0 +1,91 @@
+import { KvClient, KvStateMachine } from "@dt/kv";
+import { RaftClient } from "@dt/raft";
+import { freePorts } from "@dt/raft/testing";
+import { expect, onTestFinished, test } from "vitest";
+import {
+  ClusterAdmin,
+  ExitCode,
+  startNode,
+  type GroupKind,
+  type NodeOptions,
+} from "../src/index.ts";
+import { scratch } from "./scratch.ts";
+
+const TIMEOUT_MS = 60_000;
+const host = "127.0.0.1";
+
+async function singleNode(): Promise<NodeOptions> {
+  const [port = 0] = await freePorts(1);
+  return { clusterId: "test", nodeId: 1, members: [{ nodeId: 1, host, port }], dataDir: scratch() };
+}
+
+async function start(options: NodeOptions) {
+  const node = await startNode(options);
+  onTestFinished(() => node.close());
+  return node;
+}
+
+test("a node joins and replaces the first one, in the groups of a user's kind too", async () => {
+  const events: string[] = [];
+  const kindOn =
+    (nodeId: number): GroupKind =>
+    () => ({
+      stateMachine: new KvStateMachine(),
+      onStopped: () => events.push(`stopped on ${nodeId}`),
+    });
+  const first = await singleNode();
+  const [port = 0] = await freePorts(1);
+  const second = { nodeId: 2, host, port };
+  await start({ ...first, kinds: { own: kindOn(1) } });
+  await start({
+    ...first,
+    nodeId: 2,
+    members: [],
+    listen: { host, port },
+    dataDir: scratch(),
+    kinds: { own: kindOn(2) },
+  });
+  const client = new RaftClient({ endpoints: [...first.members, second], timeoutMs: TIMEOUT_MS });
+  onTestFinished(() => client.close());
+  const admin = new ClusterAdmin(client, { timeoutMs: TIMEOUT_MS });
+  const own = await admin.groups.add({ kind: "own", members: [1] });
+  const { groupId } = await admin.groups.add({ kind: "tree", members: [1] });
+  const tree = new KvClient(client, { groupId });
+  await tree.put("a", "1");
+
+  await admin.replaceNode(1, second);
+  const { groups } = await admin.status();
+  expect(groups.map(({ members }) => members)).toEqual([[2], [2], [2]]);
+  expect(await tree.get("a")).toMatchObject({ value: Buffer.from("1") });
+  expect(events).not.toContain("stopped on 2");
+  await admin.groups.remove(own.groupId);
+  await expect.poll(() => events, { timeout: TIMEOUT_MS }).toContain("stopped on 2");
+});
+
+test("a failed start names its cause and releases the data directory", async () => {
+  const options = await singleNode();
+  const other = await start(await singleNode());
+  const tree: GroupKind = () => ({ stateMachine: new KvStateMachine() });
+  const failures: [Partial<NodeOptions>, ExitCode, string][] = [
+    [{ group: { electionTimeoutMinMs: -1 } }, ExitCode.config, "electionTimeoutMinMs"],
+    [{ rpc: { maxFrameBytes: -1 } }, ExitCode.config, "maxFrameBytes"],
+    [{ kinds: { tree } }, ExitCode.config, "DT_SERVER_GROUP_KIND"],
+    [{ listen: { host, port: other.port } }, ExitCode.listen, "EADDRINUSE"],
+    [{ dataDir: other.directory.path }, ExitCode.dataDirectory, "data directory"],
+  ];
+  for (const [change, exitCode, text] of failures) {
+    await expect(startNode({ ...options, ...change })).rejects.toMatchObject({
+      fault: { code: "DT_SERVER_START", exitCode },
+      message: expect.stringContaining(text),
+    });
+  }
+  const failure = new Error("of the caller");
+  const setup = (): never => {
+    throw failure;
+  };
+  await expect(startNode({ ...options, setup })).rejects.toBe(failure);
+
+  const node = await start(options);
+  await node.close();
+  expect(() => node.client.raft).toThrow("DT_SERVER_NOT_READY");
+});

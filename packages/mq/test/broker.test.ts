@@ -1,0 +1,88 @@
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import { GroupAdmin, startNode } from "@dt/cluster";
+import { RaftClient } from "@dt/raft";
+import { freePorts } from "@dt/raft/testing";
+import { expect, onTestFinished, test, vi } from "vitest";
+import * as broker from "../src/broker/index.ts";
+import { MqClient } from "../src/index.ts";
+
+setFlagsFromString("--expose-gc");
+const collectGarbage = runInNewContext("gc") as () => void;
+const TIMEOUT_MS = 60_000;
+
+async function start() {
+  const dataDir = mkdtempSync(join(tmpdir(), "dt-broker-"));
+  const [port = 0] = await freePorts(1);
+  const members = [{ nodeId: 1, host: "127.0.0.1", port }];
+  const node = await startNode({
+    clusterId: "test",
+    nodeId: 1,
+    members,
+    dataDir,
+    setup: broker.addBroker,
+  });
+  const raft = new RaftClient({ endpoints: members, timeoutMs: TIMEOUT_MS });
+  onTestFinished(async () => {
+    await raft.close();
+    await node.close();
+    rmSync(dataDir, { recursive: true });
+  });
+  return { node, raft, topics: new broker.TopicAdmin(raft, { timeoutMs: TIMEOUT_MS }) };
+}
+
+test("exports these names and no others", () => {
+  expect(Object.keys(broker).toSorted()).toEqual([
+    "LocalTopics",
+    "TopicAdmin",
+    "addBroker",
+    "reservedBytes",
+  ]);
+});
+
+test("a cluster node with a broker creates a topic and stores its messages", async () => {
+  const { node, raft, topics } = await start();
+  const { groups } = await topics.create({ name: "orders", partitions: 2 });
+  expect(node.services.topics.find("orders")?.groupIds).toEqual(groups);
+  await using producer = new MqClient(raft).producer();
+  const first = await producer.send("orders", { key: "anna", value: "two apples" });
+  const second = await producer.send("orders", { key: "anna", value: "a pear" });
+  expect([first.offset, second.offset, second.partition]).toEqual([0, 1, first.partition]);
+});
+
+test("a partition that was removed takes no memory", async () => {
+  const { node, raft } = await start();
+  const groups = new GroupAdmin(raft, { timeoutMs: TIMEOUT_MS });
+  const { directory } = node;
+  const stores: [number, WeakRef<object>][] = [];
+  const open = directory.snapshots.bind(directory);
+  directory.snapshots = (...options) => {
+    const store = open(...options);
+    stores.push([options[0], new WeakRef(store)]);
+    return store;
+  };
+  const { groupId } = await groups.add({ kind: "partition", members: [1] });
+  const group = await vi.waitFor(() => new WeakRef(node.raft.group(groupId) as object), TIMEOUT_MS);
+  await groups.remove(groupId);
+  await vi.waitFor(() => {
+    collectGarbage();
+    const kept = [group, ...stores.filter(([id]) => id === groupId).map(([, store]) => store)];
+    expect(kept.map((each) => each.deref() === undefined)).toEqual([true, true, true]);
+  }, TIMEOUT_MS);
+});
+
+test("the client entry point loads neither the broker nor what it is built on", () => {
+  const loaded = new Set([new URL("../src/index.js", import.meta.url).href]);
+  for (const url of loaded) {
+    const code = url.startsWith("file:") ? readFileSync(new URL(url), "utf8") : "";
+    for (const [, name = ""] of code.matchAll(/(?:from|^import) "([^"]+)";/gmu)) {
+      loaded.add(name.startsWith(".") ? new URL(name, url).href : name);
+    }
+  }
+  expect(loaded).toContain("@dt/raft");
+  const forbidden = /\/src\/(?:broker|topic)\/|^(?:@dt\/(?:cluster|kv)|zod)/u;
+  expect([...loaded].filter((name) => forbidden.test(name))).toEqual([]);
+});
