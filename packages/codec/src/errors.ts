@@ -1,3 +1,5 @@
+import { OptionChecker } from "./options/option-checker.ts";
+
 /**
  * What went wrong, with the facts that belong to it. The README lists every code with what to do
  * about it.
@@ -49,6 +51,13 @@ export class CodecError extends Error {
     this.code = fault.code;
     this.fault = fault;
   }
+}
+
+/** Throws DT_CODEC_OPTIONS for the class named `owner`. */
+export function checkerOf(owner: string): OptionChecker {
+  return new OptionChecker(
+    (problems) => new CodecError({ code: "DT_CODEC_OPTIONS", owner, problems }),
+  );
 }
 
 function describe(fault: CodecFault): string {

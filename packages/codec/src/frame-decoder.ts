@@ -1,7 +1,8 @@
 // Hot path: per frame. Bench: bench/frame-decoder.bench.ts. No closures, no allocation for a whole
 // frame.
-import { CodecError } from "./errors.ts";
-import { OptionCheck } from "./options.ts";
+import { checkerOf, CodecError } from "./errors.ts";
+import { checkNames } from "./options/option-checker.ts";
+import * as is from "./options/rules.ts";
 
 export interface FrameDecoderOptions {
   /**
@@ -18,10 +19,13 @@ export function resolveFrameDecoderOptions(
   input: FrameDecoderOptions,
 ): Readonly<FrameDecoderOptions> {
   const { maxFrameBytes, minFrameBytes } = input;
-  const check = new OptionCheck("FrameDecoder", input, ["maxFrameBytes", "minFrameBytes"]);
-  check.integerIn("maxFrameBytes", maxFrameBytes, 1, 2 ** 31 - 1);
-  check.integerIn("minFrameBytes", minFrameBytes, 0, maxFrameBytes);
-  check.finish();
+  const rules = {
+    maxFrameBytes: is.integer(1, 2 ** 31 - 1),
+    minFrameBytes: is.integer(0, maxFrameBytes),
+  };
+  const problems: string[] = [];
+  checkNames(input, Object.keys(rules), problems);
+  checkerOf("FrameDecoder").check(input, rules, problems);
   return Object.freeze({ maxFrameBytes, minFrameBytes });
 }
 

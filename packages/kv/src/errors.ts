@@ -1,3 +1,4 @@
+import { OptionChecker } from "@dt/codec/internal";
 import { quote } from "./client/describe-argument.ts";
 import type { RejectionCode } from "./rejection.ts";
 
@@ -50,6 +51,12 @@ export class KvError extends Error {
     this.mayHaveExecuted = fault.code === "DT_KV_BAD_REPLY";
   }
 }
+
+/** Throws DT_KV_OPTIONS. */
+export const checker: OptionChecker = new OptionChecker(
+  (problems) => new KvError({ code: "DT_KV_OPTIONS", problems }),
+  { nullIsDefault: true },
+);
 
 function describe(fault: KvFault): string {
   if ("problems" in fault) {

@@ -187,7 +187,7 @@ test("a tree that is none, and sessions in the directory, are refused", () => {
   const client = new RaftClient({ endpoints: [{ host: "127.0.0.1", port: 1 }] });
   onTestFinished(() => client.close());
   const wrong = { groupId: 1, tree: "tree" } as unknown as KvClientOptions;
-  expect(() => new KvClient(client, wrong)).toThrow("tree: tree is neither users nor directory");
+  expect(() => new KvClient(client, wrong)).toThrow('tree: "tree" is not one of users, directory');
   const inSession: KvClientOptions = { groupId: 1, tree: "directory", session: true };
   expect(() => new KvClient(client, inSession)).toThrow("session: the directory takes none");
 });

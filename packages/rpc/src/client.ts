@@ -27,7 +27,7 @@ import { acceptEveryone, isFaultOfProgram, type AsyncOnHandshake } from "./hands
 import { callChain, type CallChain } from "./interceptor/call-chain.ts";
 import { requestChain, type RequestChain } from "./interceptor/request-chain.ts";
 import { SILENT_LOGGER, type Logger } from "./logging/logger.ts";
-import { OptionCheck } from "./util/option-check.ts";
+import { CALLBACK, checker } from "./util/option-check.ts";
 import {
   describeAddress,
   resolveClientOptions,
@@ -40,6 +40,7 @@ import { clientContext, type ClientTls } from "./tls/tls-options.ts";
 import { CompletionRunner } from "./outgoing/completion-runner.ts";
 import type { Socket } from "node:net";
 import type { SecureContext } from "node:tls";
+import { is } from "@dt/codec/internal";
 import type { Callback } from "./util/callback.ts";
 import type { CallParent } from "./outgoing/call-parent.ts";
 import type { CloseOptions, RequestOptions } from "./api.ts";
@@ -99,7 +100,7 @@ export class RpcClient {
 
   constructor(options: ClientOptions, deps: ClientDeps = {}) {
     this.#options = resolveClientOptions(options);
-    checkDeps(deps, ["random", "counters"]);
+    checkDeps(deps, { random: CALLBACK, counters: is.nullable(is.object) });
     this.counters = deps.counters ?? new Counters();
     const logger = deps.logger ?? null;
     this.#logger = logger === null ? SILENT_LOGGER : new GuardedLogger(logger, this.counters);
@@ -188,12 +189,12 @@ export class RpcClient {
    * DT_RPC_OPTIONS, and then all stays as it was.
    */
   reloadTls(tls: ClientTls): void {
-    const check = new OptionCheck();
-    const context = check.object("tls", tls) ? clientContext(tls, check.problems) : null;
+    const problems: string[] = [];
+    const context = is.object(tls, "tls", problems) ? clientContext(tls, problems) : null;
     if (this.#secureContext === null) {
-      check.problems.push("tls: this client has none");
+      problems.push("tls: this client has none");
     }
-    check.finish();
+    checker.reject(problems);
     this.#secureContext = context;
   }
 

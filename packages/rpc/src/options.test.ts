@@ -64,12 +64,12 @@ describe("options", () => {
     const found = problems(() => resolveClientOptions(input));
     for (const name of [
       "maxFrameBytes: 12",
-      "pingIntervalMs: 5",
+      'pingIntervalMs: "5"',
       "handshakeTimeoutMs: 1.5",
       "maxFrameByte: unknown",
       "identity.nodeId: -1",
       "identity.processId",
-      "name: unknown",
+      "identity.name: unknown",
       "address",
     ]) {
       expect(found.filter((problem) => problem.startsWith(name))).toHaveLength(1);

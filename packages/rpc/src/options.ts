@@ -1,9 +1,10 @@
 import { randomBytes } from "node:crypto";
 import type { LookupFunction } from "node:net";
+import { is, type Rules } from "@dt/codec/internal";
 import { BUILT_IN_CAPABILITIES } from "./wire/capabilities.ts";
 import { checkServerAuth, type ServerAuthOptions } from "./auth/server-auth.ts";
 import { COMPRESSION_CAPABILITIES } from "./compression/algorithm.ts";
-import { OptionCheck } from "./util/option-check.ts";
+import { checker, MAX_COUNT, MAX_MS } from "./util/option-check.ts";
 import {
   withServerName,
   clientContext,
@@ -166,194 +167,136 @@ export const DEFAULTS = {
   reconnectMaxMs: 5000,
 } as const;
 
-const COUNT_LIMIT = 2 ** 20;
-const FRAME_LIMIT = 1024 * MIB;
-const BYTES_LIMIT = Number.MAX_SAFE_INTEGER;
-const MS_LIMIT = 2 ** 31 - 1;
-
-type NumberKey = keyof typeof DEFAULTS;
-
-/** Smallest and largest value of each option. */
-const RANGES: Readonly<Record<NumberKey, readonly [number, number]>> = {
-  maxFrameBytes: [1024, FRAME_LIMIT],
-  maxInFlightRequests: [1, COUNT_LIMIT],
-  maxInFlightBytes: [1024, BYTES_LIMIT],
-  maxWaitingCalls: [0, COUNT_LIMIT],
-  maxSendBufferBytes: [1024, BYTES_LIMIT],
-  maxReplyBacklogBytes: [1024, BYTES_LIMIT],
-  maxStreams: [0, COUNT_LIMIT],
-  streamWindowMessages: [2, COUNT_LIMIT],
-  streamWindowBytes: [1024, FRAME_LIMIT],
-  compressAboveBytes: [0, FRAME_LIMIT],
-  handshakeTimeoutMs: [1, MS_LIMIT],
-  pingIntervalMs: [10, MS_LIMIT],
-  peerTimeoutMs: [20, MS_LIMIT],
-  maxConnections: [1, COUNT_LIMIT],
-  maxHandshakes: [1, COUNT_LIMIT],
-  connectTimeoutMs: [1, MS_LIMIT],
-  reconnectMinMs: [1, MS_LIMIT],
-  reconnectMaxMs: [1, MS_LIMIT],
+const RULES: Rules = {
+  maxFrameBytes: is.integer(1024, 1024 * MIB),
+  maxInFlightRequests: is.integer(1, MAX_COUNT),
+  maxInFlightBytes: is.integer(1024),
+  maxWaitingCalls: is.integer(0, MAX_COUNT),
+  maxSendBufferBytes: is.integer(1024),
+  maxReplyBacklogBytes: is.integer(1024),
+  maxStreams: is.integer(0, MAX_COUNT),
+  streamWindowMessages: is.integer(2, MAX_COUNT),
+  streamWindowBytes: is.integer(1024, 1024 * MIB),
+  compressAboveBytes: is.integer(0, 1024 * MIB),
+  handshakeTimeoutMs: is.integer(1, MAX_MS),
+  pingIntervalMs: is.integer(10, MAX_MS),
+  peerTimeoutMs: is.integer(20, MAX_MS),
+  maxConnections: is.integer(1, MAX_COUNT),
+  maxHandshakes: is.integer(1, MAX_COUNT),
+  connectTimeoutMs: is.integer(1, MAX_MS),
+  reconnectMinMs: is.integer(1, MAX_MS),
+  reconnectMaxMs: is.integer(1, MAX_MS),
+  identity: is.object,
+  auth: is.object,
+  tls: is.object,
+  authorize: is.func,
+  lookup: is.func,
 };
 
-const CONNECTION_KEYS = Object.keys(CONNECTION_DEFAULTS) as (keyof typeof CONNECTION_DEFAULTS)[];
-const CLIENT_KEYS = ["connectTimeoutMs", "reconnectMinMs", "reconnectMaxMs"] as const;
-const SERVER_KEYS = ["maxConnections", "maxHandshakes"] as const;
+const DEFAULT_IDENTITY: Identity = {
+  processId: randomBytes(16).toString("hex"),
+  nodeId: 0,
+  clusterId: "",
+  role: "",
+  capabilities: [],
+};
 
-const PROCESS_ID = randomBytes(16).toString("hex");
-const PROCESS_ID_PATTERN = /^[0-9a-f]{32}$/;
+const IDENTITY_RULES = {
+  processId: is.matching(
+    "32 lower-case hexadecimal digits",
+    (id) => typeof id === "string" && /^[0-9a-f]{32}$/.test(id),
+  ),
+  nodeId: is.integer(0),
+  clusterId: is.string,
+  role: is.string,
+  capabilities: is.arrayOf(is.string),
+};
+
+const COMMON_DEFAULTS = {
+  ...CONNECTION_DEFAULTS,
+  identity: DEFAULT_IDENTITY,
+  auth: null,
+  tls: null,
+};
+const CREDENTIALS = is.shape({ name: is.string, start: is.func });
+const ADDRESS = is.matching("{ host, port } with a port of 1..65535, or { path }", isAddress);
 
 /** Throws DT_RPC_OPTIONS with every problem. */
 export function resolveServerOptions(input: ServerOptions): ResolvedServerOptions {
-  const check = checkGiven(input);
-  const { problems } = check;
-  const numbers = resolveNumbers(input, [...CONNECTION_KEYS, ...SERVER_KEYS], problems);
-  const others = ["identity", "auth", "tls", "authorize"];
-  refuseUnknown(input, [...CONNECTION_KEYS, ...SERVER_KEYS, ...others], problems);
-  const identity = resolveIdentity(input.identity, numbers.compressAboveBytes, check);
-  const { auth = null, tls = null, authorize = null } = input;
-  if (auth !== null && check.object("auth", auth) && areMechanisms(check, auth.mechanisms)) {
-    checkServerAuth(auth, problems);
+  const problems: string[] = [];
+  const { maxConnections, maxHandshakes } = DEFAULTS;
+  const defaults = { ...COMMON_DEFAULTS, maxConnections, maxHandshakes, authorize: null };
+  const options = fill<ResolvedServerOptions>(input, defaults, problems);
+  if (options.auth !== null) {
+    checkServerAuth(options.auth, problems);
   }
-  if (tls !== null && check.object("tls", tls)) {
-    serverContext(tls, problems);
+  if (options.tls !== null) {
+    serverContext(options.tls, problems);
   }
-  check.optional("authorize", authorize, "function");
-  check.finish();
-  return Object.freeze({ ...numbers, identity, auth, tls, authorize });
+  checker.reject(problems);
+  return Object.freeze(options);
 }
 
 /** Throws DT_RPC_OPTIONS with every problem. */
 export function resolveClientOptions(input: ClientOptions): ResolvedClientOptions {
-  const check = checkGiven(input);
-  const { problems } = check;
-  const numbers = resolveNumbers(input, [...CONNECTION_KEYS, ...CLIENT_KEYS], problems);
-  const others = ["identity", "address", "lookup", "auth", "tls"];
-  refuseUnknown(input, [...CONNECTION_KEYS, ...CLIENT_KEYS, ...others], problems);
-  if (numbers.reconnectMaxMs < numbers.reconnectMinMs) {
+  const problems: string[] = [];
+  const { connectTimeoutMs, reconnectMinMs, reconnectMaxMs } = DEFAULTS;
+  const own = {
+    connectTimeoutMs,
+    reconnectMinMs,
+    reconnectMaxMs,
+    address: { path: "" },
+    lookup: null,
+  };
+  const options = fill<ResolvedClientOptions>(input, { ...COMMON_DEFAULTS, ...own }, problems);
+  if (options.reconnectMaxMs < options.reconnectMinMs) {
     problems.push("reconnectMaxMs: less than reconnectMinMs");
   }
-  const identity = resolveIdentity(input.identity, numbers.compressAboveBytes, check);
-  const address = resolveAddress(input.address, problems);
-  const { auth = null, lookup = null } = input;
-  check.optional("lookup", lookup, "function");
-  let { tls = null } = input;
-  if (tls !== null && check.object("tls", tls)) {
+  const address = ADDRESS(input.address, "address", problems)
+    ? Object.freeze({ ...input.address })
+    : own.address;
+  let { tls } = options;
+  if (tls !== null) {
     clientContext(tls, problems);
     tls = withServerName(tls, address, problems);
   }
-  if (auth !== null && check.object("auth", auth)) {
-    const { name, start } = auth as unknown as Readonly<Record<string, unknown>>;
-    check.required("auth.name", name, "string");
-    check.required("auth.start", start, "function");
-    if (auth.isReplayable && tls === null && "host" in address) {
+  if (options.auth !== null) {
+    CREDENTIALS(options.auth, "auth", problems);
+    if (options.auth.isReplayable && (input.tls ?? null) === null && "host" in address) {
       problems.push("auth: whoever listens could use these credentials; take tls with them");
     }
   }
-  check.finish();
-  return Object.freeze({ ...numbers, identity, address, lookup, auth, tls });
+  checker.reject(problems);
+  return Object.freeze({ ...options, address, tls });
 }
 
-/** Throws at once when there is nothing to look at. */
-function checkGiven(input: unknown): OptionCheck {
-  const check = new OptionCheck();
-  check.object("options", input);
-  check.finish();
-  return check;
-}
-
-function areMechanisms(check: OptionCheck, mechanisms: unknown): boolean {
-  const before = check.problems.length;
-  for (const [index, mechanism] of Array.isArray(mechanisms) ? mechanisms.entries() : []) {
-    const name = `auth.mechanisms[${index}]`;
-    if (check.object(name, mechanism)) {
-      const { name: ownName, start } = mechanism as Readonly<Record<string, unknown>>;
-      check.required(`${name}.name`, ownName, "string");
-      check.required(`${name}.start`, start, "function");
-    }
-  }
-  return check.problems.length === before;
-}
-
-function resolveNumbers<K extends NumberKey>(
-  input: { readonly [P in K]?: unknown },
-  keys: readonly K[],
+/** Applies the defaults, and checks the options that servers and clients share. */
+function fill<T extends ResolvedConnectionOptions>(
+  input: ConnectionOptions,
+  defaults: T,
   problems: string[],
-): Record<K | keyof typeof CONNECTION_DEFAULTS, number> {
-  const numbers: Record<string, number> = {};
-  for (const key of keys) {
-    const value = input[key] ?? DEFAULTS[key];
-    const [min, max] = RANGES[key];
-    if (typeof value !== "number" || !Number.isInteger(value) || value < min || value > max) {
-      problems.push(`${key}: ${String(value)} is not an integer within ${min}..${max}`);
-      numbers[key] = DEFAULTS[key];
-    } else {
-      numbers[key] = value;
-    }
-  }
-  const resolved = numbers as Record<K | keyof typeof CONNECTION_DEFAULTS, number>;
-  if (resolved.peerTimeoutMs < 2 * resolved.pingIntervalMs) {
+): T {
+  checker.check({ options: input }, { options: is.object });
+  const options = checker.fill(input, defaults, RULES, problems);
+  if (options.peerTimeoutMs < 2 * options.pingIntervalMs) {
     problems.push("peerTimeoutMs: less than twice pingIntervalMs");
   }
-  if (resolved.maxReplyBacklogBytes < resolved.maxSendBufferBytes) {
+  if (options.maxReplyBacklogBytes < options.maxSendBufferBytes) {
     problems.push("maxReplyBacklogBytes: less than maxSendBufferBytes");
   }
-  return resolved;
-}
-
-function refuseUnknown(input: object, known: readonly string[], problems: string[]): void {
-  for (const key of Object.keys(input)) {
-    if (!known.includes(key)) {
-      problems.push(`${key}: unknown option`);
-    }
-  }
-}
-
-const IDENTITY_KEYS = ["processId", "nodeId", "clusterId", "role", "capabilities"];
-
-function resolveIdentity(
-  given: Partial<Identity> | undefined,
-  compressAboveBytes: number,
-  check: OptionCheck,
-): Identity {
-  const input = given ?? {};
-  const { problems } = check;
-  if (check.object("identity", input)) {
-    refuseUnknown(input, IDENTITY_KEYS, problems);
-  }
-  const processId = input.processId ?? PROCESS_ID;
-  const nodeId = input.nodeId ?? 0;
-  const clusterId = input.clusterId ?? "";
-  const role = input.role ?? "";
-  const capabilities = input.capabilities ?? [];
-  if (typeof processId !== "string" || !PROCESS_ID_PATTERN.test(processId)) {
-    problems.push("identity.processId: not 32 lower-case hexadecimal digits");
-  }
-  if (!Number.isSafeInteger(nodeId) || nodeId < 0) {
-    problems.push(`identity.nodeId: ${nodeId} is not an integer within 0..2^53-1`);
-  }
-  check.required("identity.clusterId", clusterId, "string");
-  check.required("identity.role", role, "string");
-  if (!Array.isArray(capabilities) || !capabilities.every((one) => typeof one === "string")) {
-    problems.push("identity.capabilities: no list of strings");
-    return { processId, nodeId, clusterId, role, capabilities: [] };
-  }
-  const own = compressAboveBytes > 0 ? COMPRESSION_CAPABILITIES : [];
-  const all = new Set([...BUILT_IN_CAPABILITIES, ...own, ...capabilities]);
-  return Object.freeze({
-    processId,
-    nodeId,
-    clusterId,
-    role,
-    capabilities: Object.freeze([...all]),
-  });
-}
-
-function resolveAddress(address: Address, problems: string[]): Address {
-  if (!isAddress(address)) {
-    problems.push("address: neither { host, port } with a port of 1..65535 nor { path }");
-    return { path: "" };
-  }
-  return Object.freeze({ ...address });
+  const given = checker.fill(
+    options.identity,
+    DEFAULT_IDENTITY,
+    IDENTITY_RULES,
+    problems,
+    "identity.",
+  );
+  const own = options.compressAboveBytes > 0 ? COMPRESSION_CAPABILITIES : [];
+  const all = new Set([...BUILT_IN_CAPABILITIES, ...own, ...given.capabilities]);
+  return {
+    ...options,
+    identity: Object.freeze({ ...given, capabilities: Object.freeze([...all]) }),
+  };
 }
 
 /** Whether a client can connect to it. */

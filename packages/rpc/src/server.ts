@@ -13,11 +13,12 @@ import { acceptEveryone, isFaultOfProgram, type AsyncOnHandshake } from "./hands
 import { callChain, type CallChain } from "./interceptor/call-chain.ts";
 import { requestChain, type RequestChain } from "./interceptor/request-chain.ts";
 import { SILENT_LOGGER, type Logger } from "./logging/logger.ts";
-import { OptionCheck } from "./util/option-check.ts";
+import { checker } from "./util/option-check.ts";
 import { resolveServerOptions, type ResolvedServerOptions, type ServerOptions } from "./options.ts";
 import { addService, type ServiceOptions } from "./service/add-service.ts";
 import { Listener } from "./socket/listener.ts";
 import type { Socket } from "node:net";
+import { is } from "@dt/codec/internal";
 import type { Callback } from "./util/callback.ts";
 import type { CloseOptions } from "./api.ts";
 import type { Interceptor } from "./interceptor/interceptor.ts";
@@ -59,7 +60,7 @@ export class RpcServer {
 
   constructor(options: ServerOptions = {}, deps: ServerDeps = {}) {
     this.#options = resolveServerOptions(options);
-    checkDeps(deps, []);
+    checkDeps(deps);
     const logger = deps.logger ?? null;
     this.#logger = logger === null ? SILENT_LOGGER : new GuardedLogger(logger, this.counters);
     const errorLog = new ErrorLog(this.#logger);
@@ -127,9 +128,7 @@ export class RpcServer {
    * DT_RPC_OPTIONS, and then all stays as it was.
    */
   reloadTls(tls: ServerTls): void {
-    const check = new OptionCheck();
-    check.object("tls", tls);
-    check.finish();
+    checker.check({ tls }, { tls: is.object });
     this.#acceptor.reloadTls(tls);
   }
 

@@ -305,7 +305,7 @@ test("bad options of an authentication are all listed", async () => {
   const { RpcServer } = await import("../src/index.ts");
   const auth = { mechanisms: [tokens, tokens], maxLoginFailures: -1, what: 1 };
   expect(() => new RpcServer({ auth })).toThrow(
-    /"TOKEN" is there twice.*auth\.maxLoginFailures.*auth\.what: unknown/u,
+    /"TOKEN" is there twice.*auth\.what: unknown.*auth\.maxLoginFailures/u,
   );
   expect(() => new RpcServer({ auth: { mechanisms: [] } })).toThrow(/auth\.mechanisms: empty/u);
   expect(() => tokenAuth([{ name: "x", sha256: "t0ken" }])).toThrow(RangeError);

@@ -45,33 +45,38 @@ type Any = any;
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
 
 test.each<[string, Any, Any, RegExp]>([
-  ["options", null, {}, /^options: null is no object/],
-  ["options in a list", [], {}, /^options: a list is no object/],
-  ["deps", {}, null, /^the second argument: null is no object/],
-  ["a logger", {}, { logger: "pino" }, /^logger: "pino" is no object/],
-  ["a level of a logger", {}, { logger: { error: 5 } }, /^logger.error: 5 is no function/],
+  ["options", null, {}, /^options: null is not an object/],
+  ["options in a list", [], {}, /^options: an array is not an object/],
+  ["deps", {}, null, /^the second argument: null is not an object/],
+  ["a logger", {}, { logger: "pino" }, /^logger: "pino" is not an object/],
+  ["a level of a logger", {}, { logger: { error: 5 } }, /^logger.error: 5 is not a function/],
   ["another kind of logger", {}, { logger: { log() {} } }, /^logger: has none of debug, info/],
-  ["interceptors", {}, { interceptors: {} }, /^interceptors: no list/],
-  ["an interceptor", {}, { interceptors: [null] }, /^interceptors\[0\]: null is no object/],
+  ["interceptors", {}, { interceptors: {} }, /^interceptors: an object .* is not an array/],
+  ["an interceptor", {}, { interceptors: [null] }, /^interceptors\[0\]: null is not an object/],
   [
     "a hook",
     {},
     { interceptors: [{ onReply: 5 }] },
-    /^interceptors\[0\].onReply: 5 is no function/,
+    /^interceptors\[0\].onReply: 5 is not a function/,
   ],
   ["the name of a hook", {}, { interceptors: [{ onRequests() {} }] }, /onRequest is meant/],
-  ["onHandshake", {}, { onHandshake: true }, /^onHandshake: true is no function/],
+  ["onHandshake", {}, { onHandshake: true }, /^onHandshake: true is not a function/],
   [
     "a misspelt name",
     {},
     { onHandShake() {} },
     /^onHandShake: unknown option, onHandshake is meant/,
   ],
-  ["an identity", { identity: "me" }, {}, /^identity: "me" is no object/],
-  ["a cluster id", { identity: { clusterId: 5 } }, {}, /^identity.clusterId: 5 is no string/],
-  ["capabilities", { identity: { capabilities: "x" } }, {}, /^identity.capabilities: no list/],
-  ["auth", { auth: 5 }, {}, /^auth: 5 is no object/],
-  ["tls", { tls: "pem" }, {}, /^tls: "pem" is no object/],
+  ["an identity", { identity: "me" }, {}, /^identity: "me" is not an object/],
+  ["a cluster id", { identity: { clusterId: 5 } }, {}, /^identity.clusterId: 5 is not a string/],
+  [
+    "capabilities",
+    { identity: { capabilities: "x" } },
+    {},
+    /^identity.capabilities: "x" is not an array/,
+  ],
+  ["auth", { auth: 5 }, {}, /^auth: 5 is not an object/],
+  ["tls", { tls: "pem" }, {}, /^tls: "pem" is not an object/],
 ])(
   "%s of a wrong type is refused at once, by servers and clients",
   (_name, options, deps, problem) => {
@@ -91,41 +96,45 @@ describe("what is allowed", () => {
 });
 
 test.each<[string, () => unknown, RegExp]>([
-  ["a client's address", () => new RpcClient({} as Any), /^address: neither/],
+  ["a client's address", () => new RpcClient({} as Any), /^address: undefined is not/],
   [
     "credentials",
     () => new RpcClient({ address, auth: { name: 1 } as Any }),
-    /^auth.name: 1 is no string; auth.start: undefined is no function/,
+    /^auth.name: 1 is not a string; auth.start: undefined is not a function/,
   ],
   [
     "a mechanism",
     () => new RpcServer({ auth: { mechanisms: [null] } as Any }),
-    /^auth.mechanisms\[0\]: null is no object/,
+    /^auth.mechanisms\[0\]: null is not an object/,
   ],
   [
     "authorize",
     () => new RpcServer({ authorize: "all" as Any }),
-    /^authorize: "all" is no function/,
+    /^authorize: "all" is not a function/,
   ],
   [
     "random",
     () => new RpcClient({ address }, { random: 0.5 as Any }),
-    /^random: 0.5 is no function/,
+    /^random: 0.5 is not a function/,
   ],
-  ["a pool's options", () => new RpcPool(undefined as Any), /^options: undefined is no object/],
+  ["a pool's options", () => new RpcPool(undefined as Any), /^options: undefined is not an object/],
   ["a pool's address", () => new RpcPool({ addresses: [null] as Any }), /^addresses: one of them/],
-  ["a handler", () => new CommandTable().on(300, null as Any), /^handler: null is no function/],
-  ["a listener", () => new RpcServer().onConnection(5 as Any), /^onConnection: 5 is no function/],
+  ["a handler", () => new CommandTable().on(300, null as Any), /^handler: null is not a function/],
+  [
+    "a listener",
+    () => new RpcServer().onConnection(5 as Any),
+    /^onConnection: 5 is not a function/,
+  ],
   ["a table", () => new RpcServer().groups.register(1, {} as Any), /^table: an object \(Object\)/],
-  ["TLS anew", () => new RpcServer().reloadTls(null as Any), /^tls: null is no object/],
-  ["a logger to log calls with", () => logging(null as Any), /^logger: null is no object/],
-  ["a receiver of spans", () => tracing({ onSpan: 5 as Any }), /^onSpan: 5 is no function/],
-  ["a prefix", () => new RpcMetrics({ prefix: 5 as Any }), /^prefix: 5 is no string/],
-  ["an async handler", () => asyncHandler(5 as Any), /^the function: 5 is no function/],
-  ["a list of tokens", () => tokenAuth(5 as Any), /^entries: 5 is no list/],
-  ["a token", () => tokenCredentials(undefined as Any), /^token: undefined is no string/],
+  ["TLS anew", () => new RpcServer().reloadTls(null as Any), /^tls: null is not an object/],
+  ["a logger to log calls with", () => logging(null as Any), /^logger: null is not an object/],
+  ["a receiver of spans", () => tracing({ onSpan: 5 as Any }), /^onSpan: 5 is not a function/],
+  ["a prefix", () => new RpcMetrics({ prefix: 5 as Any }), /^prefix: 5 is not a string/],
+  ["an async handler", () => asyncHandler(5 as Any), /^the function: 5 is not a function/],
+  ["a list of tokens", () => tokenAuth(5 as Any), /^entries: 5 is not an array/],
+  ["a token", () => tokenCredentials(undefined as Any), /^token: undefined is not a string/],
   ["a look-up of users", () => scramAuth(new Map() as Any), /^users: an object \(Map\) is no/],
-  ["a password", () => scramCredentials("alice", 5 as Any), /^password: 5 is no string/],
+  ["a password", () => scramCredentials("alice", 5 as Any), /^password: 5 is not a string/],
   ["a look-up of names", () => certificateAuth({ nameOf: "CN" as Any }), /^nameOf: "CN" is no/],
   [
     "a time to drain",
@@ -136,12 +145,12 @@ test.each<[string, () => unknown, RegExp]>([
   [
     "arguments of addService in another order",
     () => addService(ChatDefinition as Any, new CommandTable() as Any, plain as Any),
-    /^table.on: undefined is no function; definition.fullName: undefined is no string/,
+    /^table.on: undefined is not a function; definition.fullName: undefined is not a string/,
   ],
   [
     "arguments of createClient in another order",
     () => createClient(new RpcClient({ address }) as Any, ChatDefinition as Any),
-    /^definition.fullName: undefined is no string.*channel: neither/,
+    /^definition.fullName: undefined is not a string.*channel: .* is not a client/,
   ],
   [
     "an option of createClient",
@@ -173,7 +182,7 @@ describe("a call whose arguments are in a wrong order", () => {
     const sent = client.counters.framesOut;
     const error = await failureOf(call(client));
     expect(error).toMatchObject({ code: "DT_RPC_OPTIONS", mayHaveExecuted: false });
-    expect(error.message).toMatch(new RegExp(`: ${name}: .* is no .*the order is`));
+    expect(error.message).toMatch(new RegExp(`: ${name}: .* is not a .*the order is`));
     expect(client.counters.framesOut).toBe(sent);
     expect(await client.call(ECHO, 0, 1000, writeText, "fine", readText)).toBe("fine");
   });

@@ -71,7 +71,7 @@ describe("SlabPool", () => {
     const bad = { slabBytes: 0, maxFreeSlabs: -1, debug: 1, slabSize: 3 };
     const make = () => new SlabPool(bad as object);
     expect(codeOf(make)).toBe("DT_CODEC_OPTIONS");
-    for (const name of ["slabBytes must", "maxFreeSlabs must", "debug must", "slabSize is not"]) {
+    for (const name of ["slabBytes: 0", "maxFreeSlabs: -1", "debug: 1", "slabSize: unknown"]) {
       expect(make).toThrow(name);
     }
   });

@@ -1,6 +1,7 @@
 // Hot path: per buffer. Bench: bench/slab-pool.bench.ts.
 import assert from "node:assert";
-import { OptionCheck } from "../options.ts";
+import { checkerOf } from "../errors.ts";
+import * as is from "../options/rules.ts";
 
 export interface SlabPoolOptions {
   /** Size of each slab in bytes, 1..2^30. Default 64 KiB, what a socket delivers at once. */
@@ -27,13 +28,11 @@ export const SLAB_POOL_DEFAULTS: Readonly<Required<SlabPoolOptions>> = Object.fr
 export function resolveSlabPoolOptions(
   input: SlabPoolOptions,
 ): Readonly<Required<SlabPoolOptions>> {
-  const options = { ...SLAB_POOL_DEFAULTS, ...input };
-  const check = new OptionCheck("SlabPool", input, Object.keys(SLAB_POOL_DEFAULTS));
-  check.integerIn("slabBytes", options.slabBytes, 1, 2 ** 30);
-  check.integerIn("maxFreeSlabs", options.maxFreeSlabs, 0, 2 ** 20);
-  check.boolean("debug", options.debug);
-  check.finish();
-  return Object.freeze(options);
+  return checkerOf("SlabPool").resolve(input, SLAB_POOL_DEFAULTS, {
+    slabBytes: is.integer(1, 2 ** 30),
+    maxFreeSlabs: is.integer(0, 2 ** 20),
+    debug: is.boolean,
+  });
 }
 
 /**

@@ -1,3 +1,4 @@
+import { is } from "@dt/codec/internal";
 import { RaftClient } from "@dt/raft";
 import type { Decode } from "@dt/rpc";
 import type { BatchGetResult } from "../command/read/batch-get.ts";
@@ -23,7 +24,7 @@ import type { KeyRange } from "../command/selection.ts";
 import type { BatchResult, TxnOperationResult, TxnResult } from "../command/txn/txn-response.ts";
 import type { Txn, TxnDelete, TxnMkdir, TxnPut } from "../command/txn/txn-request.ts";
 import { decodeRevision, type PutRequest } from "../command/write/put.ts";
-import { KvError } from "../errors.ts";
+import { checker, KvError } from "../errors.ts";
 import { Rejection, rejectionWithCode } from "../rejection.ts";
 import type { HistoryLimits } from "../store/history/history-limits.ts";
 import { FLAT_KEYS, TREE_KEYS, type KeyRules } from "../store/key-rules.ts";
@@ -445,31 +446,26 @@ export class KvClient {
   }
 }
 
+const RULES = {
+  groupId: is.integer(0, Infinity),
+  timeoutMs: is.optional(is.matching("a number above 0", (ms) => typeof ms === "number" && ms > 0)),
+  tree: is.optional(is.oneOf("users", "directory")),
+};
+
 /** Throws DT_KV_OPTIONS with every problem. */
 function checkClient(channel: KvChannel, options: KvClientOptions): void {
   const problems: string[] = [];
   if (typeof channel?.call !== "function") {
     problems.push("channel: has no call(), as the RaftClient of @dt/raft does");
   }
-  const { groupId, timeoutMs = 1, tree = "users", session, joinPuts } = options ?? {};
-  if (!(Number.isInteger(groupId) && groupId >= 0)) {
-    problems.push(`groupId: ${String(groupId)} is not the number of a group`);
-  }
-  if (!(typeof timeoutMs === "number" && timeoutMs > 0)) {
-    problems.push(`timeoutMs: ${String(timeoutMs)} is not a number above 0`);
-  }
-  if (tree !== "users" && tree !== "directory") {
-    problems.push(`tree: ${String(tree)} is neither users nor directory`);
-  }
+  const { tree, session, joinPuts } = options ?? {};
   if (joinPuts === true && session === true) {
     problems.push("joinPuts: a session carries out each put once, by itself");
   }
   if (tree === "directory" && session === true) {
     problems.push("session: the directory takes none");
   }
-  if (problems.length > 0) {
-    throw new KvError({ code: "DT_KV_OPTIONS", problems });
-  }
+  checker.check(options, RULES, problems);
 }
 
 const NO_TXNS: MadeTxns = { keys: [], bytes: Buffer.alloc(0) };

@@ -260,8 +260,8 @@ describe("the options", () => {
           code: "DT_KV_OPTIONS",
           problems: [
             "maxKeys: unknown option",
-            "maxListEntries: 0 is not an integer in 1..100000",
-            "maxReplyBytes: 1.5 is not an integer in 1..1073741824",
+            "maxListEntries: 0 is not an integer within 1..100000",
+            "maxReplyBytes: 1.5 is not an integer within 1..1073741824",
           ],
         },
       }),

@@ -44,7 +44,7 @@ import { WriteProposal } from "./proposals.ts";
 import { WaitingBatchGet, WaitingGet, WaitingList, WaitingSearch } from "./reads.ts";
 import { allowsRange, rangeHandler } from "./range-reads.ts";
 import { rejectRequest } from "./reject.ts";
-import { KvError } from "../errors.ts";
+import { checker } from "../errors.ts";
 import { KvStateMachine } from "../state-machine.ts";
 
 /** The group that each state machine serves. */
@@ -67,9 +67,7 @@ function checkGroup(group: GroupHandle, stateMachine: KvStateMachine): void {
   if (other !== undefined && other !== group && (other.stopped ?? null) === null) {
     problems.push("stateMachine: is that of another group, too; each needs one of its own");
   }
-  if (problems.length > 0) {
-    throw new KvError({ code: "DT_KV_OPTIONS", problems });
-  }
+  checker.reject(problems);
   groups.set(stateMachine, group);
 }
 

@@ -1,4 +1,5 @@
-import { KvError } from "../errors.ts";
+import { is } from "@dt/codec/internal";
+import { checker } from "../errors.ts";
 import type { KvGuard } from "./guard.ts";
 
 /** Limits of one group's replies, and who may read and write what. All optional; unknown names are refused. */
@@ -37,36 +38,14 @@ export const DEFAULT_KV_SERVER_OPTIONS: ResolvedKvServerOptions = Object.freeze(
   joinPuts: false,
 });
 
-const LARGEST = {
-  maxListEntries: 100_000,
-  maxReplyBytes: 1 << 30,
-  maxWatches: 10_000_000,
-} as const;
+const RULES = {
+  maxListEntries: is.integer(1, 100_000),
+  maxReplyBytes: is.integer(1, 1 << 30),
+  maxWatches: is.integer(1, 10_000_000),
+  joinPuts: is.boolean,
+};
 
 /** Fills in the defaults; throws DT_KV_OPTIONS with every problem. */
 export function resolveKvServerOptions(input: KvServerOptions = {}): ResolvedKvServerOptions {
-  const problems = Object.keys(input)
-    .filter((name) => !Object.hasOwn(DEFAULT_KV_SERVER_OPTIONS, name))
-    .map((name) => `${name}: unknown option`);
-  const options: ResolvedKvServerOptions = {
-    maxListEntries: input.maxListEntries ?? DEFAULT_KV_SERVER_OPTIONS.maxListEntries,
-    maxReplyBytes: input.maxReplyBytes ?? DEFAULT_KV_SERVER_OPTIONS.maxReplyBytes,
-    maxWatches: input.maxWatches ?? DEFAULT_KV_SERVER_OPTIONS.maxWatches,
-    guard: input.guard ?? null,
-    hasSpace: input.hasSpace ?? null,
-    joinPuts: input.joinPuts ?? false,
-  };
-  if (typeof options.joinPuts !== "boolean") {
-    problems.push(`joinPuts: ${String(options.joinPuts)} is neither true nor false`);
-  }
-  for (const name of ["maxListEntries", "maxReplyBytes", "maxWatches"] as const) {
-    const value = options[name];
-    if (!Number.isSafeInteger(value) || value < 1 || value > LARGEST[name]) {
-      problems.push(`${name}: ${String(value)} is not an integer in 1..${LARGEST[name]}`);
-    }
-  }
-  if (problems.length > 0) {
-    throw new KvError({ code: "DT_KV_OPTIONS", problems });
-  }
-  return Object.freeze(options);
+  return checker.resolve(input, DEFAULT_KV_SERVER_OPTIONS, RULES);
 }

@@ -1,6 +1,6 @@
 import { TLSSocket } from "node:tls";
 import { isPromise } from "../util/is-promise.ts";
-import { OptionCheck } from "../util/option-check.ts";
+import { CALLBACK, checkOptions } from "../util/option-check.ts";
 import type { X509Certificate } from "node:crypto";
 import type {
   ClientCredentials,
@@ -23,12 +23,7 @@ export interface CertificateAuthOptions {
  * has to ask for it: `clientCertificate` "optional" or "required".
  */
 export function certificateAuth(options: CertificateAuthOptions = {}): ServerMechanism {
-  const check = new OptionCheck();
-  if (check.object("options", options)) {
-    check.spelling("", options, ["nameOf"]);
-    check.optional("nameOf", options.nameOf, "function");
-  }
-  check.finish();
+  checkOptions(options, { nameOf: CALLBACK });
   const nameOf = options.nameOf ?? commonName;
   return {
     name: MECHANISM,

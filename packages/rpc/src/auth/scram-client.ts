@@ -1,6 +1,7 @@
 import { randomBytes, timingSafeEqual } from "node:crypto";
+import { is } from "@dt/codec/internal";
 import { AuthFailure, type ClientCredentials, type ClientExchange } from "./mechanism.ts";
-import { OptionCheck } from "../util/option-check.ts";
+import { checker } from "../util/option-check.ts";
 import { saslPrep } from "./sasl-prep.ts";
 import {
   KEY_BYTES,
@@ -40,10 +41,7 @@ export function scramCredentials(
   password: string,
   options: ScramCredentialsOptions = {},
 ): ClientCredentials {
-  const check = new OptionCheck();
-  check.required("user", user, "string");
-  check.required("password", password, "string");
-  check.finish();
+  checker.check({ user, password }, { user: is.string, password: is.string });
   const name = saslPrep(user);
   const prepared = saslPrep(password);
   if (name === null || prepared === null) {

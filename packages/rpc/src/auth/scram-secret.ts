@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
-import { OptionCheck } from "../util/option-check.ts";
+import { is } from "@dt/codec/internal";
+import { checker } from "../util/option-check.ts";
 import { saslPrep } from "./sasl-prep.ts";
 import { KEY_BYTES, clientKeyOf, saltPassword, serverKeyOf, storedKeyOf } from "./scram-keys.ts";
 import { decodeBase64 } from "./scram-message.ts";
@@ -37,9 +38,7 @@ export async function makeScramSecret(
   password: string,
   options: ScramSecretOptions = {},
 ): Promise<string> {
-  const check = new OptionCheck();
-  check.required("password", password, "string");
-  check.finish();
+  checker.check({ password }, { password: is.string });
   const { iterations = DEFAULT_ITERATIONS, salt = randomBytes(SALT_BYTES) } = options;
   const prepared = saslPrep(password);
   if (prepared === null) {

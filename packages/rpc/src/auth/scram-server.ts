@@ -1,6 +1,7 @@
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
+import { is } from "@dt/codec/internal";
 import { isPromise } from "../util/is-promise.ts";
-import { OptionCheck } from "../util/option-check.ts";
+import { ANY, checker, openOptions } from "../util/option-check.ts";
 import { saslPrep } from "./sasl-prep.ts";
 import { KEY_BYTES, sign, storedKeyOf, xor } from "./scram-keys.ts";
 import {
@@ -38,12 +39,8 @@ export interface ScramAuthOptions {
  * does is of no use a second time. An unknown user costs what a wrong password costs.
  */
 export function scramAuth(users: ScramUsers, options: ScramAuthOptions = {}): ServerMechanism {
-  const check = new OptionCheck();
-  check.required("users", users, "function");
-  if (check.object("options", options)) {
-    check.spelling("", options, ["decoyKey", "decoyIterations", "random"]);
-  }
-  check.finish();
+  const known = openOptions({ decoyKey: ANY, decoyIterations: ANY, random: ANY });
+  checker.check({ users, options }, { users: is.func, options: known });
   const decoys = new Decoys(
     options.decoyKey ?? randomBytes(KEY_BYTES),
     options.decoyIterations ?? DEFAULT_ITERATIONS,

@@ -1,6 +1,8 @@
+import { is } from "@dt/codec/internal";
 import { ANONYMOUS_MECHANISM } from "./anonymous.ts";
-import { LoginLimit } from "./login-limit.ts";
+import { LoginLimit, type LoginLimitOptions } from "./login-limit.ts";
 import type { ServerMechanism } from "./mechanism.ts";
+import { checker, MAX_COUNT, MAX_MS } from "../util/option-check.ts";
 
 /** How a server authenticates its clients. */
 export interface ServerAuthOptions {
@@ -17,13 +19,18 @@ export interface ServerAuthOptions {
   readonly maxLoginAddresses?: number;
 }
 
-const LIMIT_DEFAULTS = {
+const DEFAULTS = {
+  mechanisms: [],
   maxLoginFailures: 10,
   loginFailureMs: 1000,
   maxLoginAddresses: 4096,
-} as const;
-const MAX_COUNT = 2 ** 20;
-const MAX_MS = 2 ** 31 - 1;
+};
+const LIMITS = {
+  maxLoginFailures: is.integer(0, MAX_COUNT),
+  loginFailureMs: is.integer(1, MAX_MS),
+  maxLoginAddresses: is.integer(1, MAX_COUNT),
+};
+const MECHANISMS = is.arrayOf(is.shape({ name: is.string, start: is.func }));
 const NAME = /^[A-Z0-9_-]{1,20}$/u;
 
 /** The mechanisms of one server and what its peers have failed at. */
@@ -34,7 +41,7 @@ export class ServerAuth {
   /** The options have been checked. */
   constructor(options: ServerAuthOptions) {
     this.#mechanisms = new Map(options.mechanisms.map((mechanism) => [mechanism.name, mechanism]));
-    this.limit = new LoginLimit({ ...LIMIT_DEFAULTS, ...definedLimits(options) });
+    this.limit = new LoginLimit(limitsOf(options, []));
   }
 
   /** `name` is empty for a peer without credentials. */
@@ -54,6 +61,9 @@ export function checkServerAuth(options: ServerAuthOptions, problems: string[]):
     problems.push("auth.mechanisms: empty; leave auth out to let everybody in");
     return;
   }
+  if (!MECHANISMS(mechanisms, "auth.mechanisms", problems)) {
+    return;
+  }
   const names = new Set<string>();
   for (const { name } of options.mechanisms) {
     if (!NAME.test(name) || names.has(name)) {
@@ -61,23 +71,9 @@ export function checkServerAuth(options: ServerAuthOptions, problems: string[]):
     }
     names.add(name);
   }
-  for (const key of Object.keys(LIMIT_DEFAULTS) as (keyof typeof LIMIT_DEFAULTS)[]) {
-    const value = options[key] ?? LIMIT_DEFAULTS[key];
-    const max = key === "loginFailureMs" ? MAX_MS : MAX_COUNT;
-    const min = key === "maxLoginFailures" ? 0 : 1;
-    if (!Number.isInteger(value) || value < min || value > max) {
-      problems.push(`auth.${key}: ${String(value)} is not an integer within ${min}..${max}`);
-    }
-  }
-  for (const key of Object.keys(options)) {
-    if (key !== "mechanisms" && !(key in LIMIT_DEFAULTS)) {
-      problems.push(`auth.${key}: unknown option`);
-    }
-  }
+  limitsOf(options, problems);
 }
 
-function definedLimits(options: ServerAuthOptions): Partial<typeof LIMIT_DEFAULTS> {
-  return Object.fromEntries(
-    Object.entries(options).filter(([key, value]) => key !== "mechanisms" && value !== undefined),
-  );
+function limitsOf(options: ServerAuthOptions, problems: string[]): LoginLimitOptions {
+  return checker.fill(options, DEFAULTS, LIMITS, problems, "auth.");
 }

@@ -1,5 +1,6 @@
 import { createHash, timingSafeEqual } from "node:crypto";
-import { OptionCheck, shown } from "../util/option-check.ts";
+import { is } from "@dt/codec/internal";
+import { checker } from "../util/option-check.ts";
 import type {
   ClientCredentials,
   ClientExchange,
@@ -63,9 +64,7 @@ export function tokenCredentials(
   token: string,
   options: TokenCredentialsOptions = {},
 ): ClientCredentials {
-  const check = new OptionCheck();
-  check.required("token", token, "string");
-  check.finish();
+  checker.check({ token }, { token: is.string });
   const bytes = Buffer.from(token);
   if (bytes.length === 0) {
     throw new RangeError("the token is empty");
@@ -83,15 +82,10 @@ export function tokenCredentials(
 }
 
 function listOf(entries: Iterable<TokenEntry>): TokenEntry[] {
-  const check = new OptionCheck();
-  const isList = typeof entries === "object" && entries !== null && Symbol.iterator in entries;
-  const list = isList ? [...entries] : [];
-  if (!isList) {
-    check.problems.push(`entries: ${shown(entries)} is no list`);
-  }
-  list.forEach((entry, index) => check.object(`entries[${index}]`, entry));
-  check.finish();
-  return list;
+  const isIterable = typeof entries === "object" && entries !== null && Symbol.iterator in entries;
+  const list = isIterable ? [...entries] : entries;
+  checker.check({ entries: list }, { entries: is.arrayOf(is.object) });
+  return list as TokenEntry[];
 }
 
 function digestOf(bytes: Uint8Array): Buffer {

@@ -1,5 +1,6 @@
+import { is } from "@dt/codec/internal";
 import { forgetAbort, listenForAbort } from "../util/abort-listeners.ts";
-import { OptionCheck } from "../util/option-check.ts";
+import { ANY, checker, openOptions } from "../util/option-check.ts";
 import { RpcError } from "../errors.ts";
 
 export interface ConnectOptions {
@@ -12,6 +13,8 @@ export interface ConnectOptions {
   readonly signal?: AbortSignal;
 }
 
+const TIMEOUT = is.matching("a number of 0 or more", (ms) => typeof ms === "number" && ms >= 0);
+
 /**
  * Returns the options of a `connect`, or throws DT_RPC_OPTIONS. Programs give `connect` to what calls it with arguments
  * of its own, such as the number of an attempt: these are no options.
@@ -20,16 +23,11 @@ export function connectOptions(options: ConnectOptions): ConnectOptions {
   if (typeof options !== "object" || options === null) {
     return {};
   }
-  const check = new OptionCheck();
-  check.spelling("", options, ["timeoutMs", "signal"]);
-  const timeoutMs = options.timeoutMs ?? 0;
-  if (typeof timeoutMs !== "number" || !(timeoutMs >= 0)) {
-    check.problems.push(`timeoutMs: ${String(timeoutMs)} is not 0 or more`);
-  }
-  if ((options.signal ?? null) !== null && check.object("signal", options.signal)) {
-    check.required("signal.aborted", options.signal.aborted, "boolean");
-  }
-  check.finish();
+  const rules = {
+    timeoutMs: is.nullable(TIMEOUT),
+    signal: is.nullable(is.shape({ aborted: is.boolean })),
+  };
+  checker.check({ options }, { options: openOptions(rules, "", ANY) });
   return options;
 }
 

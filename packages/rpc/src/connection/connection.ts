@@ -187,7 +187,7 @@ export class Connection implements api.Connection {
     opening: StreamOpening | null,
   ): number {
     if (parent !== null && typeof parent.deadlineMs !== "number") {
-      const error = argumentError("parent", parent, "request, nor the context of a method");
+      const error = argumentError("parent", parent, "request or method context");
       this.#pipeline.outcome.fail(completion, error);
       return 0;
     }

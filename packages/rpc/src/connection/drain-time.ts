@@ -1,17 +1,13 @@
-import { OptionCheck } from "../util/option-check.ts";
-
-/** The longest that a Node timer waits; it takes more for 1 ms. */
-const MAX_DRAIN_MS = 2 ** 31 - 1;
+import { is } from "@dt/codec/internal";
+import { ANY, checker, MAX_MS, openOptions } from "../util/option-check.ts";
 
 /** How long to wait for what is under way: `drainMs`, 24 days at most. Throws a RangeError for NaN. */
 export function drainTime(drainMs: number): number {
-  const check = new OptionCheck();
-  check.required("drainMs", drainMs, "number");
-  check.finish();
+  checker.check({ drainMs }, { drainMs: is.number });
   if (Number.isNaN(drainMs)) {
     throw new RangeError("a time to drain of NaN milliseconds");
   }
-  return Math.min(drainMs, MAX_DRAIN_MS);
+  return Math.min(drainMs, MAX_MS);
 }
 
 /**
@@ -22,8 +18,6 @@ export function drainTimeOf(options: { readonly drainMs?: number }): number {
   if (typeof options !== "object" || options === null) {
     return 0;
   }
-  const check = new OptionCheck();
-  check.spelling("", options, ["drainMs"]);
-  check.finish();
+  checker.check({ options }, { options: openOptions({ drainMs: ANY }, "", ANY) });
   return drainTime(options.drainMs ?? 0);
 }

@@ -1,5 +1,6 @@
 import { CodecError } from "@dt/codec";
-import { OptionCheck } from "../util/option-check.ts";
+import { is } from "@dt/codec/internal";
+import { checker } from "../util/option-check.ts";
 import { Status } from "../wire/status.ts";
 import type { RequestRejectionCode } from "../wire/response-code.ts";
 import type { AsyncHandler, Handler, IncomingRequest } from "../api.ts";
@@ -11,9 +12,7 @@ import type { AsyncHandler, Handler, IncomingRequest } from "../api.ts";
 export function asyncHandler(
   fn: (request: IncomingRequest, body: Buffer) => Promise<Uint8Array>,
 ): Handler {
-  const check = new OptionCheck();
-  check.required("the function", fn, "function");
-  check.finish();
+  checker.check({ "the function": fn }, { "the function": is.func });
   const handler: AsyncHandler = async (request, body, start, end) => {
     const bytes = await fn(request, Buffer.from(body.subarray(start, end)));
     if (!request.isAnswered) {

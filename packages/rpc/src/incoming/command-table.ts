@@ -1,5 +1,6 @@
+import { is } from "@dt/codec/internal";
 import { FIRST_USER_COMMAND, MAX_COMMAND } from "../wire/frame.ts";
-import { OptionCheck } from "../util/option-check.ts";
+import { checker } from "../util/option-check.ts";
 import type { Encode } from "../outgoing/call-completion.ts";
 import type { IncomingRequest, AsyncHandler, Handler } from "../api.ts";
 import type * as api from "../api.ts";
@@ -25,10 +26,7 @@ export class CommandTable implements api.CommandTable {
         `command ${command} is not within ${FIRST_USER_COMMAND}..${MAX_COMMAND}`,
       );
     }
-    const check = new OptionCheck();
-    check.required("handler", handler, "function");
-    check.optional("name", name, "string");
-    check.finish();
+    checker.check({ handler, name }, { handler: is.func, name: is.nullable(is.string) });
     if (this.find(command) !== null) {
       throw new Error(`command ${command} has a handler already`);
     }

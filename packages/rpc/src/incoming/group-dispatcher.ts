@@ -1,9 +1,9 @@
 // Hot path: per frame of a group. Bench: bench/echo.bench.ts.
+import { describeValue } from "@dt/codec/internal";
 import { CommandTable } from "./command-table.ts";
 import { drainTime } from "../connection/drain-time.ts";
 import { RpcError } from "../errors.ts";
 import { MAX_GROUP_ID } from "../wire/frame.ts";
-import { shown } from "../util/option-check.ts";
 import { ServiceError } from "../service/service-error.ts";
 import { Status } from "../wire/status.ts";
 import type { RequestRejectionCode } from "../wire/response-code.ts";
@@ -90,7 +90,7 @@ export class GroupDispatcher {
       throw new RangeError(`group id ${groupId} is not within 1..2^32-1`);
     }
     if (!(table instanceof CommandTable)) {
-      const problems = [`table: ${shown(table)} is no CommandTable`];
+      const problems = [`table: ${describeValue(table)} is not a CommandTable`];
       throw new RpcError({ code: "DT_RPC_OPTIONS", problems });
     }
     if (this.#groups.has(groupId)) {

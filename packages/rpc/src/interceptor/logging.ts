@@ -1,5 +1,6 @@
-import { checkLogger } from "../util/check-deps.ts";
-import { OptionCheck } from "../util/option-check.ts";
+import { is } from "@dt/codec/internal";
+import { LOGGER } from "../util/check-deps.ts";
+import { checker, openOptions } from "../util/option-check.ts";
 import { Status, statusName } from "../wire/status.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { CallContext } from "./call-context.ts";
@@ -19,14 +20,8 @@ const SLOW_MS = 1000;
  * whose level is above debug only the warnings cost.
  */
 export function logging(logger: Logger, options: LoggingOptions = {}): Interceptor {
-  const check = new OptionCheck();
-  check.callable("logger", logger);
-  checkLogger(check, logger);
-  if (check.object("options", options)) {
-    check.spelling("", options, ["slowMs"]);
-    check.optional("slowMs", options.slowMs, "number");
-  }
-  check.finish();
+  const known = openOptions({ slowMs: is.nullable(is.number) });
+  checker.check({ logger, options }, { logger: LOGGER, options: known });
   const slowMs = options.slowMs ?? SLOW_MS;
   const log: Partial<Logger> = logger;
   return {

@@ -1,6 +1,7 @@
 // Hot path with metrics: per request and call. No closures.
+import { is } from "@dt/codec/internal";
 import { forget } from "../util/is-promise.ts";
-import { OptionCheck } from "../util/option-check.ts";
+import { CALLBACK, checkOptions } from "../util/option-check.ts";
 import { Status, statusName } from "../wire/status.ts";
 import { BUCKET_SECONDS, LatencyHistogram } from "./latency-histogram.ts";
 import type { CallContext } from "./call-context.ts";
@@ -150,13 +151,7 @@ export class RpcMetrics implements Interceptor {
   readonly #calls = new SeriesTable();
 
   constructor(options: MetricsOptions = {}) {
-    const check = new OptionCheck();
-    if (check.object("options", options)) {
-      check.spelling("", options, ["prefix", "commandName"]);
-      check.optional("prefix", options.prefix, "string");
-      check.optional("commandName", options.commandName, "function");
-    }
-    check.finish();
+    checkOptions(options, { prefix: is.nullable(is.string), commandName: CALLBACK });
     this.#prefix = options.prefix ?? "dt_rpc";
     this.#commandName = options.commandName ?? String;
   }

@@ -1,6 +1,6 @@
 import { randomFillSync } from "node:crypto";
 import { forget, isPromise } from "../util/is-promise.ts";
-import { OptionCheck } from "../util/option-check.ts";
+import { CALLBACK, checkOptions } from "../util/option-check.ts";
 import { isSampled, spanIdOf, traceIdOf } from "../wire/traceparent.ts";
 import type { RpcError } from "../errors.ts";
 import type { Status } from "../wire/status.ts";
@@ -54,13 +54,7 @@ const IDS_AT_A_TIME = 64;
  * begin a new one. A traceparent that is malformed counts as none.
  */
 export function tracing(options: TracingOptions = {}): Interceptor {
-  const check = new OptionCheck();
-  if (check.object("options", options)) {
-    check.spelling("", options, ["onSpan", "sample"]);
-    check.optional("onSpan", options.onSpan, "function");
-    check.optional("sample", options.sample, "function");
-  }
-  check.finish();
+  checkOptions(options, { onSpan: CALLBACK, sample: CALLBACK });
   const ids = new RandomIds();
   const onSpan = options.onSpan ?? null;
   const sample = options.sample ?? null;

@@ -1,5 +1,5 @@
+import { describeValue } from "@dt/codec/internal";
 import { RpcError } from "../errors.ts";
-import { shown } from "../util/option-check.ts";
 
 const ORDER = "command, groupId, timeoutMs, encode, argument, decode, parent";
 
@@ -10,7 +10,7 @@ export function argumentError(
   expected: string,
   order: string = ORDER,
 ): RpcError {
-  const problems = [`${name}: ${shown(value)} is no ${expected}; the order is ${order}`];
+  const problems = [`${name}: ${describeValue(value)} is not a ${expected}; the order is ${order}`];
   return new RpcError({ code: "DT_RPC_OPTIONS", problems });
 }
 

@@ -1,4 +1,5 @@
-import { OptionCheck } from "../util/option-check.ts";
+import { is } from "@dt/codec/internal";
+import { checker, checkSpelling } from "../util/option-check.ts";
 import type { CallParent } from "./call-parent.ts";
 
 /** Of one call of a method. */
@@ -33,18 +34,18 @@ export function checkCallOptions(options: MethodCallOptions, known: readonly str
   if (options === NO_OPTIONS) {
     return;
   }
-  const check = new OptionCheck();
-  if (check.object("the options of the call", options)) {
-    check.spelling("", options, [...CALL_OPTIONS, ...known]);
+  const problems: string[] = [];
+  if (is.object(options, "the options of the call", problems)) {
+    checkSpelling(options, [...CALL_OPTIONS, ...known], problems);
     const { timeoutMs, signal, parent } = options;
-    check.optional("timeoutMs", timeoutMs, "number");
-    check.optional("waitForConnection", options.waitForConnection, "boolean");
-    if ((signal ?? null) !== null && check.object("signal", signal)) {
-      check.required("signal.aborted", signal.aborted, "boolean");
+    is.number(timeoutMs ?? 0, "timeoutMs", problems);
+    is.boolean(options.waitForConnection ?? false, "waitForConnection", problems);
+    if ((signal ?? null) !== null && is.object(signal, "signal", problems)) {
+      is.boolean(signal?.aborted, "signal.aborted", problems);
     }
-    if ((parent ?? null) !== null && check.object("parent", parent)) {
-      check.required("parent.deadlineMs", parent.deadlineMs, "number");
+    if ((parent ?? null) !== null && is.object(parent, "parent", problems)) {
+      is.number(parent?.deadlineMs, "parent.deadlineMs", problems);
     }
   }
-  check.finish();
+  checker.reject(problems);
 }

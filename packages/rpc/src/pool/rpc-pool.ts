@@ -1,3 +1,4 @@
+import { is } from "@dt/codec/internal";
 import { argumentError } from "../outgoing/call-arguments.ts";
 import {
   PromiseCall,
@@ -7,8 +8,8 @@ import {
 } from "../outgoing/call-completion.ts";
 import { RpcClient, type ClientDeps } from "../client.ts";
 import { drainTimeOf } from "../connection/drain-time.ts";
-import { RpcError, noConnection, withoutStack } from "../errors.ts";
-import { OptionCheck } from "../util/option-check.ts";
+import { noConnection, withoutStack, type RpcError } from "../errors.ts";
+import { checker, MAX_COUNT, MAX_MS } from "../util/option-check.ts";
 import { describeAddress, isAddress, type ClientOptions } from "../options.ts";
 import { requestBytes } from "../service/request-bytes.ts";
 import { PoolCall, type PoolRouter } from "./pool-call.ts";
@@ -32,8 +33,7 @@ export interface PoolOptions extends Omit<ClientOptions, "address"> {
 }
 
 const MAX_ENDPOINTS = 1024;
-const MAX_COUNT = 2 ** 20;
-const MAX_MS = 2 ** 31 - 1;
+const HEALTH = { unhealthyAfter: is.integer(1, MAX_COUNT), unhealthyMs: is.integer(1, MAX_MS) };
 
 /**
  * Several servers that serve alike, one connection to each. Calls go round among those that are
@@ -49,12 +49,10 @@ export class RpcPool implements PoolRouter {
 
   /** Throws DT_RPC_OPTIONS. */
   constructor(options: PoolOptions, deps: ClientDeps = {}) {
-    const check = new OptionCheck();
-    check.object("options", options);
-    check.finish();
+    checker.check({ options }, { options: is.object });
     const { addresses, unhealthyAfter = 5, unhealthyMs = 1000, ...clientOptions } = options;
-    checkOptions(addresses, unhealthyAfter, unhealthyMs);
     const health = { unhealthyAfter, unhealthyMs };
+    checker.check(health, HEALTH, addressProblems(addresses));
     this.endpoints = addresses.map(
       (address) =>
         new PoolEndpoint(address, new RpcClient({ ...clientOptions, address }, deps), health),
@@ -216,30 +214,13 @@ export class RpcPool implements PoolRouter {
   }
 }
 
-function checkOptions(
-  addresses: readonly Address[],
-  unhealthyAfter: number,
-  unhealthyMs: number,
-): void {
-  const problems: string[] = [];
+function addressProblems(addresses: readonly Address[]): string[] {
   if (!Array.isArray(addresses) || addresses.length === 0 || addresses.length > MAX_ENDPOINTS) {
-    problems.push(`addresses: not a list of 1 to ${MAX_ENDPOINTS}`);
-  } else if (!addresses.every(isAddress)) {
-    problems.push("addresses: one of them is neither { host, port } nor { path }");
-  } else if (new Set(addresses.map(describeAddress)).size < addresses.length) {
-    problems.push("addresses: one of them is there twice");
+    return [`addresses: not a list of 1 to ${MAX_ENDPOINTS}`];
   }
-  if (!isWithin(unhealthyAfter, MAX_COUNT)) {
-    problems.push(`unhealthyAfter: ${unhealthyAfter} is not an integer within 1..${MAX_COUNT}`);
+  if (!addresses.every(isAddress)) {
+    return ["addresses: one of them is neither { host, port } nor { path }"];
   }
-  if (!isWithin(unhealthyMs, MAX_MS)) {
-    problems.push(`unhealthyMs: ${unhealthyMs} is not an integer within 1..${MAX_MS}`);
-  }
-  if (problems.length > 0) {
-    throw new RpcError({ code: "DT_RPC_OPTIONS", problems });
-  }
-}
-
-function isWithin(value: number, max: number): boolean {
-  return Number.isInteger(value) && value >= 1 && value <= max;
+  const isDistinct = new Set(addresses.map(describeAddress)).size === addresses.length;
+  return isDistinct ? [] : ["addresses: one of them is there twice"];
 }

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import { Kind } from "../wire/frame.ts";
-import { OptionCheck } from "../util/option-check.ts";
+import { CALLBACK, checkOptions } from "../util/option-check.ts";
 import { Status, statusFromWire, statusName } from "../wire/status.ts";
 import { RecordingReader } from "./recording-reader.ts";
 import type { Callback } from "../util/callback.ts";
@@ -9,6 +9,7 @@ import type { RpcClient } from "../client.ts";
 import type { RpcError } from "../errors.ts";
 import type { RecordedFrame } from "./recorded-frame.ts";
 import type { ByteWriter } from "@dt/codec";
+import { is } from "@dt/codec/internal";
 
 export interface ReplayOptions {
   readonly file: string;
@@ -82,7 +83,7 @@ const PROGRESS_EVERY = 100;
  * anything is sent.
  */
 export async function replayRecording(options: ReplayOptions): Promise<ReplayResult> {
-  checkOptions(options);
+  checkOptions(options, OPTIONS);
   const script = await readScript(options.file);
   const replay = new Replay(options, script);
   const reader = await RecordingReader.open(options.file);
@@ -93,30 +94,14 @@ export async function replayRecording(options: ReplayOptions): Promise<ReplayRes
   }
 }
 
-const OPTIONS = ["file", "client", "speed", "maxInFlight", "timeoutMs", "onProgress"];
-
-function checkOptions(options: ReplayOptions): void {
-  const check = new OptionCheck();
-  if (check.object("options", options)) {
-    check.spelling("", options, OPTIONS);
-    check.required("file", options.file, "string");
-    check.object("client", options.client);
-    check.optional("onProgress", options.onProgress, "function");
-  }
-  check.finish();
-  const { speed = 0, maxInFlight = MAX_IN_FLIGHT, timeoutMs = TIMEOUT_MS } = options;
-  const { problems } = check;
-  if (!(speed >= 0)) {
-    problems.push(`speed: ${speed} is not 0 or more`);
-  }
-  if (!Number.isSafeInteger(maxInFlight) || maxInFlight < 1) {
-    problems.push(`maxInFlight: ${maxInFlight} is not an integer of 1 or more`);
-  }
-  if (!(timeoutMs >= 0)) {
-    problems.push(`timeoutMs: ${timeoutMs} is not 0 or more`);
-  }
-  check.finish();
-}
+const OPTIONS = {
+  file: is.string,
+  client: is.object,
+  speed: is.optional(is.atLeast(0)),
+  maxInFlight: is.optional(is.integer(1)),
+  timeoutMs: is.optional(is.atLeast(0)),
+  onProgress: CALLBACK,
+};
 
 /** Two answers of one key are of a seq that was used again, in the order of the recording. */
 function keyOf(record: RecordedFrame): number {

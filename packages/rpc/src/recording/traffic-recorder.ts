@@ -1,10 +1,11 @@
 // Hot path while it records: per request and reply. No closures, no promises per message.
 import { open, type FileHandle } from "node:fs/promises";
 import { ByteWriter, utf8Length } from "@dt/codec";
+import { is } from "@dt/codec/internal";
 import { RpcError } from "../errors.ts";
 import { Kind, remainingMicros } from "../wire/frame.ts";
 import { recordBytes, writeRecord, writeRecordingHeader } from "./recorded-frame.ts";
-import { OptionCheck } from "../util/option-check.ts";
+import { checker } from "../util/option-check.ts";
 import type { Connection, RequestContext } from "../api.ts";
 import type { RequestInterceptor } from "../interceptor/interceptor.ts";
 
@@ -80,17 +81,11 @@ export class TrafficRecorder implements RequestInterceptor {
 
   constructor(sink: RecordingSink, options: TrafficRecorderOptions = {}) {
     const maxBufferBytes = options.maxBufferBytes ?? MAX_BUFFER_BYTES;
-    const check = new OptionCheck();
-    if (check.object("sink", sink)) {
-      const { write, close } = sink as Readonly<Record<keyof RecordingSink, unknown>>;
-      check.required("sink.write", write, "function");
-      check.required("sink.close", close, "function");
-    }
-    if (!Number.isSafeInteger(maxBufferBytes) || maxBufferBytes < MIN_BUFFER_BYTES) {
-      const given = String(maxBufferBytes);
-      check.problems.push(`maxBufferBytes: ${given} is not an integer from 65536 on`);
-    }
-    check.finish();
+    const writable = is.shape({ write: is.func, close: is.func });
+    checker.check(
+      { sink, maxBufferBytes },
+      { sink: writable, maxBufferBytes: is.integer(MIN_BUFFER_BYTES) },
+    );
     this.#sink = sink;
     this.#maxBufferBytes = maxBufferBytes;
     writeRecordingHeader(this.#waiting, Date.now());

@@ -1,68 +1,50 @@
-import { OptionCheck } from "../util/option-check.ts";
+import { is, type Rule } from "@dt/codec/internal";
+import { ANY, checker, openOptions } from "../util/option-check.ts";
 
-type Fields = Readonly<Record<string, unknown>>;
+const CODEC = is.shape({ encode: is.func, decode: is.func }, is.objectOrClass);
+const METHOD = is.shape({ requestType: CODEC, responseType: CODEC });
+const METHODS: Rule = (methods, name, problems) => {
+  const rules = Object.fromEntries(Object.keys(methods ?? {}).map((key) => [key, METHOD]));
+  return is.shape(rules)(methods, name, problems);
+};
 
-/** Whether this is a definition as ts-proto generates it; adds what is wrong. */
-export function checkDefinition(check: OptionCheck, definition: unknown): void {
-  if (!check.object("definition", definition)) {
-    return;
-  }
-  const { fullName, methods } = definition as Fields;
-  check.required("definition.fullName", fullName, "string");
-  if (check.object("definition.methods", methods)) {
-    for (const [key, method] of Object.entries(methods)) {
-      const name = `definition.methods.${key}`;
-      if (check.object(name, method)) {
-        const { requestType, responseType } = method as Fields;
-        checkCodec(check, `${name}.requestType`, requestType);
-        checkCodec(check, `${name}.responseType`, responseType);
-      }
-    }
-  }
-}
+/** A service definition as ts-proto generates it. */
+const DEFINITION = is.shape({ fullName: is.string, methods: METHODS });
 
-function checkCodec(check: OptionCheck, name: string, codec: unknown): void {
-  if (check.callable(name, codec)) {
-    const { encode, decode } = codec as Fields;
-    check.required(`${name}.encode`, encode, "function");
-    check.required(`${name}.decode`, decode, "function");
-  }
-}
+const ADD_SERVICE = {
+  table: is.shape({ on: is.func }),
+  definition: DEFINITION,
+  implementation: is.objectOrClass,
+  options: openOptions({ commands: ANY }, "options."),
+};
 
-/** Throws DT_RPC_OPTIONS for arguments of `addService` that are none, or not in this order. */
+const CLIENT_OPTIONS = {
+  groupId: is.nullable(is.number),
+  timeoutMs: is.nullable(is.number),
+  commands: ANY,
+  waitForConnection: is.nullable(is.boolean),
+};
+
+const CREATE_CLIENT = {
+  definition: DEFINITION,
+  channel: is.matching(
+    "a client, a pool or a connection",
+    (value: object) => is.object(value, "", []) && ("connection" in value || "streams" in value),
+  ),
+  options: openOptions(CLIENT_OPTIONS, "options."),
+};
+
+/** Throws DT_RPC_OPTIONS if the arguments of `addService` are invalid or in the wrong order. */
 export function checkAddService(
   table: unknown,
   definition: unknown,
   implementation: unknown,
   options: unknown,
 ): void {
-  const check = new OptionCheck();
-  if (check.object("table", table)) {
-    check.required("table.on", (table as Fields)["on"], "function");
-  }
-  checkDefinition(check, definition);
-  check.callable("implementation", implementation);
-  if (check.object("options", options)) {
-    check.spelling("options.", options, ["commands"]);
-  }
-  check.finish();
+  checker.check({ table, definition, implementation, options }, ADD_SERVICE);
 }
 
-/** Throws DT_RPC_OPTIONS for arguments of `createClient` that are none, or not in this order. */
+/** Throws DT_RPC_OPTIONS if the arguments of `createClient` are invalid or in the wrong order. */
 export function checkCreateClient(definition: unknown, channel: unknown, options: unknown): void {
-  const check = new OptionCheck();
-  checkDefinition(check, definition);
-  if (check.object("channel", channel) && !("connection" in channel) && !("streams" in channel)) {
-    check.problems.push("channel: neither a client, a pool nor a connection");
-  }
-  if (check.object("options", options)) {
-    check.spelling("options.", options, CLIENT_OPTIONS);
-    const { groupId, timeoutMs, waitForConnection } = options as Fields;
-    check.optional("options.groupId", groupId, "number");
-    check.optional("options.timeoutMs", timeoutMs, "number");
-    check.optional("options.waitForConnection", waitForConnection, "boolean");
-  }
-  check.finish();
+  checker.check({ definition, channel, options }, CREATE_CLIENT);
 }
-
-const CLIENT_OPTIONS = ["groupId", "timeoutMs", "commands", "waitForConnection"];

@@ -1,11 +1,17 @@
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { lstat, unlink } from "node:fs/promises";
-import { OptionCheck } from "../util/option-check.ts";
+import { is } from "@dt/codec/internal";
+import { checker } from "../util/option-check.ts";
 import { roomFor } from "./open-files.ts";
 import { describeAddress } from "../options.ts";
 import { isAddressInUse, isRefused, listenError } from "./socket-error.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { Address } from "../handshake/peer.ts";
+
+const ADDRESS = is.matching(
+  "{ host, port } or { path }",
+  (value: object) => is.object(value, "", []) && ("port" in value || "path" in value),
+);
 
 /** A listening socket. */
 export class Listener {
@@ -43,11 +49,7 @@ export class Listener {
 
   /** Resolves with the address in use; rejects with DT_RPC_LISTEN. */
   async listen(address: Address): Promise<Address> {
-    const check = new OptionCheck();
-    if (check.object("address", address) && !("port" in address) && !("path" in address)) {
-      check.problems.push("address: neither { host, port } nor { path }");
-    }
-    check.finish();
+    checker.check({ address }, { address: ADDRESS });
     try {
       return await this.#bind(address);
     } catch (error) {

@@ -2,7 +2,7 @@ import { createSecureContext, type SecureContext, type SecureContextOptions } fr
 import { pemText, readCertificates, type Pem } from "./pem.ts";
 import { isIP } from "node:net";
 import { domainToASCII } from "node:url";
-import { shown } from "../util/option-check.ts";
+import { checkNames, describeValue, is } from "@dt/codec/internal";
 import type { Address } from "../handshake/peer.ts";
 
 const LAST_DOT = /\.$/u;
@@ -25,7 +25,9 @@ export function withServerName(tls: ClientTls, address: Address, problems: strin
     return { ...others, serverName: domainToASCII(name).replace(LAST_DOT, "") };
   }
   if (given !== undefined) {
-    problems.push(`tls.serverName: ${shown(given)} is neither a host name nor an IP address`);
+    problems.push(
+      `tls.serverName: ${describeValue(given)} is neither a host name nor an IP address`,
+    );
   }
   return others;
 }
@@ -84,9 +86,9 @@ const CIPHERS = [
   "ECDHE-RSA-CHACHA20-POLY1305",
 ].join(":");
 
-const VERSIONS: readonly unknown[] = ["TLSv1.2", "TLSv1.3"];
+const VERSION = is.oneOf("TLSv1.2", "TLSv1.3");
 const MATERIAL_KEYS = ["ca", "cert", "key", "passphrase", "minVersion", "ciphers"];
-const CLIENT_CERTIFICATE: readonly unknown[] = ["ignore", "optional", "required"];
+const CLIENT_CERTIFICATE = is.oneOf("ignore", "optional", "required");
 
 /** What node:tls takes for the material, with the defaults of this package. */
 export function contextOptions(tls: TlsMaterial): SecureContextOptions {
@@ -102,8 +104,7 @@ function textsOf(given: Pem | Pem[] | undefined): string[] | undefined {
 /** Parses keys and certificates once for all connections; null after adding to `problems`. */
 function secureContext(tls: TlsMaterial, problems: string[]): SecureContext | null {
   const { minVersion = "TLSv1.2", cert, key } = tls;
-  if (!VERSIONS.includes(minVersion)) {
-    problems.push(`tls.minVersion: "${String(minVersion)}" is neither TLSv1.2 nor TLSv1.3`);
+  if (!VERSION(minVersion, "tls.minVersion", problems)) {
     return null;
   }
   if ((cert === undefined) !== (key === undefined)) {
@@ -124,30 +125,21 @@ function secureContext(tls: TlsMaterial, problems: string[]): SecureContext | nu
 }
 
 export function serverContext(tls: ServerTls, problems: string[]): SecureContext | null {
-  refuseUnknown(tls, [...MATERIAL_KEYS, "clientCertificate"], problems);
+  checkNames(tls, [...MATERIAL_KEYS, "clientCertificate"], problems, "tls.");
   const { clientCertificate = "ignore", cert, ca } = tls;
   if (cert === undefined) {
     problems.push("tls.cert: a server needs a certificate");
   }
-  if (!CLIENT_CERTIFICATE.includes(clientCertificate)) {
-    problems.push(`tls.clientCertificate: "${String(clientCertificate)}" is not known`);
-  } else if (clientCertificate !== "ignore" && ca === undefined) {
+  const isKnown = CLIENT_CERTIFICATE(clientCertificate, "tls.clientCertificate", problems);
+  if (isKnown && clientCertificate !== "ignore" && ca === undefined) {
     problems.push("tls.ca: say whose client certificates are trusted");
   }
   return secureContext(tls, problems);
 }
 
 export function clientContext(tls: ClientTls, problems: string[]): SecureContext | null {
-  refuseUnknown(tls, [...MATERIAL_KEYS, "serverName"], problems);
+  checkNames(tls, [...MATERIAL_KEYS, "serverName"], problems, "tls.");
   return secureContext(tls, problems);
-}
-
-function refuseUnknown(tls: object, known: readonly string[], problems: string[]): void {
-  for (const key of Object.keys(tls)) {
-    if (!known.includes(key)) {
-      problems.push(`tls.${key}: unknown option`);
-    }
-  }
 }
 
 /**

@@ -1,51 +1,34 @@
-import { OptionCheck } from "./option-check.ts";
+import { is, type Rule, type Rules } from "@dt/codec/internal";
+import { CALLBACK, checker, openOptions } from "./option-check.ts";
 
-const HOOKS = ["onRequest", "onReply", "onArrival", "onAnswer", "onCall", "onOutcome"] as const;
-const COMMON_DEPS = ["logger", "interceptors", "onHandshake"] as const;
-const LEVELS = ["debug", "info", "warn", "error"] as const;
+const HOOKS = callbacks("onRequest", "onReply", "onArrival", "onAnswer", "onCall", "onOutcome");
+const LEVELS = callbacks("debug", "info", "warn", "error");
 
-/** Checks what a server or client is given besides its options. Throws DT_RPC_OPTIONS with every problem. */
-export function checkDeps(deps: unknown, others: readonly string[]): void {
-  const check = new OptionCheck();
-  if (check.object("the second argument", deps)) {
-    check.spelling("", deps, [...COMMON_DEPS, ...others]);
-    const given = deps as Readonly<Record<string, unknown>>;
-    checkLogger(check, given["logger"]);
-    checkInterceptors(check, given["interceptors"] ?? []);
-    check.optional("onHandshake", given["onHandshake"], "function");
-    check.optional("random", given["random"], "function");
-    check.object("counters", given["counters"] ?? {});
+/** A logger may omit levels, but not all of them. */
+export const LOGGER: Rule = is.shape(LEVELS, (value, name, problems) => {
+  const isObject = is.objectOrClass(value, name, problems);
+  const logger = value as Readonly<Record<string, unknown>>;
+  if (isObject && Object.keys(LEVELS).every((level) => (logger[level] ?? null) === null)) {
+    problems.push(`${name}: has none of debug, info, warn and error`);
   }
-  check.finish();
+  return isObject;
+});
+
+const INTERCEPTOR: Rule = (value, name, problems) =>
+  openOptions(HOOKS, `${name}.`, is.objectOrClass)(value, name, problems);
+
+const COMMON_DEPS = {
+  logger: is.nullable(LOGGER),
+  interceptors: is.nullable(is.arrayOf(INTERCEPTOR)),
+  onHandshake: CALLBACK,
+};
+
+/** Checks the second constructor argument of a server or client. Throws DT_RPC_OPTIONS. */
+export function checkDeps(deps: unknown, others: Rules = {}): void {
+  const name = "the second argument";
+  checker.check({ [name]: deps }, { [name]: openOptions({ ...COMMON_DEPS, ...others }) });
 }
 
-/** A logger may leave out levels: what would go there is not logged. */
-export function checkLogger(check: OptionCheck, logger: unknown): void {
-  if (logger === undefined || logger === null || !check.callable("logger", logger)) {
-    return;
-  }
-  const given = logger as Readonly<Record<string, unknown>>;
-  for (const level of LEVELS) {
-    check.optional(`logger.${level}`, given[level], "function");
-  }
-  if (LEVELS.every((level) => (given[level] ?? null) === null)) {
-    check.problems.push("logger: has none of debug, info, warn and error");
-  }
-}
-
-function checkInterceptors(check: OptionCheck, interceptors: unknown): void {
-  if (!Array.isArray(interceptors)) {
-    check.problems.push("interceptors: no list");
-    return;
-  }
-  for (const [index, interceptor] of interceptors.entries()) {
-    const name = `interceptors[${index}]`;
-    if (check.callable(name, interceptor)) {
-      check.spelling(`${name}.`, interceptor, HOOKS);
-      for (const hook of HOOKS) {
-        const value = (interceptor as Readonly<Record<string, unknown>>)[hook];
-        check.optional(`${name}.${hook}`, value, "function");
-      }
-    }
-  }
+function callbacks(...names: readonly string[]): Rules {
+  return Object.fromEntries(names.map((name) => [name, CALLBACK]));
 }

@@ -1,4 +1,5 @@
-import { RpcError } from "../errors.ts";
+import { is } from "@dt/codec/internal";
+import { checker } from "./option-check.ts";
 import { isPromise } from "./is-promise.ts";
 import type { Callback } from "./callback.ts";
 import type { Counters } from "../counters.ts";
@@ -22,12 +23,9 @@ export class Listeners<Event extends readonly unknown[]> {
     this.#errorLog = errorLog;
   }
 
-  /** Throws DT_RPC_OPTIONS for what is no function. */
+  /** Throws DT_RPC_OPTIONS if the listener is not a function. */
   add(listener: Callback<Event>): void {
-    if (typeof listener !== "function") {
-      const problems = [`${this.#name}: ${String(listener)} is no function`];
-      throw new RpcError({ code: "DT_RPC_OPTIONS", problems });
-    }
+    checker.check({ [this.#name]: listener }, { [this.#name]: is.func });
     this.#listeners ??= [];
     this.#listeners.push(listener);
   }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { OptionCheck } from "./option-check.ts";
+import { checkSpelling } from "./option-check.ts";
 
 const known = ["timeoutMs", "groupId", "signal", "parent"];
 
@@ -16,15 +16,13 @@ test.each([
   ["deadline", ""],
   ["id", ""],
 ])("%s is %j, misspelt", (given, meant) => {
-  const check = new OptionCheck();
-  check.spelling("", { [given]: 1 }, known);
-  expect(check.problems).toEqual(
-    meant === "" ? [] : [`${given}: unknown option, ${meant} is meant`],
-  );
+  const problems: string[] = [];
+  checkSpelling({ [given]: 1 }, known, problems);
+  expect(problems).toEqual(meant === "" ? [] : [`${given}: unknown option, ${meant} is meant`]);
 });
 
 test("a name beside the one that it is like is one of its own", () => {
-  const check = new OptionCheck();
-  check.spelling("", { timeoutMs: 1, timeout: 1 }, known);
-  expect(check.problems).toEqual([]);
+  const problems: string[] = [];
+  checkSpelling({ timeoutMs: 1, timeout: 1 }, known, problems);
+  expect(problems).toEqual([]);
 });

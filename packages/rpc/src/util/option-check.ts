@@ -1,69 +1,50 @@
+import { checkFields, is, OptionChecker, type Rule, type Rules } from "@dt/codec/internal";
 import { RpcError } from "../errors.ts";
 
-/** A value as a message shows it, in a few words. */
-export function shown(value: unknown): string {
-  if (typeof value === "string") {
-    return JSON.stringify(value.length > 40 ? `${value.slice(0, 40)}...` : value);
-  }
-  if (typeof value === "function") {
-    return value.name === "" ? "a function" : `the function ${value.name}`;
-  }
-  if (typeof value === "object" && value !== null) {
-    return Array.isArray(value) ? "a list" : `an object (${value.constructor?.name ?? "no class"})`;
-  }
-  return String(value);
+/** Throws DT_RPC_OPTIONS. */
+export const checker: OptionChecker = new OptionChecker(
+  (problems) => new RpcError({ code: "DT_RPC_OPTIONS", problems }),
+  { nullIsDefault: true },
+);
+
+export const MAX_COUNT: number = 2 ** 20;
+/** The longest delay of a Node timer. */
+export const MAX_MS: number = 2 ** 31 - 1;
+
+/** The rule of a known option whose value is not checked. */
+export const ANY: Rule = () => true;
+export const CALLBACK: Rule = is.nullable(is.func);
+
+/** An options object that may have other names too, unless one is a misspelling of a known name. */
+export function openOptions(rules: Rules, prefix: string = "", kind: Rule = is.object): Rule {
+  return (value, name, problems) => {
+    if (!kind(value, name, problems)) {
+      return false;
+    }
+    checkSpelling(value as object, Object.keys(rules), problems, prefix);
+    return checkFields(value, rules, problems, prefix);
+  };
 }
 
-/** Gathers what is wrong with the options of one function. A value that is null counts as not given. */
-export class OptionCheck {
-  readonly problems: string[] = [];
+/** Throws DT_RPC_OPTIONS unless `options` satisfies `openOptions(rules)`. */
+export function checkOptions(options: unknown, rules: Rules): void {
+  checker.check({ options }, { options: openOptions(rules) });
+}
 
-  /** Returns whether the value is an object, which it has to be. */
-  object(name: string, value: unknown): value is object {
-    const isObject = typeof value === "object" && value !== null && !Array.isArray(value);
-    return this.#expect(isObject, name, value, "is no object");
-  }
-
-  /** As `object`, for what is called by its methods: that may also be a function, such as a class with static ones. */
-  callable(name: string, value: unknown): value is object {
-    return typeof value === "function" || this.object(name, value);
-  }
-
-  /** Something that is given has to be of this type. */
-  optional(name: string, value: unknown, type: "function" | "string" | "number" | "boolean"): void {
-    if (value !== undefined && value !== null) {
-      this.required(name, value, type);
-    }
-  }
-
-  required(name: string, value: unknown, type: "function" | "string" | "number" | "boolean"): void {
-    this.#expect(typeof value === type, name, value, `is no ${type}`);
-  }
-
-  /** Names that are not known are allowed, but for one that is plainly a known one, misspelt. */
-  spelling(prefix: string, given: object, known: readonly string[]): void {
-    for (const key of Object.keys(given)) {
-      if (!known.includes(key)) {
-        const meant = known.find((name) => !(name in given) && isMisspelt(key, name));
-        if (meant !== undefined) {
-          this.problems.push(`${prefix}${key}: unknown option, ${meant} is meant`);
-        }
+/** Adds a problem for each unknown name that resembles a known name that is missing. */
+export function checkSpelling(
+  given: object,
+  known: readonly string[],
+  problems: string[],
+  prefix: string = "",
+): void {
+  for (const key of Object.keys(given)) {
+    if (!known.includes(key)) {
+      const meant = known.find((name) => !(name in given) && isMisspelt(key, name));
+      if (meant !== undefined) {
+        problems.push(`${prefix}${key}: unknown option, ${meant} is meant`);
       }
     }
-  }
-
-  /** Throws DT_RPC_OPTIONS with every problem. */
-  finish(): void {
-    if (this.problems.length > 0) {
-      throw new RpcError({ code: "DT_RPC_OPTIONS", problems: this.problems });
-    }
-  }
-
-  #expect(isRight: boolean, name: string, value: unknown, what: string): boolean {
-    if (!isRight) {
-      this.problems.push(`${name}: ${shown(value)} ${what}`);
-    }
-    return isRight;
   }
 }
 
