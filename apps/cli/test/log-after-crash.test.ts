@@ -169,8 +169,14 @@ async function startAlone(path: string, groupCount: number): Promise<number[]> {
     const stateMachine = new SummingMachine();
     const { promise, resolve, reject } = Promise.withResolvers<unknown>();
     const hooks = { onLeading: resolve, onFailed: reject };
-    await server.addGroup({ groupId, stateMachine, log: data.log(groupId), ...hooks });
+    const group = await server.addGroup({
+      groupId,
+      stateMachine,
+      log: data.log(groupId),
+      ...hooks,
+    });
     await promise;
+    expect(group.configuration).toMatchObject({ voters: [1], removed: [2, 3] });
     return stateMachine.sum;
   };
   try {
