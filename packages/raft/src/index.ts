@@ -100,7 +100,7 @@ export type { LevelPayload } from "./entry/level-payload.ts";
 export { cutBatch, scanRecords, sliceBatch, recordOffset } from "./entry/entry-batch.ts";
 export type { EntryBatch, RecordFault, RecordRun } from "./entry/entry-batch.ts";
 export { continuing, ItemCursor } from "./entry/bundle.ts";
-export type { BundleHold, BundleLog } from "./log/bundle-log.ts";
+export type { BundleHold, BundleLog } from "./log/raft-log.ts";
 export { BatchBuilder } from "./entry/batch-builder.ts";
 export { BatchMemory } from "./entry/batch-memory.ts";
 export {

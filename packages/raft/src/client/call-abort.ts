@@ -1,5 +1,4 @@
-import { forgetAbort, listenForAbort } from "@dt/rpc";
-import type { Connection } from "@dt/rpc";
+import { forgetAbort, listenForAbort, type Connection } from "@dt/rpc";
 
 /** The signal that ends a call, and how to reach the attempt that is under way. */
 export class CallAbort {

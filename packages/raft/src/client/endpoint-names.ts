@@ -1,8 +1,6 @@
 import { lookup as systemLookup } from "node:dns";
-import { isIP } from "node:net";
-import type { LookupFunction } from "node:net";
-import { endpointName } from "./link.ts";
-import type { Link } from "./link.ts";
+import { isIP, type LookupFunction } from "node:net";
+import { endpointName, type Link } from "./link.ts";
 import type { Links } from "./links.ts";
 
 /** A name is not looked up more often than this. */

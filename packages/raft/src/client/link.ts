@@ -1,6 +1,5 @@
-import { RpcClient } from "@dt/rpc";
+import { RpcClient, type ClientOptions } from "@dt/rpc";
 import { addressText } from "../core/address-text.ts";
-import type { ClientOptions } from "@dt/rpc";
 
 export interface Endpoint {
   readonly host: string;

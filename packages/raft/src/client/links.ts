@@ -1,5 +1,4 @@
-import { endpointName, Link } from "./link.ts";
-import type { Endpoint, LinkOptions } from "./link.ts";
+import { endpointName, Link, type Endpoint, type LinkOptions } from "./link.ts";
 
 /** Calls that are under way with a node that is left may take so long. */
 const LEAVE_MS = 10_000;

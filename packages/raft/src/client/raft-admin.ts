@@ -3,8 +3,13 @@ import type { Member, MemberTarget } from "../core/config-request.ts";
 import type { NodeId } from "../core/message.ts";
 import { RaftError } from "../errors.ts";
 import type { GroupStatus } from "../gen/raft.ts";
-import type { AdminReply, AdminRequest, MemberSet } from "../transport/admin-codec.ts";
-import { decodeAdminReply, encodeAdminRequest } from "../transport/admin-codec.ts";
+import {
+  decodeAdminReply,
+  encodeAdminRequest,
+  type AdminReply,
+  type AdminRequest,
+  type MemberSet,
+} from "../transport/admin-codec.ts";
 import { ADMIN_COMMAND } from "../transport/commands.ts";
 import type { RaftClient } from "./raft-client.ts";
 

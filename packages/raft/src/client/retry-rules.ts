@@ -1,5 +1,4 @@
-import { Status } from "@dt/rpc";
-import type { RpcError } from "@dt/rpc";
+import { Status, type RpcError } from "@dt/rpc";
 import type { RaftFault } from "../errors.ts";
 
 /** The group has stopped on that node, and goes on without it. */

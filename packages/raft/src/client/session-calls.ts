@@ -1,9 +1,7 @@
-import { forgetAbort, listenForAbort } from "@dt/rpc";
-import type { Decode, Encode, RpcError } from "@dt/rpc";
+import { forgetAbort, listenForAbort, type Decode, type Encode, type RpcError } from "@dt/rpc";
 import type { SessionCall, SessionKey } from "../transport/session-commands.ts";
 import { RaftError } from "../errors.ts";
-import { GroupSessions } from "./group-sessions.ts";
-import type { SessionPlace } from "./group-sessions.ts";
+import { GroupSessions, type SessionPlace } from "./group-sessions.ts";
 import type { CallOptions } from "./call-options.ts";
 
 const SESSION_EXPIRED_CODE = "DT_RAFT_SESSION_EXPIRED";

@@ -1,6 +1,14 @@
 // Hot path: per message of a stream. No closures, no promises.
-import { MessagePump, PING_COMMAND, sourceOf } from "@dt/rpc";
-import type { CallCompletion, Connection, RpcError, Stream, StreamConsumer } from "@dt/rpc";
+import {
+  MessagePump,
+  PING_COMMAND,
+  sourceOf,
+  type CallCompletion,
+  type Connection,
+  type RpcError,
+  type Stream,
+  type StreamConsumer,
+} from "@dt/rpc";
 import { encodeNothing } from "../transport/status-codec.ts";
 import { HANGING } from "./client-call.ts";
 import type { Link } from "./link.ts";

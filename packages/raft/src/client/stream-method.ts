@@ -1,6 +1,11 @@
 import { decodeMessage, encodeMessage } from "@dt/codec";
-import { methodCommand } from "@dt/rpc";
-import type { Decode, Encode, MessageCodec, ServiceDefinition } from "@dt/rpc";
+import {
+  methodCommand,
+  type Decode,
+  type Encode,
+  type MessageCodec,
+  type ServiceDefinition,
+} from "@dt/rpc";
 import { RaftError } from "../errors.ts";
 import type { StreamCommand } from "./stream-options.ts";
 

@@ -1,7 +1,6 @@
 import type { Connection } from "@dt/rpc";
 import { HANGING } from "./client-call.ts";
-import { askForLife } from "./stream-attempt.ts";
-import type { StreamAttempt } from "./stream-attempt.ts";
+import { askForLife, type StreamAttempt } from "./stream-attempt.ts";
 
 /** Milliseconds between looks at the nodes that serve streams. */
 const LOOK_MS = 1000;

@@ -6,12 +6,11 @@ import { problemsOf } from "./config-check.ts";
 import type { AdminRefusal, ConfigRequest, MemberLists } from "./config-request.ts";
 import type { CoreState } from "./core-state.ts";
 import { appendOwn } from "./append-own.ts";
-import { type Configuration, isJoint, isSameSet, membersOf } from "./membership.ts";
+import { isJoint, isSameSet, membersOf, quorumSize, type Configuration } from "./membership.ts";
 import type { NodeId } from "./message.ts";
 import { Role } from "./output.ts";
 import { isReadable } from "./reads.ts";
 import { reconfigure } from "./reconfigure.ts";
-import { refuseSilence } from "./silent-voters.ts";
 import { nextStamp } from "./stamp.ts";
 import { beginTransfer } from "./transfer.ts";
 
@@ -214,4 +213,36 @@ function hasMoved(active: Configuration, { members }: Prepare): boolean {
     const known = active.members.find((member) => member.nodeId === nodeId);
     return known?.host !== host || known.port !== port;
   });
+}
+
+/**
+ * Leader: why a change to the voters `next` would stop the group: too few of the present or of the next voters were heard
+ * within an election timeout. A leader that is new waits for their first answers. Nodes that do not vote yet are not looked
+ * at here; they have to catch up first.
+ */
+function refuseSilence(s: CoreState, next: readonly NodeId[]): AdminRefusal | null {
+  const { voters } = s.configs.active;
+  if (isSameSet(voters, next)) {
+    return null;
+  }
+  const silent = voters.filter((id) => id !== s.id && !isRecent(s, id));
+  const missing = [...missingOf(voters, silent), ...missingOf(next, silent)];
+  if (missing.length > 0) {
+    return { reason: "silent", ids: [...new Set(missing)] };
+  }
+  const unheard = voters.filter((id) => s.peer(id)?.ackedSentAtMs === -1);
+  const isTooEarly = [voters, next].some((half) => missingOf(half, unheard).length > 0);
+  return isTooEarly ? { reason: "notReady" } : null;
+}
+
+/** Those of `voters` that are away, when the others are no majority. */
+function missingOf(voters: readonly NodeId[], away: readonly NodeId[]): NodeId[] {
+  const missing = voters.filter((id) => away.includes(id));
+  return voters.length - missing.length < quorumSize(voters.length) ? missing : [];
+}
+
+/** It was heard, or the term began, within an election timeout. */
+function isRecent(s: CoreState, id: NodeId): boolean {
+  const heardMs = s.peer(id)?.heardMs ?? -Infinity;
+  return s.nowMs - heardMs < s.options.electionTimeoutMinMs;
 }

@@ -5,8 +5,7 @@ import { HandDriven, ofKind } from "./hand-driven.test.kit.ts";
 import { InputKind } from "./input.ts";
 import { MessageKind, type SnapshotChunk, type SnapshotReply, SnapshotStatus } from "./message.ts";
 import { accepted, append, heartbeat, heartbeatReply, refused } from "./messages.test.kit.ts";
-import type { Output, SnapshotBase } from "./output.ts";
-import { Role } from "./output.ts";
+import { Role, type Output, type SnapshotBase } from "./output.ts";
 import { appends, leaderOfTwo, progressOf } from "./replication.test.kit.ts";
 
 const TERM = 3;

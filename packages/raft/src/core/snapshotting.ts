@@ -1,13 +1,17 @@
 import { configurationOf } from "./membership.ts";
 import type { CoreState } from "./core-state.ts";
-import { acknowledgeCommitted } from "./following.ts";
-import { MessageKind, type NodeId, type SnapshotChunk, type SnapshotReply } from "./message.ts";
-import { SnapshotStatus } from "./message.ts";
+import { acknowledgeCommitted, follow } from "./following.ts";
+import {
+  MessageKind,
+  SnapshotStatus,
+  type NodeId,
+  type SnapshotChunk,
+  type SnapshotReply,
+} from "./message.ts";
 import { Role, type SnapshotBase } from "./output.ts";
 import { ProgressState } from "./progress.ts";
 import { reconfigure } from "./reconfigure.ts";
 import { becomeFollower } from "./role.ts";
-import { follow } from "./following.ts";
 
 /**
  * Snapshots, as far as the algorithm is concerned: who needs one, whether a part of one comes from

@@ -10,8 +10,8 @@ import {
   sealDraft,
   sealRecord,
   storedBytes,
+  type EntryType,
 } from "./record.ts";
-import type { EntryType } from "./record.ts";
 
 /** Consecutive pending entries in one slab: a batch to be. */
 interface Part {

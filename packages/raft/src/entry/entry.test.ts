@@ -3,8 +3,7 @@ import { crc32 } from "@dt/codec";
 import fc from "fast-check";
 import { describe, test } from "vitest";
 import { BatchBuilder, singleEntry } from "./batch-builder.ts";
-import { recordOffset, scanRecords, sliceBatch } from "./entry-batch.ts";
-import type { EntryBatch } from "./entry-batch.ts";
+import { recordOffset, scanRecords, sliceBatch, type EntryBatch } from "./entry-batch.ts";
 import { EntryType, RECORD_HEADER_BYTES, recordBytes } from "./record.ts";
 
 function batchOf(payloads: readonly Uint8Array[], firstIndex = 1, term = 1, chain = 0): EntryBatch {

@@ -1,7 +1,6 @@
 import type { LogState } from "../core/log-state.ts";
 import type { Write } from "../core/output.ts";
 import type { EntryBatch } from "../entry/entry-batch.ts";
-import type { BundleLog } from "./bundle-log.ts";
 
 export type {
   ConfigEntry,
@@ -127,4 +126,17 @@ export interface RaftLog {
    * empty one. Idempotent. Without it `RaftServer.removeGroup` leaves the log to its user.
    */
   remove?(isOnly?: boolean): Promise<void>;
+}
+
+/** @deprecated No group writes bundles. Every entry goes through its group's `RaftLog`. */
+export interface BundleLog {
+  hasRoom(): boolean;
+  write(bundle: Buffer, start: number, end: number, done: (error: Error | null) => void): void;
+  hold(groupId: number): BundleHold;
+}
+
+/** @deprecated See `BundleLog`. */
+export interface BundleHold {
+  readonly fill: number;
+  release(): void;
 }

@@ -1,8 +1,12 @@
 import assert from "node:assert/strict";
 import { describe, test } from "vitest";
 import { RaftError } from "../errors.ts";
-import { DEFAULT_GROUP_OPTIONS, fineTick, resolveGroupOptions } from "./group-options.ts";
-import type { GroupOptions } from "./group-options.ts";
+import {
+  DEFAULT_GROUP_OPTIONS,
+  fineTick,
+  resolveGroupOptions,
+  type GroupOptions,
+} from "./group-options.ts";
 import { LiveOptions } from "./live-options.ts";
 
 function problemsOf(input: object): readonly string[] {

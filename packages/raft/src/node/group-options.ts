@@ -1,6 +1,5 @@
 import { KNOWN_LEVEL } from "../entry/level-payload.ts";
-import { DEFAULT_CORE_OPTIONS } from "../core/options.ts";
-import type { CoreOptions } from "../core/options.ts";
+import { DEFAULT_CORE_OPTIONS, type CoreOptions } from "../core/options.ts";
 import { RaftError } from "../errors.ts";
 
 /** Timing and limits of one group. All optional; unknown names are refused. */

@@ -1,6 +1,10 @@
 import { RaftError } from "../errors.ts";
-import { fineTick, type GroupOptions, resolveGroupOptions } from "./group-options.ts";
-import type { ResolvedGroupOptions } from "./group-options.ts";
+import {
+  fineTick,
+  resolveGroupOptions,
+  type GroupOptions,
+  type ResolvedGroupOptions,
+} from "./group-options.ts";
 import type { MemoryLimits } from "./node-memory.ts";
 
 /**

@@ -1,6 +1,5 @@
 // Hot path: per turn. Bench: apps/bench raft. No promises but those of log reads.
-import type { Input } from "../core/input.ts";
-import { InputKind } from "../core/input.ts";
+import { InputKind, type Input } from "../core/input.ts";
 import { type Message, MessageKind, type NodeId } from "../core/message.ts";
 import type { LogReadRequest, Output } from "../core/output.ts";
 import type { EntryBatch } from "../entry/entry-batch.ts";

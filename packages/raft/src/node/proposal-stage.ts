@@ -10,8 +10,8 @@ import {
   SESSION_OPENING_BYTES,
   SESSION_PREFIX_BYTES,
   writeSessionPrefix,
+  type SessionCallId,
 } from "../entry/session-prefix.ts";
-import type { SessionCallId } from "../entry/session-prefix.ts";
 import { RaftError } from "../errors.ts";
 import type { ApplyStage } from "./apply-stage.ts";
 import { type DiskHandover, DiskVerdict } from "./disk-handover.ts";

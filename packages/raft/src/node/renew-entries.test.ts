@@ -2,8 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "vitest";
 import { BatchBuilder } from "../entry/batch-builder.ts";
 import { ConfigKind } from "../entry/config-payload.ts";
-import { scanRecords } from "../entry/entry-batch.ts";
-import type { EntryBatch } from "../entry/entry-batch.ts";
+import { scanRecords, type EntryBatch } from "../entry/entry-batch.ts";
 import { EntryType, RECORD_HEADER_BYTES, recordLength, recordType } from "../entry/record.ts";
 import { renewEntries } from "./renew-entries.ts";
 

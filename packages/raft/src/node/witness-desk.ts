@@ -1,8 +1,12 @@
 import type { Clock } from "@dt/fiber";
 import { type Input, InputKind } from "../core/input.ts";
 import type { RaftCore } from "../core/raft-core.ts";
-import { FORCED_INDEX, type StoreRun } from "../core/witness-record.ts";
-import type { WitnessCall, WitnessState } from "../core/witness-record.ts";
+import {
+  FORCED_INDEX,
+  type StoreRun,
+  type WitnessCall,
+  type WitnessState,
+} from "../core/witness-record.ts";
 import { NO_RUN } from "../core/witnessing.ts";
 import type { WitnessPlace, WitnessStore } from "../log/witness-store.ts";
 import { FORCED_TERMS } from "./forced-members.ts";

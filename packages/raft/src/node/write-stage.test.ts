@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "vitest";
 import type { Write } from "../core/output.ts";
-import { NO_SPACE_CODE } from "../log/raft-log.ts";
-import type { LogState, RaftLog } from "../log/raft-log.ts";
+import { NO_SPACE_CODE, type LogState, type RaftLog } from "../log/raft-log.ts";
 import { WriteStage } from "./write-stage.ts";
 
 /** A log whose answers the test gives. */

@@ -1,5 +1,4 @@
-import { decodeMessage, encodeMessage } from "@dt/codec";
-import type { ByteWriter } from "@dt/codec";
+import { decodeMessage, encodeMessage, type ByteWriter } from "@dt/codec";
 import { AdminReply, AdminRequest } from "../gen/raft.ts";
 
 export type { AdminReply, AdminRequest, MemberSet } from "../gen/raft.ts";

@@ -1,9 +1,13 @@
-import { Status } from "@dt/rpc";
-import type { CommandTable, IncomingRequest } from "@dt/rpc";
+import { Status, type CommandTable, type IncomingRequest } from "@dt/rpc";
 import { RaftError } from "../errors.ts";
 import type { RaftGroup } from "../node/raft-group.ts";
-import type { AdminReply, AdminRequest, MemberSet } from "./admin-codec.ts";
-import { decodeAdminRequest, encodeAdminReply } from "./admin-codec.ts";
+import {
+  decodeAdminRequest,
+  encodeAdminReply,
+  type AdminReply,
+  type AdminRequest,
+  type MemberSet,
+} from "./admin-codec.ts";
 import { ADMIN_COMMAND } from "./commands.ts";
 import { failRequest } from "./request-failure.ts";
 import { toGroupStatus } from "./status-codec.ts";

@@ -1,5 +1,4 @@
-import { readUint64 } from "@dt/codec";
-import type { ByteWriter } from "@dt/codec";
+import { readUint64, type ByteWriter } from "@dt/codec";
 import type { Beat, SleepNotice } from "../node/sleep/beat.ts";
 import { hasSafeUint64 } from "./message-head.ts";
 

@@ -1,8 +1,7 @@
 import { readFileSync } from "node:fs";
 import { ByteWriter } from "@dt/codec";
 import { expect, test } from "vitest";
-import { MessageKind, SnapshotStatus } from "../core/message.ts";
-import type { Message } from "../core/message.ts";
+import { MessageKind, SnapshotStatus, type Message } from "../core/message.ts";
 import { singleEntry } from "../entry/batch-builder.ts";
 import { encodeConfigPayload } from "../entry/config-payload.ts";
 import { EntryType } from "../entry/record.ts";

@@ -1,5 +1,4 @@
-import { Status } from "@dt/rpc";
-import type { PeerInfo, Refusal } from "@dt/rpc";
+import { Status, type PeerInfo, type Refusal } from "@dt/rpc";
 import { softwareVersion } from "../node/software-version.ts";
 import { MEMBER_ROLE } from "./membership-check.ts";
 import { levelOf } from "./peer-features.ts";

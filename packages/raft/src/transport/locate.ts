@@ -1,5 +1,4 @@
-import { decodeMessage, encodeMessage } from "@dt/codec";
-import type { ByteWriter } from "@dt/codec";
+import { decodeMessage, encodeMessage, type ByteWriter } from "@dt/codec";
 import type { CommandTable } from "@dt/rpc";
 import { MemberSet } from "../gen/raft.ts";
 import type { Member } from "../node/group-config.ts";

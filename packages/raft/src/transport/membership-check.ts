@@ -1,5 +1,4 @@
-import { Status } from "@dt/rpc";
-import type { AuthIdentity, PeerInfo, Refusal } from "@dt/rpc";
+import { Status, type AuthIdentity, type PeerInfo, type Refusal } from "@dt/rpc";
 import { addressText } from "../core/address-text.ts";
 import type { NodeId } from "../core/message.ts";
 import { RaftError } from "../errors.ts";

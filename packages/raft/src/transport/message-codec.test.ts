@@ -2,8 +2,7 @@ import assert from "node:assert/strict";
 import { ByteWriter } from "@dt/codec";
 import fc from "fast-check";
 import { describe, test } from "vitest";
-import { DiskSpace, MessageKind, SnapshotStatus } from "../core/message.ts";
-import type { Message } from "../core/message.ts";
+import { DiskSpace, MessageKind, SnapshotStatus, type Message } from "../core/message.ts";
 import { BatchBuilder } from "../entry/batch-builder.ts";
 import { EntryType } from "../entry/record.ts";
 import {

@@ -1,13 +1,10 @@
 // Hot path: per append message (a batch of entries), not per entry. Bench: apps/bench raft.
-import { readUint64 } from "@dt/codec";
-import type { ByteWriter } from "@dt/codec";
+import { readUint64, type ByteWriter } from "@dt/codec";
 import { FIRST_INCARNATION } from "../core/log-state.ts";
-import { MessageKind } from "../core/message.ts";
-import type { Append, DiskSpace, Message } from "../core/message.ts";
+import { MessageKind, type Append, type DiskSpace, type Message } from "../core/message.ts";
 import { NOT_CONFIRMED } from "../core/remote-reads.ts";
 import { BatchMemory, isReusable, takeOnce } from "../entry/batch-memory.ts";
-import { scanRecords } from "../entry/entry-batch.ts";
-import type { RecordFault } from "../entry/entry-batch.ts";
+import { scanRecords, type RecordFault } from "../entry/entry-batch.ts";
 import { HEADER_BYTES, hasSafeTerm, hasSafeUint64, readTerm } from "./message-head.ts";
 import { TAIL_BYTES, tailNumber, writeDouble, writeTail } from "./message-tail.ts";
 import {

@@ -1,7 +1,6 @@
 import type { ByteWriter } from "@dt/codec";
 import { FIRST_INCARNATION } from "../core/log-state.ts";
-import { DiskSpace, MessageKind } from "../core/message.ts";
-import type { Message } from "../core/message.ts";
+import { DiskSpace, MessageKind, type Message } from "../core/message.ts";
 import { HEADER_BYTES } from "./message-head.ts";
 
 /**

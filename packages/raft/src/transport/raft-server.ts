@@ -16,8 +16,7 @@ import { NodeMemory } from "../node/node-memory.ts";
 import type { SleepingGroups } from "../node/sleep/sleeping-groups.ts";
 import { Ticker } from "../node/ticker.ts";
 import { SnapshotSlots } from "../node/snapshots/snapshot-slots.ts";
-import { STATUS_COMMAND } from "./commands.ts";
-import { addGroupCommands } from "./group-commands.ts";
+import { STATUS_COMMAND, SNAPSHOT_COMMAND } from "./commands.ts";
 import { GroupEnding } from "./group-ending.ts";
 import { HostedGroup } from "./hosted-group.ts";
 import type { MemberLinksConfig } from "./member-links.ts";
@@ -28,7 +27,7 @@ import {
   type OwnIdentity,
   refusePeer,
 } from "./membership-check.ts";
-import { beatOver } from "./beats.ts";
+import { beatOver, RpcTransport } from "./rpc-transport.ts";
 import { BUILD_CAPABILITIES } from "./peer-features.ts";
 import {
   checkDrainTime,
@@ -47,9 +46,42 @@ import type {
 import { storeCapabilities } from "./store-check.ts";
 import type { StoreBook } from "./store-registry.ts";
 import { RefusalLog } from "./refusal-log.ts";
-import { RpcTransport } from "./rpc-transport.ts";
-import { decodeGroupIds, encodeStatusReply, toStatusReply } from "./status-codec.ts";
-import { WaiterLog } from "./waiter-log.ts";
+import {
+  decodeGroupIds,
+  encodeStatusReply,
+  toStatusReply,
+  encodeSnapshotTaken,
+} from "./status-codec.ts";
+import { addAdminCommands } from "./admin-commands.ts";
+import { failRequest } from "./request-failure.ts";
+import { addSessionCommands } from "./session-commands.ts";
+
+const INTERVAL_MS = 1000;
+
+/** Logs what handlers throw when they are told of their write or read: once a second at most, with how often it came up. */
+class WaiterLog {
+  readonly #logger: Logger;
+  readonly #nowMs: () => number;
+  #loggedMs = -Infinity;
+  #suppressed = 0;
+
+  constructor(logger: Logger, nowMs: () => number) {
+    this.#logger = logger;
+    this.#nowMs = nowMs;
+  }
+
+  failed(groupId: number, error: unknown): void {
+    const nowMs = this.#nowMs();
+    if (nowMs < this.#loggedMs + INTERVAL_MS) {
+      this.#suppressed++;
+      return;
+    }
+    const facts = { groupId, err: error, suppressed: this.#suppressed };
+    this.#loggedMs = nowMs;
+    this.#suppressed = 0;
+    this.#logger.error(facts, "a handler failed when it was told of its write or read");
+  }
+}
 
 /** A member notices within this time that another one is gone, and finds it again. */
 const MEMBER_LINK = {
@@ -413,4 +445,22 @@ export class RaftServer {
 
 function idOf({ groupId }: { readonly groupId: number }): number {
   return groupId;
+}
+
+/** Adds what clients and administrators may ask of every group. */
+function addGroupCommands<R>(commands: CommandTable, group: RaftGroup<R>): void {
+  addSessionCommands(commands, group);
+  commands.on(SNAPSHOT_COMMAND, (request) => {
+    group.takeSnapshot().then(
+      (meta) => request.reply(encodeSnapshotTaken, meta),
+      (error: unknown) => failRequest(request, asRaftError(error, group.groupId)),
+    );
+  });
+  addAdminCommands(commands, group as RaftGroup<never>);
+}
+
+function asRaftError(error: unknown, groupId: number): RaftError {
+  return error instanceof RaftError
+    ? error
+    : new RaftError({ code: "DT_RAFT_INTERNAL", groupId }, { cause: error });
 }

@@ -1,5 +1,4 @@
-import { ServiceError, Status } from "@dt/rpc";
-import type { IncomingRequest } from "@dt/rpc";
+import { ServiceError, Status, type IncomingRequest } from "@dt/rpc";
 import type { RaftError } from "../errors.ts";
 import { LeaderHint } from "../gen/raft.ts";
 import { encodeLeaderHint } from "./status-codec.ts";

@@ -1,6 +1,16 @@
 import type { ByteWriter } from "@dt/codec";
-import { asyncHandler, CommandTable, Status } from "@dt/rpc";
-import type { ClientTls, Counters, IncomingRequest, PeerInfo, Refusal, RpcServer } from "@dt/rpc";
+import {
+  asyncHandler,
+  CommandTable,
+  Status,
+  type ClientTls,
+  type Counters,
+  type IncomingRequest,
+  type PeerInfo,
+  type Refusal,
+  type RpcServer,
+  type Handler,
+} from "@dt/rpc";
 import { FIRST_INCARNATION } from "../core/log-state.ts";
 import { type Message, MessageKind, type NodeId } from "../core/message.ts";
 import type { Logger } from "../node/logger.ts";
@@ -8,7 +18,7 @@ import type { Member } from "../node/group-config.ts";
 import { type EntryAnswer, type EntryRequest, FetchResult } from "../node/entry-fetch.ts";
 import type { Beat } from "../node/sleep/beat.ts";
 import type { RaftTransport, TransportReceiver } from "../node/transport.ts";
-import { encodeBeat } from "./beat-codec.ts";
+import { encodeBeat, decodeBeat } from "./beat-codec.ts";
 import {
   decodeFetchAnswer,
   decodeFetchRequest,
@@ -30,9 +40,31 @@ import { MEMBER_ROLE } from "./membership-check.ts";
 import { decodeMessageBody, encodeMessageBody, encodeWithTail } from "./message-codec.ts";
 import { incarnationOf } from "./message-tail.ts";
 import { Feature } from "./peer-features.ts";
-import { StandInTable } from "./stand-in-table.ts";
 import { decodeLeaderHint } from "./status-codec.ts";
 import { FRAME_OVERHEAD_BYTES } from "./server-check.ts";
+import { randomInt } from "node:crypto";
+import type { Clock } from "@dt/fiber";
+import { SleepingGroups } from "../node/sleep/sleeping-groups.ts";
+
+/**
+ * The commands of a group whose log is under repair. It serves other members, and rejects every other request with a status and a
+ * code that clients of all versions retry at another node.
+ */
+class StandInTable extends CommandTable {
+  readonly #memberCommands: CommandTable;
+  readonly #reject: Handler;
+
+  constructor(groupId: number, memberCommands: CommandTable) {
+    super();
+    this.#memberCommands = memberCommands;
+    const message = `group ${groupId} is not available on this node until its log is repaired`;
+    this.#reject = (request) => request.fail(Status.groupStopped, "DT_RPC_GROUP_STOPPED", message);
+  }
+
+  override find(command: number): Handler {
+    return this.#memberCommands.find(command) ?? this.#reject;
+  }
+}
 
 const FETCH_TIMEOUT_MS = 10_000;
 
@@ -330,4 +362,22 @@ function isBulk(kind: MessageKind): boolean {
 function refuseRequest(request: IncomingRequest): void {
   const reason = "messages between members are one-way";
   request.fail(Status.invalid, "DT_RAFT_REQUEST_MALFORMED", reason);
+}
+
+/** Has the groups of a node sleep together with those of the nodes that know beats. */
+export function beatOver(server: RpcServer, transport: RpcTransport, clock: Clock): SleepingGroups {
+  const sleeping = new SleepingGroups({
+    run: randomInt(1, 2 ** 32),
+    clock,
+    send: (to, beat) => transport.sendBeat(to, beat),
+    isAble: (id) => transport.knowsBeats(id),
+  });
+  server.commands.on(BEAT_COMMAND, (request, body, start, end) => {
+    const from = transport.senderOf(request);
+    const beat = from === 0 ? null : decodeBeat(body, start, end);
+    if (beat !== null) {
+      sleeping.receive(from, beat);
+    }
+  });
+  return sleeping;
 }

@@ -1,13 +1,12 @@
-import { readUint64 } from "@dt/codec";
-import type { ByteWriter } from "@dt/codec";
-import { Status } from "@dt/rpc";
-import type { CommandTable, Encode, IncomingRequest } from "@dt/rpc";
+import { readUint64, type ByteWriter } from "@dt/codec";
+import { Status, type CommandTable, type Encode, type IncomingRequest } from "@dt/rpc";
 import {
   readSessionPrefix,
   SESSION_PREFIX_BYTES,
   writeSessionPrefix,
+  type SessionCallId,
+  type SessionKey,
 } from "../entry/session-prefix.ts";
-import type { SessionCallId, SessionKey } from "../entry/session-prefix.ts";
 import type { RaftError } from "../errors.ts";
 import type { RaftGroup } from "../node/raft-group.ts";
 import { OPEN_SESSION_COMMAND, SESSION_CALL_COMMAND } from "./commands.ts";

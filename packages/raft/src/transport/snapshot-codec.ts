@@ -1,7 +1,10 @@
-import { crc32, readUint64 } from "@dt/codec";
-import type { ByteWriter } from "@dt/codec";
-import { MessageKind, SnapshotStatus } from "../core/message.ts";
-import type { SnapshotChunk, SnapshotReply } from "../core/message.ts";
+import { crc32, readUint64, type ByteWriter } from "@dt/codec";
+import {
+  MessageKind,
+  SnapshotStatus,
+  type SnapshotChunk,
+  type SnapshotReply,
+} from "../core/message.ts";
 import { readTerm } from "./message-head.ts";
 
 /**

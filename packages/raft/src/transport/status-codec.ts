@@ -1,11 +1,15 @@
-import { decodeMessage, encodeMessage } from "@dt/codec";
-import type { ByteWriter } from "@dt/codec";
+import { decodeMessage, encodeMessage, type ByteWriter } from "@dt/codec";
 import { Role } from "../core/output.ts";
 import type { GroupStatus, RoleName } from "../node/group-status.ts";
 import type { LeaderHint as LeaderHintFields } from "../errors.ts";
 import type { SnapshotMeta } from "../log/snapshot-store.ts";
-import { LeaderHint, SnapshotTaken, StatusReply } from "../gen/raft.ts";
-import type { ConfigPayload, GroupStatus as GroupStatusReply } from "../gen/raft.ts";
+import {
+  LeaderHint,
+  SnapshotTaken,
+  StatusReply,
+  type ConfigPayload,
+  type GroupStatus as GroupStatusReply,
+} from "../gen/raft.ts";
 import type { Configuration } from "../core/membership.ts";
 import type { MemberRefusal } from "./member-refusals.ts";
 

@@ -1,9 +1,16 @@
 import assert from "node:assert/strict";
-import { Status } from "@dt/rpc";
-import type { IncomingRequest } from "@dt/rpc";
+import { Status, type IncomingRequest } from "@dt/rpc";
 import { onTestFinished } from "vitest";
-import { MemoryLog, RaftClient, RaftServer, failRequest } from "../../src/index.ts";
-import type { EntryCursor, RaftClientOptions, RaftGroup, StateMachine } from "../../src/index.ts";
+import {
+  MemoryLog,
+  RaftClient,
+  RaftServer,
+  failRequest,
+  type EntryCursor,
+  type RaftClientOptions,
+  type RaftGroup,
+  type StateMachine,
+} from "../../src/index.ts";
 import { freePorts } from "../../testing/free-ports.ts";
 
 export const WRITE = 256;

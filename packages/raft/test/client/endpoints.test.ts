@@ -1,10 +1,17 @@
 import assert from "node:assert/strict";
 import type { LookupFunction } from "node:net";
-import { RpcError } from "@dt/rpc";
-import type { ByteWriter } from "@dt/rpc";
+import { RpcError, type ByteWriter } from "@dt/rpc";
 import { onTestFinished, test } from "vitest";
-import { addLocateCommand, MemoryLog, RaftClient, RaftServer } from "../../src/index.ts";
-import type { EntryCursor, Endpoint, Member, StateMachine } from "../../src/index.ts";
+import {
+  addLocateCommand,
+  MemoryLog,
+  RaftClient,
+  RaftServer,
+  type EntryCursor,
+  type Endpoint,
+  type Member,
+  type StateMachine,
+} from "../../src/index.ts";
 import { freePorts } from "../../testing/free-ports.ts";
 import { MemberCluster, until } from "../members/member-cluster.kit.ts";
 import { Relay } from "../server/relay.kit.ts";

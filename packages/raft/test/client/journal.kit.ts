@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { addService, RpcError } from "@dt/rpc";
-import type { MessageCodec, ServiceContext } from "@dt/rpc";
+import { addService, RpcError, type MessageCodec, type ServiceContext } from "@dt/rpc";
 import {
   asServiceError,
   failRequest,
@@ -8,13 +7,11 @@ import {
   RaftClient,
   RaftError,
   RaftServer,
-} from "../../src/index.ts";
-import type {
-  EntryCursor,
-  Member,
-  RaftClientOptions,
-  RaftGroup,
-  StateMachine,
+  type EntryCursor,
+  type Member,
+  type RaftClientOptions,
+  type RaftGroup,
+  type StateMachine,
 } from "../../src/index.ts";
 
 export const GROUP = 1;

@@ -2,8 +2,16 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { IncomingRequest } from "@dt/rpc";
 import { expect, onTestFinished, test } from "vitest";
-import { failRequest, MemoryLog, RaftClient, RaftServer } from "../../src/index.ts";
-import type { EntryCursor, KeptResults, RaftGroup, StateMachine } from "../../src/index.ts";
+import {
+  failRequest,
+  MemoryLog,
+  RaftClient,
+  RaftServer,
+  type EntryCursor,
+  type KeptResults,
+  type RaftGroup,
+  type StateMachine,
+} from "../../src/index.ts";
 import { freePorts } from "../../testing/free-ports.ts";
 
 const WRITE = 256;

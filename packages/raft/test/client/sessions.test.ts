@@ -1,9 +1,24 @@
-import { RpcClient, ServiceError, Status } from "@dt/rpc";
-import type { AsyncAuthorize, IncomingRequest } from "@dt/rpc";
+import {
+  RpcClient,
+  ServiceError,
+  Status,
+  type AsyncAuthorize,
+  type IncomingRequest,
+} from "@dt/rpc";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { failRequest, MemoryLog, RaftClient, RaftError, RaftServer } from "../../src/index.ts";
-import type { EntryCursor, KeptResults, Member, RaftGroup, StateMachine } from "../../src/index.ts";
-import type { SessionKey } from "../../src/index.ts";
+import {
+  failRequest,
+  MemoryLog,
+  RaftClient,
+  RaftError,
+  RaftServer,
+  type EntryCursor,
+  type KeptResults,
+  type Member,
+  type RaftGroup,
+  type StateMachine,
+  type SessionKey,
+} from "../../src/index.ts";
 import { OPEN_SESSION_COMMAND, SESSION_CALL_COMMAND } from "../../src/transport/commands.ts";
 import { decodeSessionKey, encodeSessionCall } from "../../src/transport/session-commands.ts";
 import { freePorts } from "../../testing/free-ports.ts";

@@ -1,13 +1,20 @@
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
-import type { ChildProcess } from "node:child_process";
+import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { onTestFinished, test } from "vitest";
 import type { Member, RaftClient } from "../../src/index.ts";
 import { freePorts } from "../../testing/free-ports.ts";
-import { GROUP, Journal, journalClient, take, until, write } from "./journal.kit.ts";
-import type { Line, WatchRequest } from "./journal.kit.ts";
+import {
+  GROUP,
+  Journal,
+  journalClient,
+  take,
+  until,
+  write,
+  type Line,
+  type WatchRequest,
+} from "./journal.kit.ts";
 
 const WATCH = { service: Journal, method: "watch" } as const;
 const PROGRAM = fileURLToPath(new URL("./journal-process.kit.js", import.meta.url));

@@ -1,11 +1,24 @@
 import assert from "node:assert/strict";
 import { Status, ServiceError } from "@dt/rpc";
 import { onTestFinished, test } from "vitest";
-import { RaftError } from "../../src/index.ts";
-import type { Member, RaftClient, RaftClientOptions } from "../../src/index.ts";
+import {
+  RaftError,
+  type Member,
+  type RaftClient,
+  type RaftClientOptions,
+} from "../../src/index.ts";
 import { freePorts } from "../../testing/free-ports.ts";
-import { GROUP, Journal, JournalNode, journalClient, take, until, write } from "./journal.kit.ts";
-import type { Line, Renewal } from "./journal.kit.ts";
+import {
+  GROUP,
+  Journal,
+  JournalNode,
+  journalClient,
+  take,
+  until,
+  write,
+  type Line,
+  type Renewal,
+} from "./journal.kit.ts";
 
 const WATCH = { service: Journal, method: "watch" } as const;
 

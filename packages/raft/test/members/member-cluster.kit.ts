@@ -1,8 +1,17 @@
 import assert from "node:assert/strict";
 import { RpcError } from "@dt/rpc";
 import { onTestFinished } from "vitest";
-import { failRequest, MemoryLog, RaftAdmin, RaftClient, RaftServer } from "../../src/index.ts";
-import type { EntryCursor, Member, RaftGroup, StateMachine } from "../../src/index.ts";
+import {
+  failRequest,
+  MemoryLog,
+  RaftAdmin,
+  RaftClient,
+  RaftServer,
+  type EntryCursor,
+  type Member,
+  type RaftGroup,
+  type StateMachine,
+} from "../../src/index.ts";
 import { freePorts } from "../../testing/free-ports.ts";
 
 export const GROUP = 1;

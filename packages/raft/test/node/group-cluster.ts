@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import { Dispatcher, VirtualClock } from "@dt/fiber";
-import { DEFAULT_GROUP_OPTIONS, resolveGroupOptions } from "../../src/node/group-options.ts";
-import type { GroupOptions } from "../../src/node/group-options.ts";
+import {
+  DEFAULT_GROUP_OPTIONS,
+  resolveGroupOptions,
+  type GroupOptions,
+} from "../../src/node/group-options.ts";
 import type { EntryCursor } from "../../src/node/entry-cursor.ts";
 import type { GroupWitness } from "../../src/node/group-config.ts";
 import type { GroupHooks } from "../../src/node/group-hooks.ts";

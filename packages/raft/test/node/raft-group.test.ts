@@ -3,10 +3,8 @@ import { describe, test } from "vitest";
 import { type Message, MessageKind } from "../../src/core/message.ts";
 import type { Write } from "../../src/core/output.ts";
 import { MemoryLog } from "../../src/log/memory-log.ts";
-import { NO_SPACE_CODE } from "../../src/log/raft-log.ts";
-import type { RaftLog } from "../../src/log/raft-log.ts";
-import { GroupCluster } from "./group-cluster.ts";
-import type { Outcome } from "./group-cluster.ts";
+import { NO_SPACE_CODE, type RaftLog } from "../../src/log/raft-log.ts";
+import { GroupCluster, type Outcome } from "./group-cluster.ts";
 
 /** A memory log whose writes with entries fail while `error` is set. */
 class FailingLog extends MemoryLog {

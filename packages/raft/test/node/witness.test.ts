@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import { describe, test } from "vitest";
-import { MemoryLog, MemoryWitnessStore } from "../../src/index.ts";
-import type {
-  RaftLog,
-  WitnessPlace,
-  WitnessRecord,
-  WitnessStore,
-  WitnessSwap,
+import {
+  MemoryLog,
+  MemoryWitnessStore,
+  type RaftLog,
+  type WitnessPlace,
+  type WitnessRecord,
+  type WitnessStore,
+  type WitnessSwap,
 } from "../../src/index.ts";
 import { MessageKind } from "../../src/core/message.ts";
 import { DEFAULT_GROUP_OPTIONS } from "../../src/node/group-options.ts";

@@ -1,5 +1,4 @@
-import type { Message, NodeId } from "../../src/core/message.ts";
-import { MessageKind } from "../../src/core/message.ts";
+import { MessageKind, type Message, type NodeId } from "../../src/core/message.ts";
 import { SimCluster, type SimClusterOptions } from "../../testing/index.ts";
 
 /** A cluster of three with node 1 as its leader, everything delivered. */

@@ -1,8 +1,15 @@
 import { connect } from "node:net";
 import { CommandTable } from "@dt/rpc";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { type LogState, MemoryLog, MemorySnapshotStore, RaftServer } from "../../src/index.ts";
-import type { RaftServerConfig, ServedGroup, StateMachine } from "../../src/index.ts";
+import {
+  MemoryLog,
+  MemorySnapshotStore,
+  RaftServer,
+  type LogState,
+  type RaftServerConfig,
+  type ServedGroup,
+  type StateMachine,
+} from "../../src/index.ts";
 import { freePorts } from "../../testing/free-ports.ts";
 
 const MACHINE: StateMachine<null> = {

@@ -1,7 +1,14 @@
 import { RpcClient, RpcServer } from "@dt/rpc";
 import { expect, onTestFinished, test } from "vitest";
-import { KNOWN_LEVEL, type Member, MemoryLog, RaftServer } from "../../src/index.ts";
-import type { EntryCursor, RaftGroup, StateMachine } from "../../src/index.ts";
+import {
+  KNOWN_LEVEL,
+  MemoryLog,
+  RaftServer,
+  type Member,
+  type EntryCursor,
+  type RaftGroup,
+  type StateMachine,
+} from "../../src/index.ts";
 import { freePorts } from "../../testing/free-ports.ts";
 
 const machine = (): StateMachine<number> => ({

@@ -1,6 +1,12 @@
 import { describe, expect, onTestFinished, test } from "vitest";
-import { failRequest, MemoryLog, RaftClient, type RaftServer } from "../../src/index.ts";
-import type { Member, ServedGroup } from "../../src/index.ts";
+import {
+  failRequest,
+  MemoryLog,
+  RaftClient,
+  type RaftServer,
+  type Member,
+  type ServedGroup,
+} from "../../src/index.ts";
 import { until } from "../members/member-cluster.kit.ts";
 import { startServers, Sum } from "./server.kit.ts";
 

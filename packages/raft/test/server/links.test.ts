@@ -1,6 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
-import { MemoryLog, RaftServer } from "../../src/index.ts";
-import type { Member, RaftGroup } from "../../src/index.ts";
+import { MemoryLog, RaftServer, type Member, type RaftGroup } from "../../src/index.ts";
 import { freePorts } from "../../testing/free-ports.ts";
 import { until } from "../members/member-cluster.kit.ts";
 import { Relay } from "./relay.kit.ts";

@@ -1,11 +1,12 @@
 import { expect, test } from "vitest";
-import { MemoryLog, MemorySnapshotStore } from "../../src/index.ts";
-import type {
-  Proposal,
-  RaftGroup,
-  RaftServer,
-  SnapshotSource,
-  StateMachine,
+import {
+  MemoryLog,
+  MemorySnapshotStore,
+  type Proposal,
+  type RaftGroup,
+  type RaftServer,
+  type SnapshotSource,
+  type StateMachine,
 } from "../../src/index.ts";
 import { until } from "../members/member-cluster.kit.ts";
 import { startServers, Sum } from "./server.kit.ts";

@@ -5,8 +5,8 @@ import {
   MessageKind,
   RaftClient,
   type RaftServer,
+  type GroupOptions,
 } from "../../src/index.ts";
-import type { GroupOptions } from "../../src/index.ts";
 import { until } from "../members/member-cluster.kit.ts";
 import { startServers, Sum } from "./server.kit.ts";
 

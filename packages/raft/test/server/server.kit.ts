@@ -1,6 +1,5 @@
 import { onTestFinished } from "vitest";
-import { RaftServer } from "../../src/index.ts";
-import type { EntryCursor, Member, StateMachine } from "../../src/index.ts";
+import { RaftServer, type EntryCursor, type Member, type StateMachine } from "../../src/index.ts";
 import { freePorts } from "../../testing/free-ports.ts";
 
 /** Adds up what it is told to. */

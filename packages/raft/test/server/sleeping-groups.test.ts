@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
-import { MemoryLog } from "../../src/index.ts";
-import type { RaftGroup, RaftServer } from "../../src/index.ts";
+import { MemoryLog, type RaftGroup, type RaftServer } from "../../src/index.ts";
 import { until } from "../members/member-cluster.kit.ts";
 import { startServers, Sum } from "./server.kit.ts";
 

@@ -1,6 +1,12 @@
 import { expect, test } from "vitest";
-import { MemoryLog, RaftClient, RaftServer } from "../../src/index.ts";
-import type { Proposal, RaftGroup, ReadWaiter } from "../../src/index.ts";
+import {
+  MemoryLog,
+  RaftClient,
+  RaftServer,
+  type Proposal,
+  type RaftGroup,
+  type ReadWaiter,
+} from "../../src/index.ts";
 import { freePorts } from "../../testing/free-ports.ts";
 import { Counter, decodeNumber, encodeNothing } from "../client/counting-nodes.kit.ts";
 

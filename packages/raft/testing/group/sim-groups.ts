@@ -1,6 +1,6 @@
 import { isMemberOf } from "../../src/core/membership.ts";
 import type { Message } from "../../src/core/message.ts";
-import { SESSION_LIMITS } from "../../src/node/sessions/session-limits.ts";
+import { SESSION_LIMITS } from "../../src/node/sessions/session-table.ts";
 import { ClientHistory } from "../check/client-history.ts";
 import { checkLinearizable } from "../check/linearizability.ts";
 import { registerOperations } from "../check/register-operations.ts";

@@ -1,9 +1,10 @@
-import type { Message, NodeId } from "../../src/core/message.ts";
 import { describeMessage } from "./describe.ts";
 import type { EventQueue } from "./event-queue.ts";
 import type { SimRandom } from "./sim-random.ts";
 import type { SimTrace } from "./sim-trace.ts";
-import { wireCopy } from "./wire-copy.ts";
+import { MessageKind, type Message, type NodeId, type Append } from "../../src/core/message.ts";
+import { scanRecords } from "../../src/entry/entry-batch.ts";
+import { ensure } from "./sim-failure.ts";
 
 /** How one direction of one link treats messages. */
 export interface LinkFaults {
@@ -294,4 +295,30 @@ export class SimNetwork {
     }
     return link;
   }
+}
+
+/**
+ * The message as its receiver would decode it: nothing of the sender's objects is shared, and
+ * batches are found again by scanning the bytes of their records.
+ */
+function wireCopy(message: Message): Message {
+  return message.kind === MessageKind.append ? copyAppend(message) : { ...message };
+}
+
+function copyAppend(message: Append): Append {
+  const [first] = message.batches;
+  if (first === undefined) {
+    return { ...message, batches: [] };
+  }
+  const bytes = Buffer.concat(message.batches.map((batch) => batch.bytes));
+  const { prevIndex, prevTerm } = message;
+  const run = scanRecords(bytes, 0, bytes.length, prevIndex, prevTerm, first.prevChain);
+  ensure(
+    run.fault === null,
+    "wire",
+    () =>
+      `append ${message.from}>${message.to} after ${prevTerm}:${prevIndex} carries records that ` +
+      `do not follow: ${JSON.stringify(run.fault)}`,
+  );
+  return { ...message, batches: run.batches };
 }

@@ -14,9 +14,8 @@ import type { StoredLog } from "./stored-log.ts";
 import type { SimStoreBook } from "./sim-store-book.ts";
 import { ensure } from "./sim-failure.ts";
 import type { HostTiming } from "./host-timing.ts";
-import { type ProcessPartsOf, SimProcess, type Work } from "./sim-process.ts";
+import { SimProcess, type ProcessPartsOf, type Work, type StepWatchOf } from "./sim-process.ts";
 import type { NodeCounts } from "./sim-machine.ts";
-import type { StepWatchOf } from "./step-watch.ts";
 
 /** What a copy of a running node's directory holds. */
 export interface DirectoryCopy {

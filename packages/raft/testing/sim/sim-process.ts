@@ -2,7 +2,7 @@ import { InputKind, type Input } from "../../src/core/input.ts";
 import type { LogState } from "../../src/core/log-state.ts";
 import type { Message, NodeId } from "../../src/core/message.ts";
 import type { CoreOptions } from "../../src/core/options.ts";
-import type { Output } from "../../src/core/output.ts";
+import type { Output, Write } from "../../src/core/output.ts";
 import { RaftCore } from "../../src/core/raft-core.ts";
 import { WITNESS_LEVEL } from "../../src/entry/level-payload.ts";
 import { type AdminCall, adminInput } from "./admin-call.ts";
@@ -22,8 +22,22 @@ import type { SimMachine } from "./sim-machine.ts";
 import type { SimRandom } from "./sim-random.ts";
 import type { SimTrace } from "./sim-trace.ts";
 import type { SimWitness } from "./sim-witness.ts";
-import type { StepWatchOf } from "./step-watch.ts";
 import { TwinCore } from "./twin-core.ts";
+
+/** Who watches the steps of all nodes, see `Invariants`. */
+export interface StepWatchOf<Node> {
+  started(node: Node): void;
+  /** After every input; output may be waiting. */
+  stepped(node: Node): void;
+  /** Before and after the disk is given a write. */
+  writing(node: Node, write: Write): void;
+  wrote(node: Node, write: Write): void;
+  sending(node: Node, message: Message): void;
+  /** After all output was taken and acted on. */
+  taken(node: Node): void;
+  applied(node: Node, index: number, term: number, digest: number): void;
+  died(node: Node): void;
+}
 
 export interface ProcessPartsOf<Node> {
   readonly node: Node;

@@ -3,9 +3,8 @@ import { BatchBuilder } from "../../entry/batch-builder.ts";
 import type { EntryBatch } from "../../entry/entry-batch.ts";
 import { EntryType } from "../../entry/record.ts";
 import { ProposalQueue } from "../proposal-queue.ts";
-import { SESSION_LIMITS } from "./session-limits.ts";
+import { SESSION_LIMITS, SessionTable } from "./session-table.ts";
 import { SessionStage } from "./session-stage.ts";
-import { SessionTable } from "./session-table.ts";
 
 const CODEC = {
   encodeResult: (text: string) => Buffer.from(text),

@@ -1,11 +1,12 @@
 import type { EntryBatch } from "../../entry/entry-batch.ts";
 import { EntryType, recordLength, recordType, storedBytes } from "../../entry/record.ts";
-import type { SessionCallId, SessionKey } from "../../entry/session-prefix.ts";
 import {
   readSessionOpening,
   readSessionPrefix,
   SessionEntryKind,
   sessionEntryKind,
+  type SessionCallId,
+  type SessionKey,
 } from "../../entry/session-prefix.ts";
 import { RaftError } from "../../errors.ts";
 import type { ProposalQueue } from "../proposal-queue.ts";

@@ -1,8 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { EnvelopeFault } from "../snapshots/envelope.ts";
-import { SESSION_LIMITS, type SessionLimits } from "./session-limits.ts";
-import { Admission, SessionTable } from "./session-table.ts";
+import { SESSION_LIMITS, Admission, SessionTable, type SessionLimits } from "./session-table.ts";
 
 const LIMITS: SessionLimits = {
   maxSessions: 3,

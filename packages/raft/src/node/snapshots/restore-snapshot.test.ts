@@ -2,8 +2,7 @@ import { setImmediate } from "node:timers/promises";
 import { expect, it } from "vitest";
 import type { SnapshotReader } from "../../log/snapshot-store.ts";
 import { EnvelopeSource } from "./envelope.ts";
-import { restoreSnapshot } from "./restore-snapshot.ts";
-import type { RestoreTarget } from "./restore-snapshot.ts";
+import { restoreSnapshot, type RestoreTarget } from "./restore-snapshot.ts";
 
 const PIECE_BYTES = 100 << 10;
 const PIECES = 8;
