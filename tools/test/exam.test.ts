@@ -27,6 +27,6 @@ test("V1 a copy without a change finds nothing", async () => {
 });
 
 test("V1 a change that does not fit the code any more is an error", () => {
-  const patch = { file: "core/commit.js", find: "no such line", replace: "" };
+  const patch = { file: "core/replication/commit.js", find: "no such line", replace: "" };
   expect(() => new PatchedCopy([patch])).toThrow("holds 0 times, not once: no such line");
 });

@@ -1,4 +1,4 @@
-import { addressText } from "./core/address-text.ts";
+import { addressText } from "./core/membership/address-text.ts";
 import type { NodeId } from "./core/message.ts";
 
 /** Where a client should go instead. */

@@ -11,7 +11,7 @@ export { RaftGroup } from "./node/raft-group.ts";
 export type { GroupDeps, GroupWitness, Member } from "./node/group-config.ts";
 export type { GroupConfig } from "./node/raft-group.ts";
 export type { GroupHooks } from "./node/group-hooks.ts";
-export type { GroupBatches, GroupEntries, GroupEntry } from "./node/committed-entries.ts";
+export type { GroupBatches, GroupEntries, GroupEntry } from "./node/pipeline/committed-entries.ts";
 export type {
   Freshness,
   KeptResults,
@@ -22,27 +22,27 @@ export type {
   StateMachine,
 } from "./node/state-machine.ts";
 export type { SessionCallId, SessionKey } from "./entry/session-prefix.ts";
-export type { EntryCursor } from "./node/entry-cursor.ts";
+export type { EntryCursor } from "./node/pipeline/entry-cursor.ts";
 export { DEFAULT_GROUP_OPTIONS, resolveGroupOptions } from "./node/group-options.ts";
 export type { GroupOptions, ResolvedGroupOptions } from "./node/group-options.ts";
 export type { Logger } from "./node/logger.ts";
 export { RaftError } from "./errors.ts";
 export type { LeaderHint, RaftFault } from "./errors.ts";
-export { addLocateCommand } from "./transport/locate.ts";
-export { asServiceError, failRequest } from "./transport/request-failure.ts";
+export { addLocateCommand } from "./transport/handlers/locate.ts";
+export { asServiceError, failRequest } from "./transport/handlers/request-failure.ts";
 export { RaftAdmin } from "./client/raft-admin.ts";
 export type {
   AdminCallOptions,
   ChangeMembersOptions,
   PreparedChange,
 } from "./client/raft-admin.ts";
-export type { ChangeOptions } from "./node/group-admin.ts";
-export type { ConfigRequest, MemberLists, MemberTarget } from "./core/config-request.ts";
-export type { Configuration, Membership } from "./core/membership.ts";
+export type { ChangeOptions } from "./node/admin/group-admin.ts";
+export type { ConfigRequest, MemberLists, MemberTarget } from "./core/membership/config-request.ts";
+export type { Configuration, Membership } from "./core/membership/membership.ts";
 export { RaftClient } from "./client/raft-client.ts";
 export type { RaftClientOptions } from "./client/raft-client.ts";
-export type { Answerer, CallOptions } from "./client/call-options.ts";
-export type { Endpoint } from "./client/link.ts";
+export type { Answerer, CallOptions } from "./client/call/call-options.ts";
+export type { Endpoint } from "./client/discovery/link.ts";
 export type {
   ServiceMethod,
   StreamCommand,
@@ -50,26 +50,26 @@ export type {
   StreamOptions,
   StreamRequest,
   StreamResponse,
-} from "./client/stream-options.ts";
+} from "./client/stream/stream-options.ts";
 export type { SnapshotTaken, StatusReply } from "./gen/raft.ts";
 
 // For operators' tools.
-export { forceMembers, FORCED_TERMS, planForcedMembers } from "./node/forced-members.ts";
-export type { ForcedMembers, ForcedPlan } from "./node/forced-members.ts";
-export { renewEntries } from "./node/renew-entries.ts";
-export { renewSnapshot } from "./node/snapshots/renew-snapshot.ts";
-export type { RenewState } from "./node/snapshots/renew-snapshot.ts";
-export { replayLog } from "./node/snapshots/replay-log.ts";
-export type { StoredReplica } from "./node/snapshots/replay-log.ts";
+export { forceMembers, FORCED_TERMS, planForcedMembers } from "./node/recovery/forced-members.ts";
+export type { ForcedMembers, ForcedPlan } from "./node/recovery/forced-members.ts";
+export { renewEntries } from "./node/recovery/renew-entries.ts";
+export { renewSnapshot } from "./node/recovery/renew-snapshot.ts";
+export type { RenewState } from "./node/recovery/renew-snapshot.ts";
+export { replayLog } from "./node/recovery/replay-log.ts";
+export type { StoredReplica } from "./node/recovery/replay-log.ts";
 
 export { MemoryLog } from "./log/memory-log.ts";
 export { MemorySnapshotStore } from "./log/memory-snapshot-store.ts";
 export { MemoryWitnessStore } from "./log/witness-store.ts";
-export { NEW_WITNESS } from "./core/witness-record.ts";
+export { NEW_WITNESS } from "./core/witness/witness-record.ts";
 
 // For authors of logs and transports.
 export type { WitnessPlace, WitnessStore, WitnessSwap } from "./log/witness-store.ts";
-export type { StoreRun, WitnessRecord, WitnessState } from "./core/witness-record.ts";
+export type { StoreRun, WitnessRecord, WitnessState } from "./core/witness/witness-record.ts";
 export { ConfigKind, decodeConfigPayload, encodeConfigPayload } from "./entry/config-payload.ts";
 export type { ConfigPayload } from "./entry/config-payload.ts";
 export { COMPACTED_CODE, isCompacted, NO_SPACE_CODE } from "./log/raft-log.ts";
@@ -93,7 +93,7 @@ export type {
   SnapshotStore,
   SnapshotWriter,
 } from "./log/snapshot-store.ts";
-export { type HeardCommit, laterEnd, type RemovedEnd } from "./core/log-state.ts";
+export { type HeardCommit, laterEnd, type RemovedEnd } from "./core/log/log-state.ts";
 export type { RaftTransport, TransportReceiver } from "./node/transport.ts";
 export { KNOWN_LEVEL, readLevel } from "./entry/level-payload.ts";
 export type { LevelPayload } from "./entry/level-payload.ts";
@@ -122,8 +122,8 @@ export {
   storedBytes,
 } from "./entry/record.ts";
 export type { Write } from "./core/output.ts";
-export type { HardState } from "./core/log-state.ts";
-export type { IoId } from "./core/log-state.ts";
+export type { HardState } from "./core/log/log-state.ts";
+export type { IoId } from "./core/log/log-state.ts";
 
 // For hosts that drive the core themselves.
 export { RaftCore } from "./core/raft-core.ts";
@@ -136,5 +136,5 @@ export { MessageKind } from "./core/message.ts";
 export type { Message, NodeId } from "./core/message.ts";
 export { DropReason, Role } from "./core/output.ts";
 export type { Output } from "./core/output.ts";
-export type { StoreBook } from "./transport/store-registry.ts";
-export type { StoreStart } from "./transport/store-registry.ts";
+export type { StoreBook } from "./transport/handshake/store-registry.ts";
+export type { StoreStart } from "./transport/handshake/store-registry.ts";

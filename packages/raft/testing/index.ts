@@ -1,8 +1,11 @@
 // For authors of logs.
-export type { ConformanceRunner, LogStorage } from "./conformance-cases.ts";
-export { runRaftLogConformance } from "./log-conformance.ts";
-export { runLogHeadConformance } from "./log-head-conformance.ts";
-export { runSnapshotStoreConformance, type SnapshotStorage } from "./snapshot-store-conformance.ts";
+export type { ConformanceRunner, LogStorage } from "./conformance/conformance-cases.ts";
+export { runRaftLogConformance } from "./conformance/log-conformance.ts";
+export { runLogHeadConformance } from "./conformance/log-head-conformance.ts";
+export {
+  runSnapshotStoreConformance,
+  type SnapshotStorage,
+} from "./conformance/snapshot-store-conformance.ts";
 
 // For tests with real sockets.
 export { freePorts } from "./free-ports.ts";
@@ -21,7 +24,7 @@ export { SimNode, type NodeParts } from "./sim/sim-node.ts";
 export type { NodeCounts } from "./sim/sim-machine.ts";
 export { type HostTiming, PROMPT_HOST } from "./sim/host-timing.ts";
 export type { AdminCall, AdminRequest } from "./sim/admin-call.ts";
-export type { SealedWrites } from "./sim/call-intake.ts";
+export type { SealedWrites } from "./sim/call-handler.ts";
 export type { Work } from "./sim/sim-process.ts";
 export type { ProcessParts } from "./sim/sim-node.ts";
 export type { StepWatch } from "./sim/sim-node.ts";
@@ -32,17 +35,17 @@ export {
   type NetworkCounts,
   type NetworkPort,
   SimNetwork,
-} from "./sim/sim-network.ts";
-export { type DiskTiming, FAST_DISK, SimDisk } from "./sim/sim-disk.ts";
-export { StoredLog } from "./sim/stored-log.ts";
-export { preloadedLog } from "./sim/preloaded-log.ts";
-export { DriftingClock, SIM_EPOCH_MS } from "./sim/drifting-clock.ts";
-export { EventQueue, type SimEvent } from "./sim/event-queue.ts";
-export { SimRandom } from "./sim/sim-random.ts";
-export { SimTrace } from "./sim/sim-trace.ts";
+} from "./sim/network/sim-network.ts";
+export { type DiskTiming, FAST_DISK, SimDisk } from "./sim/disk/sim-disk.ts";
+export { StoredLog } from "./sim/disk/stored-log.ts";
+export { preloadedLog } from "./sim/disk/preloaded-log.ts";
+export { DriftingClock, SIM_EPOCH_MS } from "./sim/runtime/drifting-clock.ts";
+export { EventQueue, type SimEvent } from "./sim/runtime/event-queue.ts";
+export { SimRandom } from "./sim/runtime/sim-random.ts";
+export { SimTrace } from "./sim/runtime/sim-trace.ts";
 export { SimWitness, type StoreFaults } from "./sim/sim-witness.ts";
-export { withoutEntropy } from "./sim/entropy-trap.ts";
-export { isRejection, SimFailure } from "./sim/sim-failure.ts";
+export { withoutEntropy } from "./sim/runtime/entropy-trap.ts";
+export { isRejection, SimFailure } from "./sim/runtime/sim-failure.ts";
 export { describeInput, describeMessage, describeRole } from "./sim/describe.ts";
 export {
   type ApplyListener,

@@ -7,12 +7,12 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
     what: "an answer to an earlier round of heartbeats confirms later reads",
     patches: [
       {
-        file: "core/leading.js",
+        file: "core/replication/leader.js",
         find: "if (reply.readToken > peer.ackedReadToken) {",
         replace: "if (s.reads.newestToken > peer.ackedReadToken) {",
       },
       {
-        file: "core/leading.js",
+        file: "core/replication/leader.js",
         find: "peer.ackedReadToken = Math.min(reply.readToken, s.reads.newestToken);",
         replace: "peer.ackedReadToken = s.reads.newestToken;",
       },
@@ -27,7 +27,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
     what: "a node campaigns when it must not (in the original: by members of the past; here: while a lease counts on it)",
     patches: [
       {
-        file: "core/election.js",
+        file: "core/election/election.js",
         find: "const isFree = s.isLeaderLeaseless || !isLeaderAlive(s);",
         replace: "const isFree = true;",
       },
@@ -57,7 +57,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
     what: "members of an entry that is gone stay in effect (here: cut away; in the original: replaced by a snapshot)",
     patches: [
       {
-        file: "core/following.js",
+        file: "core/replication/follower.js",
         find: "isReconfigured = s.configs.truncate(from);",
         replace: "isReconfigured = false;",
       },
@@ -72,7 +72,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
     what: "the quorum's index is taken from a list that is only partly sorted",
     patches: [
       {
-        file: "core/quorum.js",
+        file: "core/membership/quorum.js",
         find: "while (at >= 0 && values[at] < value) {",
         replace: "while (at >= 1 && values[at] < value) {",
       },
@@ -87,7 +87,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
     what: "a follower commits entries that the message did not verify",
     patches: [
       {
-        file: "core/following.js",
+        file: "core/replication/follower.js",
         find: "commitTo(s, Math.min(append.commitIndex, verifiedIndex));",
         replace: "commitTo(s, Math.min(append.commitIndex, s.log.lastIndex));",
       },
@@ -102,7 +102,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
     what: "a vote is given while its write is under way, and held though the write fails",
     patches: [
       {
-        file: "core/voting.js",
+        file: "core/election/voting.js",
         find: "if (s.writes.isHardStateDurable) {\n        replyToVote(",
         replace: "if (s.vote !== 0) {\n        replyToVote(",
       },
@@ -117,7 +117,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
     what: "a sync that failed counts as done",
     patches: [
       {
-        file: "node/write-stage.js",
+        file: "node/pipeline/write-stage.js",
         find: "if (error === null) {",
         replace: "if (error === null || !isNoSpace(error)) {",
       },
@@ -132,12 +132,12 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
     what: "a node that lost its disk comes back with its old id, and counts",
     patches: [
       {
-        file: "transport/store-check.js",
+        file: "transport/handshake/store-check.js",
         find: "if (!sharesOurs && (known === null || known === store)) {",
         replace: "if (!sharesOurs) {",
       },
       {
-        file: "transport/start-check.js",
+        file: "transport/handshake/start-check.js",
         find: "known === null || goesOn(known, start)",
         replace: "true",
       },
@@ -152,7 +152,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
     what: "a node whose disk was put back from an old copy comes back, and counts",
     patches: [
       {
-        file: "transport/start-check.js",
+        file: "transport/handshake/start-check.js",
         find: "known === null || goesOn(known, start)",
         replace: "true",
       },
@@ -167,7 +167,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
     what: "a log that ends before what leaders said to be committed is voted for",
     patches: [
       {
-        file: "core/heard-commit.js",
+        file: "core/replication/heard-commit.js",
         find: "heardCommit !== undefined &&",
         replace: "false &&",
       },
@@ -182,7 +182,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
     what: "a voter that deleted its log forgets that others count on what it had",
     patches: [
       {
-        file: "core/heard-commit.js",
+        file: "core/replication/heard-commit.js",
         find: "removedEnd !== undefined &&",
         replace: "false &&",
       },
@@ -195,7 +195,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
   {
     id: "less than acknowledged",
     what: "a follower that runs anew is taken to have what it had acknowledged",
-    patches: [{ file: "core/leading.js", find: "peer.restarted();", replace: "" }],
+    patches: [{ file: "core/replication/leader.js", find: "peer.restarted();", replace: "" }],
     runs: "core",
     focus: "rollback",
     budget: 500,
@@ -221,7 +221,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
     what: "a leader counts entries that its own disk does not hold",
     patches: [
       {
-        file: "core/commit.js",
+        file: "core/replication/commit.js",
         find: "reachedByQuorum(s, s.writes.durableIndex)",
         replace: "reachedByQuorum(s, s.log.lastIndex)",
       },
@@ -236,7 +236,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
     what: "a lease counts from when the answer came, not from when the question left",
     patches: [
       {
-        file: "core/leading.js",
+        file: "core/replication/leader.js",
         find: "const sentAtMs = Math.min(reply.sentAtMs, s.nowMs);",
         replace: "const sentAtMs = s.nowMs;",
       },
@@ -251,7 +251,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
     what: "who loses its vote by an entry that is not committed does not campaign, though only such nodes hold it",
     patches: [
       {
-        file: "core/election.js",
+        file: "core/election/election.js",
         find: "s.isVoterUntilCommit;",
         replace: "false;",
       },
@@ -266,7 +266,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
     what: "entries of an earlier term are committed by counting copies",
     patches: [
       {
-        file: "core/commit.js",
+        file: "core/replication/commit.js",
         find: "index < s.termStartIndex",
         replace: "index < 1",
       },
@@ -281,7 +281,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
     what: "an answer to a heartbeat of an earlier term echoes its read token with the term of now",
     patches: [
       {
-        file: "core/following.js",
+        file: "core/replication/follower.js",
         find: "readToken: isOfNow ? heartbeat.readToken : 0,",
         replace: "readToken: heartbeat.readToken,",
       },

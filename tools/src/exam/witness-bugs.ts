@@ -49,26 +49,26 @@ export const WITNESS_BUGS: readonly HistoricalBug[] = [
   ]),
   bug("old term", "a leader that starts again goes on in its old term", [
     {
-      file: "core/election.js",
+      file: "core/election/election.js",
       find: "enterTerm(s, s.term + 1, s.id);",
       replace: "enterTerm(s, s.vote === s.id ? s.term : s.term + 1, s.id);",
     },
   ]),
   bug("volatile ack", "a replica acknowledges what is not on its disk yet", [
     {
-      file: "core/following.js",
+      file: "core/replication/follower.js",
       find: "s.acks.release(s.writes.durableSequence)",
       replace: "s.acks.release(Infinity)",
     },
   ]),
   bug("wiped replica", "a replica that has lost its disk stays a member", [
     {
-      file: "transport/store-check.js",
+      file: "transport/handshake/store-check.js",
       find: "if (!sharesOurs && (known === null || known === store)) {",
       replace: "if (!sharesOurs) {",
     },
     {
-      file: "transport/start-check.js",
+      file: "transport/handshake/start-check.js",
       find: "known === null || goesOn(known, start)",
       replace: "true",
     },
@@ -78,7 +78,7 @@ export const WITNESS_BUGS: readonly HistoricalBug[] = [
       replace: "return 1;",
     },
     {
-      file: "../testing/random/faults.js",
+      file: "../testing/random/faults/faults.js",
       find: "witness: [",
       replace: "witness: [wipe, ",
     },
@@ -129,7 +129,7 @@ function bug(id: string, what: string, patches: readonly Patch[], seed = 1): His
 }
 
 function witnessing(find: string, replace: string): Patch {
-  return { file: "core/witnessing.js", find, replace };
+  return { file: "core/witness/witnessing.js", find, replace };
 }
 
 function store(find: string, replace: string): Patch {

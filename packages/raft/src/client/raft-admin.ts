@@ -1,5 +1,5 @@
 import type { RpcError } from "@dt/rpc";
-import type { Member, MemberTarget } from "../core/config-request.ts";
+import type { Member, MemberTarget } from "../core/membership/config-request.ts";
 import type { NodeId } from "../core/message.ts";
 import { RaftError } from "../errors.ts";
 import type { GroupStatus } from "../gen/raft.ts";
@@ -9,8 +9,8 @@ import {
   type AdminReply,
   type AdminRequest,
   type MemberSet,
-} from "../transport/admin-codec.ts";
-import { ADMIN_COMMAND } from "../transport/commands.ts";
+} from "../transport/wire/admin-codec.ts";
+import { ADMIN_COMMAND } from "../transport/wire/commands.ts";
 import type { RaftClient } from "./raft-client.ts";
 
 export interface AdminCallOptions {

@@ -6,26 +6,26 @@ import {
   decodeStatusReply,
   encodeGroupIds,
   encodeNothing,
-} from "../transport/status-codec.ts";
+} from "../transport/wire/status-codec.ts";
 import {
   LOCATE_COMMAND,
   OPEN_SESSION_COMMAND,
   SESSION_CALL_COMMAND,
   SNAPSHOT_COMMAND,
   STATUS_COMMAND,
-} from "../transport/commands.ts";
-import { decodeMembers, encodeGroupId } from "../transport/locate.ts";
-import { decodeSessionKey, encodeSessionCall } from "../transport/session-commands.ts";
-import type { CallOptions } from "./call-options.ts";
-import { CallAbort } from "./call-abort.ts";
-import { CallRouter } from "./call-router.ts";
-import { ClientCall } from "./client-call.ts";
-import { EndpointNames } from "./endpoint-names.ts";
-import { GroupStreams } from "./group-streams.ts";
-import type { Endpoint, LinkOptions } from "./link.ts";
-import { Links } from "./links.ts";
-import { MemberWatch } from "./member-watch.ts";
-import { SessionCalls } from "./session-calls.ts";
+} from "../transport/wire/commands.ts";
+import { decodeMembers, encodeGroupId } from "../transport/handlers/locate.ts";
+import { decodeSessionKey, encodeSessionCall } from "../transport/handlers/session-commands.ts";
+import type { CallOptions } from "./call/call-options.ts";
+import { CallAbort } from "./call/call-abort.ts";
+import { CallRouter } from "./call/call-router.ts";
+import { ClientCall } from "./call/client-call.ts";
+import { EndpointNames } from "./discovery/endpoint-names.ts";
+import { GroupStreams } from "./stream/group-streams.ts";
+import type { Endpoint, LinkOptions } from "./discovery/link.ts";
+import { Links } from "./discovery/links.ts";
+import { MemberWatch } from "./discovery/member-watch.ts";
+import { SessionCalls } from "./session/session-calls.ts";
 import type {
   ServiceMethod,
   StreamCommand,
@@ -33,8 +33,8 @@ import type {
   StreamOptions,
   StreamRequest,
   StreamResponse,
-} from "./stream-options.ts";
-import type { GivenMethod } from "./stream-method.ts";
+} from "./stream/stream-options.ts";
+import type { GivenMethod } from "./stream/stream-method.ts";
 
 const ALL_GROUPS: ReadonlySet<number> = new Set();
 const REFRESH_MS = 5000;

@@ -2,7 +2,7 @@ import type { EntryBatch } from "../entry/entry-batch.ts";
 import type { CoreState } from "./core-state.ts";
 import { invariant } from "./invariant.ts";
 import { Role } from "./output.ts";
-import type { Peer } from "./progress.ts";
+import type { Peer } from "./replication/progress.ts";
 
 /** Claims about one node's state that hold between any two steps. */
 export function assertCoreInvariants(s: CoreState): void {

@@ -1,12 +1,12 @@
 import type { Member } from "../entry/config-payload.ts";
-import type { LogState } from "./log-state.ts";
-import { AskedReads } from "./asked-reads.ts";
-import { ConfigTrack } from "./config-track.ts";
-import { GatedAcks } from "./gated-acks.ts";
+import type { LogState } from "./log/log-state.ts";
+import { AskedReads } from "./read/forwarded-reads.ts";
+import { ConfigTrack } from "./membership/config-track.ts";
+import { GatedAcks } from "./replication/gated-acks.ts";
 import { invariant } from "./invariant.ts";
-import { LevelTrack } from "./level-track.ts";
-import { LogClock } from "./log-clock.ts";
-import { LogView } from "./log-view.ts";
+import { LevelTrack } from "./log/level-track.ts";
+import { LogClock } from "./log/log-clock.ts";
+import { LogView } from "./log/log-view.ts";
 import {
   configurationOf,
   isJoint,
@@ -15,18 +15,18 @@ import {
   quorumSize,
   type ConfigEntry,
   type Configuration,
-} from "./membership.ts";
+} from "./membership/membership.ts";
 import type { NodeId } from "./message.ts";
 import type { CoreOptions } from "./options.ts";
 import { Outbox } from "./outbox.ts";
 import { Role } from "./output.ts";
-import { PendingReads } from "./pending-reads.ts";
-import { Peer } from "./progress.ts";
+import { PendingReads } from "./read/pending-reads.ts";
+import { Peer } from "./replication/progress.ts";
 import { nextRandom, randomBetween, seedRandom } from "./random.ts";
-import { TermRuns } from "./term-runs.ts";
-import { Witness } from "./witness.ts";
-import type { StoreRun } from "./witness-record.ts";
-import { WriteTracker } from "./write-tracker.ts";
+import { TermRuns } from "./log/term-runs.ts";
+import { Witness } from "./witness/witness.ts";
+import type { StoreRun } from "./witness/witness-record.ts";
+import { WriteTracker } from "./log/write-tracker.ts";
 
 /** What a core starts from. */
 export interface CoreConfig {

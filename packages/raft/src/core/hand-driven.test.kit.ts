@@ -1,8 +1,8 @@
 import type { EntryBatch } from "../entry/entry-batch.ts";
 import { batchOf } from "./entries.test.kit.ts";
 import { type Input, InputKind } from "./input.ts";
-import type { HeardCommit, RemovedEnd, HardState } from "./log-state.ts";
-import type { ConfigEntry } from "./membership.ts";
+import type { HeardCommit, RemovedEnd, HardState } from "./log/log-state.ts";
+import type { ConfigEntry } from "./membership/membership.ts";
 import type { Message, MessageKind, NodeId } from "./message.ts";
 import { preVoteReply, voteReply } from "./messages.test.kit.ts";
 import { type CoreOptions, DEFAULT_CORE_OPTIONS } from "./options.ts";

@@ -1,9 +1,9 @@
 import type { EntryBatch } from "../entry/entry-batch.ts";
-import type { ConfigRequest } from "./config-request.ts";
+import type { ConfigRequest } from "./membership/config-request.ts";
 import type { Message, NodeId } from "./message.ts";
-import type { WitnessAnswer } from "./witness-record.ts";
+import type { WitnessAnswer } from "./witness/witness-record.ts";
 
-import type { IoId } from "./log-state.ts";
+import type { IoId } from "./log/log-state.ts";
 import type { SnapshotBase } from "./output.ts";
 
 export const InputKind = {

@@ -1,7 +1,7 @@
-import type { AdminAnswer } from "./config-request.ts";
+import type { AdminAnswer } from "./membership/config-request.ts";
 import type { Message } from "./message.ts";
 import type { LogReadRequest, ProposeDrop, ReadDrop, ReadGrant, SnapshotWork } from "./output.ts";
-import type { WitnessCall } from "./witness-record.ts";
+import type { WitnessCall } from "./witness/witness-record.ts";
 
 /**
  * What the steps since the last `take` produced, apart from what `take` derives from the state. A list is null while it is

@@ -1,9 +1,9 @@
 import type { EntryBatch } from "../entry/entry-batch.ts";
-import type { AdminAnswer } from "./config-request.ts";
-import type { IoId, LogBase, HardState } from "./log-state.ts";
-import type { Configuration } from "./membership.ts";
+import type { AdminAnswer } from "./membership/config-request.ts";
+import type { IoId, LogBase, HardState } from "./log/log-state.ts";
+import type { Configuration } from "./membership/membership.ts";
 import type { Message, NodeId, SnapshotChunk, SnapshotReply } from "./message.ts";
-import type { WitnessCall } from "./witness-record.ts";
+import type { WitnessCall } from "./witness/witness-record.ts";
 
 export const Role = { follower: 0, preCandidate: 1, candidate: 2, leader: 3 } as const;
 export type Role = (typeof Role)[keyof typeof Role];

@@ -1,23 +1,23 @@
 import type { EntryBatch } from "../entry/entry-batch.ts";
 import { assertCoreInvariants, digestCore } from "./core-check.ts";
 import { type CoreConfig, CoreState } from "./core-state.ts";
-import { freshSinceMs } from "./freshness.ts";
+import { freshSinceMs } from "./read/freshness.ts";
 import { type Input, InputKind } from "./input.ts";
-import type { HeardCommit } from "./log-state.ts";
-import type { Configuration } from "./membership.ts";
+import type { HeardCommit } from "./log/log-state.ts";
+import type { Configuration } from "./membership/membership.ts";
 import type { Heartbeat, HeartbeatReply, Message, NodeId } from "./message.ts";
 import { type Output, type ReadGrant, Role } from "./output.ts";
-import type { ProgressView } from "./progress.ts";
-import { compareClocks } from "./lease.ts";
-import { isReadable } from "./readable.ts";
-import { isRoundDue, roundDueMs, startRound } from "./rounds.ts";
-import { companions, hasAllOf, isAnswered, isQuiet } from "./sleep.ts";
-import { nextStamp } from "./stamp.ts";
+import type { ProgressView } from "./replication/progress.ts";
+import { compareClocks } from "./read/lease.ts";
+import { isReadable } from "./read/readable.ts";
+import { isRoundDue, roundDueMs, startRound } from "./read/rounds.ts";
+import { companions, hasAllOf, isAnswered, isQuiet } from "./quiescence.ts";
+import { nextStamp } from "./log/timestamp.ts";
 import { step } from "./step.ts";
 import { hasOutput, takeOutput } from "./take.ts";
 import { tickDueMs } from "./tick-due.ts";
-import type { WitnessRecord } from "./witness-record.ts";
-import { accepts } from "./witnessing.ts";
+import type { WitnessRecord } from "./witness/witness-record.ts";
+import { accepts } from "./witness/witnessing.ts";
 
 export type { CoreConfig } from "./core-state.ts";
 

@@ -1,6 +1,6 @@
 import type { EntryBatch } from "../entry/entry-batch.ts";
-import { advanceCommit } from "./commit.ts";
-import { onConfigRequest } from "./config-change.ts";
+import { advanceCommit } from "./replication/commit.ts";
+import { onConfigRequest } from "./membership/config-change.ts";
 import type { CoreState } from "./core-state.ts";
 import {
   onCampaign,
@@ -9,12 +9,12 @@ import {
   onVoteReply,
   recountVotes,
   tickElection,
-} from "./election.ts";
-import { onAppend, onHeartbeat, releaseAcks } from "./following.ts";
-import { freshSinceMs, noteFreshness } from "./freshness.ts";
+} from "./election/election.ts";
+import { onAppend, onHeartbeat, releaseAcks } from "./replication/follower.ts";
+import { freshSinceMs, noteFreshness } from "./read/freshness.ts";
 import { type Input, InputKind } from "./input.ts";
 import { invariant } from "./invariant.ts";
-import { onFollowerReply, onPropose, onReadIndex, tickLeader } from "./leading.ts";
+import { onFollowerReply, onPropose, onReadIndex, tickLeader } from "./replication/leader.ts";
 import {
   type AppendReply,
   type HeartbeatReply,
@@ -23,21 +23,21 @@ import {
   type NodeId,
 } from "./message.ts";
 import { Role } from "./output.ts";
-import { onRead } from "./reads.ts";
-import { onReadIndexReply } from "./remote-reads.ts";
-import { onLogRead, onUnreachable } from "./replication.ts";
-import { becomeFollower } from "./role.ts";
-import { showWitnesses } from "./show-witnesses.ts";
+import { onRead } from "./read/reads.ts";
+import { onReadIndexReply } from "./read/remote-reads.ts";
+import { onLogRead, onUnreachable } from "./replication/replication.ts";
+import { becomeFollower } from "./election/role.ts";
+import { showWitnesses } from "./witness/witness-progress.ts";
 import {
   onSnapshotChunk,
   onSnapshotReceived,
   onSnapshotReply,
   onSnapshotSent,
-} from "./snapshotting.ts";
-import { hearSigns } from "./sleep.ts";
-import { advanceTransfer, onTransfer } from "./transfer.ts";
-import { onVoteRequest } from "./voting.ts";
-import { onWitnessAnswer } from "./witnessing.ts";
+} from "./replication/snapshotting.ts";
+import { hearSigns } from "./quiescence.ts";
+import { advanceTransfer, onTransfer } from "./election/transfer.ts";
+import { onVoteRequest } from "./election/voting.ts";
+import { onWitnessAnswer } from "./witness/witnessing.ts";
 
 /** Changes the state by one input. */
 export function step(s: CoreState, input: Input): void {

@@ -1,8 +1,8 @@
 import type { CoreState } from "./core-state.ts";
-import { flushHeartbeats } from "./leading.ts";
+import { flushHeartbeats } from "./replication/leader.ts";
 import { type Output, Role, type Write } from "./output.ts";
-import { flushAppends, tellCommit } from "./replication.ts";
-import { isRoundDue, noteRound, startRound } from "./rounds.ts";
+import { flushAppends, tellCommit } from "./replication/replication.ts";
+import { isRoundDue, noteRound, startRound } from "./read/rounds.ts";
 
 export function hasOutput(s: CoreState): boolean {
   return (

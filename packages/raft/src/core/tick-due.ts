@@ -1,5 +1,5 @@
 import type { CoreState } from "./core-state.ts";
-import { quorumHeardMs } from "./leading.ts";
+import { quorumHeardMs } from "./replication/leader.ts";
 import { Role } from "./output.ts";
 
 /**

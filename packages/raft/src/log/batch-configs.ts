@@ -1,4 +1,4 @@
-import type { ConfigEntry } from "../core/log-state.ts";
+import type { ConfigEntry } from "../core/log/log-state.ts";
 import type { EntryBatch } from "../entry/entry-batch.ts";
 import {
   EntryType,

@@ -1,6 +1,6 @@
 import { test } from "vitest";
-import { runRaftLogConformance } from "../../testing/log-conformance.ts";
-import { runLogHeadConformance } from "../../testing/log-head-conformance.ts";
+import { runRaftLogConformance } from "../../testing/conformance/log-conformance.ts";
+import { runLogHeadConformance } from "../../testing/conformance/log-head-conformance.ts";
 import { MemoryLog } from "./memory-log.ts";
 
 async function create() {

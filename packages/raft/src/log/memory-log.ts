@@ -5,7 +5,7 @@ import {
   type LogBase,
   type RemovedEnd,
   type HardState,
-} from "../core/log-state.ts";
+} from "../core/log/log-state.ts";
 import type { Write } from "../core/output.ts";
 import { type EntryBatch, recordOffset, sliceBatch } from "../entry/entry-batch.ts";
 import { recordLength, recordTimestamp, storedBytes } from "../entry/record.ts";

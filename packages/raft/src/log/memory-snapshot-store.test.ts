@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "vitest";
-import { runSnapshotStoreConformance } from "../../testing/snapshot-store-conformance.ts";
+import { runSnapshotStoreConformance } from "../../testing/conformance/snapshot-store-conformance.ts";
 import { MemorySnapshotStore } from "./memory-snapshot-store.ts";
 import { isSnapshotDamaged } from "./snapshot-store.ts";
 

@@ -1,4 +1,4 @@
-import type { LogState } from "../core/log-state.ts";
+import type { LogState } from "../core/log/log-state.ts";
 import type { Write } from "../core/output.ts";
 import type { EntryBatch } from "../entry/entry-batch.ts";
 
@@ -9,7 +9,7 @@ export type {
   LogState,
   RemovedEnd,
   TermRun,
-} from "../core/log-state.ts";
+} from "../core/log/log-state.ts";
 
 /** The code of an error that leaves the log usable, see `RaftLog.write`. */
 export const NO_SPACE_CODE = "DT_LOG_NO_SPACE";

@@ -1,4 +1,8 @@
-import { NEW_WITNESS, type WitnessRecord, type WitnessState } from "../core/witness-record.ts";
+import {
+  NEW_WITNESS,
+  type WitnessRecord,
+  type WitnessState,
+} from "../core/witness/witness-record.ts";
 
 /** Which record: every life of a group has its own, and so has every witness that it ever had. */
 export interface WitnessPlace {

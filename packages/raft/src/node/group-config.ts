@@ -1,19 +1,19 @@
 import type { Clock, Dispatcher } from "@dt/fiber";
 import type { NodeId } from "../core/message.ts";
-import type { StoreRun } from "../core/witness-record.ts";
+import type { StoreRun } from "../core/witness/witness-record.ts";
 import type { Member } from "../entry/config-payload.ts";
 import type { RaftError } from "../errors.ts";
 import type { RaftLog } from "../log/raft-log.ts";
 import type { SnapshotStore } from "../log/snapshot-store.ts";
 import type { WitnessStore } from "../log/witness-store.ts";
 import type { GroupHooks } from "./group-hooks.ts";
-import type { GroupMeter } from "./group-meter.ts";
+import type { GroupMeter } from "./scheduler/group-meter.ts";
 import type { ResolvedGroupOptions } from "./group-options.ts";
 import type { Logger } from "./logger.ts";
 import type { NodeMemory } from "./node-memory.ts";
 import type { SnapshotSlots } from "./snapshots/snapshot-slots.ts";
-import type { Ticker } from "./ticker.ts";
-import type { SleepingGroups } from "./sleep/sleeping-groups.ts";
+import type { Ticker } from "./scheduler/ticker.ts";
+import type { SleepingGroups } from "./quiesce/quiescent-groups.ts";
 import type { StateMachine } from "./state-machine.ts";
 import type { RaftTransport } from "./transport.ts";
 

@@ -1,8 +1,8 @@
 // Hot path: `afterTurn`, per turn of a group with hooks. Bench: apps/bench raft. No closures, no promises.
 import { Role } from "../core/output.ts";
 import type { RaftCore } from "../core/raft-core.ts";
-import type { ApplyStage } from "./apply-stage.ts";
-import type { GroupStanding } from "./group-standing.ts";
+import type { ApplyStage } from "./pipeline/apply-stage.ts";
+import type { GroupStanding } from "./group-availability.ts";
 import type { Logger } from "./logger.ts";
 
 /**

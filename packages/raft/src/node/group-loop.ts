@@ -1,18 +1,18 @@
 // Hot path: per turn. Bench: apps/bench raft.
 import { type Clock, type FiberGen, sleepUntilShutdown } from "@dt/fiber";
 import { InputKind } from "../core/input.ts";
-import type { IoId } from "../core/log-state.ts";
+import type { IoId } from "../core/log/log-state.ts";
 import { type Message, MessageKind } from "../core/message.ts";
 import { type Output, Role, type SnapshotWork } from "../core/output.ts";
 import type { BaseGroupConfig, GroupDeps } from "./group-config.ts";
-import { TurnTimes } from "./group-meter.ts";
+import { TurnTimes } from "./scheduler/group-meter.ts";
 import type { GroupParts } from "./group-parts.ts";
-import { type GroupTicks, LOOK_BYTES } from "./group-ticks.ts";
-import { ReadFastPath } from "./read-fast-path.ts";
-import type { GroupSleep } from "./sleep/group-sleep.ts";
+import { type GroupTicks, LOOK_BYTES } from "./scheduler/group-ticks.ts";
+import { ReadFastPath } from "./pipeline/read-fast-path.ts";
+import type { GroupSleep } from "./quiesce/group-quiescence.ts";
 import type { StateMachine } from "./state-machine.ts";
-import type { TurnTaker } from "./turn-signal.ts";
-import type { WriteListener } from "./write-stage.ts";
+import type { TurnTaker } from "./scheduler/turn-signal.ts";
+import type { WriteListener } from "./pipeline/write-stage.ts";
 
 /**
  * Runs a group in turns. A turn steps the core with everything that arrived since the last turn, executes the core's output, applies

@@ -1,4 +1,4 @@
-import type { Configuration } from "../core/membership.ts";
+import type { Configuration } from "../core/membership/membership.ts";
 import type { NodeId } from "../core/message.ts";
 import { Role } from "../core/output.ts";
 import type { RaftCore } from "../core/raft-core.ts";

@@ -1,33 +1,33 @@
 import { type FiberGroup, toPromise } from "@dt/fiber";
-import type { ConfigRequest, MemberTarget } from "../core/config-request.ts";
-import { FIRST_INCARNATION } from "../core/log-state.ts";
-import type { Configuration } from "../core/membership.ts";
+import type { ConfigRequest, MemberTarget } from "../core/membership/config-request.ts";
+import { FIRST_INCARNATION } from "../core/log/log-state.ts";
+import type { Configuration } from "../core/membership/membership.ts";
 import type { Message, NodeId } from "../core/message.ts";
 import { RaftCore } from "../core/raft-core.ts";
 import type { SessionCallId } from "../entry/session-prefix.ts";
 import { type LeaderHint, RaftError } from "../errors.ts";
 import type { SnapshotMeta } from "../log/snapshot-store.ts";
-import { DONE } from "./admin-desk.ts";
+import { DONE } from "./admin/pending-admin-requests.ts";
 import {
   type EntrySource,
   type GroupBatches,
   type GroupEntries,
   readBatches,
   readCommitted,
-} from "./committed-entries.ts";
-import { answerFetch, type EntryAnswer, type EntryRequest } from "./entry-fetch.ts";
-import type { ChangeOptions } from "./group-admin.ts";
+} from "./pipeline/committed-entries.ts";
+import { answerFetch, type EntryAnswer, type EntryRequest } from "./recovery/entry-fetch.ts";
+import type { ChangeOptions } from "./admin/group-admin.ts";
 import type { BaseGroupConfig, GroupDeps, Member } from "./group-config.ts";
 import { type GroupParts, makeGroupParts, reusesMemory } from "./group-parts.ts";
 import { describeStatus, type GroupStatus } from "./group-status.ts";
 import { GroupLoop } from "./group-loop.ts";
-import { GroupTicks } from "./group-ticks.ts";
+import { GroupTicks } from "./scheduler/group-ticks.ts";
 import type { GroupOptions, ResolvedGroupOptions } from "./group-options.ts";
 import { LiveOptions } from "./live-options.ts";
-import { NewMembers } from "./new-members.ts";
+import { NewMembers } from "./admin/new-members.ts";
 import { softwareVersion } from "./software-version.ts";
-import { configOf } from "./snapshots/recover-state.ts";
-import { openState, type OpenedState } from "./snapshots/open-state.ts";
+import { configOf } from "./recovery/recover-state.ts";
+import { openState, type OpenedState } from "./recovery/open-state.ts";
 import type {
   Freshness,
   Proposal,

@@ -1,5 +1,5 @@
 import type { RaftError } from "../errors.ts";
-import type { EntryCursor } from "./entry-cursor.ts";
+import type { EntryCursor } from "./pipeline/entry-cursor.ts";
 import type { SessionKey } from "../entry/session-prefix.ts";
 
 /**

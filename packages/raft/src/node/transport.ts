@@ -1,6 +1,6 @@
 import type { Message, NodeId } from "../core/message.ts";
 import type { Member } from "../entry/config-payload.ts";
-import type { EntryAnswer, EntryRequest } from "./entry-fetch.ts";
+import type { EntryAnswer, EntryRequest } from "./recovery/entry-fetch.ts";
 
 /** What a transport delivers to a group. */
 export interface TransportReceiver {

@@ -1,6 +1,6 @@
-import { membersOf } from "../core/membership.ts";
+import { membersOf } from "../core/membership/membership.ts";
 import { RaftError } from "../errors.ts";
-import { isHopeless } from "../node/log-repair.ts";
+import { isHopeless } from "../node/recovery/log-repair.ts";
 import type { RaftGroup } from "../node/raft-group.ts";
 import type { ServedGroup } from "./server-config.ts";
 

@@ -2,7 +2,7 @@ import { randomBytes, randomInt } from "node:crypto";
 import { Dispatcher, NodeClock, type Clock } from "@dt/fiber";
 import { DEFAULTS, RpcServer, type ClientTls, type CommandTable, type ServerTls } from "@dt/rpc";
 import type { NodeId } from "../core/message.ts";
-import type { StoreRun } from "../core/witness-record.ts";
+import type { StoreRun } from "../core/witness/witness-record.ts";
 import { RaftError } from "../errors.ts";
 import {
   resolveGroupOptions,
@@ -13,22 +13,22 @@ import { SILENT_LOGGER, type Logger } from "../node/logger.ts";
 import { RaftGroup } from "../node/raft-group.ts";
 import type { Member } from "../node/group-config.ts";
 import { NodeMemory } from "../node/node-memory.ts";
-import type { SleepingGroups } from "../node/sleep/sleeping-groups.ts";
-import { Ticker } from "../node/ticker.ts";
+import type { SleepingGroups } from "../node/quiesce/quiescent-groups.ts";
+import { Ticker } from "../node/scheduler/ticker.ts";
 import { SnapshotSlots } from "../node/snapshots/snapshot-slots.ts";
-import { STATUS_COMMAND, SNAPSHOT_COMMAND } from "./commands.ts";
-import { GroupEnding } from "./group-ending.ts";
+import { STATUS_COMMAND, SNAPSHOT_COMMAND } from "./wire/commands.ts";
+import { GroupEnding } from "./group-shutdown.ts";
 import { HostedGroup } from "./hosted-group.ts";
-import type { MemberLinksConfig } from "./member-links.ts";
+import type { MemberLinksConfig } from "./peers/member-links.ts";
 import {
   checkMembers,
   MEMBER_ROLE,
   memberProblems,
   type OwnIdentity,
   refusePeer,
-} from "./membership-check.ts";
-import { beatOver, RpcTransport } from "./rpc-transport.ts";
-import { BUILD_CAPABILITIES } from "./peer-features.ts";
+} from "./handshake/membership-check.ts";
+import { beatOver, RpcTransport } from "./peers/rpc-transport.ts";
+import { BUILD_CAPABILITIES } from "./handshake/peer-features.ts";
 import {
   checkDrainTime,
   checkGroup,
@@ -43,18 +43,18 @@ import type {
   RemoveOptions,
   ServedGroup,
 } from "./server-config.ts";
-import { storeCapabilities } from "./store-check.ts";
-import type { StoreBook } from "./store-registry.ts";
-import { RefusalLog } from "./refusal-log.ts";
+import { storeCapabilities } from "./handshake/store-check.ts";
+import type { StoreBook } from "./handshake/store-registry.ts";
+import { RefusalLog } from "./handshake/rejection-log.ts";
 import {
   decodeGroupIds,
   encodeStatusReply,
   toStatusReply,
   encodeSnapshotTaken,
-} from "./status-codec.ts";
-import { addAdminCommands } from "./admin-commands.ts";
-import { failRequest } from "./request-failure.ts";
-import { addSessionCommands } from "./session-commands.ts";
+} from "./wire/status-codec.ts";
+import { addAdminCommands } from "./handlers/admin-commands.ts";
+import { failRequest } from "./handlers/request-failure.ts";
+import { addSessionCommands } from "./handlers/session-commands.ts";
 
 const INTERVAL_MS = 1000;
 

@@ -1,4 +1,4 @@
-import { FIRST_INCARNATION } from "../core/log-state.ts";
+import { FIRST_INCARNATION } from "../core/log/log-state.ts";
 import { RaftError } from "../errors.ts";
 import type { ResolvedGroupOptions } from "../node/group-options.ts";
 

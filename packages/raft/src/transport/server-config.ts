@@ -6,13 +6,13 @@ import type { RaftLog } from "../log/raft-log.ts";
 import type { SnapshotStore } from "../log/snapshot-store.ts";
 import type { GroupWitness, Member } from "../node/group-config.ts";
 import type { GroupHooks } from "../node/group-hooks.ts";
-import type { GroupMeter } from "../node/group-meter.ts";
+import type { GroupMeter } from "../node/scheduler/group-meter.ts";
 import type { GroupOptions } from "../node/group-options.ts";
 import type { Logger } from "../node/logger.ts";
 import type { RaftGroup } from "../node/raft-group.ts";
 import type { StateMachine } from "../node/state-machine.ts";
-import type { IsMember } from "./membership-check.ts";
-import type { StoreBook } from "./store-registry.ts";
+import type { IsMember } from "./handshake/membership-check.ts";
+import type { StoreBook } from "./handshake/store-registry.ts";
 
 /** One group that a server takes part in. */
 export interface ServedGroup<R> extends GroupHooks {

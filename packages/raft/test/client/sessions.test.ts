@@ -19,8 +19,11 @@ import {
   type StateMachine,
   type SessionKey,
 } from "../../src/index.ts";
-import { OPEN_SESSION_COMMAND, SESSION_CALL_COMMAND } from "../../src/transport/commands.ts";
-import { decodeSessionKey, encodeSessionCall } from "../../src/transport/session-commands.ts";
+import { OPEN_SESSION_COMMAND, SESSION_CALL_COMMAND } from "../../src/transport/wire/commands.ts";
+import {
+  decodeSessionKey,
+  encodeSessionCall,
+} from "../../src/transport/handlers/session-commands.ts";
 import { freePorts } from "../../testing/free-ports.ts";
 
 const WRITE = 256;

@@ -5,14 +5,14 @@ import {
   resolveGroupOptions,
   type GroupOptions,
 } from "../../src/node/group-options.ts";
-import type { EntryCursor } from "../../src/node/entry-cursor.ts";
+import type { EntryCursor } from "../../src/node/pipeline/entry-cursor.ts";
 import type { GroupWitness } from "../../src/node/group-config.ts";
 import type { GroupHooks } from "../../src/node/group-hooks.ts";
 import { type Logger, SILENT_LOGGER } from "../../src/node/logger.ts";
 import { NodeMemory } from "../../src/node/node-memory.ts";
 import { RaftGroup } from "../../src/node/raft-group.ts";
-import type { Beat } from "../../src/node/sleep/beat.ts";
-import { SleepingGroups } from "../../src/node/sleep/sleeping-groups.ts";
+import type { Beat } from "../../src/node/quiesce/node-heartbeat.ts";
+import { SleepingGroups } from "../../src/node/quiesce/quiescent-groups.ts";
 import type {
   Proposal,
   ReadWaiter,

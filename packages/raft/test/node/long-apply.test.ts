@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type Message, MessageKind } from "../../src/core/message.ts";
-import type { EntryCursor } from "../../src/node/entry-cursor.ts";
+import type { EntryCursor } from "../../src/node/pipeline/entry-cursor.ts";
 import { GroupCluster } from "./group-cluster.ts";
 
 const ENTRIES = 40;

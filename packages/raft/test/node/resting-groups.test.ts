@@ -1,6 +1,6 @@
 import { afterEach, expect, test, vi } from "vitest";
 import type { Member } from "../../src/node/group-config.ts";
-import { GroupTicks } from "../../src/node/group-ticks.ts";
+import { GroupTicks } from "../../src/node/scheduler/group-ticks.ts";
 import type { SnapshotSource } from "../../src/node/state-machine.ts";
 import { GroupCluster, ListMachine } from "./group-cluster.ts";
 

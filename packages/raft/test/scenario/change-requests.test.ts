@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { configurationOf } from "../../src/core/membership.ts";
+import { configurationOf } from "../../src/core/membership/membership.ts";
 import { SimCluster } from "../../testing/index.ts";
 import { APPENDS, forSeeds, messages } from "./cluster.test.kit.ts";
 import { ask, changeTo, hasMembers, prepare, refusal, threeOf } from "./members.test.kit.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { FORCED_TERMS, planForcedMembers } from "../../src/node/forced-members.ts";
+import { FORCED_TERMS, planForcedMembers } from "../../src/node/recovery/forced-members.ts";
 import { SimCluster } from "../../testing/index.ts";
 import { ask, hasMembers, prepare, refusal } from "./members.test.kit.ts";
 

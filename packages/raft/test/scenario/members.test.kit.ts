@@ -1,5 +1,5 @@
-import type { ConfigRequest } from "../../src/core/config-request.ts";
-import { isJoint, isSameSet } from "../../src/core/membership.ts";
+import type { ConfigRequest } from "../../src/core/membership/config-request.ts";
+import { isJoint, isSameSet } from "../../src/core/membership/membership.ts";
 import type { NodeId } from "../../src/core/message.ts";
 import { type AdminCall, type AdminRequest, SimCluster } from "../../testing/index.ts";
 

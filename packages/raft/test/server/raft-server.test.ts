@@ -7,9 +7,9 @@ import {
   MEMBER_ADDRESS_COMMAND,
   MESSAGE_KINDS,
   messageCommand,
-} from "../../src/transport/commands.ts";
+} from "../../src/transport/wire/commands.ts";
 import { freePorts } from "../../testing/free-ports.ts";
-import { MEMBER_ROLE } from "../../src/transport/membership-check.ts";
+import { MEMBER_ROLE } from "../../src/transport/handshake/membership-check.ts";
 
 class TestServer extends RaftServer {
   override [Symbol.asyncDispose](): Promise<void> {

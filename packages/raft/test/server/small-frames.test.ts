@@ -5,7 +5,7 @@ import { singleEntry } from "../../src/entry/batch-builder.ts";
 import { EntryType } from "../../src/entry/record.ts";
 import { SILENT_LOGGER } from "../../src/node/logger.ts";
 import { freePorts } from "../../testing/free-ports.ts";
-import { RpcTransport } from "../../src/transport/rpc-transport.ts";
+import { RpcTransport } from "../../src/transport/peers/rpc-transport.ts";
 
 test("a message that is larger than a peer's frames is dropped, and takes nobody down", async () => {
   const clusterId = "test";

@@ -1,8 +1,8 @@
 import type { NodeId } from "../../src/core/message.ts";
-import type { EventQueue } from "../sim/event-queue.ts";
+import type { EventQueue } from "../sim/runtime/event-queue.ts";
 import type { RegisterCommand } from "../sim/register-machine.ts";
-import { ensure } from "../sim/sim-failure.ts";
-import type { SimTrace } from "../sim/sim-trace.ts";
+import { ensure } from "../sim/runtime/sim-failure.ts";
+import type { SimTrace } from "../sim/runtime/sim-trace.ts";
 
 /**
  * How a call ended. "refused": it certainly did not happen and never will. "unknown": a write that

@@ -5,7 +5,7 @@ import {
   type VoteRequest,
 } from "../../src/core/message.ts";
 import type { Ledger } from "./ledger.ts";
-import { ensure } from "../sim/sim-failure.ts";
+import { ensure } from "../sim/runtime/sim-failure.ts";
 import type { SimNode } from "../sim/sim-node.ts";
 
 /**

@@ -1,10 +1,10 @@
 import type { Message, NodeId } from "../../src/core/message.ts";
-import type { Configuration } from "../../src/core/membership.ts";
+import type { Configuration } from "../../src/core/membership/membership.ts";
 import { Role, type Write } from "../../src/core/output.ts";
 import { checkDurability } from "./durability-rule.ts";
 import { Ledger } from "./ledger.ts";
 import { type CommitAdvance, NodeWatch } from "./node-watch.ts";
-import { ensure } from "../sim/sim-failure.ts";
+import { ensure } from "../sim/runtime/sim-failure.ts";
 import type { SimNode, StepWatch } from "../sim/sim-node.ts";
 import type { SimWitness } from "../sim/sim-witness.ts";
 

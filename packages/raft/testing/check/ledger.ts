@@ -1,5 +1,5 @@
 import type { NodeId } from "../../src/core/message.ts";
-import { ensure } from "../sim/sim-failure.ts";
+import { ensure } from "../sim/runtime/sim-failure.ts";
 
 interface CommittedEntry {
   readonly term: number;

@@ -1,6 +1,6 @@
-import type { Configuration } from "../../src/core/membership.ts";
+import type { Configuration } from "../../src/core/membership/membership.ts";
 import { Role } from "../../src/core/output.ts";
-import { ensure } from "../sim/sim-failure.ts";
+import { ensure } from "../sim/runtime/sim-failure.ts";
 import type { SimNode } from "../sim/sim-node.ts";
 
 /** A rise of the commit index, noted when it happened and checked when the output is taken. */

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { EventQueue } from "../sim/event-queue.ts";
-import { SimTrace } from "../sim/sim-trace.ts";
+import { EventQueue } from "../sim/runtime/event-queue.ts";
+import { SimTrace } from "../sim/runtime/sim-trace.ts";
 import { type ClientCall, ClientHistory } from "./client-history.ts";
 import { Ledger } from "./ledger.ts";
 

@@ -1,6 +1,6 @@
 import type { ClientCall, ClientHistory } from "../check/client-history.ts";
-import type { EventQueue } from "../sim/event-queue.ts";
-import type { SimRandom } from "../sim/sim-random.ts";
+import type { EventQueue } from "../sim/runtime/event-queue.ts";
+import type { SimRandom } from "../sim/runtime/sim-random.ts";
 import { leaderAtRest } from "./group-rest.ts";
 import { SessionClient, type SessionCounts } from "./session-client.ts";
 import type { SimMember } from "./sim-member.ts";

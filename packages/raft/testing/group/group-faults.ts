@@ -1,8 +1,8 @@
 import { RaftError } from "../../src/errors.ts";
-import type { EventQueue } from "../sim/event-queue.ts";
-import { ensure } from "../sim/sim-failure.ts";
-import { GOOD_LINK, type SimNetwork } from "../sim/sim-network.ts";
-import type { SimRandom } from "../sim/sim-random.ts";
+import type { EventQueue } from "../sim/runtime/event-queue.ts";
+import { ensure } from "../sim/runtime/sim-failure.ts";
+import { GOOD_LINK, type SimNetwork } from "../sim/network/sim-network.ts";
+import type { SimRandom } from "../sim/runtime/sim-random.ts";
 import type { GroupClients } from "./group-clients.ts";
 import type { MemberChanges } from "./member-changes.ts";
 import type { SimMember } from "./sim-member.ts";

@@ -1,4 +1,4 @@
-import { isJoint, isMemberOf } from "../../src/core/membership.ts";
+import { isJoint, isMemberOf } from "../../src/core/membership/membership.ts";
 import type { SimMember } from "./sim-member.ts";
 
 /** Who leads in the highest term and has applied its whole log; after a transfer that failed it has no lease. */

@@ -1,6 +1,6 @@
 import type { GroupHooks } from "../../src/node/group-hooks.ts";
 import type { ClientHistory } from "../check/client-history.ts";
-import { ensure } from "../sim/sim-failure.ts";
+import { ensure } from "../sim/runtime/sim-failure.ts";
 
 /** What hooks promise, checked for all members of a run. */
 export class HookRules {

@@ -1,7 +1,7 @@
-import { isJoint } from "../../src/core/membership.ts";
+import { isJoint } from "../../src/core/membership/membership.ts";
 import type { RaftGroup } from "../../src/node/raft-group.ts";
 import { RaftError } from "../../src/errors.ts";
-import type { SimRandom } from "../sim/sim-random.ts";
+import type { SimRandom } from "../sim/runtime/sim-random.ts";
 import { simAddress } from "./sim-host.ts";
 import type { SimMember } from "./sim-member.ts";
 

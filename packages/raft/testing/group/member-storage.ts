@@ -1,12 +1,12 @@
-import type { LogState } from "../../src/core/log-state.ts";
+import type { LogState } from "../../src/core/log/log-state.ts";
 import type { Write } from "../../src/core/output.ts";
 import type { EntryBatch } from "../../src/entry/entry-batch.ts";
 import { COMPACTED_CODE, type RaftLog } from "../../src/log/raft-log.ts";
 import type { SnapshotStore } from "../../src/log/snapshot-store.ts";
-import type { EventQueue } from "../sim/event-queue.ts";
-import { FAST_DISK, SimDisk } from "../sim/sim-disk.ts";
-import type { SimRandom } from "../sim/sim-random.ts";
-import { StoredLog } from "../sim/stored-log.ts";
+import type { EventQueue } from "../sim/runtime/event-queue.ts";
+import { FAST_DISK, SimDisk } from "../sim/disk/sim-disk.ts";
+import type { SimRandom } from "../sim/runtime/sim-random.ts";
+import { StoredLog } from "../sim/disk/stored-log.ts";
 import type { ProcessClock } from "./process-clock.ts";
 
 /** What a member keeps its log on: outlives the processes of the member. */

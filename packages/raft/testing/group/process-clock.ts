@@ -1,6 +1,6 @@
 import type { Clock, TimerHandle } from "@dt/fiber";
-import type { DriftingClock } from "../sim/drifting-clock.ts";
-import type { EventQueue } from "../sim/event-queue.ts";
+import type { DriftingClock } from "../sim/runtime/drifting-clock.ts";
+import type { EventQueue } from "../sim/runtime/event-queue.ts";
 
 class ProcessTimer implements TimerHandle {
   readonly atMs: number;

@@ -1,7 +1,7 @@
 import { crc32 } from "@dt/codec";
 import type { ClientHistory } from "../check/client-history.ts";
 import type { Ledger } from "../check/ledger.ts";
-import type { EntryCursor } from "../../src/node/entry-cursor.ts";
+import type { EntryCursor } from "../../src/node/pipeline/entry-cursor.ts";
 import type { SnapshotSource, StateMachine } from "../../src/node/state-machine.ts";
 
 const WORD_BYTES = 8;

@@ -1,8 +1,8 @@
 import type { SessionKey } from "../../src/entry/session-prefix.ts";
 import type { ClientCall, ClientHistory } from "../check/client-history.ts";
-import type { EventQueue } from "../sim/event-queue.ts";
-import { ensure } from "../sim/sim-failure.ts";
-import type { SimRandom } from "../sim/sim-random.ts";
+import type { EventQueue } from "../sim/runtime/event-queue.ts";
+import { ensure } from "../sim/runtime/sim-failure.ts";
+import type { SimRandom } from "../sim/runtime/sim-random.ts";
 import type { SimMember } from "./sim-member.ts";
 
 /** What the clients of one run share. */

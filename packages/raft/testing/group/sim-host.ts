@@ -11,10 +11,10 @@ import { SILENT_LOGGER } from "../../src/node/logger.ts";
 import { RaftGroup } from "../../src/node/raft-group.ts";
 import type { StateMachine } from "../../src/node/state-machine.ts";
 import type { TransportReceiver } from "../../src/node/transport.ts";
-import { decodeMessageBody, encodeWithTail } from "../../src/transport/message-codec.ts";
-import type { DriftingClock } from "../sim/drifting-clock.ts";
-import type { EventQueue } from "../sim/event-queue.ts";
-import { SimRandom } from "../sim/sim-random.ts";
+import { decodeMessageBody, encodeWithTail } from "../../src/transport/wire/message-codec.ts";
+import type { DriftingClock } from "../sim/runtime/drifting-clock.ts";
+import type { EventQueue } from "../sim/runtime/event-queue.ts";
+import { SimRandom } from "../sim/runtime/sim-random.ts";
 import type { MemberStorage } from "./member-storage.ts";
 import { ProcessClock } from "./process-clock.ts";
 

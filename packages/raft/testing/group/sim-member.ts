@@ -5,7 +5,7 @@ import type { Proposal, SessionWaiter } from "../../src/node/state-machine.ts";
 import type { Message } from "../../src/core/message.ts";
 import type { ClientCall, ClientHistory } from "../check/client-history.ts";
 import type { Ledger } from "../check/ledger.ts";
-import type { DriftingClock } from "../sim/drifting-clock.ts";
+import type { DriftingClock } from "../sim/runtime/drifting-clock.ts";
 import { encodeCommand } from "../sim/register-machine.ts";
 import type { HookRules } from "./hook-rules.ts";
 import type { MemberStorage } from "./member-storage.ts";

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { deserialize, serialize } from "node:v8";
-import type { EntryCursor } from "../../src/node/entry-cursor.ts";
+import type { EntryCursor } from "../../src/node/pipeline/entry-cursor.ts";
 import type { StateMachine } from "../../src/node/state-machine.ts";
-import { ensure } from "../sim/sim-failure.ts";
+import { ensure } from "../sim/runtime/sim-failure.ts";
 
 /** A value as it is now, to be compared later. */
 export function copyOf(value: unknown): unknown {

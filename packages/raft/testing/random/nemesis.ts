@@ -1,13 +1,13 @@
-import { FAULTS_OF_FOCUS, type Fault, OCCASIONAL_FAULTS } from "./faults.ts";
+import { FAULTS_OF_FOCUS, type Fault, OCCASIONAL_FAULTS } from "./faults/faults.ts";
 import type { RunProfile } from "./run-profile.ts";
 import type { NodeId } from "../../src/core/message.ts";
 import type { AdminCall, AdminRequest } from "../sim/admin-call.ts";
 import type { SimCluster } from "../sim/sim-cluster.ts";
-import { FAST_DISK } from "../sim/sim-disk.ts";
-import { GOOD_LINK } from "../sim/sim-network.ts";
+import { FAST_DISK } from "../sim/disk/sim-disk.ts";
+import { GOOD_LINK } from "../sim/network/sim-network.ts";
 import type { SimNode } from "../sim/sim-node.ts";
 import { PROMPT_HOST } from "../sim/host-timing.ts";
-import type { SimRandom } from "../sim/sim-random.ts";
+import type { SimRandom } from "../sim/runtime/sim-random.ts";
 
 /** Makes faults at random times until stopped; each fault ends by itself some time later. */
 export class Nemesis {

@@ -1,16 +1,16 @@
 import { Nemesis } from "./nemesis.ts";
 import type { NodeId } from "../../src/core/message.ts";
 import type { ClientCall } from "../check/client-history.ts";
-import { countDone, startVoters } from "./admin-faults.ts";
+import { countDone, startVoters } from "./faults/admin-faults.ts";
 import { replaceLost, replaceWiped } from "./replacement.ts";
 import { drawProfile, type Focus } from "./run-profile.ts";
 import { SimClients } from "./sim-clients.ts";
 import { SimCluster } from "../sim/sim-cluster.ts";
-import { withoutEntropy } from "../sim/entropy-trap.ts";
-import { ensure, REJECTED } from "../sim/sim-failure.ts";
-import type { NetworkCounts } from "../sim/sim-network.ts";
+import { withoutEntropy } from "../sim/runtime/entropy-trap.ts";
+import { ensure, REJECTED } from "../sim/runtime/sim-failure.ts";
+import type { NetworkCounts } from "../sim/network/sim-network.ts";
 import type { NodeCounts } from "../sim/sim-machine.ts";
-import { SimRandom } from "../sim/sim-random.ts";
+import { SimRandom } from "../sim/runtime/sim-random.ts";
 
 /** What one random run did: proof that it was worth running. */
 export interface RunReport extends NodeCounts, NetworkCounts {

@@ -1,9 +1,9 @@
-import type { MemberLists } from "../../src/core/config-request.ts";
-import { isJoint } from "../../src/core/membership.ts";
+import type { MemberLists } from "../../src/core/membership/config-request.ts";
+import { isJoint } from "../../src/core/membership/membership.ts";
 import type { AdminCall } from "../sim/admin-call.ts";
 import type { NodeId } from "../../src/core/message.ts";
 import type { SimCluster } from "../sim/sim-cluster.ts";
-import { requestOf } from "./replica-faults.ts";
+import { requestOf } from "./faults/replica-faults.ts";
 
 /**
  * Replaces each member that lost its disk by a node with a fresh id, as an administrator does: the new ones follow

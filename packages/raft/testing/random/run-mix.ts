@@ -1,4 +1,4 @@
-import { SimFailure } from "../sim/sim-failure.ts";
+import { SimFailure } from "../sim/runtime/sim-failure.ts";
 import { SimGroups } from "../group/sim-groups.ts";
 
 /** What one mixed run did. */

@@ -1,10 +1,10 @@
 import type { CoreOptions } from "../../src/core/options.ts";
 import { SCRIPT_CORE_OPTIONS } from "../sim/sim-cluster.ts";
 import type { ClientLoad } from "./sim-clients.ts";
-import { type DiskTiming, FAST_DISK } from "../sim/sim-disk.ts";
-import { GOOD_LINK, type LinkFaults } from "../sim/sim-network.ts";
+import { type DiskTiming, FAST_DISK } from "../sim/disk/sim-disk.ts";
+import { GOOD_LINK, type LinkFaults } from "../sim/network/sim-network.ts";
 import { type HostTiming, PROMPT_HOST } from "../sim/host-timing.ts";
-import type { SimRandom } from "../sim/sim-random.ts";
+import type { SimRandom } from "../sim/runtime/sim-random.ts";
 
 /** The fault that a random run is for; the run is rejected when it did not happen. */
 export const FOCUSES = [

@@ -1,7 +1,7 @@
 import type { NodeId } from "../../src/core/message.ts";
 import type { ClientCall } from "../check/client-history.ts";
 import type { SimCluster } from "../sim/sim-cluster.ts";
-import type { SimRandom } from "../sim/sim-random.ts";
+import type { SimRandom } from "../sim/runtime/sim-random.ts";
 
 export interface ClientLoad {
   readonly clients: number;

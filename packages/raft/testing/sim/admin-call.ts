@@ -1,4 +1,4 @@
-import type { AdminAnswer, ConfigRequest } from "../../src/core/config-request.ts";
+import type { AdminAnswer, ConfigRequest } from "../../src/core/membership/config-request.ts";
 import { type Input, InputKind } from "../../src/core/input.ts";
 import type { NodeId } from "../../src/core/message.ts";
 

@@ -1,4 +1,4 @@
-import { isMemberOf } from "../../src/core/membership.ts";
+import { isMemberOf } from "../../src/core/membership/membership.ts";
 import type { SimNode } from "./sim-node.ts";
 
 /** The running leader of the highest term, or null. */

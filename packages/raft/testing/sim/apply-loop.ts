@@ -1,10 +1,10 @@
 import type { RaftCore } from "../../src/core/raft-core.ts";
 import type { EntryBatch } from "../../src/entry/entry-batch.ts";
-import type { EventQueue } from "./event-queue.ts";
+import type { EventQueue } from "./runtime/event-queue.ts";
 import { type ApplyListener, RegisterMachine } from "./register-machine.ts";
-import { ensure } from "./sim-failure.ts";
+import { ensure } from "./runtime/sim-failure.ts";
 import type { SimMachine } from "./sim-machine.ts";
-import type { SimRandom } from "./sim-random.ts";
+import type { SimRandom } from "./runtime/sim-random.ts";
 
 interface ApplyHost extends ApplyListener {
   readonly core: RaftCore;

@@ -8,7 +8,7 @@ import {
   recordType,
   storedBytes,
 } from "../../src/entry/record.ts";
-import { ensure } from "./sim-failure.ts";
+import { ensure } from "./runtime/sim-failure.ts";
 
 /** One write of one register; `id` is unique in the run and is the value written. */
 export interface RegisterCommand {

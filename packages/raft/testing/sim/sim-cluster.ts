@@ -1,28 +1,28 @@
 import { InputKind } from "../../src/core/input.ts";
 import { type Message, MessageKind, type NodeId } from "../../src/core/message.ts";
-import type { Beat } from "../../src/node/sleep/beat.ts";
+import type { Beat } from "../../src/node/quiesce/node-heartbeat.ts";
 import { type CoreOptions, DEFAULT_CORE_OPTIONS } from "../../src/core/options.ts";
 import { type ClientCall, ClientHistory } from "../check/client-history.ts";
 import { isLed, isSettled, leaderOf } from "./agreement.ts";
-import { DriftingClock } from "./drifting-clock.ts";
+import { DriftingClock } from "./runtime/drifting-clock.ts";
 import type { AdminCall, AdminRequest } from "./admin-call.ts";
-import { EventQueue } from "./event-queue.ts";
+import { EventQueue } from "./runtime/event-queue.ts";
 import { Invariants } from "../check/invariants.ts";
 import { checkLinearizable } from "../check/linearizability.ts";
 import { registerOperations } from "../check/register-operations.ts";
 import { COMMAND_BYTES } from "./register-machine.ts";
-import { Patience } from "./patience.ts";
-import { type DiskTiming, FAST_DISK, SimDisk } from "./sim-disk.ts";
-import { ensure, SimFailure } from "./sim-failure.ts";
-import { GOOD_LINK, type LinkFaults, SimNetwork } from "./sim-network.ts";
-import { SimHandshakes } from "./sim-handshakes.ts";
+import { Patience } from "./runtime/patience.ts";
+import { type DiskTiming, FAST_DISK, SimDisk } from "./disk/sim-disk.ts";
+import { ensure, SimFailure } from "./runtime/sim-failure.ts";
+import { GOOD_LINK, type LinkFaults, SimNetwork } from "./network/sim-network.ts";
+import { SimHandshakes } from "./network/sim-handshakes.ts";
 import { SimNode } from "./sim-node.ts";
-import { SimStoreBook } from "./sim-store-book.ts";
+import { SimStoreBook } from "./disk/sim-store-registry.ts";
 import { type HostTiming, PROMPT_HOST } from "./host-timing.ts";
-import { SimRandom } from "./sim-random.ts";
-import { SimTrace } from "./sim-trace.ts";
+import { SimRandom } from "./runtime/sim-random.ts";
+import { SimTrace } from "./runtime/sim-trace.ts";
 import { SimWitness } from "./sim-witness.ts";
-import { StoredLog } from "./stored-log.ts";
+import { StoredLog } from "./disk/stored-log.ts";
 
 /** An election timeout of 10 heartbeats, in round numbers. */
 export const SCRIPT_CORE_OPTIONS: CoreOptions = {

@@ -1,9 +1,9 @@
 import type { NodeId } from "../../src/core/message.ts";
-import type { DriftingClock } from "./drifting-clock.ts";
+import type { DriftingClock } from "./runtime/drifting-clock.ts";
 import type { HostTiming } from "./host-timing.ts";
-import type { SimDisk } from "./sim-disk.ts";
-import type { SimHeardCommit } from "./sim-heard-commit.ts";
-import type { SimStoreBook } from "./sim-store-book.ts";
+import type { SimDisk } from "./disk/sim-disk.ts";
+import type { SimHeardCommit } from "./disk/sim-heard-commit.ts";
+import type { SimStoreBook } from "./disk/sim-store-registry.ts";
 
 /** What happened on one node over all its runs. */
 export interface NodeCounts {

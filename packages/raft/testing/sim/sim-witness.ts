@@ -4,11 +4,11 @@ import {
   type WitnessAnswer,
   type WitnessCall,
   type WitnessState,
-} from "../../src/core/witness-record.ts";
-import type { EventQueue } from "./event-queue.ts";
+} from "../../src/core/witness/witness-record.ts";
+import type { EventQueue } from "./runtime/event-queue.ts";
 import type { SimMachine } from "./sim-machine.ts";
-import type { SimRandom } from "./sim-random.ts";
-import type { SimTrace } from "./sim-trace.ts";
+import type { SimRandom } from "./runtime/sim-random.ts";
+import type { SimTrace } from "./runtime/sim-trace.ts";
 
 /** How calls to the store fare. */
 export interface StoreFaults {

@@ -1,7 +1,7 @@
 import type { Input } from "../../src/core/input.ts";
 import type { Output } from "../../src/core/output.ts";
 import type { RaftCore } from "../../src/core/raft-core.ts";
-import { ensure } from "./sim-failure.ts";
+import { ensure } from "./runtime/sim-failure.ts";
 
 /** Outputs for which a clone and its original are compared. */
 const COMPARED_OUTPUTS = 20;

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { BatchBuilder } from "../../entry/batch-builder.ts";
 import type { EntryBatch } from "../../entry/entry-batch.ts";
 import { EntryType } from "../../entry/record.ts";
-import { ProposalQueue } from "../proposal-queue.ts";
+import { ProposalQueue } from "../pipeline/proposal-queue.ts";
 import { SESSION_LIMITS, SessionTable } from "./session-table.ts";
 import { SessionStage } from "./session-stage.ts";
 

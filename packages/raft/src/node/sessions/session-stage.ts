@@ -9,8 +9,8 @@ import {
   type SessionKey,
 } from "../../entry/session-prefix.ts";
 import { RaftError } from "../../errors.ts";
-import type { ProposalQueue } from "../proposal-queue.ts";
-import type { WaiterGuard } from "../waiter-guard.ts";
+import type { ProposalQueue } from "../pipeline/proposal-queue.ts";
+import type { WaiterGuard } from "../pipeline/waiter-guard.ts";
 import type { KeptResults, Proposal } from "../state-machine.ts";
 import type { SessionClock } from "./session-clock.ts";
 import { Admission, type SessionTable } from "./session-table.ts";

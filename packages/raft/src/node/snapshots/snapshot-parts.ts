@@ -4,7 +4,7 @@ import type { Message } from "../../core/message.ts";
 import type { RaftCore } from "../../core/raft-core.ts";
 import type { RaftError } from "../../errors.ts";
 import type { RaftLog } from "../../log/raft-log.ts";
-import type { AppliedPosition } from "../apply-stage.ts";
+import type { AppliedPosition } from "../pipeline/apply-stage.ts";
 import type { ResolvedGroupOptions } from "../group-options.ts";
 import type { Logger } from "../logger.ts";
 import type { SnapshotSource } from "../state-machine.ts";

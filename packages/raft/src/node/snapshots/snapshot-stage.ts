@@ -12,7 +12,7 @@ import { RaftError } from "../../errors.ts";
 import type { SnapshotMeta } from "../../log/snapshot-store.ts";
 import { CatchUps } from "./catch-ups.ts";
 import { SnapshotInstaller } from "./snapshot-installer.ts";
-import { SnapshotKeeper } from "./snapshot-keeper.ts";
+import { SnapshotKeeper } from "./snapshot-manager.ts";
 import type { SnapshotParts } from "./snapshot-parts.ts";
 import { SnapshotReceiver } from "./snapshot-receiver.ts";
 import { SnapshotSender } from "./snapshot-sender.ts";

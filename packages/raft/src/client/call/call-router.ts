@@ -1,0 +1,414 @@
+// Hot path: per call. No closures.
+import { ASKS_NOTE, RpcError, Status, type CallParent } from "@dt/rpc";
+import { RaftError, type RaftFault } from "../../errors.ts";
+import type { StatusReply } from "../../gen/raft.ts";
+import { SESSION_CALL_COMMAND } from "../../transport/wire/commands.ts";
+import { decodeLeaderHint } from "../../transport/wire/status-codec.ts";
+import { Backlogs } from "./backlogs.ts";
+import {
+  ClientCall,
+  HANGING,
+  GroupRoute,
+  type CallOwner,
+  type LeaderWaiter,
+  type NodeSeeker,
+} from "./client-call.ts";
+import { LeaderSearch } from "../discovery/leader-search.ts";
+import { LeaderWatch } from "../discovery/leader-watch.ts";
+import type { Endpoint, Link } from "../discovery/link.ts";
+import type { Links } from "../discovery/links.ts";
+import { isLate, isUnseen, isWorthAnotherNode } from "./retry-rules.ts";
+
+/** NOT_LEADER answers in a row that one call follows before it waits for a search. */
+const MAX_HOPS = 3;
+
+/** What calls and streams learn about nodes, and what is known of them. */
+export interface NodeKnowledge {
+  /** What a node says of itself while a leader is looked for. */
+  onStatus(reply: StatusReply): void;
+  /** A connected node does not answer. */
+  onSilent(link: Link): void;
+  /** A leader is looked for. */
+  onSearch(): void;
+  /** Names of the group's members, null as long as they are not known. */
+  membersOf(groupId: number): ReadonlySet<string> | null;
+  /** Asks the nodes where a group lives that they do not have. Never rejects. */
+  locate(groupId: number): Promise<readonly Endpoint[]>;
+}
+
+/** Sends each call to the leader of its group, and decides about one that failed: again, elsewhere, or given up. */
+export class CallRouter implements CallOwner {
+  readonly #links: Links;
+  readonly #nodes: NodeKnowledge;
+  readonly #maxWaitingCalls: number;
+  readonly #routes = new Map<number, GroupRoute>();
+  readonly #search: LeaderSearch;
+  readonly #watch: LeaderWatch;
+  readonly #backlogs: Backlogs;
+  #lastRoute: GroupRoute | null = null;
+  #isClosed = false;
+
+  /** Of each group at most `maxWaitingCalls` calls wait here. */
+  constructor(links: Links, nodes: NodeKnowledge, maxWaitingCalls: number) {
+    this.#links = links;
+    this.#nodes = nodes;
+    this.#maxWaitingCalls = maxWaitingCalls;
+    this.#search = new LeaderSearch({
+      links: () => links.all(),
+      onNode: (endpoint) => links.learn(endpoint),
+      onStatus: (reply) => nodes.onStatus(reply),
+      onSilent: (link) => nodes.onSilent(link),
+      onRound: () => nodes.onSearch(),
+      onLeader: (route, link) => this.#onLeader(route, link),
+      onMembers: (route, members) => this.#onMembers(route, members),
+      locate: (groupId) => nodes.locate(groupId),
+      onExpired: (waiter) => this.#onExpired(waiter),
+      onNoGroup: (waiter) => this.#refuseGroup(waiter),
+    });
+    this.#watch = new LeaderWatch(links, () => this.#routes.values());
+    this.#backlogs = new Backlogs({
+      routes: () => this.#routes.values(),
+      onTurn: (call) => this.#dispatchAgain(call),
+      onExpired: (call) => this.#giveUp(call, notSent(call)),
+    });
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  routes(): Iterable<GroupRoute> {
+    return this.#routes.values();
+  }
+
+  routeOf(groupId: number): GroupRoute {
+    if (this.#lastRoute !== null && this.#lastRoute.groupId === groupId) {
+      return this.#lastRoute;
+    }
+    let route = this.#routes.get(groupId);
+    if (route === undefined) {
+      route = new GroupRoute(groupId);
+      this.#routes.set(groupId, route);
+    }
+    this.#lastRoute = route;
+    return route;
+  }
+
+  /** The first attempt of a call. */
+  dispatch(call: ClientCall): void {
+    const { leader, backlog } = call.route;
+    if (this.#isClosed) {
+      this.#refuseClosed(call);
+    } else if (!(call.timeoutMs > 0)) {
+      // To a node it would mean that there is no limit.
+      this.#expire(call);
+    } else if (leader === null) {
+      this.#awaitLeader(call);
+    } else if (backlog.count > 0) {
+      // Those before it go first.
+      this.#awaitRoom(call);
+    } else {
+      this.#start(call, leader, call.timeoutMs);
+    }
+  }
+
+  /** To the next member that is connected, to the leader when none is. */
+  dispatchToAny(call: ClientCall): void {
+    const members = this.#nodes.membersOf(call.route.groupId);
+    const isOver = this.#isClosed || !(call.timeoutMs > 0);
+    const link = isOver ? null : this.#links.nextConnected(members);
+    if (link === null) {
+      this.dispatch(call);
+    } else {
+      this.#start(call, link, call.timeoutMs);
+    }
+  }
+
+  onAttemptFailed(call: ClientCall, link: Link | null, error: RpcError): void {
+    const { route } = call;
+    if (error.code === "DT_RPC_CANCELLED" && call.abort !== null) {
+      this.#refuseCancelled(call);
+      return;
+    }
+    if (this.#isClosed) {
+      this.#giveUp(call, error);
+      return;
+    }
+    if (error.status === Status.notLeader) {
+      this.#followHint(call, link, error);
+      return;
+    }
+    if (error.code === "DT_RPC_FLOW_CONTROL") {
+      this.#backlogs.putFirst(call);
+      return;
+    }
+    const isHanging = isLate(error);
+    if (!isHanging && !isWorthAnotherNode(error)) {
+      this.#giveUp(call, error);
+      return;
+    }
+    if (route.leader === link) {
+      route.leader = null;
+    }
+    if (isHanging) {
+      call.lateLink = link;
+    }
+    const isOver = isHanging && call.deadlineMs - performance.now() < 1;
+    if (isOver || (error.mayHaveExecuted && !call.isRepeatable)) {
+      this.#giveUp(call, error);
+      return;
+    }
+    this.#awaitLeader(call);
+  }
+
+  onRoom(route: GroupRoute): void {
+    this.#backlogs.onRoom(route);
+  }
+
+  /** The signal of the call was aborted. */
+  cancel(call: ClientCall): void {
+    if (call.abort?.cancelAttempt() === true) {
+      // The attempt has ended by it, and the call with the attempt.
+      return;
+    }
+    const { route } = call;
+    route.waiting.delete(call);
+    route.backlog.remove(call);
+    this.#refuseCancelled(call);
+  }
+
+  /** Finds a node for a stream: the leader, or the next member that is connected. */
+  seek(seeker: NodeSeeker): void {
+    const found = seeker.takesAnyMember ? this.#anyMember(seeker) : seeker.route.leader;
+    if (this.#isClosed) {
+      seeker.onNoNode({ code: "DT_RAFT_CLIENT_CLOSED" });
+    } else if (found === null) {
+      this.#search.wait(seeker);
+    } else {
+      seeker.onNode(found);
+    }
+  }
+
+  /** After a first try only a node that is known to have the group: else the search asks which ones have it. */
+  #anyMember({ route, lastLink }: NodeSeeker): Link | null {
+    const members = this.#nodes.membersOf(route.groupId);
+    const link = this.#links.nextConnected(members, lastLink);
+    const isLikely = lastLink === null || (link !== null && members?.has(link.name) === true);
+    return isLikely ? link : null;
+  }
+
+  stopSeeking(seeker: NodeSeeker): void {
+    seeker.route.waiting.delete(seeker);
+  }
+
+  /** A node has ended a stream, or is lost. Returns whether the leader is known all the same. */
+  onStreamBroken(route: GroupRoute, link: Link, error: RpcError): boolean {
+    if (error.status === Status.notLeader) {
+      this.#takeHint(route, link, error);
+    } else if (route.leader === link) {
+      route.leader = null;
+    }
+    if (error.cause === HANGING) {
+      this.#nodes.onSilent(link);
+    }
+    return route.leader !== null;
+  }
+
+  /** The node is no member any more. */
+  leave(link: Link): void {
+    for (const route of this.#routes.values()) {
+      if (route.leader === link) {
+        route.leader = null;
+      }
+    }
+  }
+
+  /** Fails the calls that wait. */
+  close(): void {
+    this.#isClosed = true;
+    this.#search.close();
+    this.#watch.close();
+    this.#backlogs.close();
+    for (const route of this.#routes.values()) {
+      for (const waiter of [...route.takeWaiting(), ...route.backlog.takeExpired(Infinity)]) {
+        this.#refuseClosed(waiter);
+      }
+    }
+  }
+
+  #start(call: ClientCall, link: Link, remainingMs: number): void {
+    call.attempts++;
+    call.link = link;
+    const { client } = link;
+    const { command, route, encode, argument, abort } = call;
+    call.attemptMs = remainingMs;
+    const hasEnd = remainingMs < Infinity;
+    call.startedMs = hasEnd ? call.deadlineMs - remainingMs : performance.now();
+    // Another node may lead by now: a call that can be repeated does not wait for one that hangs. One that was late and
+    // says that it leads all the same is busy, and gets the rest of the time.
+    call.mayMove = call.isRepeatable && call.lateLink !== link;
+    const isHurried = call.mayMove && command === SESSION_CALL_COMMAND;
+    const attemptMs = isHurried ? call.patientMs : remainingMs;
+    const { connection } = client;
+    this.#watch.onStart();
+    let parent: CallParent | null = null;
+    if (call.options?.onAnswer !== undefined && connection !== null) {
+      const { clusterId, nodeId } = connection.peer;
+      call.answerer = { clusterId, nodeId, note: null };
+      parent = ASKS_NOTE;
+    }
+    if (abort === null || connection === null) {
+      client.start(command, route.groupId, attemptMs, encode, argument, call, parent);
+      return;
+    }
+    const { groupId } = route;
+    const number = connection.start(command, groupId, attemptMs, encode, argument, call, parent);
+    if (number > 0) {
+      abort.started(connection, number);
+    }
+  }
+
+  /** An attempt after the call has waited, or after another one. */
+  #dispatchAgain(call: ClientCall): void {
+    const { leader } = call.route;
+    const remainingMs = call.deadlineMs - performance.now();
+    if (this.#isClosed) {
+      this.#refuseClosed(call);
+    } else if (remainingMs <= 0) {
+      this.#expire(call);
+    } else if (leader === null) {
+      this.#awaitLeader(call);
+    } else {
+      this.#start(call, leader, remainingMs);
+    }
+  }
+
+  #awaitLeader(call: ClientCall): void {
+    if (this.#hasPlace(call)) {
+      this.#search.wait(call);
+    }
+  }
+
+  #awaitRoom(call: ClientCall): void {
+    if (this.#hasPlace(call)) {
+      this.#backlogs.putLast(call);
+    }
+  }
+
+  #hasPlace(call: ClientCall): boolean {
+    const { waiting, backlog } = call.route;
+    const waitingCalls = waiting.size + backlog.count;
+    const limit = this.#maxWaitingCalls;
+    if (waitingCalls < limit) {
+      return true;
+    }
+    this.#giveUp(call, new RpcError({ code: "DT_RPC_FLOW_CONTROL", waitingCalls, limit }));
+    return false;
+  }
+
+  #followHint(call: ClientCall, link: Link | null, error: RpcError): void {
+    const { route } = call;
+    this.#takeHint(route, link, error);
+    if (call.attempts % MAX_HOPS === 0) {
+      route.leader = null;
+    }
+    this.#dispatchAgain(call);
+  }
+
+  /** A node that does not lead may say which one does. */
+  #takeHint(route: GroupRoute, link: Link | null, error: RpcError): void {
+    const hint = decodeLeaderHint(error.detail);
+    if (route.leader === link) {
+      route.leader = hint === null ? null : this.#links.to(hint);
+    }
+  }
+
+  #onLeader(route: GroupRoute, link: Link): void {
+    route.leader = link;
+    for (const call of route.takeWaiting()) {
+      if (!(call instanceof ClientCall)) {
+        call.onNode(link);
+      } else if (route.backlog.count > 0) {
+        this.#backlogs.putLast(call);
+      } else {
+        this.#dispatchAgain(call);
+      }
+    }
+  }
+
+  /** No leader was found, but streams that need none can go. */
+  #onMembers(route: GroupRoute, members: readonly Link[]): void {
+    if (members.length === 0) {
+      return;
+    }
+    const seekers: NodeSeeker[] = [];
+    for (const waiter of route.waiting) {
+      if (!(waiter instanceof ClientCall) && waiter.takesAnyMember) {
+        route.waiting.delete(waiter);
+        seekers.push(waiter);
+      }
+    }
+    for (const [i, seeker] of seekers.entries()) {
+      const others = members.filter((link) => link !== seeker.lastLink);
+      const usable = others.length > 0 ? others : members;
+      seeker.onNode(usable[i % usable.length] as Link);
+    }
+  }
+
+  #onExpired(waiter: LeaderWaiter): void {
+    if (waiter instanceof ClientCall) {
+      this.#expire(waiter);
+    } else {
+      waiter.onExpired();
+    }
+  }
+
+  #expire(call: ClientCall): void {
+    const { timeoutMs, attempts: tried } = call;
+    this.#endUnanswered(call, { code: "DT_RAFT_NO_LEADER", timeoutMs, tried });
+  }
+
+  #refuseGroup(waiter: LeaderWaiter): void {
+    const { groupId } = waiter.route;
+    this.#refuse(waiter, { code: "DT_RAFT_GROUP_NOT_FOUND", groupId });
+  }
+
+  #refuseClosed(waiter: LeaderWaiter): void {
+    this.#refuse(waiter, { code: "DT_RAFT_CLIENT_CLOSED" });
+  }
+
+  #refuse(waiter: LeaderWaiter, fault: RaftFault): void {
+    if (waiter instanceof ClientCall) {
+      this.#endUnanswered(waiter, fault);
+    } else {
+      waiter.onNoNode(fault);
+    }
+  }
+
+  #refuseCancelled(call: ClientCall): void {
+    const fault = { code: "DT_RAFT_CANCELLED", taken: call.isAmbiguous } as const;
+    call.reject(new RaftError(fault, { cause: call.abort?.reason }));
+  }
+
+  /** `fault` is for a call that no attempt can have executed. */
+  #endUnanswered(call: ClientCall, fault: RaftFault): void {
+    const options = call.lastError === null ? {} : { cause: call.lastError };
+    call.reject(new RaftError(call.isAmbiguous ? unknownOutcome(call) : fault, options));
+  }
+
+  #giveUp(call: ClientCall, error: RpcError): void {
+    if (error.mayHaveExecuted || (call.isAmbiguous && isUnseen(error))) {
+      call.reject(new RaftError(unknownOutcome(call), { cause: error }));
+      return;
+    }
+    call.refuse(error);
+  }
+}
+
+function notSent({ timeoutMs }: ClientCall): RpcError {
+  return new RpcError({ code: "DT_RPC_TIMEOUT", timeoutMs, wasSent: false });
+}
+
+function unknownOutcome({ command }: ClientCall): RaftFault {
+  return { code: "DT_RAFT_OUTCOME_UNKNOWN", command };
+}

@@ -1,0 +1,169 @@
+import { forgetAbort, listenForAbort, type Decode, type Encode, type RpcError } from "@dt/rpc";
+import type { SessionCall, SessionKey } from "../../transport/handlers/session-commands.ts";
+import { RaftError } from "../../errors.ts";
+import { GroupSessions, type SessionPlace } from "./group-sessions.ts";
+import type { CallOptions } from "../call/call-options.ts";
+
+const SESSION_EXPIRED_CODE = "DT_RAFT_SESSION_EXPIRED";
+
+/** The longest time that a timer takes. */
+const MAX_TIMER_MS = 0x7fff_ffff;
+
+const UNANSWERED_CODES: ReadonlySet<RaftError["code"]> = new Set([
+  "DT_RAFT_NO_LEADER",
+  "DT_RAFT_OUTCOME_UNKNOWN",
+] as const);
+
+/** How sessions reach their groups. */
+export interface SessionPort {
+  /** Opens a session; one that is opened twice leaves one that nobody uses and that is forgotten in time. */
+  open(groupId: number): Promise<SessionKey>;
+  call<T>(
+    groupId: number,
+    call: SessionCall<unknown>,
+    decode: Decode<T>,
+    options: CallOptions,
+  ): Promise<T>;
+}
+
+/** Makes the calls of a client that are to be applied once, each in a session of its group. */
+export class SessionCalls {
+  readonly #timeoutMs: number;
+  readonly #port: SessionPort;
+  readonly #groups = new Map<number, GroupSessions>();
+
+  constructor(timeoutMs: number, port: SessionPort) {
+    this.#timeoutMs = timeoutMs;
+    this.#port = port;
+  }
+
+  /**
+   * A session that is not known any more is replaced, unless an earlier attempt may have been executed in it: that
+   * is DT_RAFT_OUTCOME_UNKNOWN.
+   */
+  async call<T>(
+    command: number,
+    groupId: number,
+    encode: Encode<unknown>,
+    argument: unknown,
+    decode: Decode<T>,
+    options: CallOptions,
+  ): Promise<T> {
+    const wholeMs = options.timeoutMs ?? this.#timeoutMs;
+    const deadlineMs = performance.now() + wholeMs;
+    const sessions = this.#sessionsOf(groupId);
+    for (;;) {
+      const { session, id } =
+        sessions.beginNow() ?? (await beginWithin(sessions, wholeMs, deadlineMs, options.signal));
+      const timeoutMs = Math.max(1, deadlineMs - performance.now());
+      const toError = (error: RpcError): Error => asExpired(error, argument, options);
+      try {
+        return await this.#port.call(groupId, { id, command, encode, argument }, decode, {
+          ...options,
+          timeoutMs,
+          idempotent: true,
+          toError,
+          describe: options.describe === undefined ? undefined : () => name(argument, options),
+        });
+      } catch (error) {
+        if (!(error instanceof SessionExpired) || performance.now() >= deadlineMs) {
+          throw error instanceof SessionExpired ? error.refusal : error;
+        }
+        sessions.forget(id);
+      } finally {
+        session.end(id);
+      }
+    }
+  }
+
+  #sessionsOf(groupId: number): GroupSessions {
+    let sessions = this.#groups.get(groupId);
+    if (sessions === undefined) {
+      sessions = new GroupSessions(() => this.#port.open(groupId));
+      this.#groups.set(groupId, sessions);
+    }
+    return sessions;
+  }
+}
+
+/** Calls share the opening of their session, and each waits for it in its own time. */
+async function beginWithin(
+  sessions: GroupSessions,
+  timeoutMs: number,
+  deadlineMs: number,
+  signal: AbortSignal | undefined,
+): Promise<SessionPlace> {
+  let timer: NodeJS.Timeout | undefined;
+  let stop = (): void => {};
+  const late = new Promise<null>((resolve) => {
+    const leftMs = Math.min(Math.max(0, deadlineMs - performance.now()), MAX_TIMER_MS);
+    stop = () => resolve(null);
+    timer = setTimeout(stop, leftMs);
+    if (signal !== undefined) {
+      listenForAbort(signal, stop);
+    }
+  });
+  try {
+    for (;;) {
+      const isAborted = signal?.aborted === true;
+      const beginning = isAborted ? null : orUnanswered(sessions.begin());
+      const place = await Promise.race([beginning, late]);
+      if (place === null || signal?.aborted === true) {
+        void beginning?.then(giveBack, () => {}); // Its caller does not wait for it.
+      }
+      if (signal?.aborted === true) {
+        throw new RaftError({ code: "DT_RAFT_CANCELLED", taken: false }, { cause: signal.reason });
+      }
+      if (place === null) {
+        throw new RaftError({ code: "DT_RAFT_NO_LEADER", timeoutMs, tried: 0 });
+      }
+      if (!(place instanceof RaftError)) {
+        return place;
+      }
+    }
+  } finally {
+    clearTimeout(timer);
+    if (signal !== undefined) {
+      forgetAbort(signal, stop);
+    }
+  }
+}
+
+/**
+ * Resolves to the error of an opening that was not answered in its time: another one may follow, because a session
+ * that nobody hears of does no harm.
+ */
+function orUnanswered(beginning: Promise<SessionPlace>): Promise<SessionPlace | RaftError> {
+  return beginning.catch((error: unknown) => {
+    if (error instanceof RaftError && UNANSWERED_CODES.has(error.code)) {
+      return error;
+    }
+    throw error;
+  });
+}
+
+function giveBack(place: SessionPlace | RaftError): void {
+  if (!(place instanceof RaftError)) {
+    place.session.end(place.id);
+  }
+}
+
+/** The session is not known any more, and no attempt can have been executed in it. */
+class SessionExpired extends Error {
+  override readonly name = "SessionExpired" as const;
+  readonly refusal: Error;
+
+  constructor(refusal: Error) {
+    super("the session is not known any more");
+    this.refusal = refusal;
+  }
+}
+
+function name(argument: unknown, { describe }: CallOptions): string {
+  return describe?.(argument) ?? "";
+}
+
+function asExpired(error: RpcError, argument: unknown, options: CallOptions): Error {
+  const refusal = options.toError?.(error, argument) ?? error;
+  return error.remoteCode === SESSION_EXPIRED_CODE ? new SessionExpired(refusal) : refusal;
+}

@@ -1,0 +1,300 @@
+// Hot path: per message of a stream. No closures, and no promise but the reader's own.
+import {
+  Backoff,
+  forgetAbort,
+  listenForAbort,
+  MessageQueue,
+  RpcError,
+  Status,
+  type Responses,
+} from "@dt/rpc";
+import { RaftError, type RaftFault } from "../../errors.ts";
+import { HANGING, type NodeSeeker, type GroupRoute } from "../call/client-call.ts";
+import { asGroupRefusal } from "../call/group-rejection.ts";
+import type { Link } from "../discovery/link.ts";
+import { isWorthReopening } from "../call/retry-rules.ts";
+import { StreamAttempt, type AttemptOwner } from "./stream-attempt.ts";
+import type { StreamMethod } from "./stream-method.ts";
+import type { StreamOptions } from "./stream-options.ts";
+import { STREAM_ANSWER_MS } from "./stream-watch.ts";
+
+/** Pauses before a broken stream is opened again. */
+const FIRST_PAUSE_MS = 50;
+const LONGEST_PAUSE_MS = 2000;
+/** A refusal that comes later than this ends a stream that was open, although nothing came. */
+const SETTLED_MS = 1000;
+/** Refusals in a row that name the leader, and that are followed at once. */
+const MAX_HOPS = 3;
+
+/** Where streams find their nodes. */
+export interface StreamHost {
+  /** Calls one of the functions of `seeker`, at once or later. */
+  seek(seeker: NodeSeeker): void;
+  stopSeeking(seeker: NodeSeeker): void;
+  /** Returns whether the leader is known all the same. */
+  onStreamBroken(route: GroupRoute, link: Link, error: RpcError): boolean;
+  onOpened(attempt: StreamAttempt): void;
+  onClosed(attempt: StreamAttempt): void;
+  onOver(stream: GroupStream): void;
+}
+
+/**
+ * The responses of a group's method, over however many nodes. A broken stream is opened again when its reader has taken
+ * everything that had arrived and asks for more: what the reader knows then says where to go on.
+ */
+export class GroupStream implements Responses<unknown>, NodeSeeker, AttemptOwner {
+  readonly route: GroupRoute;
+  /** Of performance.now(): until then a node has to take the stream. */
+  deadlineMs: number;
+  takesAnyMember: boolean;
+  lastLink: Link | null = null;
+  readonly #host: StreamHost;
+  readonly #method: StreamMethod;
+  readonly #request: (last: unknown) => unknown;
+  readonly #options: StreamOptions;
+  readonly #messages: MessageQueue<unknown>;
+  readonly #backoff = new Backoff(FIRST_PAUSE_MS, LONGEST_PAUSE_MS, Math.random);
+  #limitMs: number;
+  #attempt: StreamAttempt | null = null;
+  /** The last message that has arrived. */
+  #last: unknown = null;
+  #lastError: RpcError | null = null;
+  #pause: NodeJS.Timeout | null = null;
+  #isSeeking = false;
+  #tried = 0;
+  #hops = 0;
+  /** A node may have served it. */
+  #wasTaken = false;
+  /** Broken, and the reader has something left to read. */
+  #isBroken = false;
+  #isOver = false;
+
+  constructor(
+    host: StreamHost,
+    route: GroupRoute,
+    method: StreamMethod,
+    request: (last: unknown) => unknown,
+    options: StreamOptions,
+    timeoutMs: number,
+  ) {
+    this.#host = host;
+    this.route = route;
+    this.#method = method;
+    this.#request = request;
+    this.#options = options;
+    this.#limitMs = timeoutMs;
+    this.deadlineMs = performance.now() + timeoutMs;
+    this.takesAnyMember = options.anyMember === true;
+    this.#messages = new MessageQueue(
+      (byteCount) => this.#attempt?.consumed(byteCount),
+      () => this.#stop(null),
+    );
+  }
+
+  start(): void {
+    const { signal } = this.#options;
+    if (signal?.aborted === true) {
+      this.#onAbort();
+      return;
+    }
+    if (signal !== undefined) {
+      listenForAbort(signal, this.#onAbort);
+    }
+    this.#seek();
+  }
+
+  next(): Promise<IteratorResult<unknown, undefined>> {
+    const result = this.#messages.next();
+    if (this.#isBroken && this.#messages.hasReader) {
+      this.#isBroken = false;
+      this.#reopen();
+    }
+    return result;
+  }
+
+  /** Ends the stream at the node, too. */
+  return(): Promise<IteratorResult<unknown, undefined>> {
+    return this.#messages.return();
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.return();
+  }
+
+  #seek(): void {
+    this.#isSeeking = true;
+    this.#host.seek(this);
+  }
+
+  onNode(link: Link): void {
+    this.#isSeeking = false;
+    const { connection } = link.client;
+    if (connection === null || !connection.isOpen) {
+      // Lost since it was found. The search connects to every node.
+      if (this.route.leader === link) {
+        this.route.leader = null;
+      }
+      this.#reopen();
+      return;
+    }
+    let request: unknown;
+    try {
+      request = this.#request(this.#last);
+    } catch (error) {
+      this.#fail(error);
+      return;
+    }
+    if (this.#isOver) {
+      return; // By the function of the caller.
+    }
+    this.#tried++;
+    this.lastLink = link;
+    const attempt = new StreamAttempt(this.#method, link, connection, this);
+    this.#attempt = attempt;
+    this.#host.onOpened(attempt);
+    const leftMs = Math.max(1, this.deadlineMs - performance.now());
+    try {
+      attempt.open(this.route.groupId, request, Math.min(leftMs, STREAM_ANSWER_MS));
+    } catch (error) {
+      // Such as requests that are no iterable.
+      this.#host.onClosed(attempt);
+      this.#fail(error);
+    }
+    if (this.#isOver) {
+      // The requests have cancelled the stream before there was one.
+      attempt.cancel(null);
+    }
+  }
+
+  onExpired(): void {
+    const timeoutMs = this.#limitMs;
+    this.onNoNode({ code: "DT_RAFT_NO_LEADER", timeoutMs, tried: this.#tried });
+  }
+
+  onNoNode(fault: RaftFault): void {
+    this.#isSeeking = false;
+    this.#fail(new RaftError(fault, this.#lastError === null ? {} : { cause: this.#lastError }));
+  }
+
+  onMessage(message: unknown, byteCount: number): void {
+    this.#last = message;
+    this.#messages.push(message, byteCount);
+  }
+
+  onAttemptEnded(attempt: StreamAttempt, given: RpcError | null): void {
+    this.#host.onClosed(attempt);
+    if (this.#isOver) {
+      return;
+    }
+    this.#attempt = null;
+    if (given === null) {
+      this.#isOver = true;
+      this.#leave();
+      this.#messages.end();
+      return;
+    }
+    const error = given.cause === HANGING ? silence(given) : given;
+    this.#lastError = error;
+    this.#wasTaken ||= attempt.received > 0 || error.mayHaveExecuted;
+    if (!isWorthReopening(error)) {
+      this.#refuse(error);
+      return;
+    }
+    const isLeaderKnown = this.#host.onStreamBroken(this.route, attempt.link, error);
+    this.takesAnyMember &&= error.status !== Status.notLeader;
+    const lastedMs = performance.now() - attempt.startMs;
+    const wasRefused = error.status !== null && lastedMs < SETTLED_MS;
+    if (attempt.received > 0 || (attempt.isTaken && !wasRefused)) {
+      this.#backoff.onLost(lastedMs);
+      this.#hops = 0;
+      this.#limitMs = this.#options.reopenMs ?? Infinity;
+      this.deadlineMs = Infinity;
+    }
+    if (attempt.received > 0 && !this.#messages.hasReader) {
+      this.#isBroken = true;
+    } else if (error.status === Status.notLeader && isLeaderKnown && this.#hops++ < MAX_HOPS) {
+      this.#begin();
+      this.#seek();
+    } else {
+      this.#reopen();
+    }
+  }
+
+  /** The client is closed. */
+  close(): void {
+    this.onNoNode({ code: "DT_RAFT_CLIENT_CLOSED" });
+  }
+
+  /** The time to open it again begins when that is wanted. */
+  #begin(): void {
+    if (this.deadlineMs === Infinity) {
+      this.deadlineMs = performance.now() + this.#limitMs;
+    }
+  }
+
+  #reopen(): void {
+    this.#begin();
+    const leftMs = Math.max(0, this.deadlineMs - performance.now());
+    this.#pause = setTimeout(this.#onPauseEnded, Math.min(this.#backoff.next(), leftMs));
+  }
+
+  readonly #onPauseEnded = (): void => {
+    this.#pause = null;
+    if (performance.now() >= this.deadlineMs) {
+      this.onExpired();
+    } else {
+      this.#seek();
+    }
+  };
+
+  readonly #onAbort = (): void => {
+    const cause: unknown = this.#options.signal?.reason;
+    const taken = this.#wasTaken || this.#attempt !== null;
+    // What has arrived and was not read is not wanted any more.
+    this.#messages.cut();
+    this.#fail(new RaftError({ code: "DT_RAFT_CANCELLED", taken }, { cause }));
+  };
+
+  #refuse(error: RpcError): void {
+    const own = this.#options.toError?.(error) ?? error;
+    this.#fail(own === error ? asGroupRefusal(error) : own);
+  }
+
+  #fail(error: unknown): void {
+    if (!this.#isOver) {
+      this.#stop(error);
+      this.#messages.fail(error);
+    }
+  }
+
+  /** Nothing more is wanted of the node. */
+  #stop(reason: unknown): void {
+    if (!this.#isOver) {
+      this.#isOver = true;
+      this.#leave();
+      this.#attempt?.cancel(reason);
+      this.#attempt = null;
+    }
+  }
+
+  #leave(): void {
+    clearTimeout(this.#pause ?? undefined);
+    if (this.#isSeeking) {
+      this.#host.stopSeeking(this);
+    }
+    this.#host.onOver(this);
+    const { signal } = this.#options;
+    if (signal !== undefined) {
+      forgetAbort(signal, this.#onAbort);
+    }
+  }
+}
+
+function silence(given: RpcError): RpcError {
+  const wasSent = given.mayHaveExecuted;
+  return new RpcError({ code: "DT_RPC_TIMEOUT", timeoutMs: STREAM_ANSWER_MS, wasSent });
+}

@@ -1,0 +1,72 @@
+import type { RpcError } from "@dt/rpc";
+import { RaftError } from "../../errors.ts";
+import type { CallRouter } from "../call/call-router.ts";
+import type { GroupRoute, NodeSeeker } from "../call/client-call.ts";
+import { GroupStream, type StreamHost } from "./group-stream.ts";
+import type { Link } from "../discovery/link.ts";
+import type { StreamAttempt } from "./stream-attempt.ts";
+import { streamMethod, type GivenMethod } from "./stream-method.ts";
+import type { StreamOptions } from "./stream-options.ts";
+import { StreamWatch } from "./stream-watch.ts";
+
+/** The streams of a client that have not ended. */
+export class GroupStreams implements StreamHost {
+  readonly #router: CallRouter;
+  readonly #watch = new StreamWatch();
+  readonly #open = new Set<GroupStream>();
+
+  constructor(router: CallRouter) {
+    this.#router = router;
+  }
+
+  /** Throws DT_RAFT_OPTIONS for what is no method or no time. */
+  open(
+    given: GivenMethod,
+    groupId: number,
+    request: (last: unknown) => unknown,
+    options: StreamOptions,
+    defaultMs: number,
+  ): GroupStream {
+    const { timeoutMs = defaultMs, reopenMs = Infinity } = options;
+    const method = streamMethod(given);
+    if (Number.isNaN(timeoutMs) || Number.isNaN(reopenMs)) {
+      const name = Number.isNaN(timeoutMs) ? "timeoutMs" : "reopenMs";
+      throw new RaftError({ code: "DT_RAFT_OPTIONS", problems: [`${name}: not a number`] });
+    }
+    const route = this.#router.routeOf(groupId);
+    const stream = new GroupStream(this, route, method, request, options, timeoutMs);
+    this.#open.add(stream);
+    stream.start();
+    return stream;
+  }
+
+  seek(seeker: NodeSeeker): void {
+    this.#router.seek(seeker);
+  }
+
+  stopSeeking(seeker: NodeSeeker): void {
+    this.#router.stopSeeking(seeker);
+  }
+
+  onStreamBroken(route: GroupRoute, link: Link, error: RpcError): boolean {
+    return this.#router.onStreamBroken(route, link, error);
+  }
+
+  onOpened(attempt: StreamAttempt): void {
+    this.#watch.add(attempt);
+  }
+
+  onClosed(attempt: StreamAttempt): void {
+    this.#watch.remove(attempt);
+  }
+
+  onOver(stream: GroupStream): void {
+    this.#open.delete(stream);
+  }
+
+  close(): void {
+    for (const stream of this.#open) {
+      stream.close();
+    }
+  }
+}

@@ -1,0 +1,59 @@
+import type { Connection } from "@dt/rpc";
+import { HANGING } from "../call/client-call.ts";
+import { askForLife, type StreamAttempt } from "./stream-attempt.ts";
+
+/** Milliseconds between looks at the nodes that serve streams. */
+const LOOK_MS = 1000;
+/** A node that says nothing for so long hangs. If it led, another one leads by now. */
+export const STREAM_ANSWER_MS = 2000;
+
+/**
+ * Looks whether the nodes that serve streams are alive: a quiet stream and a node that hangs look alike. One question
+ * serves all streams of a connection, and none is asked while messages come.
+ */
+export class StreamWatch {
+  readonly #attempts = new Set<StreamAttempt>();
+  #timer: NodeJS.Timeout | null = null;
+
+  add(attempt: StreamAttempt): void {
+    this.#attempts.add(attempt);
+    if (this.#timer === null) {
+      this.#timer = setInterval(() => this.#look(), LOOK_MS);
+      this.#timer.unref();
+    }
+  }
+
+  remove(attempt: StreamAttempt): void {
+    this.#attempts.delete(attempt);
+    if (this.#attempts.size === 0 && this.#timer !== null) {
+      clearInterval(this.#timer);
+      this.#timer = null;
+    }
+  }
+
+  #look(): void {
+    const hasSpoken = new Map<Connection, boolean>();
+    for (const attempt of this.#attempts) {
+      const { connection, received, seen } = attempt;
+      hasSpoken.set(connection, hasSpoken.get(connection) === true || received > seen);
+      attempt.seen = received;
+    }
+    for (const [connection, isAlive] of hasSpoken) {
+      if (!isAlive) {
+        askForLife(connection, STREAM_ANSWER_MS, (answers) => {
+          if (!answers) {
+            this.#leave(connection);
+          }
+        });
+      }
+    }
+  }
+
+  #leave(connection: Connection): void {
+    for (const attempt of this.#attempts) {
+      if (attempt.connection === connection && attempt.received === attempt.seen) {
+        attempt.cancel(HANGING);
+      }
+    }
+  }
+}

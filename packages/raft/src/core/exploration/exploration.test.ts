@@ -1,0 +1,202 @@
+import { expect, test } from "vitest";
+import { entries } from "../entries.test.kit.ts";
+import { type Action, type Budget, ExploredWorld } from "./explored-world.test.kit.ts";
+
+/** What a random walk does now and then; everything else happens all the time. */
+const RARE: ReadonlySet<Action["kind"]> = new Set(["tick", "crash", "duplicate"]);
+
+const EMPTY = { log: [], term: 0 };
+
+interface Explored {
+  readonly states: number;
+  readonly depth: number;
+  /** There is no other world. */
+  readonly isWhole: boolean;
+  /** Most leaders, and most committed entries, that one world has seen. */
+  readonly leaders: number;
+  readonly committed: number;
+}
+
+/**
+ * Every order in which deliveries, losses, writes, crashes and timeouts can happen, breadth first,
+ * until there is no new world or `maxStates` were seen. `ExploredWorld` checks each of them.
+ */
+function explore(start: ExploredWorld, maxStates: number): Explored {
+  const seen = new Set([start.digest()]);
+  const explored = { states: 0, depth: 0, isWhole: false, leaders: 0, committed: 0 };
+  let frontier = [start];
+  while (frontier.length > 0 && seen.size < maxStates) {
+    const next: ExploredWorld[] = [];
+    for (const world of frontier) {
+      for (const action of world.actions()) {
+        const after = world.after(action);
+        if (after === null || seen.size >= maxStates) {
+          continue;
+        }
+        const digest = after.digest();
+        if (!seen.has(digest)) {
+          seen.add(digest);
+          next.push(after);
+          explored.leaders = Math.max(explored.leaders, after.leaderCount);
+          explored.committed = Math.max(explored.committed, after.committedCount);
+        }
+      }
+    }
+    explored.depth++;
+    frontier = next;
+  }
+  explored.states = seen.size;
+  explored.isWhole = frontier.length === 0;
+  return explored;
+}
+
+/*
+ * What is checked in every world: one leader a term; equal entries have equal histories; a leader
+ * has all that was committed before its term; a committed entry never changes and is on a quorum of
+ * disks; votes and acks leave only with what they promise on disk; the invariants of each core.
+ */
+
+test("one election, a proposal and a crash of anybody at any time, torn writes included", () => {
+  const world = ExploredWorld.of([EMPTY, EMPTY, EMPTY], {
+    ticks: [1],
+    proposals: 1,
+    duplicates: 0,
+    crashes: 1,
+  });
+  expect(explore(world, 100_000)).toMatchObject({ leaders: 1, committed: 2 });
+});
+
+test("two rivals, with messages delivered twice", () => {
+  const world = ExploredWorld.of([EMPTY, EMPTY, EMPTY], {
+    ticks: [1, 2],
+    proposals: 0,
+    duplicates: 1,
+    crashes: 0,
+  });
+  expect(explore(world, 8_000)).toMatchObject({ leaders: 2, committed: 1 });
+});
+
+test("paper figure 8: an entry of an earlier term on a quorum, and a rival without it", () => {
+  const world = ExploredWorld.of(
+    [
+      { log: entries(1, 2), term: 3 },
+      { log: entries(1), term: 2 },
+      { log: entries(1, 3), term: 3 },
+    ],
+    { ticks: [1, 3], proposals: 0, duplicates: 0, crashes: 0 },
+  );
+  expect(explore(world, 8_000)).toMatchObject({ leaders: 2 });
+});
+
+test("long random walks through many elections, crashes and duplicates", () => {
+  let state = 1;
+  function random(limit: number): number {
+    state = (state * 48271) % 0x7fffffff;
+    return state % limit;
+  }
+  let committed = 0;
+  for (let walk = 0; walk < 150; walk++) {
+    let world = ExploredWorld.of([EMPTY, EMPTY, EMPTY], {
+      ticks: [1, 2, 3, 1, 2, 3],
+      proposals: 6,
+      duplicates: 10,
+      crashes: 3,
+    });
+    for (let step = 0; step < 150; step++) {
+      const actions = world.actions().filter(({ kind }) => !RARE.has(kind) || random(30) === 0);
+      const action = actions[random(actions.length)];
+      world = action === undefined ? world : (world.after(action) ?? world);
+    }
+    committed += world.committedCount;
+  }
+  expect(committed).toBeGreaterThan(150);
+});
+
+test("a follower whose entries are replaced while their write is on its way", () => {
+  const world = ExploredWorld.of(
+    [
+      { log: entries(1, 1, 2), term: 3 },
+      { log: entries(1), term: 3 },
+      { log: entries(1, 3), term: 3 },
+    ],
+    { ticks: [1, 3], proposals: 0, duplicates: 0, crashes: 1 },
+  );
+  expect(explore(world, 8_000).leaders).toBe(2);
+});
+
+/*
+ * Two nodes and a witness. Its record is in a store that answers late or never, and may carry out a call after the caller has
+ * given it up.
+ */
+
+/** `SIM_WORLDS=all` searches the larger ones, too: some minutes. */
+const isLong = process.env["SIM_WORLDS"] === "all";
+type Scope = [what: string, isQuick: boolean, budget: Budget];
+const scopesOf = (scopes: Scope[]): Scope[] => scopes.filter(([, isQuick]) => isQuick || isLong);
+const NOTHING = { ticks: [1, 2], proposals: 0, duplicates: 0, crashes: 0, lostAnswers: 0 };
+
+test.each(
+  scopesOf([
+    ["an election and a rival", true, NOTHING],
+    ["and a lost answer of the store", false, { ...NOTHING, lostAnswers: 1 }],
+    ["and a proposal", false, { ...NOTHING, proposals: 1 }],
+  ]),
+)("two nodes and a witness, every world: %s", (_, __, budget) => {
+  const explored = explore(ExploredWorld.of([EMPTY, EMPTY], budget), Infinity);
+  expect(explored).toMatchObject({ isWhole: true, leaders: 2 });
+});
+
+test.each(
+  scopesOf([
+    ["with a lost answer of the store", true, { ...NOTHING, lostAnswers: 1 }],
+    ["and with a crash", false, { ...NOTHING, lostAnswers: 1, crashes: 1 }],
+  ]),
+)("one was alone, and either may come back first, every world: %s", (_, __, budget) => {
+  const alone = { term: 2, leader: { storeId: "1", starts: 1 }, index: Infinity };
+  const world = ExploredWorld.of(
+    [
+      { log: entries(1, 2, 2), term: 2, vote: 1 },
+      { log: entries(1, 2), term: 2 },
+    ],
+    budget,
+  ).withRecord(alone);
+  expect(explore(world, Infinity)).toMatchObject({ isWhole: true, leaders: 1 });
+});
+
+test("two nodes and a witness: long random walks", () => {
+  let state = 7;
+  function random(limit: number): number {
+    state = (state * 48271) % 0x7fffffff;
+    return state % limit;
+  }
+  const rare: ReadonlySet<Action["kind"]> = new Set([...RARE, "lose"]);
+  const log = entries(1);
+  const released = { term: 1, leader: { storeId: "1", starts: 0 }, index: 1 };
+  let committed = 0;
+  let leaders = 0;
+  for (let walk = 0; walk < 400; walk++) {
+    let world = ExploredWorld.of(
+      [
+        { log, term: 1, vote: 1 },
+        { log, term: 1, vote: 1 },
+      ],
+      {
+        ticks: [1, 2, 1, 2, 1, 2, 1, 2, 1, 2, 1, 2, 1, 2, 1, 2],
+        proposals: 8,
+        duplicates: 3,
+        crashes: 3,
+        lostAnswers: 4,
+      },
+    ).withRecord(released);
+    for (let step = 0; step < 250; step++) {
+      const actions = world.actions().filter(({ kind }) => !rare.has(kind) || random(5) === 0);
+      const action = actions[random(actions.length)];
+      world = action === undefined ? world : (world.after(action) ?? world);
+    }
+    committed += world.committedCount;
+    leaders += world.leaderCount;
+  }
+  // Of each walk: three changes of the leader, and ten entries.
+  expect(leaders).toBeGreaterThan(1000);
+  expect(committed).toBeGreaterThan(3000);
+});

@@ -1,0 +1,33 @@
+import { expect, test } from "vitest";
+import { RaftError } from "../../errors.ts";
+import { problemsOf } from "./config-check.ts";
+
+test.each([
+  ["10.0.0.2", "10.0.0.2:7001"],
+  ["::1", "[::1]:7001"],
+])("the refusal of a node that does not lead names a leader at %s", (host, address) => {
+  const leader = { nodeId: 2, host, port: 7001 };
+  const error = new RaftError({ code: "DT_RAFT_NOT_LEADER", leader });
+  expect(error.message).toContain(`node 2 at ${address} does`);
+});
+
+test("an address that two members would share is named as it is typed", () => {
+  const active = {
+    index: 1,
+    term: 1,
+    voters: [1],
+    nextVoters: [],
+    observers: [],
+    nextObservers: [],
+    removed: [],
+    prepareIndex: 0,
+    leavesByItself: false,
+    isAbort: false,
+    members: [{ nodeId: 1, host: "::1", port: 7001 }],
+  };
+  const next = { voters: [1, 2], observers: [] };
+  const members = [{ nodeId: 2, host: "::1", port: 7001 }];
+  expect(problemsOf(active, { next, members })).toEqual([
+    "node 2: [::1]:7001 is the address of node 1 too",
+  ]);
+});

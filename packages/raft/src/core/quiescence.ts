@@ -1,0 +1,122 @@
+import type { CoreState } from "./core-state.ts";
+import { freshSinceMs, noteCovered, noteFreshness } from "./read/freshness.ts";
+import { renewLease } from "./read/lease.ts";
+import type { NodeId } from "./message.ts";
+import { Role } from "./output.ts";
+import { type Peer, ProgressState } from "./replication/progress.ts";
+import { reachedByQuorum } from "./membership/quorum.ts";
+import { isReadable } from "./read/readable.ts";
+import { WitnessAim } from "./witness/witness.ts";
+import type { NodeSigns } from "./input.ts";
+
+/**
+ * Leader: every member has everything and knows that it is committed, but for those that have been silent for long. Nothing
+ * happens until somebody asks for something.
+ */
+export function isQuiet(s: CoreState): boolean {
+  return (
+    isReadable(s) &&
+    s.transferTo === 0 &&
+    s.isConfigurationSettled &&
+    s.reads.count === 0 &&
+    isDone(s) &&
+    s.peers.every((peer) => hasAll(s, peer) || isAbsent(s, peer)) &&
+    hasCompany(s)
+  );
+}
+
+/** Leader: the members that have everything; the others are away. */
+export function companions(s: CoreState): NodeId[] {
+  return s.peers.filter((peer) => hasAll(s, peer)).map(({ id }) => id);
+}
+
+/** Leader: every member has answered the last heartbeat; a late answer would wake the group again. */
+export function isAnswered(s: CoreState): boolean {
+  return s.peers.every((peer) => !peer.isReplyDue || isAbsent(s, peer));
+}
+
+/** Follower: it has everything that the leader of `term` has, which ends with the committed entry at `index`. */
+export function hasAllOf(s: CoreState, leaderId: NodeId, term: number, index: number): boolean {
+  return (
+    s.role === Role.follower &&
+    s.leaderId === leaderId &&
+    s.term === term &&
+    s.log.lastIndex === index &&
+    s.grantTo === 0 &&
+    s.askedReads.count === 0 &&
+    isDone(s)
+  );
+}
+
+/**
+ * The group slept: beats between the nodes stood for heartbeats and their answers. Who leads had its word renewed by each
+ * answer, and who follows has promised as much as by answers to heartbeats.
+ */
+export function hearSigns(s: CoreState, signs: readonly NodeSigns[]): void {
+  for (const sign of signs) {
+    if (s.role === Role.leader) {
+      hearFollower(s, sign);
+    } else if (s.leaderId === sign.id) {
+      hearLeader(s, sign);
+    }
+  }
+  if (s.role === Role.leader) {
+    renewLease(s);
+    s.freshMs = freshSinceMs(s, s.nowMs);
+  }
+}
+
+function hearFollower(s: CoreState, { id, heardMs, ackedSentAtMs }: NodeSigns): void {
+  const peer = s.peer(id);
+  if (peer !== null) {
+    peer.heardMs = Math.max(peer.heardMs, heardMs);
+    peer.ackedSentAtMs = Math.max(peer.ackedSentAtMs, ackedSentAtMs);
+  }
+}
+
+function hearLeader(s: CoreState, { heardMs, coveredMs }: NodeSigns): void {
+  if (heardMs > s.heardLeaderMs) {
+    s.heardLeaderMs = heardMs;
+    s.isStallExcused = false;
+    s.electionDeadlineMs = heardMs + s.electionTimeoutMs;
+  }
+  if (coveredMs > 0) {
+    noteCovered(s, coveredMs);
+    noteFreshness(s);
+  }
+}
+
+/** Its log is committed, applied and on its disk. */
+function isDone({ appliedIndex, commitIndex, log, writes }: CoreState): boolean {
+  const { lastIndex } = log;
+  return (
+    commitIndex === lastIndex &&
+    appliedIndex === lastIndex &&
+    writes.durableIndex === lastIndex &&
+    writes.isHardStateDurable
+  );
+}
+
+/** Those that have everything are a quorum with this node. */
+function hasCompany(s: CoreState): boolean {
+  const { peers, scratch } = s;
+  for (let i = 0; i < peers.length; i++) {
+    scratch[i] = hasAll(s, peers[i] as Peer) ? 1 : 0;
+  }
+  return reachedByQuorum(s, 1) === 1;
+}
+
+/** A witness that follows nobody, and of which nothing is wanted, is never heard. */
+function isAbsent({ nowMs, options }: CoreState, { heardMs, witness }: Peer): boolean {
+  const isBusy = witness !== null && witness.aim !== WitnessAim.nothing;
+  return nowMs - heardMs >= options.electionTimeoutMaxMs && !isBusy;
+}
+
+/** It answers, and holds the whole log. */
+function hasAll({ log, nowMs, options }: CoreState, peer: Peer): boolean {
+  return (
+    peer.state === ProgressState.replicate &&
+    peer.matchIndex === log.lastIndex &&
+    nowMs - peer.heardMs < options.electionTimeoutMinMs
+  );
+}

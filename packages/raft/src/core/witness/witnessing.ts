@@ -1,0 +1,302 @@
+import { advanceCommit } from "../replication/commit.ts";
+import type { CoreState } from "../core-state.ts";
+import { renewLease } from "../read/lease.ts";
+import { Role } from "../output.ts";
+import type { Peer } from "../replication/progress.ts";
+import { reachedByQuorum } from "../membership/quorum.ts";
+import { grantReads } from "../read/reads.ts";
+import { becomeFollower } from "../election/role.ts";
+import { showWitnesses } from "./witness-progress.ts";
+import { yieldElection } from "../election/timing.ts";
+import { isLeaving, isSuccessorReady } from "../election/succession.ts";
+import { WitnessAim, type Witness } from "./witness.ts";
+import {
+  FORCED_INDEX,
+  type StoreRun,
+  type WitnessAnswer,
+  type WitnessRecord,
+} from "./witness-record.ts";
+
+export const NO_RUN: StoreRun = { storeId: "", starts: 0 };
+
+/*
+ * A witness votes as any other voter does, and its log is what a record says, which somebody else keeps: see
+ * `WitnessRecord`. While it follows a leader it has what that has durably; the others need nothing then, and the record is not
+ * touched. Groups without one do not come here.
+ */
+
+/**
+ * (Pre-)candidate: asks a witness last, when the others have refused or been silent for two heartbeats and its vote wins. A
+ * leader that is cut off from this node has the time to take the witness first.
+ */
+export function askWitnesses(s: CoreState): void {
+  for (const peer of s.peers) {
+    const { witness } = peer;
+    if (witness === null || witness.isCalling || witness.hasRefused || peer.hasGranted) {
+      continue;
+    }
+    if ((witness.hasPreVoted || haveOthersAnswered(s)) && wouldWin(s)) {
+      witness.aim = s.role === Role.preCandidate ? WitnessAim.look : WitnessAim.follow;
+      if (!witness.hasPreVoted) {
+        // What the record said in an earlier round may refuse a log that it takes by now.
+        witness.seen = null;
+      }
+      proceed(s, peer, witness);
+    }
+  }
+}
+
+/** Leader, at every tick: takes a witness where the others are no quorum, and lets it go when they are one again. */
+export function tickWitnesses(s: CoreState): void {
+  for (const peer of s.peers) {
+    const { witness } = peer;
+    if (witness?.isFollowing === false) {
+      // One that is new has the time to answer that every new member has: who is alone leads on meanwhile.
+      peer.heardMs = peer.sinceMs;
+    }
+    if (witness === null || witness.isCalling) {
+      continue;
+    }
+    if (witness.isFollowing) {
+      if (isLeaving(s) && isSuccessorReady(s)) {
+        release(s, peer, witness);
+      } else {
+        releaseIfNeedless(s, peer, witness);
+      }
+    } else if ((!isLeaving(s) || s.commitIndex < s.log.lastIndex) && isNeeded(s, witness)) {
+      if (witness.aim !== WitnessAim.follow) {
+        witness.wanted(s.nowMs, s.options.electionTimeoutMaxMs);
+      }
+      proceed(s, peer, witness);
+    } else if (witness.aim !== WitnessAim.nothing) {
+      // Perhaps the record says by now that it follows: then nobody else could take over.
+      release(s, peer, witness);
+    }
+  }
+}
+
+/**
+ * Follower, at every tick: lets go what it held as a leader that had lost its vote, until another one has led. To the store
+ * that is a release of that leader which comes late.
+ */
+export function finishReleases(s: CoreState): void {
+  for (const peer of s.peers) {
+    const { witness } = peer;
+    if (witness?.aim !== WitnessAim.release || witness.isCalling) {
+      continue;
+    }
+    const { releaseTerm: term, releaseIndex, seen } = witness;
+    if (Math.max(s.log.lastTerm, seen?.record.term ?? 0) > term) {
+      witness.forget();
+    } else {
+      const record = { ...ownRecord(s, releaseIndex), term };
+      (s.out.witnessCalls ??= []).push(witness.call(peer.id, seen === null ? null : record));
+    }
+  }
+}
+
+/** Leader: while it asks a witness, it does not give up for want of a quorum. */
+export function isTakingWitness(s: CoreState): boolean {
+  return s.peers.some((peer) => peer.witness?.aim === WitnessAim.follow);
+}
+
+/** Start of a leadership: a witness that gave its vote follows from the first entry on. */
+export function beginWitnessing(s: CoreState): void {
+  for (const peer of s.peers) {
+    if (peer.witness !== null) {
+      const isFollowing = peer.hasGranted;
+      const { aim } = peer.witness;
+      peer.witness.forget();
+      if (isFollowing) {
+        peer.witness.follow(s.nowMs);
+      } else if (aim === WitnessAim.follow) {
+        // Another vote was faster. The record may say all the same that it follows: the next tick lets it go.
+        peer.witness.aim = aim;
+      }
+      peer.witness.progressMs = s.nowMs;
+    }
+  }
+  showWitnesses(s);
+}
+
+/** Only the answer to the newest question counts. After an unknown outcome the record is read and changed anew. */
+export function onWitnessAnswer(s: CoreState, answer: WitnessAnswer): void {
+  const peer = s.peer(answer.witness);
+  const witness = peer?.witness ?? null;
+  if (peer === null || witness === null) {
+    return;
+  }
+  if (!witness.isCalling || answer.number !== witness.callNumber) {
+    return;
+  }
+  witness.isCalling = false;
+  witness.seen = answer.state;
+  if (answer.state === null) {
+    return;
+  }
+  if (s.role === Role.follower && witness.aim === WitnessAim.release) {
+    // The next tick goes on, see `finishReleases`.
+    witness.aim = answer.isSwapped ? WitnessAim.nothing : WitnessAim.release;
+    return;
+  }
+  if (answer.isSwapped) {
+    onSwapped(s, peer, witness);
+  } else {
+    proceed(s, peer, witness);
+  }
+}
+
+/** One step closer to the aim, by what the record said last. */
+function proceed(s: CoreState, peer: Peer, witness: Witness): void {
+  const { seen, aim } = witness;
+  if (seen === null) {
+    (s.out.witnessCalls ??= []).push(witness.call(peer.id, null));
+    return;
+  }
+  const { record } = seen;
+  if (record.term > s.term) {
+    becomeFollower(s, record.term, 0);
+    return;
+  }
+  if (s.role === Role.leader) {
+    const index = aim === WitnessAim.release ? witness.releaseIndex : Infinity;
+    (s.out.witnessCalls ??= []).push(witness.call(peer.id, ownRecord(s, index)));
+    return;
+  }
+  const self = s.config.storeRun ?? NO_RUN;
+  const hasVotedFor = aim === WitnessAim.follow && record.term === s.term ? record.leader : null;
+  const isTaken = hasVotedFor !== null && hasVotedFor.storeId !== self.storeId;
+  if (isTaken || !accepts(s, witness, record)) {
+    witness.hasRefused = true;
+    if (s.role === Role.candidate) {
+      yieldElection(s);
+    }
+  } else if (aim === WitnessAim.look) {
+    witness.aim = WitnessAim.nothing;
+    peer.hasGranted = true;
+  } else {
+    (s.out.witnessCalls ??= []).push(witness.call(peer.id, ownRecord(s, Infinity)));
+  }
+}
+
+/** Whether a witness with this record may vote for this node, with the log that it has. */
+export function accepts(s: CoreState, { hasClaimed }: Witness, record: WitnessRecord): boolean {
+  const { term, leader, index } = record;
+  const { lastTerm, lastIndex } = s.log;
+  const { storeId, starts } = s.config.storeRun ?? NO_RUN;
+  if (leader?.storeId !== storeId) {
+    return lastTerm > term || (lastTerm === term && lastIndex >= index);
+  }
+  return starts >= leader.starts && (hasClaimed || index === FORCED_INDEX || hasVotedIn(s, term));
+}
+
+/**
+ * Who asks a witness has its own vote of the term on disk. One that was put back from before that may learn the term from the record,
+ * but not the vote.
+ */
+function hasVotedIn({ id, config }: CoreState, term: number): boolean {
+  const { hardState } = config.state;
+  return hardState.term > term || (hardState.term === term && hardState.vote === id);
+}
+
+function onSwapped(s: CoreState, peer: Peer, witness: Witness): void {
+  const { aim } = witness;
+  witness.aim = WitnessAim.nothing;
+  if (s.role !== Role.leader) {
+    peer.hasGranted = true;
+  } else if (aim === WitnessAim.follow) {
+    witness.follow(s.nowMs);
+    showWitnesses(s);
+    renewLease(s);
+    grantReads(s);
+    advanceCommit(s);
+  }
+}
+
+function ownRecord(s: CoreState, index: number): WitnessRecord {
+  return { term: s.term, leader: s.config.storeRun ?? NO_RUN, index };
+}
+
+/**
+ * The leader counts it for nothing before it asks for the release: from then on commits need the others, and one of them may
+ * take over as soon as it has what the leader had then.
+ */
+function release(s: CoreState, peer: Peer, witness: Witness): void {
+  if (witness.aim !== WitnessAim.release) {
+    witness.released(s.nowMs, s.log.lastIndex);
+    showWitnesses(s);
+    renewLease(s);
+  }
+  proceed(s, peer, witness);
+}
+
+function releaseIfNeedless(s: CoreState, peer: Peer, witness: Witness): void {
+  if (!isNeedless(s)) {
+    witness.needlessSinceMs = -1;
+    return;
+  }
+  if (witness.needlessSinceMs < 0) {
+    witness.needlessSinceMs = s.nowMs;
+  }
+  const pauseMs = witness.pauseMs === 0 ? s.options.electionTimeoutMaxMs : witness.pauseMs;
+  if (s.nowMs - witness.needlessSinceMs >= pauseMs) {
+    release(s, peer, witness);
+  }
+}
+
+function haveOthersAnswered(s: CoreState): boolean {
+  return (
+    s.nowMs - s.askedVotesMs >= 2 * s.options.heartbeatMs ||
+    s.peers.every(
+      (peer) =>
+        peer.witness !== null ||
+        peer.hasGranted ||
+        peer.hasRefused ||
+        !(peer.isOldVoter || peer.isNextVoter),
+    )
+  );
+}
+
+function wouldWin(s: CoreState): boolean {
+  const { peers, scratch } = s;
+  for (let i = 0; i < peers.length; i++) {
+    const { witness, hasGranted } = peers[i] as Peer;
+    scratch[i] = hasGranted || witness?.hasRefused === false ? 1 : 0;
+  }
+  return reachedByQuorum(s, 1) === 1;
+}
+
+/** The replicas that were heard lately and lack little would be a quorum by themselves. */
+function isNeedless(s: CoreState): boolean {
+  const { peers, scratch, options, log } = s;
+  for (let i = 0; i < peers.length; i++) {
+    const { witness, heardMs, matchIndex } = peers[i] as Peer;
+    const isWell = s.nowMs - heardMs < options.electionTimeoutMinMs || s.nowMs === heardMs;
+    const isClose = matchIndex > 0 && matchIndex + options.catchUpEntries >= log.lastIndex;
+    scratch[i] = witness === null && isWell && isClose ? 1 : 0;
+  }
+  return reachedByQuorum(s, 1) === 1;
+}
+
+/** For an election timeout no quorum was heard, or an entry has waited for one; and witnesses would make one. */
+function isNeeded(s: CoreState, witness: Witness): boolean {
+  const { peers, scratch, options, writes } = s;
+  const limitMs = options.electionTimeoutMinMs;
+  if (s.commitIndex > witness.progressIndex || s.commitIndex >= writes.durableIndex) {
+    witness.progressIndex = s.commitIndex;
+    witness.progressMs = s.nowMs;
+  }
+  for (let i = 0; i < peers.length; i++) {
+    const { witness: other, heardMs } = peers[i] as Peer;
+    scratch[i] = other?.isFollowing === false ? -Infinity : heardMs;
+  }
+  const isSilent = s.nowMs - reachedByQuorum(s, s.nowMs) >= limitMs;
+  if (!isSilent && s.nowMs - witness.progressMs < limitMs) {
+    return false;
+  }
+  for (let i = 0; i < peers.length; i++) {
+    const { witness: other, heardMs } = peers[i] as Peer;
+    scratch[i] = other !== null || s.nowMs - heardMs < limitMs ? 1 : 0;
+  }
+  return reachedByQuorum(s, 1) === 1;
+}

@@ -1,0 +1,46 @@
+import { type AskedMembers, problemsOf } from "../../core/membership/config-check.ts";
+import { isMemberOf } from "../../core/membership/membership.ts";
+import type { NodeId } from "../../core/message.ts";
+import { Role } from "../../core/output.ts";
+import type { RaftCore } from "../../core/raft-core.ts";
+import { RaftError } from "../../errors.ts";
+import { softwareVersion } from "../software-version.ts";
+import type { RaftTransport } from "../transport.ts";
+
+/** Asks nodes that are to become members what they know, before anything is appended. */
+export class NewMembers {
+  readonly #groupId: number;
+  readonly #core: RaftCore;
+  readonly #transport: RaftTransport;
+
+  constructor(groupId: number, core: RaftCore, transport: RaftTransport) {
+    this.#groupId = groupId;
+    this.#core = core;
+    this.#transport = transport;
+  }
+
+  /**
+   * Rejects with DT_RAFT_LEVEL when one of `asked` is no member yet and knows less than the group needs. One that does not answer may be added,
+   * and is refused when it does. What makes no sense is left to the core.
+   */
+  async check(wanted: AskedMembers, asked: readonly NodeId[]): Promise<void> {
+    const { configuration, level, role } = this.#core;
+    if (level === 0 || role !== Role.leader || problemsOf(configuration, wanted).length > 0) {
+      return;
+    }
+    const strangers = wanted.members.filter(
+      ({ nodeId }) => asked.includes(nodeId) && !isMemberOf(configuration, nodeId),
+    );
+    const known = await Promise.all(
+      strangers.map((member) => this.#transport.levelOf?.(member) ?? Promise.resolve(null)),
+    );
+    const nodeIds = strangers
+      .filter((_, i) => (known[i] ?? level) < level)
+      .map(({ nodeId }) => nodeId);
+    if (nodeIds.length > 0) {
+      const groupId = this.#groupId;
+      const version = softwareVersion();
+      throw new RaftError({ code: "DT_RAFT_LEVEL", groupId, level, version, nodeIds });
+    }
+  }
+}

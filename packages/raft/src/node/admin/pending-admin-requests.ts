@@ -1,0 +1,152 @@
+import type { AdminAnswer, AdminRefusal } from "../../core/membership/config-request.ts";
+import type { Input } from "../../core/input.ts";
+import { RaftError, type LeaderHint } from "../../errors.ts";
+
+export interface AdminDeskDeps {
+  readonly onInput: (input: Input) => void;
+  /** Somebody begins to wait for what turns bring. */
+  readonly onWaiting: () => void;
+  readonly leader: () => LeaderHint | null;
+}
+
+/** Null as long as there is nothing to say, else the outcome. */
+export type Look = () => { readonly error: RaftError | null } | null;
+
+/** The outcome of what has come. */
+export const DONE = Object.freeze({ error: null });
+
+interface Wait {
+  readonly look: Look;
+  readonly resolve: () => void;
+  readonly reject: (error: RaftError) => void;
+}
+
+/** Requests of administrators that wait: for the core's answer, or for something that a later turn may bring. */
+export class AdminDesk {
+  readonly #deps: AdminDeskDeps;
+  readonly #answers = new Map<number, (answer: AdminAnswer) => void>();
+  /** Null while there are none. */
+  #waits: Wait[] | null = null;
+  #nextToken = 1;
+  #stopped: RaftError | null = null;
+
+  constructor(deps: AdminDeskDeps) {
+    this.#deps = deps;
+  }
+
+  get isBusy(): boolean {
+    return this.#waits !== null;
+  }
+
+  /** Hands the input to the core; rejects with what the core refuses it for. */
+  async ask(make: (token: number) => Input): Promise<AdminAnswer> {
+    const answer = await this.answer(make);
+    if (answer.refusal !== null) {
+      throw this.errorOf(answer.refusal);
+    }
+    return answer;
+  }
+
+  /** As `ask`, with a refusal as the answer. */
+  answer(make: (token: number) => Input): Promise<AdminAnswer> {
+    if (this.#stopped !== null) {
+      return Promise.reject(this.#stopped);
+    }
+    const token = this.#nextToken++;
+    return new Promise((resolve) => {
+      this.#answers.set(token, resolve);
+      this.#deps.onInput(make(token));
+    });
+  }
+
+  /** Resolves after the turn in which `look` has something to say. */
+  until(look: Look): Promise<void> {
+    const outcome = this.#stopped === null ? look() : { error: this.#stopped };
+    if (outcome !== null) {
+      return outcome.error === null ? Promise.resolve() : Promise.reject(outcome.error);
+    }
+    return new Promise((resolve, reject) => {
+      (this.#waits ??= []).push({ look, resolve, reject });
+      this.#deps.onWaiting();
+    });
+  }
+
+  /** The group's turn is over: whoever waits for something may have it. */
+  onTurn(): void {
+    for (const wait of this.#takeWaits()) {
+      const outcome = wait.look();
+      if (outcome === null) {
+        (this.#waits ??= []).push(wait);
+      } else if (outcome.error === null) {
+        wait.resolve();
+      } else {
+        wait.reject(outcome.error);
+      }
+    }
+  }
+
+  onAnswers(answers: readonly AdminAnswer[]): void {
+    for (const answer of answers) {
+      this.#answers.get(answer.token)?.(answer);
+      this.#answers.delete(answer.token);
+    }
+  }
+
+  stop(error: RaftError): void {
+    this.#stopped = error;
+    for (const wait of this.#takeWaits()) {
+      wait.reject(error);
+    }
+    for (const [token, answer] of this.#answers) {
+      answer({ token, index: 0, refusal: { reason: "notLeader" } });
+    }
+    this.#answers.clear();
+  }
+
+  errorOf(refusal: AdminRefusal): RaftError {
+    return this.#stopped ?? refusalError(refusal, this.#deps.leader());
+  }
+
+  notLeader(): RaftError {
+    return new RaftError({ code: "DT_RAFT_NOT_LEADER", leader: this.#deps.leader() });
+  }
+
+  #takeWaits(): readonly Wait[] {
+    const waits = this.#waits ?? [];
+    this.#waits = null;
+    return waits;
+  }
+}
+
+/** What an administrator gets for a refusal of the core. Nothing was appended. */
+function refusalError(refusal: AdminRefusal, leader: LeaderHint | null): RaftError {
+  switch (refusal.reason) {
+    case "notLeader":
+      return new RaftError({ code: "DT_RAFT_NOT_LEADER", leader });
+    case "notReady":
+    case "notCommitted":
+      return new RaftError({ code: "DT_RAFT_NOT_READY" });
+    case "pending":
+      return new RaftError({ code: "DT_RAFT_CHANGE_PENDING", index: refusal.index });
+    case "transferring":
+      return new RaftError({ code: "DT_RAFT_TRANSFERRING", to: refusal.to });
+    case "oldMembers":
+      return new RaftError({
+        code: "DT_RAFT_OLD_MEMBERS",
+        voters: refusal.voters,
+        observers: refusal.observers,
+      });
+    case "invalid":
+      return new RaftError({ code: "DT_RAFT_MEMBERS_INVALID", problems: refusal.problems });
+    case "behind":
+      return new RaftError({ code: "DT_RAFT_MEMBERS_BEHIND", ids: refusal.ids });
+    case "silent":
+      return new RaftError({ code: "DT_RAFT_VOTERS_SILENT", ids: refusal.ids });
+    case "prepareIndex":
+      return new RaftError({ code: "DT_RAFT_PREPARE_INDEX", active: refusal.active });
+    case "target":
+      return new RaftError({ code: "DT_RAFT_TRANSFER_TARGET", to: refusal.to });
+    case "cannotCampaign":
+      return new RaftError({ code: "DT_RAFT_CANNOT_CAMPAIGN" });
+  }
+}

@@ -1,0 +1,60 @@
+import { KNOWN_LEVEL, type LevelPayload } from "../../entry/level-payload.ts";
+import { RaftError } from "../../errors.ts";
+import type { KindJudge } from "./entry-cursor.ts";
+import type { SessionStage } from "../sessions/session-stage.ts";
+import type { StateMachine } from "../state-machine.ts";
+
+/**
+ * Stops a replica before an entry that only another version can apply: to pass over it would part this replica from
+ * the others without a word. Where a leader is asked to append such an entry, it refuses.
+ */
+export class KindCheck<R> implements KindJudge {
+  readonly #groupId: number;
+  readonly #accepts: ((bizType: number, level: number) => boolean) | null;
+  readonly #sessions: SessionStage<R> | null;
+  /** Of the software that raised the level. */
+  #version = "";
+
+  constructor(
+    groupId: number,
+    stateMachine: StateMachine<R>,
+    sessions: SessionStage<R> | null = null,
+  ) {
+    this.#groupId = groupId;
+    this.#accepts = stateMachine.accepts?.bind(stateMachine) ?? null;
+    this.#sessions = sessions;
+  }
+
+  onLevel({ level, version }: LevelPayload, _index: number, timestampMs: number): void {
+    this.#version = version;
+    if (level > KNOWN_LEVEL) {
+      const groupId = this.#groupId;
+      throw new RaftError({ code: "DT_RAFT_LEVEL", groupId, level, version, nodeIds: [] });
+    }
+    this.#sessions?.onLevel(level, timestampMs);
+  }
+
+  onKind(bizType: number, level: number, index: number): void {
+    const refusal = this.refuse(bizType, level, index);
+    if (refusal !== null) {
+      throw refusal;
+    }
+  }
+
+  onUnknownType(type: number, index: number): never {
+    throw this.#unknown(`record type ${type}`, KNOWN_LEVEL, index);
+  }
+
+  /** Why an entry with this bizType is not for the state machine, or null. `index` 0 = it is in no log yet. */
+  refuse(bizType: number, level: number, index: number): RaftError | null {
+    return level === 0 || this.#accepts === null || this.#accepts(bizType, level)
+      ? null
+      : this.#unknown(`bizType ${bizType}`, level, index);
+  }
+
+  #unknown(kind: string, level: number, index: number): RaftError {
+    const groupId = this.#groupId;
+    const version = this.#version;
+    return new RaftError({ code: "DT_RAFT_ENTRY_UNKNOWN", groupId, index, kind, level, version });
+  }
+}

@@ -1,0 +1,124 @@
+// Hot path: per turn. Bench: apps/bench raft. No promises but those of log reads.
+import { InputKind, type Input } from "../../core/input.ts";
+import { type Message, MessageKind, type NodeId } from "../../core/message.ts";
+import type { LogReadRequest, Output } from "../../core/output.ts";
+import type { EntryBatch } from "../../entry/entry-batch.ts";
+import { isCorrupt, type RaftLog } from "../../log/raft-log.ts";
+import type { DiskHandover } from "../disk/disk-handover.ts";
+import type { GroupStanding } from "../group-availability.ts";
+import type { Logger } from "../logger.ts";
+import type { ReadQueue } from "./read-queue.ts";
+import type { RaftTransport } from "../transport.ts";
+import type { WriteStage } from "./write-stage.ts";
+
+export interface OutputTargets {
+  readonly groupId: number;
+  readonly incarnation: number | undefined;
+  readonly log: RaftLog;
+  /** Says what reads get whose leader stepped down. */
+  readonly standing: GroupStanding;
+  readonly writes: WriteStage;
+  readonly reads: ReadQueue;
+  readonly disk: DiskHandover;
+  readonly transport: RaftTransport;
+  readonly logger: Logger;
+  /** Takes what comes of it. */
+  readonly onInput: (input: Input) => void;
+  readonly onUnreachable: (peer: NodeId) => void;
+  /** An entry of the log is damaged: only a start from the beginning has it repaired. */
+  readonly onDamaged: (error: unknown) => void;
+}
+
+/** Does what the core asks of disk, network and waiting reads. */
+export class OutputCarrier {
+  readonly #to: OutputTargets;
+  /** What every message and write needs is at hand. */
+  readonly #groupId: number;
+  readonly #incarnation: number | undefined;
+  readonly #transport: RaftTransport;
+  readonly #writes: WriteStage;
+  /** Read from the log for followers, and used by the messages of the next turn. */
+  #read: EntryBatch[] | null = null;
+  /** Somebody waits for what is applied here: the leader hears of it. */
+  isAwaited = false;
+
+  constructor(targets: OutputTargets) {
+    this.#to = targets;
+    this.#groupId = targets.groupId;
+    this.#incarnation = targets.incarnation;
+    this.#transport = targets.transport;
+    this.#writes = targets.writes;
+  }
+
+  carry(output: Output): void {
+    if (output.write !== null) {
+      this.#writes.submit(output.write);
+    }
+    for (const message of output.messages) {
+      this.send(message);
+    }
+    for (const request of output.logReads) {
+      this.#readLog(request);
+    }
+    for (const { token, index } of output.readGrants) {
+      this.#to.reads.grant(token, index);
+    }
+    for (const { token } of output.readDrops) {
+      this.#to.reads.drop(token, this.#to.standing.notLeader);
+    }
+    if (output.proposeDrops.length > 0) {
+      // Batches are sealed right before the step, on the core's own position: a drop is a bug of the group.
+      const { length } = output.proposeDrops;
+      throw new Error(`the core dropped ${length} batches of group ${this.#groupId}`);
+    }
+  }
+
+  /** Every message of the turn was sent. */
+  endTurn(): void {
+    if (this.#read !== null) {
+      for (const { memory } of this.#read) {
+        memory?.release();
+      }
+      this.#read = null;
+    }
+  }
+
+  send(message: Message): void {
+    if (!this.#transport.send(this.#groupId, this.#complete(message), this.#incarnation)) {
+      this.#to.onUnreachable(message.to);
+    }
+  }
+
+  /** Adds what only the host knows. */
+  #complete(message: Message): Message {
+    if (message.kind === MessageKind.heartbeatReply) {
+      return this.#to.disk.tell(message);
+    }
+    return this.isAwaited && message.kind === MessageKind.appendReply
+      ? { ...message, isCommitAwaited: true }
+      : message;
+  }
+
+  #readLog(request: LogReadRequest): void {
+    const { groupId, log, logger, transport, onInput, onDamaged } = this.#to;
+    const { to, firstIndex, lastIndex, maxBytes } = request;
+    log.read(firstIndex, lastIndex, maxBytes).then(
+      (batches) => {
+        if (transport.encodesAtOnce === true) {
+          (this.#read ??= []).push(...batches);
+        }
+        onInput({ kind: InputKind.logRead, to, firstIndex, batches });
+      },
+      (error: unknown) => {
+        logger.error(
+          { groupId, peer: to, firstIndex, err: error },
+          "reading the log for a follower failed",
+        );
+        onInput({ kind: InputKind.logRead, to, firstIndex, batches: [] });
+        if (isCorrupt(error)) {
+          onDamaged(error);
+        }
+      },
+    );
+  }
+}

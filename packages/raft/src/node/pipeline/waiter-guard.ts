@@ -1,0 +1,60 @@
+// Hot path: per write and read. Bench: apps/bench raft. No closures, no promises.
+import type { RaftError } from "../../errors.ts";
+import type { Proposal, ReadWaiter } from "../state-machine.ts";
+
+/** As the interfaces of those who wait, whose functions may also be async. */
+interface Told<R> {
+  succeed(result: R, index: number): unknown;
+}
+
+/**
+ * Tells those who wait for writes and reads. They are code of the program: what one of them throws, or rejects with, is a
+ * fault of one request, which `onError` hears of, and everybody else goes on. Without `onError` it is thrown.
+ */
+export class WaiterGuard {
+  readonly #onError: ((error: unknown) => void) | undefined;
+
+  constructor(onError?: (error: unknown) => void) {
+    this.#onError = onError;
+  }
+
+  succeed<R>(proposal: Proposal<R>, result: R, index: number): void {
+    const told: Told<R> = proposal;
+    try {
+      this.#heed(told.succeed(result, index));
+    } catch (error) {
+      this.#report(error);
+    }
+  }
+
+  ready(waiter: ReadWaiter): void {
+    const told: { ready(): unknown } = waiter;
+    try {
+      this.#heed(told.ready());
+    } catch (error) {
+      this.#report(error);
+    }
+  }
+
+  fail(waiter: Pick<Proposal<never>, "fail">, reason: RaftError): void {
+    const told: { fail(reason: RaftError): unknown } = waiter;
+    try {
+      this.#heed(told.fail(reason));
+    } catch (error) {
+      this.#report(error);
+    }
+  }
+
+  #heed(outcome: unknown): void {
+    if (outcome instanceof Promise && this.#onError !== undefined) {
+      outcome.catch(this.#onError);
+    }
+  }
+
+  #report(error: unknown): void {
+    if (this.#onError === undefined) {
+      throw error;
+    }
+    this.#onError(error);
+  }
+}

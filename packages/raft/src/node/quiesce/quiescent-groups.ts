@@ -1,0 +1,296 @@
+import type { Clock, TimerHandle } from "@dt/fiber";
+import type { NodeId } from "../../core/message.ts";
+import type { NodeSigns } from "../../core/input.ts";
+import type { Beat, SleepNotice } from "./node-heartbeat.ts";
+import type { GroupSleep } from "./group-quiescence.ts";
+import { Neighbour } from "./peer-node.ts";
+
+export interface SleepParts {
+  /** Names this run of the node: above 0, and another one each time. */
+  readonly run: number;
+  readonly clock: Clock;
+  /** Best effort; beats to one node stay in order. */
+  readonly send: (to: NodeId, beat: Beat) => void;
+  /** Whether the node is connected and knows beats. */
+  readonly isAble: (id: NodeId) => boolean;
+}
+
+/** Each sleeping group is looked at once in so long. Clocks may go apart by less meanwhile than by a pause of the machine. */
+const LOOK_MS = 10_000;
+/** Between two tries to hear a node for the first time. */
+const GREETING_MS = 1000;
+
+/**
+ * The groups of this node that sleep. Beats between the nodes stand for the heartbeats of all of them: a node that is
+ * silent for most of an election timeout wakes those that need it, and one that has missed something wakes all that sleep
+ * together with it.
+ */
+export class SleepingGroups {
+  readonly #parts: SleepParts;
+  /** All groups of the node, awake ones too. */
+  readonly #groups = new Map<number, GroupSleep>();
+  readonly #sleeping = new Set<GroupSleep>();
+  /** Few: found by looking at each. */
+  readonly #neighbours: Neighbour[] = [];
+  /** The shortest heartbeat of those that sleep. */
+  #beatMs = Infinity;
+  #timer: TimerHandle | null = null;
+  #dueMs = 0;
+  #wasLate = false;
+  #isFlushDue = false;
+  #isClosed = false;
+  /** Goes round those that sleep. */
+  #looks: Iterator<GroupSleep> = this.#sleeping.values();
+  readonly #onTimer = (): void => this.#tick();
+  readonly #flush = (): void => {
+    this.#isFlushDue = false;
+    for (const node of this.#neighbours) {
+      if (node.hasNews) {
+        this.#send(node, NO_TIMES);
+      }
+    }
+  };
+
+  constructor(parts: SleepParts) {
+    this.#parts = parts;
+  }
+
+  /** How many groups sleep. */
+  get count(): number {
+    return this.#sleeping.size;
+  }
+
+  register(group: GroupSleep): void {
+    this.#groups.set(group.groupId, group);
+  }
+
+  unregister(group: GroupSleep): void {
+    if (this.#groups.get(group.groupId) === group) {
+      this.#groups.delete(group.groupId);
+    }
+  }
+
+  /** Whether groups can sleep together with their members on these nodes. One that was never heard is asked for a beat. */
+  areAble(nodes: readonly NodeId[]): boolean {
+    return nodes.filter((id) => !this.#isAble(id)).length === 0;
+  }
+
+  /**
+   * The group sleeps, together with its members on these nodes, and without those on `absent` ones. `notice`: this node
+   * leads it and tells them.
+   */
+  add(
+    group: GroupSleep,
+    nodes: readonly NodeId[],
+    absent: readonly NodeId[],
+    notice: SleepNotice | null,
+  ): void {
+    const nowMs = this.#parts.clock.nowMs();
+    this.#sleeping.add(group);
+    this.#beatMs = Math.min(this.#beatMs, group.heartbeatMs);
+    for (const id of nodes) {
+      const node = this.#neighbour(id);
+      node.add(group, notice !== null, nowMs);
+      if (notice !== null) {
+        this.#tell(node, notice);
+      }
+    }
+    for (const id of absent) {
+      this.#neighbour(id).missing.add(group);
+    }
+    this.#arm(nowMs);
+  }
+
+  /** The group is awake, and its members on these nodes hear of it. */
+  remove(group: GroupSleep, nodes: readonly NodeId[], absent: readonly NodeId[]): void {
+    this.#sleeping.delete(group);
+    for (const id of nodes) {
+      const node = this.#neighbour(id);
+      node.remove(group);
+      this.#tell(node, awake(group));
+    }
+    for (const id of absent) {
+      this.#neighbour(id).missing.delete(group);
+    }
+  }
+
+  /** What is known of a node since then, when a group fell asleep. */
+  signsOf(id: NodeId, sinceMs: number): NodeSigns {
+    const { heardMs, ackedSentAtMs, coveredMs } = this.#neighbour(id);
+    return {
+      id,
+      heardMs,
+      ackedSentAtMs: ackedSentAtMs > sinceMs ? ackedSentAtMs : -1,
+      coveredMs: coveredMs > sinceMs ? coveredMs : 0,
+    };
+  }
+
+  receive(from: NodeId, beat: Beat): void {
+    const node = this.#neighbour(from);
+    const isOtherRun = beat.run !== node.run;
+    if (!isOtherRun && beat.number <= node.number) {
+      return;
+    }
+    const isGap = beat.number !== (isOtherRun ? 1 : node.number + 1);
+    if (isOtherRun || isGap || beat.hasMissed) {
+      this.#wakeAll(node);
+      node.hasMissed ||= isGap;
+    }
+    wake(node.missing);
+    node.note(beat, this.#parts.clock.nowMs());
+    for (const notice of beat.notices) {
+      this.#onNotice(node, notice);
+    }
+    // Only now: it answered as a node on which all of that had happened.
+    node.ackedSentAtMs = Math.max(node.ackedSentAtMs, beat.answersMs);
+    node.coveredMs = Math.max(node.coveredMs, beat.coveredMs);
+    if (beat.sentAtMs >= 0) {
+      const clockMs = this.#parts.clock.nowMs();
+      this.#send(node, { sentAtMs: -1, answersMs: beat.sentAtMs, clockMs });
+    } else if (node.hasNews) {
+      this.#flushSoon();
+    }
+  }
+
+  /** The node says nothing any more. */
+  close(): void {
+    this.#isClosed = true;
+    if (this.#timer !== null) {
+      this.#parts.clock.clearTimer(this.#timer);
+    }
+  }
+
+  #isAble(id: NodeId): boolean {
+    const nowMs = this.#parts.clock.nowMs();
+    const node = this.#neighbour(id);
+    const isAble = this.#parts.isAble(id);
+    if (isAble && node.run === 0 && nowMs - node.greetedMs >= GREETING_MS) {
+      node.greetedMs = nowMs;
+      this.#send(node, { sentAtMs: nowMs, answersMs: -1, clockMs: 0 });
+    }
+    return isAble && node.run !== 0;
+  }
+
+  #onNotice(node: Neighbour, notice: SleepNotice): void {
+    const group = this.#groups.get(notice.groupId);
+    if (notice.term === 0) {
+      if (group !== undefined && node.has(group)) {
+        group.wake();
+      }
+    } else if (group?.onNotice(node.id, notice, this.#parts.clock.nowMs()) !== true) {
+      this.#tell(node, awake(notice));
+    }
+  }
+
+  #tick(): void {
+    this.#timer = null;
+    if (this.#sleeping.size === 0) {
+      this.#beatMs = Infinity;
+      return;
+    }
+    const nowMs = this.#parts.clock.nowMs();
+    // After a pause of this process, what the others sent meanwhile is heard first.
+    const isLate = nowMs - this.#dueMs > this.#beatMs && !this.#wasLate;
+    this.#wasLate = isLate;
+    const ledMs = this.#ledMs();
+    for (const node of this.#neighbours) {
+      if (node.count > 0 && !isLate && node.isSilent(nowMs)) {
+        this.#lose(node);
+      } else if (node.led.size + node.missing.size > 0) {
+        node.clocks.cover(ledMs);
+        this.#send(node, { sentAtMs: nowMs, answersMs: -1, clockMs: 0 });
+      }
+    }
+    this.#lookAtSome();
+    this.#arm(nowMs);
+  }
+
+  /** This node led all of its sleeping groups at that time: every member of each has answered what was sent then. */
+  #ledMs(): number {
+    let ledMs = Infinity;
+    for (const { led, ackedSentAtMs } of this.#neighbours) {
+      ledMs = led.size > 0 ? Math.min(ledMs, ackedSentAtMs) : ledMs;
+    }
+    return ledMs;
+  }
+
+  #lookAtSome(): void {
+    let left = Math.ceil((this.#sleeping.size * this.#beatMs) / LOOK_MS);
+    for (; left > 0; left--) {
+      const next = this.#looks.next();
+      if (next.done === true) {
+        this.#looks = this.#sleeping.values();
+        return;
+      }
+      next.value.onLook();
+    }
+  }
+
+  /** Those that it led need another leader. Of those that this node leads, only they wake that cannot do without it. */
+  #lose(node: Neighbour): void {
+    wake(node.followed);
+    for (const group of node.led) {
+      if (group.goOnWithout(node.id)) {
+        node.led.delete(group);
+        node.missing.add(group);
+        // Were it there after all, it would not hear of what the others agree about from now on.
+        this.#tell(node, awake(group));
+      } else {
+        group.wake();
+      }
+    }
+  }
+
+  #wakeAll(node: Neighbour): void {
+    wake(node.led);
+    wake(node.followed);
+  }
+
+  #tell(node: Neighbour, notice: SleepNotice): void {
+    node.tell(notice);
+    this.#flushSoon();
+  }
+
+  /** All news of a turn leave together. */
+  #flushSoon(): void {
+    if (!this.#isFlushDue) {
+      this.#isFlushDue = true;
+      this.#parts.clock.defer(this.#flush);
+    }
+  }
+
+  #send(node: Neighbour, times: Pick<Beat, "sentAtMs" | "answersMs" | "clockMs">): void {
+    this.#parts.send(node.id, node.beat(this.#parts.run, times));
+  }
+
+  #arm(nowMs: number): void {
+    if (this.#timer === null && !this.#isClosed) {
+      this.#dueMs = nowMs + this.#beatMs;
+      this.#timer = this.#parts.clock.setTimer(this.#dueMs, this.#onTimer);
+    }
+  }
+
+  #neighbour(id: NodeId): Neighbour {
+    let found = this.#neighbours.find((node) => node.id === id);
+    if (found === undefined) {
+      found = new Neighbour(id);
+      this.#neighbours.push(found);
+    }
+    return found;
+  }
+}
+
+function awake({
+  groupId,
+  incarnation,
+}: Pick<SleepNotice, "groupId" | "incarnation">): SleepNotice {
+  return { groupId, incarnation, term: 0, index: 0 };
+}
+
+function wake(groups: ReadonlySet<GroupSleep>): void {
+  for (const group of groups) {
+    group.wake();
+  }
+}
+
+const NO_TIMES = { sentAtMs: -1, answersMs: -1, clockMs: 0 } as const;

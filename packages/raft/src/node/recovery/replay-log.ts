@@ -1,0 +1,134 @@
+import type { LogState } from "../../core/log/log-state.ts";
+import type { EntryBatch } from "../../entry/entry-batch.ts";
+import { RaftError } from "../../errors.ts";
+import { isCorrupt, type RaftLog } from "../../log/raft-log.ts";
+import type { SnapshotMeta, SnapshotStore } from "../../log/snapshot-store.ts";
+import { EntryCursor } from "../pipeline/entry-cursor.ts";
+import { keepsResults } from "../group-parts.ts";
+import { KindCheck } from "../pipeline/kind-check.ts";
+import { SILENT_LOGGER } from "../logger.ts";
+import { SessionStage } from "../sessions/session-stage.ts";
+import { SessionTable } from "../sessions/session-table.ts";
+import type { StateMachine } from "../state-machine.ts";
+import { EnvelopeSource } from "../snapshots/envelope.ts";
+import { targetOf } from "./open-state.ts";
+import { configOf, recoverState } from "./recover-state.ts";
+import { SnapshotCatalog } from "../snapshots/snapshot-catalog.ts";
+
+const CHUNK_BYTES = 1 << 20;
+const START = { index: 0, term: 0, chain: 0, timestampMs: 0 };
+
+/** The data of a replica that does not run. */
+export interface StoredReplica<R> {
+  readonly groupId: number;
+  /** Open; `state` is what its `open` returned. */
+  readonly log: RaftLog;
+  readonly state: LogState;
+  /** Not opened yet. The caller closes it. */
+  readonly snapshots: SnapshotStore;
+  /** New. */
+  readonly stateMachine: StateMachine<R>;
+}
+
+/**
+ * Applies a log to the newest intact snapshot, and adds a snapshot of the result to the store. It applies uncommitted entries
+ * too, so the replica must never run with this store again. It stops before the first damaged entry. Resolves with the
+ * snapshot, or null for an empty log. Rejects with DT_RAFT_SNAPSHOT_MISSING, DT_RAFT_NO_SNAPSHOTS, and the errors of the log,
+ * the store and the state machine.
+ */
+export async function replayLog<R>(replica: StoredReplica<R>): Promise<SnapshotMeta | null> {
+  const { groupId, log, snapshots, stateMachine } = replica;
+  if (stateMachine.takeSnapshot === undefined) {
+    throw new RaftError({ code: "DT_RAFT_NO_SNAPSHOTS", groupId });
+  }
+  const catalog = new SnapshotCatalog(snapshots, groupId, SILENT_LOGGER);
+  await catalog.open();
+  const table = new SessionTable();
+  const target = targetOf(stateMachine, table);
+  const parts = { groupId, log, catalog, target, nodeId: 0, start: [], logger: SILENT_LOGGER };
+  const { state, snapshot, level } = await recoverState(parts, replica.state);
+  if (snapshot === null && state.firstIndex > 1) {
+    const { firstIndex } = state;
+    throw new RaftError({ code: "DT_RAFT_SNAPSHOT_MISSING", groupId, firstIndex });
+  }
+  const sessions = keepsResults(stateMachine)
+    ? new SessionStage(table, stateMachine, groupId)
+    : null;
+  const cursor = new EntryCursor(sessions, new KindCheck(groupId, stateMachine, sessions));
+  cursor.startAt(level);
+  let { index, term, chain, timestampMs } = snapshot ?? START;
+  for await (const batch of intactBatches(log, index + 1, state)) {
+    const results: R[] = [];
+    cursor.reset(batch);
+    do {
+      stateMachine.applyBatch(cursor, results);
+      if (cursor.isHeld) {
+        sessions?.keep(results.at(-1) as R);
+      }
+    } while (cursor.isHeld && cursor.resume());
+    // No client waits for the results.
+    sessions?.abandon();
+    ({ lastIndex: index, term, chain } = batch);
+    timestampMs = cursor.count > 0 ? cursor.timestampMs : timestampMs;
+  }
+  if (index === (snapshot?.index ?? 0)) {
+    return snapshot;
+  }
+  const config = state.configs.findLast((each) => each.index <= index) ?? configOf(snapshot);
+  const meta = {
+    id: `${index}-${chain.toString(16).padStart(8, "0")}-replayed`,
+    index,
+    term,
+    chain,
+    timestampMs,
+    membership: config?.payload ?? Buffer.alloc(0),
+    membershipIndex: config?.index ?? 0,
+  };
+  const source = stateMachine.takeSnapshot(cursor.level);
+  return store(snapshots, meta, new EnvelopeSource(table.encode(), source, cursor.level));
+}
+
+async function* intactBatches(
+  log: RaftLog,
+  firstIndex: number,
+  { damaged = [], lastIndex }: LogState,
+): AsyncGenerator<EntryBatch> {
+  const gap = damaged.find((range) => range.lastIndex >= firstIndex);
+  const endIndex = gap === undefined ? lastIndex : gap.firstIndex - 1;
+  let isNearDamage = false;
+  for (let next = firstIndex; next <= endIndex;) {
+    let batches: EntryBatch[] = [];
+    try {
+      batches = await log.read(next, isNearDamage ? next : endIndex, CHUNK_BYTES);
+    } catch (error) {
+      if (!isCorrupt(error)) {
+        throw error;
+      }
+      if (isNearDamage) {
+        return;
+      }
+      isNearDamage = true;
+    }
+    yield* batches;
+    next = (batches.at(-1)?.lastIndex ?? next - 1) + 1;
+  }
+}
+
+async function store(
+  snapshots: SnapshotStore,
+  meta: Omit<SnapshotMeta, "byteLength">,
+  source: EnvelopeSource,
+): Promise<SnapshotMeta> {
+  const writer = await snapshots.create(meta);
+  try {
+    for (let parts = source.next(CHUNK_BYTES); parts !== null; parts = source.next(CHUNK_BYTES)) {
+      for (const part of parts) {
+        await writer.write(part, true);
+      }
+    }
+    return await writer.finish();
+  } finally {
+    source.close();
+    await writer.abort();
+  }
+}

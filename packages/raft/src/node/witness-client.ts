@@ -1,0 +1,131 @@
+import type { Clock } from "@dt/fiber";
+import { type Input, InputKind } from "../core/input.ts";
+import type { RaftCore } from "../core/raft-core.ts";
+import {
+  FORCED_INDEX,
+  type StoreRun,
+  type WitnessCall,
+  type WitnessState,
+} from "../core/witness/witness-record.ts";
+import { NO_RUN } from "../core/witness/witnessing.ts";
+import type { WitnessPlace, WitnessStore } from "../log/witness-store.ts";
+import { FORCED_TERMS } from "./recovery/forced-members.ts";
+import type { WitnessFault } from "./group-status.ts";
+import type { Logger } from "./logger.ts";
+
+export interface WitnessDeskParts {
+  readonly groupId: number;
+  readonly incarnation: number;
+  /** Null where the program has named none. */
+  readonly store: WitnessStore | null;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly timeoutMs: () => number;
+  readonly onInput: (input: Input) => void;
+}
+
+/** Takes the core's questions to the store of witness records. Each is answered, at the latest after a while. */
+export class WitnessDesk {
+  readonly #parts: WitnessDeskParts;
+  /** What went wrong last is logged once. */
+  #fault: Exclude<WitnessFault, "behind"> = "";
+  /** What the store has said last. */
+  #seen: WitnessState | null = null;
+
+  constructor(parts: WitnessDeskParts) {
+    this.#parts = parts;
+  }
+
+  call(call: WitnessCall): void {
+    const { clock, timeoutMs, onInput } = this.#parts;
+    const { witness, number } = call;
+    let isAnswered = false;
+    const answer = (state: WitnessState | null, isSwapped: boolean): void => {
+      if (!isAnswered) {
+        isAnswered = true;
+        clock.clearTimer(timer);
+        onInput({ kind: InputKind.witness, answer: { witness, number, state, isSwapped } });
+      }
+    };
+    const timer = clock.setTimer(clock.nowMs() + timeoutMs(), () => {
+      this.#note(witness, "silent", null);
+      answer(null, false);
+    });
+    this.#ask(call).then(
+      ({ state, isSwapped }) => {
+        this.#seen = state;
+        this.#note(witness, state === null ? "absent" : "", null);
+        answer(state, isSwapped);
+      },
+      (error: unknown) => {
+        this.#note(witness, "silent", error);
+        answer(null, false);
+      },
+    );
+  }
+
+  /** Why the witness gives no vote to this node. */
+  faultFor(core: RaftCore): WitnessFault {
+    const isBehind = this.#seen !== null && core.isRefusedBy(this.#seen.record);
+    return this.#fault === "" && isBehind ? "behind" : this.#fault;
+  }
+
+  /**
+   * Has the record say that it follows `self`, in a term that nobody else has reached, whatever it said before. Whoever was alone
+   * may have acknowledged more.
+   */
+  async force(witness: number, term: number, self: StoreRun | undefined): Promise<void> {
+    const store = this.#store();
+    const place = this.#placeOf(witness);
+    for (;;) {
+      let state = await store.read(place);
+      if (state === null) {
+        await store.create(place);
+        state = await store.read(place);
+      }
+      if (state === null) {
+        throw new Error(`no record can be made of witness ${witness}`);
+      }
+      const { isSwapped } = await store.swap(place, state.version, {
+        term: Math.max(term, state.record.term) + FORCED_TERMS,
+        leader: self ?? NO_RUN,
+        index: FORCED_INDEX,
+      });
+      if (isSwapped) {
+        return;
+      }
+    }
+  }
+
+  async #ask({
+    witness,
+    swap,
+  }: WitnessCall): Promise<{ state: WitnessState | null; isSwapped: boolean }> {
+    const store = this.#store();
+    const place = this.#placeOf(witness);
+    return swap === null
+      ? { state: await store.read(place), isSwapped: false }
+      : store.swap(place, swap.version, swap.record);
+  }
+
+  #store(): WitnessStore {
+    const { store } = this.#parts;
+    if (store === null) {
+      throw new Error("the group was added without a store of witness records");
+    }
+    return store;
+  }
+
+  #placeOf(witness: number): WitnessPlace {
+    const { groupId, incarnation } = this.#parts;
+    return { groupId, incarnation, witness };
+  }
+
+  #note(witness: number, fault: Exclude<WitnessFault, "behind">, err: unknown): void {
+    const { groupId, logger } = this.#parts;
+    if (fault !== "" && fault !== this.#fault) {
+      logger.warn({ groupId, witness, fault, err }, "the witness of the group gives no answer");
+    }
+    this.#fault = fault;
+  }
+}

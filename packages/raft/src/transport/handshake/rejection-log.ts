@@ -1,0 +1,69 @@
+import { RpcError } from "@dt/rpc";
+import type { Logger } from "../../node/logger.ts";
+
+const INTERVAL_MS = 3_600_000;
+const MAX_REASONS = 256;
+
+/** One reason, and how often it came up since it was logged. */
+interface Known {
+  readonly loggedMs: number;
+  suppressed: number;
+}
+
+/**
+ * The log of a server that turns peers down. One that is refused comes back twice a second and gets the same answer: each
+ * reason is logged once an hour, without a stack, since nothing is wrong with this node. All else is logged as it comes.
+ */
+export class RefusalLog implements Logger {
+  readonly #logger: Logger;
+  readonly #nowMs: () => number;
+  /** By reason; the one that was logged first is the first to be forgotten. */
+  readonly #known = new Map<string, Known>();
+
+  constructor(logger: Logger, nowMs: () => number) {
+    this.#logger = logger;
+    this.#nowMs = nowMs;
+  }
+
+  debug(facts: object, message: string): void {
+    this.#logger.debug(facts, message);
+  }
+
+  info(facts: object, message: string): void {
+    this.#logger.info(facts, message);
+  }
+
+  warn(facts: object, message: string): void {
+    const error = "err" in facts ? facts.err : null;
+    if (error instanceof RpcError && isRefusal(error)) {
+      this.#refused(error);
+    } else {
+      this.#logger.warn(facts, message);
+    }
+  }
+
+  error(facts: object, message: string): void {
+    this.#logger.error(facts, message);
+  }
+
+  #refused({ code, message: reason }: RpcError): void {
+    const nowMs = this.#nowMs();
+    // The port of a peer is another one each time.
+    const key = reason.replaceAll(/:\d+/g, "");
+    const known = this.#known.get(key);
+    if (known !== undefined && nowMs < known.loggedMs + INTERVAL_MS) {
+      known.suppressed++;
+      return;
+    }
+    this.#known.delete(key);
+    this.#known.set(key, { loggedMs: nowMs, suppressed: 0 });
+    if (this.#known.size > MAX_REASONS) {
+      this.#known.delete(this.#known.keys().next().value ?? "");
+    }
+    this.#logger.warn({ code, reason, suppressed: known?.suppressed ?? 0 }, "a peer was refused");
+  }
+}
+
+function isRefusal({ code }: RpcError): boolean {
+  return code === "DT_RPC_REJECTED" || code === "DT_RPC_UNAUTHENTICATED";
+}

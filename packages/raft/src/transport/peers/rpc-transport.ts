@@ -1,0 +1,387 @@
+import type { ByteWriter } from "@dt/codec";
+import {
+  asyncHandler,
+  CommandTable,
+  Status,
+  type ClientTls,
+  type Counters,
+  type IncomingRequest,
+  type PeerInfo,
+  type Refusal,
+  type RpcServer,
+  type Handler,
+} from "@dt/rpc";
+import { FIRST_INCARNATION } from "../../core/log/log-state.ts";
+import { type Message, MessageKind, type NodeId } from "../../core/message.ts";
+import type { Logger } from "../../node/logger.ts";
+import type { Member } from "../../node/group-config.ts";
+import {
+  type EntryAnswer,
+  type EntryRequest,
+  FetchResult,
+} from "../../node/recovery/entry-fetch.ts";
+import type { Beat } from "../../node/quiesce/node-heartbeat.ts";
+import type { RaftTransport, TransportReceiver } from "../../node/transport.ts";
+import { encodeBeat, decodeBeat } from "../wire/node-heartbeat-codec.ts";
+import {
+  decodeFetchAnswer,
+  decodeFetchRequest,
+  encodeFetchAnswer,
+  encodeFetchRequest,
+} from "../wire/entry-fetch-codec.ts";
+import {
+  BEAT_COMMAND,
+  FETCH_COMMAND,
+  kindOfCommand,
+  MEMBER_ADDRESS_COMMAND,
+  MESSAGE_KINDS,
+  messageCommand,
+} from "../wire/commands.ts";
+import { refuseLevel } from "../handshake/level-check.ts";
+import type { MemberRefusal } from "./member-rejections.ts";
+import { MemberLinks, type MemberLinksConfig } from "./member-links.ts";
+import { MEMBER_ROLE } from "../handshake/membership-check.ts";
+import { decodeMessageBody, encodeMessageBody, encodeWithTail } from "../wire/message-codec.ts";
+import { incarnationOf } from "../wire/message-tail.ts";
+import { Feature } from "../handshake/peer-features.ts";
+import { decodeLeaderHint } from "../wire/status-codec.ts";
+import { FRAME_OVERHEAD_BYTES } from "../server-check.ts";
+import { randomInt } from "node:crypto";
+import type { Clock } from "@dt/fiber";
+import { SleepingGroups } from "../../node/quiesce/quiescent-groups.ts";
+
+/**
+ * The commands of a group whose log is under repair. It serves other members, and rejects every other request with a status and a
+ * code that clients of all versions retry at another node.
+ */
+class StandInTable extends CommandTable {
+  readonly #memberCommands: CommandTable;
+  readonly #reject: Handler;
+
+  constructor(groupId: number, memberCommands: CommandTable) {
+    super();
+    this.#memberCommands = memberCommands;
+    const message = `group ${groupId} is not available on this node until its log is repaired`;
+    this.#reject = (request) => request.fail(Status.groupStopped, "DT_RPC_GROUP_STOPPED", message);
+  }
+
+  override find(command: number): Handler {
+    return this.#memberCommands.find(command) ?? this.#reject;
+  }
+}
+
+const FETCH_TIMEOUT_MS = 10_000;
+
+/** Counters since the start; plain numbers for a sampler. */
+export interface TransportCounters {
+  /** Messages dropped because the peer was not connected, its send buffer was full, or it takes none so large. */
+  dropped: number;
+  /** Messages refused because their sender is not the member that it claims to be, or has another life of the group. */
+  foreign: number;
+  /** Bodies that could not be decoded or whose records were damaged. */
+  malformed: number;
+}
+
+/**
+ * Carries the messages of all groups over two connections to each other member, dialed by the sender: entries and snapshots
+ * over one, and what must not wait behind them over the other. Messages are one-way frames with the group's id; their order
+ * holds on each connection, as long as it does.
+ */
+export class RpcTransport implements RaftTransport {
+  readonly encodesAtOnce = true;
+  readonly counters: TransportCounters = { dropped: 0, foreign: 0, malformed: 0 };
+  readonly #config: MemberLinksConfig;
+  readonly #server: RpcServer;
+  readonly #logger: Logger;
+  readonly #links: MemberLinks;
+  readonly #tables = new Map<number, CommandTable>();
+  readonly #receivers = new Map<number, TransportReceiver>();
+  /** Of the message that is being encoded. */
+  #incarnation = FIRST_INCARNATION;
+  readonly #encodeWithTail = (writer: ByteWriter, message: Message): void =>
+    encodeWithTail(writer, message, this.#incarnation);
+
+  constructor(config: MemberLinksConfig, server: RpcServer, logger: Logger) {
+    this.#config = config;
+    this.#server = server;
+    this.#logger = logger;
+    this.#links = new MemberLinks(config, logger, {
+      onLost: (peer) => this.#onLost(peer),
+      onGroupMissing: (peer, groupId) => this.#receivers.get(groupId)?.onUnreachable(peer),
+    });
+    server.commands.on(MEMBER_ADDRESS_COMMAND, (request, body, start, end) =>
+      this.#onAddress(request, body, start, end),
+    );
+  }
+
+  /** The command table of a group; other commands of the group are added to it. */
+  commands(groupId: number): CommandTable {
+    let table = this.#tables.get(groupId);
+    if (table === undefined) {
+      table = new CommandTable();
+      this.#tables.set(groupId, table);
+    }
+    return table;
+  }
+
+  /** What was added for the group is forgotten. */
+  dropCommands(groupId: number): void {
+    this.#tables.delete(groupId);
+  }
+
+  register(groupId: number, receiver: TransportReceiver): void {
+    const isStandIn = receiver.isStandIn === true;
+    const table = isStandIn ? new CommandTable() : this.commands(groupId);
+    try {
+      this.#addMessages(table, receiver);
+      this.#server.groups.register(groupId, isStandIn ? new StandInTable(groupId, table) : table);
+    } catch (error) {
+      if (!isStandIn) {
+        this.dropCommands(groupId);
+      }
+      throw error;
+    }
+    this.#receivers.set(groupId, receiver);
+  }
+
+  #addMessages(table: CommandTable, receiver: TransportReceiver): void {
+    const onMessage = (request: IncomingRequest, body: Buffer, start: number, end: number) =>
+      this.#receive(receiver, request, body, start, end);
+    for (const kind of MESSAGE_KINDS) {
+      table.on(messageCommand(kind), onMessage);
+    }
+    table.on(
+      FETCH_COMMAND,
+      asyncHandler(async (request, body) => {
+        if (!this.#isMember(request)) {
+          this.counters.foreign++;
+          request.fail(Status.denied, "DT_RAFT_UNKNOWN_MEMBER", "only members may ask for entries");
+          return Buffer.alloc(0);
+        }
+        const asked = decodeFetchRequest(body);
+        const { incarnation = FIRST_INCARNATION } = receiver;
+        const answer = asked.incarnation === incarnation ? receiver.onFetch?.(asked) : undefined;
+        return encodeFetchAnswer((await answer) ?? { result: FetchResult.unknown, batches: [] });
+      }),
+    );
+  }
+
+  unregister(groupId: number): void {
+    if (this.#receivers.get(groupId)?.isStandIn !== true) {
+      this.dropCommands(groupId);
+    }
+    this.#receivers.delete(groupId);
+    this.#server.groups.unregister(groupId);
+    this.#links.setMembers(groupId, []);
+  }
+
+  setMembers(groupId: number, members: readonly Member[]): void {
+    this.#links.setMembers(groupId, members);
+  }
+
+  setLevel(groupId: number, level: number): void {
+    this.#links.setLevel(groupId, level);
+  }
+
+  levelOf(member: Member): Promise<number | null> {
+    return this.#links.levelOf(member);
+  }
+
+  /** What happened on the connections that this node dialed. */
+  get dialed(): Counters {
+    return this.#links.counters;
+  }
+
+  /** Members without a connection because one of both refuses the other. */
+  refusals(): MemberRefusal[] {
+    return this.#links.refusals();
+  }
+
+  /** Why a node that connects is no member that this one can work with, or null. */
+  refuseLevel(peer: PeerInfo): Refusal | null {
+    return refuseLevel(peer, this.#links.neededLevel(peer.nodeId));
+  }
+
+  send(groupId: number, message: Message, incarnation = FIRST_INCARNATION): boolean {
+    const link = this.#links.to(message.to);
+    let isSent = false;
+    try {
+      if (link !== null) {
+        const hasTails = (link.features & Feature.tails) !== 0;
+        const encode = hasTails ? this.#encodeWithTail : encodeMessageBody;
+        this.#incarnation = incarnation;
+        const client = isBulk(message.kind) || !link.urgent.isConnected ? link.client : link.urgent;
+        isSent = client.oneWay(messageCommand(message.kind), groupId, encode, message);
+      }
+    } catch (err) {
+      // Over what the peer takes in one frame: its limits are not ours. The group must not end because of it.
+      this.#logger.error({ peer: message.to, groupId, err }, "a message cannot be sent");
+    }
+    if (!isSent) {
+      this.counters.dropped++;
+    }
+    return isSent;
+  }
+
+  maxPayloadBytes(members: readonly Member[]): number {
+    let frameBytes = Infinity;
+    for (const { nodeId } of members) {
+      frameBytes = Math.min(frameBytes, this.#links.to(nodeId)?.maxFrameBytes ?? Infinity);
+    }
+    return frameBytes - FRAME_OVERHEAD_BYTES;
+  }
+
+  sendBeat(to: NodeId, beat: Beat): void {
+    this.#links.to(to)?.urgent.oneWay(BEAT_COMMAND, 0, encodeBeat, beat);
+  }
+
+  /** The node is connected and knows beats. */
+  knowsBeats(id: NodeId): boolean {
+    const link = this.#links.to(id);
+    return link !== null && link.urgent.isConnected && (link.features & Feature.beats) !== 0;
+  }
+
+  /** @deprecated Always false. */
+  knowsBundles(_id: NodeId): boolean {
+    return false;
+  }
+
+  /** @deprecated Sends nothing, and returns false. */
+  sendBundle(_to: NodeId, _bundle: unknown): boolean {
+    return false;
+  }
+
+  /** @deprecated Sends nothing. */
+  sendBundleReply(_to: NodeId, _reply: unknown): void {}
+
+  /** The member that has sent a one-way of no group; 0 = it is none. */
+  senderOf(request: IncomingRequest): NodeId {
+    if (!request.isOneWay) {
+      refuseRequest(request);
+      return 0;
+    }
+    const isMember = this.#isMember(request);
+    this.counters.foreign += isMember ? 0 : 1;
+    return isMember ? request.connection.peer.nodeId : 0;
+  }
+
+  fetch(groupId: number, peer: NodeId, request: EntryRequest): Promise<EntryAnswer> {
+    const link = this.#links.to(peer);
+    return link === null
+      ? Promise.resolve({ result: FetchResult.unknown, batches: [] })
+      : link.client.call(
+          FETCH_COMMAND,
+          groupId,
+          FETCH_TIMEOUT_MS,
+          encodeFetchRequest,
+          request,
+          decodeFetchAnswer,
+        );
+  }
+
+  /** The next connections to the other members are made with these. Throws DT_RPC_OPTIONS. */
+  reloadTls(tls: ClientTls): void {
+    this.#links.reloadTls(tls);
+  }
+
+  /** Resolves as soon as no other node is connected. */
+  whenAlone(): Promise<void> {
+    return this.#links.whenAlone();
+  }
+
+  /** Closes the connections to the other members. */
+  close(): Promise<void> {
+    return this.#links.close();
+  }
+
+  #onLost(peer: NodeId): void {
+    for (const receiver of this.#receivers.values()) {
+      receiver.onUnreachable(peer);
+    }
+  }
+
+  /** Who dials says where it can be reached: that is how a node answers one that it has never heard of. */
+  #onAddress(request: IncomingRequest, body: Buffer, start: number, end: number): void {
+    if (!request.isOneWay) {
+      refuseRequest(request);
+      return;
+    }
+    const { peer } = request.connection;
+    const member = decodeLeaderHint(body.subarray(start, end));
+    const { clusterId } = this.#config;
+    if (
+      member === null ||
+      peer.role !== MEMBER_ROLE ||
+      peer.clusterId !== clusterId ||
+      peer.nodeId !== member.nodeId
+    ) {
+      this.counters.foreign++;
+      return;
+    }
+    this.#links.onCaller(member);
+  }
+
+  #receive(
+    receiver: TransportReceiver,
+    request: IncomingRequest,
+    body: Buffer,
+    start: number,
+    end: number,
+  ): void {
+    if (!request.isOneWay) {
+      refuseRequest(request);
+      return;
+    }
+    const kind = kindOfCommand(request.command) as MessageKind;
+    if (incarnationOf(kind, body, start, end) !== (receiver.incarnation ?? FIRST_INCARNATION)) {
+      this.counters.foreign++;
+      return;
+    }
+    const isReused = receiver.reusesMemory === true;
+    const { message, fault } = decodeMessageBody(kind, body, start, end, isReused);
+    const { peer } = request.connection;
+    if (message === null) {
+      this.counters.malformed++;
+      this.#logger.error({ peer: peer.nodeId, groupId: request.groupId, fault }, "bad message");
+      return;
+    }
+    const isTheirs = this.#isMember(request) && peer.nodeId === message.from;
+    if (!isTheirs || message.to !== this.#config.nodeId) {
+      this.counters.foreign++;
+      return;
+    }
+    receiver.onMessage(message);
+  }
+
+  #isMember({ connection: { peer } }: IncomingRequest): boolean {
+    return peer.role === MEMBER_ROLE && peer.clusterId === this.#config.clusterId;
+  }
+}
+
+function isBulk(kind: MessageKind): boolean {
+  return kind === MessageKind.append || kind === MessageKind.snapshotChunk;
+}
+
+/** Members wait for no answers: who asks for one is none, or is broken. */
+function refuseRequest(request: IncomingRequest): void {
+  const reason = "messages between members are one-way";
+  request.fail(Status.invalid, "DT_RAFT_REQUEST_MALFORMED", reason);
+}
+
+/** Has the groups of a node sleep together with those of the nodes that know beats. */
+export function beatOver(server: RpcServer, transport: RpcTransport, clock: Clock): SleepingGroups {
+  const sleeping = new SleepingGroups({
+    run: randomInt(1, 2 ** 32),
+    clock,
+    send: (to, beat) => transport.sendBeat(to, beat),
+    isAble: (id) => transport.knowsBeats(id),
+  });
+  server.commands.on(BEAT_COMMAND, (request, body, start, end) => {
+    const from = transport.senderOf(request);
+    const beat = from === 0 ? null : decodeBeat(body, start, end);
+    if (beat !== null) {
+      sleeping.receive(from, beat);
+    }
+  });
+  return sleeping;
+}

@@ -1,0 +1,267 @@
+import assert from "node:assert/strict";
+import { ByteWriter } from "@dt/codec";
+import fc from "fast-check";
+import { describe, test } from "vitest";
+import { DiskSpace, MessageKind, SnapshotStatus, type Message } from "../../core/message.ts";
+import { BatchBuilder } from "../../entry/batch-builder.ts";
+import { EntryType } from "../../entry/record.ts";
+import {
+  decodeMessageBody,
+  encodeMessageBody,
+  encodeWithTail,
+  messageBytes,
+} from "./message-codec.ts";
+import { incarnationOf } from "./message-tail.ts";
+
+const node = fc.integer({ min: 1, max: 0xffff_ffff });
+const u64 = fc.maxSafeNat();
+const time = fc.double({ min: 0, max: 1e12, noNaN: true });
+const head = { from: node, to: node, term: u64 };
+const clock = { sentAtMs: time, readToken: u64, clockMs: time, clockRun: node };
+
+const message: fc.Arbitrary<Message> = fc.oneof(
+  fc.record({
+    kind: fc.constantFrom(MessageKind.preVote, MessageKind.vote),
+    ...head,
+    lastIndex: u64,
+    lastTerm: u64,
+    isSuccessor: fc.boolean(),
+  }),
+  fc.record({
+    kind: fc.constantFrom(MessageKind.preVoteReply, MessageKind.voteReply),
+    ...head,
+    granted: fc.boolean(),
+    removedAtIndex: u64,
+    wallMs: time,
+    level: fc.nat({ max: 100 }),
+  }),
+  fc
+    .record({
+      kind: fc.constant(MessageKind.append),
+      ...head,
+      prevIndex: fc.nat(),
+      prevTerm: fc.constant(3),
+      payloads: fc.array(fc.uint8Array({ maxLength: 100 }), { maxLength: 10 }),
+      prevChain: fc.nat(),
+      commitIndex: u64,
+      commitTerm: u64,
+      ...clock,
+    })
+    .map(({ payloads, prevChain, ...rest }) => {
+      const builder = new BatchBuilder(1 << 16);
+      for (const payload of payloads) {
+        builder.add(EntryType.normal, 1, Buffer.from(payload), 0, payload.length);
+      }
+      return { ...rest, batches: builder.seal(rest.prevIndex + 1, 3, 1000, prevChain) };
+    }),
+  fc.record({
+    kind: fc.constant(MessageKind.appendReply),
+    ...head,
+    accepted: fc.boolean(),
+    index: u64,
+    hintIndex: u64,
+    hintTerm: u64,
+    ...clock,
+    promiseMs: time,
+    isCommitAwaited: fc.boolean(),
+  }),
+  fc.record({
+    kind: fc.constant(MessageKind.heartbeat),
+    ...head,
+    commitIndex: u64,
+    leaderCommitIndex: u64,
+    ...clock,
+    commitTerm: u64,
+    isLeaseless: fc.boolean(),
+  }),
+  fc.record({
+    kind: fc.constant(MessageKind.heartbeatReply),
+    ...head,
+    ...clock,
+    wallMs: time,
+    diskSpace: fc.constantFrom(...Object.values(DiskSpace)),
+    diskWriteMs: time,
+    level: u64,
+    promiseMs: time,
+  }),
+  fc
+    .record({
+      kind: fc.constant(MessageKind.snapshotChunk),
+      ...head,
+      id: fc.string({ unit: "grapheme", maxLength: 20 }),
+      index: u64,
+      indexTerm: u64,
+      chain: node,
+      timestampMs: u64,
+      membership: fc.uint8Array({ maxLength: 50 }).map((bytes) => Buffer.from(bytes)),
+      membershipIndex: u64,
+      byteLength: fc.nat(),
+      offset: fc.nat(),
+      bytes: fc.uint8Array({ maxLength: 100 }).map((bytes) => Buffer.from(bytes)),
+      level: u64,
+    })
+    .map((chunk) => ({ ...chunk, byteLength: chunk.offset + chunk.bytes.length + 7 })),
+  fc.record({
+    kind: fc.constant(MessageKind.snapshotReply),
+    ...head,
+    status: fc.constantFrom(...Object.values(SnapshotStatus)),
+    id: fc.string({ unit: "grapheme", maxLength: 20 }),
+    offset: u64,
+    index: u64,
+  }),
+  fc.record({ kind: fc.constant(MessageKind.timeoutNow), ...head }),
+  fc.record({ kind: fc.constant(MessageKind.readIndex), ...head, run: node, token: u64 }),
+  fc.record({
+    kind: fc.constant(MessageKind.readIndexReply),
+    ...head,
+    run: node,
+    token: u64,
+    index: fc.oneof(u64, fc.constant(-1)),
+  }),
+);
+
+function encode(value: Message, encodeBody = encodeMessageBody): Buffer {
+  const writer = new ByteWriter();
+  encodeBody(writer, value);
+  return writer.buf.subarray(0, writer.pos);
+}
+
+/** What a peer gets that knows no trailing fields. */
+function withoutTail(value: Message): Message {
+  const unknown = { clockMs: 0, clockRun: 0 };
+  switch (value.kind) {
+    case MessageKind.heartbeatReply:
+      return {
+        ...value,
+        ...unknown,
+        wallMs: 0,
+        diskSpace: DiskSpace.unknown,
+        diskWriteMs: 0,
+        level: 0,
+        promiseMs: 0,
+      };
+    case MessageKind.heartbeat:
+      return { ...value, ...unknown, isLeaseless: false, commitTerm: 0 };
+    case MessageKind.append:
+      return { ...value, ...unknown, commitTerm: 0 };
+    case MessageKind.appendReply:
+      return { ...value, ...unknown, promiseMs: 0, isCommitAwaited: false };
+    case MessageKind.preVoteReply:
+    case MessageKind.voteReply:
+      return { ...value, wallMs: 0, level: 0 };
+    case MessageKind.snapshotChunk:
+      return { ...value, level: 0 };
+    default:
+      return { ...value };
+  }
+}
+
+describe("message bodies", () => {
+  test("every message comes back as it was", () => {
+    fc.assert(
+      fc.property(message, fc.nat({ max: 50 }), (value, offset) => {
+        const body = encode(value);
+        assert.equal(body.length, messageBytes(value));
+        const buf = Buffer.concat([Buffer.alloc(offset, 0xff), body, Buffer.alloc(3, 0xff)]);
+        const decoded = decodeMessageBody(value.kind, buf, offset, offset + body.length);
+        assert.deepEqual(decoded, { message: withoutTail(value), fault: null });
+      }),
+    );
+  });
+
+  test("trailing fields come back, and those of a later version are ignored", () => {
+    fc.assert(
+      fc.property(message, fc.nat({ max: 100 }), (value, laterBytes) => {
+        const body = encode(value, encodeWithTail);
+        const longer = Buffer.concat([body, Buffer.alloc(laterBytes, 0xee)]);
+        longer.writeUInt8(longer.readUInt8(8) + laterBytes, 8);
+        const decoded = decodeMessageBody(value.kind, body, 0, body.length);
+        assert.deepEqual(decoded, { message: { ...value }, fault: null });
+        // The checksum of a chunk covers the count of its trailing fields.
+        if (value.kind !== MessageKind.snapshotChunk) {
+          assert.deepEqual(decodeMessageBody(value.kind, longer, 0, longer.length), decoded);
+        }
+      }),
+    );
+  });
+
+  test("each message names the incarnation of its group, which is the first one without trailing fields", () => {
+    fc.assert(
+      fc.property(message, u64, (value, incarnation) => {
+        const writer = new ByteWriter();
+        encodeWithTail(writer, value, incarnation + 1);
+        const { kind } = value;
+        assert.equal(incarnationOf(kind, writer.buf, 0, writer.pos), incarnation + 1);
+        const plain = encode(value);
+        assert.equal(incarnationOf(kind, plain, 0, plain.length), 1);
+        assert.equal(incarnationOf(kind, plain, 0, 7), 1);
+      }),
+    );
+  });
+
+  test("a body for a peer without trailing fields is the one of the first release", () => {
+    const body = encode({
+      kind: MessageKind.heartbeatReply,
+      from: 1,
+      to: 2,
+      term: 3,
+      sentAtMs: 0,
+      readToken: 4,
+      wallMs: 5,
+    });
+    const parts = ["00000001", "00000002", "0000000000000003", "0000000000000000"];
+    assert.equal(body.toString("hex"), [...parts, "0000000000000004"].join(""));
+  });
+
+  test("entries of a decoded append do not live in the receive buffer", () => {
+    const builder = new BatchBuilder(1 << 16);
+    builder.add(EntryType.normal, 1, Buffer.from("payload"), 0, 7);
+    const body = encode({
+      kind: MessageKind.append,
+      from: 1,
+      to: 2,
+      term: 3,
+      prevIndex: 0,
+      prevTerm: 0,
+      batches: builder.seal(1, 3, 0, 0),
+      commitIndex: 0,
+      sentAtMs: 0,
+      readToken: 0,
+    });
+    const { message: decoded } = decodeMessageBody(MessageKind.append, body, 0, body.length);
+    const before = JSON.stringify(decoded);
+    body.fill(0xee);
+    assert.equal(JSON.stringify(decoded), before);
+  });
+
+  test("N6 every truncation and every extra byte is refused", () => {
+    fc.assert(
+      fc.property(message, (value) => {
+        const body = encode(value);
+        for (let end = 0; end < body.length; end++) {
+          const { fault, message: part } = decodeMessageBody(value.kind, body, 0, end);
+          // An append may end between two records: it is a shorter append then.
+          // An id may be shorter: the reply is then about another snapshot.
+          const mayBeShorter =
+            part?.kind === MessageKind.append || part?.kind === MessageKind.snapshotReply;
+          assert.ok(fault !== null || mayBeShorter, `end ${end}`);
+        }
+        const longer = Buffer.concat([body, Buffer.alloc(1)]);
+        const isReply = value.kind === MessageKind.snapshotReply;
+        assert.ok(isReply || decodeMessageBody(value.kind, longer, 0, longer.length).fault);
+      }),
+      { numRuns: 50 },
+    );
+  });
+
+  test("N6 garbage gives a fault, never an exception", () => {
+    fc.assert(
+      fc.property(fc.nat({ max: 20 }), fc.uint8Array({ maxLength: 200 }), (kind, bytes) => {
+        const buf = Buffer.from(bytes);
+        const { message: decoded, fault } = decodeMessageBody(kind, buf, 0, buf.length);
+        assert.equal(decoded === null, fault !== null);
+      }),
+      { numRuns: 2000 },
+    );
+  });
+});

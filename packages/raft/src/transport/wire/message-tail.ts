@@ -1,0 +1,121 @@
+import type { ByteWriter } from "@dt/codec";
+import { FIRST_INCARNATION } from "../../core/log/log-state.ts";
+import { DiskSpace, MessageKind, type Message } from "../../core/message.ts";
+import { HEADER_BYTES } from "./message-header.ts";
+
+/**
+ * Bytes of the trailing fields, at most 255. A peer that announces `has:tails` gets them behind the body of a message, and
+ * the first byte of the term counts them, which is 0 without them:
+ *
+ * ```
+ * replies to votes:       0  8  wall clock
+ * append, its reply:      0  8  clock         8  8  run of the clock's process
+ *   the reply:           16  8  duration of the promise to the leader
+ * heartbeat:              0  8  clock         8  8  run       16  8  1 = no lease counts on the receiver
+ * heartbeat reply:        0  8  wall clock    8  8  disk space    16  8  duration of a disk write
+ *                        24  8  clock        32  8  run       40  8  highest level that the sender goes along with
+ *                        48  8  duration of the promise to the leader
+ * snapshot chunk:         0  8  level
+ * all, behind these:      8  incarnation of the group
+ * reply to an append:    32  8  1 = somebody waits at the sender for what is committed
+ * replies to votes:      16  8  highest level that the sender supports
+ * append:                24  8  term of the entry at the commit index
+ * heartbeat:             32  8  the same
+ * ```
+ *
+ * To add a field, make it an optional one of the message (core/message.ts), write it last in `encodeWithTail`, behind the
+ * incarnation, count its bytes here and read it at its place with `tailNumber`, which gives 0 for "unknown" when the sender
+ * has no such field. Never move or remove one: a decoder reads the fields that it knows and ignores the bytes behind them.
+ */
+export const TAIL_BYTES: Record<MessageKind, number> = {
+  [MessageKind.preVote]: 8,
+  [MessageKind.preVoteReply]: 24,
+  [MessageKind.vote]: 8,
+  [MessageKind.voteReply]: 24,
+  [MessageKind.append]: 32,
+  [MessageKind.appendReply]: 40,
+  [MessageKind.heartbeat]: 40,
+  [MessageKind.heartbeatReply]: 64,
+  [MessageKind.snapshotChunk]: 16,
+  [MessageKind.snapshotReply]: 8,
+  [MessageKind.timeoutNow]: 8,
+  [MessageKind.readIndex]: 8,
+  [MessageKind.readIndexReply]: 8,
+};
+
+/** Where the incarnation of the group stands among the trailing fields. */
+const INCARNATION_AT: Record<MessageKind, number> = {
+  [MessageKind.preVote]: 0,
+  [MessageKind.preVoteReply]: 8,
+  [MessageKind.vote]: 0,
+  [MessageKind.voteReply]: 8,
+  [MessageKind.append]: 16,
+  [MessageKind.appendReply]: 24,
+  [MessageKind.heartbeat]: 24,
+  [MessageKind.heartbeatReply]: 56,
+  [MessageKind.snapshotChunk]: 8,
+  [MessageKind.snapshotReply]: 0,
+  [MessageKind.timeoutNow]: 0,
+  [MessageKind.readIndex]: 0,
+  [MessageKind.readIndexReply]: 0,
+};
+
+/** Which incarnation of its group a body of a known kind is of; the first one for a sender that does not say. */
+export function incarnationOf(kind: MessageKind, buf: Buffer, start: number, end: number): number {
+  const tailBytes = end - start < HEADER_BYTES ? 0 : buf.readUInt8(start + 8);
+  const tailAt = Math.max(start, end - tailBytes);
+  return tailNumber(buf, tailAt, end, INCARNATION_AT[kind]) || FIRST_INCARNATION;
+}
+
+/** What stands before the incarnation. */
+export function writeTail(writer: ByteWriter, message: Message): void {
+  switch (message.kind) {
+    case MessageKind.preVoteReply:
+    case MessageKind.voteReply:
+      writeDouble(writer, message.wallMs ?? 0);
+      return;
+    case MessageKind.heartbeatReply:
+      writeDouble(writer, message.wallMs ?? 0);
+      writeDouble(writer, message.diskSpace ?? DiskSpace.unknown);
+      writeDouble(writer, message.diskWriteMs ?? 0);
+      writeClock(writer, message);
+      writeDouble(writer, message.level ?? 0);
+      writeDouble(writer, message.promiseMs ?? 0);
+      return;
+    case MessageKind.snapshotChunk:
+      writeDouble(writer, message.level ?? 0);
+      return;
+    case MessageKind.append:
+      writeClock(writer, message);
+      return;
+    case MessageKind.appendReply:
+      writeClock(writer, message);
+      writeDouble(writer, message.promiseMs ?? 0);
+      return;
+    case MessageKind.heartbeat:
+      writeClock(writer, message);
+      writeDouble(writer, message.isLeaseless === true ? 1 : 0);
+      return;
+    default:
+  }
+}
+
+/** A trailing number, `at` bytes behind the first one; 0 when the sender has no such field, or says nonsense. */
+export function tailNumber(buf: Buffer, tailAt: number, end: number, at: number): number {
+  const value = tailAt + at + 8 <= end ? buf.readDoubleBE(tailAt + at) : 0;
+  return Number.isFinite(value) ? value : 0;
+}
+
+function writeClock(
+  writer: ByteWriter,
+  { clockMs = 0, clockRun = 0 }: { readonly clockMs?: number; readonly clockRun?: number },
+): void {
+  writeDouble(writer, clockMs);
+  writeDouble(writer, clockRun);
+}
+
+export function writeDouble(writer: ByteWriter, value: number): void {
+  writer.ensure(8);
+  writer.buf.writeDoubleBE(value, writer.pos);
+  writer.pos += 8;
+}

@@ -1,0 +1,44 @@
+import { ByteWriter } from "@dt/codec";
+import { expect, test } from "vitest";
+import type { Beat } from "../../node/quiesce/node-heartbeat.ts";
+import { decodeBeat, encodeBeat } from "./node-heartbeat-codec.ts";
+
+const BEAT: Beat = {
+  run: 0xffff_ffff,
+  number: 2 ** 53 - 1,
+  hasMissed: true,
+  sentAtMs: 1234.5678,
+  answersMs: -1,
+  clockMs: 0,
+  coveredMs: 0.25,
+  notices: [
+    { groupId: 7, incarnation: 2, term: 3, index: 2 ** 40 },
+    { groupId: 0xffff_ffff, incarnation: 1, term: 0, index: 0 },
+  ],
+};
+
+function encoded(beat: Beat): Buffer {
+  const writer = new ByteWriter(1);
+  encodeBeat(writer, beat);
+  return Buffer.from(writer.buf.subarray(0, writer.pos));
+}
+
+test("a beat comes out as it went in", () => {
+  for (const beat of [BEAT, { ...BEAT, hasMissed: false, notices: [] }]) {
+    const bytes = Buffer.concat([Buffer.from("xx"), encoded(beat), Buffer.from("y")]);
+    expect(decodeBeat(bytes, 2, bytes.length - 1)).toEqual(beat);
+  }
+});
+
+test("nothing else is taken for a beat", () => {
+  const bytes = encoded(BEAT);
+  for (let length = 0; length < bytes.length; length++) {
+    const isWhole = (length - 45) % 28 === 0 && length >= 45;
+    expect(decodeBeat(bytes, 0, length) === null).toBe(!isWhole);
+  }
+  expect(decodeBeat(encoded({ ...BEAT, run: 0 }), 0, bytes.length)).toBeNull();
+  expect(decodeBeat(encoded({ ...BEAT, sentAtMs: NaN }), 0, bytes.length)).toBeNull();
+  const unsafe = Buffer.from(bytes);
+  unsafe.writeUInt32BE(0x20_0000, 49);
+  expect(decodeBeat(unsafe, 0, unsafe.length)).toBeNull();
+});

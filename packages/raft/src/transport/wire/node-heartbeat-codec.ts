@@ -1,0 +1,69 @@
+import { readUint64, type ByteWriter } from "@dt/codec";
+import type { Beat, SleepNotice } from "../../node/quiesce/node-heartbeat.ts";
+import { hasSafeUint64 } from "./message-header.ts";
+
+/**
+ * Body of BEAT_COMMAND. All integers big-endian; clock readings are IEEE doubles, because they only come back to who
+ * sent them.
+ *
+ * ```
+ *  0  4  run         4  8  number    12  1  has missed
+ * 13  8  sent at    21  8  answers   29  8  clock      37  8  covered
+ * 45 ..  notices:    0  4  group      4  8  incarnation   12  8  term   20  8  index
+ * ```
+ */
+const HEAD_BYTES = 45;
+const NOTICE_BYTES = 28;
+
+export function encodeBeat(writer: ByteWriter, beat: Beat): void {
+  writer.ensure(HEAD_BYTES + beat.notices.length * NOTICE_BYTES);
+  writer.u32(beat.run);
+  writer.u64(beat.number);
+  writer.u8(beat.hasMissed ? 1 : 0);
+  for (const ms of [beat.sentAtMs, beat.answersMs, beat.clockMs, beat.coveredMs]) {
+    writer.buf.writeDoubleBE(ms, writer.pos);
+    writer.pos += 8;
+  }
+  for (const { groupId, incarnation, term, index } of beat.notices) {
+    writer.u32(groupId);
+    writer.u64(incarnation);
+    writer.u64(term);
+    writer.u64(index);
+  }
+}
+
+/** Null for what makes no sense. */
+export function decodeBeat(buf: Buffer, start: number, end: number): Beat | null {
+  const noticeBytes = end - start - HEAD_BYTES;
+  if (noticeBytes < 0 || noticeBytes % NOTICE_BYTES !== 0 || !hasSafeUint64(buf, start + 4)) {
+    return null;
+  }
+  const times = [13, 21, 29, 37].map((at) => buf.readDoubleBE(start + at));
+  const notices: SleepNotice[] = [];
+  for (let at = start + HEAD_BYTES; at < end; at += NOTICE_BYTES) {
+    if (![4, 12, 20].every((offset) => hasSafeUint64(buf, at + offset))) {
+      return null;
+    }
+    notices.push({
+      groupId: buf.readUInt32BE(at),
+      incarnation: readUint64(buf, at + 4),
+      term: readUint64(buf, at + 12),
+      index: readUint64(buf, at + 20),
+    });
+  }
+  const run = buf.readUInt32BE(start);
+  if (run === 0 || !times.every(Number.isFinite)) {
+    return null;
+  }
+  const [sentAtMs = -1, answersMs = -1, clockMs = 0, coveredMs = 0] = times;
+  return {
+    run,
+    number: readUint64(buf, start + 4),
+    hasMissed: buf.readUInt8(start + 12) === 1,
+    sentAtMs,
+    answersMs,
+    clockMs,
+    coveredMs,
+    notices,
+  };
+}

@@ -1,0 +1,126 @@
+import { decodeMessage, encodeMessage, type ByteWriter } from "@dt/codec";
+import { Role } from "../../core/output.ts";
+import type { GroupStatus, RoleName } from "../../node/group-status.ts";
+import type { LeaderHint as LeaderHintFields } from "../../errors.ts";
+import type { SnapshotMeta } from "../../log/snapshot-store.ts";
+import {
+  LeaderHint,
+  SnapshotTaken,
+  StatusReply,
+  type ConfigPayload,
+  type GroupStatus as GroupStatusReply,
+} from "../../gen/raft.ts";
+import type { Configuration } from "../../core/membership/membership.ts";
+import type { MemberRefusal } from "../peers/member-rejections.ts";
+
+export function encodeNothing(): void {
+  // A request without a body.
+}
+
+/** Of a request for the status of a node: the groups that it is to tell about, all when there is none. */
+export function encodeGroupIds(writer: ByteWriter, groupIds: ReadonlySet<number>): void {
+  for (const groupId of groupIds) {
+    writer.u32(groupId);
+  }
+}
+
+/** Null for all groups. */
+export function decodeGroupIds(
+  body: Buffer,
+  start: number,
+  end: number,
+): ReadonlySet<number> | null {
+  const groupIds = new Set<number>();
+  for (let at = start; at + 4 <= end; at += 4) {
+    groupIds.add(body.readUInt32BE(at));
+  }
+  return groupIds.size === 0 ? null : groupIds;
+}
+
+export function encodeStatusReply(writer: ByteWriter, reply: StatusReply): void {
+  encodeMessage(writer, StatusReply, reply);
+}
+
+export function decodeStatusReply(body: Buffer, start: number, end: number): StatusReply {
+  return decodeMessage(StatusReply, body, start, end);
+}
+
+export function encodeSnapshotTaken(writer: ByteWriter, meta: SnapshotMeta): void {
+  const { id, index, term, timestampMs, byteLength } = meta;
+  encodeMessage(writer, SnapshotTaken, { id, index, term, timestampMs, byteLength });
+}
+
+export function decodeSnapshotTaken(body: Buffer, start: number, end: number): SnapshotTaken {
+  return decodeMessage(SnapshotTaken, body, start, end);
+}
+
+export function encodeLeaderHint(writer: ByteWriter, hint: LeaderHintFields): void {
+  encodeMessage(writer, LeaderHint, { nodeId: hint.nodeId, host: hint.host, port: hint.port });
+}
+
+/** The hint in the detail of a NOT_LEADER answer; null when there is none or it makes no sense. */
+export function decodeLeaderHint(detail: Buffer | null): LeaderHintFields | null {
+  if (detail === null || detail.length === 0) {
+    return null;
+  }
+  try {
+    const hint = decodeMessage(LeaderHint, detail, 0, detail.length);
+    return hint.nodeId > 0 && hint.host !== "" && hint.port > 0 ? hint : null;
+  } catch {
+    // A hint is advice: without it the client searches.
+    return null;
+  }
+}
+
+function mutable(configuration: Configuration): ConfigPayload {
+  const { members, voters, observers, nextVoters, nextObservers, removed } = configuration;
+  const { witnesses = [] } = configuration;
+  return {
+    ...configuration,
+    members: [...members],
+    voters: [...voters],
+    observers: [...observers],
+    nextVoters: [...nextVoters],
+    nextObservers: [...nextObservers],
+    removed: [...removed],
+    witnesses: [...witnesses],
+  };
+}
+
+const ROLE_NUMBERS: Record<RoleName, Role> = Role;
+
+/** One node's answer to STATUS_COMMAND. */
+export function toStatusReply(
+  nodeId: number,
+  clusterId: string,
+  uptimeMs: number,
+  groups: readonly { readonly status: GroupStatus; readonly leader: LeaderHintFields | null }[],
+  idleGroups: readonly number[] = [],
+  refusals: readonly MemberRefusal[] = [],
+): StatusReply {
+  return {
+    nodeId,
+    clusterId,
+    processId: process.pid,
+    uptimeMs: Math.floor(uptimeMs),
+    groups: groups.map(({ status, leader }) => toGroupStatus(status, leader)),
+    idleGroups: [...idleGroups],
+    refusals: [...refusals],
+  };
+}
+
+export function toGroupStatus(
+  status: GroupStatus,
+  leader: LeaderHintFields | null,
+): GroupStatusReply {
+  return {
+    ...status,
+    aloneMs: Math.floor(status.aloneMs),
+    leaderlessMs: Math.floor(status.leaderlessMs),
+    role: ROLE_NUMBERS[status.role],
+    configuration: mutable(status.configuration),
+    configurationIndex: status.configuration.index,
+    progress: [...status.progress],
+    leader: leader === null ? undefined : { ...leader },
+  };
+}
