@@ -127,7 +127,7 @@ export type RaftFault =
   | { readonly code: "DT_RAFT_CLIENT_CLOSED" }
   /** The leader has not committed what the request stands on; it soon will have. */
   | { readonly code: "DT_RAFT_NOT_READY" }
-  /** Another change of members is under way: its configuration begins at `index`. */
+  /** Another change of members is in flight: its configuration begins at `index`. */
   | { readonly code: "DT_RAFT_CHANGE_PENDING"; readonly index: number }
   /** The leader is handing over to `to`. */
   | { readonly code: "DT_RAFT_TRANSFERRING"; readonly to: NodeId }

@@ -28,6 +28,7 @@ export type { GroupOptions, ResolvedGroupOptions } from "./node/group-options.ts
 export type { Logger } from "./node/logger.ts";
 export { RaftError } from "./errors.ts";
 export type { LeaderHint, RaftFault } from "./errors.ts";
+/** @internal */
 export { addLocateCommand } from "./transport/handlers/locate.ts";
 export { asServiceError, failRequest } from "./transport/handlers/request-failure.ts";
 export { RaftAdmin } from "./client/raft-admin.ts";
@@ -41,7 +42,7 @@ export type { ConfigRequest, MemberLists, MemberTarget } from "./core/membership
 export type { Configuration, Membership } from "./core/membership/membership.ts";
 export { RaftClient } from "./client/raft-client.ts";
 export type { RaftClientOptions } from "./client/raft-client.ts";
-export type { Answerer, CallOptions } from "./client/call/call-options.ts";
+export type { Responder, CallOptions } from "./client/call/call-options.ts";
 export type { Endpoint } from "./client/discovery/link.ts";
 export type {
   ServiceMethod,
@@ -54,12 +55,19 @@ export type {
 export type { SnapshotTaken, StatusReply } from "./gen/raft.ts";
 
 // For operators' tools.
-export { forceMembers, FORCED_TERMS, planForcedMembers } from "./node/recovery/forced-members.ts";
+export { forceMembers, planForcedMembers } from "./node/recovery/forced-members.ts";
+/** @internal */
+export { FORCED_TERMS } from "./node/recovery/forced-members.ts";
 export type { ForcedMembers, ForcedPlan } from "./node/recovery/forced-members.ts";
+/** @internal */
 export { renewEntries } from "./node/recovery/renew-entries.ts";
+/** @internal */
 export { renewSnapshot } from "./node/recovery/renew-snapshot.ts";
+/** @internal */
 export type { RenewState } from "./node/recovery/renew-snapshot.ts";
+/** @internal */
 export { replayLog } from "./node/recovery/replay-log.ts";
+/** @internal */
 export type { StoredReplica } from "./node/recovery/replay-log.ts";
 
 export { MemoryLog } from "./log/memory-log.ts";
@@ -68,7 +76,7 @@ export { MemoryWitnessStore } from "./log/witness-store.ts";
 export { NEW_WITNESS } from "./core/witness/witness-record.ts";
 
 // For authors of logs and transports.
-export type { WitnessPlace, WitnessStore, WitnessSwap } from "./log/witness-store.ts";
+export type { WitnessKey, WitnessStore, WitnessSwap } from "./log/witness-store.ts";
 export type { StoreRun, WitnessRecord, WitnessState } from "./core/witness/witness-record.ts";
 export { ConfigKind, decodeConfigPayload, encodeConfigPayload } from "./entry/config-payload.ts";
 export type { ConfigPayload } from "./entry/config-payload.ts";
@@ -95,13 +103,19 @@ export type {
 } from "./log/snapshot-store.ts";
 export { type HeardCommit, laterEnd, type RemovedEnd } from "./core/log/log-state.ts";
 export type { RaftTransport, TransportReceiver } from "./node/transport.ts";
-export { KNOWN_LEVEL, readLevel } from "./entry/level-payload.ts";
+export { KNOWN_LEVEL, KNOWN_LEVEL as KNOWN_FEATURE_LEVEL } from "./entry/level-payload.ts";
+/** @internal */
+export { readLevel } from "./entry/level-payload.ts";
+/** @internal */
 export type { LevelPayload } from "./entry/level-payload.ts";
 export { cutBatch, scanRecords, sliceBatch, recordOffset } from "./entry/entry-batch.ts";
 export type { EntryBatch, RecordFault, RecordRun } from "./entry/entry-batch.ts";
+/** @internal */
 export { continuing, ItemCursor } from "./entry/bundle.ts";
+/** @internal */
 export type { BundleHold, BundleLog } from "./log/raft-log.ts";
 export { BatchBuilder } from "./entry/batch-builder.ts";
+/** @internal */
 export { BatchMemory } from "./entry/batch-memory.ts";
 export {
   chainAfter,
@@ -136,5 +150,10 @@ export { MessageKind } from "./core/message.ts";
 export type { Message, NodeId } from "./core/message.ts";
 export { DropReason, Role } from "./core/output.ts";
 export type { Output } from "./core/output.ts";
-export type { StoreBook } from "./transport/handshake/store-registry.ts";
+export type { StoreRegistry } from "./transport/handshake/store-registry.ts";
 export type { StoreStart } from "./transport/handshake/store-registry.ts";
+
+// Earlier names of the types above.
+export type { Responder as Answerer } from "./client/call/call-options.ts";
+export type { StoreRegistry as StoreBook } from "./transport/handshake/store-registry.ts";
+export type { WitnessKey as WitnessPlace } from "./log/witness-store.ts";

@@ -23,6 +23,7 @@ describe("the package's surface", () => {
       "INITIAL_CHAIN",
       "InputKind",
       "ItemCursor",
+      "KNOWN_FEATURE_LEVEL",
       "KNOWN_LEVEL",
       "MemoryLog",
       "MemorySnapshotStore",

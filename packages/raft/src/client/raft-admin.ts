@@ -34,8 +34,8 @@ export interface PreparedChange {
 
 const DEFAULT_TIMEOUT_MS = 60_000;
 /** A change of members leaves this part of its time, within the limit, for the answer that says what holds it up. */
-const ANSWER_PART = 0.2;
-const MAX_ANSWER_MS = 1000;
+const RESPONSE_PART = 0.2;
+const MAX_RESPONSE_MS = 1000;
 /** The longest time that a request can carry. */
 const MAX_CHANGE_MS = 0x7fff_ffff;
 
@@ -65,7 +65,7 @@ export class RaftAdmin {
   /** The whole way to other members; resolves when they are decided and nothing is left to do. */
   async changeMembers(target: MemberTarget, options: ChangeMembersOptions = {}): Promise<void> {
     const timeoutMs = options.timeoutMs ?? DEFAULT_TIMEOUT_MS;
-    const answerMs = Math.min(timeoutMs * ANSWER_PART, MAX_ANSWER_MS);
+    const answerMs = Math.min(timeoutMs * RESPONSE_PART, MAX_RESPONSE_MS);
     const endMs = performance.now() + timeoutMs - answerMs;
     const change = {
       target: setOf(target),

@@ -123,7 +123,7 @@ export class RaftClient {
   /**
    * One call to the leader of `groupId`. Rejects with DT_RAFT_NO_LEADER (never executed),
    * DT_RAFT_GROUP_NOT_FOUND (no node has the group), DT_RAFT_OUTCOME_UNKNOWN (may have been executed), DT_RAFT_CANCELLED
-   * (by the signal), DT_RAFT_OPTIONS for a time that is no number, or the `RpcError` of a coded refusal; those of the group
+   * (by the signal), DT_RAFT_OPTIONS for a time that is no number, or the `RpcError` of a coded rejection; those of the group
    * itself have its code, such as DT_RAFT_NO_SPACE.
    */
   call<A, T>(
@@ -276,7 +276,7 @@ export class RaftClient {
     return this.#links.all().map((link) => link.endpoint);
   }
 
-  /** Fails what is under way and closes every connection. Idempotent. */
+  /** Fails what is in flight and closes every connection. Idempotent. */
   async close(): Promise<void> {
     for (const route of this.#router.routes()) {
       route.sendGathered();

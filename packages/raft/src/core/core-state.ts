@@ -1,6 +1,6 @@
 import type { Member } from "../entry/config-payload.ts";
 import type { LogState } from "./log/log-state.ts";
-import { AskedReads } from "./read/forwarded-reads.ts";
+import { ForwardedReads } from "./read/forwarded-reads.ts";
 import { ConfigTrack } from "./membership/config-track.ts";
 import { GatedAcks } from "./replication/gated-acks.ts";
 import { invariant } from "./invariant.ts";
@@ -49,7 +49,7 @@ export interface CoreConfig {
   readonly snapshotConfig?: ConfigEntry | null;
   /** The level that the group is at by the snapshot, and by what the log holds behind it. Default 0. */
   readonly level?: number;
-  /** Stamp of the last entry; 0 = not known. */
+  /** Timestamp of the last entry; 0 = not known. */
   readonly lastStampMs?: number;
   /** Of this software: goes into the log with the level that it knows. */
   readonly version?: string;
@@ -84,7 +84,7 @@ export class CoreState {
   readonly options: CoreOptions;
   readonly configs: ConfigTrack;
   readonly levels: LevelTrack;
-  /** Leader: stamps what it appends. */
+  /** Leader: timestamps what it appends. */
   readonly logClock: LogClock;
   /** This node votes: in the only configuration or in either half of a joint one. */
   isVoter = false;
@@ -151,7 +151,7 @@ export class CoreState {
   /** Index of a committed configuration without this node, as a voter said; 0 = none. */
   removedAtIndex = 0;
   /** Reads that wait for the leader's answer. */
-  readonly askedReads: AskedReads;
+  readonly askedReads: ForwardedReads;
   /** The highest commit index that any leader named, its term and that of the entry; they outlive the process, see `lacksCommitted`. */
   heardCommitIndex: number;
   heardCommitTerm: number;
@@ -210,7 +210,7 @@ export class CoreState {
       this.writes = new WriteTracker(lastIndex);
       this.acks = new GatedAcks();
       this.reads = new PendingReads();
-      this.askedReads = new AskedReads();
+      this.askedReads = new ForwardedReads();
       this.out = new Outbox();
       this.configs.dropBefore(config.appliedIndex);
       this.activate();

@@ -1,7 +1,7 @@
 import type { EntryBatch } from "../entry/entry-batch.ts";
 import type { ConfigRequest } from "./membership/config-request.ts";
 import type { Message, NodeId } from "./message.ts";
-import type { WitnessAnswer } from "./witness/witness-record.ts";
+import type { WitnessResponse } from "./witness/witness-record.ts";
 
 import type { IoId } from "./log/log-state.ts";
 import type { SnapshotBase } from "./output.ts";
@@ -90,9 +90,9 @@ export type Input =
   /** The log has dropped entries at its head: `firstIndex` is the first one that it still holds. */
   | { readonly kind: typeof InputKind.headDropped; readonly firstIndex: number }
   /** Answers an element of `Output.witnessCalls`. */
-  | { readonly kind: typeof InputKind.witness; readonly answer: WitnessAnswer }
-  /** What beats between the nodes say, when the group has slept; before anything else is stepped then. */
-  | { readonly kind: typeof InputKind.heard; readonly signs: readonly NodeSigns[] }
+  | { readonly kind: typeof InputKind.witness; readonly answer: WitnessResponse }
+  /** What node heartbeats between the nodes say, when the group has slept; before anything else is stepped then. */
+  | { readonly kind: typeof InputKind.heard; readonly signs: readonly NodeLiveness[] }
   /** @deprecated Has no effect, and must report no batches. */
   | {
       readonly kind: typeof InputKind.cruised;
@@ -104,12 +104,12 @@ export type Input =
   /** Messages to `peer` were lost: its connection broke or its queue overflowed. */
   | { readonly kind: typeof InputKind.unreachable; readonly peer: NodeId };
 
-/** What beats say of another node, whose member of the group slept all that time. Times are of this node's clock. */
-export interface NodeSigns {
+/** What node heartbeats say of another node, whose member of the group slept all that time. Times are of this node's clock. */
+export interface NodeLiveness {
   readonly id: NodeId;
   /** When it was heard last. */
   readonly heardMs: number;
-  /** Leader: when the newest beat was sent that it has answered; -1 = none. */
+  /** Leader: when the newest node heartbeat was sent that it has answered; -1 = none. */
   readonly ackedSentAtMs: number;
   /** Follower: this node holds all that was committed at that time, if it held all when it fell asleep; 0 = not known. */
   readonly coveredMs: number;

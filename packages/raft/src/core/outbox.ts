@@ -1,4 +1,4 @@
-import type { AdminAnswer } from "./membership/config-request.ts";
+import type { AdminResponse } from "./membership/config-request.ts";
 import type { Message } from "./message.ts";
 import type { LogReadRequest, ProposeDrop, ReadDrop, ReadGrant, SnapshotWork } from "./output.ts";
 import type { WitnessCall } from "./witness/witness-record.ts";
@@ -15,7 +15,7 @@ export class Outbox {
   logReads: LogReadRequest[] | null = null;
   witnessCalls: WitnessCall[] | null = null;
   snapshotWork: SnapshotWork | null = null;
-  answers: AdminAnswer[] | null = null;
+  answers: AdminResponse[] | null = null;
   /** Role, term or leader changed. */
   hasRoleChange = false;
   hasLostLeadership = false;

@@ -1,5 +1,5 @@
 import type { EntryBatch } from "../entry/entry-batch.ts";
-import type { AdminAnswer } from "./membership/config-request.ts";
+import type { AdminResponse } from "./membership/config-request.ts";
 import type { IoId, LogBase, HardState } from "./log/log-state.ts";
 import type { Configuration } from "./membership/membership.ts";
 import type { Message, NodeId, SnapshotChunk, SnapshotReply } from "./message.ts";
@@ -72,7 +72,7 @@ export interface SnapshotBase extends LogBase {
   /** CONFIG payload active at `index`, and the index of its entry; empty and 0 for that of the start. */
   readonly membership: Buffer;
   readonly membershipIndex: number;
-  /** Of the group there, and the stamp of the entry; default 0. */
+  /** Of the group there, and the timestamp of the entry; default 0. */
   readonly level?: number;
   readonly timestampMs?: number;
 }
@@ -106,7 +106,7 @@ export interface Output {
   /** Null nearly always. */
   readonly snapshots: Readonly<SnapshotWork> | null;
   /** Answers to `changeConfig`, `transfer` and `campaign`. */
-  readonly answers: readonly AdminAnswer[];
+  readonly answers: readonly AdminResponse[];
   /** The last of the changes of role, term or leader, or null. */
   readonly roleChange: RoleChange | null;
   /** Set when leadership was lost in between, also when it was won again before `take`. */

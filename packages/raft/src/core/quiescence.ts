@@ -7,7 +7,7 @@ import { type Peer, ProgressState } from "./replication/progress.ts";
 import { reachedByQuorum } from "./membership/quorum.ts";
 import { isReadable } from "./read/readable.ts";
 import { WitnessAim } from "./witness/witness.ts";
-import type { NodeSigns } from "./input.ts";
+import type { NodeLiveness } from "./input.ts";
 
 /**
  * Leader: every member has everything and knows that it is committed, but for those that have been silent for long. Nothing
@@ -49,10 +49,10 @@ export function hasAllOf(s: CoreState, leaderId: NodeId, term: number, index: nu
 }
 
 /**
- * The group slept: beats between the nodes stood for heartbeats and their answers. Who leads had its word renewed by each
+ * The group slept: node heartbeats between the nodes stood for heartbeats and their answers. Who leads had its word renewed by each
  * answer, and who follows has promised as much as by answers to heartbeats.
  */
-export function hearSigns(s: CoreState, signs: readonly NodeSigns[]): void {
+export function noteLiveness(s: CoreState, signs: readonly NodeLiveness[]): void {
   for (const sign of signs) {
     if (s.role === Role.leader) {
       hearFollower(s, sign);
@@ -66,7 +66,7 @@ export function hearSigns(s: CoreState, signs: readonly NodeSigns[]): void {
   }
 }
 
-function hearFollower(s: CoreState, { id, heardMs, ackedSentAtMs }: NodeSigns): void {
+function hearFollower(s: CoreState, { id, heardMs, ackedSentAtMs }: NodeLiveness): void {
   const peer = s.peer(id);
   if (peer !== null) {
     peer.heardMs = Math.max(peer.heardMs, heardMs);
@@ -74,7 +74,7 @@ function hearFollower(s: CoreState, { id, heardMs, ackedSentAtMs }: NodeSigns): 
   }
 }
 
-function hearLeader(s: CoreState, { heardMs, coveredMs }: NodeSigns): void {
+function hearLeader(s: CoreState, { heardMs, coveredMs }: NodeLiveness): void {
   if (heardMs > s.heardLeaderMs) {
     s.heardLeaderMs = heardMs;
     s.isStallExcused = false;

@@ -12,7 +12,7 @@ import { compareClocks } from "./read/lease.ts";
 import { isReadable } from "./read/readable.ts";
 import { isRoundDue, roundDueMs, startRound } from "./read/rounds.ts";
 import { companions, hasAllOf, isAnswered, isQuiet } from "./quiescence.ts";
-import { nextStamp } from "./log/timestamp.ts";
+import { nextTimestamp } from "./log/timestamp.ts";
 import { step } from "./step.ts";
 import { hasOutput, takeOutput } from "./take.ts";
 import { tickDueMs } from "./tick-due.ts";
@@ -226,7 +226,7 @@ export class RaftCore {
   }
 
   /**
-   * `nowMs` is monotonic; `wallMs` stamps the entry that a new leader makes, and shows together with `nowMs` whether the
+   * `nowMs` is monotonic; `wallMs` timestamps the entry that a new leader makes, and shows together with `nowMs` whether the
    * machine has stood still.
    */
   step(input: Input, nowMs: number, wallMs: number): void {
@@ -234,10 +234,10 @@ export class RaftCore {
     step(this.#s, input);
   }
 
-  /** Leader: the stamp of the entries that it is asked to append next. */
+  /** Leader: the timestamp of the entries that it is asked to append next. */
   stampMs(nowMs: number, wallMs: number): number {
     this.#look(nowMs, wallMs);
-    return nextStamp(this.#s);
+    return nextTimestamp(this.#s);
   }
 
   #look(nowMs: number, wallMs: number): void {

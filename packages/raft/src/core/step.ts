@@ -27,17 +27,17 @@ import { onRead } from "./read/reads.ts";
 import { onReadIndexReply } from "./read/remote-reads.ts";
 import { onLogRead, onUnreachable } from "./replication/replication.ts";
 import { becomeFollower } from "./election/role.ts";
-import { showWitnesses } from "./witness/witness-progress.ts";
+import { updateWitnessProgress } from "./witness/witness-progress.ts";
 import {
   onSnapshotChunk,
   onSnapshotReceived,
   onSnapshotReply,
   onSnapshotSent,
 } from "./replication/snapshotting.ts";
-import { hearSigns } from "./quiescence.ts";
+import { noteLiveness } from "./quiescence.ts";
 import { advanceTransfer, onTransfer } from "./election/transfer.ts";
 import { onVoteRequest } from "./election/voting.ts";
-import { onWitnessAnswer } from "./witness/witnessing.ts";
+import { onWitnessResponse } from "./witness/witnessing.ts";
 
 /** Changes the state by one input. */
 export function step(s: CoreState, input: Input): void {
@@ -82,11 +82,11 @@ export function step(s: CoreState, input: Input): void {
       onSnapshotSent(s, input.to, input.index);
       break;
     case InputKind.witness:
-      onWitnessAnswer(s, input.answer);
+      onWitnessResponse(s, input.answer);
       recountVotes(s);
       break;
     case InputKind.heard:
-      hearSigns(s, input.signs);
+      noteLiveness(s, input.signs);
       s.log.trimOld(doneIndex(s), s.nowMs);
       break;
     case InputKind.cruised:
@@ -173,7 +173,7 @@ function persisted(s: CoreState, sequence: number): void {
   }
   if (s.role === Role.leader) {
     if (s.hasWitness) {
-      showWitnesses(s);
+      updateWitnessProgress(s);
     }
     advanceCommit(s);
   }

@@ -10,7 +10,7 @@ import {
 } from "./record.ts";
 import { crc32 } from "@dt/codec";
 import type { BatchMemory } from "./batch-memory.ts";
-import { haveRightSums } from "./record-sums.ts";
+import { haveValidChecksums } from "./record-sums.ts";
 
 /** From so many bytes on one sum over everything is cheaper than two for each record. */
 const BULK_BYTES = 2048;
@@ -85,7 +85,7 @@ export function scanRecords(
   let batchFirst = prevIndex + 1;
   let batchPrevChain = prevChain;
   let fault: RecordFault | null = null;
-  const isSound = end - start >= BULK_BYTES && haveRightSums(buf, start, end, prevChain);
+  const isSound = end - start >= BULK_BYTES && haveValidChecksums(buf, start, end, prevChain);
   while (at < end) {
     const reason = isSound
       ? checkOrder(buf, at, index, term)

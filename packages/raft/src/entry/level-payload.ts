@@ -3,7 +3,7 @@
  * meaning and the format of snapshots, belongs to a level: see CONTRIBUTING.md before you raise it.
  *
  * - 0: the first release, which knows nothing of levels
- * - 1: sessions age by the steps between stamps; the tree of `@dt/kv` has a directory beside it, in entries and snapshots, a
+ * - 1: sessions age by the steps between timestamps; the tree of `@dt/kv` has a directory beside it, in entries and snapshots, a
  *   history, transactions, leases, and values of more than 1 MiB
  */
 export const KNOWN_LEVEL = 1;

@@ -4,7 +4,7 @@ import { nextRandom, seedRandom } from "../core/random.ts";
 import { BatchBuilder } from "./batch-builder.ts";
 import { shiftCrc } from "./crc-shift.ts";
 import { type RecordFault, scanRecords } from "./entry-batch.ts";
-import { haveRightSums } from "./record-sums.ts";
+import { haveValidChecksums } from "./record-sums.ts";
 import { chainAfter, EntryType, RECORD_HEADER_BYTES, storedBytes } from "./record.ts";
 
 /** Draws numbers below a bound. */
@@ -80,8 +80,8 @@ test("good records have right sums, from any of them on, and are found with thei
     ]);
     const from = batches[0]?.bytes.length ?? 0;
     const chain = batches[0]?.chain ?? 0;
-    expect(haveRightSums(bytes, 0, bytes.length, 0)).toBe(true);
-    expect(haveRightSums(bytes, from, bytes.length, chain)).toBe(true);
+    expect(haveValidChecksums(bytes, 0, bytes.length, 0)).toBe(true);
+    expect(haveValidChecksums(bytes, from, bytes.length, chain)).toBe(true);
     expect(scanRecords(bytes, from, bytes.length, 40, 1, chain).batches).toEqual(batches.slice(1));
   }
 });

@@ -17,7 +17,12 @@ const OF_ZERO_WORD = crc32(Buffer.alloc(4), 0, 4) | 0;
  * fast. It is right when every one of them is; one that is wrong always changes it, and several cancel each other with the odds of
  * any crc. False also where a record is too large for that.
  */
-export function haveRightSums(buf: Buffer, start: number, end: number, prevChain: number): boolean {
+export function haveValidChecksums(
+  buf: Buffer,
+  start: number,
+  end: number,
+  prevChain: number,
+): boolean {
   let chain = prevChain | 0;
   let sum = 0;
   let at = start;

@@ -84,7 +84,7 @@ export interface RaftLog {
 
   /**
    * The first readable index whose entry is stamped at or after `timestampMs`; one above the last
-   * durable index when there is none. Stamps are the leaders' wall clocks and may go back.
+   * durable index when there is none. Timestamps are the leaders' wall clocks and may go back.
    */
   firstIndexAtOrAfter(timestampMs: number): Promise<number>;
 

@@ -5,7 +5,7 @@ import {
 } from "../core/witness/witness-record.ts";
 
 /** Which record: every life of a group has its own, and so has every witness that it ever had. */
-export interface WitnessPlace {
+export interface WitnessKey {
   readonly groupId: number;
   readonly incarnation: number;
   /** The witness's node id. */
@@ -24,26 +24,26 @@ export interface WitnessSwap {
  */
 export interface WitnessStore {
   /** Linearizable. Null when there is no record. */
-  read(place: WitnessPlace): Promise<WitnessState | null>;
+  read(witnessKey: WitnessKey): Promise<WitnessState | null>;
   /** Puts `record` in place of the state with this version, or changes nothing. */
-  swap(place: WitnessPlace, version: number, record: WitnessRecord): Promise<WitnessSwap>;
+  swap(witnessKey: WitnessKey, version: number, record: WitnessRecord): Promise<WitnessSwap>;
   /**
    * Makes the record of a new witness, before its group or the configuration that names it begins. One that is there stays
    * as it is. Never call it for a witness that has voted: its word would be forgotten.
    */
-  create(place: WitnessPlace): Promise<void>;
+  create(witnessKey: WitnessKey): Promise<void>;
 }
 
 /** For tests, and for groups whose data is in memory, too. */
 export class MemoryWitnessStore implements WitnessStore {
   readonly #states = new Map<string, WitnessState>();
 
-  read(place: WitnessPlace): Promise<WitnessState | null> {
-    return Promise.resolve(this.#states.get(keyOf(place)) ?? null);
+  read(witnessKey: WitnessKey): Promise<WitnessState | null> {
+    return Promise.resolve(this.#states.get(keyOf(witnessKey)) ?? null);
   }
 
-  swap(place: WitnessPlace, version: number, record: WitnessRecord): Promise<WitnessSwap> {
-    const key = keyOf(place);
+  swap(witnessKey: WitnessKey, version: number, record: WitnessRecord): Promise<WitnessSwap> {
+    const key = keyOf(witnessKey);
     const state = this.#states.get(key) ?? null;
     if (state === null || state.version !== version) {
       return Promise.resolve({ isSwapped: false, state });
@@ -53,8 +53,8 @@ export class MemoryWitnessStore implements WitnessStore {
     return Promise.resolve({ isSwapped: true, state: next });
   }
 
-  create(place: WitnessPlace): Promise<void> {
-    const key = keyOf(place);
+  create(witnessKey: WitnessKey): Promise<void> {
+    const key = keyOf(witnessKey);
     if (!this.#states.has(key)) {
       this.#states.set(key, { record: NEW_WITNESS, version: 1 });
     }
@@ -62,6 +62,6 @@ export class MemoryWitnessStore implements WitnessStore {
   }
 }
 
-function keyOf({ groupId, incarnation, witness }: WitnessPlace): string {
+function keyOf({ groupId, incarnation, witness }: WitnessKey): string {
   return `${groupId}/${incarnation}/${witness}`;
 }

@@ -2,7 +2,7 @@ import type { RaftCore } from "../core/raft-core.ts";
 import { type LeaderHint, RaftError } from "../errors.ts";
 
 /** Why a group refuses: it does not lead, takes nothing more, or runs no more. */
-export class GroupStanding {
+export class GroupAvailability {
   readonly #core: RaftCore;
   readonly #nowMs: () => number;
   /** -1 = a leader is known. */
@@ -12,7 +12,7 @@ export class GroupStanding {
   /** Why the group runs no more: it was closed, or has failed. */
   stopped: RaftError | null = null;
   /** What every new write and read gets: set before the group stops when it is to end well. */
-  refusal: RaftError | null = null;
+  rejection: RaftError | null = null;
 
   constructor(core: RaftCore, nowMs: () => number) {
     this.#core = core;
@@ -27,13 +27,13 @@ export class GroupStanding {
   }
 
   /** The group runs on only for what it has taken. */
-  drain(refusal: RaftError): void {
-    this.refusal ??= refusal;
+  drain(rejection: RaftError): void {
+    this.rejection ??= rejection;
   }
 
   stop(error: RaftError): void {
     this.stopped = error;
-    this.refusal = error;
+    this.rejection = error;
   }
 
   /** The leader as this node knows it, or null. */

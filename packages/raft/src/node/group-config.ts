@@ -13,7 +13,7 @@ import type { Logger } from "./logger.ts";
 import type { NodeMemory } from "./node-memory.ts";
 import type { SnapshotSlots } from "./snapshots/snapshot-slots.ts";
 import type { Ticker } from "./scheduler/ticker.ts";
-import type { SleepingGroups } from "./quiesce/quiescent-groups.ts";
+import type { QuiescentGroups } from "./quiesce/quiescent-groups.ts";
 import type { StateMachine } from "./state-machine.ts";
 import type { RaftTransport } from "./transport.ts";
 
@@ -77,12 +77,12 @@ export interface GroupDeps {
   /** What all groups of the node get their ticks from. Default: a group for itself. */
   readonly ticker?: Ticker;
   /** Where the groups of the node sleep that have nothing to do. Default: they stay awake. */
-  readonly sleeping?: SleepingGroups;
+  readonly sleeping?: QuiescentGroups;
   /** @deprecated Ignored. */
   readonly crowd?: unknown;
   /** @deprecated Ignored. */
   readonly cruising?: unknown;
-  /** Aborted when the server closes: ends a repair of the log that is under way, and closes a log that is too damaged. */
+  /** Aborted when the server closes: ends a repair of the log that is in flight, and closes a log that is too damaged. */
   readonly closing?: AbortSignal;
   /** Called before a damaged log is repaired: the others must be able to ask this node meanwhile. */
   readonly onRepair?: () => Promise<void>;

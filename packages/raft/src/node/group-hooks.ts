@@ -2,7 +2,7 @@
 import { Role } from "../core/output.ts";
 import type { RaftCore } from "../core/raft-core.ts";
 import type { ApplyStage } from "./pipeline/apply-stage.ts";
-import type { GroupStanding } from "./group-availability.ts";
+import type { GroupAvailability } from "./group-availability.ts";
 import type { Logger } from "./logger.ts";
 
 /**
@@ -27,7 +27,7 @@ export interface HookParts {
   readonly groupId: number;
   readonly core: RaftCore;
   readonly applies: Pick<ApplyStage<unknown>, "appliedIndex">;
-  readonly standing: GroupStanding;
+  readonly availability: GroupAvailability;
   readonly logger: Logger;
 }
 
@@ -63,7 +63,7 @@ export class HookCaller {
       this.#call(this.#onApplied, appliedIndex);
     }
     // A hook may have stopped the group.
-    if (this.#toldTerm === 0 && core.isReadable && this.#parts.standing.stopped === null) {
+    if (this.#toldTerm === 0 && core.isReadable && this.#parts.availability.stopped === null) {
       this.#lead(core.term, core.commitIndex, applies.appliedIndex);
     }
   }

@@ -9,7 +9,7 @@ import { TurnTimes } from "./scheduler/group-meter.ts";
 import type { GroupParts } from "./group-parts.ts";
 import { type GroupTicks, LOOK_BYTES } from "./scheduler/group-ticks.ts";
 import { ReadFastPath } from "./pipeline/read-fast-path.ts";
-import type { GroupSleep } from "./quiesce/group-quiescence.ts";
+import type { GroupQuiescence } from "./quiesce/group-quiescence.ts";
 import type { StateMachine } from "./state-machine.ts";
 import type { TurnTaker } from "./scheduler/turn-signal.ts";
 import type { WriteListener } from "./pipeline/write-stage.ts";
@@ -20,7 +20,7 @@ import type { WriteListener } from "./pipeline/write-stage.ts";
  */
 export class GroupLoop<R> implements TurnTaker, WriteListener {
   readonly #parts: GroupParts<R>;
-  readonly #sleep: GroupSleep;
+  readonly #quiescence: GroupQuiescence;
   /** Null for a group without a meter. */
   readonly #times: TurnTimes | null;
   readonly #clock: Clock;
@@ -52,7 +52,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
     this.#parts = parts;
     this.#ticks = ticks;
     this.#onError = onError;
-    this.#sleep = ticks.sleep;
+    this.#quiescence = ticks.quiescence;
     this.#clock = deps.clock;
     this.#stateMachine = config.stateMachine;
     parts.writes.listener = this;
@@ -77,8 +77,8 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
   }
 
   turn(): void {
-    const { hooks, standing } = this.#parts;
-    if (standing.stopped === null) {
+    const { hooks, availability } = this.#parts;
+    if (availability.stopped === null) {
       this.#isInTurn = true;
       this.#turn();
       hooks?.afterTurn();
@@ -93,20 +93,20 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
   }
 
   onMessage(message: Message): void {
-    const { arrivals, disk, signal, standing } = this.#parts;
+    const { inbox, disk, signal, availability } = this.#parts;
     if (message.kind === MessageKind.heartbeatReply) {
       disk.onReply(message);
     }
     try {
-      if (!this.#isInTurn && standing.stopped === null) {
-        if (this.#sleep.isAsleep) {
-          this.#sleep.wake();
+      if (!this.#isInTurn && availability.stopped === null) {
+        if (this.#quiescence.isAsleep) {
+          this.#quiescence.wake();
         }
         if (this.#readFastPath.tryHandle(message)) {
           return;
         }
       }
-      arrivals.message(message);
+      inbox.message(message);
       signal.give();
     } catch (cause) {
       this.#onError(cause);
@@ -114,10 +114,10 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
   }
 
   onPersisted(io: IoId): void {
-    const { arrivals, signal, snapshots } = this.#parts;
+    const { inbox, signal, snapshots } = this.#parts;
     try {
       snapshots?.onPersisted(io.sequence);
-      arrivals.persisted(io);
+      inbox.persisted(io);
       signal.give();
     } catch (cause) {
       this.#onError(cause);
@@ -125,38 +125,38 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
   }
 
   #turn(): void {
-    if (this.#sleep.isAsleep) {
-      this.#sleep.wake();
+    if (this.#quiescence.isAsleep) {
+      this.#quiescence.wake();
     }
-    const { carrier, core, standing, proposals, reads, desk, signal } = this.#parts;
+    const { executor, core, availability, proposals, reads, adminRequests, signal } = this.#parts;
     const nowMs = this.#clock.nowMs();
     const wallMs = this.#clock.wallMs();
     const wasTransferring = core.transferTo !== 0;
     this.#stepArrived(nowMs, wallMs);
     proposals.step(core.role === Role.leader, nowMs, wallMs);
-    carrier.isAwaited = core.role !== Role.leader && this.#stateMachine.isAwaited === true;
+    executor.isAwaited = core.role !== Role.leader && this.#stateMachine.isAwaited === true;
     reads.step(nowMs, wallMs);
-    while (standing.stopped === null && core.hasOutput) {
+    while (availability.stopped === null && core.hasOutput) {
       const output = core.take();
       if (output.leadershipLost) {
         // Whose entry is committed already gets its answer.
         this.#apply(nowMs, wallMs, true);
         proposals.loseLeadership(wasTransferring, nowMs);
       }
-      this.#carryOut(output);
+      this.#execute(output);
     }
-    carrier.endTurn();
+    executor.endTurn();
     this.#apply(nowMs, wallMs, reads.queue.count > 0);
     if (reads.queue.count > 0 && (core.isRemoved || core.isForsaken(nowMs))) {
       // What they wait for is applied elsewhere, and not here any more.
-      reads.queue.failAll(standing.notLeader);
+      reads.queue.failAll(availability.notLeader);
     }
     proposals.releaseHeld(nowMs);
-    if (desk.isBusy) {
-      desk.onTurn();
+    if (adminRequests.isBusy) {
+      adminRequests.onTurn();
     }
     this.#times?.afterTurn(nowMs);
-    const isAwaited = desk.isBusy || reads.queue.count > 0;
+    const isAwaited = adminRequests.isBusy || reads.queue.count > 0;
     if (isAwaited || !proposals.isFlowing || core.transferTo !== 0) {
       this.#ticks.hurry();
     }
@@ -167,30 +167,30 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
   }
 
   #stepArrived(nowMs: number, wallMs: number): void {
-    const { arrivals, core, writes } = this.#parts;
-    arrivals.stepInto(core, nowMs, wallMs);
+    const { inbox, core, writes } = this.#parts;
+    inbox.stepInto(core, nowMs, wallMs);
     if (writes.isFull && nowMs >= this.#nextRetryMs) {
       this.#nextRetryMs = nowMs + this.#config.options.noSpaceRetryMs;
       writes.retry();
     }
   }
 
-  #carryOut(output: Output): void {
-    const { carrier, writes } = this.#parts;
+  #execute(output: Output): void {
+    const { executor, writes } = this.#parts;
     const { answers, configuration, level, roleChange, snapshots, witnessCalls, write } = output;
     if (level !== null || roleChange !== null || configuration !== null || output.leadershipLost) {
       this.#noteChanges(output);
     }
     if (answers.length > 0) {
-      this.#parts.desk.onAnswers(answers);
+      this.#parts.adminRequests.onAnswers(answers);
     }
-    carrier.carry(output);
+    executor.execute(output);
     for (const call of witnessCalls) {
       this.#parts.witnesses.call(call);
     }
     if (snapshots !== null) {
       this.#ticks.hurry();
-      this.#carrySnapshots(snapshots, write?.io.sequence ?? 0);
+      this.#executeSnapshotWork(snapshots, write?.io.sequence ?? 0);
     }
     if (write !== null && writes.totalBytes >= this.#lookBytes) {
       this.#lookBytes = writes.totalBytes + LOOK_BYTES;
@@ -200,7 +200,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
 
   #noteChanges(output: Output): void {
     const { groupId, nodeId } = this.#config;
-    const { levels, snapshots, standing } = this.#parts;
+    const { levels, snapshots, availability } = this.#parts;
     this.#ticks.hurry();
     if (output.level !== null) {
       this.#deps.logger.info({ groupId, level: output.level }, "the log reaches a level");
@@ -211,10 +211,10 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
       snapshots?.onLeadershipLost();
     }
     if (output.roleChange !== null || output.configuration !== null) {
-      standing.onLeaderChange();
+      availability.onLeaderChange();
     }
     if (output.roleChange !== null) {
-      // Groups that find no leader try for ever, and a node may have thousands of them.
+      // Groups that find no leader try forever, and a node may have thousands of them.
       const { leaderId } = output.roleChange;
       const level = leaderId === 0 && this.#leaderId === 0 ? "debug" : "info";
       this.#leaderId = leaderId;
@@ -225,10 +225,10 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
     }
   }
 
-  #carrySnapshots(work: Readonly<SnapshotWork>, sequence: number): void {
+  #executeSnapshotWork(work: Readonly<SnapshotWork>, sequence: number): void {
     const { snapshots, onInput } = this.#parts;
     if (snapshots !== null) {
-      snapshots.carry(work, sequence);
+      snapshots.execute(work, sequence);
       return;
     }
     for (const to of work.sends) {

@@ -5,16 +5,16 @@ import type { NodeId } from "../core/message.ts";
 import type { RaftCore } from "../core/raft-core.ts";
 import { RaftError } from "../errors.ts";
 import type { RaftLog } from "../log/raft-log.ts";
-import { AdminDesk } from "./admin/pending-admin-requests.ts";
+import { PendingAdminRequests } from "./admin/pending-admin-requests.ts";
 import { ApplyStage } from "./pipeline/apply-stage.ts";
-import { Arrivals } from "./pipeline/inbox.ts";
+import { Inbox } from "./pipeline/inbox.ts";
 import { DiskHandover } from "./disk/disk-handover.ts";
 import { GroupAdmin } from "./admin/group-admin.ts";
 import type { BaseGroupConfig, GroupDeps } from "./group-config.ts";
 import { HookCaller } from "./group-hooks.ts";
-import { GroupStanding } from "./group-availability.ts";
+import { GroupAvailability } from "./group-availability.ts";
 import { LevelGate } from "./pipeline/level-gate.ts";
-import { OutputCarrier } from "./pipeline/output-executor.ts";
+import { OutputExecutor } from "./pipeline/output-executor.ts";
 import { ProposalQueue } from "./pipeline/proposal-queue.ts";
 import { ProposalStage } from "./pipeline/proposal-stage.ts";
 import { ReadStage } from "./pipeline/read-stage.ts";
@@ -26,7 +26,7 @@ import type { KeptResults, StateMachine } from "./state-machine.ts";
 import type { RaftTransport } from "./transport.ts";
 import { TurnSignal } from "./scheduler/turn-signal.ts";
 import { WaiterGuard } from "./pipeline/waiter-guard.ts";
-import { WitnessDesk } from "./witness-client.ts";
+import { WitnessClient } from "./witness-client.ts";
 import { WriteStage } from "./pipeline/write-stage.ts";
 
 /**
@@ -49,14 +49,14 @@ const MAX_BATCH_BYTES = 256 << 10;
  *  applies (entries read from the log) -----'             4. who waits in reads and at the desk; hooks
  * ```
  *
- * Heartbeats, answers, finished writes and a single entry need not wait for the signal: see `GroupLoop.onMessage`. `standing` and
+ * Heartbeats, answers, finished writes and a single entry need not wait for the signal: see `GroupLoop.onMessage`. `availability` and
  * `disk` wake nobody; they say why something is refused.
  */
 export interface GroupParts<R> {
   readonly core: RaftCore;
-  readonly standing: GroupStanding;
+  readonly availability: GroupAvailability;
   readonly signal: TurnSignal;
-  readonly arrivals: Arrivals;
+  readonly inbox: Inbox;
   readonly proposals: ProposalStage<R>;
   readonly reads: ReadStage;
   readonly writes: WriteStage;
@@ -66,11 +66,11 @@ export interface GroupParts<R> {
   readonly applies: ApplyStage<R>;
   /** Null for a group that takes no snapshots. */
   readonly snapshots: SnapshotStage | null;
-  readonly carrier: OutputCarrier;
-  readonly witnesses: WitnessDesk;
+  readonly executor: OutputExecutor;
+  readonly witnesses: WitnessClient;
   readonly admin: GroupAdmin;
   /** Where the requests of `admin` wait. */
-  readonly desk: AdminDesk;
+  readonly adminRequests: PendingAdminRequests;
   /** Null for a group without hooks. */
   readonly hooks: HookCaller | null;
   /** Steps the core with it in the next turn. */
@@ -97,11 +97,11 @@ export function makeGroupParts<R>(
 ): GroupParts<R> {
   const { groupId, log, options, stateMachine } = config;
   const { clock, logger, transport, drawSecret } = deps;
-  const standing = new GroupStanding(core, () => clock.nowMs());
+  const availability = new GroupAvailability(core, () => clock.nowMs());
   const signal = new TurnSignal(fibers);
-  const arrivals = new Arrivals();
+  const inbox = new Inbox();
   const onInput = (input: Input): void => {
-    arrivals.input(input);
+    inbox.input(input);
     events.onHurry();
     signal.give();
   };
@@ -168,19 +168,19 @@ export function makeGroupParts<R>(
     disk,
     applies,
     sessions,
-    standing,
+    availability,
     signal,
     transport,
     drawSecret,
   });
-  const reads = new ReadStage({ core, clock, applies, standing, signal, options, waiters });
-  const shared = { core, applies, standing, signal, onInput };
+  const reads = new ReadStage({ core, clock, applies, availability, signal, options, waiters });
+  const shared = { core, applies, availability, signal, onInput };
   const snapshots = makeSnapshotStage(config, deps, opened, shared, events);
-  const carrier = new OutputCarrier({
+  const executor = new OutputExecutor({
     groupId,
     incarnation: config.incarnation,
     log,
-    standing,
+    availability,
     writes,
     reads: reads.queue,
     disk,
@@ -190,7 +190,7 @@ export function makeGroupParts<R>(
     onUnreachable,
     onDamaged: onLogFailed,
   });
-  const witnesses = new WitnessDesk({
+  const witnesses = new WitnessClient({
     groupId,
     incarnation: config.incarnation ?? FIRST_INCARNATION,
     store: config.witness?.store ?? null,
@@ -200,26 +200,32 @@ export function makeGroupParts<R>(
     onInput,
   });
   const onWaiting = (): void => signal.give();
-  const desk = new AdminDesk({ onInput, onWaiting, leader: () => standing.leader() });
-  const admin = new GroupAdmin({ core, nowMs, desk, options });
+  const adminRequests = new PendingAdminRequests({
+    onInput,
+    onWaiting,
+    leader: () => availability.leader(),
+  });
+  const admin = new GroupAdmin({ core, nowMs, adminRequests, options });
   const hasHooks = config.onLeading !== undefined || config.onApplied !== undefined;
   return {
     core,
-    standing,
+    availability,
     signal,
     applies,
-    arrivals,
+    inbox,
     proposals,
     reads,
     writes,
     disk,
     levels,
     snapshots,
-    carrier,
+    executor,
     witnesses,
     admin,
-    desk,
-    hooks: hasHooks ? new HookCaller({ groupId, core, applies, standing, logger }, config) : null,
+    adminRequests,
+    hooks: hasHooks
+      ? new HookCaller({ groupId, core, applies, availability, logger }, config)
+      : null,
     onInput,
     onUnreachable,
   };

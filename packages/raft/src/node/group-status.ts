@@ -30,7 +30,7 @@ export interface GroupStatus {
   readonly pendingProposals: number;
   /** Linearizable reads that wait. */
   readonly pendingReads: number;
-  /** The newest snapshot on this node: its last entry, and the time stamp of that; null for none. */
+  /** The newest snapshot on this node: its last entry, and the time timestamp of that; null for none. */
   readonly snapshot: { readonly index: number; readonly timestampMs: number } | null;
   /** The members as this node's log has them; not decided as long as `index` is above the commit index. */
   readonly configuration: Configuration;

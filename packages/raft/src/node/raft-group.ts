@@ -15,7 +15,7 @@ import {
   readBatches,
   readCommitted,
 } from "./pipeline/committed-entries.ts";
-import { answerFetch, type EntryAnswer, type EntryRequest } from "./recovery/entry-fetch.ts";
+import { serveFetch, type EntryResponse, type EntryRequest } from "./recovery/entry-fetch.ts";
 import type { ChangeOptions } from "./admin/group-admin.ts";
 import type { BaseGroupConfig, GroupDeps, Member } from "./group-config.ts";
 import { type GroupParts, makeGroupParts, reusesMemory } from "./group-parts.ts";
@@ -158,7 +158,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   }
 
   /**
-   * Proposes an entry with this payload; copies the bytes before it returns. A refusal calls `proposal.fail`
+   * Proposes an entry with this payload; copies the bytes before it returns. A rejection calls `proposal.fail`
    * before it returns: DT_RAFT_NOT_LEADER, DT_RAFT_PROPOSALS_FULL, DT_RAFT_ENTRY_TOO_LARGE, DT_RAFT_NO_SPACE,
    * DT_RAFT_GROUP_STOPPED. Entries of one caller are applied in the order of the calls.
    */
@@ -245,7 +245,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
 
   /** The leader as this node knows it, or null. */
   leader(): LeaderHint | null {
-    return this.#parts.standing.leader();
+    return this.#parts.availability.leader();
   }
 
   /** The members as this node's log has them, the newest entry counts. */
@@ -264,7 +264,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
 
   /**
    * Makes this replica of a group with a witness the leader although another one may have acknowledged entries that it lacks:
-   * these are lost for ever. Only for an operator who knows that the other one is stopped and does not come back. Remove it
+   * these are lost forever. Only for an operator who knows that the other one is stopped and does not come back. Remove it
    * from the members afterwards. Resolves when this node leads. Rejects with DT_RAFT_MEMBERS_INVALID where there is no
    * witness, with DT_RAFT_CANNOT_CAMPAIGN where somebody leads, and with the error of the store.
    */
@@ -332,25 +332,26 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
    * `maxMs`. The group goes on as a member until it is closed.
    */
   async drain(maxMs: number): Promise<void> {
-    const { desk, proposals, reads, standing } = this.#parts;
+    const { adminRequests, proposals, reads, availability } = this.#parts;
     const { clock } = this.#deps;
     const { groupId } = this;
-    standing.drain(new RaftError({ code: "DT_RAFT_GROUP_STOPPED", groupId, taken: false }));
+    availability.drain(new RaftError({ code: "DT_RAFT_GROUP_STOPPED", groupId, taken: false }));
     const endMs = clock.nowMs() + maxMs;
     const isOver = (): boolean =>
       (proposals.count === 0 && reads.queue.count === 0) || clock.nowMs() >= endMs;
-    await desk.until(() => (isOver() ? DONE : null)).catch(() => {}); // It has stopped: nothing waits.
+    await adminRequests.until(() => (isOver() ? DONE : null)).catch(() => {}); // It has stopped: nothing waits.
   }
 
   /** The error that stopped this group, or null while it runs. */
   get stopped(): RaftError | null {
-    return this.#parts.standing.stopped;
+    return this.#parts.availability.stopped;
   }
 
   status(): GroupStatus {
-    const { core, applies, hooks, proposals, reads, snapshots, standing, witnesses } = this.#parts;
+    const { core, applies, hooks, proposals, reads, snapshots, availability, witnesses } =
+      this.#parts;
     const newest = snapshots?.newest ?? null;
-    const { leaderlessMs } = standing;
+    const { leaderlessMs } = availability;
     return describeStatus(
       this.groupId,
       core,
@@ -369,13 +370,13 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     this.#loop.onMessage(message);
   }
 
-  onFetch(request: EntryRequest): Promise<EntryAnswer> {
-    return answerFetch(this.#config.log, this.#parts.core.lastIndex, request);
+  onFetch(request: EntryRequest): Promise<EntryResponse> {
+    return serveFetch(this.#config.log, this.#parts.core.lastIndex, request);
   }
 
   onUnreachable(peer: NodeId): void {
-    // Nothing is on its way to a group that sleeps, and beats say whether the node is there.
-    if (!this.#ticks.sleep.isAsleep) {
+    // Nothing is on its way to a group that sleeps, and node heartbeats say whether the node is there.
+    if (!this.#ticks.quiescence.isAsleep) {
       this.#parts.onUnreachable(peer);
     }
   }
@@ -428,17 +429,17 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   }
 
   #stop(error: RaftError): void {
-    const { standing, proposals, reads, desk, snapshots } = this.#parts;
-    if (standing.stopped !== null) {
+    const { availability, proposals, reads, adminRequests, snapshots } = this.#parts;
+    if (availability.stopped !== null) {
       return;
     }
-    standing.stop(error);
+    availability.stop(error);
     if (this.#isRegistered) {
       this.#deps.transport.unregister(this.groupId);
     }
     proposals.stop(error);
     reads.queue.failAll(error);
-    desk.stop(error);
+    adminRequests.stop(error);
     snapshots?.close();
     this.#ticks.close();
     this.#fibers.requestShutdown();

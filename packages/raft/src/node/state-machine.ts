@@ -10,7 +10,7 @@ import type { SessionKey } from "../entry/session-prefix.ts";
  */
 export interface StateMachine<R = unknown> {
   /**
-   * Applies committed entries in index order. Pushes exactly one result per entry to `results`; a refusal
+   * Applies committed entries in index order. Pushes exactly one result per entry to `results`; a rejection
    * (a failed compare, a missing key) is a result too. Bytes of the cursor are valid during the call: copy
    * what is kept. An exception stops the group, because replicas would part otherwise.
    */

@@ -1,6 +1,6 @@
 import type { Message, NodeId } from "../core/message.ts";
 import type { Member } from "../entry/config-payload.ts";
-import type { EntryAnswer, EntryRequest } from "./recovery/entry-fetch.ts";
+import type { EntryResponse, EntryRequest } from "./recovery/entry-fetch.ts";
 
 /** What a transport delivers to a group. */
 export interface TransportReceiver {
@@ -15,7 +15,7 @@ export interface TransportReceiver {
   /** Messages to `peer` may have been lost. */
   onUnreachable(peer: NodeId): void;
   /** Another member has lost entries. Never rejects. */
-  onFetch?(request: EntryRequest): Promise<EntryAnswer>;
+  onFetch?(request: EntryRequest): Promise<EntryResponse>;
 }
 
 /**
@@ -31,7 +31,7 @@ export interface RaftTransport {
    */
   send(groupId: number, message: Message, incarnation?: number): boolean;
   /** Asks a member for entries that were lost here. Rejects when it does not answer. Without it, nothing is repaired. */
-  fetch?(groupId: number, peer: NodeId, request: EntryRequest): Promise<EntryAnswer>;
+  fetch?(groupId: number, peer: NodeId, request: EntryRequest): Promise<EntryResponse>;
   register(groupId: number, receiver: TransportReceiver): void;
   /** Where the members of a group are, from now on: connects to new ones, lets those go that no group has. */
   setMembers(groupId: number, members: readonly Member[]): void;

@@ -8,12 +8,12 @@ import {
   type WitnessState,
 } from "../core/witness/witness-record.ts";
 import { NO_RUN } from "../core/witness/witnessing.ts";
-import type { WitnessPlace, WitnessStore } from "../log/witness-store.ts";
+import type { WitnessKey, WitnessStore } from "../log/witness-store.ts";
 import { FORCED_TERMS } from "./recovery/forced-members.ts";
 import type { WitnessFault } from "./group-status.ts";
 import type { Logger } from "./logger.ts";
 
-export interface WitnessDeskParts {
+export interface WitnessClientParts {
   readonly groupId: number;
   readonly incarnation: number;
   /** Null where the program has named none. */
@@ -25,14 +25,14 @@ export interface WitnessDeskParts {
 }
 
 /** Takes the core's questions to the store of witness records. Each is answered, at the latest after a while. */
-export class WitnessDesk {
-  readonly #parts: WitnessDeskParts;
+export class WitnessClient {
+  readonly #parts: WitnessClientParts;
   /** What went wrong last is logged once. */
   #fault: Exclude<WitnessFault, "behind"> = "";
   /** What the store has said last. */
   #seen: WitnessState | null = null;
 
-  constructor(parts: WitnessDeskParts) {
+  constructor(parts: WitnessClientParts) {
     this.#parts = parts;
   }
 
@@ -76,17 +76,17 @@ export class WitnessDesk {
    */
   async force(witness: number, term: number, self: StoreRun | undefined): Promise<void> {
     const store = this.#store();
-    const place = this.#placeOf(witness);
+    const witnessKey = this.#keyOf(witness);
     for (;;) {
-      let state = await store.read(place);
+      let state = await store.read(witnessKey);
       if (state === null) {
-        await store.create(place);
-        state = await store.read(place);
+        await store.create(witnessKey);
+        state = await store.read(witnessKey);
       }
       if (state === null) {
         throw new Error(`no record can be made of witness ${witness}`);
       }
-      const { isSwapped } = await store.swap(place, state.version, {
+      const { isSwapped } = await store.swap(witnessKey, state.version, {
         term: Math.max(term, state.record.term) + FORCED_TERMS,
         leader: self ?? NO_RUN,
         index: FORCED_INDEX,
@@ -102,10 +102,10 @@ export class WitnessDesk {
     swap,
   }: WitnessCall): Promise<{ state: WitnessState | null; isSwapped: boolean }> {
     const store = this.#store();
-    const place = this.#placeOf(witness);
+    const witnessKey = this.#keyOf(witness);
     return swap === null
-      ? { state: await store.read(place), isSwapped: false }
-      : store.swap(place, swap.version, swap.record);
+      ? { state: await store.read(witnessKey), isSwapped: false }
+      : store.swap(witnessKey, swap.version, swap.record);
   }
 
   #store(): WitnessStore {
@@ -116,7 +116,7 @@ export class WitnessDesk {
     return store;
   }
 
-  #placeOf(witness: number): WitnessPlace {
+  #keyOf(witness: number): WitnessKey {
     const { groupId, incarnation } = this.#parts;
     return { groupId, incarnation, witness };
   }

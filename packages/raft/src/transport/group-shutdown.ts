@@ -5,7 +5,7 @@ import type { RaftGroup } from "../node/raft-group.ts";
 import type { RpcTransport } from "./peers/rpc-transport.ts";
 
 /** What groups do before they end here, so that nobody has to wait for an election, or loses an answer. */
-export class GroupEnding {
+export class GroupShutdown {
   readonly #transport: RpcTransport;
   readonly #requests: GroupDispatcher;
   readonly #clock: Clock;

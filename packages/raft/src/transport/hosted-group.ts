@@ -1,6 +1,6 @@
 import { membersOf } from "../core/membership/membership.ts";
 import { RaftError } from "../errors.ts";
-import { isHopeless } from "../node/recovery/log-repair.ts";
+import { isUnrepairable } from "../node/recovery/log-repair.ts";
 import type { RaftGroup } from "../node/raft-group.ts";
 import type { ServedGroup } from "./server-config.ts";
 
@@ -104,7 +104,7 @@ export class HostedGroup<R> {
       return group;
     } catch (error) {
       // Also when it is to end already: `close` waits for this, and does the rest.
-      this.#isDamaged = isHopeless(error);
+      this.#isDamaged = isUnrepairable(error);
       if (!this.#isDamaged) {
         this.#end();
       }

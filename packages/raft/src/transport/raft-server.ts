@@ -13,11 +13,11 @@ import { SILENT_LOGGER, type Logger } from "../node/logger.ts";
 import { RaftGroup } from "../node/raft-group.ts";
 import type { Member } from "../node/group-config.ts";
 import { NodeMemory } from "../node/node-memory.ts";
-import type { SleepingGroups } from "../node/quiesce/quiescent-groups.ts";
+import type { QuiescentGroups } from "../node/quiesce/quiescent-groups.ts";
 import { Ticker } from "../node/scheduler/ticker.ts";
 import { SnapshotSlots } from "../node/snapshots/snapshot-slots.ts";
 import { STATUS_COMMAND, SNAPSHOT_COMMAND } from "./wire/commands.ts";
-import { GroupEnding } from "./group-shutdown.ts";
+import { GroupShutdown } from "./group-shutdown.ts";
 import { HostedGroup } from "./hosted-group.ts";
 import type { MemberLinksConfig } from "./peers/member-links.ts";
 import {
@@ -25,9 +25,9 @@ import {
   MEMBER_ROLE,
   memberProblems,
   type OwnIdentity,
-  refusePeer,
+  rejectPeer,
 } from "./handshake/membership-check.ts";
-import { beatOver, RpcTransport } from "./peers/rpc-transport.ts";
+import { createQuiescentGroups, RpcTransport } from "./peers/rpc-transport.ts";
 import { BUILD_CAPABILITIES } from "./handshake/peer-features.ts";
 import {
   checkDrainTime,
@@ -44,8 +44,8 @@ import type {
   ServedGroup,
 } from "./server-config.ts";
 import { storeCapabilities } from "./handshake/store-check.ts";
-import type { StoreBook } from "./handshake/store-registry.ts";
-import { RefusalLog } from "./handshake/rejection-log.ts";
+import type { StoreRegistry } from "./handshake/store-registry.ts";
+import { RejectionLog } from "./handshake/rejection-log.ts";
 import {
   decodeGroupIds,
   encodeStatusReply,
@@ -97,7 +97,7 @@ const MEMBER_LINK = {
 /** What this node tells other members, and compares them with. */
 interface Self extends Omit<MemberLinksConfig & OwnIdentity, "stores"> {
   /** Those of the first log that has any, where the program named none. */
-  stores: StoreBook | undefined;
+  stores: StoreRegistry | undefined;
 }
 
 /**
@@ -118,8 +118,8 @@ export class RaftServer {
   readonly #hosted = new Map<number, HostedGroup<never>>();
   readonly #startedAtMs: number;
   readonly #snapshotSlots: SnapshotSlots;
-  readonly #groupEnding: GroupEnding;
-  readonly #sleeping: SleepingGroups;
+  readonly #groupEnding: GroupShutdown;
+  readonly #quiescent: QuiescentGroups;
   readonly #memory = new NodeMemory();
   readonly #waiterLog: WaiterLog;
   readonly #ticker: Ticker;
@@ -165,15 +165,15 @@ export class RaftServer {
         identity: { clusterId, nodeId, processId, role: MEMBER_ROLE, capabilities },
       },
       {
-        onHandshake: (peer) => refusePeer(self, peer) ?? this.transport.refuseLevel(peer),
-        logger: new RefusalLog(this.#logger, () => this.#clock.nowMs()),
+        onHandshake: (peer) => rejectPeer(self, peer) ?? this.transport.rejectLevel(peer),
+        logger: new RejectionLog(this.#logger, () => this.#clock.nowMs()),
         interceptors: deps.interceptors ?? [],
       },
     );
     this.transport = new RpcTransport(self, this.rpc, this.#logger);
-    this.#sleeping = beatOver(this.rpc, this.transport, this.#clock);
+    this.#quiescent = createQuiescentGroups(this.rpc, this.transport, this.#clock);
     const { transport, rpc: served } = this;
-    this.#groupEnding = new GroupEnding(transport, served.groups, this.#clock, this.#logger);
+    this.#groupEnding = new GroupShutdown(transport, served.groups, this.#clock, this.#logger);
     this.rpc.commands.on(STATUS_COMMAND, (request, body, start, end) =>
       request.reply(encodeStatusReply, this.#status(decodeGroupIds(body, start, end))),
     );
@@ -289,7 +289,7 @@ export class RaftServer {
         onWaiterError: (error) => this.#waiterLog.failed(groupId, error),
         drawSecret: () => randomBytes(8).readBigUInt64BE(),
         snapshotSlots: this.#snapshotSlots,
-        sleeping: this.#sleeping,
+        sleeping: this.#quiescent,
         memory: this.#memory,
         ticker: this.#ticker,
         closing: ending,
@@ -351,9 +351,9 @@ export class RaftServer {
     return groups.filter((group) => group !== null);
   }
 
-  /** How many of them sleep, because nothing is asked of them: beats between the nodes stand for their heartbeats. */
+  /** How many of them sleep, because nothing is asked of them: node heartbeats between the nodes stand for their heartbeats. */
   get sleepingGroups(): number {
-    return this.#sleeping.count;
+    return this.#quiescent.count;
   }
 
   /** @deprecated Always 0: every entry goes through the core and the log of its group. */
@@ -413,7 +413,7 @@ export class RaftServer {
       await each.close().catch(keep);
       await each.removing?.catch(() => {}); // Who removes it hears of it.
     }
-    this.#sleeping.close();
+    this.#quiescent.close();
     await this.transport.close().catch(keep);
     await this.rpc.close({ drainMs }).catch(keep);
     await this.#dispatcher.close().catch(keep);

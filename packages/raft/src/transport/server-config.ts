@@ -12,7 +12,7 @@ import type { Logger } from "../node/logger.ts";
 import type { RaftGroup } from "../node/raft-group.ts";
 import type { StateMachine } from "../node/state-machine.ts";
 import type { IsMember } from "./handshake/membership-check.ts";
-import type { StoreBook } from "./handshake/store-registry.ts";
+import type { StoreRegistry } from "./handshake/store-registry.ts";
 
 /** One group that a server takes part in. */
 export interface ServedGroup<R> extends GroupHooks {
@@ -35,7 +35,7 @@ export interface ServedGroup<R> extends GroupHooks {
   commands?(commands: CommandTable, group: RaftGroup<R>): void;
   readonly stateMachine: StateMachine<R>;
   /** Opened and closed by the server. One of a `DataDirectory` knows the `stores` of the members. */
-  readonly log: RaftLog & { readonly stores?: StoreBook };
+  readonly log: RaftLog & { readonly stores?: StoreRegistry };
   /** Opened and closed by the server. Without one the group takes no snapshots and its log is never cut. */
   readonly snapshots?: SnapshotStore | undefined;
   /** The third vote of a group with two replicas. Default none. */
@@ -81,7 +81,7 @@ export interface RaftServerConfig {
    * Which data directory each member had, such as the `peers` of a `DataDirectory`: a member that comes back
    * with another one, or with an old copy of it, is refused. Default: those of the first log that has any.
    */
-  readonly stores?: StoreBook;
+  readonly stores?: StoreRegistry;
   /** For connections that others open; see @dt/rpc. */
   readonly rpcServer?: Omit<ServerOptions, "identity">;
   /** For connections to the other members; see @dt/rpc. */

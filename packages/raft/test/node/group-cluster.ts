@@ -11,8 +11,8 @@ import type { GroupHooks } from "../../src/node/group-hooks.ts";
 import { type Logger, SILENT_LOGGER } from "../../src/node/logger.ts";
 import { NodeMemory } from "../../src/node/node-memory.ts";
 import { RaftGroup } from "../../src/node/raft-group.ts";
-import type { Beat } from "../../src/node/quiesce/node-heartbeat.ts";
-import { SleepingGroups } from "../../src/node/quiesce/quiescent-groups.ts";
+import type { NodeHeartbeat } from "../../src/node/quiesce/node-heartbeat.ts";
+import { QuiescentGroups } from "../../src/node/quiesce/quiescent-groups.ts";
 import type {
   Proposal,
   ReadWaiter,
@@ -167,7 +167,7 @@ export class GroupCluster {
   /** How long each is on its way. */
   travelMs = 1;
   /** Where the group sleeps on each node; empty where it does not. */
-  readonly sleeping = new Map<NodeId, SleepingGroups>();
+  readonly sleeping = new Map<NodeId, QuiescentGroups>();
   slots = new SnapshotSlots();
   /** Of every node. */
   logger: Logger = SILENT_LOGGER;
@@ -211,10 +211,10 @@ export class GroupCluster {
   /** Has the group sleep while it has nothing to do; before the nodes are started. */
   letSleep(): this {
     for (const { id } of this.nodes) {
-      const send = (to: NodeId, beat: Beat): void =>
+      const send = (to: NodeId, beat: NodeHeartbeat): void =>
         this.#carry(id, to, () => this.sleeping.get(to)?.receive(id, beat));
       const parts = { run: id, clock: this.clock, send, isAble: () => true };
-      this.sleeping.set(id, new SleepingGroups(parts));
+      this.sleeping.set(id, new QuiescentGroups(parts));
     }
     return this;
   }

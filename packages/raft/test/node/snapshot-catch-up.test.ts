@@ -153,10 +153,10 @@ describe("a follower behind the log's head", () => {
     await compact(cluster, group);
     let seen = 0;
     let held: Message | null = null;
-    let refusals = 0;
+    let rejections = 0;
     cluster.onWay = (message) => {
       if (message.kind === MessageKind.snapshotReply) {
-        refusals += message.status === SnapshotStatus.refused ? 1 : 0;
+        rejections += message.status === SnapshotStatus.refused ? 1 : 0;
         return message;
       }
       if (message.kind !== MessageKind.snapshotChunk || message.bytes.length === 0) {
@@ -187,7 +187,7 @@ describe("a follower behind the log's head", () => {
     };
     await cluster.start(3);
     await cluster.runUntil("the follower", () => items(cluster, 3).length === 300);
-    expect(refusals).toBe(1);
+    expect(rejections).toBe(1);
     expect(items(cluster, 3)).toEqual(machine.items);
   });
 

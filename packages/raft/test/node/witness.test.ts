@@ -4,7 +4,7 @@ import {
   MemoryLog,
   MemoryWitnessStore,
   type RaftLog,
-  type WitnessPlace,
+  type WitnessKey,
   type WitnessRecord,
   type WitnessStore,
   type WitnessSwap,
@@ -15,7 +15,7 @@ import { SimRandom } from "../../testing/index.ts";
 import { GroupCluster, type Outcome } from "./group-cluster.ts";
 
 const WITNESS = 9;
-const PLACE: WitnessPlace = { groupId: 1, incarnation: 1, witness: WITNESS };
+const PLACE: WitnessKey = { groupId: 1, incarnation: 1, witness: WITNESS };
 
 /** A store that can be away, and whose answers can be lost. */
 class UnsureStore implements WitnessStore {
@@ -29,17 +29,17 @@ class UnsureStore implements WitnessStore {
   swaps = 0;
   reads = 0;
 
-  create(place: WitnessPlace): Promise<void> {
+  create(place: WitnessKey): Promise<void> {
     return this.#store.create(place);
   }
 
-  async read(place: WitnessPlace): Promise<Awaited<ReturnType<WitnessStore["read"]>>> {
+  async read(place: WitnessKey): Promise<Awaited<ReturnType<WitnessStore["read"]>>> {
     this.reads++;
     this.#check();
     return place.witness === this.missing ? null : this.#store.read(place);
   }
 
-  async swap(place: WitnessPlace, version: number, record: WitnessRecord): Promise<WitnessSwap> {
+  async swap(place: WitnessKey, version: number, record: WitnessRecord): Promise<WitnessSwap> {
     this.#check();
     if (place.witness === this.missing) {
       return { isSwapped: false, state: null };

@@ -50,12 +50,12 @@ test("R7 a refusal that comes after the entries were acknowledged changes nothin
   const [first, second] = network.take(toSecond);
   network.inject(second!);
   cluster.run(5);
-  const [refusal] = network.take(replies) as AppendReply[];
-  expect(refusal).toMatchObject({ accepted: false });
+  const [rejection] = network.take(replies) as AppendReply[];
+  expect(rejection).toMatchObject({ accepted: false });
   network.inject(first!);
   cluster.run(5);
   const [ack] = network.take(replies) as AppendReply[];
-  expect(ack).toMatchObject({ accepted: true, index: refusal!.index });
+  expect(ack).toMatchObject({ accepted: true, index: rejection!.index });
   network.inject(ack!);
   cluster.run(0);
   const before = leader.core.progress();
@@ -65,7 +65,7 @@ test("R7 a refusal that comes after the entries were acknowledged changes nothin
     matchIndex: ack!.index,
     nextIndex: ack!.index + 2,
   });
-  network.inject(refusal!);
+  network.inject(rejection!);
   cluster.run(0);
   expect(leader.core.progress()).toEqual(before);
   network.unhold();

@@ -3,7 +3,7 @@ import { MessageKind } from "../../src/core/message.ts";
 import { Role } from "../../src/core/output.ts";
 import { SimCluster } from "../../testing/index.ts";
 import { ledByFirst, messages, VOTES } from "./cluster.test.kit.ts";
-import { ask, changeTo, prepare, refusal } from "./members.test.kit.ts";
+import { ask, changeTo, prepare, rejection } from "./members.test.kit.ts";
 
 test("E13 who does not vote never campaigns: an observer, a stranger, a removed node", () => {
   const cluster = new SimCluster({ seed: 1, nodeCount: 5, voters: [1, 2, 3], observers: [4] });
@@ -23,7 +23,7 @@ test("E13 who does not vote never campaigns: an observer, a stranger, a removed 
   expect(cluster.network.take(mayWin)).toEqual([]);
   for (const id of [3, 4, 5]) {
     expect(cluster.node(id).core.role).toBe(Role.follower);
-    expect(refusal(cluster, id, { action: "campaign" })).toBe("cannotCampaign");
+    expect(rejection(cluster, id, { action: "campaign" })).toBe("cannotCampaign");
   }
 });
 
@@ -52,7 +52,7 @@ describe("E17 with a committed configuration that is not applied", () => {
 
   test("E17 an administrator is refused", () => {
     const cluster = lagging();
-    expect(refusal(cluster, 2, { action: "campaign" })).toBe("cannotCampaign");
+    expect(rejection(cluster, 2, { action: "campaign" })).toBe("cannotCampaign");
     expect(cluster.node(2).core.role).toBe(Role.follower);
   });
 
@@ -68,7 +68,7 @@ describe("E17 with a committed configuration that is not applied", () => {
 test("E19 a leader that is asked to campaign stays what it is", () => {
   const cluster = ledByFirst();
   const { term } = cluster.node(1).core;
-  expect(refusal(cluster, 1, { action: "campaign" })).toBe("");
+  expect(rejection(cluster, 1, { action: "campaign" })).toBe("");
   const write = cluster.write(1);
   cluster.run(5 * cluster.electionMs);
   expect(write.outcome).toBe("ok");
@@ -78,7 +78,7 @@ test("E19 a leader that is asked to campaign stays what it is", () => {
 
 test("E19 a follower that is asked asks first whether it could win: a live leader stays", () => {
   const cluster = ledByFirst({ core: { leaseReads: false } });
-  expect(refusal(cluster, 2, { action: "campaign" })).toBe("");
+  expect(rejection(cluster, 2, { action: "campaign" })).toBe("");
   expect(cluster.node(2).core.role).toBe(Role.preCandidate);
   cluster.run(5 * cluster.electionMs);
   expect(cluster.leader?.id).toBe(1);
@@ -92,7 +92,7 @@ test("E19 a follower that a lease may count on is refused, until it has heard no
   cluster.network.hold(messages(VOTES, 3));
   cluster.run(2 * cluster.electionMs);
   cluster.network.unhold();
-  expect(refusal(cluster, 2, { action: "campaign" })).toBe("cannotCampaign");
+  expect(rejection(cluster, 2, { action: "campaign" })).toBe("cannotCampaign");
   cluster.network.cut([1], [2]);
   cluster.network.hold(messages(VOTES));
   cluster.run(cluster.electionMs + 10);

@@ -2,17 +2,17 @@ import { describe, expect, test } from "vitest";
 import { configurationOf } from "../../src/core/membership/membership.ts";
 import { SimCluster } from "../../testing/index.ts";
 import { APPENDS, forSeeds, messages } from "./cluster.test.kit.ts";
-import { ask, changeTo, hasMembers, prepare, refusal, threeOf } from "./members.test.kit.ts";
+import { ask, changeTo, hasMembers, prepare, rejection, threeOf } from "./members.test.kit.ts";
 
 test("M6 a change waits for the one before it and for the leader's first commit; of rivals one wins", () => {
   const cluster = threeOf(5);
-  expect(refusal(cluster, 1, prepare(cluster, 1, [1, 2, 3], [4], { leavesByItself: false }))).toBe(
-    "",
-  );
-  expect(refusal(cluster, 1, prepare(cluster, 1, [1, 2], [], {}))).toBe("pending");
+  expect(
+    rejection(cluster, 1, prepare(cluster, 1, [1, 2, 3], [4], { leavesByItself: false })),
+  ).toBe("");
+  expect(rejection(cluster, 1, prepare(cluster, 1, [1, 2], [], {}))).toBe("pending");
   cluster.run(50);
   const joint = cluster.node(1).core.configuration;
-  expect(refusal(cluster, 1, { action: "abort", prepareIndex: joint.index })).toBe("");
+  expect(rejection(cluster, 1, { action: "abort", prepareIndex: joint.index })).toBe("");
   cluster.settle();
   // Leader 1 proposes {+4} to nobody; leader 2 proposes {-3} from the same members.
   cluster.network.cut([1], [2, 3, 4, 5]);
@@ -21,7 +21,7 @@ test("M6 a change waits for the one before it and for the leader's first commit;
   const rival = cluster.leader!;
   expect(rival.core.configuration.voters).toEqual([1, 2, 3]);
   const early = rival.core.isReadable ? "" : "notReady";
-  expect(refusal(cluster, rival.id, prepare(cluster, rival.id, [1, 2], [3]))).toBe(early);
+  expect(rejection(cluster, rival.id, prepare(cluster, rival.id, [1, 2], [3]))).toBe(early);
   cluster.runUntil(() => rival.core.isReadable, 1000, "a leader that may change members");
   cluster.network.heal();
   changeTo(cluster, [1, 2], [3]);
@@ -30,7 +30,7 @@ test("M6 a change waits for the one before it and for the leader's first commit;
 });
 
 describe("M15 what makes no sense is refused before anything is appended", () => {
-  const cases: [string, (cluster: SimCluster) => Parameters<typeof refusal>[2], string][] = [
+  const cases: [string, (cluster: SimCluster) => Parameters<typeof rejection>[2], string][] = [
     ["no voters", (c) => prepare(c, 1, []), "invalid"],
     ["a voter twice", (c) => prepare(c, 1, [1, 2, 2]), "invalid"],
     ["a voter that observes too", (c) => prepare(c, 1, [1, 2, 3], [3]), "invalid"],
@@ -79,16 +79,16 @@ describe("M15 what makes no sense is refused before anything is appended", () =>
     test(`M15 ${name}`, () => {
       const cluster = threeOf(5);
       const { lastIndex } = cluster.node(1).core;
-      expect(refusal(cluster, 1, request(cluster))).toBe(reason);
+      expect(rejection(cluster, 1, request(cluster))).toBe(reason);
       expect(cluster.node(1).core.lastIndex).toBe(lastIndex);
     });
   }
 
   test("M15 anything, of a node that does not lead", () => {
     const cluster = threeOf(4);
-    expect(refusal(cluster, 2, prepare(cluster, 2, [1, 2]))).toBe("notLeader");
-    expect(refusal(cluster, 4, prepare(cluster, 4, [4]))).toBe("notLeader");
-    expect(refusal(cluster, 2, { action: "abort", prepareIndex: 1 })).toBe("notLeader");
+    expect(rejection(cluster, 2, prepare(cluster, 2, [1, 2]))).toBe("notLeader");
+    expect(rejection(cluster, 4, prepare(cluster, 4, [4]))).toBe("notLeader");
+    expect(rejection(cluster, 2, { action: "abort", prepareIndex: 1 })).toBe("notLeader");
   });
 });
 
@@ -122,7 +122,7 @@ describe("M16 every step may be repeated", () => {
     cluster.run(20);
     expect(ask(cluster, 1, commit).answer).toMatchObject({ index: done.index, refusal: null });
     expect(ask(cluster, 1, request).answer).toMatchObject({ index: done.index, refusal: null });
-    expect(refusal(cluster, 1, { action: "abort", prepareIndex: first.index })).toBe(
+    expect(rejection(cluster, 1, { action: "abort", prepareIndex: first.index })).toBe(
       "prepareIndex",
     );
     const { lastIndex } = cluster.node(1).core;
@@ -134,10 +134,10 @@ describe("M16 every step may be repeated", () => {
     cluster.network.hold(messages(APPENDS));
     const { index } = ask(cluster, 1, prepare(cluster, 1, [1, 2, 3], [4])).answer!;
     const commit = { action: "commit", prepareIndex: index } as const;
-    expect(refusal(cluster, 1, commit)).toBe("notCommitted");
-    expect(refusal(cluster, 1, { action: "abort", prepareIndex: index })).toBe("");
-    expect(refusal(cluster, 1, { action: "abort", prepareIndex: index })).toBe("");
-    expect(refusal(cluster, 1, commit)).toBe("prepareIndex");
+    expect(rejection(cluster, 1, commit)).toBe("notCommitted");
+    expect(rejection(cluster, 1, { action: "abort", prepareIndex: index })).toBe("");
+    expect(rejection(cluster, 1, { action: "abort", prepareIndex: index })).toBe("");
+    expect(rejection(cluster, 1, commit)).toBe("prepareIndex");
     cluster.network.unhold();
     cluster.settle();
     expect(hasMembers(cluster, [1, 2, 3])).toBe(true);
@@ -158,7 +158,7 @@ function countConfigs(cluster: SimCluster, id: number): string[] {
 test("replicas and witness change one after the other", () => {
   const cluster = new SimCluster({ seed: 1, nodeCount: 2, hasWitness: true });
   const { id } = cluster.settle();
-  const refusalOf = (voters: number[], witness: number) => {
+  const rejectionOf = (voters: number[], witness: number) => {
     const { voters: before } = cluster.node(id).core.configuration;
     const old = { voters: before, observers: [] };
     const next = { voters: [...voters, witness], observers: [] };
@@ -167,6 +167,6 @@ test("replicas and witness change one after the other", () => {
     cluster.run(cluster.electionMs);
     return call.answer?.refusal ?? null;
   };
-  expect(refusalOf([id], 4)).toMatchObject({ reason: "invalid" });
-  expect(refusalOf([1, 2], 4)).toBeNull();
+  expect(rejectionOf([id], 4)).toMatchObject({ reason: "invalid" });
+  expect(rejectionOf([1, 2], 4)).toBeNull();
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { FORCED_TERMS, planForcedMembers } from "../../src/node/recovery/forced-members.ts";
 import { SimCluster } from "../../testing/index.ts";
-import { ask, hasMembers, prepare, refusal } from "./members.test.kit.ts";
+import { ask, hasMembers, prepare, rejection } from "./members.test.kit.ts";
 
 describe("M14 of two voters one dies before it hears of its removal", () => {
   /** Node 1 with a joint configuration that nobody can commit. */
@@ -44,7 +44,7 @@ describe("M14 of two voters one dies before it hears of its removal", () => {
     cluster.run(50);
     expect(write.outcome).toBe("ok");
     expect(node.core.term).toBeGreaterThan(term + FORCED_TERMS);
-    expect(refusal(cluster, 1, prepare(cluster, 1, [1], [2]))).toBe("invalid");
+    expect(rejection(cluster, 1, prepare(cluster, 1, [1], [2]))).toBe("invalid");
     // Should it come back all the same it wins nothing as long as the group runs.
     cluster.script(() => cluster.node(2).start());
     cluster.run(20 * cluster.electionMs);

@@ -3,7 +3,7 @@ import { InputKind } from "../../src/core/input.ts";
 import { Role } from "../../src/core/output.ts";
 import { MessageKind } from "../../src/core/message.ts";
 import { SimCluster } from "../../testing/index.ts";
-import { ask, changeTo, hasMembers, prepare, refusal, threeOf } from "./members.test.kit.ts";
+import { ask, changeTo, hasMembers, prepare, rejection, threeOf } from "./members.test.kit.ts";
 
 test("M7 a removed node that never heard of it disturbs nobody, and stops when it is told", () => {
   const cluster = threeOf(3);
@@ -48,7 +48,7 @@ test("M8 an id does not come back: the same address takes another one, and the o
   });
   const address = { nodeId: 4, host: "sim", port: 7003 };
   const renamed = prepare(cluster, 1, [1, 2], [4], { members: [address] });
-  expect(refusal(cluster, 1, renamed)).toBe("");
+  expect(rejection(cluster, 1, renamed)).toBe("");
   cluster.runUntil(() => hasMembers(cluster, [1, 2], [4]), 1000, "the new member");
   cluster.settle();
   const { term } = cluster.node(1).core;
@@ -67,7 +67,7 @@ test("M8 a node that deleted its log comes back with its old id when the change 
   cluster.settle();
   cluster.node(3).start();
   const back = prepare(cluster, 1, [1, 2], [3], { mayReturn: true });
-  expect(refusal(cluster, 1, back)).toBe("");
+  expect(rejection(cluster, 1, back)).toBe("");
   cluster.runUntil(() => hasMembers(cluster, [1, 2], [3]), 1000, "the member of before");
   cluster.settle();
   expect(cluster.leader?.core.configuration.removed).toEqual([]);

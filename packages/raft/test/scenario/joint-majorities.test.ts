@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { Role } from "../../src/core/output.ts";
 import { writeEach } from "./cluster.test.kit.ts";
-import { ask, changeTo, hasMembers, prepare, refusal, threeOf } from "./members.test.kit.ts";
+import { ask, changeTo, hasMembers, prepare, rejection, threeOf } from "./members.test.kit.ts";
 
 test("M2 a member is replaced in one change; both majorities count meanwhile, the old one disturbs nobody", () => {
   const cluster = threeOf(4);
   changeTo(cluster, [1, 2, 3], [4]);
   cluster.settle();
-  expect(refusal(cluster, 1, prepare(cluster, 1, [1, 2, 4], [], { leavesByItself: false }))).toBe(
+  expect(rejection(cluster, 1, prepare(cluster, 1, [1, 2, 4], [], { leavesByItself: false }))).toBe(
     "",
   );
   cluster.run(50);
@@ -28,7 +28,7 @@ test("M2 a member is replaced in one change; both majorities count meanwhile, th
   expect(again.outcome).toBe("pending");
   cluster.network.heal();
   cluster.run(cluster.electionMs / 2);
-  expect(refusal(cluster, 1, { action: "commit", prepareIndex: configuration.index })).toBe("");
+  expect(rejection(cluster, 1, { action: "commit", prepareIndex: configuration.index })).toBe("");
   cluster.settle();
   expect(hasMembers(cluster, [1, 2, 4])).toBe(true);
   const { term } = cluster.node(1).core;

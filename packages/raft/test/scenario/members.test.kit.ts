@@ -43,7 +43,7 @@ export function ask(cluster: SimCluster, at: NodeId, request: AdminRequest): Adm
 }
 
 /** Why the request is refused; "" when it is not. */
-export function refusal(cluster: SimCluster, at: NodeId, request: AdminRequest): string {
+export function rejection(cluster: SimCluster, at: NodeId, request: AdminRequest): string {
   return ask(cluster, at, request).answer?.refusal?.reason ?? "";
 }
 

@@ -4,7 +4,7 @@ import {
   changeTo,
   hasMembers,
   prepare,
-  refusal,
+  rejection,
   SteadyWriter,
   threeOf,
 } from "./members.test.kit.ts";
@@ -31,11 +31,11 @@ test("M1 a member is added as an observer, catches up and is made a voter; write
 test("M17 who has not caught up is not made a voter; by force it is, and three of four serve", () => {
   const cluster = threeOf(4);
   cluster.network.cut([4], [1, 2, 3]);
-  expect(refusal(cluster, 1, prepare(cluster, 1, [1, 2, 3, 4]))).toBe("behind");
+  expect(rejection(cluster, 1, prepare(cluster, 1, [1, 2, 3, 4]))).toBe("behind");
   changeTo(cluster, [1, 2, 3], [4]);
-  expect(refusal(cluster, 1, prepare(cluster, 1, [1, 2, 3, 4]))).toBe("behind");
+  expect(rejection(cluster, 1, prepare(cluster, 1, [1, 2, 3, 4]))).toBe("behind");
   const forced = prepare(cluster, 1, [1, 2, 3, 4], [], { isForced: true });
-  expect(refusal(cluster, 1, forced)).toBe("");
+  expect(rejection(cluster, 1, forced)).toBe("");
   cluster.runUntil(() => hasMembers(cluster, [1, 2, 3, 4]), 2000, "four voters");
   const write = cluster.write(1);
   cluster.run(50);

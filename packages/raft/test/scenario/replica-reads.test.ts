@@ -55,9 +55,9 @@ describe("Q6 a read on a follower", () => {
     cluster.run(2 * cluster.options.heartbeatMs);
     expect(read.outcome).toBe("ok");
     cluster.network.hold(messages([MessageKind.readIndex]));
-    const hopeless = cluster.read(3);
+    const unrepairable = cluster.read(3);
     cluster.run(1.2 * cluster.electionMs);
-    expect(hopeless.outcome).toBe("refused");
+    expect(unrepairable.outcome).toBe("refused");
   });
 
   test("Q6 of an earlier run of the follower is not answered by a late answer to it", () => {

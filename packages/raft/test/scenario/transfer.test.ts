@@ -4,7 +4,7 @@ import { MessageKind, type NodeId } from "../../src/core/message.ts";
 import { Role } from "../../src/core/output.ts";
 import { type ClientCall, SimCluster } from "../../testing/index.ts";
 import { APPENDS, forSeeds, ledByFirst, messages, writeEach } from "./cluster.test.kit.ts";
-import { ask, changeTo, refusal } from "./members.test.kit.ts";
+import { ask, changeTo, rejection } from "./members.test.kit.ts";
 
 const TIMEOUT_NOW = messages([MessageKind.timeoutNow]);
 
@@ -19,7 +19,7 @@ test("T1 an up-to-date target leads without anybody waiting for a timeout; no wr
     for (let i = 0; i < 20; i++) {
       calls.push(cluster.write(1));
     }
-    expect(refusal(cluster, 1, transfer(2))).toBe("");
+    expect(rejection(cluster, 1, transfer(2))).toBe("");
     const startMs = cluster.nowMs;
     cluster.runUntil(() => cluster.leader?.id === 2, cluster.electionMs, "node 2 as the leader");
     expect(cluster.nowMs - startMs).toBeLessThan(cluster.electionMs / 10);
@@ -39,7 +39,7 @@ describe("T2 a target that lags", () => {
     writeEach(cluster, 1, 1000);
     cluster.run(50);
     cluster.network.hold(TIMEOUT_NOW);
-    expect(refusal(cluster, 1, transfer(3))).toBe("");
+    expect(rejection(cluster, 1, transfer(3))).toBe("");
     cluster.network.heal();
     cluster.runUntil(() => cluster.network.held.length > 0, cluster.electionMs, "the word");
     const { lastIndex } = cluster.node(1).core;
@@ -158,9 +158,9 @@ describe("T5 a transfer", () => {
       [3, "target"],
       [5, "target"],
     ] as const) {
-      expect(refusal(cluster, 1, transfer(to))).toBe(reason);
+      expect(rejection(cluster, 1, transfer(to))).toBe(reason);
     }
-    expect(refusal(cluster, 2, transfer(1))).toBe("notLeader");
+    expect(rejection(cluster, 2, transfer(1))).toBe("notLeader");
     expect(cluster.node(1).core.transferTo).toBe(0);
   });
 

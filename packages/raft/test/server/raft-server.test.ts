@@ -50,7 +50,7 @@ describe("raft server", () => {
     const members = [{ nodeId: 1, host: "127.0.0.1", port }];
     const server = new RaftServer({ clusterId: "mine", nodeId: 1, members });
     await server.listen();
-    const refusalOf = async (identity: { clusterId: string; role: string; nodeId: number }) => {
+    const rejectionOf = async (identity: { clusterId: string; role: string; nodeId: number }) => {
       const client = new RpcClient({ address: { host: "127.0.0.1", port }, identity });
       try {
         await client.connect();
@@ -63,17 +63,20 @@ describe("raft server", () => {
       }
     };
     const role = MEMBER_ROLE;
-    assert.equal(await refusalOf({ clusterId: "other", role, nodeId: 1 }), "DT_RAFT_WRONG_CLUSTER");
     assert.equal(
-      await refusalOf({ clusterId: "other", role: "", nodeId: 0 }),
+      await rejectionOf({ clusterId: "other", role, nodeId: 1 }),
       "DT_RAFT_WRONG_CLUSTER",
     );
     assert.equal(
-      await refusalOf({ clusterId: "mine", role, nodeId: 1 }),
+      await rejectionOf({ clusterId: "other", role: "", nodeId: 0 }),
+      "DT_RAFT_WRONG_CLUSTER",
+    );
+    assert.equal(
+      await rejectionOf({ clusterId: "mine", role, nodeId: 1 }),
       "DT_RAFT_SELF_CONNECTION",
     );
-    assert.equal(await refusalOf({ clusterId: "mine", role: "", nodeId: 0 }), null);
-    assert.equal(await refusalOf({ clusterId: "", role: "", nodeId: 0 }), null);
+    assert.equal(await rejectionOf({ clusterId: "mine", role: "", nodeId: 0 }), null);
+    assert.equal(await rejectionOf({ clusterId: "", role: "", nodeId: 0 }), null);
     assert.equal(server.rpc.counters.handshakesFailed, 3);
     await server.close();
   });
@@ -136,7 +139,7 @@ describe("raft server", () => {
       isMember: ({ kind, name }) => kind === "token" && name === "node",
     });
     await server.listen();
-    const refusalOf = async (token: string, role: string) => {
+    const rejectionOf = async (token: string, role: string) => {
       const auth = tokenCredentials(token, { allowPlaintext: true });
       const identity = { clusterId: "mine", role, nodeId: role === "" ? 0 : 2 };
       const client = new RpcClient({ address: { host, port }, identity, auth });
@@ -147,9 +150,9 @@ describe("raft server", () => {
       await client.close();
       return code;
     };
-    assert.equal(await refusalOf("node", MEMBER_ROLE), null);
-    assert.equal(await refusalOf("alice", MEMBER_ROLE), "DT_RAFT_MEMBER_IDENTITY");
-    assert.equal(await refusalOf("alice", ""), null);
+    assert.equal(await rejectionOf("node", MEMBER_ROLE), null);
+    assert.equal(await rejectionOf("alice", MEMBER_ROLE), "DT_RAFT_MEMBER_IDENTITY");
+    assert.equal(await rejectionOf("alice", ""), null);
     await server.close();
   });
 });

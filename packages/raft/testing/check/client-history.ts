@@ -34,7 +34,7 @@ export interface ClientCall {
 
 /**
  * All calls of all clients, with the rules that need no search: an acknowledged write is at its
- * index for ever, a refused one nowhere, each write at most once, and a read reflects every write
+ * index forever, a refused one nowhere, each write at most once, and a read reflects every write
  * and every read that had ended before it began.
  */
 export class ClientHistory {

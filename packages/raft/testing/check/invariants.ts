@@ -29,7 +29,7 @@ export interface InvariantLimits {
  * - I7 every node applies the same entries in the same order and gets the same states
  * - I8 applied <= commit <= last
  * - I9 no vote, candidacy or ack leaves before its write is durable, see `checkDurability`
- * - I10 match < next, and no more appends under way than the window allows
+ * - I10 match < next, and no more appends in flight than the window allows
  * - lease: no node is elected in a later term while a lease runs
  */
 export class Invariants implements StepWatch {

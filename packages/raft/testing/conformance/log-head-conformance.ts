@@ -26,9 +26,9 @@ export function runLogHeadConformance(
 }
 
 const TERM = 3;
-const FIRST_STAMP_MS = 1_700_000_000_000;
+const FIRST_TIMESTAMP_MS = 1_700_000_000_000;
 
-/** A log whose entry i is stamped i times ten milliseconds after the first stamp. */
+/** A log whose entry i is stamped i times ten milliseconds after the first timestamp. */
 class HeadSubject implements CaseSubject {
   readonly #storage: LogStorage;
   readonly #builder = new BatchBuilder(1 << 16);
@@ -68,7 +68,7 @@ class HeadSubject implements CaseSubject {
       const payload = Buffer.from(`entry ${index}`.padEnd(100, "."));
       this.#builder.add(type, 0, payload, 0, payload.length);
       const chain = this.chains[index - 1] ?? 0;
-      const [batch] = this.#builder.seal(index, term, FIRST_STAMP_MS + index * 10, chain);
+      const [batch] = this.#builder.seal(index, term, FIRST_TIMESTAMP_MS + index * 10, chain);
       assert.ok(batch !== undefined);
       this.lastIndex = index;
       this.chains[index] = batch.chain;
@@ -218,7 +218,7 @@ const CASES: readonly ConformanceCase<HeadSubject>[] = [
         [130, 13],
         [131, 14],
       ] as const) {
-        assert.equal(await log.firstIndexAtOrAfter(FIRST_STAMP_MS + afterMs), index);
+        assert.equal(await log.firstIndexAtOrAfter(FIRST_TIMESTAMP_MS + afterMs), index);
       }
       const { configs } = await subject.reopen();
       assert.deepEqual(

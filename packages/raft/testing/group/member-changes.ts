@@ -14,7 +14,7 @@ export class MemberChanges {
   /** Changes that were carried out to their end, and told so. */
   changes = 0;
   transfers = 0;
-  /** What is no refusal; fails the run. */
+  /** What is no rejection; fails the run. */
   failure: Error | null = null;
 
   constructor(

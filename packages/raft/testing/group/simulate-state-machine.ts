@@ -12,7 +12,7 @@ import { SimRandom } from "../sim/runtime/sim-random.ts";
 import { SimTrace } from "../sim/runtime/sim-trace.ts";
 import { onSimDisk } from "./member-storage.ts";
 import { SimHost } from "./sim-host.ts";
-import { copyOf, ResultBook } from "./watch-machine.ts";
+import { copyOf, ResultRegistry } from "./watch-machine.ts";
 
 /** A write as a handler proposes it. */
 export interface SimulatedCommand {
@@ -80,7 +80,7 @@ class Simulation<M extends StateMachine> {
   readonly #queue = new EventQueue();
   readonly #network: SimNetwork;
   readonly #nodes: readonly SimulatedNode<M>[];
-  readonly #book = new ResultBook();
+  readonly #registry = new ResultRegistry();
   #failure: Error | null = null;
   #isCalm = false;
   #leaderGuess = 1;
@@ -109,7 +109,7 @@ class Simulation<M extends StateMachine> {
     this.#heal();
     const restarted = await this.#restingState();
     ensure(isDeepStrictEqual(state, restarted), "state", "a restart has changed the state");
-    return { writes: this.#writes, crashes: this.#crashes, restores: this.#book.restores };
+    return { writes: this.#writes, crashes: this.#crashes, restores: this.#registry.restores };
   }
 
   deliver(message: Message): void {
@@ -140,7 +140,7 @@ class Simulation<M extends StateMachine> {
 
   #start(node: SimulatedNode<M>): void {
     const machine = this.#service.create();
-    this.#book.watch(node.id, machine);
+    this.#registry.watch(node.id, machine);
     node.machine = machine;
     node.host.start(machine, OPTIONS).catch((error: unknown) => {
       this.#failure ??= error instanceof Error ? error : new Error(String(error));

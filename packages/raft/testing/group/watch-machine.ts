@@ -10,7 +10,7 @@ export function copyOf(value: unknown): unknown {
 }
 
 /** The results of a group by index: every member, and every later start of one, has to give the same. */
-export class ResultBook {
+export class ResultRegistry {
   readonly #results = new Map<number, unknown>();
   /** Snapshots that a state machine was restored from. */
   restores = 0;

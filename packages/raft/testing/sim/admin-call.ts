@@ -1,4 +1,4 @@
-import type { AdminAnswer, ConfigRequest } from "../../src/core/membership/config-request.ts";
+import type { AdminResponse, ConfigRequest } from "../../src/core/membership/config-request.ts";
 import { type Input, InputKind } from "../../src/core/input.ts";
 import type { NodeId } from "../../src/core/message.ts";
 
@@ -12,7 +12,7 @@ export type AdminRequest =
 export interface AdminCall {
   readonly kind: "admin";
   readonly request: AdminRequest;
-  answer: AdminAnswer | null;
+  answer: AdminResponse | null;
 }
 
 export function adminInput(token: number, request: AdminRequest): Input {

@@ -6,7 +6,7 @@ import type { EntryBatch } from "../../src/entry/entry-batch.ts";
 import { EntryType } from "../../src/entry/record.ts";
 import type { ClientCall, ClientHistory } from "../check/client-history.ts";
 import type { ApplyLoop } from "./apply-loop.ts";
-import type { ClientDesk } from "./pending-calls.ts";
+import type { PendingCalls } from "./pending-calls.ts";
 import { encodeCommand } from "./register-machine.ts";
 import type { SimMachine } from "./sim-machine.ts";
 import type { SimRandom } from "./runtime/sim-random.ts";
@@ -19,13 +19,13 @@ export interface SealedWrites {
 
 interface CallHost {
   readonly core: RaftCore;
-  readonly desk: ClientDesk;
+  readonly pendingCalls: PendingCalls;
   readonly applier: ApplyLoop;
   step(input: Input): void;
 }
 
 /** Turns the calls of clients into proposals and reads of the core, as a host does. */
-export class CallIntake {
+export class CallHandler {
   readonly #process: CallHost;
   readonly #node: SimMachine;
   readonly #history: ClientHistory;
@@ -67,7 +67,7 @@ export class CallIntake {
   /** Proposes sealed writes as they are. */
   offer(sealed: readonly SealedWrites[]): void {
     for (const { batch, calls } of sealed) {
-      this.#process.desk.addWrites(batch, calls);
+      this.#process.pendingCalls.addWrites(batch, calls);
       this.#process.step({ kind: InputKind.propose, batch });
     }
   }
@@ -84,18 +84,18 @@ export class CallIntake {
   }
 
   #read(calls: readonly ClientCall[]): void {
-    const { core, desk, applier } = this.#process;
+    const { core, pendingCalls, applier } = this.#process;
     const { machine } = applier;
     const { host, clock, counts } = this.#node;
     const hasLease = core.isReadable && clock.nowMs() < core.leaseUntilMs();
     if (host.useLease && hasLease && machine.appliedIndex >= core.commitIndex) {
       counts.leaseReads += calls.length;
-      desk.serveNow(calls, machine);
+      pendingCalls.serveNow(calls, machine);
       return;
     }
     const rounds = host.shareReads ? [calls] : calls.map((call) => [call]);
     for (const round of rounds) {
-      const token = desk.addRead(round);
+      const token = pendingCalls.addRead(round);
       this.#process.step({ kind: InputKind.read, token, mayAskLeader: host.askLeader });
     }
   }

@@ -31,8 +31,8 @@ export function describeMessage(m: Message): string {
       return `append ${head} prev ${m.prevTerm}:${m.prevIndex} ${entries} c${m.commitIndex} r${m.readToken}`;
     }
     case MessageKind.appendReply: {
-      const verdict = m.accepted ? "accepted" : `refused, hint ${m.hintTerm}:${m.hintIndex}`;
-      return `appendReply ${head} ${verdict} ${m.index} r${m.readToken}`;
+      const decision = m.accepted ? "accepted" : `refused, hint ${m.hintTerm}:${m.hintIndex}`;
+      return `appendReply ${head} ${decision} ${m.index} r${m.readToken}`;
     }
     case MessageKind.heartbeat:
       return `heartbeat ${head} c${m.commitIndex} r${m.readToken}`;

@@ -17,7 +17,7 @@ interface ReadRound {
 }
 
 /** The calls that wait in one process, by what the core was asked and what it granted. */
-export class ClientDesk {
+export class PendingCalls {
   readonly #history: ClientHistory;
   /** Ascending by index. */
   #writes: WaitingWrite[] = [];

@@ -1,6 +1,6 @@
 import { InputKind } from "../../src/core/input.ts";
 import { type Message, MessageKind, type NodeId } from "../../src/core/message.ts";
-import type { Beat } from "../../src/node/quiesce/node-heartbeat.ts";
+import type { NodeHeartbeat } from "../../src/node/quiesce/node-heartbeat.ts";
 import { type CoreOptions, DEFAULT_CORE_OPTIONS } from "../../src/core/options.ts";
 import { type ClientCall, ClientHistory } from "../check/client-history.ts";
 import { isLed, isSettled, leaderOf } from "./agreement.ts";
@@ -17,7 +17,7 @@ import { ensure, SimFailure } from "./runtime/sim-failure.ts";
 import { GOOD_LINK, type LinkFaults, SimNetwork } from "./network/sim-network.ts";
 import { SimHandshakes } from "./network/sim-handshakes.ts";
 import { SimNode } from "./sim-node.ts";
-import { SimStoreBook } from "./disk/sim-store-registry.ts";
+import { SimStoreRegistry } from "./disk/sim-store-registry.ts";
 import { type HostTiming, PROMPT_HOST } from "./host-timing.ts";
 import { SimRandom } from "./runtime/sim-random.ts";
 import { SimTrace } from "./runtime/sim-trace.ts";
@@ -255,10 +255,15 @@ export class SimCluster {
     const disk = new SimDisk(queue, random.fork(), content, { ...FAST_DISK, ...options.disk });
     const host = { ...PROMPT_HOST, ...options.host };
     const send = (message: Message): void => this.#send(message);
-    const sendBeat = (from: NodeId, to: NodeId, beat: Beat): void => this.#sendBeat(from, to, beat);
+    const sendBeat = (from: NodeId, to: NodeId, beat: NodeHeartbeat): void =>
+      this.#sendBeat(from, to, beat);
     const onStart = (node: SimNode): void => this.#dialAll(node);
     // Its own chance, so that who remembers whom shifts nothing else.
-    const stores = new SimStoreBook(queue, new SimRandom(options.seed ^ (id * 0x85ebca6b)), disk);
+    const stores = new SimStoreRegistry(
+      queue,
+      new SimRandom(options.seed ^ (id * 0x85ebca6b)),
+      disk,
+    );
     return new SimNode(id, clock, disk, {
       voters: isMember ? voters : [],
       witness: this.witness,
@@ -288,7 +293,7 @@ export class SimCluster {
     }
   }
 
-  #sendBeat(from: NodeId, to: NodeId, beat: Beat): void {
+  #sendBeat(from: NodeId, to: NodeId, beat: NodeHeartbeat): void {
     const isLost = this.network.isCut(from, to);
     if (!isLost && this.handshakes.isOpen(this.node(from), this.node(to))) {
       this.network.carry(from, to, () => this.#guard(() => this.node(to).hearBeat(from, beat)));

@@ -3,7 +3,7 @@ import type { DriftingClock } from "./runtime/drifting-clock.ts";
 import type { HostTiming } from "./host-timing.ts";
 import type { SimDisk } from "./disk/sim-disk.ts";
 import type { SimHeardCommit } from "./disk/sim-heard-commit.ts";
-import type { SimStoreBook } from "./disk/sim-store-registry.ts";
+import type { SimStoreRegistry } from "./disk/sim-store-registry.ts";
 
 /** What happened on one node over all its runs. */
 export interface NodeCounts {
@@ -42,7 +42,7 @@ export interface SimMachine {
   readonly clock: DriftingClock;
   readonly disk: SimDisk;
   readonly counts: NodeCounts;
-  readonly stores: SimStoreBook;
+  readonly stores: SimStoreRegistry;
   readonly heard: SimHeardCommit;
   readonly host: HostTiming;
 }

@@ -1,4 +1,4 @@
-import type { Beat } from "../../src/node/quiesce/node-heartbeat.ts";
+import type { NodeHeartbeat } from "../../src/node/quiesce/node-heartbeat.ts";
 import type { Input } from "../../src/core/input.ts";
 import type { HeardCommit } from "../../src/core/log/log-state.ts";
 import type { NodeId } from "../../src/core/message.ts";
@@ -11,7 +11,7 @@ import type { RegisterMachine } from "./register-machine.ts";
 import type { SimDisk } from "./disk/sim-disk.ts";
 import { SimHeardCommit } from "./disk/sim-heard-commit.ts";
 import type { StoredLog } from "./disk/stored-log.ts";
-import type { SimStoreBook } from "./disk/sim-store-registry.ts";
+import type { SimStoreRegistry } from "./disk/sim-store-registry.ts";
 import { ensure } from "./runtime/sim-failure.ts";
 import type { HostTiming } from "./host-timing.ts";
 import { SimProcess, type ProcessPartsOf, type Work, type StepWatchOf } from "./sim-process.ts";
@@ -27,7 +27,7 @@ export type StepWatch = StepWatchOf<SimNode>;
 export type ProcessParts = ProcessPartsOf<SimNode>;
 export type NodeParts = Omit<ProcessParts, "node"> & {
   readonly host: HostTiming;
-  readonly stores: SimStoreBook;
+  readonly stores: SimStoreRegistry;
   /** Told of every process that runs from now on. */
   readonly onStart: (node: SimNode) => void;
 };
@@ -57,7 +57,7 @@ export class SimNode {
     removals: 0,
   };
   /** Which store each other node came with; on the same disk. */
-  readonly stores: SimStoreBook;
+  readonly stores: SimStoreRegistry;
   /** The commit index that leaders told it; on the same disk. */
   readonly heard: SimHeardCommit;
   /** What its log ended with when an older copy took its place; 0 = it holds all it ever acknowledged. */
@@ -231,7 +231,7 @@ export class SimNode {
     }
   }
 
-  hearBeat(from: NodeId, beat: Beat): void {
+  hearBeat(from: NodeId, beat: NodeHeartbeat): void {
     this.#process?.hearBeat(from, beat);
   }
 
@@ -247,12 +247,12 @@ export class SimNode {
 
   /** Makes the writes the next entries of the log as it is now, to be offered then or later. */
   seal(calls: readonly ClientCall[]): SealedWrites[] {
-    return this.#running.intake.seal(calls);
+    return this.#running.handler.seal(calls);
   }
 
   /** Proposes sealed writes and leaves the output in the core. */
   offer(sealed: readonly SealedWrites[]): void {
-    this.#running.intake.offer(sealed);
+    this.#running.handler.offer(sealed);
   }
 
   /** Takes the core's output and does what it asks for. */

@@ -6,13 +6,13 @@ import type { Output, Write } from "../../src/core/output.ts";
 import { RaftCore } from "../../src/core/raft-core.ts";
 import { WITNESS_LEVEL } from "../../src/entry/level-payload.ts";
 import { type AdminCall, adminInput } from "./admin-call.ts";
-import type { Beat } from "../../src/node/quiesce/node-heartbeat.ts";
-import { GroupSleep, type Sleeper } from "../../src/node/quiesce/group-quiescence.ts";
-import { SleepingGroups } from "../../src/node/quiesce/quiescent-groups.ts";
+import type { NodeHeartbeat } from "../../src/node/quiesce/node-heartbeat.ts";
+import { GroupQuiescence, type Quiescible } from "../../src/node/quiesce/group-quiescence.ts";
+import { QuiescentGroups } from "../../src/node/quiesce/quiescent-groups.ts";
 import { ProcessClock } from "../group/process-clock.ts";
 import { ApplyLoop } from "./apply-loop.ts";
-import { CallIntake } from "./call-handler.ts";
-import { ClientDesk } from "./pending-calls.ts";
+import { CallHandler } from "./call-handler.ts";
+import { PendingCalls } from "./pending-calls.ts";
 import type { ClientCall, ClientHistory } from "../check/client-history.ts";
 import { describeInput, describeRole, describeWrite } from "./describe.ts";
 import type { EventQueue } from "./runtime/event-queue.ts";
@@ -53,23 +53,23 @@ export interface ProcessPartsOf<Node> {
   readonly history: ClientHistory;
   readonly watch: StepWatchOf<Node>;
   readonly send: (message: Message) => void;
-  readonly sendBeat: (from: NodeId, to: NodeId, beat: Beat) => void;
+  readonly sendBeat: (from: NodeId, to: NodeId, beat: NodeHeartbeat) => void;
 }
 
 export type Work = Input | ClientCall | AdminCall;
 
 /** One run of one node, from start to death: a core with its inbox, machine and waiting clients. */
-export class SimProcess<Node extends SimMachine> implements Sleeper {
+export class SimProcess<Node extends SimMachine> implements Quiescible {
   readonly applier: ApplyLoop;
-  readonly desk: ClientDesk;
-  readonly intake: CallIntake;
+  readonly pendingCalls: PendingCalls;
+  readonly handler: CallHandler;
   readonly #parts: ProcessPartsOf<Node>;
   readonly #node: Node;
   readonly #twin: TwinCore;
   readonly #clock: ProcessClock;
   /** Null for a process whose group never sleeps. */
-  readonly #sleepers: SleepingGroups | null;
-  readonly #sleep: GroupSleep;
+  readonly #quiescentGroups: QuiescentGroups | null;
+  readonly #quiescence: GroupQuiescence;
   #inbox: Work[] = [];
   /** Requests of administrators; the place is the token. */
   readonly #asked: AdminCall[] = [];
@@ -94,16 +94,20 @@ export class SimProcess<Node extends SimMachine> implements Sleeper {
     const firstLeader = node.counts.starts === 1 ? parts.firstLeader : 0;
     const core = { id, ...members, options, state, appliedIndex: 0, seed, firstLeader, level };
     this.#twin = new TwinCore(new RaftCore(core, node.clock.nowMs()));
-    this.desk = new ClientDesk(parts.history);
-    this.intake = new CallIntake(this, node, parts.history, random);
+    this.pendingCalls = new PendingCalls(parts.history);
+    this.handler = new CallHandler(this, node, parts.history, random);
     this.applier = new ApplyLoop(this, node, queue, random);
     const clock = new ProcessClock(queue, node.clock);
-    const sendBeat = (to: NodeId, beat: Beat): void => parts.sendBeat(id, to, beat);
+    const sendBeat = (to: NodeId, beat: NodeHeartbeat): void => parts.sendBeat(id, to, beat);
     this.#clock = clock;
-    this.#sleepers = node.host.sleeps
-      ? new SleepingGroups({ run: seed, clock, send: sendBeat, isAble: () => true })
+    this.#quiescentGroups = node.host.sleeps
+      ? new QuiescentGroups({ run: seed, clock, send: sendBeat, isAble: () => true })
       : null;
-    this.#sleep = new GroupSleep({ groupId: 1, incarnation: 1 }, this, this.#sleepers);
+    this.#quiescence = new GroupQuiescence(
+      { groupId: 1, incarnation: 1 },
+      this,
+      this.#quiescentGroups,
+    );
     this.say(`starts t${state.hardState.term} last ${state.lastIndex}`);
   }
 
@@ -120,7 +124,7 @@ export class SimProcess<Node extends SimMachine> implements Sleeper {
   }
 
   get isAsleep(): boolean {
-    return this.#sleep.isAsleep;
+    return this.#quiescence.isAsleep;
   }
 
   isIdle(): boolean {
@@ -136,13 +140,13 @@ export class SimProcess<Node extends SimMachine> implements Sleeper {
     // Nothing here is due by time but ticks.
   }
 
-  hearBeat(from: NodeId, beat: Beat): void {
-    this.#clock.run(() => this.#sleepers?.receive(from, beat));
+  hearBeat(from: NodeId, beat: NodeHeartbeat): void {
+    this.#clock.run(() => this.#quiescentGroups?.receive(from, beat));
   }
 
   /** Calls without an answer, those not looked at yet included. */
   get waitingCalls(): number {
-    return this.desk.waiting + this.#inbox.filter(isCall).length;
+    return this.pendingCalls.waiting + this.#inbox.filter(isCall).length;
   }
 
   /** First look at the clock; ticks come by themselves from now on. */
@@ -183,7 +187,7 @@ export class SimProcess<Node extends SimMachine> implements Sleeper {
       this.#parts.history.lose(call);
     }
     this.#inbox = [];
-    this.desk.abandon();
+    this.pendingCalls.abandon();
   }
 
   enqueue(work: Work): void {
@@ -195,7 +199,7 @@ export class SimProcess<Node extends SimMachine> implements Sleeper {
 
   step(input: Input): void {
     if (input.kind !== InputKind.heard) {
-      this.#sleep.wake();
+      this.#quiescence.wake();
     }
     const text = describeInput(input);
     if (text !== "") {
@@ -220,11 +224,11 @@ export class SimProcess<Node extends SimMachine> implements Sleeper {
     if (command !== null) {
       this.#parts.history.noteApplied(command, index);
     }
-    this.desk.noteApplied(index, command);
+    this.pendingCalls.noteApplied(index, command);
   }
 
   onBatchesApplied(): void {
-    this.desk.serveReads(this.applier.machine);
+    this.pendingCalls.serveReads(this.applier.machine);
     this.enqueue({ kind: InputKind.applied, index: this.applier.machine.appliedIndex });
   }
 
@@ -234,7 +238,7 @@ export class SimProcess<Node extends SimMachine> implements Sleeper {
 
   #perform(output: Output): void {
     const { watch, send } = this.#parts;
-    const { desk } = this;
+    const { pendingCalls } = this;
     const { disk, counts } = this.#node;
     const { write, roleChange } = output;
     // Nothing here keeps, sends or restores one: a run that gets this far would prove nothing.
@@ -251,17 +255,17 @@ export class SimProcess<Node extends SimMachine> implements Sleeper {
     }
     for (const { batch } of output.proposeDrops) {
       counts.proposeDrops++;
-      desk.dropWrites(batch);
+      pendingCalls.dropWrites(batch);
     }
     if (output.leadershipLost) {
-      desk.loseWrites();
+      pendingCalls.loseWrites();
     }
     for (const { token, index } of output.readGrants) {
       counts.confirmedReads++;
-      desk.grantRead(token, index);
+      pendingCalls.grantRead(token, index);
     }
     for (const { token } of output.readDrops) {
-      desk.dropRead(token);
+      pendingCalls.dropRead(token);
     }
     for (const { to, firstIndex, lastIndex, maxBytes } of output.logReads) {
       counts.logReads++;
@@ -281,7 +285,7 @@ export class SimProcess<Node extends SimMachine> implements Sleeper {
       const { role, term, leaderId } = roleChange;
       this.say(`is ${describeRole(role)} in t${term}, leader ${leaderId}`);
     }
-    desk.serveReads(this.applier.machine);
+    pendingCalls.serveReads(this.applier.machine);
   }
 
   #dueTurn(): void {
@@ -304,7 +308,7 @@ export class SimProcess<Node extends SimMachine> implements Sleeper {
     const inbox = this.#inbox;
     this.#inbox = [];
     if (inbox.length > 0) {
-      this.#sleep.wake();
+      this.#quiescence.wake();
     }
     for (let at = 0; at < inbox.length;) {
       at += this.#handle(inbox, at);
@@ -318,7 +322,7 @@ export class SimProcess<Node extends SimMachine> implements Sleeper {
       this.#node.counts.clones++;
     }
     if (inbox.some(({ kind }) => kind === InputKind.tick)) {
-      this.#trySleep();
+      this.#tryQuiesce();
     }
   }
 
@@ -341,13 +345,13 @@ export class SimProcess<Node extends SimMachine> implements Sleeper {
       }
       calls.push(work);
     }
-    this.intake.accept(calls);
+    this.handler.accept(calls);
     return calls.length;
   }
 
-  #trySleep(): void {
-    this.#sleep.onTick(this.#node.clock.nowMs());
-    if (this.#sleep.isAsleep) {
+  #tryQuiesce(): void {
+    this.#quiescence.onTick(this.#node.clock.nowMs());
+    if (this.#quiescence.isAsleep) {
       this.#node.counts.sleeps++;
       this.say("sleeps, and has the others sleep");
     }
@@ -356,7 +360,7 @@ export class SimProcess<Node extends SimMachine> implements Sleeper {
   #tickLater(localMs: number): void {
     this.#parts.queue.after(this.#node.clock.trueSpan(localMs), () => {
       if (!this.#isDead) {
-        if (!this.#isPaused && !this.#areTicksFrozen && !this.#sleep.isAsleep) {
+        if (!this.#isPaused && !this.#areTicksFrozen && !this.#quiescence.isAsleep) {
           this.enqueue({ kind: InputKind.tick });
         }
         this.#tickLater(this.#node.host.tickMs);

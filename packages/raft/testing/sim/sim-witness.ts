@@ -1,7 +1,7 @@
 import type { NodeId } from "../../src/core/message.ts";
 import {
   NEW_WITNESS,
-  type WitnessAnswer,
+  type WitnessResponse,
   type WitnessCall,
   type WitnessState,
 } from "../../src/core/witness/witness-record.ts";
@@ -78,7 +78,7 @@ export class SimWitness {
   }
 
   /** Every call is answered, at the latest with an unknown outcome. */
-  call(from: NodeId, call: WitnessCall, onAnswer: (answer: WitnessAnswer) => void): void {
+  call(from: NodeId, call: WitnessCall, onAnswer: (answer: WitnessResponse) => void): void {
     const { witness, number } = call;
     let isAnswered = false;
     const answer = (state: WitnessState | null, isSwapped: boolean): void => {
@@ -96,7 +96,7 @@ export class SimWitness {
       ? this.#random.between(this.#timeoutMs, 4 * this.#timeoutMs)
       : this.#random.between(0, this.faults.delayMaxMs);
     this.#queue.after(delayMs, () => {
-      const isSwapped = this.#carryOut(from, call);
+      const isSwapped = this.#execute(from, call);
       const state = this.states.get(witness) ?? null;
       if (!this.#isLost(from)) {
         const backMs = this.#random.between(0, this.faults.delayMaxMs);
@@ -122,7 +122,7 @@ export class SimWitness {
     return [...this.states].filter(([, state]) => holds(state)).map(([id]) => id);
   }
 
-  #carryOut(from: NodeId, { witness, swap }: WitnessCall): boolean {
+  #execute(from: NodeId, { witness, swap }: WitnessCall): boolean {
     if (swap === null || swap.version !== this.states.get(witness)?.version) {
       return false;
     }

@@ -1,6 +1,6 @@
 import { forgetAbort, listenForAbort, type Connection } from "@dt/rpc";
 
-/** The signal that ends a call, and how to reach the attempt that is under way. */
+/** The signal that ends a call, and how to reach the attempt that is in flight. */
 export class CallAbort {
   readonly #signal: AbortSignal;
   readonly #onAbort: () => void;
@@ -23,7 +23,7 @@ export class CallAbort {
     this.#number = number;
   }
 
-  /** Ends the attempt that is under way; false when there is none. */
+  /** Ends the attempt that is in flight; false when there is none. */
   cancelAttempt(): boolean {
     const connection = this.#connection;
     this.#connection = null;

@@ -1,7 +1,7 @@
 import type { RpcError } from "@dt/rpc";
 
 /** Who has answered a call. */
-export interface Answerer {
+export interface Responder {
   /** Of the node's cluster and its own, as it has introduced itself. */
   readonly clusterId: string;
   readonly nodeId: number;
@@ -31,12 +31,12 @@ export interface CallOptions {
   /** Any member may answer, not the leader alone: each such call goes to the next one that is connected. */
   readonly anyMember?: boolean | undefined;
   /**
-   * Turns the coded refusal of a service into the error that the call rejects with. Default: the `RpcError`. The
+   * Turns the coded rejection of a service into the error that the call rejects with. Default: the `RpcError`. The
    * second argument is that of the call.
    */
   readonly toError?: ((error: RpcError, argument: unknown) => Error) | undefined;
   /** Told who gives the answer, just before the call resolves. What it throws, the call rejects with. */
-  readonly onAnswer?: ((answerer: Answerer) => void) | undefined;
+  readonly onAnswer?: ((answerer: Responder) => void) | undefined;
   /** Names the call in the messages of this package's errors, such as `put "app/port"`. */
   readonly describe?: ((argument: unknown) => string) | undefined;
 }

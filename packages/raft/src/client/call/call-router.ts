@@ -63,7 +63,7 @@ export class CallRouter implements CallOwner {
       onMembers: (route, members) => this.#onMembers(route, members),
       locate: (groupId) => nodes.locate(groupId),
       onExpired: (waiter) => this.#onExpired(waiter),
-      onNoGroup: (waiter) => this.#refuseGroup(waiter),
+      onNoGroup: (waiter) => this.#rejectGroup(waiter),
     });
     this.#watch = new LeaderWatch(links, () => this.#routes.values());
     this.#backlogs = new Backlogs({
@@ -98,7 +98,7 @@ export class CallRouter implements CallOwner {
   dispatch(call: ClientCall): void {
     const { leader, backlog } = call.route;
     if (this.#isClosed) {
-      this.#refuseClosed(call);
+      this.#rejectClosed(call);
     } else if (!(call.timeoutMs > 0)) {
       // To a node it would mean that there is no limit.
       this.#expire(call);
@@ -127,7 +127,7 @@ export class CallRouter implements CallOwner {
   onAttemptFailed(call: ClientCall, link: Link | null, error: RpcError): void {
     const { route } = call;
     if (error.code === "DT_RPC_CANCELLED" && call.abort !== null) {
-      this.#refuseCancelled(call);
+      this.#rejectCancelled(call);
       return;
     }
     if (this.#isClosed) {
@@ -174,7 +174,7 @@ export class CallRouter implements CallOwner {
     const { route } = call;
     route.waiting.delete(call);
     route.backlog.remove(call);
-    this.#refuseCancelled(call);
+    this.#rejectCancelled(call);
   }
 
   /** Finds a node for a stream: the leader, or the next member that is connected. */
@@ -231,7 +231,7 @@ export class CallRouter implements CallOwner {
     this.#backlogs.close();
     for (const route of this.#routes.values()) {
       for (const waiter of [...route.takeWaiting(), ...route.backlog.takeExpired(Infinity)]) {
-        this.#refuseClosed(waiter);
+        this.#rejectClosed(waiter);
       }
     }
   }
@@ -273,7 +273,7 @@ export class CallRouter implements CallOwner {
     const { leader } = call.route;
     const remainingMs = call.deadlineMs - performance.now();
     if (this.#isClosed) {
-      this.#refuseClosed(call);
+      this.#rejectClosed(call);
     } else if (remainingMs <= 0) {
       this.#expire(call);
     } else if (leader === null) {
@@ -284,18 +284,18 @@ export class CallRouter implements CallOwner {
   }
 
   #awaitLeader(call: ClientCall): void {
-    if (this.#hasPlace(call)) {
+    if (this.#hasCapacity(call)) {
       this.#search.wait(call);
     }
   }
 
   #awaitRoom(call: ClientCall): void {
-    if (this.#hasPlace(call)) {
+    if (this.#hasCapacity(call)) {
       this.#backlogs.putLast(call);
     }
   }
 
-  #hasPlace(call: ClientCall): boolean {
+  #hasCapacity(call: ClientCall): boolean {
     const { waiting, backlog } = call.route;
     const waitingCalls = waiting.size + backlog.count;
     const limit = this.#maxWaitingCalls;
@@ -368,16 +368,16 @@ export class CallRouter implements CallOwner {
     this.#endUnanswered(call, { code: "DT_RAFT_NO_LEADER", timeoutMs, tried });
   }
 
-  #refuseGroup(waiter: LeaderWaiter): void {
+  #rejectGroup(waiter: LeaderWaiter): void {
     const { groupId } = waiter.route;
-    this.#refuse(waiter, { code: "DT_RAFT_GROUP_NOT_FOUND", groupId });
+    this.#reject(waiter, { code: "DT_RAFT_GROUP_NOT_FOUND", groupId });
   }
 
-  #refuseClosed(waiter: LeaderWaiter): void {
-    this.#refuse(waiter, { code: "DT_RAFT_CLIENT_CLOSED" });
+  #rejectClosed(waiter: LeaderWaiter): void {
+    this.#reject(waiter, { code: "DT_RAFT_CLIENT_CLOSED" });
   }
 
-  #refuse(waiter: LeaderWaiter, fault: RaftFault): void {
+  #reject(waiter: LeaderWaiter, fault: RaftFault): void {
     if (waiter instanceof ClientCall) {
       this.#endUnanswered(waiter, fault);
     } else {
@@ -385,7 +385,7 @@ export class CallRouter implements CallOwner {
     }
   }
 
-  #refuseCancelled(call: ClientCall): void {
+  #rejectCancelled(call: ClientCall): void {
     const fault = { code: "DT_RAFT_CANCELLED", taken: call.isAmbiguous } as const;
     call.reject(new RaftError(fault, { cause: call.abort?.reason }));
   }
@@ -401,7 +401,7 @@ export class CallRouter implements CallOwner {
       call.reject(new RaftError(unknownOutcome(call), { cause: error }));
       return;
     }
-    call.refuse(error);
+    call.rejectWithCode(error);
   }
 }
 

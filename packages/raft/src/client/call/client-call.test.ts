@@ -13,7 +13,7 @@ interface Started {
   readonly router: CallRouter;
 }
 
-/** A call that is under way; nobody leads. */
+/** A call that is in flight; nobody leads. */
 function started(timeoutMs: number): Started {
   const links = new Links(NOBODY, {});
   const nodes = {
@@ -52,7 +52,7 @@ function loseAnswer(call: ClientCall): void {
   call.route.waiting.clear();
 }
 
-function refusal(status: Status, remoteCode: string): RpcError {
+function rejection(status: Status, remoteCode: string): RpcError {
   const fault = { code: "DT_RPC_REMOTE", status, remoteCode, remoteMessage: "" } as const;
   return new RpcError({ ...fault, detail: null });
 }
@@ -67,10 +67,10 @@ test("a call whose first attempt may have been executed says so, whatever became
 });
 
 test.each([
-  refusal(Status.flowControl, "DT_RAFT_PROPOSALS_FULL"),
-  refusal(Status.denied, "DT_RAFT_NO_SPACE"),
-  refusal(Status.denied, "DT_RAFT_SESSION_SEQUENCE"),
-  refusal(Status.denied, "DT_RPC_DENIED"),
+  rejection(Status.flowControl, "DT_RAFT_PROPOSALS_FULL"),
+  rejection(Status.denied, "DT_RAFT_NO_SPACE"),
+  rejection(Status.denied, "DT_RAFT_SESSION_SEQUENCE"),
+  rejection(Status.denied, "DT_RPC_DENIED"),
   new RpcError({ code: "DT_RPC_FLOW_CONTROL", waitingCalls: 1, limit: 1 }),
 ])("nor is it taken for unexecuted when a later attempt gets $message", async (error) => {
   const { call, ended } = started(300);
@@ -82,7 +82,7 @@ test.each([
 test("the answer of a service to a later attempt is the answer", async () => {
   const { call, ended } = started(10_000);
   loseAnswer(call);
-  const error = refusal(Status.invalid, "TEST_REFUSED");
+  const error = rejection(Status.invalid, "TEST_REFUSED");
   call.onFail(error);
   await expect(ended).rejects.toBe(error);
 });

@@ -1,9 +1,9 @@
 // Hot path: per call. No closures but the promise's own.
 import { RpcError, type CallCompletion, type Decode, type Encode } from "@dt/rpc";
 import type { CallAbort } from "./call-abort.ts";
-import type { Answerer, CallOptions } from "./call-options.ts";
+import type { Responder, CallOptions } from "./call-options.ts";
 import type { Link } from "../discovery/link.ts";
-import { asGroupRefusal } from "./group-rejection.ts";
+import { asGroupRejection } from "./group-rejection.ts";
 import type { RaftFault } from "../../errors.ts";
 import { CallQueue } from "./call-queue.ts";
 
@@ -37,7 +37,7 @@ export class ClientCall implements CallCompletion {
   readonly isRepeatable: boolean;
   /** Attempts that have been made. */
   attempts = 0;
-  /** The link of the attempt that is under way. */
+  /** The link of the attempt that is in flight. */
   link: Link | null = null;
   /** The link of an attempt that was not answered in its time. */
   lateLink: Link | null = null;
@@ -55,7 +55,7 @@ export class ClientCall implements CallCompletion {
   /** Null for a call without a signal. */
   abort: CallAbort | null = null;
   /** Who has the attempt; null unless the caller wants to know who answers. */
-  answerer: Answerer | null = null;
+  answerer: Responder | null = null;
   readonly #owner: CallOwner;
   readonly #resolve: (value: unknown) => void;
 
@@ -142,11 +142,11 @@ export class ClientCall implements CallCompletion {
     this.#rejectWith(error);
   }
 
-  /** Ends the call with a coded refusal of the group. */
-  refuse(error: RpcError): void {
+  /** Ends the call with a coded rejection of the group. */
+  rejectWithCode(error: RpcError): void {
     const own = this.options?.toError?.(error, this.argument) ?? error;
     if (own === error) {
-      this.reject(asGroupRefusal(error));
+      this.reject(asGroupRejection(error));
     } else {
       this.#rejectWith(own);
     }

@@ -8,7 +8,7 @@ const GONE_CODES: ReadonlySet<string> = new Set<RaftFault["code"]>([
   "DT_RAFT_LOG_FAILED",
 ]);
 
-/** Refusals of a group that has not looked at what is asked. */
+/** Rejections of a group that has not looked at what is asked. */
 const UNSEEN_CODES: ReadonlySet<string> = new Set<RaftFault["code"]>([
   "DT_RAFT_PROPOSALS_FULL",
   "DT_RAFT_READS_FULL",

@@ -3,9 +3,9 @@ import { decodeStatusReply, encodeGroupIds } from "../../transport/wire/status-c
 import type { StatusReply } from "../../gen/raft.ts";
 import type { Link } from "./link.ts";
 
-const ANSWER_MS = 1000;
+const RESPONSE_MS = 1000;
 
-export interface GroupAsksEvents {
+export interface GroupQueriesEvents {
   /** A node told about itself and the groups that it was asked about. */
   onStatus(reply: StatusReply): void;
   /** A connected node has not answered. */
@@ -22,13 +22,13 @@ interface NextAsk {
  * Asks nodes about groups, one question at a time to each: when many groups look for their leaders at once, as after the
  * end of a node that led them, they share the next one.
  */
-export class GroupAsks {
-  readonly #events: GroupAsksEvents;
-  /** What is under way, by link. */
+export class GroupQueries {
+  readonly #events: GroupQueriesEvents;
+  /** What is in flight, by link. */
   readonly #asked = new WeakMap<Link, Promise<unknown>>();
   readonly #next = new WeakMap<Link, NextAsk>();
 
-  constructor(events: GroupAsksEvents) {
+  constructor(events: GroupQueriesEvents) {
     this.#events = events;
   }
 
@@ -69,7 +69,7 @@ export class GroupAsks {
       reply = await client.call(
         STATUS_COMMAND,
         0,
-        ANSWER_MS,
+        RESPONSE_MS,
         encodeGroupIds,
         groupIds,
         decodeStatusReply,

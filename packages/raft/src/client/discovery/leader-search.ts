@@ -1,5 +1,5 @@
 import { Role } from "../../core/output.ts";
-import { GroupAsks, type GroupAsksEvents } from "./group-queries.ts";
+import { GroupQueries, type GroupQueriesEvents } from "./group-queries.ts";
 import type { GroupRoute, LeaderWaiter } from "../call/client-call.ts";
 import type { Endpoint, Link } from "./link.ts";
 
@@ -9,7 +9,7 @@ const LONGEST_PAUSE_MS = 250;
 /** A group that no node has had for so long does not exist: one that is being added everywhere may be there later. */
 const NO_GROUP_MS = 500;
 
-export interface LeaderSearchEvents extends GroupAsksEvents {
+export interface LeaderSearchEvents extends GroupQueriesEvents {
   /** Every node worth asking. */
   links(): Link[];
   /** A node was named that may not be among the links yet; true when it was not. */
@@ -35,13 +35,13 @@ export interface LeaderSearchEvents extends GroupAsksEvents {
  */
 export class LeaderSearch {
   readonly #events: LeaderSearchEvents;
-  readonly #asks: GroupAsks;
+  readonly #asks: GroupQueries;
   readonly #stops = new Set<() => void>();
   #isClosed = false;
 
   constructor(events: LeaderSearchEvents) {
     this.#events = events;
-    this.#asks = new GroupAsks(events);
+    this.#asks = new GroupQueries(events);
   }
 
   /** Holds a call or a stream until its route has a leader or its deadline passes. */
@@ -135,7 +135,7 @@ export class LeaderSearch {
       const stop = (): void => end(null);
       const timer = setTimeout(stop, timeoutMs);
       this.#stops.add(stop);
-      const settle = (link: Link, answer: Answer | null) => {
+      const settle = (link: Link, answer: NodeResponse | null) => {
         left--;
         if (answer !== null && answer.leader !== null) {
           named.push(answer.leader);
@@ -161,7 +161,7 @@ export class LeaderSearch {
   }
 
   /** What the node says about the group. Rejects when it cannot be reached. */
-  async #ask(link: Link, groupId: number): Promise<Answer> {
+  async #ask(link: Link, groupId: number): Promise<NodeResponse> {
     await link.client.connect();
     const reply = await this.#asks.ask(link, groupId);
     const group = reply.groups.find((each) => each.groupId === groupId);
@@ -202,7 +202,7 @@ interface Findings {
   readonly isNowhere: boolean;
 }
 
-interface Answer {
+interface NodeResponse {
   readonly leads: boolean;
   readonly hasGroup: boolean;
   readonly isServing: boolean;

@@ -7,7 +7,7 @@ import type { Links } from "./links.ts";
 const LOOK_MS = 100;
 /** A node that has answered a question, but no call, is asked again after so many looks. */
 const LOOKS_BETWEEN = 5;
-const ANSWER_MS = 1000;
+const RESPONSE_MS = 1000;
 /** No group has this id: the node is asked for itself alone. */
 const NO_GROUP: ReadonlySet<number> = new Set([0]);
 /** A node that has not answered a question for so many looks hangs. */
@@ -97,7 +97,7 @@ export class LeaderWatch {
   async #ask(link: Link, silence: Silence): Promise<void> {
     const { answers } = link;
     try {
-      await link.client.call(STATUS_COMMAND, 0, ANSWER_MS, encodeGroupIds, NO_GROUP, () => null);
+      await link.client.call(STATUS_COMMAND, 0, RESPONSE_MS, encodeGroupIds, NO_GROUP, () => null);
       silence.unanswered = 0;
     } catch {
       for (const route of this.#routes()) {

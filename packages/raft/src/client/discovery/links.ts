@@ -1,6 +1,6 @@
 import { endpointName, Link, type Endpoint, type LinkOptions } from "./link.ts";
 
-/** Calls that are under way with a node that is left may take so long. */
+/** Calls that are in flight with a node that is left may take so long. */
 const LEAVE_MS = 10_000;
 
 /** The nodes that a client knows, those of its options and those it has learned of. */
@@ -128,7 +128,7 @@ export class Links {
     return link;
   }
 
-  /** Connects anew to the endpoint of a link. What is under way there may end. */
+  /** Connects anew to the endpoint of a link. What is in flight there may end. */
   replace(link: Link): void {
     if (this.#links.get(link.name) === link) {
       this.#links.set(link.name, new Link(link.endpoint, this.#options));

@@ -39,13 +39,13 @@ class ClientSession {
 }
 
 /** A call that has begun in a session, and has to end in it. */
-export interface SessionPlace {
+export interface SessionSlot {
   readonly session: ClientSession;
   readonly id: SessionCallId;
 }
 
 interface Waiter {
-  resolve(place: SessionPlace): void;
+  resolve(slot: SessionSlot): void;
   reject(error: unknown): void;
 }
 
@@ -63,13 +63,13 @@ export class GroupSessions {
   }
 
   /** Begins a call; null when it has to wait for a session. */
-  beginNow(): SessionPlace | null {
+  beginNow(): SessionSlot | null {
     const session = this.#opened;
     return session?.isFull === false ? { session, id: session.begin() } : null;
   }
 
   /** Begins a call as soon as a session has room for it. A full one is left to its open calls. */
-  begin(): Promise<SessionPlace> {
+  begin(): Promise<SessionSlot> {
     return new Promise((resolve, reject) => {
       this.#waiters.push({ resolve, reject });
       this.#serve();
@@ -89,11 +89,11 @@ export class GroupSessions {
     }
     let served = 0;
     for (const waiter of this.#waiters) {
-      const place = this.beginNow();
-      if (place === null) {
+      const slot = this.beginNow();
+      if (slot === null) {
         break;
       }
-      waiter.resolve(place);
+      waiter.resolve(slot);
       served++;
     }
     this.#waiters = this.#waiters.slice(served);

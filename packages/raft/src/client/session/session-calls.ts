@@ -1,7 +1,7 @@
 import { forgetAbort, listenForAbort, type Decode, type Encode, type RpcError } from "@dt/rpc";
 import type { SessionCall, SessionKey } from "../../transport/handlers/session-commands.ts";
 import { RaftError } from "../../errors.ts";
-import { GroupSessions, type SessionPlace } from "./group-sessions.ts";
+import { GroupSessions, type SessionSlot } from "./group-sessions.ts";
 import type { CallOptions } from "../call/call-options.ts";
 
 const SESSION_EXPIRED_CODE = "DT_RAFT_SESSION_EXPIRED";
@@ -92,7 +92,7 @@ async function beginWithin(
   timeoutMs: number,
   deadlineMs: number,
   signal: AbortSignal | undefined,
-): Promise<SessionPlace> {
+): Promise<SessionSlot> {
   let timer: NodeJS.Timeout | undefined;
   let stop = (): void => {};
   const late = new Promise<null>((resolve) => {
@@ -107,18 +107,18 @@ async function beginWithin(
     for (;;) {
       const isAborted = signal?.aborted === true;
       const beginning = isAborted ? null : orUnanswered(sessions.begin());
-      const place = await Promise.race([beginning, late]);
-      if (place === null || signal?.aborted === true) {
+      const slot = await Promise.race([beginning, late]);
+      if (slot === null || signal?.aborted === true) {
         void beginning?.then(giveBack, () => {}); // Its caller does not wait for it.
       }
       if (signal?.aborted === true) {
         throw new RaftError({ code: "DT_RAFT_CANCELLED", taken: false }, { cause: signal.reason });
       }
-      if (place === null) {
+      if (slot === null) {
         throw new RaftError({ code: "DT_RAFT_NO_LEADER", timeoutMs, tried: 0 });
       }
-      if (!(place instanceof RaftError)) {
-        return place;
+      if (!(slot instanceof RaftError)) {
+        return slot;
       }
     }
   } finally {
@@ -133,7 +133,7 @@ async function beginWithin(
  * Resolves to the error of an opening that was not answered in its time: another one may follow, because a session
  * that nobody hears of does no harm.
  */
-function orUnanswered(beginning: Promise<SessionPlace>): Promise<SessionPlace | RaftError> {
+function orUnanswered(beginning: Promise<SessionSlot>): Promise<SessionSlot | RaftError> {
   return beginning.catch((error: unknown) => {
     if (error instanceof RaftError && UNANSWERED_CODES.has(error.code)) {
       return error;
@@ -142,9 +142,9 @@ function orUnanswered(beginning: Promise<SessionPlace>): Promise<SessionPlace | 
   });
 }
 
-function giveBack(place: SessionPlace | RaftError): void {
-  if (!(place instanceof RaftError)) {
-    place.session.end(place.id);
+function giveBack(slot: SessionSlot | RaftError): void {
+  if (!(slot instanceof RaftError)) {
+    slot.session.end(slot.id);
   }
 }
 
@@ -153,9 +153,9 @@ class SessionExpired extends Error {
   override readonly name = "SessionExpired" as const;
   readonly refusal: Error;
 
-  constructor(refusal: Error) {
+  constructor(rejection: Error) {
     super("the session is not known any more");
-    this.refusal = refusal;
+    this.refusal = rejection;
   }
 }
 
@@ -164,6 +164,6 @@ function name(argument: unknown, { describe }: CallOptions): string {
 }
 
 function asExpired(error: RpcError, argument: unknown, options: CallOptions): Error {
-  const refusal = options.toError?.(error, argument) ?? error;
-  return error.remoteCode === SESSION_EXPIRED_CODE ? new SessionExpired(refusal) : refusal;
+  const rejection = options.toError?.(error, argument) ?? error;
+  return error.remoteCode === SESSION_EXPIRED_CODE ? new SessionExpired(rejection) : rejection;
 }

@@ -10,20 +10,20 @@ import {
 } from "@dt/rpc";
 import { RaftError, type RaftFault } from "../../errors.ts";
 import { HANGING, type NodeSeeker, type GroupRoute } from "../call/client-call.ts";
-import { asGroupRefusal } from "../call/group-rejection.ts";
+import { asGroupRejection } from "../call/group-rejection.ts";
 import type { Link } from "../discovery/link.ts";
 import { isWorthReopening } from "../call/retry-rules.ts";
 import { StreamAttempt, type AttemptOwner } from "./stream-attempt.ts";
 import type { StreamMethod } from "./stream-method.ts";
 import type { StreamOptions } from "./stream-options.ts";
-import { STREAM_ANSWER_MS } from "./stream-watch.ts";
+import { STREAM_RESPONSE_MS } from "./stream-watch.ts";
 
 /** Pauses before a broken stream is opened again. */
 const FIRST_PAUSE_MS = 50;
 const LONGEST_PAUSE_MS = 2000;
-/** A refusal that comes later than this ends a stream that was open, although nothing came. */
+/** A rejection that comes later than this ends a stream that was open, although nothing came. */
 const SETTLED_MS = 1000;
-/** Refusals in a row that name the leader, and that are followed at once. */
+/** Rejections in a row that name the leader, and that are followed at once. */
 const MAX_HOPS = 3;
 
 /** Where streams find their nodes. */
@@ -158,7 +158,7 @@ export class GroupStream implements Responses<unknown>, NodeSeeker, AttemptOwner
     this.#host.onOpened(attempt);
     const leftMs = Math.max(1, this.deadlineMs - performance.now());
     try {
-      attempt.open(this.route.groupId, request, Math.min(leftMs, STREAM_ANSWER_MS));
+      attempt.open(this.route.groupId, request, Math.min(leftMs, STREAM_RESPONSE_MS));
     } catch (error) {
       // Such as requests that are no iterable.
       this.#host.onClosed(attempt);
@@ -201,14 +201,14 @@ export class GroupStream implements Responses<unknown>, NodeSeeker, AttemptOwner
     this.#lastError = error;
     this.#wasTaken ||= attempt.received > 0 || error.mayHaveExecuted;
     if (!isWorthReopening(error)) {
-      this.#refuse(error);
+      this.#reject(error);
       return;
     }
     const isLeaderKnown = this.#host.onStreamBroken(this.route, attempt.link, error);
     this.takesAnyMember &&= error.status !== Status.notLeader;
     const lastedMs = performance.now() - attempt.startMs;
-    const wasRefused = error.status !== null && lastedMs < SETTLED_MS;
-    if (attempt.received > 0 || (attempt.isTaken && !wasRefused)) {
+    const wasRejected = error.status !== null && lastedMs < SETTLED_MS;
+    if (attempt.received > 0 || (attempt.isTaken && !wasRejected)) {
       this.#backoff.onLost(lastedMs);
       this.#hops = 0;
       this.#limitMs = this.#options.reopenMs ?? Infinity;
@@ -259,9 +259,9 @@ export class GroupStream implements Responses<unknown>, NodeSeeker, AttemptOwner
     this.#fail(new RaftError({ code: "DT_RAFT_CANCELLED", taken }, { cause }));
   };
 
-  #refuse(error: RpcError): void {
+  #reject(error: RpcError): void {
     const own = this.#options.toError?.(error) ?? error;
-    this.#fail(own === error ? asGroupRefusal(error) : own);
+    this.#fail(own === error ? asGroupRejection(error) : own);
   }
 
   #fail(error: unknown): void {
@@ -296,5 +296,5 @@ export class GroupStream implements Responses<unknown>, NodeSeeker, AttemptOwner
 
 function silence(given: RpcError): RpcError {
   const wasSent = given.mayHaveExecuted;
-  return new RpcError({ code: "DT_RPC_TIMEOUT", timeoutMs: STREAM_ANSWER_MS, wasSent });
+  return new RpcError({ code: "DT_RPC_TIMEOUT", timeoutMs: STREAM_RESPONSE_MS, wasSent });
 }

@@ -19,7 +19,7 @@ export interface StreamOptions {
   readonly signal?: AbortSignal | undefined;
   /** Any member may serve it, not the leader alone: each attempt goes to the next one that is connected. */
   readonly anyMember?: boolean | undefined;
-  /** Turns the coded refusal that ends the stream into the error that the loop throws. Default: the `RpcError`. */
+  /** Turns the coded rejection that ends the stream into the error that the loop throws. Default: the `RpcError`. */
   readonly toError?: ((error: RpcError) => Error) | undefined;
 }
 

@@ -5,7 +5,7 @@ import { askForLife, type StreamAttempt } from "./stream-attempt.ts";
 /** Milliseconds between looks at the nodes that serve streams. */
 const LOOK_MS = 1000;
 /** A node that says nothing for so long hangs. If it led, another one leads by now. */
-export const STREAM_ANSWER_MS = 2000;
+export const STREAM_RESPONSE_MS = 2000;
 
 /**
  * Looks whether the nodes that serve streams are alive: a quiet stream and a node that hangs look alike. One question
@@ -40,7 +40,7 @@ export class StreamWatch {
     }
     for (const [connection, isAlive] of hasSpoken) {
       if (!isAlive) {
-        askForLife(connection, STREAM_ANSWER_MS, (answers) => {
+        askForLife(connection, STREAM_RESPONSE_MS, (answers) => {
           if (!answers) {
             this.#leave(connection);
           }

@@ -1,7 +1,7 @@
 import type { CoreState } from "../core-state.ts";
 import type { NodeId } from "../message.ts";
 import { DropReason, Role } from "../output.ts";
-import { answerAsker, dropAskedReads, NOT_CONFIRMED } from "../read/remote-reads.ts";
+import { replyToReadIndex, dropAskedReads, NOT_CONFIRMED } from "../read/remote-reads.ts";
 import { isLeaving } from "./succession.ts";
 import { startElectionTimer } from "./timing.ts";
 
@@ -55,7 +55,7 @@ function loseLeadership(s: CoreState): void {
     if (asker === 0) {
       (s.out.readDrops ??= []).push({ token, reason: DropReason.leadershipLost });
     } else {
-      answerAsker(s, asker, reads.runs[i] as number, token, NOT_CONFIRMED);
+      replyToReadIndex(s, asker, reads.runs[i] as number, token, NOT_CONFIRMED);
     }
   }
   reads.abandon();

@@ -5,7 +5,7 @@ import { nextRandom, randomBetween } from "../random.ts";
 /** The first leader of a group asks again after such a part of a timeout, while the others may have to begin yet. */
 const FIRST_ROUND_PART = 1 / 16;
 
-/** Starts a round: another random timeout, so that equals do not tie for ever. */
+/** Starts a round: another random timeout, so that equals do not tie forever. */
 export function startElectionTimer(s: CoreState): void {
   const isFirst = s.term === 0 && s.config.firstLeader === s.id;
   s.randomState = nextRandom(s.randomState);

@@ -1,4 +1,4 @@
-import type { AdminRefusal } from "../membership/config-request.ts";
+import type { AdminRejection } from "../membership/config-request.ts";
 import type { CoreState } from "../core-state.ts";
 import { MessageKind, type NodeId } from "../message.ts";
 import { Role } from "../output.ts";
@@ -17,7 +17,7 @@ export function onTransfer(s: CoreState, token: number, to: NodeId): void {
 }
 
 /** The same without an answer: a leader that is no voter any more hands over by itself. */
-export function beginTransfer(s: CoreState, wanted: NodeId): AdminRefusal | null {
+export function beginTransfer(s: CoreState, wanted: NodeId): AdminRejection | null {
   if (s.role !== Role.leader) {
     return { reason: "notLeader" };
   }
@@ -91,7 +91,7 @@ function bestSuccessor(s: CoreState): Peer | null {
   return best;
 }
 
-/** Votes now and, when a change is under way, after it. */
+/** Votes now and, when a change is in flight, after it. */
 function canLead(s: CoreState, peer: Peer): boolean {
   return peer.witness === null && (s.nextQuorum === 0 ? peer.isOldVoter : peer.isNextVoter);
 }

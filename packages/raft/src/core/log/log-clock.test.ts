@@ -59,7 +59,7 @@ class Candidate {
     this.hear({ ...voteReply(1, true), wallMs: at() });
   }
 
-  /** Stamp of the last entry written. */
+  /** Timestamp of the last entry written. */
   get stampMs(): number {
     const batch = this.core.take().write!.batches.at(-1)!;
     return recordTimestamp(batch.bytes, 0);

@@ -1,15 +1,15 @@
 /**
- * Stamps of the entries that a leader appends: its wall clock, and never back. While that clock is behind the last
- * stamp they go on at half speed, until it has caught up.
+ * Timestamps of the entries that a leader appends: its wall clock, and never back. While that clock is behind the last
+ * timestamp they go on at half speed, until it has caught up.
  */
 export class LogClock {
-  /** The last stamp. */
+  /** The last timestamp. */
   #stampMs = 0;
-  /** The last stamp that was the wall clock's, and the monotonic time when it was given. */
+  /** The last timestamp that was the wall clock's, and the monotonic time when it was given. */
   #fromMs = 0;
   #fromNowMs = 0;
 
-  /** A leadership begins behind an entry with this stamp. */
+  /** A leadership begins behind an entry with this timestamp. */
   startAfter(stampMs: number, nowMs: number): void {
     this.#stampMs = stampMs;
     this.#fromMs = stampMs;

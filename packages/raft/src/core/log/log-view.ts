@@ -27,15 +27,15 @@ export class LogView {
   /** The last entry at `#markedMs`. */
   #markedIndex = 0;
   #markedMs = 0;
-  /** Stamp of the last entry that memory has dropped. */
-  #droppedStampMs = 0;
+  /** Timestamp of the last entry that memory has dropped. */
+  #droppedTimestampMs = 0;
   /** The log has dropped the entries below this; those that memory holds stay known until they leave it. */
   headIndex = 0;
 
   /** `lastStampMs` is that of the last entry; 0 when nobody knows it. */
   constructor(runs: TermRuns, lastChain: number, lastStampMs = 0) {
     this.lastChain = lastChain;
-    this.#droppedStampMs = lastStampMs;
+    this.#droppedTimestampMs = lastStampMs;
     this.runs = runs;
     this.tailFirstIndex = runs.lastIndex + 1;
   }
@@ -52,10 +52,10 @@ export class LogView {
     return this.runs.lastTerm;
   }
 
-  /** Stamp of the last entry; may be a later one when entries were cut away. */
+  /** Timestamp of the last entry; may be a later one when entries were cut away. */
   get lastStampMs(): number {
     const last = this.tail.length > this.head ? this.tail[this.tail.length - 1] : null;
-    return last ? stampOf(last) : this.#droppedStampMs;
+    return last ? timestampOf(last) : this.#droppedTimestampMs;
   }
 
   termAt(index: number): number {
@@ -153,7 +153,7 @@ export class LogView {
         break;
       }
       if (this.head === this.tail.length - 1) {
-        this.#droppedStampMs = stampOf(batch);
+        this.#droppedTimestampMs = timestampOf(batch);
       }
       this.tail[this.head] = null;
       this.head++;
@@ -183,9 +183,9 @@ export class LogView {
     this.#followHead();
   }
 
-  /** Drops everything and continues after `base`, an entry with this stamp. */
+  /** Drops everything and continues after `base`, an entry with this timestamp. */
   reset(base: LogBase, stampMs = 0): void {
-    this.#droppedStampMs = stampMs;
+    this.#droppedTimestampMs = stampMs;
     this.runs.reset(base.index, base.term);
     this.lastChain = base.chain;
     this.tail = [];
@@ -196,7 +196,7 @@ export class LogView {
   }
 
   clone(): LogView {
-    const copy = new LogView(this.runs.clone(), this.lastChain, this.#droppedStampMs);
+    const copy = new LogView(this.runs.clone(), this.lastChain, this.#droppedTimestampMs);
     copy.tail = this.tail.slice(this.head);
     copy.tailBytes = this.tailBytes;
     copy.tailFirstIndex = this.tailFirstIndex;
@@ -250,8 +250,8 @@ export class LogView {
   }
 }
 
-/** Stamp of the last entry of a batch. */
-function stampOf(batch: EntryBatch): number {
+/** Timestamp of the last entry of a batch. */
+function timestampOf(batch: EntryBatch): number {
   return recordTimestamp(batch.bytes, recordOffset(batch, batch.lastIndex));
 }
 

@@ -4,7 +4,7 @@ import { EntryType } from "../../entry/record.ts";
 import { appendOwn } from "./append-own.ts";
 import type { CoreState } from "../core-state.ts";
 import { isReadable } from "../read/readable.ts";
-import { nextStamp } from "./timestamp.ts";
+import { nextTimestamp } from "./timestamp.ts";
 
 /**
  * Leader, once a heartbeat: raises the level to the highest one that every member goes along with, observers and those
@@ -51,7 +51,7 @@ export function appendLevel(s: CoreState, level: number): void {
   const index = s.log.lastIndex + 1;
   const payload = encodeLevel({ level, version });
   const { lastChain } = s.log;
-  appendOwn(s, singleEntry(EntryType.level, payload, index, s.term, nextStamp(s), lastChain));
+  appendOwn(s, singleEntry(EntryType.level, payload, index, s.term, nextTimestamp(s), lastChain));
   s.levels.append({ index, level });
   s.out.hasLevelChange = true;
 }

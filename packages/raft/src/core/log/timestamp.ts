@@ -2,11 +2,11 @@
 import type { CoreState } from "../core-state.ts";
 import type { Peer } from "../replication/progress.ts";
 
-/** A leader whose clock is further off the median of the members' clocks stamps by the median. */
+/** A leader whose clock is further off the median of the members' clocks timestamps by the median. */
 const MAX_OFF_MS = 60_000;
 
-/** The stamp of what this leader appends now. */
-export function nextStamp(s: CoreState): number {
+/** The timestamp of what this leader appends now. */
+export function nextTimestamp(s: CoreState): number {
   return s.logClock.next(timeOfMembers(s), s.nowMs);
 }
 
@@ -17,7 +17,7 @@ export function noteWallClock(s: CoreState, peer: Peer, wallMs = 0): void {
   }
 }
 
-/** Of an even number of clocks the lower middle one counts: a stamp too high holds up the later ones. */
+/** Of an even number of clocks the lower middle one counts: a timestamp too high holds up the later ones. */
 function timeOfMembers(s: CoreState): number {
   const own = s.wallMs - s.nowMs;
   const offsets = s.scratch;

@@ -3,7 +3,7 @@ import { ConfigKind, type ConfigPayload, encodeConfigPayload } from "../../entry
 import { WITNESS_LEVEL } from "../../entry/level-payload.ts";
 import { EntryType } from "../../entry/record.ts";
 import { problemsOf } from "./config-check.ts";
-import type { AdminRefusal, ConfigRequest, MemberLists } from "./config-request.ts";
+import type { AdminRejection, ConfigRequest, MemberLists } from "./config-request.ts";
 import type { CoreState } from "../core-state.ts";
 import { appendOwn } from "../log/append-own.ts";
 import { isJoint, isSameSet, membersOf, quorumSize, type Configuration } from "./membership.ts";
@@ -11,7 +11,7 @@ import type { NodeId } from "../message.ts";
 import { Role } from "../output.ts";
 import { isReadable } from "../read/reads.ts";
 import { reconfigure } from "./reconfigure.ts";
-import { nextStamp } from "../log/timestamp.ts";
+import { nextTimestamp } from "../log/timestamp.ts";
 import { beginTransfer } from "../election/transfer.ts";
 
 type Prepare = Extract<ConfigRequest, { action: "prepare" }>;
@@ -24,10 +24,10 @@ export function onConfigRequest(s: CoreState, token: number, request: ConfigRequ
   (s.out.answers ??= []).push({ token, index: isDone ? found : 0, refusal: isDone ? null : found });
 }
 
-function prepare(s: CoreState, request: Prepare): number | AdminRefusal {
-  const refusal = refuseAny(s);
-  if (refusal !== null) {
-    return refusal;
+function prepare(s: CoreState, request: Prepare): number | AdminRejection {
+  const rejection = rejectAny(s);
+  if (rejection !== null) {
+    return rejection;
   }
   const { active } = s.configs;
   const { next, old } = request;
@@ -59,7 +59,7 @@ function prepare(s: CoreState, request: Prepare): number | AdminRefusal {
     const problem = `node ${s.id} has the only copy of the newest entries: wait for another replica`;
     return { reason: "invalid", problems: [problem] };
   }
-  const silence = request.isForced ? null : refuseSilence(s, next.voters);
+  const silence = request.isForced ? null : rejectSilence(s, next.voters);
   if (silence !== null) {
     return silence;
   }
@@ -91,10 +91,10 @@ function witnessesOf(active: Configuration, { next, witnesses = [] }: Prepare): 
   return [...new Set([...before, ...witnesses])].filter(isVoter);
 }
 
-function end(s: CoreState, request: Ending): number | AdminRefusal {
-  const refusal = refuseAny(s);
-  if (refusal !== null) {
-    return refusal;
+function end(s: CoreState, request: Ending): number | AdminRejection {
+  const rejection = rejectAny(s);
+  if (rejection !== null) {
+    return rejection;
   }
   const { active } = s.configs;
   const { action, prepareIndex } = request;
@@ -111,7 +111,7 @@ function end(s: CoreState, request: Ending): number | AdminRefusal {
   return { reason: "prepareIndex", active: active.index };
 }
 
-function refuseAny(s: CoreState): AdminRefusal | null {
+function rejectAny(s: CoreState): AdminRejection | null {
   if (s.role !== Role.leader) {
     return { reason: "notLeader" };
   }
@@ -170,7 +170,7 @@ function appendConfig(s: CoreState, kind: ConfigKind, config: ConfigPayload): nu
     payload,
     index,
     s.term,
-    nextStamp(s),
+    nextTimestamp(s),
     lastChain,
     kind,
   );
@@ -220,7 +220,7 @@ function hasMoved(active: Configuration, { members }: Prepare): boolean {
  * within an election timeout. A leader that is new waits for their first answers. Nodes that do not vote yet are not looked
  * at here; they have to catch up first.
  */
-function refuseSilence(s: CoreState, next: readonly NodeId[]): AdminRefusal | null {
+function rejectSilence(s: CoreState, next: readonly NodeId[]): AdminRejection | null {
   const { voters } = s.configs.active;
   if (isSameSet(voters, next)) {
     return null;

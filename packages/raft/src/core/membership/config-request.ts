@@ -44,11 +44,11 @@ export type ConfigRequest =
   | { readonly action: "abort"; readonly prepareIndex: number };
 
 /** Why a request of an administrator was refused. Nothing was appended, nothing has changed. */
-export type AdminRefusal =
+export type AdminRejection =
   | { readonly reason: "notLeader" }
   /** The leader has not committed an entry of its own term yet; it soon will have. */
   | { readonly reason: "notReady" }
-  /** Another change is under way: its configuration at `index` is joint or not committed. */
+  /** Another change is in flight: its configuration at `index` is joint or not committed. */
   | { readonly reason: "pending"; readonly index: number }
   | { readonly reason: "transferring"; readonly to: NodeId }
   /** The members are not what the request says they are. */
@@ -75,9 +75,9 @@ export type AdminRefusal =
   | { readonly reason: "cannotCampaign" };
 
 /** What became of the request with this token. */
-export interface AdminAnswer {
+export interface AdminResponse {
   readonly token: number;
-  /** The configuration that the request made, or found made; 0 for other requests and refusals. */
+  /** The configuration that the request made, or found made; 0 for other requests and rejections. */
   readonly index: number;
-  readonly refusal: AdminRefusal | null;
+  readonly refusal: AdminRejection | null;
 }

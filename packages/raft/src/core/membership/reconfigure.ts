@@ -2,7 +2,7 @@ import type { CoreState } from "../core-state.ts";
 import { renewLease } from "../read/lease.ts";
 import { Role } from "../output.ts";
 import { grantReads } from "../read/reads.ts";
-import { showWitnesses } from "../witness/witness-progress.ts";
+import { updateWitnessProgress } from "../witness/witness-progress.ts";
 
 /**
  * Another configuration is active: an entry of one was appended, or cut away again. Who leads starts
@@ -23,7 +23,7 @@ export function reconfigure(s: CoreState): void {
     }
   }
   if (s.hasWitness) {
-    showWitnesses(s);
+    updateWitnessProgress(s);
   }
   renewLease(s);
   // What was too few before may be a quorum now, and say nothing new any more.

@@ -1,5 +1,5 @@
 /** Reads of a follower or observer that wait for its leader's word, oldest first. */
-export class AskedReads {
+export class ForwardedReads {
   /** What each is called between this node and its leader; ascends. */
   readonly numbers: number[] = [];
   /** What the host calls it; 0 = it only asks how old this node's state is. */
@@ -34,8 +34,8 @@ export class AskedReads {
     return this.tokens.splice(0, count);
   }
 
-  clone(): AskedReads {
-    const copy = new AskedReads();
+  clone(): ForwardedReads {
+    const copy = new ForwardedReads();
     copy.#newestNumber = this.#newestNumber;
     copy.numbers.push(...this.numbers);
     copy.tokens.push(...this.tokens);

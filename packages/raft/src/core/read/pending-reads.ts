@@ -12,7 +12,7 @@ export class PendingReads {
   /** When that round left, and whether every member was asked. */
   askedMs = 0;
   isAllAsked = false;
-  /** The newest one that a quorum has answered; below `askedToken` while a round is under way. */
+  /** The newest one that a quorum has answered; below `askedToken` while a round is in flight. */
   confirmedToken = 0;
   /** Of each of the lists. */
   count = 0;

@@ -1,5 +1,5 @@
 import type { CoreState } from "../core-state.ts";
-import { answerAsker, askLeader } from "./remote-reads.ts";
+import { replyToReadIndex, askLeader } from "./remote-reads.ts";
 import type { NodeId } from "../message.ts";
 import { DropReason, Role } from "../output.ts";
 import type { Peer } from "../replication/progress.ts";
@@ -69,7 +69,7 @@ function grant(s: CoreState, at: number): void {
   if (asker === 0) {
     (s.out.readGrants ??= []).push({ token, index });
   } else {
-    answerAsker(s, asker, runs[at] as number, token, index);
+    replyToReadIndex(s, asker, runs[at] as number, token, index);
   }
 }
 

@@ -77,7 +77,7 @@ export function dropAskedReads(s: CoreState): void {
 }
 
 /** Leader: the read of another member may be served at `index`, or is `NOT_CONFIRMED` here any more. */
-export function answerAsker(
+export function replyToReadIndex(
   s: CoreState,
   to: NodeId,
   run: number,

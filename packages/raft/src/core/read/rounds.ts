@@ -11,7 +11,7 @@ const SMOOTHING = 8;
 
 /**
  * Leader: a round of heartbeats has to leave, because reads wait that none asks about. All reads that come while a round
- * is under way share the next one, which leaves when that is confirmed: few messages, however many reads.
+ * is in flight share the next one, which leaves when that is confirmed: few messages, however many reads.
  */
 export function isRoundDue(s: CoreState): boolean {
   const { reads } = s;
@@ -72,7 +72,7 @@ export function noteRound(s: CoreState, isAllAsked: boolean): void {
 }
 
 /** A heartbeat was answered: how long that takes decides who is asked first. */
-export function noteAnswerTime(s: CoreState, peer: Peer, { sentAtMs }: HeartbeatReply): void {
+export function noteResponseTime(s: CoreState, peer: Peer, { sentAtMs }: HeartbeatReply): void {
   if (sentAtMs >= 0 && sentAtMs <= s.nowMs) {
     peer.answerMs += (s.nowMs - sentAtMs - peer.answerMs) / SMOOTHING;
   }

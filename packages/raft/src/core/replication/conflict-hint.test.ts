@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { conflictHint, nextAfterRefusal } from "./conflict-hint.ts";
+import { conflictHint, nextAfterRejection } from "./conflict-hint.ts";
 import { TermRuns } from "../log/term-runs.ts";
 
 function runsOf(terms: readonly number[]): TermRuns {
@@ -24,16 +24,16 @@ function search(leader: readonly number[], follower: readonly number[]): [number
   const leaderRuns = runsOf(leader);
   const followerRuns = runsOf(follower);
   let prev = leader.length;
-  let refusals = 0;
+  let rejections = 0;
   while (followerRuns.termAt(prev) !== leaderRuns.termAt(prev)) {
-    refusals++;
+    rejections++;
     const hint = conflictHint(followerRuns, prev, leaderRuns.termAt(prev), 0);
     const hintTerm = followerRuns.termAt(hint);
-    const next = nextAfterRefusal(leaderRuns, prev, hint, hintTerm, 0);
+    const next = nextAfterRejection(leaderRuns, prev, hint, hintTerm, 0);
     expect(next - 1).toBeLessThan(prev);
     prev = next - 1;
   }
-  return [prev, refusals];
+  return [prev, rejections];
 }
 
 function distinctTermsAbove(index: number, ...logs: readonly (readonly number[])[]): number {
@@ -52,9 +52,9 @@ const FIGURE_7_FOLLOWERS: Record<string, number[]> = {
 
 for (const [name, follower] of Object.entries(FIGURE_7_FOLLOWERS)) {
   test(`paper figure 7: a follower ${name}`, () => {
-    const [agreed, refusals] = search(FIGURE_7_LEADER, follower);
+    const [agreed, rejections] = search(FIGURE_7_LEADER, follower);
     expect(agreed).toBe(Math.min(lastAgreement(FIGURE_7_LEADER, follower)));
-    expect(refusals).toBeLessThanOrEqual(2);
+    expect(rejections).toBeLessThanOrEqual(2);
   });
 }
 
@@ -70,9 +70,9 @@ test("finds the last agreement of any two logs with at most a refusal per differ
     const leader = [...common, ...ascending(random(12), (common.at(-1) ?? 0) + 1, random, 0)];
     const follower = [...common, ...ascending(random(12), (common.at(-1) ?? 0) + 1, random, 1)];
     const agreement = lastAgreement(leader, follower);
-    const [agreed, refusals] = search(leader, follower);
+    const [agreed, rejections] = search(leader, follower);
     expect(agreed).toBe(agreement);
-    expect(refusals).toBeLessThanOrEqual(distinctTermsAbove(agreement, leader, follower) + 1);
+    expect(rejections).toBeLessThanOrEqual(distinctTermsAbove(agreement, leader, follower) + 1);
   }
 });
 
@@ -102,6 +102,6 @@ test("the hint is never below what is committed", () => {
 
 test("the leader never goes back below what matched, nor stays where it was refused", () => {
   const runs = runsOf([1, 1, 1, 1, 1, 1]);
-  expect(nextAfterRefusal(runs, 6, 2, 1, 4)).toBe(5);
-  expect(nextAfterRefusal(runs, 4, 9, 1, 0)).toBe(4);
+  expect(nextAfterRejection(runs, 6, 2, 1, 4)).toBe(5);
+  expect(nextAfterRejection(runs, 4, 9, 1, 0)).toBe(4);
 });

@@ -18,7 +18,7 @@ export function conflictHint(
 }
 
 /** Where a leader looks next, after the follower suggested (hintIndex, hintTerm). */
-export function nextAfterRefusal(
+export function nextAfterRejection(
   runs: TermRuns,
   refusedIndex: number,
   hintIndex: number,

@@ -14,7 +14,7 @@ import { leaderHeard, promiseMs } from "../election/timing.ts";
 export function onAppend(s: CoreState, append: Append): void {
   if (append.term < s.term) {
     // Answered so that a leader of the past learns of the present.
-    refuseAppend(s, append, 0, 0, -1, 0);
+    rejectAppend(s, append, 0, 0, -1, 0);
     return;
   }
   follow(s, append.from, append.term);
@@ -25,7 +25,7 @@ export function onAppend(s: CoreState, append: Append): void {
     const { prevIndex, prevTerm } = append;
     const hintIndex = conflictHint(s.log.runs, prevIndex, prevTerm, s.commitIndex);
     const hintTerm = Math.max(s.log.termAt(hintIndex), 0);
-    refuseAppend(s, append, hintIndex, hintTerm, append.sentAtMs, append.readToken);
+    rejectAppend(s, append, hintIndex, hintTerm, append.sentAtMs, append.readToken);
     return;
   }
   const verifiedIndex = takeEntries(s, append);
@@ -220,7 +220,7 @@ function pushAck(
   });
 }
 
-function refuseAppend(
+function rejectAppend(
   s: CoreState,
   append: Append,
   hintIndex: number,

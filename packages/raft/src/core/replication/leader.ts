@@ -12,11 +12,11 @@ import { isQuorumWith, reachedByQuorum } from "../membership/quorum.ts";
 import { isReadable } from "../read/readable.ts";
 import { appendLevel, initialLevel, raiseLevel } from "../log/raise-level.ts";
 import { confirm, grantReads } from "../read/reads.ts";
-import { answerAsker, NOT_CONFIRMED, sendHeartbeat } from "../read/remote-reads.ts";
+import { replyToReadIndex, NOT_CONFIRMED, sendHeartbeat } from "../read/remote-reads.ts";
 import { onAppendReply, onPeerAlive } from "./replication.ts";
 import { becomeFollower } from "../election/role.ts";
-import { noteAnswerTime } from "../read/rounds.ts";
-import { nextStamp, noteWallClock } from "../log/timestamp.ts";
+import { noteResponseTime } from "../read/rounds.ts";
+import { nextTimestamp, noteWallClock } from "../log/timestamp.ts";
 import { awaitsRelease } from "../election/succession.ts";
 import { excuseStall } from "../election/timing.ts";
 import { advanceTransfer, handOverIfDue, tickTransfer } from "../election/transfer.ts";
@@ -51,7 +51,7 @@ export function becomeLeader(s: CoreState): void {
     appendLevel(s, level);
     return;
   }
-  const stampMs = nextStamp(s);
+  const stampMs = nextTimestamp(s);
   const { lastChain } = s.log;
   appendOwn(
     s,
@@ -173,7 +173,7 @@ export function onFollowerReply(
     onAppendReply(s, peer, reply);
     return;
   }
-  noteAnswerTime(s, peer, reply);
+  noteResponseTime(s, peer, reply);
   if (peer.isReplyDue) {
     // Once an interval, however many rounds reads ask for in between.
     peer.isReplyDue = false;
@@ -187,9 +187,9 @@ export function onFollowerReply(
  */
 export function onReadIndex(s: CoreState, { from, term, run, token }: ReadIndex): void {
   if (s.role !== Role.leader || term !== s.term || s.peer(from) === null) {
-    answerAsker(s, from, run, token, NOT_CONFIRMED);
+    replyToReadIndex(s, from, run, token, NOT_CONFIRMED);
   } else if (isReadable(s) && (s.nowMs < s.leaseUntilMs || isQuorumWith(s, from))) {
-    answerAsker(s, from, run, token, s.commitIndex);
+    replyToReadIndex(s, from, run, token, s.commitIndex);
   } else {
     confirm(s, token, from, run, s.reads.nextToken(0));
   }

@@ -66,7 +66,7 @@ export class Peer {
   isProbeWanted = false;
   /** A heartbeat interval began and no heartbeat reply came since. */
   isReplyDue = true;
-  /** First index of the log read that is under way for it; 0 = none. */
+  /** First index of the log read that is in flight for it; 0 = none. */
   logReadIndex = 0;
   /** Its last log read failed: the next one waits for a heartbeat reply. */
   isLogReadHeld = false;

@@ -1,7 +1,7 @@
 // Hot path: per message. No closures, no promises.
 import type { EntryBatch } from "../../entry/entry-batch.ts";
 import { advanceCommit } from "./commit.ts";
-import { nextAfterRefusal } from "./conflict-hint.ts";
+import { nextAfterRejection } from "./conflict-hint.ts";
 import type { CoreState } from "../core-state.ts";
 import { coverClock } from "../read/freshness.ts";
 import { commitTermOf } from "./heard-commit.ts";
@@ -29,7 +29,7 @@ export function onAppendReply(s: CoreState, peer: Peer, reply: AppendReply): voi
   if (reply.accepted) {
     onAccepted(s, peer, reply.index);
   } else {
-    onRefused(s, peer, reply);
+    onRejected(s, peer, reply);
   }
 }
 
@@ -65,11 +65,11 @@ function onAccepted(s: CoreState, peer: Peer, index: number): void {
 }
 
 /**
- * A refusal is old news when it is about an entry that matched since, or about another probe than
+ * A rejection is old news when it is about an entry that matched since, or about another probe than
  * the one on its way, or when it echoes no time: an append of an earlier term is refused for its term, and
  * nothing was compared. It then changes nothing: a needless retreat sends entries twice.
  */
-function onRefused(s: CoreState, peer: Peer, reply: AppendReply): void {
+function onRejected(s: CoreState, peer: Peer, reply: AppendReply): void {
   if (
     reply.sentAtMs < 0 ||
     reply.index <= peer.matchIndex ||
@@ -81,12 +81,12 @@ function onRefused(s: CoreState, peer: Peer, reply: AppendReply): void {
     return;
   }
   const { hintIndex, hintTerm } = reply;
-  const next = nextAfterRefusal(s.log.runs, reply.index, hintIndex, hintTerm, peer.matchIndex);
+  const next = nextAfterRejection(s.log.runs, reply.index, hintIndex, hintTerm, peer.matchIndex);
   const wasProbe = peer.state === ProgressState.probe;
   peer.becomeProbe(next);
   if (wasProbe && next === hintIndex + 1 && s.log.termAt(hintIndex) === hintTerm) {
     // An equal entry proves equal logs up to it, so the search is over. Not so for a follower that
-    // was fed at full rate: refusals of all it was sent may follow, and a probe ignores those.
+    // was fed at full rate: rejections of all it was sent may follow, and a probe ignores those.
     peer.becomeReplicate(next);
   }
   s.isAppendWanted = true;
@@ -113,7 +113,7 @@ export function onUnreachable(peer: Peer): void {
   if (peer.state === ProgressState.replicate) {
     peer.becomeProbe(peer.matchIndex + 1);
   }
-  // Trying again at once could fail at once, for ever; the next heartbeat reply is soon enough.
+  // Trying again at once could fail at once, forever; the next heartbeat reply is soon enough.
   peer.isProbeSent = true;
 }
 

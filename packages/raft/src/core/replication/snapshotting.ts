@@ -66,7 +66,7 @@ export function onSnapshotSent(s: CoreState, to: NodeId, index: number): void {
     return;
   }
   peer.becomeProbe(Math.min(Math.max(peer.matchIndex, index), s.log.lastIndex) + 1);
-  // Trying again at once could fail at once, for ever; the next heartbeat reply is soon enough.
+  // Trying again at once could fail at once, forever; the next heartbeat reply is soon enough.
   peer.isProbeSent = index === 0;
   s.isAppendWanted = true;
 }

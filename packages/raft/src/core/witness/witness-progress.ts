@@ -5,7 +5,7 @@ import { ProgressState } from "../replication/progress.ts";
  * Leader: what the quorum questions read of a witness. While it follows it has what is durable here and has just answered;
  * otherwise it has nothing.
  */
-export function showWitnesses(s: CoreState): void {
+export function updateWitnessProgress(s: CoreState): void {
   const { durableIndex } = s.writes;
   for (const peer of s.peers) {
     if (peer.witness === null) {

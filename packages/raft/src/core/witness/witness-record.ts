@@ -39,7 +39,7 @@ export interface WitnessCall {
   readonly swap: { readonly version: number; readonly record: WitnessRecord } | null;
 }
 
-export interface WitnessAnswer {
+export interface WitnessResponse {
   readonly witness: number;
   readonly number: number;
   /** What stands there now; null = not known, also whether the swap took place, or no record is there. */

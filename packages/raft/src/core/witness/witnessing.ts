@@ -6,14 +6,14 @@ import type { Peer } from "../replication/progress.ts";
 import { reachedByQuorum } from "../membership/quorum.ts";
 import { grantReads } from "../read/reads.ts";
 import { becomeFollower } from "../election/role.ts";
-import { showWitnesses } from "./witness-progress.ts";
+import { updateWitnessProgress } from "./witness-progress.ts";
 import { yieldElection } from "../election/timing.ts";
 import { isLeaving, isSuccessorReady } from "../election/succession.ts";
 import { WitnessAim, type Witness } from "./witness.ts";
 import {
   FORCED_INDEX,
   type StoreRun,
-  type WitnessAnswer,
+  type WitnessResponse,
   type WitnessRecord,
 } from "./witness-record.ts";
 
@@ -116,11 +116,11 @@ export function beginWitnessing(s: CoreState): void {
       peer.witness.progressMs = s.nowMs;
     }
   }
-  showWitnesses(s);
+  updateWitnessProgress(s);
 }
 
 /** Only the answer to the newest question counts. After an unknown outcome the record is read and changed anew. */
-export function onWitnessAnswer(s: CoreState, answer: WitnessAnswer): void {
+export function onWitnessResponse(s: CoreState, answer: WitnessResponse): void {
   const peer = s.peer(answer.witness);
   const witness = peer?.witness ?? null;
   if (peer === null || witness === null) {
@@ -206,7 +206,7 @@ function onSwapped(s: CoreState, peer: Peer, witness: Witness): void {
     peer.hasGranted = true;
   } else if (aim === WitnessAim.follow) {
     witness.follow(s.nowMs);
-    showWitnesses(s);
+    updateWitnessProgress(s);
     renewLease(s);
     grantReads(s);
     advanceCommit(s);
@@ -224,7 +224,7 @@ function ownRecord(s: CoreState, index: number): WitnessRecord {
 function release(s: CoreState, peer: Peer, witness: Witness): void {
   if (witness.aim !== WitnessAim.release) {
     witness.released(s.nowMs, s.log.lastIndex);
-    showWitnesses(s);
+    updateWitnessProgress(s);
     renewLease(s);
   }
   proceed(s, peer, witness);

@@ -4,13 +4,13 @@ import type { NodeId } from "../../core/message.ts";
 import { Role } from "../../core/output.ts";
 import type { RaftCore } from "../../core/raft-core.ts";
 import { RaftError } from "../../errors.ts";
-import { type AdminDesk, DONE } from "./pending-admin-requests.ts";
+import { type PendingAdminRequests, DONE } from "./pending-admin-requests.ts";
 import type { ResolvedGroupOptions } from "../group-options.ts";
 import { MemberChange } from "./member-change.ts";
 
 export interface ChangeOptions {
   /**
-   * Milliseconds until a step that is under way is given up, above 0; what was appended may still take effect.
+   * Milliseconds until a step that is in flight is given up, above 0; what was appended may still take effect.
    * Default 60 000.
    */
   readonly timeoutMs?: number;
@@ -21,14 +21,14 @@ export interface ChangeOptions {
    * directory was lost or replaced needs a new id. Default false: an id that was removed stays out.
    */
   readonly mayReturn?: boolean;
-  /** Ends the wait for nodes that have to catch up, as `timeoutMs` does. A step that is under way goes on. */
+  /** Ends the wait for nodes that have to catch up, as `timeoutMs` does. A step that is in flight goes on. */
   readonly signal?: AbortSignal | undefined;
 }
 
 export interface AdminDeps {
   readonly core: RaftCore;
   readonly nowMs: () => number;
-  readonly desk: AdminDesk;
+  readonly adminRequests: PendingAdminRequests;
   readonly options: Pick<ResolvedGroupOptions, "electionTimeoutMaxMs">;
 }
 
@@ -42,20 +42,20 @@ const TAKEOVER_ROUNDS = 10;
  */
 export class GroupAdmin {
   readonly #deps: AdminDeps;
-  readonly #desk: AdminDesk;
+  readonly #adminRequests: PendingAdminRequests;
 
   constructor(deps: AdminDeps) {
     this.#deps = deps;
-    this.#desk = deps.desk;
+    this.#adminRequests = deps.adminRequests;
   }
 
   /** Makes `to`, or with 0 the voter that has most of the log, the leader; resolves with who leads. */
   async transfer(to: NodeId): Promise<NodeId> {
     const { core, nowMs, options } = this.#deps;
-    await this.#desk.ask((token) => ({ kind: InputKind.transfer, token, to }));
+    await this.#adminRequests.ask((token) => ({ kind: InputKind.transfer, token, to }));
     const { term } = core;
     const deadlineMs = nowMs() + 2 * options.electionTimeoutMaxMs;
-    await this.#desk.until(() => {
+    await this.#adminRequests.until(() => {
       if (core.role !== Role.leader || core.term !== term) {
         if (core.leaderId !== 0) {
           return DONE;
@@ -74,9 +74,9 @@ export class GroupAdmin {
   /** Stands for election although committed entries may be missing here; resolves when this node leads. */
   async takeOver(): Promise<void> {
     const { core, nowMs, options } = this.#deps;
-    await this.#desk.ask((token) => ({ kind: InputKind.campaign, token, mayLose: true }));
+    await this.#adminRequests.ask((token) => ({ kind: InputKind.campaign, token, mayLose: true }));
     const deadlineMs = nowMs() + TAKEOVER_ROUNDS * options.electionTimeoutMaxMs;
-    await this.#desk.until(() => {
+    await this.#adminRequests.until(() => {
       if (core.role === Role.leader && core.isReadable) {
         return DONE;
       }
@@ -92,9 +92,9 @@ export class GroupAdmin {
     const { role, term, configuration } = this.#deps.core;
     // The configuration of the start is at 0, and nobody prepared it.
     if (role === Role.leader && request.action !== "prepare" && !(request.prepareIndex > 0)) {
-      throw this.#desk.errorOf({ reason: "prepareIndex", active: configuration.index });
+      throw this.#adminRequests.errorOf({ reason: "prepareIndex", active: configuration.index });
     }
-    const { index } = await this.#desk.ask((token) => ({
+    const { index } = await this.#adminRequests.ask((token) => ({
       kind: InputKind.changeConfig,
       token,
       request,
@@ -111,14 +111,14 @@ export class GroupAdmin {
     }
     const { core, nowMs } = this.#deps;
     const transfer = (to: NodeId): Promise<NodeId> => this.transfer(to);
-    const parts = { core, desk: this.#desk, nowMs, transfer };
+    const parts = { core, adminRequests: this.#adminRequests, nowMs, transfer };
     const rules = { deadlineMs: beganMs + timeoutMs, isForced: force, mayReturn, signal };
     await new MemberChange(parts, target, rules).run();
   }
 
   #committed(index: number, term: number): Promise<void> {
     const { core } = this.#deps;
-    return this.#desk.until(() => {
+    return this.#adminRequests.until(() => {
       if (core.commitIndex >= index && core.term === term) {
         return DONE;
       }

@@ -11,11 +11,11 @@ import { Role } from "../../core/output.ts";
 import type { RaftCore } from "../../core/raft-core.ts";
 import type { Member } from "../../entry/config-payload.ts";
 import { RaftError } from "../../errors.ts";
-import { type AdminDesk, DONE } from "./pending-admin-requests.ts";
+import { type PendingAdminRequests, DONE } from "./pending-admin-requests.ts";
 
 export interface MemberChangeParts {
   readonly core: RaftCore;
-  readonly desk: AdminDesk;
+  readonly adminRequests: PendingAdminRequests;
   readonly nowMs: () => number;
   /** Makes a voter the leader; rejects with DT_RAFT_TRANSFER_FAILED when it does not take over in time. */
   readonly transfer: (to: NodeId) => Promise<NodeId>;
@@ -51,7 +51,7 @@ export class MemberChange {
 
   /** Resolves when the target are the members; may be repeated after an error: what is done stays done. */
   async run(): Promise<void> {
-    const { core, desk } = this.#parts;
+    const { core, adminRequests } = this.#parts;
     await this.#untilSettled();
     this.#assertMakesSense();
     if (!this.#rules.isForced) {
@@ -63,7 +63,7 @@ export class MemberChange {
       const successors = ids.filter((id) => core.configuration.voters.includes(id));
       if (successors.length > 0) {
         await this.#handOverTo(successors);
-        throw desk.notLeader();
+        throw adminRequests.notLeader();
       }
     }
     await this.#prepare(this.#lists(), membersOf(this.#target), {
@@ -116,7 +116,7 @@ export class MemberChange {
   ): Promise<void> {
     for (;;) {
       const request = { ...this.#requestOf(next, members), ...how };
-      const answer = await this.#parts.desk.answer((token) => ({
+      const answer = await this.#parts.adminRequests.answer((token) => ({
         kind: InputKind.changeConfig,
         token,
         request,
@@ -127,18 +127,18 @@ export class MemberChange {
       const isWorthWaiting =
         answer.refusal.reason === "behind" || answer.refusal.reason === "notReady";
       if (!isWorthWaiting || this.#isOver) {
-        throw this.#parts.desk.errorOf(answer.refusal);
+        throw this.#parts.adminRequests.errorOf(answer.refusal);
       }
       await this.#untilLater();
     }
   }
 
-  /** No change is under way: the active configuration is not joint, and committed. */
+  /** No change is in flight: the active configuration is not joint, and committed. */
   #untilSettled(): Promise<void> {
     const { core, nowMs } = this.#parts;
-    return this.#parts.desk.until(() => {
+    return this.#parts.adminRequests.until(() => {
       if (core.role !== Role.leader) {
-        return { error: this.#parts.desk.notLeader() };
+        return { error: this.#parts.adminRequests.notLeader() };
       }
       const { configuration, commitIndex, isReadable } = core;
       if (isReadable && !isJoint(configuration) && configuration.index <= commitIndex) {
@@ -146,7 +146,12 @@ export class MemberChange {
       }
       return nowMs() < this.#rules.deadlineMs
         ? null
-        : { error: this.#parts.desk.errorOf({ reason: "pending", index: configuration.index }) };
+        : {
+            error: this.#parts.adminRequests.errorOf({
+              reason: "pending",
+              index: configuration.index,
+            }),
+          };
     });
   }
 
@@ -154,7 +159,7 @@ export class MemberChange {
   #untilLater(): Promise<void> {
     const { nowMs } = this.#parts;
     const fromMs = nowMs();
-    return this.#parts.desk.until(() => (nowMs() >= fromMs + RETRY_MS ? DONE : null));
+    return this.#parts.adminRequests.until(() => (nowMs() >= fromMs + RETRY_MS ? DONE : null));
   }
 
   /** Looks at all of it before the first step of several changes anything. */
@@ -164,7 +169,7 @@ export class MemberChange {
     const request = this.#requestOf(this.#lists(), membersOf(target));
     const problems = problemsOf(configuration, request);
     if (problems.length > 0) {
-      throw this.#parts.desk.errorOf({ reason: "invalid", problems });
+      throw this.#parts.adminRequests.errorOf({ reason: "invalid", problems });
     }
   }
 
@@ -206,7 +211,7 @@ export class MemberChange {
     const target = this.#lists();
     const isThere = isSameSet(voters, target.voters) && isSameSet(observers, target.observers);
     if (!isThere) {
-      throw this.#parts.desk.errorOf({ reason: "oldMembers", voters, observers });
+      throw this.#parts.adminRequests.errorOf({ reason: "oldMembers", voters, observers });
     }
   }
 }

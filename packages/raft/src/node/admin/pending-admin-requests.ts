@@ -1,8 +1,8 @@
-import type { AdminAnswer, AdminRefusal } from "../../core/membership/config-request.ts";
+import type { AdminResponse, AdminRejection } from "../../core/membership/config-request.ts";
 import type { Input } from "../../core/input.ts";
 import { RaftError, type LeaderHint } from "../../errors.ts";
 
-export interface AdminDeskDeps {
+export interface PendingAdminRequestsDeps {
   readonly onInput: (input: Input) => void;
   /** Somebody begins to wait for what turns bring. */
   readonly onWaiting: () => void;
@@ -22,15 +22,15 @@ interface Wait {
 }
 
 /** Requests of administrators that wait: for the core's answer, or for something that a later turn may bring. */
-export class AdminDesk {
-  readonly #deps: AdminDeskDeps;
-  readonly #answers = new Map<number, (answer: AdminAnswer) => void>();
+export class PendingAdminRequests {
+  readonly #deps: PendingAdminRequestsDeps;
+  readonly #answers = new Map<number, (answer: AdminResponse) => void>();
   /** Null while there are none. */
   #waits: Wait[] | null = null;
   #nextToken = 1;
   #stopped: RaftError | null = null;
 
-  constructor(deps: AdminDeskDeps) {
+  constructor(deps: PendingAdminRequestsDeps) {
     this.#deps = deps;
   }
 
@@ -39,7 +39,7 @@ export class AdminDesk {
   }
 
   /** Hands the input to the core; rejects with what the core refuses it for. */
-  async ask(make: (token: number) => Input): Promise<AdminAnswer> {
+  async ask(make: (token: number) => Input): Promise<AdminResponse> {
     const answer = await this.answer(make);
     if (answer.refusal !== null) {
       throw this.errorOf(answer.refusal);
@@ -47,8 +47,8 @@ export class AdminDesk {
     return answer;
   }
 
-  /** As `ask`, with a refusal as the answer. */
-  answer(make: (token: number) => Input): Promise<AdminAnswer> {
+  /** As `ask`, with a rejection as the answer. */
+  answer(make: (token: number) => Input): Promise<AdminResponse> {
     if (this.#stopped !== null) {
       return Promise.reject(this.#stopped);
     }
@@ -85,7 +85,7 @@ export class AdminDesk {
     }
   }
 
-  onAnswers(answers: readonly AdminAnswer[]): void {
+  onAnswers(answers: readonly AdminResponse[]): void {
     for (const answer of answers) {
       this.#answers.get(answer.token)?.(answer);
       this.#answers.delete(answer.token);
@@ -103,8 +103,8 @@ export class AdminDesk {
     this.#answers.clear();
   }
 
-  errorOf(refusal: AdminRefusal): RaftError {
-    return this.#stopped ?? refusalError(refusal, this.#deps.leader());
+  errorOf(rejection: AdminRejection): RaftError {
+    return this.#stopped ?? rejectionError(rejection, this.#deps.leader());
   }
 
   notLeader(): RaftError {
@@ -118,34 +118,34 @@ export class AdminDesk {
   }
 }
 
-/** What an administrator gets for a refusal of the core. Nothing was appended. */
-function refusalError(refusal: AdminRefusal, leader: LeaderHint | null): RaftError {
-  switch (refusal.reason) {
+/** What an administrator gets for a rejection of the core. Nothing was appended. */
+function rejectionError(rejection: AdminRejection, leader: LeaderHint | null): RaftError {
+  switch (rejection.reason) {
     case "notLeader":
       return new RaftError({ code: "DT_RAFT_NOT_LEADER", leader });
     case "notReady":
     case "notCommitted":
       return new RaftError({ code: "DT_RAFT_NOT_READY" });
     case "pending":
-      return new RaftError({ code: "DT_RAFT_CHANGE_PENDING", index: refusal.index });
+      return new RaftError({ code: "DT_RAFT_CHANGE_PENDING", index: rejection.index });
     case "transferring":
-      return new RaftError({ code: "DT_RAFT_TRANSFERRING", to: refusal.to });
+      return new RaftError({ code: "DT_RAFT_TRANSFERRING", to: rejection.to });
     case "oldMembers":
       return new RaftError({
         code: "DT_RAFT_OLD_MEMBERS",
-        voters: refusal.voters,
-        observers: refusal.observers,
+        voters: rejection.voters,
+        observers: rejection.observers,
       });
     case "invalid":
-      return new RaftError({ code: "DT_RAFT_MEMBERS_INVALID", problems: refusal.problems });
+      return new RaftError({ code: "DT_RAFT_MEMBERS_INVALID", problems: rejection.problems });
     case "behind":
-      return new RaftError({ code: "DT_RAFT_MEMBERS_BEHIND", ids: refusal.ids });
+      return new RaftError({ code: "DT_RAFT_MEMBERS_BEHIND", ids: rejection.ids });
     case "silent":
-      return new RaftError({ code: "DT_RAFT_VOTERS_SILENT", ids: refusal.ids });
+      return new RaftError({ code: "DT_RAFT_VOTERS_SILENT", ids: rejection.ids });
     case "prepareIndex":
-      return new RaftError({ code: "DT_RAFT_PREPARE_INDEX", active: refusal.active });
+      return new RaftError({ code: "DT_RAFT_PREPARE_INDEX", active: rejection.active });
     case "target":
-      return new RaftError({ code: "DT_RAFT_TRANSFER_TARGET", to: refusal.to });
+      return new RaftError({ code: "DT_RAFT_TRANSFER_TARGET", to: rejection.to });
     case "cannotCampaign":
       return new RaftError({ code: "DT_RAFT_CANNOT_CAMPAIGN" });
   }

@@ -1,4 +1,4 @@
-// Hot path: `judge`, per turn.
+// Hot path: `decide`, per turn.
 import { InputKind } from "../../core/input.ts";
 import { DiskSpace, type HeartbeatReply, type NodeId } from "../../core/message.ts";
 import { Role } from "../../core/output.ts";
@@ -33,7 +33,7 @@ export interface DiskHandoverParts {
 }
 
 /** What becomes of writes. */
-export const DiskVerdict = {
+export const DiskDecision = {
   takes: 0,
   /** Somebody else is to take over: they wait. */
   holds: 1,
@@ -42,7 +42,7 @@ export const DiskVerdict = {
   /** They are refused: the disk has too much to catch up on. */
   behind: 3,
 } as const;
-export type DiskVerdict = (typeof DiskVerdict)[keyof typeof DiskVerdict];
+export type DiskDecision = (typeof DiskDecision)[keyof typeof DiskDecision];
 
 type Reason = "full" | "behind" | "slow";
 
@@ -56,7 +56,7 @@ export class DiskHandover {
   /** When the disk took nothing last. */
   #fullMs = -Infinity;
   #isUnderWay = false;
-  #verdict: DiskVerdict = DiskVerdict.takes;
+  #decision: DiskDecision = DiskDecision.takes;
   #nextTryMs = 0;
   #nextLookMs = 0;
   #leadsSinceMs = -1;
@@ -71,9 +71,9 @@ export class DiskHandover {
     this.#peers = new DiskPeers(parts.core, parts.options);
   }
 
-  /** Writes are taken, by the last verdict. */
+  /** Writes are taken, by the last decision. */
   get isTaking(): boolean {
-    return this.#verdict === DiskVerdict.takes;
+    return this.#decision === DiskDecision.takes;
   }
 
   /** The disk of a follower is to keep the space that it has left. */
@@ -101,21 +101,21 @@ export class DiskHandover {
   }
 
   /** Once a turn; `sealedBytes` are those of entries that wait to be applied. */
-  judge(sealedBytes: number, nowMs: number, wallMs: number): DiskVerdict {
-    this.#verdict = this.#judge(sealedBytes, nowMs, wallMs);
-    return this.#verdict;
+  decide(sealedBytes: number, nowMs: number, wallMs: number): DiskDecision {
+    this.#decision = this.#decide(sealedBytes, nowMs, wallMs);
+    return this.#decision;
   }
 
-  #judge(sealedBytes: number, nowMs: number, wallMs: number): DiskVerdict {
+  #decide(sealedBytes: number, nowMs: number, wallMs: number): DiskDecision {
     const { core, writes, options } = this.#parts;
     if (core.role !== Role.leader) {
       this.#leadsSinceMs = -1;
       this.#isUnderWay = false;
-      return DiskVerdict.takes;
+      return DiskDecision.takes;
     }
     // Also one that somebody asked for: with two targets, both would campaign.
     if (core.transferTo !== 0) {
-      return this.#verdict;
+      return this.#decision;
     }
     if (this.#isUnderWay) {
       this.#isUnderWay = false;
@@ -123,18 +123,18 @@ export class DiskHandover {
     }
     this.unsyncedBytes = writes.byteLength - sealedBytes;
     if (writes.isFull) {
-      return this.#handOver("full", nowMs, wallMs) ? DiskVerdict.holds : DiskVerdict.full;
+      return this.#handOver("full", nowMs, wallMs) ? DiskDecision.holds : DiskDecision.full;
     }
     // Writes are taken again when half of the bound is free.
-    const isTaking = this.#verdict === DiskVerdict.takes;
+    const isTaking = this.#decision === DiskDecision.takes;
     if (this.unsyncedBytes > options.maxUnsyncedBytes / (isTaking ? 1 : 2)) {
-      return this.#handOver("behind", nowMs, wallMs) ? DiskVerdict.holds : DiskVerdict.behind;
+      return this.#handOver("behind", nowMs, wallMs) ? DiskDecision.holds : DiskDecision.behind;
     }
     if (nowMs >= this.#nextLookMs) {
       this.#nextLookMs = nowMs + LOOK_MS;
       this.#lookAtPace(nowMs, wallMs);
     }
-    return DiskVerdict.takes;
+    return DiskDecision.takes;
   }
 
   #lookAtPace(nowMs: number, wallMs: number): void {

@@ -5,9 +5,9 @@ const WINDOW_MS = 1000;
 const LASTS_MS = 10_000;
 
 /** How long the writes of this node take until they are durable. */
-export class DiskPace {
+export class DiskLatency {
   #underWay = 0;
-  /** Start of the oldest write under way, which mostly is the only one, and of those behind it. */
+  /** Start of the oldest write in flight, which mostly is the only one, and of those behind it. */
   #oldestMs = 0;
   readonly #laterMs: number[] = [];
   #windowMs = 0;

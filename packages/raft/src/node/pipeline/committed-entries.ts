@@ -17,7 +17,7 @@ import { isCompacted, type RaftLog } from "../../log/raft-log.ts";
 export interface GroupEntry {
   readonly index: number;
   readonly term: number;
-  /** The leader's time stamp. */
+  /** The leader's time timestamp. */
   readonly timestampMs: number;
   readonly bizType: number;
   /** May be kept unless `release` is called; nobody may change it. It keeps the batch that it came with in memory. */

@@ -8,12 +8,12 @@ import { EntryType, RECORD_HEADER_BYTES, storedBytes } from "../../entry/record.
 /** Decides about SESSION entries. */
 export interface SessionGate {
   admits(buf: Buffer, start: number, end: number, index: number, timestampMs: number): boolean;
-  /** Is told the stamp of every entry of a group that works at a level. */
+  /** Is told the timestamp of every entry of a group that works at a level. */
   readonly clock: { passTo(timestampMs: number): void };
 }
 
 /** Judges kinds of entries; throws for one that must not be passed over. */
-export interface KindJudge {
+export interface KindChecker {
   /** A LEVEL entry. */
   onLevel(payload: LevelPayload, index: number, timestampMs: number): void;
   /** Asked once for each run of entries with the same bizType, at level 1 and above. */
@@ -50,15 +50,15 @@ export class EntryCursor {
   sessionCount = 0;
   /** After an admitted SESSION entry: its result is settled before the next entry is looked at. */
   #isHeld = false;
-  readonly #judge: KindJudge | null;
+  readonly #kindChecker: KindChecker | null;
   /** The bizType that was judged last; -1 = none at this level. */
   #judged = -1;
   readonly #clock: SessionGate["clock"] | null;
 
-  constructor(gate: SessionGate | null = null, judge: KindJudge | null = null) {
+  constructor(gate: SessionGate | null = null, kindChecker: KindChecker | null = null) {
     this.#gate = gate;
     this.#clock = gate?.clock ?? null;
-    this.#judge = judge;
+    this.#kindChecker = kindChecker;
   }
 
   /** The state machine stands at an entry of this level. */
@@ -169,7 +169,7 @@ export class EntryCursor {
   #look(): void {
     this.#clock?.passTo(this.timestampMs);
     if (this.bizType !== this.#judged) {
-      this.#judge?.onKind(this.bizType, this.level, this.index);
+      this.#kindChecker?.onKind(this.bizType, this.level, this.index);
       this.#judged = this.bizType;
     }
   }
@@ -179,10 +179,10 @@ export class EntryCursor {
     this.index = index;
     if (type === EntryType.level) {
       const payload = readLevel(this.buf, here + RECORD_HEADER_BYTES, here + length);
-      this.#judge?.onLevel(payload, index, readUint64(this.buf, here + 28));
+      this.#kindChecker?.onLevel(payload, index, readUint64(this.buf, here + 28));
       this.startAt(payload.level);
     } else if (type !== EntryType.session) {
-      this.#judge?.onUnknownType(type, index);
+      this.#kindChecker?.onUnknownType(type, index);
     }
   }
 

@@ -5,7 +5,7 @@ import type { Message } from "../../core/message.ts";
 import type { RaftCore } from "../../core/raft-core.ts";
 
 /** What arrived for a group since its last turn. A list is null while it is empty. */
-export class Arrivals {
+export class Inbox {
   #messages: Input[] | null = null;
   #inputs: Input[] | null = null;
   #persisted: IoId | null = null;

@@ -1,6 +1,6 @@
 import { KNOWN_LEVEL, type LevelPayload } from "../../entry/level-payload.ts";
 import { RaftError } from "../../errors.ts";
-import type { KindJudge } from "./entry-cursor.ts";
+import type { KindChecker } from "./entry-cursor.ts";
 import type { SessionStage } from "../sessions/session-stage.ts";
 import type { StateMachine } from "../state-machine.ts";
 
@@ -8,7 +8,7 @@ import type { StateMachine } from "../state-machine.ts";
  * Stops a replica before an entry that only another version can apply: to pass over it would part this replica from
  * the others without a word. Where a leader is asked to append such an entry, it refuses.
  */
-export class KindCheck<R> implements KindJudge {
+export class KindCheck<R> implements KindChecker {
   readonly #groupId: number;
   readonly #accepts: ((bizType: number, level: number) => boolean) | null;
   readonly #sessions: SessionStage<R> | null;
@@ -35,9 +35,9 @@ export class KindCheck<R> implements KindJudge {
   }
 
   onKind(bizType: number, level: number, index: number): void {
-    const refusal = this.refuse(bizType, level, index);
-    if (refusal !== null) {
-      throw refusal;
+    const rejection = this.reject(bizType, level, index);
+    if (rejection !== null) {
+      throw rejection;
     }
   }
 
@@ -46,7 +46,7 @@ export class KindCheck<R> implements KindJudge {
   }
 
   /** Why an entry with this bizType is not for the state machine, or null. `index` 0 = it is in no log yet. */
-  refuse(bizType: number, level: number, index: number): RaftError | null {
+  reject(bizType: number, level: number, index: number): RaftError | null {
     return level === 0 || this.#accepts === null || this.#accepts(bizType, level)
       ? null
       : this.#unknown(`bizType ${bizType}`, level, index);

@@ -5,7 +5,7 @@ import type { LogReadRequest, Output } from "../../core/output.ts";
 import type { EntryBatch } from "../../entry/entry-batch.ts";
 import { isCorrupt, type RaftLog } from "../../log/raft-log.ts";
 import type { DiskHandover } from "../disk/disk-handover.ts";
-import type { GroupStanding } from "../group-availability.ts";
+import type { GroupAvailability } from "../group-availability.ts";
 import type { Logger } from "../logger.ts";
 import type { ReadQueue } from "./read-queue.ts";
 import type { RaftTransport } from "../transport.ts";
@@ -16,7 +16,7 @@ export interface OutputTargets {
   readonly incarnation: number | undefined;
   readonly log: RaftLog;
   /** Says what reads get whose leader stepped down. */
-  readonly standing: GroupStanding;
+  readonly availability: GroupAvailability;
   readonly writes: WriteStage;
   readonly reads: ReadQueue;
   readonly disk: DiskHandover;
@@ -30,7 +30,7 @@ export interface OutputTargets {
 }
 
 /** Does what the core asks of disk, network and waiting reads. */
-export class OutputCarrier {
+export class OutputExecutor {
   readonly #to: OutputTargets;
   /** What every message and write needs is at hand. */
   readonly #groupId: number;
@@ -50,7 +50,7 @@ export class OutputCarrier {
     this.#writes = targets.writes;
   }
 
-  carry(output: Output): void {
+  execute(output: Output): void {
     if (output.write !== null) {
       this.#writes.submit(output.write);
     }
@@ -64,7 +64,7 @@ export class OutputCarrier {
       this.#to.reads.grant(token, index);
     }
     for (const { token } of output.readDrops) {
-      this.#to.reads.drop(token, this.#to.standing.notLeader);
+      this.#to.reads.drop(token, this.#to.availability.notLeader);
     }
     if (output.proposeDrops.length > 0) {
       // Batches are sealed right before the step, on the core's own position: a drop is a bug of the group.

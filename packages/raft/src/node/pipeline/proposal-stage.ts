@@ -14,9 +14,9 @@ import {
 } from "../../entry/session-prefix.ts";
 import { RaftError } from "../../errors.ts";
 import type { ApplyStage } from "./apply-stage.ts";
-import { type DiskHandover, DiskVerdict } from "../disk/disk-handover.ts";
+import { type DiskHandover, DiskDecision } from "../disk/disk-handover.ts";
 import type { ResolvedGroupOptions } from "../group-options.ts";
-import type { GroupStanding } from "../group-availability.ts";
+import type { GroupAvailability } from "../group-availability.ts";
 import type { ProposalQueue } from "./proposal-queue.ts";
 import { CallProposal, handleCall, presentCall, SessionCall } from "../sessions/session-call.ts";
 import type { SessionStage } from "../sessions/session-stage.ts";
@@ -36,7 +36,7 @@ export interface ProposalParts<R> {
   readonly applies: ApplyStage<R>;
   /** Null when the state machine keeps no results. */
   readonly sessions: SessionStage<R> | null;
-  readonly standing: GroupStanding;
+  readonly availability: GroupAvailability;
   readonly signal: TurnSignal;
   readonly transport: Pick<RaftTransport, "maxPayloadBytes">;
   readonly drawSecret: () => bigint;
@@ -48,7 +48,7 @@ export class ProposalStage<R> {
   readonly #queue: ProposalQueue<R>;
   /** A call of a session was ever handed in: proposals may be of one. */
   #hasCalls = false;
-  #verdict: DiskVerdict = DiskVerdict.takes;
+  #decision: DiskDecision = DiskDecision.takes;
   /** Writes wait for a successor to be known until then, see `loseLeadership`; 0 = they do not. */
   #heldUntilMs = 0;
   /** This node led at the last `step`. */
@@ -66,7 +66,7 @@ export class ProposalStage<R> {
 
   /** Writes are taken, and none waits for more than the other members. */
   get isFlowing(): boolean {
-    const isTaking = this.#verdict === DiskVerdict.takes && this.#heldUntilMs === 0;
+    const isTaking = this.#decision === DiskDecision.takes && this.#heldUntilMs === 0;
     return isTaking && (!this.#wasLeading || this.#queue.pendingCount === 0);
   }
 
@@ -84,13 +84,13 @@ export class ProposalStage<R> {
     proposal: Proposal<R>,
   ): void {
     const { kinds, level } = this.#parts.applies;
-    const refusal =
+    const rejection =
       wrongEntry(bizType, payload, start, end) ??
-      this.#refuse(end - start) ??
-      this.#refuseTerm(proposal.onlyInTerm) ??
-      kinds.refuse(bizType, level, 0);
-    if (refusal !== null) {
-      proposal.fail(refusal);
+      this.#reject(end - start) ??
+      this.#rejectTerm(proposal.onlyInTerm) ??
+      kinds.reject(bizType, level, 0);
+    if (rejection !== null) {
+      proposal.fail(rejection);
       return;
     }
     const call = this.#hasCalls ? presentCall(this) : null;
@@ -111,9 +111,9 @@ export class ProposalStage<R> {
   /** As `RaftGroup.openSession`. */
   openSession(owner: bigint, opening: SessionWaiter): void {
     const { sessions, drawSecret, signal } = this.#parts;
-    const refusal = sessions === null ? this.#noSessions() : this.#refuse(SESSION_OPENING_BYTES);
-    if (refusal !== null) {
-      opening.fail(refusal);
+    const rejection = sessions === null ? this.#noSessions() : this.#reject(SESSION_OPENING_BYTES);
+    if (rejection !== null) {
+      opening.fail(rejection);
       return;
     }
     const secret = drawSecret();
@@ -153,18 +153,18 @@ export class ProposalStage<R> {
       return;
     }
     this.#wasLeading = isLeading;
-    const { core, disk, standing } = this.#parts;
+    const { core, disk, availability } = this.#parts;
     if (isLeading && this.#queue.isPendingBarredFrom(core.term)) {
       // They have waited through a transfer, and this node leads again.
-      const hint = { code: "DT_RAFT_NOT_LEADER", leader: standing.leader() } as const;
+      const hint = { code: "DT_RAFT_NOT_LEADER", leader: availability.leader() } as const;
       this.#queue.failPending(new RaftError(hint));
     }
-    const verdict = disk.judge(this.#queue.sealedBytes, nowMs, wallMs);
-    if (verdict !== this.#verdict) {
-      this.#verdict = verdict;
-      this.#onVerdict();
+    const decision = disk.decide(this.#queue.sealedBytes, nowMs, wallMs);
+    if (decision !== this.#decision) {
+      this.#decision = decision;
+      this.#onDecision();
     }
-    const isHeld = core.transferTo !== 0 || verdict !== DiskVerdict.takes;
+    const isHeld = core.transferTo !== 0 || decision !== DiskDecision.takes;
     if (this.#queue.pendingCount === 0 || !isLeading || isHeld) {
       return;
     }
@@ -177,13 +177,13 @@ export class ProposalStage<R> {
 
   /** Writes that waited for a transfer wait on until the successor is known, so that they can be told where it is. */
   loseLeadership(wasTransferring: boolean, nowMs: number): void {
-    const { core, options, standing } = this.#parts;
+    const { core, options, availability } = this.#parts;
     const lost = new RaftError({ code: "DT_RAFT_LEADERSHIP_LOST", term: core.term });
     if (wasTransferring) {
       this.#heldUntilMs = nowMs + options.electionTimeoutMinMs;
       this.#queue.failSealed(lost);
     } else {
-      const hint = { code: "DT_RAFT_NOT_LEADER", leader: standing.leader() } as const;
+      const hint = { code: "DT_RAFT_NOT_LEADER", leader: availability.leader() } as const;
       this.#queue.failAll(new RaftError(hint), lost);
     }
   }
@@ -193,12 +193,12 @@ export class ProposalStage<R> {
     if (this.#heldUntilMs === 0) {
       return;
     }
-    const { core, standing } = this.#parts;
+    const { core, availability } = this.#parts;
     if (core.role === Role.leader) {
       this.#heldUntilMs = 0;
     } else if (core.leaderId !== 0 || nowMs >= this.#heldUntilMs) {
       this.#heldUntilMs = 0;
-      this.#queue.failAll(standing.notLeader, standing.notLeader);
+      this.#queue.failAll(availability.notLeader, availability.notLeader);
     }
   }
 
@@ -211,16 +211,16 @@ export class ProposalStage<R> {
     this.#queue.failAll(error, taken);
   }
 
-  #refuse(payloadBytes: number): RaftError | null {
-    const { core, options, standing, transport } = this.#parts;
+  #reject(payloadBytes: number): RaftError | null {
+    const { core, options, availability, transport } = this.#parts;
     const { maxEntryBytes, maxPendingProposals, maxPendingBytes } = options;
     const pending = this.#queue.count;
     const pendingBytes = this.#queue.byteLength;
-    if (standing.refusal !== null) {
-      return standing.refusal;
+    if (availability.rejection !== null) {
+      return availability.rejection;
     }
     if (core.role !== Role.leader && this.#heldUntilMs === 0) {
-      return standing.notLeader;
+      return availability.notLeader;
     }
     // An entry that a member cannot receive would block all later entries on their way to it.
     const maxPayloadBytes =
@@ -236,39 +236,39 @@ export class ProposalStage<R> {
     if (pending >= maxPendingProposals || pendingBytes + payloadBytes > maxPendingBytes) {
       return new RaftError({ code: "DT_RAFT_PROPOSALS_FULL", pending, pendingBytes });
     }
-    return this.#diskRefusal(null);
+    return this.#diskRejection(null);
   }
 
-  #refuseTerm(onlyInTerm: number | undefined): RaftError | null {
-    const { core, standing } = this.#parts;
+  #rejectTerm(onlyInTerm: number | undefined): RaftError | null {
+    const { core, availability } = this.#parts;
     return onlyInTerm === undefined || (core.role === Role.leader && core.term === onlyInTerm)
       ? null
-      : standing.notLeader;
+      : availability.notLeader;
   }
 
   /** A disk that takes nothing ends the waits when nobody takes over. */
-  #onVerdict(): void {
+  #onDecision(): void {
     const { disk } = this.#parts;
-    const refusal = this.#diskRefusal(disk.cause);
-    if (this.#verdict === DiskVerdict.full && refusal !== null) {
+    const rejection = this.#diskRejection(disk.cause);
+    if (this.#decision === DiskDecision.full && rejection !== null) {
       const options = { cause: disk.cause };
       this.#queue.failAll(
-        refusal,
+        rejection,
         new RaftError({ code: "DT_RAFT_NO_SPACE", taken: true }, options),
       );
-    } else if (refusal !== null) {
+    } else if (rejection !== null) {
       // Entries that have left for the others may be committed there.
-      this.#queue.failPending(refusal);
+      this.#queue.failPending(rejection);
     }
   }
 
   /** What new writes get while the disk takes none; null when they are taken, perhaps to wait. */
-  #diskRefusal(cause: Error | null): RaftError | null {
-    if (this.#verdict === DiskVerdict.full) {
+  #diskRejection(cause: Error | null): RaftError | null {
+    if (this.#decision === DiskDecision.full) {
       const options = cause === null ? {} : { cause };
       return new RaftError({ code: "DT_RAFT_NO_SPACE", taken: false }, options);
     }
-    if (this.#verdict === DiskVerdict.behind) {
+    if (this.#decision === DiskDecision.behind) {
       const pendingBytes = this.#parts.disk.unsyncedBytes;
       return new RaftError({
         code: "DT_RAFT_PROPOSALS_FULL",

@@ -25,14 +25,14 @@ export class ReadFastPath<R> {
   readonly #defer = (work: () => void): void => this.#clock.defer(work);
   readonly #onRoundDue = (): void => {
     this.#isRoundRequested = false;
-    if (this.#parts.standing.stopped === null) {
+    if (this.#parts.availability.stopped === null) {
       this.#startRound();
     }
   };
 
   readonly #setTimer = (): void => {
-    const { core, standing } = this.#parts;
-    this.#isTimerSet = core.roundDueMs !== Infinity && standing.stopped === null;
+    const { core, availability } = this.#parts;
+    this.#isTimerSet = core.roundDueMs !== Infinity && availability.stopped === null;
     if (this.#isTimerSet) {
       this.#clock.setTimer(core.roundDueMs, this.#onTimer);
     }
@@ -56,14 +56,14 @@ export class ReadFastPath<R> {
 
   /** Handles a heartbeat or its reply of the current term. Returns false for a message that needs a turn. */
   tryHandle(message: Message): boolean {
-    const { core, desk, signal } = this.#parts;
+    const { core, adminRequests, signal } = this.#parts;
     const isHandled =
       message.kind === MessageKind.heartbeat
         ? this.#reply(message)
         : message.kind === MessageKind.heartbeatReply && this.#confirm(message);
     if (isHandled && core.isRoundDue) {
       this.#requestRound();
-    } else if (isHandled && (core.hasOutput || desk.isBusy)) {
+    } else if (isHandled && (core.hasOutput || adminRequests.isBusy)) {
       signal.give();
     }
     return isHandled;
@@ -90,19 +90,19 @@ export class ReadFastPath<R> {
   }
 
   #startRound(): void {
-    const { sleep } = this.#ticks;
-    if (sleep.isAsleep) {
-      sleep.wake();
+    const { quiescence } = this.#ticks;
+    if (quiescence.isAsleep) {
+      quiescence.wake();
     }
-    const { applies, carrier, core, desk, reads, signal } = this.#parts;
+    const { applies, executor, core, adminRequests, reads, signal } = this.#parts;
     const nowMs = this.#clock.nowMs();
     const wallMs = this.#clock.wallMs();
     reads.step(nowMs, wallMs);
     for (const heartbeat of core.takeRound(nowMs, wallMs)) {
-      carrier.send(heartbeat);
+      executor.send(heartbeat);
     }
     reads.queue.serve(applies.appliedIndex);
-    if (core.hasOutput || desk.isBusy) {
+    if (core.hasOutput || adminRequests.isBusy) {
       signal.give();
     }
     this.watchRound();
@@ -110,10 +110,10 @@ export class ReadFastPath<R> {
 
   /** The reply does not depend on anything being durable or applied on this node. */
   #reply(heartbeat: Heartbeat): boolean {
-    const { core, carrier } = this.#parts;
+    const { core, executor } = this.#parts;
     const reply = core.answerHeartbeat(heartbeat, this.#clock.nowMs(), this.#clock.wallMs());
     if (reply !== null) {
-      carrier.send(reply);
+      executor.send(reply);
     }
     return reply !== null;
   }

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { HandDriven, ofKind } from "../../core/hand-driven.test.kit.ts";
 import { MessageKind } from "../../core/message.ts";
 import { accepted } from "../../core/messages.test.kit.ts";
-import type { GroupStanding } from "../group-availability.ts";
+import type { GroupAvailability } from "../group-availability.ts";
 import { ReadStage } from "./read-stage.ts";
 import { TurnSignal } from "../scheduler/turn-signal.ts";
 
@@ -18,7 +18,7 @@ test("Q13 a read that begins late in a turn is not served by a lease that ended 
     core,
     clock,
     applies: { appliedIndex: core.commitIndex },
-    standing: { refusal: null } as GroupStanding,
+    availability: { rejection: null } as GroupAvailability,
     signal: new TurnSignal(new Dispatcher({ clock }).group("reads")),
     options: { maxPendingReads: 10 },
   });

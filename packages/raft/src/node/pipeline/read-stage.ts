@@ -4,9 +4,9 @@ import { Role } from "../../core/output.ts";
 import type { RaftCore } from "../../core/raft-core.ts";
 import { RaftError } from "../../errors.ts";
 import type { ApplyStage } from "./apply-stage.ts";
-import type { GroupSleep } from "../quiesce/group-quiescence.ts";
+import type { GroupQuiescence } from "../quiesce/group-quiescence.ts";
 import type { ResolvedGroupOptions } from "../group-options.ts";
-import type { GroupStanding } from "../group-availability.ts";
+import type { GroupAvailability } from "../group-availability.ts";
 import { ReadQueue } from "./read-queue.ts";
 import type { Freshness, ReadWaiter } from "../state-machine.ts";
 import type { TurnSignal } from "../scheduler/turn-signal.ts";
@@ -16,7 +16,7 @@ export interface ReadParts {
   readonly core: RaftCore;
   readonly clock: Clock;
   readonly applies: Pick<ApplyStage<unknown>, "appliedIndex">;
-  readonly standing: GroupStanding;
+  readonly availability: GroupAvailability;
   readonly signal: TurnSignal;
   readonly options: Pick<ResolvedGroupOptions, "maxPendingReads">;
   readonly waiters?: WaiterGuard;
@@ -29,7 +29,7 @@ export class ReadStage {
   /** Told of each read that waits at a leader, instead of the signal for a turn. */
   onWaiting: (() => void) | null = null;
   /** Of the group; what it says of the others is looked up when it matters. */
-  sleep: GroupSleep | null = null;
+  quiescence: GroupQuiescence | null = null;
   readonly #parts: ReadParts;
   /** The clocks were compared in this turn of the event loop. */
   #isClockSeen = false;
@@ -44,10 +44,10 @@ export class ReadStage {
 
   /** As `RaftGroup.canReadNow`. */
   canReadNow(): boolean {
-    const { core, standing, applies } = this.#parts;
+    const { core, availability, applies } = this.#parts;
     return (
       core.isReadable &&
-      standing.refusal === null &&
+      availability.rejection === null &&
       applies.appliedIndex >= core.commitIndex &&
       this.#hasLease()
     );
@@ -55,11 +55,11 @@ export class ReadStage {
 
   /** As `RaftGroup.read`. */
   read(waiter: ReadWaiter, mayAskLeader: boolean): void {
-    const { core, standing, signal, options } = this.#parts;
-    if (standing.refusal !== null) {
-      waiter.fail(standing.refusal);
+    const { core, availability, signal, options } = this.#parts;
+    if (availability.rejection !== null) {
+      waiter.fail(availability.rejection);
     } else if (core.role !== Role.leader && (!mayAskLeader || core.leaderId === 0)) {
-      waiter.fail(standing.notLeader);
+      waiter.fail(availability.notLeader);
     } else if (this.queue.count >= options.maxPendingReads) {
       waiter.fail(new RaftError({ code: "DT_RAFT_READS_FULL", pending: this.queue.count }));
     } else {
@@ -75,8 +75,8 @@ export class ReadStage {
   /** How old what a stale read sees may be. */
   freshness(): Freshness {
     const { core, applies, clock } = this.#parts;
-    if (this.sleep?.isAsleep === true) {
-      this.sleep.catchUp();
+    if (this.quiescence?.isAsleep === true) {
+      this.quiescence.catchUp();
     }
     this.#compareClocks();
     const nowMs = clock.nowMs();
@@ -110,13 +110,13 @@ export class ReadStage {
     }
     this.#compareClocks();
     const isHeld = clock.nowMs() < core.leaseUntilMs();
-    return isHeld || (this.sleep?.isAsleep === true && this.#hasSleptOn(this.sleep));
+    return isHeld || (this.quiescence?.isAsleep === true && this.#hasSleptOn(this.quiescence));
   }
 
-  /** Beats have renewed the lease, and the core has not heard of it. */
-  #hasSleptOn(sleep: GroupSleep): boolean {
+  /** Node heartbeats have renewed the lease, and the core has not heard of it. */
+  #hasSleptOn(quiescence: GroupQuiescence): boolean {
     const { core, clock } = this.#parts;
-    sleep.catchUp();
+    quiescence.catchUp();
     return clock.nowMs() < core.leaseUntilMs();
   }
 

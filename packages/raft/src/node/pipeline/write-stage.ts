@@ -2,7 +2,7 @@ import type { Clock } from "@dt/fiber";
 import type { IoId } from "../../core/log/log-state.ts";
 import type { Write } from "../../core/output.ts";
 import { isNoSpace, type RaftLog } from "../../log/raft-log.ts";
-import { DiskPace } from "../disk/disk-latency.ts";
+import { DiskLatency } from "../disk/disk-latency.ts";
 
 export interface WriteListener {
   /** This write, and so every earlier one, is durable. */
@@ -30,7 +30,7 @@ export class WriteStage {
   #refused: Write[] = [];
   /** Submitted while there are refused ones; behind them. */
   #held: Write[] = [];
-  readonly #pace = new DiskPace();
+  readonly #pace = new DiskLatency();
   readonly #clock: Pick<Clock, "nowMs">;
   #bytes = 0;
   /** Bytes of all entries so far. */
@@ -54,7 +54,7 @@ export class WriteStage {
     return this.#pace.writeMs(this.#clock.nowMs());
   }
 
-  /** True from the first refusal for lack of space until a write goes through again. */
+  /** True from the first rejection for lack of space until a write goes through again. */
   get isFull(): boolean {
     return this.#isFull;
   }

@@ -1,28 +1,28 @@
-import { type Input, InputKind, type NodeSigns } from "../../core/input.ts";
+import { type Input, InputKind, type NodeLiveness } from "../../core/input.ts";
 import type { NodeId } from "../../core/message.ts";
 import type { CoreOptions } from "../../core/options.ts";
 import type { RaftCore } from "../../core/raft-core.ts";
 import { Role } from "../../core/output.ts";
 import { quorumSize } from "../../core/membership/membership.ts";
-import type { SleepNotice } from "./node-heartbeat.ts";
+import type { QuiescenceNotice } from "./node-heartbeat.ts";
 
-/** What a group needs of its node's `SleepingGroups`. */
+/** What a group needs of its node's `QuiescentGroups`. */
 interface QuiescenceHost {
-  register(group: GroupSleep): void;
-  unregister(group: GroupSleep): void;
+  register(group: GroupQuiescence): void;
+  unregister(group: GroupQuiescence): void;
   areAble(nodes: readonly NodeId[]): boolean;
   add(
-    group: GroupSleep,
+    group: GroupQuiescence,
     nodes: readonly NodeId[],
     absent: readonly NodeId[],
-    notice: SleepNotice | null,
+    notice: QuiescenceNotice | null,
   ): void;
-  remove(group: GroupSleep, nodes: readonly NodeId[], absent: readonly NodeId[]): void;
-  signsOf(id: NodeId, sinceMs: number): NodeSigns;
+  remove(group: GroupQuiescence, nodes: readonly NodeId[], absent: readonly NodeId[]): void;
+  livenessOf(id: NodeId, sinceMs: number): NodeLiveness;
 }
 
 /** The group, as its sleep needs it. */
-export interface Sleeper {
+export interface Quiescible {
   readonly core: RaftCore;
   readonly options: Pick<
     CoreOptions,
@@ -30,7 +30,7 @@ export interface Sleeper {
   >;
   /** Steps the core at once. */
   step(input: Input): void;
-  /** Nothing waits, and nothing is under way, but what the core knows of. */
+  /** Nothing waits, and nothing is in flight, but what the core knows of. */
   isIdle(): boolean;
   /** It needs ticks again, the first one at once. */
   onAwake(): void;
@@ -42,47 +42,47 @@ export interface Sleeper {
  * One member of a group that sleeps while there is nothing to do: it gets no ticks, and sends nothing. The leader decides
  * it for all. Whatever happens to one member wakes it, and it wakes the others.
  */
-export class GroupSleep {
+export class GroupQuiescence {
   readonly groupId: number;
   readonly incarnation: number;
   isAsleep = false;
-  readonly #sleeper: Sleeper;
+  readonly #quiescible: Quiescible;
   /** Null where groups do not sleep. */
   readonly #groups: QuiescenceHost | null;
   /** Since when nothing was asked of the leader, and what had been until then. */
   #quietSinceMs = 0;
   #quietAt = -1;
-  #asleepSinceMs = 0;
+  #quiescentSinceMs = 0;
   /** The nodes that answer for those of its members that it depends on. */
   #peers: readonly NodeId[] = [];
   /** Members that were silent when the group fell asleep, or have been since. */
   #absent: readonly NodeId[] = [];
 
   constructor(
-    { groupId, incarnation }: Pick<SleepNotice, "groupId" | "incarnation">,
-    sleeper: Sleeper,
+    { groupId, incarnation }: Pick<QuiescenceNotice, "groupId" | "incarnation">,
+    quiescible: Quiescible,
     groups: QuiescenceHost | null,
   ) {
     this.groupId = groupId;
     this.incarnation = incarnation;
-    this.#sleeper = sleeper;
+    this.#quiescible = quiescible;
     this.#groups = groups;
     groups?.register(this);
   }
 
   /** How long a node may be silent before its groups wake: a part of the time after which they elect another leader. */
   get patienceMs(): number {
-    const { electionTimeoutMinMs, heartbeatMs } = this.#sleeper.options;
+    const { electionTimeoutMinMs, heartbeatMs } = this.#quiescible.options;
     return electionTimeoutMinMs - heartbeatMs;
   }
 
   get heartbeatMs(): number {
-    return this.#sleeper.options.heartbeatMs;
+    return this.#quiescible.options.heartbeatMs;
   }
 
   /** At a tick of a group that is awake: a leader that had nothing to do for an election timeout puts it to sleep. */
   onTick(nowMs: number): void {
-    const { core, options } = this.#sleeper;
+    const { core, options } = this.#quiescible;
     if (this.#groups === null || core.role !== Role.leader) {
       return;
     }
@@ -93,12 +93,12 @@ export class GroupSleep {
       return;
     }
     const isQuietForLong = nowMs - this.#quietSinceMs >= options.electionTimeoutMaxMs;
-    if (!isQuietForLong || !core.isAnswered || !this.#sleeper.isIdle()) {
+    if (!isQuietForLong || !core.isAnswered || !this.#quiescible.isIdle()) {
       return;
     }
     const peers = core.companions();
     if (this.#groups.areAble(peers)) {
-      this.#fallAsleep(peers, nowMs);
+      this.#quiesce(peers, nowMs);
       const ids = core.progress().map(({ id }) => id);
       const { witnesses = [] } = core.configuration;
       this.#absent = ids.filter((id) => !peers.includes(id) && !witnesses.includes(id));
@@ -109,17 +109,17 @@ export class GroupSleep {
   }
 
   /** The leader has nothing to do. False when this member has: it stays awake. */
-  onNotice(from: NodeId, { incarnation, term, index }: SleepNotice, nowMs: number): boolean {
-    const { core } = this.#sleeper;
+  onNotice(from: NodeId, { incarnation, term, index }: QuiescenceNotice, nowMs: number): boolean {
+    const { core } = this.#quiescible;
     if (
       incarnation !== this.incarnation ||
       !core.hasAllOf(from, term, index) ||
-      !this.#sleeper.isIdle()
+      !this.#quiescible.isIdle()
     ) {
       return false;
     }
     if (!this.isAsleep) {
-      this.#fallAsleep([from], nowMs);
+      this.#quiesce([from], nowMs);
       this.#groups?.add(this, this.#peers, [], null);
     }
     return true;
@@ -127,10 +127,10 @@ export class GroupSleep {
 
   /** Leader: goes on sleeping without its member on a node that is silent. False when the others are too few for that. */
   goOnWithout(id: NodeId): boolean {
-    const { voters, nextVoters, witnesses = [] } = this.#sleeper.core.configuration;
+    const { voters, nextVoters, witnesses = [] } = this.#quiescible.core.configuration;
     const peers = this.#peers.filter((peer) => peer !== id);
     const votes = voters.filter(
-      (voter) => voter === this.#sleeper.core.id || peers.includes(voter),
+      (voter) => voter === this.#quiescible.core.id || peers.includes(voter),
     );
     if (nextVoters.length + witnesses.length > 0 || votes.length < quorumSize(voters.length)) {
       return false;
@@ -147,19 +147,21 @@ export class GroupSleep {
       this.isAsleep = false;
       this.#quietAt = -1;
       this.#groups?.remove(this, this.#peers, this.#absent);
-      this.#sleeper.onAwake();
+      this.#quiescible.onAwake();
     }
   }
 
   /** Lets the core know what the nodes said of each other while the group slept; it sleeps on. */
   catchUp(): void {
-    const signs = this.#peers.flatMap((id) => this.#groups?.signsOf(id, this.#asleepSinceMs) ?? []);
-    this.#sleeper.step({ kind: InputKind.heard, signs });
+    const signs = this.#peers.flatMap(
+      (id) => this.#groups?.livenessOf(id, this.#quiescentSinceMs) ?? [],
+    );
+    this.#quiescible.step({ kind: InputKind.heard, signs });
   }
 
   onLook(): void {
     this.catchUp();
-    this.#sleeper.onLook();
+    this.#quiescible.onLook();
   }
 
   /** The group ends here: the other members have to go on without this one. */
@@ -168,10 +170,10 @@ export class GroupSleep {
     this.#groups?.unregister(this);
   }
 
-  #fallAsleep(peers: readonly NodeId[], nowMs: number): void {
+  #quiesce(peers: readonly NodeId[], nowMs: number): void {
     this.isAsleep = true;
     this.#peers = peers;
     this.#absent = [];
-    this.#asleepSinceMs = nowMs;
+    this.#quiescentSinceMs = nowMs;
   }
 }

@@ -1,17 +1,17 @@
 import type { Clock, TimerHandle } from "@dt/fiber";
 import type { NodeId } from "../../core/message.ts";
-import type { NodeSigns } from "../../core/input.ts";
-import type { Beat, SleepNotice } from "./node-heartbeat.ts";
-import type { GroupSleep } from "./group-quiescence.ts";
-import { Neighbour } from "./peer-node.ts";
+import type { NodeLiveness } from "../../core/input.ts";
+import type { NodeHeartbeat, QuiescenceNotice } from "./node-heartbeat.ts";
+import type { GroupQuiescence } from "./group-quiescence.ts";
+import { PeerNode } from "./peer-node.ts";
 
-export interface SleepParts {
+export interface QuiescenceParts {
   /** Names this run of the node: above 0, and another one each time. */
   readonly run: number;
   readonly clock: Clock;
-  /** Best effort; beats to one node stay in order. */
-  readonly send: (to: NodeId, beat: Beat) => void;
-  /** Whether the node is connected and knows beats. */
+  /** Best effort; node heartbeats to one node stay in order. */
+  readonly send: (to: NodeId, heartbeat: NodeHeartbeat) => void;
+  /** Whether the node is connected and knows node heartbeats. */
   readonly isAble: (id: NodeId) => boolean;
 }
 
@@ -21,56 +21,56 @@ const LOOK_MS = 10_000;
 const GREETING_MS = 1000;
 
 /**
- * The groups of this node that sleep. Beats between the nodes stand for the heartbeats of all of them: a node that is
+ * The groups of this node that sleep. Node heartbeats between the nodes stand for the heartbeats of all of them: a node that is
  * silent for most of an election timeout wakes those that need it, and one that has missed something wakes all that sleep
  * together with it.
  */
-export class SleepingGroups {
-  readonly #parts: SleepParts;
+export class QuiescentGroups {
+  readonly #parts: QuiescenceParts;
   /** All groups of the node, awake ones too. */
-  readonly #groups = new Map<number, GroupSleep>();
-  readonly #sleeping = new Set<GroupSleep>();
+  readonly #groups = new Map<number, GroupQuiescence>();
+  readonly #quiescent = new Set<GroupQuiescence>();
   /** Few: found by looking at each. */
-  readonly #neighbours: Neighbour[] = [];
+  readonly #peerNodes: PeerNode[] = [];
   /** The shortest heartbeat of those that sleep. */
-  #beatMs = Infinity;
+  #nodeHeartbeatMs = Infinity;
   #timer: TimerHandle | null = null;
   #dueMs = 0;
   #wasLate = false;
   #isFlushDue = false;
   #isClosed = false;
   /** Goes round those that sleep. */
-  #looks: Iterator<GroupSleep> = this.#sleeping.values();
+  #looks: Iterator<GroupQuiescence> = this.#quiescent.values();
   readonly #onTimer = (): void => this.#tick();
   readonly #flush = (): void => {
     this.#isFlushDue = false;
-    for (const node of this.#neighbours) {
+    for (const node of this.#peerNodes) {
       if (node.hasNews) {
         this.#send(node, NO_TIMES);
       }
     }
   };
 
-  constructor(parts: SleepParts) {
+  constructor(parts: QuiescenceParts) {
     this.#parts = parts;
   }
 
   /** How many groups sleep. */
   get count(): number {
-    return this.#sleeping.size;
+    return this.#quiescent.size;
   }
 
-  register(group: GroupSleep): void {
+  register(group: GroupQuiescence): void {
     this.#groups.set(group.groupId, group);
   }
 
-  unregister(group: GroupSleep): void {
+  unregister(group: GroupQuiescence): void {
     if (this.#groups.get(group.groupId) === group) {
       this.#groups.delete(group.groupId);
     }
   }
 
-  /** Whether groups can sleep together with their members on these nodes. One that was never heard is asked for a beat. */
+  /** Whether groups can sleep together with their members on these nodes. One that was never heard is asked for a node heartbeat. */
   areAble(nodes: readonly NodeId[]): boolean {
     return nodes.filter((id) => !this.#isAble(id)).length === 0;
   }
@@ -80,43 +80,43 @@ export class SleepingGroups {
    * leads it and tells them.
    */
   add(
-    group: GroupSleep,
+    group: GroupQuiescence,
     nodes: readonly NodeId[],
     absent: readonly NodeId[],
-    notice: SleepNotice | null,
+    notice: QuiescenceNotice | null,
   ): void {
     const nowMs = this.#parts.clock.nowMs();
-    this.#sleeping.add(group);
-    this.#beatMs = Math.min(this.#beatMs, group.heartbeatMs);
+    this.#quiescent.add(group);
+    this.#nodeHeartbeatMs = Math.min(this.#nodeHeartbeatMs, group.heartbeatMs);
     for (const id of nodes) {
-      const node = this.#neighbour(id);
+      const node = this.#peerNode(id);
       node.add(group, notice !== null, nowMs);
       if (notice !== null) {
         this.#tell(node, notice);
       }
     }
     for (const id of absent) {
-      this.#neighbour(id).missing.add(group);
+      this.#peerNode(id).missing.add(group);
     }
     this.#arm(nowMs);
   }
 
   /** The group is awake, and its members on these nodes hear of it. */
-  remove(group: GroupSleep, nodes: readonly NodeId[], absent: readonly NodeId[]): void {
-    this.#sleeping.delete(group);
+  remove(group: GroupQuiescence, nodes: readonly NodeId[], absent: readonly NodeId[]): void {
+    this.#quiescent.delete(group);
     for (const id of nodes) {
-      const node = this.#neighbour(id);
+      const node = this.#peerNode(id);
       node.remove(group);
       this.#tell(node, awake(group));
     }
     for (const id of absent) {
-      this.#neighbour(id).missing.delete(group);
+      this.#peerNode(id).missing.delete(group);
     }
   }
 
   /** What is known of a node since then, when a group fell asleep. */
-  signsOf(id: NodeId, sinceMs: number): NodeSigns {
-    const { heardMs, ackedSentAtMs, coveredMs } = this.#neighbour(id);
+  livenessOf(id: NodeId, sinceMs: number): NodeLiveness {
+    const { heardMs, ackedSentAtMs, coveredMs } = this.#peerNode(id);
     return {
       id,
       heardMs,
@@ -125,28 +125,28 @@ export class SleepingGroups {
     };
   }
 
-  receive(from: NodeId, beat: Beat): void {
-    const node = this.#neighbour(from);
-    const isOtherRun = beat.run !== node.run;
-    if (!isOtherRun && beat.number <= node.number) {
+  receive(from: NodeId, heartbeat: NodeHeartbeat): void {
+    const node = this.#peerNode(from);
+    const isOtherRun = heartbeat.run !== node.run;
+    if (!isOtherRun && heartbeat.number <= node.number) {
       return;
     }
-    const isGap = beat.number !== (isOtherRun ? 1 : node.number + 1);
-    if (isOtherRun || isGap || beat.hasMissed) {
+    const isGap = heartbeat.number !== (isOtherRun ? 1 : node.number + 1);
+    if (isOtherRun || isGap || heartbeat.hasMissed) {
       this.#wakeAll(node);
       node.hasMissed ||= isGap;
     }
     wake(node.missing);
-    node.note(beat, this.#parts.clock.nowMs());
-    for (const notice of beat.notices) {
+    node.note(heartbeat, this.#parts.clock.nowMs());
+    for (const notice of heartbeat.notices) {
       this.#onNotice(node, notice);
     }
     // Only now: it answered as a node on which all of that had happened.
-    node.ackedSentAtMs = Math.max(node.ackedSentAtMs, beat.answersMs);
-    node.coveredMs = Math.max(node.coveredMs, beat.coveredMs);
-    if (beat.sentAtMs >= 0) {
+    node.ackedSentAtMs = Math.max(node.ackedSentAtMs, heartbeat.answersMs);
+    node.coveredMs = Math.max(node.coveredMs, heartbeat.coveredMs);
+    if (heartbeat.sentAtMs >= 0) {
       const clockMs = this.#parts.clock.nowMs();
-      this.#send(node, { sentAtMs: -1, answersMs: beat.sentAtMs, clockMs });
+      this.#send(node, { sentAtMs: -1, answersMs: heartbeat.sentAtMs, clockMs });
     } else if (node.hasNews) {
       this.#flushSoon();
     }
@@ -162,7 +162,7 @@ export class SleepingGroups {
 
   #isAble(id: NodeId): boolean {
     const nowMs = this.#parts.clock.nowMs();
-    const node = this.#neighbour(id);
+    const node = this.#peerNode(id);
     const isAble = this.#parts.isAble(id);
     if (isAble && node.run === 0 && nowMs - node.greetedMs >= GREETING_MS) {
       node.greetedMs = nowMs;
@@ -171,7 +171,7 @@ export class SleepingGroups {
     return isAble && node.run !== 0;
   }
 
-  #onNotice(node: Neighbour, notice: SleepNotice): void {
+  #onNotice(node: PeerNode, notice: QuiescenceNotice): void {
     const group = this.#groups.get(notice.groupId);
     if (notice.term === 0) {
       if (group !== undefined && node.has(group)) {
@@ -184,16 +184,16 @@ export class SleepingGroups {
 
   #tick(): void {
     this.#timer = null;
-    if (this.#sleeping.size === 0) {
-      this.#beatMs = Infinity;
+    if (this.#quiescent.size === 0) {
+      this.#nodeHeartbeatMs = Infinity;
       return;
     }
     const nowMs = this.#parts.clock.nowMs();
     // After a pause of this process, what the others sent meanwhile is heard first.
-    const isLate = nowMs - this.#dueMs > this.#beatMs && !this.#wasLate;
+    const isLate = nowMs - this.#dueMs > this.#nodeHeartbeatMs && !this.#wasLate;
     this.#wasLate = isLate;
     const ledMs = this.#ledMs();
-    for (const node of this.#neighbours) {
+    for (const node of this.#peerNodes) {
       if (node.count > 0 && !isLate && node.isSilent(nowMs)) {
         this.#lose(node);
       } else if (node.led.size + node.missing.size > 0) {
@@ -208,18 +208,18 @@ export class SleepingGroups {
   /** This node led all of its sleeping groups at that time: every member of each has answered what was sent then. */
   #ledMs(): number {
     let ledMs = Infinity;
-    for (const { led, ackedSentAtMs } of this.#neighbours) {
+    for (const { led, ackedSentAtMs } of this.#peerNodes) {
       ledMs = led.size > 0 ? Math.min(ledMs, ackedSentAtMs) : ledMs;
     }
     return ledMs;
   }
 
   #lookAtSome(): void {
-    let left = Math.ceil((this.#sleeping.size * this.#beatMs) / LOOK_MS);
+    let left = Math.ceil((this.#quiescent.size * this.#nodeHeartbeatMs) / LOOK_MS);
     for (; left > 0; left--) {
       const next = this.#looks.next();
       if (next.done === true) {
-        this.#looks = this.#sleeping.values();
+        this.#looks = this.#quiescent.values();
         return;
       }
       next.value.onLook();
@@ -227,7 +227,7 @@ export class SleepingGroups {
   }
 
   /** Those that it led need another leader. Of those that this node leads, only they wake that cannot do without it. */
-  #lose(node: Neighbour): void {
+  #lose(node: PeerNode): void {
     wake(node.followed);
     for (const group of node.led) {
       if (group.goOnWithout(node.id)) {
@@ -241,12 +241,12 @@ export class SleepingGroups {
     }
   }
 
-  #wakeAll(node: Neighbour): void {
+  #wakeAll(node: PeerNode): void {
     wake(node.led);
     wake(node.followed);
   }
 
-  #tell(node: Neighbour, notice: SleepNotice): void {
+  #tell(node: PeerNode, notice: QuiescenceNotice): void {
     node.tell(notice);
     this.#flushSoon();
   }
@@ -259,22 +259,22 @@ export class SleepingGroups {
     }
   }
 
-  #send(node: Neighbour, times: Pick<Beat, "sentAtMs" | "answersMs" | "clockMs">): void {
-    this.#parts.send(node.id, node.beat(this.#parts.run, times));
+  #send(node: PeerNode, times: Pick<NodeHeartbeat, "sentAtMs" | "answersMs" | "clockMs">): void {
+    this.#parts.send(node.id, node.heartbeat(this.#parts.run, times));
   }
 
   #arm(nowMs: number): void {
     if (this.#timer === null && !this.#isClosed) {
-      this.#dueMs = nowMs + this.#beatMs;
+      this.#dueMs = nowMs + this.#nodeHeartbeatMs;
       this.#timer = this.#parts.clock.setTimer(this.#dueMs, this.#onTimer);
     }
   }
 
-  #neighbour(id: NodeId): Neighbour {
-    let found = this.#neighbours.find((node) => node.id === id);
+  #peerNode(id: NodeId): PeerNode {
+    let found = this.#peerNodes.find((node) => node.id === id);
     if (found === undefined) {
-      found = new Neighbour(id);
-      this.#neighbours.push(found);
+      found = new PeerNode(id);
+      this.#peerNodes.push(found);
     }
     return found;
   }
@@ -283,11 +283,11 @@ export class SleepingGroups {
 function awake({
   groupId,
   incarnation,
-}: Pick<SleepNotice, "groupId" | "incarnation">): SleepNotice {
+}: Pick<QuiescenceNotice, "groupId" | "incarnation">): QuiescenceNotice {
   return { groupId, incarnation, term: 0, index: 0 };
 }
 
-function wake(groups: ReadonlySet<GroupSleep>): void {
+function wake(groups: ReadonlySet<GroupQuiescence>): void {
   for (const group of groups) {
     group.wake();
   }

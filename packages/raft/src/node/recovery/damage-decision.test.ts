@@ -59,7 +59,7 @@ const withConfig = (state: LogState, index: number, payload: Buffer): LogState =
 });
 
 /** Node 1's, with all of `absent` sure that they have nothing. */
-function verdict(absent: number[], node: Partial<DamagedNode>): boolean {
+function decision(absent: number[], node: Partial<DamagedNode>): boolean {
   const results = new Map(absent.map((id) => [id, FetchResult.absent]));
   const start = [1, 2, 3].map(member);
   return isUndecided(RANGE, results, { nodeId: 1, start, state: WHOLE, snapshots: [], ...node });
@@ -67,53 +67,53 @@ function verdict(absent: number[], node: Partial<DamagedNode>): boolean {
 
 describe("damaged entries that no other member has", () => {
   test("are decided by nobody where the members of the start still vote", () => {
-    expect(verdict([2, 3], {})).toBe(true);
-    expect(verdict([2], {})).toBe(false);
-    expect(verdict([2, 3], { snapshots: [snapshot(15, [])], state: CUT })).toBe(true);
+    expect(decision([2, 3], {})).toBe(true);
+    expect(decision([2], {})).toBe(false);
+    expect(decision([2, 3], { snapshots: [snapshot(15, [])], state: CUT })).toBe(true);
   });
 
   test("may be committed where a witness voted: with this node alone it was a majority", () => {
     const start = [1, 2].map(member);
-    expect(verdict([2], { start })).toBe(true);
-    expect(verdict([2], { start, startWitness: 9 })).toBe(false);
+    expect(decision([2], { start })).toBe(true);
+    expect(decision([2], { start, startWitness: 9 })).toBe(false);
   });
 
   test("may be committed where this node is the only voter, whoever follows", () => {
     const state = withConfig(WHOLE, 12, payloadOf([1], [2]));
-    expect(verdict([2, 3], { state })).toBe(false);
-    expect(verdict([2, 3], { state: CUT, snapshots: [snapshot(15, [1])] })).toBe(false);
-    expect(verdict([2], { start: [member(1)] })).toBe(false);
+    expect(decision([2, 3], { state })).toBe(false);
+    expect(decision([2, 3], { state: CUT, snapshots: [snapshot(15, [1])] })).toBe(false);
+    expect(decision([2], { start: [member(1)] })).toBe(false);
   });
 
   test("are decided by nobody where both halves of a joint configuration need others", () => {
     const state = withConfig(WHOLE, 12, payloadOf([1, 2], [], [1, 2, 3]));
-    expect(verdict([2, 3], { state })).toBe(true);
-    expect(verdict([2], { state })).toBe(false);
+    expect(decision([2, 3], { state })).toBe(true);
+    expect(decision([2], { state })).toBe(false);
   });
 
   test("may be committed where this node is one half: the first of them may end the joint configuration", () => {
     const grows = withConfig(WHOLE, 12, payloadOf([1], [], [1, 2, 3]));
     const shrinks = withConfig(WHOLE, 12, payloadOf([1, 2, 3], [], [1]));
-    expect(verdict([2, 3], { state: grows })).toBe(false);
-    expect(verdict([2, 3], { state: shrinks })).toBe(false);
+    expect(decision([2, 3], { state: grows })).toBe(false);
+    expect(decision([2, 3], { state: shrinks })).toBe(false);
   });
 
   test("may be committed by voters that only a snapshot names", () => {
     const node = { state: CUT, snapshots: [snapshot(15, [1, 4, 5])] };
-    expect(verdict([2, 3], node)).toBe(false);
-    expect(verdict([2, 3, 4, 5], node)).toBe(true);
+    expect(decision([2, 3], node)).toBe(false);
+    expect(decision([2, 3, 4, 5], node)).toBe(true);
   });
 
   test("may be committed by voters whose entry went with the log's head and every snapshot", () => {
-    expect(verdict([2, 3], { state: CUT })).toBe(false);
-    expect(verdict([2, 3], { state: CUT, snapshots: [snapshot(8, [1, 2, 3])] })).toBe(false);
-    expect(verdict([2, 3], { start: [] })).toBe(false);
+    expect(decision([2, 3], { state: CUT })).toBe(false);
+    expect(decision([2, 3], { state: CUT, snapshots: [snapshot(8, [1, 2, 3])] })).toBe(false);
+    expect(decision([2, 3], { start: [] })).toBe(false);
   });
 
   test("are committed where this node's own word or snapshot says so", () => {
     const hardState = { term: 3, vote: 1, commitIndex: 20 };
-    expect(verdict([2, 3], { state: { ...WHOLE, hardState } })).toBe(false);
-    expect(verdict([2, 3], { snapshots: [snapshot(20, [1, 2, 3])] })).toBe(false);
+    expect(decision([2, 3], { state: { ...WHOLE, hardState } })).toBe(false);
+    expect(decision([2, 3], { snapshots: [snapshot(20, [1, 2, 3])] })).toBe(false);
   });
 });
 

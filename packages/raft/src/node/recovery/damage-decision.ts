@@ -21,7 +21,7 @@ type Membership = Pick<ConfigPayload, "members" | "voters" | "nextVoters">;
 
 /**
  * The answers without those that former members owe: the configuration before the range does not have them, nor does any
- * later one that is known. They may be gone for ever, and decide about nothing.
+ * later one that is known. They may be gone forever, and decide about nothing.
  */
 export function withoutFormer(
   { firstIndex }: DamagedRange,

@@ -27,7 +27,7 @@ export const FetchResult = {
 } as const;
 export type FetchResult = (typeof FetchResult)[keyof typeof FetchResult];
 
-export interface EntryAnswer {
+export interface EntryResponse {
   readonly result: FetchResult;
   /** Empty unless `result` is `entries`. */
   readonly batches: readonly EntryBatch[];
@@ -36,11 +36,11 @@ export interface EntryAnswer {
 }
 
 /** Answers from a log; `lastIndex` of it includes entries that are not durable yet. */
-export async function answerFetch(
+export async function serveFetch(
   log: RaftLog,
   lastIndex: number,
   request: EntryRequest,
-): Promise<EntryAnswer> {
+): Promise<EntryResponse> {
   const { firstIndex, prevChain, maxBytes } = request;
   if (firstIndex > lastIndex) {
     return { result: FetchResult.absent, batches: [] };

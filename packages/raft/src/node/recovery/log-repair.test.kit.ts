@@ -8,7 +8,7 @@ import { EntryType } from "../../entry/record.ts";
 import { MemoryLog } from "../../log/memory-log.ts";
 import { MemoryWitnessStore } from "../../log/witness-store.ts";
 import type { LogState } from "../../log/raft-log.ts";
-import { type EntryAnswer, type EntryRequest, FetchResult } from "./entry-fetch.ts";
+import { type EntryResponse, type EntryRequest, FetchResult } from "./entry-fetch.ts";
 import type { BaseGroupConfig, GroupDeps } from "../group-config.ts";
 import { resolveGroupOptions } from "../group-options.ts";
 import { SILENT_LOGGER } from "../logger.ts";
@@ -127,7 +127,7 @@ export function withVoters(before: readonly EntryBatch[], voters: number[]): Ent
 
 /** A member that holds these, and is asked for some. */
 export function holder(batches: readonly EntryBatch[]) {
-  return ({ firstIndex, lastIndex, prevChain }: EntryRequest): EntryAnswer => {
+  return ({ firstIndex, lastIndex, prevChain }: EntryRequest): EntryResponse => {
     const found = batches.slice(firstIndex - 1, lastIndex);
     return found[0]?.prevChain === prevChain
       ? { result: FetchResult.entries, batches: found }
@@ -139,7 +139,10 @@ export function holder(batches: readonly EntryBatch[]) {
 export function opening(
   log: MemoryLog,
   closing: AbortSignal,
-  answer: (request: EntryRequest, peer: NodeId) => FetchResult | EntryAnswer | Promise<EntryAnswer>,
+  answer: (
+    request: EntryRequest,
+    peer: NodeId,
+  ) => FetchResult | EntryResponse | Promise<EntryResponse>,
   witness: NodeId | null = null,
 ) {
   const clock = new VirtualClock();

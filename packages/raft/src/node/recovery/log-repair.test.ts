@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import type { RaftError } from "../../errors.ts";
 import { configsOf } from "../../log/batch-configs.ts";
 import { MemoryLog } from "../../log/memory-log.ts";
-import { type EntryAnswer, type EntryRequest, FetchResult } from "./entry-fetch.ts";
+import { type EntryResponse, type EntryRequest, FetchResult } from "./entry-fetch.ts";
 import {
   behind,
   CuttableLog,
@@ -157,7 +157,7 @@ describe("a log that may lack entries behind its last one", () => {
   test("takes over all of it, however little of it comes at a time", async () => {
     const log = new EndlessLog();
     const theirs = holder(made(1, 2, 2, 2));
-    const one = (request: EntryRequest): EntryAnswer =>
+    const one = (request: EntryRequest): EntryResponse =>
       theirs({ ...request, lastIndex: request.firstIndex });
     expect((await opening(log, signal, one).opened).lastIndex).toBe(4);
   });
@@ -169,7 +169,7 @@ describe("a log that may lack entries behind its last one", () => {
     const entries = made(1, ...Array.from({ length: 200 }, () => 2));
     const log = new EndlessLog();
     let durable = 3;
-    const writing = (request: EntryRequest): EntryAnswer =>
+    const writing = (request: EntryRequest): EntryResponse =>
       request.firstIndex > durable
         ? { result: FetchResult.unknown, batches: [], endIndex }
         : holder(entries.slice(0, durable))(request);

@@ -7,9 +7,9 @@ import { configsOf } from "../../log/batch-configs.ts";
 import type { DamagedRange, LogState, RaftLog } from "../../log/raft-log.ts";
 import type { SnapshotMeta } from "../../log/snapshot-store.ts";
 import { type DamagedNode, isUndecided, otherVotersOf, withoutFormer } from "./damage-decision.ts";
-import { answerFetch, type EntryAnswer, type EntryRequest, FetchResult } from "./entry-fetch.ts";
+import { serveFetch, type EntryResponse, type EntryRequest, FetchResult } from "./entry-fetch.ts";
 import type { BaseGroupConfig, GroupDeps, Member } from "../group-config.ts";
-import { type EndKeeper, findEnd } from "./lost-end.ts";
+import { type LostEndLog, findEnd } from "./lost-end.ts";
 import type { TransportReceiver } from "../transport.ts";
 
 /** Bytes asked for at once. */
@@ -54,12 +54,12 @@ export class LogRepair<R> implements TransportReceiver {
     // Asking again is what it does anyway.
   }
 
-  onFetch(request: EntryRequest): Promise<EntryAnswer> {
-    const log: RaftLog & EndKeeper = this.#config.log;
+  onFetch(request: EntryRequest): Promise<EntryResponse> {
+    const log: RaftLog & LostEndLog = this.#config.log;
     const isLost = (log.lostEnd ?? null) !== null && request.firstIndex > this.#state.lastIndex;
     return isLost
       ? Promise.resolve({ result: FetchResult.damaged, batches: [] })
-      : answerFetch(log, this.#state.lastIndex, request);
+      : serveFetch(log, this.#state.lastIndex, request);
   }
 
   /**
@@ -82,7 +82,7 @@ export class LogRepair<R> implements TransportReceiver {
       }
       await this.#findEnd();
     } catch (error) {
-      if (!isHopeless(error)) {
+      if (!isUnrepairable(error)) {
         transport.unregister(groupId);
       }
       throw error;
@@ -114,7 +114,7 @@ export class LogRepair<R> implements TransportReceiver {
         return false;
       }
       if (![...answers.values()].includes(FetchResult.unknown)) {
-        throw this.#hopeless(range, results);
+        throw this.#unrepairable(range, results);
       }
       await this.#pause();
     }
@@ -122,7 +122,7 @@ export class LogRepair<R> implements TransportReceiver {
 
   /** Takes over what the others have behind the last entry, where the log may have lost some there. */
   async #findEnd(): Promise<void> {
-    const log: RaftLog & EndKeeper = this.#config.log;
+    const log: RaftLog & LostEndLog = this.#config.log;
     const { groupId, nodeId } = this.#config;
     for (let place = log.lostEnd ?? null; place !== null; place = log.lostEnd ?? null) {
       const { lastIndex, lastChain: prevChain } = this.#state;
@@ -132,7 +132,7 @@ export class LogRepair<R> implements TransportReceiver {
         "entries may be lost, asking the others",
       );
       const voters = otherVotersOf(firstIndex, this.#knownBy(this.#state)) ?? this.#peers();
-      const ask = (peer: NodeId, request: EntryRequest): Promise<EntryAnswer> =>
+      const ask = (peer: NodeId, request: EntryRequest): Promise<EntryResponse> =>
         this.#ask(peer, request);
       const pause = (): Promise<void> => this.#pause();
       const { state, answers } = await findEnd({ log, voters, ask, pause }, this.#state);
@@ -142,7 +142,7 @@ export class LogRepair<R> implements TransportReceiver {
       } else if (answers !== null) {
         const prevTerm = this.#state.hardState.term;
         const ends = { firstIndex, lastIndex: firstIndex, prevTerm, prevChain, chain: 0 };
-        throw this.#hopeless({ ...ends, ...place, reason: "" }, answers);
+        throw this.#unrepairable({ ...ends, ...place, reason: "" }, answers);
       }
     }
   }
@@ -197,7 +197,7 @@ export class LogRepair<R> implements TransportReceiver {
     return range.firstIndex === range.lastIndex || (first !== undefined && first.term > term);
   }
 
-  async #ask(peer: NodeId, request: EntryRequest): Promise<EntryAnswer> {
+  async #ask(peer: NodeId, request: EntryRequest): Promise<EntryResponse> {
     const { transport, closing } = this.#deps;
     const { groupId, incarnation } = this.#config;
     if (!this.#peers().includes(peer)) {
@@ -255,7 +255,7 @@ export class LogRepair<R> implements TransportReceiver {
     return [...this.#state.configs, ...this.#filled].toSorted((a, b) => a.index - b.index);
   }
 
-  #hopeless(range: DamagedRange, results: ReadonlyMap<NodeId, FetchResult>): RaftError {
+  #unrepairable(range: DamagedRange, results: ReadonlyMap<NodeId, FetchResult>): RaftError {
     const names = Object.entries(FetchResult);
     const answers = [...results].map(([peer, result]) => {
       const name = names.find(([, value]) => value === result)?.[0] ?? "";
@@ -282,6 +282,6 @@ export class LogRepair<R> implements TransportReceiver {
 }
 
 /** True when no other member can help; the log stays open for those that this one can help. */
-export function isHopeless(error: unknown): boolean {
+export function isUnrepairable(error: unknown): boolean {
   return error instanceof RaftError && error.code === "DT_RAFT_LOG_DAMAGED";
 }

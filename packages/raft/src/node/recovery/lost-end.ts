@@ -3,7 +3,7 @@ import type { NodeId } from "../../core/message.ts";
 import type { EntryBatch } from "../../entry/entry-batch.ts";
 import { configsOf } from "../../log/batch-configs.ts";
 import type { RaftLog } from "../../log/raft-log.ts";
-import { type EntryAnswer, type EntryRequest, FetchResult } from "./entry-fetch.ts";
+import { type EntryResponse, type EntryRequest, FetchResult } from "./entry-fetch.ts";
 
 /** Bytes asked for at once. */
 const FETCH_BYTES = 1 << 20;
@@ -19,7 +19,7 @@ export interface LostEnd {
 }
 
 /** What a log adds to `RaftLog` that can lose its end in this way. */
-export interface EndKeeper {
+export interface LostEndLog {
   /** Null for a log that has all that it acknowledged. */
   readonly lostEnd?: LostEnd | null;
   /** The log has all that was there: from now on it opens as any other. */
@@ -27,10 +27,10 @@ export interface EndKeeper {
 }
 
 export interface EndSearchParts {
-  readonly log: RaftLog & EndKeeper;
+  readonly log: RaftLog & LostEndLog;
   /** Every other node that votes. */
   readonly voters: readonly NodeId[];
-  readonly ask: (peer: NodeId, request: EntryRequest) => Promise<EntryAnswer>;
+  readonly ask: (peer: NodeId, request: EntryRequest) => Promise<EntryResponse>;
   /** Before a member is asked again. */
   readonly pause: () => Promise<void>;
 }

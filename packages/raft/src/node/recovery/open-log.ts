@@ -2,8 +2,8 @@ import { endsBefore, FIRST_INCARNATION } from "../../core/log/log-state.ts";
 import { RaftError } from "../../errors.ts";
 import type { LogState, RaftLog } from "../../log/raft-log.ts";
 import type { BaseGroupConfig, GroupDeps } from "../group-config.ts";
-import { isHopeless, LogRepair } from "./log-repair.ts";
-import type { EndKeeper } from "./lost-end.ts";
+import { isUnrepairable, LogRepair } from "./log-repair.ts";
+import type { LostEndLog } from "./lost-end.ts";
 import type { SnapshotCatalog } from "../snapshots/snapshot-catalog.ts";
 
 /**
@@ -27,7 +27,7 @@ export async function openLog<R>(
     await catalog?.open();
     warnOfRemoval(state, config, deps);
     const isDamaged = (state.damaged ?? []).length > 0;
-    const { lostEnd = null }: RaftLog & EndKeeper = log;
+    const { lostEnd = null }: RaftLog & LostEndLog = log;
     if (!isDamaged && lostEnd === null) {
       return state;
     }
@@ -37,7 +37,7 @@ export async function openLog<R>(
     await deps.onRepair?.();
     return await new LogRepair(config, deps, state, catalog?.all ?? []).run();
   } catch (error) {
-    if (isHopeless(error) && deps.closing?.aborted === false) {
+    if (isUnrepairable(error) && deps.closing?.aborted === false) {
       const onFailed = (err: unknown): void =>
         deps.logger.error({ groupId, err }, "a damaged log failed to close");
       const close = (): void => void log.close().catch(onFailed);
@@ -49,7 +49,7 @@ export async function openLog<R>(
   }
 }
 
-/** Who made a new group under an old id would wait for its leader for ever. */
+/** Who made a new group under an old id would wait for its leader forever. */
 function warnOfRemoval<R>(
   { lastIndex: index, termRuns, prevTerm, removedEnd }: LogState,
   { groupId }: BaseGroupConfig<R>,

@@ -21,7 +21,7 @@ const READ_BYTES = 4 << 20;
 
 /** What the last entries of a log say, besides its state. */
 interface LogEnd {
-  /** Stamp of the last entry; 0 when there is none. */
+  /** Timestamp of the last entry; 0 when there is none. */
   readonly stampMs: number;
   readonly level: number;
 }

@@ -6,7 +6,7 @@ import type { BaseGroupConfig, GroupDeps } from "../group-config.ts";
 import type { GroupParts } from "../group-parts.ts";
 import type { LiveOptions } from "../live-options.ts";
 import { GroupMemory, NodeMemory } from "../node-memory.ts";
-import { GroupSleep, type Sleeper } from "../quiesce/group-quiescence.ts";
+import { GroupQuiescence, type Quiescible } from "../quiesce/group-quiescence.ts";
 import { Ticker, type Ticking } from "./ticker.ts";
 
 export const TICK: Input = Object.freeze({ kind: InputKind.tick });
@@ -16,11 +16,11 @@ const LOOK_MS = 500;
 export const LOOK_BYTES: number = 64 << 10;
 
 /** Lets a group know that time passes, as long as it has something to do. */
-export class GroupTicks<R> implements Sleeper, Ticking {
+export class GroupTicks<R> implements Quiescible, Ticking {
   readonly core: RaftCore;
   readonly options: BaseGroupConfig<R>["options"];
   /** Where the group sleeps meanwhile. */
-  readonly sleep: GroupSleep;
+  readonly quiescence: GroupQuiescence;
   readonly #deps: GroupDeps;
   readonly #parts: GroupParts<R>;
   readonly #live: LiveOptions;
@@ -55,8 +55,8 @@ export class GroupTicks<R> implements Sleeper, Ticking {
     this.#ticker = deps.ticker ?? new Ticker(deps.clock);
     this.#onError = onError;
     this.#memory = new GroupMemory(deps.memory ?? new NodeMemory());
-    this.sleep = new GroupSleep({ groupId, incarnation }, this, deps.sleeping ?? null);
-    parts.reads.sleep = this.sleep;
+    this.quiescence = new GroupQuiescence({ groupId, incarnation }, this, deps.sleeping ?? null);
+    parts.reads.quiescence = this.quiescence;
   }
 
   get tickMs(): number {
@@ -69,7 +69,7 @@ export class GroupTicks<R> implements Sleeper, Ticking {
 
   /** The group ends here. */
   close(): void {
-    this.sleep.close();
+    this.quiescence.close();
     this.#isResting = false;
     this.#ticker.remove(this);
     this.#memory.release();
@@ -77,7 +77,7 @@ export class GroupTicks<R> implements Sleeper, Ticking {
 
   onTick(nowMs: number, wallMs: number): number {
     this.#isResting = false;
-    if (this.sleep.isAsleep) {
+    if (this.quiescence.isAsleep) {
       this.#ticker.remove(this);
       return 0;
     }
@@ -105,8 +105,8 @@ export class GroupTicks<R> implements Sleeper, Ticking {
   }
 
   isIdle(): boolean {
-    const { desk, disk, proposals, reads, snapshots, writes } = this.#parts;
-    const isWaitedFor = desk.isBusy || proposals.count > 0 || reads.queue.count > 0;
+    const { adminRequests, disk, proposals, reads, snapshots, writes } = this.#parts;
+    const isWaitedFor = adminRequests.isBusy || proposals.count > 0 || reads.queue.count > 0;
     // Nobody would hear when a follower has space again.
     const isWorking = writes.isFull || disk.isFollowerLow || snapshots?.isBusy === true;
     return !isWaitedFor && !isWorking && this.#live.isSettled && !this.core.hasOutput;
@@ -129,7 +129,7 @@ export class GroupTicks<R> implements Sleeper, Ticking {
    * has arrived is heard before time is held against its sender. Returns as `onTick`.
    */
   #tick(nowMs: number, wallMs: number): number {
-    const { onInput, signal, standing, writes } = this.#parts;
+    const { onInput, signal, availability, writes } = this.#parts;
     const isTimed = this.#isTimed();
     const hasWritten = writes.totalBytes - this.#lookedBytes >= LOOK_BYTES;
     const isLookDue = isTimed || hasWritten || nowMs >= this.#nextLookMs;
@@ -150,9 +150,9 @@ export class GroupTicks<R> implements Sleeper, Ticking {
       this.#lookedBytes = writes.totalBytes;
     }
     if (!signal.isGiven) {
-      this.sleep.onTick(nowMs);
+      this.quiescence.onTick(nowMs);
     }
-    const isGone = this.sleep.isAsleep || standing.stopped !== null;
+    const isGone = this.quiescence.isAsleep || availability.stopped !== null;
     return needsTurn || hasWritten || isGone ? 0 : this.#restUntilMs(nowMs);
   }
 
@@ -171,9 +171,9 @@ export class GroupTicks<R> implements Sleeper, Ticking {
 
   /** Somebody waits for a time to come; writes only wait for the other members. */
   #isTimed(): boolean {
-    const { desk, disk, proposals, reads, snapshots, writes } = this.#parts;
+    const { adminRequests, disk, proposals, reads, snapshots, writes } = this.#parts;
     const isHandingOver = proposals.isHeld || this.core.transferTo !== 0;
-    const isWaitedFor = desk.isBusy || reads.queue.count > 0 || isHandingOver;
+    const isWaitedFor = adminRequests.isBusy || reads.queue.count > 0 || isHandingOver;
     const isWorking = writes.isFull || !disk.isTaking || snapshots?.isBusy === true;
     return isWaitedFor || isWorking || !this.#live.isSettled || this.core.isStateMissing;
   }

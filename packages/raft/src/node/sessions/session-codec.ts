@@ -9,10 +9,10 @@ import type { Session } from "./session.ts";
  *   u64 id · u64 secret · u64 owner · u64 last used · u64 answered · u32 results, each: u64 sequence · u32 length · bytes
  * ```
  *
- * Version 3 begins with level 1 and has, behind the time of the log, u64 latest stamp. Version 1 had neither secrets
+ * Version 3 begins with level 1 and has, behind the time of the log, u64 latest timestamp. Version 1 had neither secrets
  * nor owners.
  */
-const VERSION_WITH_STAMP = 3;
+const VERSION_WITH_TIMESTAMP = 3;
 const VERSION = 2;
 const VERSION_WITHOUT_SECRETS = 1;
 const SESSION_BYTES = 44;
@@ -29,7 +29,7 @@ export function encodeSessions(
   resultBytes: number,
 ): Buffer {
   const writer = new ByteWriter(64 + sessions.size * SESSION_BYTES + resultBytes);
-  writer.u8(stampMs < 0 ? VERSION : VERSION_WITH_STAMP);
+  writer.u8(stampMs < 0 ? VERSION : VERSION_WITH_TIMESTAMP);
   writer.u64(logMs);
   if (stampMs >= 0) {
     writer.u64(stampMs);
@@ -66,7 +66,7 @@ export function decodeSessions(
   if (version === VERSION_WITHOUT_SECRETS) {
     return { logMs, stampMs: -1, sessions: [] };
   }
-  if (version !== VERSION && version !== VERSION_WITH_STAMP) {
+  if (version !== VERSION && version !== VERSION_WITH_TIMESTAMP) {
     throw new RangeError(`sessions of version ${version}`);
   }
   const stampMs = version === VERSION ? -1 : reader.u64();

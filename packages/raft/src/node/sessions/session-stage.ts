@@ -53,7 +53,7 @@ export class SessionStage<R> {
     return this.#table.clock;
   }
 
-  /** The group works at `level` from an entry with this stamp on. */
+  /** The group works at `level` from an entry with this timestamp on. */
   onLevel(level: number, timestampMs: number): void {
     if (level >= 1) {
       this.#table.clock.countSteps(timestampMs);

@@ -22,7 +22,7 @@ export const SESSION_LIMITS = {
   resultOverheadBytes: 64,
   /** A session that was not used for so long, by the leaders' clocks in the log, is forgotten. */
   expiryMs: 3_600_000,
-  /** From level 1 on, a step between two stamps counts for no more: clocks leap, and then no session is older. */
+  /** From level 1 on, a step between two timestamps counts for no more: clocks leap, and then no session is older. */
   maxStepMs: 60_000,
 } as const;
 
@@ -45,7 +45,7 @@ export type Admission = (typeof Admission)[keyof typeof Admission];
 
 /**
  * What the sessions of a group have done: part of the replicated state. It is changed only by entries,
- * in their order, and forgets by their stamps, so all members hold the same. Sessions are kept in the order
+ * in their order, and forgets by their timestamps, so all members hold the same. Sessions are kept in the order
  * of their last use. Where there are too many, or too much to remember, whoever has most of it loses what it has used
  * least recently: a client that opens sessions without end pushes out its own.
  */

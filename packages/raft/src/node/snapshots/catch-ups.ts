@@ -10,7 +10,7 @@ interface CatchUp {
 
 /**
  * Followers that are sent a snapshot, and then the entries behind it. Newer snapshots may be there by then: were the log cut at
- * these, a follower would need one after the other, for ever.
+ * these, a follower would need one after the other, forever.
  */
 export class CatchUps {
   readonly #followers = new Map<NodeId, CatchUp>();

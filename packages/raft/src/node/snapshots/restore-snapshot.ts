@@ -48,7 +48,7 @@ export async function restoreSnapshot(
     target.restoreSessions(envelope.sessions);
     return envelope.level;
   } finally {
-    // The reader is closed next: no read may be under way then.
+    // The reader is closed next: no read may be in flight then.
     await chunks.return(undefined);
   }
 }

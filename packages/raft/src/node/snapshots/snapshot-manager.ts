@@ -13,7 +13,7 @@ interface Waiter {
   readonly reject: (error: RaftError) => void;
 }
 
-export interface KeeperEvents {
+export interface SnapshotManagerEvents {
   /** Another one is in the store, or could not be made. */
   readonly onBuilt: () => void;
   /** The log keeps the entries from this one on, whatever snapshots there are. */
@@ -21,9 +21,9 @@ export interface KeeperEvents {
 }
 
 /** Takes snapshots when they are due or asked for, keeps the newest, and cuts the log behind them. */
-export class SnapshotKeeper {
+export class SnapshotManager {
   readonly #parts: SnapshotParts;
-  readonly #events: KeeperEvents;
+  readonly #events: SnapshotManagerEvents;
   readonly #policy: SnapshotPolicy;
   #isBuilding = false;
   #isWanted = false;
@@ -36,7 +36,7 @@ export class SnapshotKeeper {
   #early: { readonly index: number; readonly end: () => void } | null = null;
   #isClosed = false;
 
-  constructor(parts: SnapshotParts, events: KeeperEvents) {
+  constructor(parts: SnapshotParts, events: SnapshotManagerEvents) {
     const { catalog, clock, options } = parts;
     this.#parts = parts;
     this.#events = events;

@@ -4,7 +4,7 @@ export class SnapshotSlots {
   #freeSends: number;
   #receives = 0;
   readonly #waiting: (() => void)[] = [];
-  /** Most sends and receives that were under way at once. */
+  /** Most sends and receives that were in flight at once. */
   maxSendsSeen = 0;
   readonly #maxSends: number;
 

@@ -12,7 +12,7 @@ import { RaftError } from "../../errors.ts";
 import type { SnapshotMeta } from "../../log/snapshot-store.ts";
 import { CatchUps } from "./catch-ups.ts";
 import { SnapshotInstaller } from "./snapshot-installer.ts";
-import { SnapshotKeeper } from "./snapshot-manager.ts";
+import { SnapshotManager } from "./snapshot-manager.ts";
 import type { SnapshotParts } from "./snapshot-parts.ts";
 import { SnapshotReceiver } from "./snapshot-receiver.ts";
 import { SnapshotSender } from "./snapshot-sender.ts";
@@ -20,7 +20,7 @@ import { SnapshotSender } from "./snapshot-sender.ts";
 /** Everything a group does about snapshots: takes, keeps, sends, receives and installs them. */
 export class SnapshotStage {
   readonly #parts: SnapshotParts;
-  readonly #keeper: SnapshotKeeper;
+  readonly #manager: SnapshotManager;
   readonly #installer: SnapshotInstaller;
   readonly #sender: SnapshotSender;
   readonly #receiver: SnapshotReceiver;
@@ -32,7 +32,7 @@ export class SnapshotStage {
     const catchUps = new CatchUps(options.snapshotTimeoutMs);
     const matchOf = (id: NodeId): number =>
       core.progress().find((peer) => peer.id === id)?.matchIndex ?? 0;
-    this.#keeper = new SnapshotKeeper(parts, {
+    this.#manager = new SnapshotManager(parts, {
       onBuilt: () => this.#sender.onSnapshot(),
       firstNeeded: () => catchUps.firstNeeded(matchOf, clock.nowMs()),
     });
@@ -52,7 +52,7 @@ export class SnapshotStage {
       startFor: (leastIndex) =>
         catalog.startFor(Math.max(leastIndex, core.firstIndex - 1), parts.firstRetainedIndex()),
       isFollower: (id) => core.role === Role.leader && core.progress().some((p) => p.id === id),
-      build: () => this.#keeper.want(),
+      build: () => this.#manager.want(),
       send: parts.send,
       onInput: parts.onInput,
     });
@@ -72,11 +72,11 @@ export class SnapshotStage {
 
   /** One is on its way, or is to be taken. */
   get isBusy(): boolean {
-    return !this.#sender.isIdle || this.#receiver.isActive || this.#keeper.isBusy;
+    return !this.#sender.isIdle || this.#receiver.isActive || this.#manager.isBusy;
   }
 
   /** What the core asks for. `sequence` is that of the write of the same output; 0 = it had none. */
-  carry(work: Readonly<SnapshotWork>, sequence: number): void {
+  execute(work: Readonly<SnapshotWork>, sequence: number): void {
     for (const to of work.sends) {
       const isWanted = ({ from, status }: SnapshotReply): boolean =>
         from === to && status === SnapshotStatus.wanted;
@@ -119,15 +119,15 @@ export class SnapshotStage {
     }
     if (core.isStateMissing) {
       this.#installer.askForOne(nowMs, this.#receiver.isActive);
-      this.#keeper.expire(nowMs, "the state is missing: the leader's snapshot is waited for");
+      this.#manager.expire(nowMs, "the state is missing: the leader's snapshot is waited for");
     } else {
-      this.#keeper.onTick(nowMs);
+      this.#manager.onTick(nowMs);
     }
   }
 
   /** Takes one at the next tick, whatever the policy says; resolves when it is durable. */
   take(): Promise<SnapshotMeta> {
-    return this.#keeper.take();
+    return this.#manager.take();
   }
 
   close(): void {
@@ -135,7 +135,7 @@ export class SnapshotStage {
     this.#sender.stopAll();
     this.#receiver.close();
     this.#installer.close();
-    this.#keeper.close();
+    this.#manager.close();
   }
 
   #answer(chunk: SnapshotChunk, status: SnapshotStatus, offset: number): void {
@@ -166,7 +166,7 @@ export class SnapshotStage {
   }
 
   #onReceived(meta: SnapshotMeta, level: number): void {
-    this.#keeper.received(meta);
+    this.#manager.received(meta);
     const { byteLength: _, id: __, ...of } = meta;
     const base: SnapshotBase = { ...of, level };
     this.#parts.onInput({ kind: InputKind.snapshotReceived, base });

@@ -23,10 +23,10 @@ export function failRequest(request: IncomingRequest, error: RaftError): void {
 export function asServiceError(error: RaftError): ServiceError {
   const { fault } = error;
   const status = statusOf(error) as Exclude<Status, 0>;
-  const refusal = new ServiceError(status, error.code, error.message, { cause: error });
+  const rejection = new ServiceError(status, error.code, error.message, { cause: error });
   return fault.code === "DT_RAFT_NOT_LEADER" && fault.leader !== null
-    ? refusal.with(LeaderHint, { ...fault.leader })
-    : refusal;
+    ? rejection.with(LeaderHint, { ...fault.leader })
+    : rejection;
 }
 
 /** `internal` stands for an outcome that is not known: a client must not repeat a write after it. */

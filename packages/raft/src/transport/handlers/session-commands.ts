@@ -41,7 +41,7 @@ export function addSessionCommands<R>(table: CommandTable, group: RaftGroup<R>):
       end - start < SESSION_CALL_BYTES ? 0 : body.readUInt16BE(start + SESSION_PREFIX_BYTES);
     const handler = isSessionCommand(inner) ? table.find(inner) : null;
     if (call === null || call.session === 0 || call.sequence === 0 || handler === null) {
-      refuse(request);
+      reject(request);
       return;
     }
     const bodyStart = start + SESSION_CALL_BYTES;
@@ -49,20 +49,20 @@ export function addSessionCommands<R>(table: CommandTable, group: RaftGroup<R>):
     const isAllowed = request.connection.allowsLater(inner, request.groupId);
     if (typeof isAllowed === "boolean") {
       const handIn = (): void => request.handleBy(handler, body, bodyStart, end);
-      carryOut(group, request, inner, isAllowed, call, handIn);
+      execute(group, request, inner, isAllowed, call, handIn);
       return;
     }
     // The body is valid until this returns.
     const copy = Buffer.from(body.subarray(bodyStart, end));
     const handIn = (): void => request.handleBy(handler, copy, 0, copy.length);
     isAllowed.then(
-      (verdict) => carryOut(group, request, inner, verdict, call, handIn),
+      (decision) => execute(group, request, inner, decision, call, handIn),
       (error: unknown) => request.reject(error),
     );
   });
 }
 
-function carryOut<R>(
+function execute<R>(
   group: RaftGroup<R>,
   request: IncomingRequest,
   command: number,
@@ -113,7 +113,7 @@ function isSessionCommand(command: number): boolean {
   return command >= FIRST_SESSION_COMMAND && !isAdministration;
 }
 
-function refuse(request: IncomingRequest): void {
+function reject(request: IncomingRequest): void {
   const reason = "not a call of a session, or of a command that this group does not have";
   request.fail(Status.invalid, "DT_RAFT_SESSION_CALL", reason);
 }

@@ -1,13 +1,13 @@
 import { Status, type PeerInfo, type Refusal } from "@dt/rpc";
 import type { NodeId } from "../../core/message.ts";
 import { comparesHistories } from "./peer-features.ts";
-import type { StoreBook } from "./store-registry.ts";
+import type { StoreRegistry } from "./store-registry.ts";
 
 export interface OwnHistory {
   readonly nodeId: NodeId;
   /** It was started as one of the first voters of its cluster, not to be added to one. */
   readonly isFounding?: boolean | undefined;
-  readonly stores?: StoreBook | undefined;
+  readonly stores?: StoreRegistry | undefined;
 }
 
 /** Announces a member's history in the handshake. */
@@ -15,7 +15,7 @@ const PREFIX = "history:";
 const HISTORY = /^[0-9a-f]{32}$/;
 
 /** What a member announces about its history: nothing before a backup was restored. */
-export function historyCapabilities(stores: StoreBook | undefined): string[] {
+export function historyCapabilities(stores: StoreRegistry | undefined): string[] {
   const history = stores?.ownHistory ?? null;
   return history === null ? [] : [`${PREFIX}${history}`];
 }
@@ -27,7 +27,7 @@ export function historyCapabilities(stores: StoreBook | undefined): string[] {
  * a cluster with others takes over none: with others like it, it would elect a leader that has nothing of the backup.
  * The first release compares nothing, so a member with a history does it alone.
  */
-export function refuseHistory(
+export function rejectHistory(
   { nodeId, isFounding = false, stores }: OwnHistory,
   peer: PeerInfo,
 ): Refusal | null {

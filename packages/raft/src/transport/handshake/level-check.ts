@@ -10,7 +10,7 @@ export interface NeededLevel {
 }
 
 /** Looks at a member that is welcome otherwise: one that knows less than its groups need would part from the others. */
-export function refuseLevel(peer: PeerInfo, { groupId, level }: NeededLevel): Refusal | null {
+export function rejectLevel(peer: PeerInfo, { groupId, level }: NeededLevel): Refusal | null {
   const known = levelOf(peer.capabilities);
   if (peer.role !== MEMBER_ROLE || known >= level) {
     return null;

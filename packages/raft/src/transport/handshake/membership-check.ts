@@ -3,9 +3,9 @@ import { addressText } from "../../core/membership/address-text.ts";
 import type { NodeId } from "../../core/message.ts";
 import { RaftError } from "../../errors.ts";
 import type { Member } from "../../node/group-config.ts";
-import { type OwnHistory, refuseHistory } from "./history-check.ts";
-import { refuseStart } from "./start-check.ts";
-import { refuseStore } from "./store-check.ts";
+import { type OwnHistory, rejectHistory } from "./history-check.ts";
+import { rejectStart } from "./start-check.ts";
+import { rejectStore } from "./store-check.ts";
 
 /** Role that members announce in the handshake; only they may send messages to groups. */
 export const MEMBER_ROLE = "member";
@@ -60,7 +60,7 @@ export function memberProblems(nodeId: NodeId, members: readonly Member[]): stri
  * Looks at who connects. A client is welcome unless it names another cluster; a member must be of this cluster and
  * not this very process. Who is a member of which group changes, and is for each group to judge by its log.
  */
-export function refusePeer(own: OwnIdentity, peer: PeerInfo): Refusal | null {
+export function rejectPeer(own: OwnIdentity, peer: PeerInfo): Refusal | null {
   if (peer.clusterId !== "" && peer.clusterId !== own.clusterId) {
     return deny(
       "DT_RAFT_WRONG_CLUSTER",
@@ -74,16 +74,16 @@ export function refusePeer(own: OwnIdentity, peer: PeerInfo): Refusal | null {
     return deny("DT_RAFT_SELF_CONNECTION", `the peer says it is node ${own.nodeId}, and so am I`);
   }
   // An async one would answer with a promise, which is no yes.
-  const verdict: unknown = own.isMember?.(peer.identity) ?? own.isMember === undefined;
-  if (verdict !== true) {
+  const decision: unknown = own.isMember?.(peer.identity) ?? own.isMember === undefined;
+  if (decision !== true) {
     const { kind, name } = peer.identity;
     return deny("DT_RAFT_MEMBER_IDENTITY", `${kind} "${name}" may not take part as a member`);
   }
-  return refuseData(own, peer);
+  return rejectData(own, peer);
 }
 
 /** Looks at who answers at a member's address: it must be that member. */
-export function refuseMember(own: OwnIdentity, expected: NodeId, peer: PeerInfo): Refusal | null {
+export function rejectMember(own: OwnIdentity, expected: NodeId, peer: PeerInfo): Refusal | null {
   if (peer.clusterId !== own.clusterId) {
     return deny(
       "DT_RAFT_WRONG_CLUSTER",
@@ -96,13 +96,13 @@ export function refuseMember(own: OwnIdentity, expected: NodeId, peer: PeerInfo)
       `node ${peer.nodeId} answers at the address of node ${expected}`,
     );
   }
-  return refuseData(own, peer);
+  return rejectData(own, peer);
 }
 
 /** Looks at the data directory that a member came with. */
-function refuseData(own: OwnIdentity, peer: PeerInfo): Refusal | null {
+function rejectData(own: OwnIdentity, peer: PeerInfo): Refusal | null {
   const { stores } = own;
-  return refuseHistory(own, peer) ?? refuseStore(stores, peer) ?? refuseStart(stores, peer);
+  return rejectHistory(own, peer) ?? rejectStore(stores, peer) ?? rejectStart(stores, peer);
 }
 
 function deny(code: string, message: string): Refusal {

@@ -7,7 +7,7 @@ import { KNOWN_LEVEL } from "../../entry/level-payload.ts";
 export const Feature = {
   /** Bodies of messages may carry trailing fields; see message-tail.ts. */
   tails: 1,
-  /** Beats of the node stand for the heartbeats of sleeping groups; see node/sleep. */
+  /** Node heartbeats of the node stand for the heartbeats of sleeping groups; see node/sleep. */
   beats: 2,
   // The name `bundles` is reserved: a21dfb20 sends bundles to a peer that announces it.
 } as const;

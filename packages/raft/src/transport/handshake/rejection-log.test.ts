@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { RpcError } from "@dt/rpc";
 import { test } from "vitest";
 import { SILENT_LOGGER } from "../../node/logger.ts";
-import { RefusalLog } from "./rejection-log.ts";
+import { RejectionLog } from "./rejection-log.ts";
 
 const HOUR_MS = 3_600_000;
 
@@ -18,7 +18,7 @@ function unauthenticated(port: number): RpcError {
 test("each reason to refuse a peer is logged once an hour, without a stack, with how often it came up", () => {
   const lines: object[] = [];
   let nowMs = 0;
-  const log = new RefusalLog(
+  const log = new RejectionLog(
     { ...SILENT_LOGGER, warn: (facts) => void lines.push(facts) },
     () => nowMs,
   );
@@ -38,7 +38,7 @@ test("each reason to refuse a peer is logged once an hour, without a stack, with
 test("what is no refusal is logged as it comes", () => {
   const lines: object[] = [];
   const logger = { ...SILENT_LOGGER, warn: (facts: object) => void lines.push(facts) };
-  const log = new RefusalLog(logger, () => 0);
+  const log = new RejectionLog(logger, () => 0);
   const facts = { err: new RpcError({ code: "DT_RPC_CONNECTION_LOST", wasSent: false }) };
   log.warn(facts, "a handshake failed");
   log.warn(facts, "a handshake failed");

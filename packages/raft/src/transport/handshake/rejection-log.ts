@@ -14,7 +14,7 @@ interface Known {
  * The log of a server that turns peers down. One that is refused comes back twice a second and gets the same answer: each
  * reason is logged once an hour, without a stack, since nothing is wrong with this node. All else is logged as it comes.
  */
-export class RefusalLog implements Logger {
+export class RejectionLog implements Logger {
   readonly #logger: Logger;
   readonly #nowMs: () => number;
   /** By reason; the one that was logged first is the first to be forgotten. */
@@ -35,7 +35,7 @@ export class RefusalLog implements Logger {
 
   warn(facts: object, message: string): void {
     const error = "err" in facts ? facts.err : null;
-    if (error instanceof RpcError && isRefusal(error)) {
+    if (error instanceof RpcError && isRejected(error)) {
       this.#refused(error);
     } else {
       this.#logger.warn(facts, message);
@@ -64,6 +64,6 @@ export class RefusalLog implements Logger {
   }
 }
 
-function isRefusal({ code }: RpcError): boolean {
+function isRejected({ code }: RpcError): boolean {
   return code === "DT_RPC_REJECTED" || code === "DT_RPC_UNAUTHENTICATED";
 }

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { PeerInfo } from "@dt/rpc";
 import { test } from "vitest";
-import { refuseStart, startCapabilities } from "./start-check.ts";
-import type { StoreBook, StoreStart } from "./store-registry.ts";
+import { rejectStart, startCapabilities } from "./start-check.ts";
+import type { StoreRegistry, StoreStart } from "./store-registry.ts";
 
 const [A, B, C, D] = ["a", "b", "c", "d"].map((digit) => digit.repeat(16)) as [
   string,
@@ -18,17 +18,17 @@ function start(number: number, ...ids: readonly string[]): StoreStart {
 /** Lets members come one after the other; the codes that they get. */
 function codes(...starts: readonly (StoreStart | null)[]): (string | undefined)[] {
   let known: StoreStart | null = null;
-  const own: StoreBook = {
+  const own: StoreRegistry = {
     ownStore: "0".repeat(32),
     knownStore: () => null,
     remember: () => {},
     knownStart: () => known,
     rememberStart: (_, { number, ids }) => void (known = { number, ids: ids.slice(0, 1) }),
   };
-  return starts.map((ownStart) => refuseStart(own, member({ ...own, ownStart }))?.code);
+  return starts.map((ownStart) => rejectStart(own, member({ ...own, ownStart }))?.code);
 }
 
-function member(stores: StoreBook): PeerInfo {
+function member(stores: StoreRegistry): PeerInfo {
   return {
     nodeId: 2,
     capabilities: ["groups", ...startCapabilities(stores)],

@@ -1,5 +1,5 @@
 import { Status, type PeerInfo, type Refusal } from "@dt/rpc";
-import type { StoreBook, StoreStart } from "./store-registry.ts";
+import type { StoreRegistry, StoreStart } from "./store-registry.ts";
 
 /** Announce the number of a member's start, and the ids of the latest ones. */
 const NUMBER = "start:";
@@ -8,7 +8,7 @@ const ID = /^[0-9a-f]{16}$/;
 const MAX_NUMBER = 0xffff_ffff;
 
 /** What a member announces about the starts of its data directory. */
-export function startCapabilities(stores: StoreBook | undefined): string[] {
+export function startCapabilities(stores: StoreRegistry | undefined): string[] {
   const start = stores?.ownStart ?? null;
   return start === null ? [] : [`${NUMBER}${start.number}`, `${IDS}${start.ids.join(".")}`];
 }
@@ -17,7 +17,7 @@ export function startCapabilities(stores: StoreBook | undefined): string[] {
  * Every start of a node is counted in its data directory and gets an id there. A member whose directory does not know the
  * start that was seen last came with an old copy of it: it has forgotten votes and entries that it had promised to keep.
  */
-export function refuseStart(stores: StoreBook | undefined, peer: PeerInfo): Refusal | null {
+export function rejectStart(stores: StoreRegistry | undefined, peer: PeerInfo): Refusal | null {
   const start = announcedStart(peer);
   if (stores?.knownStart === undefined || start === null) {
     return null;

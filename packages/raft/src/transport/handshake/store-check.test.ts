@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import type { PeerInfo } from "@dt/rpc";
 import { test } from "vitest";
-import { refuseStore, storeCapabilities } from "./store-check.ts";
-import type { StoreBook } from "./store-registry.ts";
+import { rejectStore, storeCapabilities } from "./store-check.ts";
+import type { StoreRegistry } from "./store-registry.ts";
 
 const OWN = "0".repeat(32);
 const FIRST = "a".repeat(32);
 const OTHER = "b".repeat(32);
 
-function book(known: Map<number, string>): StoreBook {
+function registry(known: Map<number, string>): StoreRegistry {
   return {
     ownStore: OWN,
     knownStore: (nodeId) => known.get(nodeId) ?? null,
@@ -32,27 +32,27 @@ function member(nodeId: number, capabilities: readonly string[]): PeerInfo {
 
 test("B2 B3 a member is welcome with the store it came with first, and with no other", () => {
   const known = new Map<number, string>();
-  const first = storeCapabilities({ ...book(known), ownStore: FIRST });
-  assert.equal(refuseStore(book(known), member(2, ["groups", ...first])), null);
+  const first = storeCapabilities({ ...registry(known), ownStore: FIRST });
+  assert.equal(rejectStore(registry(known), member(2, ["groups", ...first])), null);
   assert.deepEqual([...known], [[2, FIRST]]);
-  assert.equal(refuseStore(book(known), member(2, first)), null);
-  const refusal = refuseStore(book(known), member(2, [`store:${OTHER}`]));
-  assert.equal(refusal?.code, "DT_RAFT_WRONG_STORE");
-  assert.match(refusal.message, /node 2 .*b{32}.*had a{32}/);
+  assert.equal(rejectStore(registry(known), member(2, first)), null);
+  const rejection = rejectStore(registry(known), member(2, [`store:${OTHER}`]));
+  assert.equal(rejection?.code, "DT_RAFT_WRONG_STORE");
+  assert.match(rejection.message, /node 2 .*b{32}.*had a{32}/);
   assert.deepEqual([...known], [[2, FIRST]]);
 });
 
 test("a member with a copy of this node's directory is refused, seen before or not", () => {
   for (const known of [new Map<number, string>(), new Map([[2, FIRST]])]) {
-    const refusal = refuseStore(book(known), member(2, [`store:${OWN}`]));
-    assert.match(refusal?.message ?? "", /is a copy/);
+    const rejection = rejectStore(registry(known), member(2, [`store:${OWN}`]));
+    assert.match(rejection?.message ?? "", /is a copy/);
   }
 });
 
 test("nobody is refused who announces nothing that can be compared, or where nobody looks", () => {
   for (const capabilities of [[], ["groups"], ["store:"], ["store:xyz"]]) {
-    assert.equal(refuseStore(book(new Map([[2, FIRST]])), member(2, capabilities)), null);
+    assert.equal(rejectStore(registry(new Map([[2, FIRST]])), member(2, capabilities)), null);
   }
-  assert.equal(refuseStore(undefined, member(2, [`store:${OTHER}`])), null);
+  assert.equal(rejectStore(undefined, member(2, [`store:${OTHER}`])), null);
   assert.deepEqual(storeCapabilities(undefined), []);
 });

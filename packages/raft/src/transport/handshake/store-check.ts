@@ -1,21 +1,21 @@
 import { Status, type PeerInfo, type Refusal } from "@dt/rpc";
 import { historyCapabilities } from "./history-check.ts";
 import { startCapabilities } from "./start-check.ts";
-import type { StoreBook } from "./store-registry.ts";
+import type { StoreRegistry } from "./store-registry.ts";
 
 /** Announces a member's store in the handshake. */
 const PREFIX = "store:";
 const STORE = /^[0-9a-f]{32}$/;
 
 /** What a member announces about its data directory. */
-export function storeCapabilities(stores: StoreBook | undefined): string[] {
+export function storeCapabilities(stores: StoreRegistry | undefined): string[] {
   return stores === undefined
     ? []
     : [`${PREFIX}${stores.ownStore}`, ...historyCapabilities(stores), ...startCapabilities(stores)];
 }
 
 /** Looks at a member that is welcome otherwise; one that announces no store is not looked at. */
-export function refuseStore(stores: StoreBook | undefined, peer: PeerInfo): Refusal | null {
+export function rejectStore(stores: StoreRegistry | undefined, peer: PeerInfo): Refusal | null {
   const announced = peer.capabilities.find((each) => each.startsWith(PREFIX));
   const store = announced?.slice(PREFIX.length) ?? "";
   if (stores === undefined || !STORE.test(store)) {

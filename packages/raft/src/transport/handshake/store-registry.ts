@@ -12,7 +12,7 @@ export interface StoreStart {
  * Remembers which store, that is which data directory, each member came with. A member that comes with
  * another one has lost what it promised: as long as it has its old id it must neither vote nor acknowledge.
  */
-export interface StoreBook {
+export interface StoreRegistry {
   /** Of this node's own directory: 32 hexadecimal digits, made with the directory. */
   readonly ownStore: string;
   /** The store that a member came with first; null for one that was not seen yet. */

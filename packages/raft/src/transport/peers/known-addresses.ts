@@ -1,13 +1,13 @@
 import type { NodeId } from "../../core/message.ts";
 import type { Member } from "../../node/group-config.ts";
 
-interface Place {
+interface KnownAddress {
   readonly member: Member;
   /** That name it. */
   groupCount: number;
 }
 
-export interface PlaceChange {
+export interface AddressChange {
   /** Places that no group has named before. */
   readonly added: readonly Member[];
   /** Nodes that no group names any more. */
@@ -15,10 +15,10 @@ export interface PlaceChange {
 }
 
 /** Where the other members of all groups are. Groups that disagree about a node are in the middle of a move. */
-export class KnownPlaces {
+export class KnownAddresses {
   readonly #ownId: NodeId;
   readonly #membersOf = new Map<number, readonly Member[]>();
-  readonly #nodes = new Map<NodeId, Map<string, Place>>();
+  readonly #nodes = new Map<NodeId, Map<string, KnownAddress>>();
 
   constructor(ownId: NodeId) {
     this.#ownId = ownId;
@@ -33,7 +33,7 @@ export class KnownPlaces {
   }
 
   /** The members of a group from now on; none when the group is gone. */
-  set(groupId: number, members: readonly Member[]): PlaceChange {
+  set(groupId: number, members: readonly Member[]): AddressChange {
     const before = this.membersOf(groupId);
     if (members.length === 0) {
       this.#membersOf.delete(groupId);
@@ -55,30 +55,30 @@ export class KnownPlaces {
     if (!this.#isElsewhere(member)) {
       return false;
     }
-    const places = this.#nodes.get(member.nodeId) ?? new Map<string, Place>();
-    this.#nodes.set(member.nodeId, places);
-    const place = places.get(placeName(member)) ?? { member, groupCount: 0 };
-    places.set(placeName(member), place);
-    return place.groupCount++ === 0;
+    const addresses = this.#nodes.get(member.nodeId) ?? new Map<string, KnownAddress>();
+    this.#nodes.set(member.nodeId, addresses);
+    const knownAddress = addresses.get(addressName(member)) ?? { member, groupCount: 0 };
+    addresses.set(addressName(member), knownAddress);
+    return knownAddress.groupCount++ === 0;
   }
 
   #discount(member: Member): void {
-    const places = this.#nodes.get(member.nodeId);
-    const place = places?.get(placeName(member));
-    if (places === undefined || place === undefined || --place.groupCount > 0) {
+    const addresses = this.#nodes.get(member.nodeId);
+    const knownAddress = addresses?.get(addressName(member));
+    if (addresses === undefined || knownAddress === undefined || --knownAddress.groupCount > 0) {
       return;
     }
-    places.delete(placeName(member));
-    if (places.size === 0) {
+    addresses.delete(addressName(member));
+    if (addresses.size === 0) {
       this.#nodes.delete(member.nodeId);
     }
   }
 }
 
-export function isSamePlace(a: Member, b: Member): boolean {
+export function isSameAddress(a: Member, b: Member): boolean {
   return a.host === b.host && a.port === b.port;
 }
 
-function placeName({ host, port }: Member): string {
+function addressName({ host, port }: Member): string {
   return `${host}:${port}`;
 }

@@ -10,14 +10,14 @@ import type { NodeId } from "../../core/message.ts";
 import type { Logger } from "../../node/logger.ts";
 import type { Member } from "../../node/group-config.ts";
 import { MEMBER_ADDRESS_COMMAND } from "../wire/commands.ts";
-import { isSamePlace, KnownPlaces } from "./known-addresses.ts";
-import { type NeededLevel, refuseLevel } from "../handshake/level-check.ts";
-import { type MemberRefusal, MemberRefusals } from "./member-rejections.ts";
-import { MEMBER_ROLE, refuseMember } from "../handshake/membership-check.ts";
+import { isSameAddress, KnownAddresses } from "./known-addresses.ts";
+import { type NeededLevel, rejectLevel } from "../handshake/level-check.ts";
+import { type MemberRejection, MemberRejections } from "./member-rejections.ts";
+import { MEMBER_ROLE, rejectMember } from "../handshake/membership-check.ts";
 import { BUILD_CAPABILITIES, featuresOf, levelOf } from "../handshake/peer-features.ts";
 import { encodeLeaderHint } from "../wire/status-codec.ts";
 import { storeCapabilities } from "../handshake/store-check.ts";
-import type { StoreBook } from "../handshake/store-registry.ts";
+import type { StoreRegistry } from "../handshake/store-registry.ts";
 
 export interface MemberLinksConfig {
   readonly nodeId: NodeId;
@@ -29,7 +29,7 @@ export interface MemberLinksConfig {
   /** This node starts its cluster with others, see history-check.ts. */
   readonly isFounding?: boolean | undefined;
   /** Which data directory each member had. */
-  readonly stores?: StoreBook | undefined;
+  readonly stores?: StoreRegistry | undefined;
   /** For the connections to the other members; see @dt/rpc. */
   readonly rpc: Omit<ClientOptions, "address" | "identity">;
 }
@@ -79,13 +79,13 @@ export class MemberLinks {
   readonly #events: LinkEvents;
   /** Few: found by looking at each. */
   readonly #links: MemberLink[] = [];
-  readonly #places: KnownPlaces;
+  readonly #addresses: KnownAddresses;
   /** Where members have said that they are, which groups may not know yet. */
   readonly #announced = new Map<NodeId, Member>();
   /** Of the groups that work at one above 0. */
   readonly #levels = new Map<number, number>();
   readonly #closing = new Set<Promise<void>>();
-  readonly #refusals: MemberRefusals;
+  readonly #rejections: MemberRejections;
   /** How the next connection is made. */
   #rpc: MemberLinksConfig["rpc"];
   #isClosed = false;
@@ -94,10 +94,10 @@ export class MemberLinks {
 
   constructor(config: MemberLinksConfig, logger: Logger, events: LinkEvents) {
     this.#config = config;
-    this.#places = new KnownPlaces(config.nodeId);
+    this.#addresses = new KnownAddresses(config.nodeId);
     this.#rpc = config.rpc;
     this.#logger = logger;
-    this.#refusals = new MemberRefusals(logger);
+    this.#rejections = new MemberRejections(logger);
     this.#events = events;
   }
 
@@ -112,13 +112,13 @@ export class MemberLinks {
   }
 
   /** Members without a connection because one of both refuses the other. */
-  refusals(): MemberRefusal[] {
-    return this.#refusals.list();
+  refusals(): MemberRejection[] {
+    return this.#rejections.list();
   }
 
   /** The members of a group from now on; none when the group is gone. */
   setMembers(groupId: number, members: readonly Member[]): void {
-    const { added, gone } = this.#places.set(groupId, members);
+    const { added, gone } = this.#addresses.set(groupId, members);
     if (members.length === 0) {
       this.#levels.delete(groupId);
     }
@@ -145,7 +145,7 @@ export class MemberLinks {
 
   /** A connection that works stays: the group that names another place may be behind. */
   #moveTo(member: Member, link: MemberLink): void {
-    if (!isSamePlace(member, link.member) && !link.client.isConnected) {
+    if (!isSameAddress(member, link.member) && !link.client.isConnected) {
       this.#drop(link);
       this.#links.push(this.#dial(member, link.isGuest));
     }
@@ -154,7 +154,7 @@ export class MemberLinks {
   /** The level of a group: connections to members that know less end, and are refused from now on. */
   setLevel(groupId: number, level: number): void {
     this.#levels.set(groupId, level);
-    for (const { nodeId } of this.#places.membersOf(groupId)) {
+    for (const { nodeId } of this.#addresses.membersOf(groupId)) {
       const link = this.to(nodeId);
       if (link !== null && link.client.isConnected && link.level < level) {
         this.#drop(link);
@@ -183,7 +183,7 @@ export class MemberLinks {
     let needed = NO_LEVEL;
     for (const [groupId, level] of this.#levels) {
       const isMember = (): boolean =>
-        this.#places.membersOf(groupId).some((member) => member.nodeId === nodeId);
+        this.#addresses.membersOf(groupId).some((member) => member.nodeId === nodeId);
       if (level > needed.level && isMember()) {
         needed = { groupId, level };
       }
@@ -215,7 +215,7 @@ export class MemberLinks {
       this.#moveTo(caller, known);
       return;
     }
-    if (known !== null && isSamePlace(known.member, caller)) {
+    if (known !== null && isSameAddress(known.member, caller)) {
       return;
     }
     if (known !== null) {
@@ -245,12 +245,12 @@ export class MemberLinks {
   /** Where a group says that the member is, or it has said so itself, one place after the other. */
   #tryElsewhere(link: MemberLink): void {
     const { nodeId } = link.member;
-    const known = this.#places.of(nodeId);
+    const known = this.#addresses.of(nodeId);
     const announced = this.#announced.get(nodeId);
-    const isNews = announced !== undefined && !known.some((each) => isSamePlace(each, announced));
-    const places = isNews ? [...known, announced] : known;
-    const at = places.findIndex((place) => isSamePlace(place, link.member));
-    const next = places[(at + 1) % places.length];
+    const isNews = announced !== undefined && !known.some((each) => isSameAddress(each, announced));
+    const addresses = isNews ? [...known, announced] : known;
+    const at = addresses.findIndex((knownAddress) => isSameAddress(knownAddress, link.member));
+    const next = addresses[(at + 1) % addresses.length];
     if (next !== undefined && performance.now() - link.sinceMs >= TRY_MS) {
       this.#moveTo(next, link);
     }
@@ -275,7 +275,7 @@ export class MemberLinks {
 
   #drop(link: MemberLink): void {
     this.#links.splice(this.#links.indexOf(link), 1);
-    this.#refusals.forget(link.client);
+    this.#rejections.forget(link.client);
     const both = Promise.all([link.client.close(), link.urgent.close()]).then(() => {});
     const closed = both.finally(() => this.#closing.delete(closed));
     this.#closing.add(closed);
@@ -295,7 +295,7 @@ export class MemberLinks {
         {
           counters: this.counters,
           onHandshake: (info) =>
-            refuseMember(this.#config, peer, info) ?? refuseLevel(info, this.neededLevel(peer)),
+            rejectMember(this.#config, peer, info) ?? rejectLevel(info, this.neededLevel(peer)),
         },
       );
     const client = connect();
@@ -316,9 +316,9 @@ export class MemberLinks {
       link.features = featuresOf(connection.peer.capabilities);
       link.maxFrameBytes = connection.peer.limits.maxFrameBytes;
       link.level = levelOf(connection.peer.capabilities);
-      this.#hearRefusals(peer, connection);
+      this.#noteRejections(peer, connection);
     };
-    this.#refusals.watch(peer, client);
+    this.#rejections.watch(peer, client);
     client.onConnect((connection) => {
       meet(connection);
       this.#logger.info({ peer }, "member connected");
@@ -349,7 +349,7 @@ export class MemberLinks {
     return link;
   }
 
-  #hearRefusals(peer: NodeId, connection: Connection): void {
+  #noteRejections(peer: NodeId, connection: Connection): void {
     connection.onNack((groupId, status) => {
       if (status === Status.groupNotFound || status === Status.groupStopped) {
         this.#events.onGroupMissing(peer, groupId);

@@ -3,48 +3,48 @@ import type { NodeId } from "../../core/message.ts";
 import type { Logger } from "../../node/logger.ts";
 
 /** Why there is no connection to another member: one of the two does not take the other. */
-export interface MemberRefusal {
+export interface MemberRejection {
   readonly nodeId: NodeId;
   readonly code: string;
   readonly message: string;
 }
 
 /** The members that refuse this node, or that it refuses: for its status, and once for its log. */
-export class MemberRefusals {
+export class MemberRejections {
   readonly #logger: Logger;
-  readonly #refusals = new Map<RpcClient, MemberRefusal>();
+  readonly #rejections = new Map<RpcClient, MemberRejection>();
 
   constructor(logger: Logger) {
     this.#logger = logger;
   }
 
   /** By member. */
-  list(): MemberRefusal[] {
-    return [...this.#refusals.values()].toSorted((a, b) => a.nodeId - b.nodeId);
+  list(): MemberRejection[] {
+    return [...this.#rejections.values()].toSorted((a, b) => a.nodeId - b.nodeId);
   }
 
   watch(nodeId: NodeId, client: RpcClient): void {
     client.onConnect(() => this.forget(client));
     client.onAttemptFailed((error) => {
-      const refusal = refusalOf(nodeId, error);
-      if (refusal === null) {
+      const rejection = rejectionOf(nodeId, error);
+      if (rejection === null) {
         return;
       }
-      if (this.#refusals.get(client)?.message !== refusal.message) {
-        const { code, message } = refusal;
+      if (this.#rejections.get(client)?.message !== rejection.message) {
+        const { code, message } = rejection;
         this.#logger.warn({ peer: nodeId, code, reason: message }, "no connection: refused");
       }
-      this.#refusals.set(client, refusal);
+      this.#rejections.set(client, rejection);
     });
   }
 
   forget(client: RpcClient): void {
-    this.#refusals.delete(client);
+    this.#rejections.delete(client);
   }
 }
 
 /** Null for a member that is only out of reach. */
-function refusalOf(nodeId: NodeId, { code, fault, message }: RpcError): MemberRefusal | null {
+function rejectionOf(nodeId: NodeId, { code, fault, message }: RpcError): MemberRejection | null {
   switch (fault.code) {
     case "DT_RPC_REJECTED":
       return { nodeId, code: fault.reason, message: fault.fact };

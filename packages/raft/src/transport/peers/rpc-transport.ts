@@ -16,29 +16,29 @@ import { type Message, MessageKind, type NodeId } from "../../core/message.ts";
 import type { Logger } from "../../node/logger.ts";
 import type { Member } from "../../node/group-config.ts";
 import {
-  type EntryAnswer,
+  type EntryResponse,
   type EntryRequest,
   FetchResult,
 } from "../../node/recovery/entry-fetch.ts";
-import type { Beat } from "../../node/quiesce/node-heartbeat.ts";
+import type { NodeHeartbeat } from "../../node/quiesce/node-heartbeat.ts";
 import type { RaftTransport, TransportReceiver } from "../../node/transport.ts";
-import { encodeBeat, decodeBeat } from "../wire/node-heartbeat-codec.ts";
+import { encodeNodeHeartbeat, decodeNodeHeartbeat } from "../wire/node-heartbeat-codec.ts";
 import {
-  decodeFetchAnswer,
+  decodeFetchResponse,
   decodeFetchRequest,
-  encodeFetchAnswer,
+  encodeFetchResponse,
   encodeFetchRequest,
 } from "../wire/entry-fetch-codec.ts";
 import {
-  BEAT_COMMAND,
+  NODE_HEARTBEAT_COMMAND,
   FETCH_COMMAND,
   kindOfCommand,
   MEMBER_ADDRESS_COMMAND,
   MESSAGE_KINDS,
   messageCommand,
 } from "../wire/commands.ts";
-import { refuseLevel } from "../handshake/level-check.ts";
-import type { MemberRefusal } from "./member-rejections.ts";
+import { rejectLevel } from "../handshake/level-check.ts";
+import type { MemberRejection } from "./member-rejections.ts";
 import { MemberLinks, type MemberLinksConfig } from "./member-links.ts";
 import { MEMBER_ROLE } from "../handshake/membership-check.ts";
 import { decodeMessageBody, encodeMessageBody, encodeWithTail } from "../wire/message-codec.ts";
@@ -48,7 +48,7 @@ import { decodeLeaderHint } from "../wire/status-codec.ts";
 import { FRAME_OVERHEAD_BYTES } from "../server-check.ts";
 import { randomInt } from "node:crypto";
 import type { Clock } from "@dt/fiber";
-import { SleepingGroups } from "../../node/quiesce/quiescent-groups.ts";
+import { QuiescentGroups } from "../../node/quiesce/quiescent-groups.ts";
 
 /**
  * The commands of a group whose log is under repair. It serves other members, and rejects every other request with a status and a
@@ -161,7 +161,7 @@ export class RpcTransport implements RaftTransport {
         const asked = decodeFetchRequest(body);
         const { incarnation = FIRST_INCARNATION } = receiver;
         const answer = asked.incarnation === incarnation ? receiver.onFetch?.(asked) : undefined;
-        return encodeFetchAnswer((await answer) ?? { result: FetchResult.unknown, batches: [] });
+        return encodeFetchResponse((await answer) ?? { result: FetchResult.unknown, batches: [] });
       }),
     );
   }
@@ -193,13 +193,13 @@ export class RpcTransport implements RaftTransport {
   }
 
   /** Members without a connection because one of both refuses the other. */
-  refusals(): MemberRefusal[] {
+  refusals(): MemberRejection[] {
     return this.#links.refusals();
   }
 
   /** Why a node that connects is no member that this one can work with, or null. */
-  refuseLevel(peer: PeerInfo): Refusal | null {
-    return refuseLevel(peer, this.#links.neededLevel(peer.nodeId));
+  rejectLevel(peer: PeerInfo): Refusal | null {
+    return rejectLevel(peer, this.#links.neededLevel(peer.nodeId));
   }
 
   send(groupId: number, message: Message, incarnation = FIRST_INCARNATION): boolean {
@@ -231,12 +231,12 @@ export class RpcTransport implements RaftTransport {
     return frameBytes - FRAME_OVERHEAD_BYTES;
   }
 
-  sendBeat(to: NodeId, beat: Beat): void {
-    this.#links.to(to)?.urgent.oneWay(BEAT_COMMAND, 0, encodeBeat, beat);
+  sendBeat(to: NodeId, heartbeat: NodeHeartbeat): void {
+    this.#links.to(to)?.urgent.oneWay(NODE_HEARTBEAT_COMMAND, 0, encodeNodeHeartbeat, heartbeat);
   }
 
-  /** The node is connected and knows beats. */
-  knowsBeats(id: NodeId): boolean {
+  /** The node is connected and knows node heartbeats. */
+  supportsNodeHeartbeats(id: NodeId): boolean {
     const link = this.#links.to(id);
     return link !== null && link.urgent.isConnected && (link.features & Feature.beats) !== 0;
   }
@@ -257,7 +257,7 @@ export class RpcTransport implements RaftTransport {
   /** The member that has sent a one-way of no group; 0 = it is none. */
   senderOf(request: IncomingRequest): NodeId {
     if (!request.isOneWay) {
-      refuseRequest(request);
+      rejectRequest(request);
       return 0;
     }
     const isMember = this.#isMember(request);
@@ -265,7 +265,7 @@ export class RpcTransport implements RaftTransport {
     return isMember ? request.connection.peer.nodeId : 0;
   }
 
-  fetch(groupId: number, peer: NodeId, request: EntryRequest): Promise<EntryAnswer> {
+  fetch(groupId: number, peer: NodeId, request: EntryRequest): Promise<EntryResponse> {
     const link = this.#links.to(peer);
     return link === null
       ? Promise.resolve({ result: FetchResult.unknown, batches: [] })
@@ -275,7 +275,7 @@ export class RpcTransport implements RaftTransport {
           FETCH_TIMEOUT_MS,
           encodeFetchRequest,
           request,
-          decodeFetchAnswer,
+          decodeFetchResponse,
         );
   }
 
@@ -303,7 +303,7 @@ export class RpcTransport implements RaftTransport {
   /** Who dials says where it can be reached: that is how a node answers one that it has never heard of. */
   #onAddress(request: IncomingRequest, body: Buffer, start: number, end: number): void {
     if (!request.isOneWay) {
-      refuseRequest(request);
+      rejectRequest(request);
       return;
     }
     const { peer } = request.connection;
@@ -329,7 +329,7 @@ export class RpcTransport implements RaftTransport {
     end: number,
   ): void {
     if (!request.isOneWay) {
-      refuseRequest(request);
+      rejectRequest(request);
       return;
     }
     const kind = kindOfCommand(request.command) as MessageKind;
@@ -363,25 +363,29 @@ function isBulk(kind: MessageKind): boolean {
 }
 
 /** Members wait for no answers: who asks for one is none, or is broken. */
-function refuseRequest(request: IncomingRequest): void {
+function rejectRequest(request: IncomingRequest): void {
   const reason = "messages between members are one-way";
   request.fail(Status.invalid, "DT_RAFT_REQUEST_MALFORMED", reason);
 }
 
-/** Has the groups of a node sleep together with those of the nodes that know beats. */
-export function beatOver(server: RpcServer, transport: RpcTransport, clock: Clock): SleepingGroups {
-  const sleeping = new SleepingGroups({
+/** Has the groups of a node sleep together with those of the nodes that know node heartbeats. */
+export function createQuiescentGroups(
+  server: RpcServer,
+  transport: RpcTransport,
+  clock: Clock,
+): QuiescentGroups {
+  const quiescent = new QuiescentGroups({
     run: randomInt(1, 2 ** 32),
     clock,
-    send: (to, beat) => transport.sendBeat(to, beat),
-    isAble: (id) => transport.knowsBeats(id),
+    send: (to, heartbeat) => transport.sendBeat(to, heartbeat),
+    isAble: (id) => transport.supportsNodeHeartbeats(id),
   });
-  server.commands.on(BEAT_COMMAND, (request, body, start, end) => {
+  server.commands.on(NODE_HEARTBEAT_COMMAND, (request, body, start, end) => {
     const from = transport.senderOf(request);
-    const beat = from === 0 ? null : decodeBeat(body, start, end);
-    if (beat !== null) {
-      sleeping.receive(from, beat);
+    const heartbeat = from === 0 ? null : decodeNodeHeartbeat(body, start, end);
+    if (heartbeat !== null) {
+      quiescent.receive(from, heartbeat);
     }
   });
-  return sleeping;
+  return quiescent;
 }

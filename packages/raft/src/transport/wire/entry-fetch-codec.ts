@@ -2,7 +2,7 @@ import { ByteWriter, CodecError, readUint64 } from "@dt/codec";
 import { FIRST_INCARNATION } from "../../core/log/log-state.ts";
 import { scanRecords } from "../../entry/entry-batch.ts";
 import {
-  type EntryAnswer,
+  type EntryResponse,
   type EntryRequest,
   FetchResult,
 } from "../../node/recovery/entry-fetch.ts";
@@ -19,7 +19,7 @@ import {
  */
 const REQUEST_BYTES = 24;
 const LATER_BYTES = REQUEST_BYTES + 8;
-const ANSWER_HEAD_BYTES = 13;
+const RESPONSE_HEADER_BYTES = 13;
 
 export function encodeFetchRequest(writer: ByteWriter, request: EntryRequest): void {
   const { incarnation = FIRST_INCARNATION } = request;
@@ -48,11 +48,11 @@ export function decodeFetchRequest(body: Buffer): EntryRequest {
   };
 }
 
-export function encodeFetchAnswer(answer: EntryAnswer): Buffer {
+export function encodeFetchResponse(answer: EntryResponse): Buffer {
   const [first] = answer.batches;
   const bytes = answer.batches.reduce((sum, batch) => sum + batch.bytes.length, 0);
-  const writer = new ByteWriter(ANSWER_HEAD_BYTES + bytes);
-  writer.ensure(ANSWER_HEAD_BYTES);
+  const writer = new ByteWriter(RESPONSE_HEADER_BYTES + bytes);
+  writer.ensure(RESPONSE_HEADER_BYTES);
   writer.u8(answer.result);
   writer.u64(first?.firstIndex ?? answer.endIndex ?? 0);
   writer.u32(first?.prevChain ?? 0);
@@ -63,13 +63,13 @@ export function encodeFetchAnswer(answer: EntryAnswer): Buffer {
 }
 
 /** Copies the records: the log keeps them. Records that fail a check end the answer before them. */
-export function decodeFetchAnswer(buf: Buffer, start: number, end: number): EntryAnswer {
-  const result = end - start < ANSWER_HEAD_BYTES ? 0 : buf.readUInt8(start);
+export function decodeFetchResponse(buf: Buffer, start: number, end: number): EntryResponse {
+  const result = end - start < RESPONSE_HEADER_BYTES ? 0 : buf.readUInt8(start);
   const known = Object.values(FetchResult).find((each) => each === result);
   if (known === undefined) {
     return { result: FetchResult.unknown, batches: [] };
   }
-  const records = Buffer.from(buf.subarray(start + ANSWER_HEAD_BYTES, end));
+  const records = Buffer.from(buf.subarray(start + RESPONSE_HEADER_BYTES, end));
   const firstIndex = readUint64(buf, start + 1);
   if (known === FetchResult.unknown) {
     return { result: known, batches: [], endIndex: firstIndex > 0 ? firstIndex : undefined };

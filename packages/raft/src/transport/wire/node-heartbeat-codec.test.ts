@@ -1,9 +1,9 @@
 import { ByteWriter } from "@dt/codec";
 import { expect, test } from "vitest";
-import type { Beat } from "../../node/quiesce/node-heartbeat.ts";
-import { decodeBeat, encodeBeat } from "./node-heartbeat-codec.ts";
+import type { NodeHeartbeat } from "../../node/quiesce/node-heartbeat.ts";
+import { decodeNodeHeartbeat, encodeNodeHeartbeat } from "./node-heartbeat-codec.ts";
 
-const BEAT: Beat = {
+const BEAT: NodeHeartbeat = {
   run: 0xffff_ffff,
   number: 2 ** 53 - 1,
   hasMissed: true,
@@ -17,16 +17,16 @@ const BEAT: Beat = {
   ],
 };
 
-function encoded(beat: Beat): Buffer {
+function encoded(heartbeat: NodeHeartbeat): Buffer {
   const writer = new ByteWriter(1);
-  encodeBeat(writer, beat);
+  encodeNodeHeartbeat(writer, heartbeat);
   return Buffer.from(writer.buf.subarray(0, writer.pos));
 }
 
 test("a beat comes out as it went in", () => {
-  for (const beat of [BEAT, { ...BEAT, hasMissed: false, notices: [] }]) {
-    const bytes = Buffer.concat([Buffer.from("xx"), encoded(beat), Buffer.from("y")]);
-    expect(decodeBeat(bytes, 2, bytes.length - 1)).toEqual(beat);
+  for (const heartbeat of [BEAT, { ...BEAT, hasMissed: false, notices: [] }]) {
+    const bytes = Buffer.concat([Buffer.from("xx"), encoded(heartbeat), Buffer.from("y")]);
+    expect(decodeNodeHeartbeat(bytes, 2, bytes.length - 1)).toEqual(heartbeat);
   }
 });
 
@@ -34,11 +34,11 @@ test("nothing else is taken for a beat", () => {
   const bytes = encoded(BEAT);
   for (let length = 0; length < bytes.length; length++) {
     const isWhole = (length - 45) % 28 === 0 && length >= 45;
-    expect(decodeBeat(bytes, 0, length) === null).toBe(!isWhole);
+    expect(decodeNodeHeartbeat(bytes, 0, length) === null).toBe(!isWhole);
   }
-  expect(decodeBeat(encoded({ ...BEAT, run: 0 }), 0, bytes.length)).toBeNull();
-  expect(decodeBeat(encoded({ ...BEAT, sentAtMs: NaN }), 0, bytes.length)).toBeNull();
+  expect(decodeNodeHeartbeat(encoded({ ...BEAT, run: 0 }), 0, bytes.length)).toBeNull();
+  expect(decodeNodeHeartbeat(encoded({ ...BEAT, sentAtMs: NaN }), 0, bytes.length)).toBeNull();
   const unsafe = Buffer.from(bytes);
   unsafe.writeUInt32BE(0x20_0000, 49);
-  expect(decodeBeat(unsafe, 0, unsafe.length)).toBeNull();
+  expect(decodeNodeHeartbeat(unsafe, 0, unsafe.length)).toBeNull();
 });

@@ -1,9 +1,9 @@
 import { readUint64, type ByteWriter } from "@dt/codec";
-import type { Beat, SleepNotice } from "../../node/quiesce/node-heartbeat.ts";
+import type { NodeHeartbeat, QuiescenceNotice } from "../../node/quiesce/node-heartbeat.ts";
 import { hasSafeUint64 } from "./message-header.ts";
 
 /**
- * Body of BEAT_COMMAND. All integers big-endian; clock readings are IEEE doubles, because they only come back to who
+ * Body of NODE_HEARTBEAT_COMMAND. All integers big-endian; clock readings are IEEE doubles, because they only come back to who
  * sent them.
  *
  * ```
@@ -15,16 +15,21 @@ import { hasSafeUint64 } from "./message-header.ts";
 const HEAD_BYTES = 45;
 const NOTICE_BYTES = 28;
 
-export function encodeBeat(writer: ByteWriter, beat: Beat): void {
-  writer.ensure(HEAD_BYTES + beat.notices.length * NOTICE_BYTES);
-  writer.u32(beat.run);
-  writer.u64(beat.number);
-  writer.u8(beat.hasMissed ? 1 : 0);
-  for (const ms of [beat.sentAtMs, beat.answersMs, beat.clockMs, beat.coveredMs]) {
+export function encodeNodeHeartbeat(writer: ByteWriter, heartbeat: NodeHeartbeat): void {
+  writer.ensure(HEAD_BYTES + heartbeat.notices.length * NOTICE_BYTES);
+  writer.u32(heartbeat.run);
+  writer.u64(heartbeat.number);
+  writer.u8(heartbeat.hasMissed ? 1 : 0);
+  for (const ms of [
+    heartbeat.sentAtMs,
+    heartbeat.answersMs,
+    heartbeat.clockMs,
+    heartbeat.coveredMs,
+  ]) {
     writer.buf.writeDoubleBE(ms, writer.pos);
     writer.pos += 8;
   }
-  for (const { groupId, incarnation, term, index } of beat.notices) {
+  for (const { groupId, incarnation, term, index } of heartbeat.notices) {
     writer.u32(groupId);
     writer.u64(incarnation);
     writer.u64(term);
@@ -33,13 +38,13 @@ export function encodeBeat(writer: ByteWriter, beat: Beat): void {
 }
 
 /** Null for what makes no sense. */
-export function decodeBeat(buf: Buffer, start: number, end: number): Beat | null {
+export function decodeNodeHeartbeat(buf: Buffer, start: number, end: number): NodeHeartbeat | null {
   const noticeBytes = end - start - HEAD_BYTES;
   if (noticeBytes < 0 || noticeBytes % NOTICE_BYTES !== 0 || !hasSafeUint64(buf, start + 4)) {
     return null;
   }
   const times = [13, 21, 29, 37].map((at) => buf.readDoubleBE(start + at));
-  const notices: SleepNotice[] = [];
+  const notices: QuiescenceNotice[] = [];
   for (let at = start + HEAD_BYTES; at < end; at += NOTICE_BYTES) {
     if (![4, 12, 20].every((offset) => hasSafeUint64(buf, at + offset))) {
       return null;

@@ -11,7 +11,7 @@ import {
   type GroupStatus as GroupStatusReply,
 } from "../../gen/raft.ts";
 import type { Configuration } from "../../core/membership/membership.ts";
-import type { MemberRefusal } from "../peers/member-rejections.ts";
+import type { MemberRejection } from "../peers/member-rejections.ts";
 
 export function encodeNothing(): void {
   // A request without a body.
@@ -96,7 +96,7 @@ export function toStatusReply(
   uptimeMs: number,
   groups: readonly { readonly status: GroupStatus; readonly leader: LeaderHintFields | null }[],
   idleGroups: readonly number[] = [],
-  refusals: readonly MemberRefusal[] = [],
+  rejections: readonly MemberRejection[] = [],
 ): StatusReply {
   return {
     nodeId,
@@ -105,7 +105,7 @@ export function toStatusReply(
     uptimeMs: Math.floor(uptimeMs),
     groups: groups.map(({ status, leader }) => toGroupStatus(status, leader)),
     idleGroups: [...idleGroups],
-    refusals: [...refusals],
+    refusals: [...rejections],
   };
 }
 

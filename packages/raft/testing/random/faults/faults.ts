@@ -40,7 +40,7 @@ import { removeHolders, removeLog } from "./removal-faults.ts";
 import type { Focus } from "../run-profile.ts";
 import { changeReplicas, loseReplica } from "./replica-faults.ts";
 import { rollBack } from "./rollback-faults.ts";
-import { restartSleepers } from "./quiescence-faults.ts";
+import { restartQuiescent } from "./quiescence-faults.ts";
 import { wipe, wipeHolders } from "./wipe-faults.ts";
 import { changeSides, cutStore, spoilStore } from "./witness-faults.ts";
 
@@ -98,7 +98,7 @@ export const FAULTS_OF_FOCUS: Readonly<Record<Focus, readonly Fault[]>> = {
   wipe: [wipe, wipeHolders],
   rollback: [rollBack],
   removal: [removeLog, removeHolders],
-  sleep: [isolate, crash, forget, restartSleepers],
+  sleep: [isolate, crash, forget, restartQuiescent],
   suspend: [suspendLeader, suspend],
   witness: [changeSides, changeSides, cutStore, spoilStore, crash],
   replicas: [

@@ -2,7 +2,7 @@ import type { SimNode } from "../../sim/sim-node.ts";
 import { writeToLeader } from "./bursts.ts";
 import type { FaultContext } from "./fault-context.ts";
 
-/** Power is cut, if possible while a write is under way. */
+/** Power is cut, if possible while a write is in flight. */
 export function crash(nemesis: FaultContext): void {
   const victim = nemesis.victim();
   const { cluster, random } = nemesis;

@@ -5,7 +5,7 @@ import type { FaultContext } from "./fault-context.ts";
  * A leader sleeps together with as many voters as it needs, while the others are cut off. Then those voters start again, as
  * nodes that know of no sleep, and the others ask them for their votes; the leader sleeps on, and is asked to read.
  */
-export function restartSleepers(nemesis: FaultContext): void {
+export function restartQuiescent(nemesis: FaultContext): void {
   const { cluster, profile } = nemesis;
   const { leader, network } = cluster;
   const others = cluster.nodes.filter((node) => node !== leader);

@@ -108,7 +108,7 @@ function drawWitness({ cluster, random }: FaultContext, configuration: Configura
 }
 
 /**
- * The other one of two replicas, when the witness follows the leader, no change of members is under way, and the leader would
+ * The other one of two replicas, when the witness follows the leader, no change of members is in flight, and the leader would
  * know the store again: nobody misses that disk. Only once: two that come back with their ids would vote for each other.
  */
 function expendable({ cluster, adminCalls }: FaultContext, leader: SimNode): SimNode | null {

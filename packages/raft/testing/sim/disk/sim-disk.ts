@@ -56,7 +56,7 @@ export class SimDisk {
   #isHeld = false;
   #isSyncFailing = false;
   #isMisdirecting = false;
-  /** Grows when the process dies: what it had under way is never reported. */
+  /** Grows when the process dies: what it had in flight is never reported. */
   #epoch = 0;
   /** Told when a sync failed: nothing that was written and not synced can be relied on any more. */
   onFailure: (() => void) | null = null;

@@ -1,5 +1,5 @@
 import type { NodeId } from "../../../src/core/message.ts";
-import type { StoreBook, StoreStart } from "../../../src/transport/handshake/store-registry.ts";
+import type { StoreRegistry, StoreStart } from "../../../src/transport/handshake/store-registry.ts";
 import type { EventQueue } from "../runtime/event-queue.ts";
 import type { SimDisk } from "./sim-disk.ts";
 import type { SimRandom } from "../runtime/sim-random.ts";
@@ -8,7 +8,7 @@ import type { SimRandom } from "../runtime/sim-random.ts";
  * What one node remembers of the others' stores and starts, and what its own directory says of both: as a data directory
  * keeps them. What is remembered counts at once and is durable one sync later, unless the process dies first.
  */
-export class SimStoreBook implements StoreBook {
+export class SimStoreRegistry implements StoreRegistry {
   readonly #queue: EventQueue;
   readonly #random: SimRandom;
   readonly #disk: SimDisk;
@@ -20,7 +20,7 @@ export class SimStoreBook implements StoreBook {
   #durableStarts = new Map<NodeId, StoreStart>();
   /** What was lost with the directory. */
   #lost: { readonly store: string; readonly start: StoreStart } | null = null;
-  /** Grows when the process dies: what it had under way is lost. */
+  /** Grows when the process dies: what it had in flight is lost. */
   #epoch = 0;
 
   constructor(queue: EventQueue, random: SimRandom, disk: SimDisk) {
@@ -54,7 +54,7 @@ export class SimStoreBook implements StoreBook {
   }
 
   /** Whether the node would know the other's store, and its present start, again after a crash at this instant. */
-  isDurable(nodeId: NodeId, other: SimStoreBook): boolean {
+  isDurable(nodeId: NodeId, other: SimStoreRegistry): boolean {
     const start = this.#durableStarts.get(nodeId);
     return this.#durable.has(nodeId) && start?.number === other.ownStart.number;
   }

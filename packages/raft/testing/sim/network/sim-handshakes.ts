@@ -1,8 +1,8 @@
 import {
   MEMBER_ROLE,
   type OwnIdentity,
-  refuseMember,
-  refusePeer,
+  rejectMember,
+  rejectPeer,
 } from "../../../src/transport/handshake/membership-check.ts";
 import { storeCapabilities } from "../../../src/transport/handshake/store-check.ts";
 import type { EventQueue } from "../runtime/event-queue.ts";
@@ -14,7 +14,7 @@ const CLUSTER_ID = "sim";
 /** Ids of simulated nodes are below. */
 const MAX_NODES = 1 << 16;
 
-type PeerInfo = Parameters<typeof refusePeer>[1];
+type PeerInfo = Parameters<typeof rejectPeer>[1];
 
 /** What became of the connection between two processes. */
 interface Connection {
@@ -59,14 +59,14 @@ export class SimHandshakes {
 
   /** The side that is dialed looks first. */
   #dial(from: SimNode, to: SimNode): boolean {
-    const refusal =
-      refusePeer(ownIdentity(to), announced(from)) ??
-      refuseMember(ownIdentity(from), to.id, announced(to));
-    if (refusal !== null) {
+    const rejection =
+      rejectPeer(ownIdentity(to), announced(from)) ??
+      rejectMember(ownIdentity(from), to.id, announced(to));
+    if (rejection !== null) {
       this.refused++;
-      this.#trace.add(this.#queue.nowMs, `refused ${from.id}>${to.id} ${refusal.code}`);
+      this.#trace.add(this.#queue.nowMs, `refused ${from.id}>${to.id} ${rejection.code}`);
     }
-    return refusal === null;
+    return rejection === null;
   }
 }
 

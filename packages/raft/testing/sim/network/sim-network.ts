@@ -50,7 +50,7 @@ interface LinkState {
   waiting: (() => void)[] | null;
   /** Arrival of the message that arrives last so far. */
   lastArrivalMs: number;
-  /** Grows when what is under way is lost. */
+  /** Grows when what is in flight is lost. */
   epoch: number;
 }
 
@@ -65,7 +65,7 @@ const MAX_NODES = 1 << 16;
 
 /**
  * Links between all pairs of nodes, each direction with faults of its own. Messages can be held for
- * scripted delivery. What is under way when a link is cut still arrives.
+ * scripted delivery. What is in flight when a link is cut still arrives.
  */
 export class SimNetwork {
   readonly counts: NetworkCounts = {
