@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import { openOn } from "./disk-log.ts";
-import type { Operation } from "../src/testing/index.ts";
+import type { Operation, CrashChoices, FaultyDisk } from "../src/testing/index.ts";
 import { EntryMaker } from "./entry-maker.ts";
 import { LogModel } from "./log-model.ts";
-import type { CrashChoices, FaultyDisk } from "../src/testing/index.ts";
 
 /** A process's work with a log; every write goes through the model. */
 export type Script = (disk: FaultyDisk, model: LogModel) => Promise<void>;

@@ -1,16 +1,32 @@
 // Hot path: per flush. Bench: bench/append.bench.ts. No promises but where the segment ends.
 import type { EntryBatch } from "@dt/raft";
-import { syncFile } from "../file-io.ts";
-import type { StoredFile } from "../file-system.ts";
+import { syncFile, writeAll } from "../file-io.ts";
+import type { StoredFile, Done } from "../file-system.ts";
 import { FRAME_BYTES } from "../format/flush-frame.ts";
 import { isOutOfSpace, type LogError } from "../log-error.ts";
 import type { Segment } from "../segment/segment.ts";
 import type { FlushSync, SyncListener } from "../sync/flush-sync.ts";
-import { eraseFrame } from "./erase-frame.ts";
 import type { FlushBuffer } from "./flush-buffer.ts";
 import { SegmentTail, type TailPiece } from "./segment-tail.ts";
 import type { FilledFile } from "./segment-filler.ts";
 import { noSpace, poisoned, writeFailure } from "./write-failure.ts";
+
+const NO_FRAME: Buffer = Buffer.alloc(FRAME_BYTES);
+
+/**
+ * Writes zeros over the frame of a flush that failed for lack of space, and syncs them. Where there is no space for the
+ * zeros either, nothing was left there, or the file system copies what is written over: then the frame stays until the
+ * next flush takes its place, and a crash before that leaves what it would leave of a flush under way.
+ */
+function eraseFrame(file: StoredFile, at: number, done: Done): void {
+  writeAll(file, NO_FRAME, 0, FRAME_BYTES, at, (error) => {
+    if (error === null) {
+      file.sync(done);
+    } else {
+      done(isOutOfSpace(error) ? null : error);
+    }
+  });
+}
 
 export interface FlushListener {
   /** What happened to a flush: stored, or DT_LOG_NO_SPACE, or DT_LOG_POISONED. */

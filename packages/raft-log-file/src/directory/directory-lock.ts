@@ -3,9 +3,54 @@ import { promises as fs } from "node:fs";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { join } from "node:path";
 import { errorNumber, LogError } from "../log-error.ts";
-import { closeToOthers } from "./close-to-others.ts";
 import { type ShortPath, shortPathOf } from "./short-path.ts";
-import { writeInPlace } from "./write-in-place.ts";
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+
+/** What `statfs` says of btrfs. */
+const BTRFS = 0x9123683e;
+
+/**
+ * Has the files of a new data directory written over in place on btrfs, which copies what is written over otherwise: then a
+ * full disk takes neither a vote nor the first entry of a leader, for which there is room already. Checksums are in the
+ * files themselves. Where there is no `chattr`, the directory is as any other.
+ */
+async function writeInPlace(directory: string): Promise<void> {
+  const { type } = await fs.statfs(directory);
+  if (type === BTRFS) {
+    await promisify(execFile)("chattr", ["+C", directory]).catch(() => {});
+  }
+}
+
+/** What a node makes in its data directory, and what systems put there. */
+const OWN_NAME =
+  /^(identity|peers|LOCK|journal-(0|1|life)|bundles(-life)?|[1-9]\d*|.*\.(tmp|broken)|lost\+found)$/;
+const OTHERS = 0o077;
+
+/**
+ * Takes the rights of all other users from what a node has in its data directory, and from the directory itself unless it
+ * holds other things, too: earlier programs made all of it readable for everybody. What belongs to another user stays as
+ * it is.
+ */
+async function closeToOthers(directory: string): Promise<void> {
+  const names = await fs.readdir(directory);
+  const own = names.filter((name) => OWN_NAME.test(name));
+  await Promise.all(own.map((name) => closePath(join(directory, name))));
+  if (own.length === names.length) {
+    await closePath(directory);
+  }
+}
+
+async function closePath(path: string): Promise<void> {
+  try {
+    const { mode } = await fs.lstat(path);
+    if ((mode & OTHERS) !== 0) {
+      await fs.chmod(path, mode & 0o7700);
+    }
+  } catch {
+    // Not this user's, gone by now, or on a file system without rights.
+  }
+}
 
 const LOCK_NAME = "LOCK";
 const UNLISTED_PREFIX = "new-";

@@ -1,6 +1,5 @@
 import { join } from "node:path";
-import { KNOWN_LEVEL } from "@dt/raft";
-import type { EntryBatch, HeardCommit, LogState } from "@dt/raft";
+import { KNOWN_LEVEL, type EntryBatch, type HeardCommit, type LogState } from "@dt/raft";
 import { noSpace } from "../append/write-failure.ts";
 import { FileLog, type FileLogLocation } from "../file-log.ts";
 import type { FileSystem } from "../file-system.ts";

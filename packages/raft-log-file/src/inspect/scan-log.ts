@@ -1,5 +1,4 @@
-import type { EntryBatch } from "@dt/raft";
-import { sliceBatch } from "@dt/raft";
+import { sliceBatch, type EntryBatch } from "@dt/raft";
 import { join } from "node:path";
 import { listSegments, segmentsPath, statusPath } from "../directory/log-directory.ts";
 import { readStatus } from "../directory/status-file.ts";

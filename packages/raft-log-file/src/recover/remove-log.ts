@@ -12,8 +12,8 @@ import { errorNumber } from "../log-error.ts";
 import type { ResolvedFileLogOptions } from "../options.ts";
 import { eraseLog, removeSegments } from "./erase-log.ts";
 import { lostEnd, openStatus } from "./open-log.ts";
-import { recover } from "./recovery.ts";
-import { findEnd } from "./removed-end.ts";
+import { recover, hadSuccessor } from "./recovery.ts";
+import { readMark } from "../sync/damage-mark.ts";
 
 export interface KnownOfLog {
   /** No other member has the group. */
@@ -82,5 +82,33 @@ async function removeUnopened(
     if (errorNumber(error) !== "ENOENT") {
       throw error;
     }
+  }
+}
+
+/**
+ * Where a log ends that is about to be removed: other members may count on its entries. Null where that cannot be told, since
+ * the log is damaged or lacks some at its end.
+ */
+async function findEnd(
+  fileSystem: FileSystem,
+  directory: string,
+  identity: LogIdentity,
+  status: Status,
+): Promise<RemovedEnd | null> {
+  const path = segmentsPath(directory);
+  try {
+    const listing = await listSegments(fileSystem, path);
+    const recovering = { useHints: true, headIndex: status.headIndex };
+    const recovered = await recover(fileSystem, path, listing, identity, recovering);
+    const isWhole =
+      recovered.damaged.length === 0 &&
+      (await lostEnd(fileSystem, directory, status, recovered)) === null &&
+      (await readMark(fileSystem, directory)) === null;
+    const last = recovered.segments.at(-1);
+    return isWhole && last !== undefined && !(await hadSuccessor(fileSystem, last))
+      ? { index: last.nextIndex - 1, term: last.lastTerm }
+      : null;
+  } catch {
+    return null; // It goes whatever is wrong with it.
   }
 }

@@ -14,8 +14,13 @@ import {
 } from "../format/snapshot-block.ts";
 import { encodeSnapshotMeta } from "../format/snapshot-meta.ts";
 import { errorNumber, isOutOfSpace, LogError } from "../log-error.ts";
-import { dataPath, metaPath, removeUnfinished, unfinishedPath } from "./snapshot-directory.ts";
-import type { StoredSnapshot } from "./snapshot-directory.ts";
+import {
+  dataPath,
+  metaPath,
+  removeUnfinished,
+  unfinishedPath,
+  type StoredSnapshot,
+} from "./snapshot-directory.ts";
 import { SnapshotError } from "./snapshot-error.ts";
 
 /** Blocks written and synced at a time: 256 KiB. The logs' syncs wait behind them. */

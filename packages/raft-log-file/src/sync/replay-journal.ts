@@ -5,12 +5,15 @@ import { readInto, readSmallFile, syncFile, writeFrom } from "../file-io.ts";
 import type { FileSystem, StoredFile } from "../file-system.ts";
 import {
   decodeJournalHeader,
-  type Extent,
   frameAt,
   frameEndingAt,
   JOURNAL_BLOCK_BYTES,
-  type JournalFrame,
   startsHeader,
+  journalExtentBytes,
+  seedOfFrame,
+  type Extent,
+  type JournalFrame,
+  type JournalHeader,
 } from "../format/journal-format.ts";
 import { decodeSegmentHeader, SEGMENT_HEADER_BYTES } from "../format/segment-header.ts";
 import { errorNumber, isOutOfSpace, LogError } from "../log-error.ts";
@@ -18,9 +21,31 @@ import { keepBrokenFile } from "../recover/broken-file.ts";
 import { segmentName } from "../segment/segment.ts";
 import { keepAcknowledgedEnd } from "./acknowledged-end.ts";
 import { type DamagedPlace, markDamage } from "./damage-mark.ts";
-import { type FoundHeader, guessHeader } from "./damaged-header.ts";
 import { JOURNAL_NAMES, removeJournal } from "./journal-file.ts";
 import { groupsOpenIn, readJournalLife, removeJournalLife } from "./journal-life.ts";
+
+/** A journal's header, or what is known without it. */
+interface FoundHeader {
+  readonly header: JournalHeader;
+  readonly seed: number;
+  readonly extentBytes: number;
+}
+
+/**
+ * Derives what a damaged or torn header said from the first frame; null if that frame is not intact. The frames of such a file
+ * are replayed first. The order of the two files does not matter for the copy, and a repeated copy changes nothing.
+ */
+function guessHeader(bytes: Buffer, storeId: Buffer): FoundHeader | null {
+  const seed = seedOfFrame(bytes, JOURNAL_BLOCK_BYTES);
+  if (seed === null) {
+    return null;
+  }
+  const extentBytes = journalExtentBytes.find(
+    (each) => frameAt(bytes, JOURNAL_BLOCK_BYTES, seed, each)?.number === 1,
+  );
+  const header = { storeId, epoch: 0, framesBefore: 0, salt: Buffer.alloc(0) };
+  return extentBytes === undefined ? null : { header, seed, extentBytes };
+}
 
 /** What was found in a journal and done with it. */
 export interface JournalReport {
