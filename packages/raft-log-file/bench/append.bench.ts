@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { FileLog } from "../src/file-log.ts";
-import { type DiskMeasurement, measureDisk } from "../src/measure-disk.ts";
+import { type DiskMeasurement, measureDisk } from "../src/fs/measure-disk.ts";
 
 const [parent = tmpdir(), seconds = "3", bytes = "256", depths = "1,64,2000"] =
   process.argv.slice(2);

@@ -2,12 +2,12 @@ import type { DamagedRange, EntryBatch, LogState, RaftLog, Write } from "@dt/raf
 import type { LogCounters } from "./append/log-counters.ts";
 import { importBundledFile, readBundled, removeBundled } from "./bundles/bundled-file.ts";
 import type { StatusFile } from "./directory/status-file.ts";
-import { closeAll } from "./file-io.ts";
-import type { FileSystem } from "./file-system.ts";
+import { closeAll } from "./fs/file-io.ts";
+import type { FileSystem } from "./fs/file-system.ts";
 import type { LogIdentity } from "./format/log-identity.ts";
 import { LogError } from "./log-error.ts";
 import { type LogParts, openParts } from "./log-parts.ts";
-import { nodeFileSystem } from "./node-file-system.ts";
+import { nodeFileSystem } from "./fs/node-file-system.ts";
 import {
   type FileLogOptions,
   resolveFileLogOptions,
@@ -20,8 +20,8 @@ import { removeLog } from "./recover/remove-log.ts";
 import type { LogClock } from "./segment/head-dropper.ts";
 import type { Segment } from "./segment/segment.ts";
 import { SegmentList } from "./segment/segment-list.ts";
-import { type LostEnd, readMark, removeMark } from "./sync/damage-mark.ts";
-import type { SharedJournal } from "./sync/shared-journal.ts";
+import { type LostEnd, readMark, removeMark } from "./journal/damage-mark.ts";
+import type { SharedJournal } from "./journal/shared-journal.ts";
 
 /** Where a log is and whose it is. */
 export interface FileLogLocation extends LogIdentity {

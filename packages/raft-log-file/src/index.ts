@@ -2,7 +2,7 @@ export { DataDirectory } from "./directory/data-directory.ts";
 export type { DataDirectoryDeps, DataDirectoryOptions } from "./directory/data-directory.ts";
 export { adoptCopy, isCopy } from "./directory/adopt-copy.ts";
 export type { Identity } from "./directory/identity-file.ts";
-export type { PeerBook } from "./directory/peer-book.ts";
+export type { PeerBook } from "./directory/peer-registry.ts";
 export { FileLog } from "./file-log.ts";
 export type { LogCounters } from "./append/log-counters.ts";
 export type { FileLogLocation } from "./file-log.ts";
@@ -49,9 +49,9 @@ export {
 } from "./inspect/inspect-snapshots.ts";
 export type { InspectedSnapshot, SnapshotInspection } from "./inspect/inspect-snapshots.ts";
 export { readIdentity } from "./directory/identity-file.ts";
-export { measureDisk } from "./measure-disk.ts";
-export type { DiskMeasurement } from "./measure-disk.ts";
+export { measureDisk } from "./fs/measure-disk.ts";
+export type { DiskMeasurement } from "./fs/measure-disk.ts";
 
 // For tests and for other places to store files in.
-export type { Done, FileSystem, OpenMode, StoredFile, Transferred } from "./file-system.ts";
-export { nodeFileSystem } from "./node-file-system.ts";
+export type { Done, FileSystem, OpenMode, StoredFile, Transferred } from "./fs/file-system.ts";
+export { nodeFileSystem } from "./fs/node-file-system.ts";

@@ -4,7 +4,7 @@ import { openFilled } from "./append/segment-filler.ts";
 import { SegmentWriter } from "./append/segment-writer.ts";
 import { segmentsPath, statusPath } from "./directory/log-directory.ts";
 import type { StatusFile } from "./directory/status-file.ts";
-import type { FileSystem } from "./file-system.ts";
+import type { FileSystem } from "./fs/file-system.ts";
 import type { LogIdentity } from "./format/log-identity.ts";
 import { LogError } from "./log-error.ts";
 import type { ResolvedFileLogOptions } from "./options.ts";
@@ -14,8 +14,8 @@ import { HeadDropper, type LogClock } from "./segment/head-dropper.ts";
 import { HintWriter } from "./segment/hint-writer.ts";
 import type { Segment } from "./segment/segment.ts";
 import type { SegmentList } from "./segment/segment-list.ts";
-import { DIRECT_SYNC } from "./sync/flush-sync.ts";
-import type { SharedJournal } from "./sync/shared-journal.ts";
+import { DIRECT_SYNC } from "./journal/flush-sync.ts";
+import type { SharedJournal } from "./journal/shared-journal.ts";
 
 /** What exists while a log is open. */
 export interface LogParts {

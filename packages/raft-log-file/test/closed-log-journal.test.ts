@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { FileSystem, StoredFile } from "../src/file-system.ts";
+import type { FileSystem, StoredFile } from "../src/fs/file-system.ts";
 import { FaultyDisk, NOTHING_SURVIVES } from "../src/testing/index.ts";
 import { DataDirectory } from "../src/directory/data-directory.ts";
 import { SMALL } from "./disk-log.ts";

@@ -11,7 +11,7 @@ import { EntryMaker, store } from "./entry-maker.ts";
 import { FileLog } from "../src/file-log.ts";
 import { DataDirectory } from "../src/directory/data-directory.ts";
 import { type InspectedRecord, inspectLog } from "../src/inspect/inspect-log.ts";
-import type { SharedJournalOptions } from "../src/sync/shared-journal.ts";
+import type { SharedJournalOptions } from "../src/journal/shared-journal.ts";
 import { FaultyDisk, NOTHING_SURVIVES } from "../src/testing/index.ts";
 
 const GROUP = {

@@ -4,7 +4,7 @@ import { basename, dirname } from "node:path";
 import { expect, test } from "vitest";
 import type { DataDirectory } from "../src/directory/data-directory.ts";
 import { LogError } from "../src/log-error.ts";
-import { markDamage } from "../src/sync/damage-mark.ts";
+import { markDamage } from "../src/journal/damage-mark.ts";
 import { FaultyDisk, NOTHING_SURVIVES } from "../src/testing/index.ts";
 import { SMALL } from "./disk-log.ts";
 import { EntryMaker, readRecords, store } from "./entry-maker.ts";

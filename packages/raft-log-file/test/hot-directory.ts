@@ -1,7 +1,7 @@
 import type { RaftLog } from "@dt/raft";
 import { DataDirectory } from "../src/directory/data-directory.ts";
 import { LogError } from "../src/log-error.ts";
-import type { SharedJournalOptions } from "../src/sync/shared-journal.ts";
+import type { SharedJournalOptions } from "../src/journal/shared-journal.ts";
 import { FaultyDisk } from "../src/testing/index.ts";
 import { SMALL } from "./disk-log.ts";
 import { EntryMaker, store } from "./entry-maker.ts";

@@ -4,8 +4,8 @@ import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { isCopy } from "../src/directory/adopt-copy.ts";
 import { DataDirectory } from "../src/directory/data-directory.ts";
-import type { FileSystem, StoredFile } from "../src/file-system.ts";
-import { nodeFileSystem } from "../src/node-file-system.ts";
+import type { FileSystem, StoredFile } from "../src/fs/file-system.ts";
+import { nodeFileSystem } from "../src/fs/node-file-system.ts";
 
 /** A file system that numbers its files as `inode` says, by their paths. */
 function numbered(inode: (real: bigint, path: string) => bigint): FileSystem {

@@ -1,6 +1,6 @@
 // Hot path: per write. Bench: bench/append.bench.ts. No promises.
 import { recordLength, storedBytes, type EntryBatch, type Write } from "@dt/raft";
-import type { Done } from "../file-system.ts";
+import type { Done } from "../fs/file-system.ts";
 import type { LogReader } from "../read/log-reader.ts";
 import type { FlushListener } from "./current-segment.ts";
 import { FlushStager } from "./flush-stager.ts";

@@ -1,11 +1,11 @@
 // Hot path: per flush. Bench: bench/append.bench.ts. No promises but where the segment ends.
 import type { EntryBatch } from "@dt/raft";
-import { syncFile, writeAll } from "../file-io.ts";
-import type { StoredFile, Done } from "../file-system.ts";
+import { syncFile, writeAll } from "../fs/file-io.ts";
+import type { StoredFile, Done } from "../fs/file-system.ts";
 import { FRAME_BYTES } from "../format/flush-frame.ts";
 import { isOutOfSpace, type LogError } from "../log-error.ts";
 import type { Segment } from "../segment/segment.ts";
-import type { FlushSync, SyncListener } from "../sync/flush-sync.ts";
+import type { FlushSync, SyncListener } from "../journal/flush-sync.ts";
 import type { FlushBuffer } from "./flush-buffer.ts";
 import { SegmentTail, type TailPiece } from "./segment-tail.ts";
 import type { FilledFile } from "./segment-filler.ts";

@@ -1,7 +1,7 @@
 // Hot path: per flush. Bench: bench/append.bench.ts.
 import type { EntryBatch } from "@dt/raft";
-import { writeAll, writevAll } from "../file-io.ts";
-import type { Done, StoredFile } from "../file-system.ts";
+import { writeAll, writevAll } from "../fs/file-io.ts";
+import type { Done, StoredFile } from "../fs/file-system.ts";
 import { FRAME_BYTES, writeFrame } from "../format/flush-frame.ts";
 import { SEGMENT_HEADER_BYTES } from "../format/segment-header.ts";
 

@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import { closeAll, removeIfThere, syncFile, writeFrom } from "../file-io.ts";
-import type { FileSystem, StoredFile } from "../file-system.ts";
+import { closeAll, removeIfThere, syncFile, writeFrom } from "../fs/file-io.ts";
+import type { FileSystem, StoredFile } from "../fs/file-system.ts";
 import { NEXT_NAME, SPARE_NAME } from "../directory/log-directory.ts";
 
 /** Zeros written and synced at a time; small enough not to hold up the flushes beside it. */

@@ -1,7 +1,7 @@
 import { BatchMemory } from "@dt/raft";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { syncFile } from "../file-io.ts";
+import { syncFile } from "../fs/file-io.ts";
 import { FaultyDisk } from "../testing/index.ts";
 import { SegmentTail } from "./segment-tail.ts";
 

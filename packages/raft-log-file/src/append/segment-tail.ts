@@ -1,7 +1,7 @@
 // Hot path: per flush of a log that shares its syncs. Bench: dt bench log --groups 100. No promises.
 import { BatchMemory } from "@dt/raft";
-import { writeAll } from "../file-io.ts";
-import type { Done, StoredFile } from "../file-system.ts";
+import { writeAll } from "../fs/file-io.ts";
+import type { Done, StoredFile } from "../fs/file-system.ts";
 import { isOutOfSpace } from "../log-error.ts";
 
 /** A log that flushes a little takes a little memory: a chunk that was filled has one of twice its size behind it. */

@@ -1,10 +1,10 @@
 // Hot path: per flush. Bench: bench/append.bench.ts. No promises but where a segment begins.
-import { closeAll } from "../file-io.ts";
+import { closeAll } from "../fs/file-io.ts";
 import { FRAME_BYTES } from "../format/flush-frame.ts";
 import { isOutOfSpace, type LogError } from "../log-error.ts";
 import type { Segment } from "../segment/segment.ts";
 import type { SegmentList } from "../segment/segment-list.ts";
-import type { FlushSync } from "../sync/flush-sync.ts";
+import type { FlushSync } from "../journal/flush-sync.ts";
 import {
   CurrentSegment,
   type CurrentSegmentContext,

@@ -8,7 +8,7 @@ import {
   scanRecords,
   storedBytes,
 } from "@dt/raft";
-import type { LostEnd } from "../sync/damage-mark.ts";
+import type { LostEnd } from "../journal/damage-mark.ts";
 
 const ITEM_HEAD_BYTES = 28;
 const RECORD_INDEX_AT = 20;

@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import { crc32 } from "@dt/codec";
-import { readSmallFile, removeIfThere } from "../file-io.ts";
-import type { FileSystem } from "../file-system.ts";
+import { readSmallFile, removeIfThere } from "../fs/file-io.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import type { LogIdentity } from "../format/log-identity.ts";
 import { keepBrokenFile } from "../recover/broken-file.ts";
-import { markDamage } from "../sync/damage-mark.ts";
+import { markDamage } from "../journal/damage-mark.ts";
 import { BundledEntries } from "./bundled-entries.ts";
 import { importEntries } from "./import-entries.ts";
 

@@ -3,18 +3,18 @@ import { join } from "node:path";
 import { noSpace } from "../append/write-failure.ts";
 import { segmentsPath } from "../directory/log-directory.ts";
 import { groupDirectories } from "../directory/stored-groups.ts";
-import { removeIfThere } from "../file-io.ts";
-import type { FileSystem } from "../file-system.ts";
+import { removeIfThere } from "../fs/file-io.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import { errorNumber, isOutOfSpace, LogError } from "../log-error.ts";
 import { keepBrokenFile } from "../recover/broken-file.ts";
-import { markDamage } from "../sync/damage-mark.ts";
+import { markDamage } from "../journal/damage-mark.ts";
 import {
   BUNDLES_LIFE_NAME,
   groupsOpenIn,
   readJournalLife,
   removeJournalLife,
-} from "../sync/journal-life.ts";
-import type { JournalReport } from "../sync/replay-journal.ts";
+} from "../journal/journal-life.ts";
+import type { JournalReport } from "../journal/replay-journal.ts";
 import { BundledEntries } from "./bundled-entries.ts";
 import { importBundledFile } from "./bundled-file.ts";
 import { importEntries } from "./import-entries.ts";

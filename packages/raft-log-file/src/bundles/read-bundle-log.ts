@@ -10,8 +10,8 @@ import {
 } from "@dt/raft";
 import { listSegments, segmentsPath, statusPath } from "../directory/log-directory.ts";
 import { readStatus } from "../directory/status-file.ts";
-import { readSmallFile } from "../file-io.ts";
-import type { FileSystem } from "../file-system.ts";
+import { readSmallFile } from "../fs/file-io.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import { FRAME_BYTES } from "../format/flush-frame.ts";
 import { SEGMENT_HEADER_BYTES } from "../format/segment-header.ts";
 import { errorNumber } from "../log-error.ts";
@@ -19,7 +19,7 @@ import type { DamageSite } from "../recover/damage.ts";
 import { lostEnd } from "../recover/open-log.ts";
 import { hadSuccessor, recover } from "../recover/recovery.ts";
 import type { Segment } from "../segment/segment.ts";
-import type { LostEnd } from "../sync/damage-mark.ts";
+import type { LostEnd } from "../journal/damage-mark.ts";
 import type { BundledEntries } from "./bundled-entries.ts";
 
 /** The bundle log belongs to no group. */

@@ -1,6 +1,6 @@
-import type { FileSystem } from "../file-system.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import { LogError } from "../log-error.ts";
-import { nodeFileSystem } from "../node-file-system.ts";
+import { nodeFileSystem } from "../fs/node-file-system.ts";
 import type { DataDirectoryDeps } from "./data-directory.ts";
 import { DirectoryLock } from "./directory-lock.ts";
 import { readStoredIdentity, type StoredIdentity, writeIdentity } from "./identity-file.ts";

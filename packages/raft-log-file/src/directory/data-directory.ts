@@ -2,9 +2,9 @@ import { dirname, join, resolve } from "node:path";
 import { migrateBundles } from "../bundles/migrate-bundles.ts";
 import { DirectoryLock } from "./directory-lock.ts";
 import { DirectoryLog } from "./directory-log.ts";
-import { closeAll } from "../file-io.ts";
+import { closeAll } from "../fs/file-io.ts";
 import type { FileLog } from "../file-log.ts";
-import type { FileSystem } from "../file-system.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import {
   checkOriginal,
   checkOwner,
@@ -21,14 +21,14 @@ import { HeardCommitFiles } from "./heard-commit-file.ts";
 import { ensureDirectory } from "./log-directory.ts";
 import { errorNumber, LogError } from "../log-error.ts";
 import { OwnIdentity } from "./own-identity.ts";
-import { PeerBook } from "./peer-book.ts";
+import { PeerBook } from "./peer-registry.ts";
 import { storedGroups } from "./stored-groups.ts";
-import { nodeFileSystem } from "../node-file-system.ts";
+import { nodeFileSystem } from "../fs/node-file-system.ts";
 import type { FileLogOptions } from "../options.ts";
 import { FileSnapshotStore } from "../snapshot/file-snapshot-store.ts";
 import type { SnapshotStoreOptions } from "../snapshot/snapshot-options.ts";
-import { type JournalReport, replayJournal } from "../sync/replay-journal.ts";
-import { SharedJournal, type SharedJournalOptions } from "../sync/shared-journal.ts";
+import { type JournalReport, replayJournal } from "../journal/replay-journal.ts";
+import { SharedJournal, type SharedJournalOptions } from "../journal/shared-journal.ts";
 
 export interface DataDirectoryOptions {
   readonly path: string;

@@ -2,12 +2,12 @@ import { join } from "node:path";
 import { KNOWN_LEVEL, type EntryBatch, type HeardCommit, type LogState } from "@dt/raft";
 import { noSpace } from "../append/write-failure.ts";
 import { FileLog, type FileLogLocation } from "../file-log.ts";
-import type { FileSystem } from "../file-system.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import { isOutOfFiles, isOutOfSpace, LogError } from "../log-error.ts";
 import type { FileLogOptions } from "../options.ts";
-import type { SharedJournal } from "../sync/shared-journal.ts";
+import type { SharedJournal } from "../journal/shared-journal.ts";
 import { HeardCommitFile, type HeardCommitFiles } from "./heard-commit-file.ts";
-import type { PeerBook } from "./peer-book.ts";
+import type { PeerBook } from "./peer-registry.ts";
 
 /** What a directory knows of a log. */
 export interface DirectoryLogPlace extends FileLogLocation {

@@ -1,8 +1,8 @@
 import { crc32, readUint64, writeUint64 } from "@dt/codec";
 import type { HeardCommit } from "@dt/raft";
 import { join } from "node:path";
-import { readInto, readSmallFile, removeIfThere, writeFrom } from "../file-io.ts";
-import type { FileSystem, StoredFile } from "../file-system.ts";
+import { readInto, readSmallFile, removeIfThere, writeFrom } from "../fs/file-io.ts";
+import type { FileSystem, StoredFile } from "../fs/file-system.ts";
 import type { LogIdentity } from "../format/log-identity.ts";
 import { errorNumber, isOutOfSpace } from "../log-error.ts";
 import { FileCache } from "../read/file-cache.ts";

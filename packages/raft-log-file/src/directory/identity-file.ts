@@ -1,8 +1,8 @@
 import { crc32 } from "@dt/codec";
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
-import { readInto, removeIfThere, syncFile, writeFrom } from "../file-io.ts";
-import type { FileSystem, StoredFile } from "../file-system.ts";
+import { readInto, removeIfThere, syncFile, writeFrom } from "../fs/file-io.ts";
+import type { FileSystem, StoredFile } from "../fs/file-system.ts";
 import { errorNumber, LogError } from "../log-error.ts";
 import { checkVersion, STORE_ID_BYTES } from "../format/log-identity.ts";
 

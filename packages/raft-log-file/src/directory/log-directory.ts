@@ -1,5 +1,5 @@
 import { dirname, join } from "node:path";
-import type { FileSystem } from "../file-system.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import { errorNumber } from "../log-error.ts";
 import { isSegmentName } from "../segment/segment.ts";
 

@@ -1,7 +1,7 @@
 import { crc32 } from "@dt/codec";
 import { join } from "node:path";
-import { createWhole, readInto } from "../file-io.ts";
-import type { FileSystem, StoredFile } from "../file-system.ts";
+import { createWhole, readInto } from "../fs/file-io.ts";
+import type { FileSystem, StoredFile } from "../fs/file-system.ts";
 import { checkVersion } from "../format/log-identity.ts";
 import { errorNumber, LogError } from "../log-error.ts";
 

@@ -1,6 +1,6 @@
 import type { StoreStart } from "@dt/raft";
 import { join } from "node:path";
-import type { FileSystem } from "../file-system.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import { isOutOfSpace } from "../log-error.ts";
 import { type KeptIdentity, MAX_START_IDS, newStartId, writeIdentity } from "./identity-file.ts";
 import { statusPath } from "./log-directory.ts";

@@ -1,5 +1,5 @@
-import { createWhole, readInto, syncFile, writeFrom } from "../file-io.ts";
-import type { Done, FileSystem, StoredFile } from "../file-system.ts";
+import { createWhole, readInto, syncFile, writeFrom } from "../fs/file-io.ts";
+import type { Done, FileSystem, StoredFile } from "../fs/file-system.ts";
 import { checkIdentity, type LogIdentity } from "../format/log-identity.ts";
 import {
   decodeSlot,
@@ -10,7 +10,7 @@ import {
   type StatusSlot,
 } from "../format/status-slot.ts";
 import { isOutOfFiles, isOutOfSpace, LogError } from "../log-error.ts";
-import { turnsOf } from "../turns.ts";
+import { turnsOf } from "../fs/semaphore.ts";
 
 interface StatusChange {
   readonly change: (status: Status) => Status;

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import type { FileSystem } from "../file-system.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import { errorNumber, LogError } from "../log-error.ts";
 import { listSegments, segmentsPath, statusPath } from "./log-directory.ts";
 import { readStatus } from "./status-file.ts";

@@ -1,6 +1,6 @@
 import { SimRandom } from "@dt/raft/testing";
 import { expect, test } from "vitest";
-import { readSmallFile, readInto, writeFrom, writeSmallFile } from "../file-io.ts";
+import { readSmallFile, readInto, writeFrom, writeSmallFile } from "../fs/file-io.ts";
 import { FaultyDisk } from "../testing/index.ts";
 import { CopyOnWriteFileSystem } from "./copy-on-write.ts";
 

@@ -1,6 +1,6 @@
 import { basename, dirname, join, resolve } from "node:path";
-import { readInto } from "../file-io.ts";
-import type { Done, FileSystem, OpenMode, StoredFile, Transferred } from "../file-system.ts";
+import { readInto } from "../fs/file-io.ts";
+import type { Done, FileSystem, OpenMode, StoredFile, Transferred } from "../fs/file-system.ts";
 import { errorNumber } from "../log-error.ts";
 import { PatchedContent } from "./patched-content.ts";
 

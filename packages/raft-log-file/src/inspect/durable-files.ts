@@ -1,10 +1,10 @@
 import { readIdentity } from "../directory/identity-file.ts";
 import type { FileLog } from "../file-log.ts";
-import type { FileSystem } from "../file-system.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import { errorNumber, LogError } from "../log-error.ts";
-import { nodeFileSystem } from "../node-file-system.ts";
+import { nodeFileSystem } from "../fs/node-file-system.ts";
 import { corrupt } from "../recover/recover-segment.ts";
-import { replayJournal } from "../sync/replay-journal.ts";
+import { replayJournal } from "../journal/replay-journal.ts";
 import { CopyOnWriteFileSystem } from "./copy-on-write.ts";
 import { lockOwner } from "./lock-owner.ts";
 import { openInMemory } from "./read-only-view.ts";

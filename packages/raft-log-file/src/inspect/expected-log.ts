@@ -1,13 +1,13 @@
 import { join } from "node:path";
 import { listSegments, segmentsPath, statusPath } from "../directory/log-directory.ts";
 import { readStatus } from "../directory/status-file.ts";
-import type { FileSystem } from "../file-system.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import type { StatusSlot } from "../format/status-slot.ts";
 import { errorNumber, LogError, type LogFault } from "../log-error.ts";
 import { corrupt } from "../recover/recover-segment.ts";
 import { readSegmentHeader, resolve } from "../recover/recovery.ts";
 import type { Segment } from "../segment/segment.ts";
-import { markError, readMark } from "../sync/damage-mark.ts";
+import { markError, readMark } from "../journal/damage-mark.ts";
 
 /** What a group's own files say that its log must hold: looked at before the log is read. */
 export class ExpectedLog {

@@ -9,8 +9,8 @@ import {
   recordType,
   storedBytes,
 } from "@dt/raft";
-import type { FileSystem } from "../file-system.ts";
-import { nodeFileSystem } from "../node-file-system.ts";
+import type { FileSystem } from "../fs/file-system.ts";
+import { nodeFileSystem } from "../fs/node-file-system.ts";
 import { durableFiles } from "./durable-files.ts";
 import { scanLog } from "./scan-log.ts";
 

@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import type { SnapshotMeta } from "@dt/raft";
 import { readIdentity } from "../directory/identity-file.ts";
-import type { FileSystem } from "../file-system.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import { LogError } from "../log-error.ts";
-import { nodeFileSystem } from "../node-file-system.ts";
+import { nodeFileSystem } from "../fs/node-file-system.ts";
 import {
   dataPath,
   listSnapshots,

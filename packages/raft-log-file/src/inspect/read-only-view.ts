@@ -3,10 +3,10 @@ import { adoptCopy, isCopy } from "../directory/adopt-copy.ts";
 import { DataDirectory, type DataDirectoryDeps } from "../directory/data-directory.ts";
 import { type Identity, readIdentity } from "../directory/identity-file.ts";
 import { hintPath, listSegments, segmentsPath } from "../directory/log-directory.ts";
-import { removeIfThere } from "../file-io.ts";
-import type { FileSystem } from "../file-system.ts";
+import { removeIfThere } from "../fs/file-io.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import { errorNumber, LogError } from "../log-error.ts";
-import { nodeFileSystem } from "../node-file-system.ts";
+import { nodeFileSystem } from "../fs/node-file-system.ts";
 import { CopyOnWriteFileSystem } from "./copy-on-write.ts";
 import { lockOwner } from "./lock-owner.ts";
 

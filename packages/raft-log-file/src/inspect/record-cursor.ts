@@ -6,7 +6,7 @@ import {
   recordLength,
   storedBytes,
 } from "@dt/raft";
-import type { FileSystem } from "../file-system.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import { LogError } from "../log-error.ts";
 import { type ScannedBatch, scanLog } from "./scan-log.ts";
 

@@ -4,10 +4,10 @@ import { DataDirectory } from "../directory/data-directory.ts";
 import { statusPath } from "../directory/log-directory.ts";
 import { readStatus } from "../directory/status-file.ts";
 import type { FileLog } from "../file-log.ts";
-import type { FileSystem } from "../file-system.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import type { Status } from "../format/status-slot.ts";
 import { errorNumber, LogError, type LogFault } from "../log-error.ts";
-import { nodeFileSystem } from "../node-file-system.ts";
+import { nodeFileSystem } from "../fs/node-file-system.ts";
 import { openInMemory, removeHints, requireIdentity } from "./read-only-view.ts";
 import { type OnSegment, SegmentCounter } from "./segment-progress.ts";
 

@@ -2,12 +2,12 @@ import { basename, join } from "node:path";
 import type { DataDirectory } from "../directory/data-directory.ts";
 import { listSegments, segmentsPath, statusPath } from "../directory/log-directory.ts";
 import { readStatus, StatusFile } from "../directory/status-file.ts";
-import type { FileSystem } from "../file-system.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import { INITIAL_STATUS } from "../format/status-slot.ts";
 import { errorNumber } from "../log-error.ts";
 import { keepBrokenFile } from "../recover/broken-file.ts";
 import { recover } from "../recover/recovery.ts";
-import { markDamage } from "../sync/damage-mark.ts";
+import { markDamage } from "../journal/damage-mark.ts";
 import { removeHints } from "./read-only-view.ts";
 
 /**

@@ -2,7 +2,7 @@ import { sliceBatch, type EntryBatch } from "@dt/raft";
 import { join } from "node:path";
 import { listSegments, segmentsPath, statusPath } from "../directory/log-directory.ts";
 import { readStatus } from "../directory/status-file.ts";
-import type { FileSystem, StoredFile } from "../file-system.ts";
+import type { FileSystem, StoredFile } from "../fs/file-system.ts";
 import { LogError } from "../log-error.ts";
 import { corrupt } from "../recover/recover-segment.ts";
 import { readSegmentHeader, resolve } from "../recover/recovery.ts";

@@ -1,5 +1,5 @@
 import { listSegments, segmentsPath } from "../directory/log-directory.ts";
-import type { FileSystem } from "../file-system.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 
 /** How far a look at the segments of several logs is. */
 export interface SegmentProgress {

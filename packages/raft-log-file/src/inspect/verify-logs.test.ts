@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { EntryMaker, store } from "../../test/entry-maker.ts";
 import { FaultyDisk } from "../testing/index.ts";
 import { FileLog } from "../file-log.ts";
-import type { FileSystem } from "../file-system.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import { inspectLog } from "./inspect-log.ts";
 import { verifyLogs } from "./verify-logs.ts";
 

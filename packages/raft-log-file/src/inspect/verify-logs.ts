@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import { readIdentity } from "../directory/identity-file.ts";
-import type { FileSystem } from "../file-system.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import { LogError, type LogFault } from "../log-error.ts";
-import { nodeFileSystem } from "../node-file-system.ts";
-import { JOURNAL_NAMES } from "../sync/journal-file.ts";
+import { nodeFileSystem } from "../fs/node-file-system.ts";
+import { JOURNAL_NAMES } from "../journal/journal-file.ts";
 import { type DurableFiles, durableFiles } from "./durable-files.ts";
 import { ExpectedLog } from "./expected-log.ts";
 import { RecordCursor } from "./record-cursor.ts";

@@ -1,7 +1,7 @@
 import { dirname } from "node:path";
-import type { FileSystem, StoredFile } from "../file-system.ts";
+import type { FileSystem, StoredFile } from "../fs/file-system.ts";
 import { LogError } from "../log-error.ts";
-import { type Turns, turnsOf } from "../turns.ts";
+import { type Turns, turnsOf } from "../fs/semaphore.ts";
 
 interface CachedFile {
   readonly path: string;

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { LOCATION, logOn, newDisk, openOn, SMALL } from "../../test/disk-log.ts";
 import { EntryMaker, recordsOf, store } from "../../test/entry-maker.ts";
 import { FileLog } from "../file-log.ts";
-import type { FileSystem, OpenMode } from "../file-system.ts";
+import type { FileSystem, OpenMode } from "../fs/file-system.ts";
 import { FileCache } from "./file-cache.ts";
 
 const HARD_STATE = { term: 1, vote: 1, commitIndex: 0 };

@@ -1,5 +1,5 @@
 import { BatchMemory, type EntryBatch, recordHeaderCrc, recordTerm, scanRecords } from "@dt/raft";
-import { readInto } from "../file-io.ts";
+import { readInto } from "../fs/file-io.ts";
 import { LogError } from "../log-error.ts";
 import { corrupt, reindex } from "../recover/recover-segment.ts";
 import type { TailPiece } from "../append/segment-tail.ts";

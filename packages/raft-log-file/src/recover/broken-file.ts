@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { BROKEN_SUFFIX } from "../directory/log-directory.ts";
-import type { FileSystem } from "../file-system.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 
 /**
  * Renames a file or directory that recovery could not read completely to `<name>.<number>.broken`, durably, and returns the

@@ -1,5 +1,5 @@
 import type { DamagedRange } from "@dt/raft";
-import type { StoredFile } from "../file-system.ts";
+import type { StoredFile } from "../fs/file-system.ts";
 import type { Segment } from "../segment/segment.ts";
 import { type ScannedFlush, SegmentScanner } from "./segment-scanner.ts";
 import { examineTail, type Tail } from "./tail.ts";

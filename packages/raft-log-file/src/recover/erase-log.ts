@@ -2,13 +2,13 @@ import { join } from "node:path";
 import { removeHeardCommit } from "../directory/heard-commit-file.ts";
 import { listSegments, NEXT_NAME, segmentsPath, SPARE_NAME } from "../directory/log-directory.ts";
 import type { StatusFile } from "../directory/status-file.ts";
-import { removeIfThere } from "../file-io.ts";
-import type { FileSystem } from "../file-system.ts";
+import { removeIfThere } from "../fs/file-io.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import type { LogIdentity } from "../format/log-identity.ts";
 import { INITIAL_STATUS } from "../format/status-slot.ts";
 import type { ResolvedFileLogOptions } from "../options.ts";
 import { removeSnapshots } from "../snapshot/snapshot-directory.ts";
-import { removeMark } from "../sync/damage-mark.ts";
+import { removeMark } from "../journal/damage-mark.ts";
 import { firstSegment } from "./first-segment.ts";
 
 /**

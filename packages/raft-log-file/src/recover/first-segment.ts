@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { NEXT_NAME } from "../directory/log-directory.ts";
-import { syncFile, writeFrom } from "../file-io.ts";
-import type { FileSystem } from "../file-system.ts";
+import { syncFile, writeFrom } from "../fs/file-io.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import type { LogIdentity } from "../format/log-identity.ts";
 import { SEGMENT_HEADER_BYTES } from "../format/segment-header.ts";
 import type { ResolvedFileLogOptions } from "../options.ts";

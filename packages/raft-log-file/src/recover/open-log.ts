@@ -9,14 +9,14 @@ import {
   statusPath,
 } from "../directory/log-directory.ts";
 import { StatusFile } from "../directory/status-file.ts";
-import type { FileSystem } from "../file-system.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import type { LogIdentity } from "../format/log-identity.ts";
 import { INITIAL_STATUS, type Status } from "../format/status-slot.ts";
 import { errorNumber, LogError } from "../log-error.ts";
 import type { ResolvedFileLogOptions } from "../options.ts";
 import type { Segment } from "../segment/segment.ts";
 import { hasSnapshots } from "../snapshot/snapshot-directory.ts";
-import { markDamage, requireUnmarked } from "../sync/damage-mark.ts";
+import { markDamage, requireUnmarked } from "../journal/damage-mark.ts";
 import type { DamageSite } from "./damage.ts";
 import { eraseLog } from "./erase-log.ts";
 import { firstSegment } from "./first-segment.ts";

@@ -1,8 +1,8 @@
 import { type EntryBatch, sliceBatch } from "@dt/raft";
 import { basename, dirname, join } from "node:path";
 import { BROKEN_SUFFIX, NEXT_NAME } from "../directory/log-directory.ts";
-import { readInto, removeIfThere, syncFile, writeFrom } from "../file-io.ts";
-import type { FileSystem, StoredFile } from "../file-system.ts";
+import { readInto, removeIfThere, syncFile, writeFrom } from "../fs/file-io.ts";
+import type { FileSystem, StoredFile } from "../fs/file-system.ts";
 import { FRAME_BYTES, writeFrame } from "../format/flush-frame.ts";
 import { SEGMENT_HEADER_BYTES } from "../format/segment-header.ts";
 import { newSegment, Segment } from "../segment/segment.ts";

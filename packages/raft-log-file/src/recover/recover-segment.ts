@@ -1,6 +1,6 @@
 import { recordOffset, scanRecords, sliceBatch } from "@dt/raft";
-import { readInto } from "../file-io.ts";
-import type { StoredFile } from "../file-system.ts";
+import { readInto } from "../fs/file-io.ts";
+import type { StoredFile } from "../fs/file-system.ts";
 import type { IndexHint } from "../format/index-hint.ts";
 import { LogError } from "../log-error.ts";
 import { locate, pack } from "../read/record-walk.ts";

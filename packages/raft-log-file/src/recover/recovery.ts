@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { type DirectoryListing, hintPath } from "../directory/log-directory.ts";
-import { readInto, withFile } from "../file-io.ts";
-import type { FileSystem } from "../file-system.ts";
+import { readInto, withFile } from "../fs/file-io.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import { decodeHint, type IndexHint } from "../format/index-hint.ts";
 import { checkIdentity, type LogIdentity } from "../format/log-identity.ts";
 import { decodeSegmentHeader, SEGMENT_HEADER_BYTES } from "../format/segment-header.ts";

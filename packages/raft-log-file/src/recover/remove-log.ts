@@ -5,7 +5,7 @@ import {
   segmentsPath,
   statusPath,
 } from "../directory/log-directory.ts";
-import type { FileSystem } from "../file-system.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import type { LogIdentity } from "../format/log-identity.ts";
 import { INITIAL_STATUS, type Status } from "../format/status-slot.ts";
 import { errorNumber } from "../log-error.ts";
@@ -13,7 +13,7 @@ import type { ResolvedFileLogOptions } from "../options.ts";
 import { eraseLog, removeSegments } from "./erase-log.ts";
 import { lostEnd, openStatus } from "./open-log.ts";
 import { recover, hadSuccessor } from "./recovery.ts";
-import { readMark } from "../sync/damage-mark.ts";
+import { readMark } from "../journal/damage-mark.ts";
 
 export interface KnownOfLog {
   /** No other member has the group. */

@@ -6,8 +6,8 @@ import {
   NEXT_NAME,
   SPARE_NAME,
 } from "../directory/log-directory.ts";
-import { readInto, removeIfThere, syncFile, writeFrom } from "../file-io.ts";
-import type { FileSystem, StoredFile } from "../file-system.ts";
+import { readInto, removeIfThere, syncFile, writeFrom } from "../fs/file-io.ts";
+import type { FileSystem, StoredFile } from "../fs/file-system.ts";
 import { SEGMENT_HEADER_BYTES } from "../format/segment-header.ts";
 import { isOutOfSpace } from "../log-error.ts";
 import type { Segment } from "../segment/segment.ts";

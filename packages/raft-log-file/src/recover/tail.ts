@@ -1,5 +1,5 @@
-import { readInto } from "../file-io.ts";
-import type { StoredFile } from "../file-system.ts";
+import { readInto } from "../fs/file-io.ts";
+import type { StoredFile } from "../fs/file-system.ts";
 import {
   FRAME_BYTES,
   frameFirstIndex,

@@ -1,7 +1,7 @@
 import { dirname, join } from "node:path";
 import { hintPath, SPARE_NAME } from "../directory/log-directory.ts";
-import { removeIfThere } from "../file-io.ts";
-import type { Done, FileSystem } from "../file-system.ts";
+import { removeIfThere } from "../fs/file-io.ts";
+import type { Done, FileSystem } from "../fs/file-system.ts";
 import type { LogCounters } from "../append/log-counters.ts";
 import { LogError } from "../log-error.ts";
 import type { FileCache } from "../read/file-cache.ts";

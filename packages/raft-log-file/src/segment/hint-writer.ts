@@ -1,7 +1,7 @@
 import { dirname } from "node:path";
 import { hintPath } from "../directory/log-directory.ts";
-import { removeIfThere, syncFile, writeFrom } from "../file-io.ts";
-import type { FileSystem } from "../file-system.ts";
+import { removeIfThere, syncFile, writeFrom } from "../fs/file-io.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import { encodeHint } from "../format/index-hint.ts";
 import type { Segment } from "./segment.ts";
 

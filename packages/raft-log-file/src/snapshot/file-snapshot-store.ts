@@ -2,8 +2,8 @@ import { join } from "node:path";
 import type { SnapshotMeta, SnapshotReader, SnapshotStore, SnapshotWriter } from "@dt/raft";
 import { ensureDirectory } from "../directory/log-directory.ts";
 import type { FileLogLocation } from "../file-log.ts";
-import type { FileSystem, StoredFile } from "../file-system.ts";
-import { nodeFileSystem } from "../node-file-system.ts";
+import type { FileSystem, StoredFile } from "../fs/file-system.ts";
+import { nodeFileSystem } from "../fs/node-file-system.ts";
 import {
   dataPath,
   listSnapshots,

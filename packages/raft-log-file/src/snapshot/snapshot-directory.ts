@@ -1,7 +1,7 @@
 import { basename, join } from "node:path";
 import type { SnapshotMeta } from "@dt/raft";
-import { readInto } from "../file-io.ts";
-import type { FileSystem } from "../file-system.ts";
+import { readInto } from "../fs/file-io.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import { checkIdentity, type LogIdentity } from "../format/log-identity.ts";
 import { blockSeed, dataFileBytes } from "../format/snapshot-block.ts";
 import { decodeSnapshotMeta } from "../format/snapshot-meta.ts";

@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
 import type { SnapshotMeta, SnapshotWriter } from "@dt/raft";
-import { syncFile, writeFrom } from "../file-io.ts";
-import type { FileSystem, StoredFile } from "../file-system.ts";
+import { syncFile, writeFrom } from "../fs/file-io.ts";
+import type { FileSystem, StoredFile } from "../fs/file-system.ts";
 import type { LogIdentity } from "../format/log-identity.ts";
 import { SALT_BYTES } from "../format/segment-header.ts";
 import {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { readInto, syncFile, writeFrom } from "../file-io.ts";
-import type { StoredFile } from "../file-system.ts";
+import { readInto, syncFile, writeFrom } from "../fs/file-io.ts";
+import type { StoredFile } from "../fs/file-system.ts";
 import { FaultInjector } from "./fault-injector.ts";
 import { FaultyDisk } from "./faulty-disk.ts";
 

@@ -1,4 +1,4 @@
-import type { Done, FileSystem, OpenMode, StoredFile, Transferred } from "../file-system.ts";
+import type { Done, FileSystem, OpenMode, StoredFile, Transferred } from "../fs/file-system.ts";
 import { type Operation, type OperationKind, systemError } from "./disk-operation.ts";
 
 /** A fault at chosen calls. Plain data, so that it can be sent to another process. */

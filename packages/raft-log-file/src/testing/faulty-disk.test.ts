@@ -1,7 +1,7 @@
 import { SimRandom } from "@dt/raft/testing";
 import { describe, expect, test } from "vitest";
-import type { StoredFile } from "../file-system.ts";
-import { readInto, syncFile, writeFrom } from "../file-io.ts";
+import type { StoredFile } from "../fs/file-system.ts";
+import { readInto, syncFile, writeFrom } from "../fs/file-io.ts";
 import { EVERYTHING_SURVIVES, NOTHING_SURVIVES, randomCrash } from "./crash-choices.ts";
 import { SECTOR_BYTES } from "./disk-inode.ts";
 import type { Operation } from "./disk-operation.ts";

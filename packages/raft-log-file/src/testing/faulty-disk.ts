@@ -1,5 +1,5 @@
 import { basename, dirname } from "node:path";
-import type { FileSystem, OpenMode, StoredFile } from "../file-system.ts";
+import type { FileSystem, OpenMode, StoredFile } from "../fs/file-system.ts";
 import type { CrashChoices } from "./crash-choices.ts";
 import { DiskDirectory, type DiskNode } from "./disk-directory.ts";
 import { DiskInode } from "./disk-inode.ts";

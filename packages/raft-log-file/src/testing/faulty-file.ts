@@ -1,4 +1,4 @@
-import type { Done, StoredFile, Transferred } from "../file-system.ts";
+import type { Done, StoredFile, Transferred } from "../fs/file-system.ts";
 import type { DiskInode } from "./disk-inode.ts";
 import { type Fault, type Operation, type OperationGate, systemError } from "./disk-operation.ts";
 

@@ -2,8 +2,8 @@
 import { crc32 } from "@dt/codec";
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
-import { removeIfThere, syncFile, writeAll, writeFrom } from "../file-io.ts";
-import type { Done, FileSystem, StoredFile } from "../file-system.ts";
+import { removeIfThere, syncFile, writeAll, writeFrom } from "../fs/file-io.ts";
+import type { Done, FileSystem, StoredFile } from "../fs/file-system.ts";
 import {
   encodeJournalHeader,
   JOURNAL_BLOCK_BYTES,

@@ -2,8 +2,8 @@ import { join } from "node:path";
 import { statusPath } from "../directory/log-directory.ts";
 import { readStatus } from "../directory/status-file.ts";
 import { groupDirectories } from "../directory/stored-groups.ts";
-import { readSmallFile, removeIfThere, writeSmallFile } from "../file-io.ts";
-import type { FileSystem } from "../file-system.ts";
+import { readSmallFile, removeIfThere, writeSmallFile } from "../fs/file-io.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import { errorNumber, LogError } from "../log-error.ts";
 
 const NAME = "journal-life";

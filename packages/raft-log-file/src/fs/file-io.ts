@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import type { Done, FileSystem, OpenMode, StoredFile } from "./file-system.ts";
-import { errorNumber, LogError } from "./log-error.ts";
+import { errorNumber, LogError } from "../log-error.ts";
 
 /** Writes `[start, end)` of `from`, going on after a short write until everything is taken. */
 export function writeAll(

@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import { constants } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import type { Done, FileSystem, OpenMode, StoredFile, Transferred } from "./file-system.ts";
-import { isOutOfFiles } from "./log-error.ts";
+import { isOutOfFiles } from "../log-error.ts";
 
 const FLAGS: Readonly<Record<Exclude<OpenMode, "durable">, number>> = {
   read: constants.O_RDONLY,

@@ -1,4 +1,4 @@
-import type { StoredFile } from "../file-system.ts";
+import type { StoredFile } from "../fs/file-system.ts";
 
 /** Where a flush is to be made durable, with everything before it. */
 export type Synced = Pick<StoredFile, "sync">;

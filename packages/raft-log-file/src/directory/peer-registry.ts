@@ -1,5 +1,5 @@
 import type { StoreStart } from "@dt/raft";
-import type { FileSystem } from "../file-system.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import { STORE_ID_BYTES } from "../format/log-identity.ts";
 import { START_ID_BYTES } from "./identity-file.ts";
 import { MemberFile } from "./member-file.ts";

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { statusPath } from "../directory/log-directory.ts";
 import { readStatus, StatusFile } from "../directory/status-file.ts";
-import { readSmallFile, removeIfThere, writeSmallFile } from "../file-io.ts";
-import type { FileSystem } from "../file-system.ts";
+import { readSmallFile, removeIfThere, writeSmallFile } from "../fs/file-io.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import type { StatusSlot } from "../format/status-slot.ts";
 import { errorNumber, LogError } from "../log-error.ts";
 

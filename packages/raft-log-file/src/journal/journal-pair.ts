@@ -1,7 +1,7 @@
 // Hot path: per wave of flushes. Bench: dt bench log --groups 100. No promises, but where files are begun.
 import { join } from "node:path";
-import { closeAll, removeIfThere } from "../file-io.ts";
-import type { Done, FileSystem } from "../file-system.ts";
+import { closeAll, removeIfThere } from "../fs/file-io.ts";
+import type { Done, FileSystem } from "../fs/file-system.ts";
 import { JOURNAL_NAMES, JournalFile, type JournaledFlush, removeJournal } from "./journal-file.ts";
 import { writeJournalLife } from "./journal-life.ts";
 import type { Participant } from "./participant.ts";

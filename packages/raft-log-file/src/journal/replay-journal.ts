@@ -1,8 +1,8 @@
 import { crc32 } from "@dt/codec";
 import { basename, join } from "node:path";
 import { segmentsPath } from "../directory/log-directory.ts";
-import { readInto, readSmallFile, syncFile, writeFrom } from "../file-io.ts";
-import type { FileSystem, StoredFile } from "../file-system.ts";
+import { readInto, readSmallFile, syncFile, writeFrom } from "../fs/file-io.ts";
+import type { FileSystem, StoredFile } from "../fs/file-system.ts";
 import {
   decodeJournalHeader,
   frameAt,

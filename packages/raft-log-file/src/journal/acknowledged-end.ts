@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { listSegments, segmentsPath, statusPath } from "../directory/log-directory.ts";
 import { StatusFile } from "../directory/status-file.ts";
-import type { FileSystem } from "../file-system.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import type { Extent } from "../format/journal-format.ts";
 import type { LogIdentity } from "../format/log-identity.ts";
 import { errorNumber, LogError } from "../log-error.ts";

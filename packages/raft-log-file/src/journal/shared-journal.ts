@@ -1,6 +1,6 @@
 // Hot path: per flush. Bench: dt bench log --groups 100. No promises.
 import { randomInt } from "node:crypto";
-import type { FileSystem } from "../file-system.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import { JOURNAL_BLOCK_BYTES, journalFrameBytes } from "../format/journal-format.ts";
 import type { FlushSync, WrittenFlush } from "./flush-sync.ts";
 import { isOutOfSpace } from "../log-error.ts";

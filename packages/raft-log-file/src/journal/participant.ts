@@ -1,5 +1,5 @@
 // Hot path: per flush. Bench: dt bench log --groups 100.
-import { syncFile } from "../file-io.ts";
+import { syncFile } from "../fs/file-io.ts";
 import { isOutOfSpace } from "../log-error.ts";
 import type { FlushSync, Synced, SyncListener, WrittenFlush } from "./flush-sync.ts";
 
