@@ -138,8 +138,8 @@ export class FileLog implements RaftLog {
 
   write(write: Write, done: (error: Error | null) => void): void {
     if (this.#parts === null || this.#closing !== null) {
-      const refusal = this.#damaged?.error ?? this.#closed();
-      queueMicrotask(() => done(refusal));
+      const rejection = this.#damaged?.error ?? this.#closed();
+      queueMicrotask(() => done(rejection));
     } else {
       this.#parts.appender.write(write, done);
     }
@@ -170,7 +170,7 @@ export class FileLog implements RaftLog {
     this.#parts?.head.allow(beforeIndex);
   }
 
-  /** Also waits for a removal that is under way. */
+  /** Also waits for a removal that is in flight. */
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#removing?.catch(() => {}) ?? this.#closing;
@@ -241,9 +241,9 @@ export class FileLog implements RaftLog {
     const { status } = opened;
     const segments = new SegmentList(opened.segments);
     const shared = { clock: this.#clock, journal: this.#journal };
-    const place = { ...this.#location, fileSystem, ...shared };
+    const context = { ...this.#location, fileSystem, ...shared };
     try {
-      this.#parts = await openParts(place, this.#options, segments, status);
+      this.#parts = await openParts(context, this.#options, segments, status);
     } catch (error) {
       await status.close();
       throw error;

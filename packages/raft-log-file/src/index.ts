@@ -1,8 +1,10 @@
 export { DataDirectory } from "./directory/data-directory.ts";
 export type { DataDirectoryDeps, DataDirectoryOptions } from "./directory/data-directory.ts";
-export { adoptCopy, isCopy } from "./directory/adopt-copy.ts";
+export { adoptCopy } from "./directory/adopt-copy.ts";
+/** @internal */
+export { isCopy } from "./directory/adopt-copy.ts";
 export type { Identity } from "./directory/identity-file.ts";
-export type { PeerBook } from "./directory/peer-registry.ts";
+export type { PeerRegistry } from "./directory/peer-registry.ts";
 export { FileLog } from "./file-log.ts";
 export type { LogCounters } from "./append/log-counters.ts";
 export type { FileLogLocation } from "./file-log.ts";
@@ -27,7 +29,9 @@ export type {
 } from "./snapshot/snapshot-options.ts";
 
 // For operators' tools.
+/** @internal */
 export { openReadOnly } from "./inspect/read-only-view.ts";
+/** @internal */
 export type { ReadOnlyView } from "./inspect/read-only-view.ts";
 export { inspectLog } from "./inspect/inspect-log.ts";
 export type { InspectedRecord } from "./inspect/inspect-log.ts";
@@ -55,3 +59,6 @@ export type { DiskMeasurement } from "./fs/measure-disk.ts";
 // For tests and for other places to store files in.
 export type { Done, FileSystem, OpenMode, StoredFile, Transferred } from "./fs/file-system.ts";
 export { nodeFileSystem } from "./fs/node-file-system.ts";
+
+// Earlier names of the types above.
+export type { PeerRegistry as PeerBook } from "./directory/peer-registry.ts";

@@ -31,7 +31,7 @@ export interface LogParts {
 }
 
 /** What the parts work with. */
-export interface LogPlace extends LogIdentity {
+export interface LogContext extends LogIdentity {
   /** The group's own directory. */
   readonly directory: string;
   readonly fileSystem: FileSystem;
@@ -42,12 +42,12 @@ export interface LogPlace extends LogIdentity {
 
 /** Puts a recovered log's parts together; nothing is open when it throws. */
 export async function openParts(
-  place: LogPlace,
+  context: LogContext,
   options: ResolvedFileLogOptions,
   segments: SegmentList,
   status: StatusFile,
 ): Promise<LogParts> {
-  const { directory, groupId, storeId, fileSystem, clock, journal } = place;
+  const { directory, groupId, storeId, fileSystem, clock, journal } = context;
   const { segmentBytes, durability, readerFiles, retainBytes, retainMs, dropDelayMs } = options;
   const { onFlush } = options;
   const isSynced = durability === "fsync";

@@ -25,7 +25,7 @@ function segments(disk: FaultyDisk): string[] {
 }
 
 /** Opens a log that is damaged; returns the error after checking that nothing was changed. */
-async function refusal(disk: FaultyDisk): Promise<LogError> {
+async function rejection(disk: FaultyDisk): Promise<LogError> {
   const before = new Map(disk.paths().map((path) => [path, contentOf(disk, path)]));
   let error: unknown;
   try {
@@ -148,7 +148,7 @@ describe("damage to entries that were acknowledged", () => {
     for (const path of paths.slice(0, -1)) {
       const copy = disk.clone();
       copy.lose(path);
-      const { code, message } = await refusal(copy);
+      const { code, message } = await rejection(copy);
       expect(code).toBe("DT_LOG_CORRUPT");
       expect(message).toMatch(path === paths[0] ? /index 1 is missing/ : /the log goes on in/);
     }
@@ -156,7 +156,7 @@ describe("damage to entries that were acknowledged", () => {
     for (const path of paths) {
       empty.lose(path);
     }
-    expect((await refusal(empty)).message).toMatch(/all segments are missing/);
+    expect((await rejection(empty)).message).toMatch(/all segments are missing/);
   });
 
   test("a segment of another history, whole in itself, refuses", async () => {
@@ -171,7 +171,7 @@ describe("damage to entries that were acknowledged", () => {
     const [path = "", next = ""] = segments(disk);
     expect(segments(other).slice(0, 2)).toEqual([path, next]);
     disk.damage(path, () => other.contentOf(path));
-    expect((await refusal(disk)).fault).toMatchObject({ code: "DT_LOG_CORRUPT", file: next });
+    expect((await rejection(disk)).fault).toMatchObject({ code: "DT_LOG_CORRUPT", file: next });
   });
 
   test("a segment header that is damaged refuses", async () => {
@@ -180,7 +180,7 @@ describe("damage to entries that were acknowledged", () => {
     for (const offset of [0, 9, 13, 20, 35, 45, 55, 58, 70, 80, 97]) {
       const copy = disk.clone();
       flipBit(copy, path, offset);
-      expect((await refusal(copy)).fault).toMatchObject({ file: path });
+      expect((await rejection(copy)).fault).toMatchObject({ file: path });
     }
   });
 
@@ -190,12 +190,12 @@ describe("damage to entries that were acknowledged", () => {
     const { state } = await openOn(disk.clone());
     expect(state.hardState).toEqual(HARD_STATE);
     flipBit(disk, STATUS_PATH, 4096 + 45);
-    expect((await refusal(disk)).fault).toMatchObject({
+    expect((await rejection(disk)).fault).toMatchObject({
       code: "DT_LOG_CORRUPT",
       file: STATUS_PATH,
     });
     disk.lose(STATUS_PATH);
-    expect((await refusal(disk)).fault).toMatchObject({
+    expect((await rejection(disk)).fault).toMatchObject({
       code: "DT_LOG_CORRUPT",
       file: STATUS_PATH,
     });
@@ -210,7 +210,7 @@ describe("damage to entries that were acknowledged", () => {
     await store(log, maker.write(maker.filled(2, 1, 10), 0, { ...HARD_STATE, term: 2 }));
     const copy = disk.clone();
     copy.damage(STATUS_PATH, () => old);
-    expect((await refusal(copy)).message).toMatch(/term 1, but the log has entries of term 2/);
+    expect((await rejection(copy)).message).toMatch(/term 1, but the log has entries of term 2/);
   });
 
   test("a segment or a status of another log refuses", async () => {
@@ -221,7 +221,7 @@ describe("damage to entries that were acknowledged", () => {
     const log = new FileLog(other, {}, disk);
     await expect(log.open()).rejects.toMatchObject({ code: "DT_LOG_FOREIGN_FILE" });
     disk.damage(STATUS_PATH, () => disk.contentOf(path));
-    expect((await refusal(disk)).code).toBe("DT_LOG_CORRUPT");
+    expect((await rejection(disk)).code).toBe("DT_LOG_CORRUPT");
   });
 });
 

@@ -57,12 +57,12 @@ test("a member without its data is refused where the program names no stores, an
   const [one, three] = (await startAll(1, 3)) as [Node, Node];
   const client = new RaftClient({ endpoints: [{ host: "127.0.0.1", port: ports[2] as number }] });
   onTestFinished(() => client.close());
-  const refusal = async () =>
+  const rejection = async () =>
     (await client.status({ host: "127.0.0.1", port: ports[2] as number })).refusals[0];
-  while ((await refusal()) === undefined) {
+  while ((await rejection()) === undefined) {
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
-  expect(await refusal()).toMatchObject({
+  expect(await rejection()).toMatchObject({
     nodeId: 1,
     code: "DT_RAFT_WRONG_STORE",
     message: expect.stringContaining("its data directory was replaced"),

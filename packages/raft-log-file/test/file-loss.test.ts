@@ -95,7 +95,7 @@ const HARMS: Record<string, (disk: FaultyDisk, path: string) => void> = {
 type Outcome = "whole" | "repairs from peers" | "refuses";
 
 /** Expects a refusal that names the file. For a missing segment it may name the directory or a neighbor. */
-function refusal(error: unknown, path: string): Outcome {
+function rejection(error: unknown, path: string): Outcome {
   if (!(error instanceof LogError && error.fault.code === "DT_LOG_CORRUPT")) {
     throw error;
   }
@@ -109,7 +109,7 @@ function refusal(error: unknown, path: string): Outcome {
 async function openGroup(data: DataDirectory, groupId: number, path: string): Promise<Outcome> {
   const log = data.log(groupId, SMALL);
   const maker = makerOf(groupId);
-  const opened = await log.open().catch((error: unknown) => refusal(error, path));
+  const opened = await log.open().catch((error: unknown) => rejection(error, path));
   if (typeof opened === "string") {
     return opened;
   }
@@ -125,7 +125,7 @@ async function openGroup(data: DataDirectory, groupId: number, path: string): Pr
 
 async function start(disk: FaultyDisk, path: string): Promise<Outcome[]> {
   const before = disk.paths();
-  const data = await openOn(disk, JOURNAL).catch((error: unknown) => refusal(error, path));
+  const data = await openOn(disk, JOURNAL).catch((error: unknown) => rejection(error, path));
   if (typeof data === "string") {
     expect(disk.paths()).toEqual(
       expect.arrayContaining(before.filter((each) => !/journal|bundles|tmp$/.test(each))),

@@ -33,9 +33,9 @@ function checkWrite(write: Write): LogError | null {
     ) {
       return new LogError({ code: "DT_LOG_GAP", expectedIndex, index: batch.firstIndex });
     }
-    const refusal = batch.bytes.length > MAX_RECORD_BYTES ? largeRecord(batch) : null;
-    if (refusal !== null) {
-      return refusal;
+    const rejection = batch.bytes.length > MAX_RECORD_BYTES ? largeRecord(batch) : null;
+    if (rejection !== null) {
+      return rejection;
     }
     before = batch;
   }
@@ -104,8 +104,8 @@ export class Appender implements FlushListener {
   }
 
   write(write: Write, done: Done): void {
-    const refusal = this.#poison ?? checkWrite(write);
-    this.#queue.push(queuedWrite(write, done, refusal));
+    const rejection = this.#poison ?? checkWrite(write);
+    this.#queue.push(queuedWrite(write, done, rejection));
     this.#next();
     this.#reports.runSoon();
   }
@@ -113,7 +113,7 @@ export class Appender implements FlushListener {
   /** Refuses everything from now on: what the files hold is not known. */
   fail(error: LogError): void {
     this.#poison ??= error;
-    this.#queue.refuseAll(this.#poison);
+    this.#queue.rejectAll(this.#poison);
     this.#proceed();
   }
 
@@ -168,7 +168,7 @@ export class Appender implements FlushListener {
     if (error === null) {
       this.#proceed();
     } else {
-      this.#refuse(error);
+      this.#reject(error);
     }
   };
 
@@ -229,7 +229,7 @@ export class Appender implements FlushListener {
     } else if (this.#tryLess()) {
       return;
     } else {
-      this.#refuseForSpace(error);
+      this.#rejectForSpace(error);
     }
     this.#isTight = false;
     this.#isBusy = false;
@@ -252,25 +252,25 @@ export class Appender implements FlushListener {
   }
 
   /** Refuses everything that waits; an entry of it that is stored already is dropped. */
-  #refuseForSpace(error: LogError): void {
+  #rejectForSpace(error: LogError): void {
     const head = this.#queue.first;
     const first = head?.write.batches[0];
     if (head !== null && first !== undefined && (head.batchAt > 0 || head.rest !== null)) {
       this.#cut.dropStored(first.firstIndex);
     }
     this.#writer.abandon();
-    this.#refuseAll(error);
+    this.#rejectAll(error);
   }
 
-  #refuseAll(error: LogError): void {
-    this.#queue.refuseAll(error);
+  #rejectAll(error: LogError): void {
+    this.#queue.rejectAll(error);
     this.#context.onFull();
   }
 
   /** Out of space, everything that waits; else everything from now on. */
-  #refuse(error: LogError): void {
+  #reject(error: LogError): void {
     if (error.code === "DT_LOG_NO_SPACE") {
-      this.#refuseAll(error);
+      this.#rejectAll(error);
       this.#proceed();
     } else {
       this.fail(error);

@@ -16,7 +16,7 @@ const NO_FRAME: Buffer = Buffer.alloc(FRAME_BYTES);
 /**
  * Writes zeros over the frame of a flush that failed for lack of space, and syncs them. Where there is no space for the
  * zeros either, nothing was left there, or the file system copies what is written over: then the frame stays until the
- * next flush takes its place, and a crash before that leaves what it would leave of a flush under way.
+ * next flush takes its place, and a crash before that leaves what it would leave of a flush in flight.
  */
 function eraseFrame(file: StoredFile, at: number, done: Done): void {
   writeAll(file, NO_FRAME, 0, FRAME_BYTES, at, (error) => {

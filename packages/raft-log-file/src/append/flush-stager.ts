@@ -36,7 +36,7 @@ export class FlushStager {
   /**
    * Stages what follows the entry before `nextIndex`, with this chain, in at most `room` bytes; with
    * `wholeWrites`, no write is staged in part. A write that does not follow the one before it gets
-   * its refusal when it is the first.
+   * its rejection when it is the first.
    */
   stage(nextIndex: number, chain: number, room: number, wholeWrites: boolean): void {
     this.#flush.clear();
@@ -55,7 +55,7 @@ export class FlushStager {
       while (this.#batchAt < batches.length) {
         const batch = this.#rest ?? (batches[this.#batchAt] as EntryBatch);
         if (batch.firstIndex !== index || batch.prevChain !== lastChain) {
-          this.#refuse(item, index, batch);
+          this.#reject(item, index, batch);
           return;
         }
         if (!this.#add(batch, room)) {
@@ -113,7 +113,7 @@ export class FlushStager {
     }
   }
 
-  #refuse(item: QueuedWrite, expectedIndex: number, batch: EntryBatch): void {
+  #reject(item: QueuedWrite, expectedIndex: number, batch: EntryBatch): void {
     if (this.#count === 0 && this.#flush.recordBytes === 0) {
       item.refusal = new LogError({ code: "DT_LOG_GAP", expectedIndex, index: batch.firstIndex });
     }

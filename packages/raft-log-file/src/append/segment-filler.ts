@@ -12,7 +12,7 @@ export const FILL_CHUNK_BYTES = 256 << 10;
 const BUSY_FLUSH_BYTES = 64 << 10;
 /** A large flush counts for so many after it: under load a small one begins each burst, while the rest of it gathers. */
 const BUSY_FLUSHES = 8;
-/** Nothing is filled before this part of a segment is used: of many logs, most may hold little for ever. */
+/** Nothing is filled before this part of a segment is used: of many logs, most may hold little forever. */
 const FIRST_USED_PART = 1 / 2048;
 const ZEROS: Buffer = Buffer.alloc(FILL_CHUNK_BYTES);
 

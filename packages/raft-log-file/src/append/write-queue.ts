@@ -11,9 +11,9 @@ export interface QueuedWrite {
   needsHardState: boolean;
   needsReset: boolean;
   needsTruncation: boolean;
-  /** Batches before this one are stored or under way. */
+  /** Batches before this one are stored or in flight. */
   batchAt: number;
-  /** What is left of the batch at `batchAt` when a part of it is stored or under way. */
+  /** What is left of the batch at `batchAt` when a part of it is stored or in flight. */
   rest: EntryBatch | null;
   /** The one behind it in its queue. */
   next: QueuedWrite | null;
@@ -69,7 +69,7 @@ export class WriteQueue {
   }
 
   /** Marks everything that waits as refused. */
-  refuseAll(refusal: Error): void {
+  rejectAll(refusal: Error): void {
     for (let item = this.#first; item !== null; item = item.next) {
       item.refusal ??= refusal;
     }

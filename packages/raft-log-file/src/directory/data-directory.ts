@@ -21,7 +21,7 @@ import { HeardCommitFiles } from "./heard-commit-file.ts";
 import { ensureDirectory } from "./log-directory.ts";
 import { errorNumber, LogError } from "../log-error.ts";
 import { OwnIdentity } from "./own-identity.ts";
-import { PeerBook } from "./peer-registry.ts";
+import { PeerRegistry } from "./peer-registry.ts";
 import { storedGroups } from "./stored-groups.ts";
 import { nodeFileSystem } from "../fs/node-file-system.ts";
 import type { FileLogOptions } from "../options.ts";
@@ -60,7 +60,7 @@ const NODE_DEPS: DataDirectoryDeps = {
 export class DataDirectory {
   readonly path: string;
   /** The stores that other members came with: the `stores` of a `RaftServer`. */
-  readonly peers: PeerBook;
+  readonly peers: PeerRegistry;
   readonly #own: OwnIdentity;
   readonly #fileSystem: FileSystem;
   readonly #lock: { release(): Promise<void> };
@@ -75,7 +75,7 @@ export class DataDirectory {
   private constructor(
     path: string,
     own: OwnIdentity,
-    peers: PeerBook,
+    peers: PeerRegistry,
     fileSystem: FileSystem,
     lock: { release(): Promise<void> },
     recovered: JournalReport | null,
@@ -120,7 +120,7 @@ export class DataDirectory {
       const recovered = await recoverShared(fileSystem, path, storeId);
       const journal = new SharedJournal(fileSystem, path, storeId, journalOptions);
       const own = new OwnIdentity(fileSystem, path, identity);
-      const peers = await PeerBook.open(fileSystem, path, own);
+      const peers = await PeerRegistry.open(fileSystem, path, own);
       await own.countStart();
       return new DataDirectory(path, own, peers, fileSystem, lock, recovered, journal);
     } catch (error) {

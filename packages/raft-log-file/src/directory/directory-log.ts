@@ -7,10 +7,10 @@ import { isOutOfFiles, isOutOfSpace, LogError } from "../log-error.ts";
 import type { FileLogOptions } from "../options.ts";
 import type { SharedJournal } from "../journal/shared-journal.ts";
 import { HeardCommitFile, type HeardCommitFiles } from "./heard-commit-file.ts";
-import type { PeerBook } from "./peer-registry.ts";
+import type { PeerRegistry } from "./peer-registry.ts";
 
 /** What a directory knows of a log. */
-export interface DirectoryLogPlace extends FileLogLocation {
+export interface DirectoryLogLocation extends FileLogLocation {
   readonly heardFiles: HeardCommitFiles;
   /** Nothing of its group is open, and no later log of the group was handed out. */
   readonly isFree: (log: FileLog) => boolean;
@@ -20,8 +20,8 @@ export interface DirectoryLogPlace extends FileLogLocation {
 
 /** A log of a data directory, which also keeps what protects the group from members that have lost their data. */
 export class DirectoryLog extends FileLog {
-  readonly stores: PeerBook;
-  readonly #location: DirectoryLogPlace;
+  readonly stores: PeerRegistry;
+  readonly #location: DirectoryLogLocation;
   readonly #fileSystem: FileSystem;
   /** Without syncs a log may lose entries that are committed: then nothing that was heard may hold up the group. */
   readonly #keepsHeard: boolean;
@@ -31,11 +31,11 @@ export class DirectoryLog extends FileLog {
   #isEnded = false;
 
   constructor(
-    location: DirectoryLogPlace,
+    location: DirectoryLogLocation,
     options: FileLogOptions,
     fileSystem: FileSystem,
     journal: SharedJournal,
-    stores: PeerBook,
+    stores: PeerRegistry,
   ) {
     super(location, options, fileSystem, undefined, journal);
     this.#location = location;
@@ -96,7 +96,7 @@ export class DirectoryLog extends FileLog {
     return super.isClosed && this.#isEnded;
   }
 
-  /** Also waits for a removal that is under way. */
+  /** Also waits for a removal that is in flight. */
   override close(): Promise<void> {
     this.#ending ??= this.#end();
     return this.#ending.then(() => super.close());

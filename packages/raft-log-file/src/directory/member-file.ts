@@ -62,7 +62,7 @@ export class MemberFile {
     this.#writing = this.#writing.then(() => this.#write()).catch(() => {});
   }
 
-  /** Resolves when nothing is under way. */
+  /** Resolves when nothing is in flight. */
   close(): Promise<void> {
     return this.#writing;
   }

@@ -93,7 +93,7 @@ export class OwnIdentity {
     return done;
   }
 
-  /** Resolves when nothing is under way. */
+  /** Resolves when nothing is in flight. */
   close(): Promise<void> {
     return this.#changing;
   }

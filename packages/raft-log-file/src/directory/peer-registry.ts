@@ -10,9 +10,9 @@ const STARTS = { name: "peer-starts", magic: "DTRFTPST", valueBytes: 4 + START_I
 
 /**
  * What other members came with, so that one whose directory was wiped, swapped or put back from an old copy is
- * noticed, and what this directory says of itself. A `StoreBook` of `@dt/raft`. Layout in FORMAT.md.
+ * noticed, and what this directory says of itself. A `StoreRegistry` of `@dt/raft`. Layout in FORMAT.md.
  */
-export class PeerBook {
+export class PeerRegistry {
   /** Of the directory that the book is in: 32 hexadecimal digits. */
   readonly ownStore: string;
   readonly #own: OwnIdentity;
@@ -31,10 +31,10 @@ export class PeerBook {
     fileSystem: FileSystem,
     directory: string,
     own: OwnIdentity,
-  ): Promise<PeerBook> {
+  ): Promise<PeerRegistry> {
     const stores = await MemberFile.open(fileSystem, directory, STORES);
     const starts = await MemberFile.open(fileSystem, directory, STARTS);
-    return new PeerBook(own, stores, starts);
+    return new PeerRegistry(own, stores, starts);
   }
 
   /** This start of the node; null where the others may not compare it. */
@@ -91,7 +91,7 @@ export class PeerBook {
     return this.#own.takeHistory(history);
   }
 
-  /** Resolves when nothing is under way. */
+  /** Resolves when nothing is in flight. */
   async close(): Promise<void> {
     await this.#stores.close();
     await this.#starts.close();

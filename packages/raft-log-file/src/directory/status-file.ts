@@ -10,7 +10,7 @@ import {
   type StatusSlot,
 } from "../format/status-slot.ts";
 import { isOutOfFiles, isOutOfSpace, LogError } from "../log-error.ts";
-import { turnsOf } from "../fs/semaphore.ts";
+import { semaphoreOf } from "../fs/semaphore.ts";
 
 interface StatusChange {
   readonly change: (status: Status) => Status;
@@ -28,7 +28,7 @@ export class StatusFile {
   readonly #fileSystem: FileSystem;
   readonly #path: string;
   #slot: StatusSlot;
-  /** In order; not the one under way. */
+  /** In order; not the one in flight. */
   readonly #waiting: StatusChange[] = [];
   /** While there are changes. */
   #writing: Promise<void> | null = null;
@@ -90,7 +90,7 @@ export class StatusFile {
 
   async #writeAll(): Promise<void> {
     while (this.#waiting.length > 0) {
-      await turnsOf(this.#fileSystem).statusFiles.run(() => this.#writeWaiting());
+      await semaphoreOf(this.#fileSystem).statusFiles.run(() => this.#writeWaiting());
     }
     this.#writing = null;
   }
@@ -155,7 +155,7 @@ export class StatusFile {
     });
   }
 
-  /** Waits for the changes under way. */
+  /** Waits for the changes in flight. */
   async close(): Promise<void> {
     await this.#writing;
   }

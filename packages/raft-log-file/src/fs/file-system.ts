@@ -2,7 +2,7 @@
 export type Transferred = (error: Error | null, bytes: number) => void;
 export type Done = (error: Error | null) => void;
 
-/** An open file. Positions are absolute; several operations may be under way at once. */
+/** An open file. Positions are absolute; several operations may be in flight at once. */
 export interface StoredFile {
   /** Reads into `[start, end)` of `into`; 0 bytes: the end of the file. */
   read(into: Buffer, start: number, end: number, position: number, done: Transferred): void;

@@ -1,7 +1,7 @@
 import type { FileSystem } from "./file-system.ts";
 
 /**
- * Reads under way on one file system. Node has four threads for files: however many read old entries, half of them are
+ * Reads in flight on one file system. Node has four threads for files: however many read old entries, half of them are
  * left to the flushes, and what was read is checked in small parts between them.
  */
 const MAX_READS = 2;
@@ -12,7 +12,7 @@ const MAX_READS = 2;
 const MAX_STATUS_FILES = 16;
 
 /** Lets a few of those who want to do something do so at a time, in the order of their coming. */
-export class Turns {
+export class Semaphore {
   #free: number;
   readonly #waiting: (() => void)[] = [];
 
@@ -47,17 +47,17 @@ export class Turns {
 }
 
 interface FileTurns {
-  readonly reads: Turns;
-  readonly statusFiles: Turns;
+  readonly reads: Semaphore;
+  readonly statusFiles: Semaphore;
 }
 
 const TURNS = new WeakMap<FileSystem, FileTurns>();
 
 /** Those that all logs on a file system share. */
-export function turnsOf(fileSystem: FileSystem): FileTurns {
+export function semaphoreOf(fileSystem: FileSystem): FileTurns {
   let turns = TURNS.get(fileSystem);
   if (turns === undefined) {
-    turns = { reads: new Turns(MAX_READS), statusFiles: new Turns(MAX_STATUS_FILES) };
+    turns = { reads: new Semaphore(MAX_READS), statusFiles: new Semaphore(MAX_STATUS_FILES) };
     TURNS.set(fileSystem, turns);
   }
   return turns;

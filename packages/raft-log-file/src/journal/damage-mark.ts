@@ -9,7 +9,7 @@ import { errorNumber, LogError } from "../log-error.ts";
 const NAME = "damaged";
 
 /** Where acknowledged bytes of a group are gone for good. */
-export interface DamagedPlace {
+export interface DamagedPosition {
   readonly file: string;
   readonly offset: number;
   readonly index: number;
@@ -18,7 +18,7 @@ export interface DamagedPlace {
 }
 
 /** Where a log lost what stood behind its last entry. */
-export type LostEnd = Pick<DamagedPlace, "file" | "offset">;
+export type LostEnd = Pick<DamagedPosition, "file" | "offset">;
 
 /**
  * Marks a group whose log lacks acknowledged entries although it looks complete. The mark is a file and a flag in the status;
@@ -27,11 +27,11 @@ export type LostEnd = Pick<DamagedPlace, "file" | "offset">;
 export async function markDamage(
   fileSystem: FileSystem,
   groupDirectory: string,
-  place: DamagedPlace,
+  damagedAt: DamagedPosition,
   status?: StatusFile,
 ): Promise<void> {
   if ((await readSmallFile(fileSystem, join(groupDirectory, NAME))) === null) {
-    const content = Buffer.from(`${JSON.stringify(place)}\n`);
+    const content = Buffer.from(`${JSON.stringify(damagedAt)}\n`);
     await writeSmallFile(fileSystem, groupDirectory, NAME, content);
   }
   await setFlag(fileSystem, groupDirectory, true, status);
@@ -57,13 +57,13 @@ export async function requireUnmarked(
   fileSystem: FileSystem,
   groupDirectory: string,
 ): Promise<void> {
-  const place = await readMark(fileSystem, groupDirectory);
-  if (place !== null && place.isEndLost !== true) {
-    throw markError(place);
+  const damagedAt = await readMark(fileSystem, groupDirectory);
+  if (damagedAt !== null && damagedAt.isEndLost !== true) {
+    throw markError(damagedAt);
   }
 }
 
-export function markError({ file, offset, index }: DamagedPlace): LogError {
+export function markError({ file, offset, index }: DamagedPosition): LogError {
   const reason = "acknowledged bytes are damaged here and in the journal";
   return new LogError({ code: "DT_LOG_CORRUPT", reason, file, offset, index });
 }
@@ -83,7 +83,7 @@ export async function removeMark(
 export async function readMark(
   fileSystem: FileSystem,
   groupDirectory: string,
-): Promise<DamagedPlace | null> {
+): Promise<DamagedPosition | null> {
   const path = join(groupDirectory, NAME);
   const content = await readSmallFile(fileSystem, path);
   if (content !== null) {
@@ -106,11 +106,11 @@ async function slotOf(fileSystem: FileSystem, groupDirectory: string): Promise<S
 }
 
 /** The mark counts whatever is in it. */
-function parse(text: string, path: string): DamagedPlace {
+function parse(text: string, path: string): DamagedPosition {
   try {
-    const { file, offset, index, isEndLost } = JSON.parse(text) as Partial<DamagedPlace>;
-    const place = { file: file ?? path, offset: offset ?? 0, index: index ?? 0 };
-    return isEndLost === true ? { ...place, isEndLost } : place;
+    const { file, offset, index, isEndLost } = JSON.parse(text) as Partial<DamagedPosition>;
+    const damagedAt = { file: file ?? path, offset: offset ?? 0, index: index ?? 0 };
+    return isEndLost === true ? { ...damagedAt, isEndLost } : damagedAt;
   } catch {
     return { file: path, offset: 0, index: 0 };
   }

@@ -20,7 +20,7 @@ import { errorNumber, isOutOfSpace, LogError } from "../log-error.ts";
 import { keepBrokenFile } from "../recover/broken-file.ts";
 import { segmentName } from "../segment/segment.ts";
 import { keepAcknowledgedEnd } from "./acknowledged-end.ts";
-import { type DamagedPlace, markDamage } from "./damage-mark.ts";
+import { type DamagedPosition, markDamage } from "./damage-mark.ts";
 import { JOURNAL_NAMES, removeJournal } from "./journal-file.ts";
 import { groupsOpenIn, readJournalLife, removeJournalLife } from "./journal-life.ts";
 
@@ -95,11 +95,11 @@ export async function replayJournal(
     }
     return copy();
   });
-  for (const [groupId, place] of lost) {
+  for (const [groupId, damagedAt] of lost) {
     const group = join(directory, String(groupId));
     const end = ends.get(groupId) as Extent;
     if (!(await keepAcknowledgedEnd(fileSystem, group, { groupId, storeId }, end))) {
-      await markDamage(fileSystem, group, place);
+      await markDamage(fileSystem, group, damagedAt);
     }
   }
   const file = incomplete.find(
@@ -125,7 +125,7 @@ interface Copied {
   readonly copied: number;
   /** Of each group: the last flush that had been synced, and the first that is lost. */
   readonly ends: ReadonlyMap<number, Extent>;
-  readonly lost: ReadonlyMap<number, DamagedPlace>;
+  readonly lost: ReadonlyMap<number, DamagedPosition>;
   /** Journal files with a flush that is damaged, or whose segment has a damaged header. */
   readonly skipped: ReadonlySet<string>;
 }
@@ -140,7 +140,7 @@ async function copyFrames(
   const segments = new Map<string, FoundSegment>();
   const skipped = new Set<string>();
   const ends = new Map<number, Extent>();
-  const lost = new Map<number, DamagedPlace>();
+  const lost = new Map<number, DamagedPosition>();
   let copied = 0;
   try {
     for (const [i, journal] of journals.entries()) {
@@ -214,8 +214,8 @@ async function markEnds(
 ): Promise<number[]> {
   const groupIds = await groupsOpenIn(fileSystem, directory, life);
   for (const groupId of groupIds) {
-    const place = { file, offset: 0, index: 0, isEndLost: true };
-    await markDamage(fileSystem, join(directory, String(groupId)), place);
+    const damagedAt = { file, offset: 0, index: 0, isEndLost: true };
+    await markDamage(fileSystem, join(directory, String(groupId)), damagedAt);
   }
   return groupIds;
 }

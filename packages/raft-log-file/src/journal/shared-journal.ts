@@ -81,7 +81,7 @@ export class SharedJournal implements FlushJournal {
     return new Participant(this, groupId, onBroken);
   }
 
-  /** Ends what is under way and removes the files. All logs are closed. */
+  /** Ends what is in flight and removes the files. All logs are closed. */
   async close(): Promise<void> {
     this.#isClosed = true;
     if (this.#wave.length > 0 || this.#directCount > 0) {
@@ -180,7 +180,7 @@ export class SharedJournal implements FlushJournal {
     const isMany = isLarge || this.#smallWavesLeft > 0;
     this.#smallWavesLeft = isLarge ? smallWaves : Math.max(0, this.#smallWavesLeft - 1);
     const { count, bytes } = this.#nextWave();
-    // For a wave that no file holds, the two would take turns for ever.
+    // For a wave that no file holds, the two would take turns forever.
     const fits = JOURNAL_BLOCK_BYTES + journalFrameBytes(count, bytes) <= this.#options.fileBytes;
     if (isMany && fits && this.#files.makeRoom(count, bytes)) {
       this.#writeWave(count);

@@ -1,7 +1,7 @@
 import { dirname } from "node:path";
 import type { FileSystem, StoredFile } from "../fs/file-system.ts";
 import { LogError } from "../log-error.ts";
-import { type Turns, turnsOf } from "../fs/semaphore.ts";
+import { type Semaphore, semaphoreOf } from "../fs/semaphore.ts";
 
 interface CachedFile {
   readonly path: string;
@@ -17,7 +17,7 @@ export class FileCache {
   readonly #capacity: number;
   readonly #openFile: (path: string) => Promise<StoredFile>;
   /** For those who read much, with all others of the file system. */
-  readonly turns: Turns;
+  readonly turns: Semaphore;
   /** In order of use, oldest first. */
   readonly #files = new Map<string, CachedFile>();
   /** Those, and what was dropped and is not closed yet. */
@@ -32,7 +32,7 @@ export class FileCache {
   ) {
     this.#capacity = capacity;
     this.#openFile = open;
-    this.turns = turnsOf(fileSystem).reads;
+    this.turns = semaphoreOf(fileSystem).reads;
   }
 
   /** Runs `use` with the file at `path`, which stays open at least until it settles. Throws DT_LOG_CLOSED. */

@@ -11,13 +11,13 @@ import { FRAME_BYTES, FRAME_MARKER } from "../format/flush-frame.ts";
 import type { IndexPoint } from "../segment/segment-index.ts";
 
 /** Where a record stands in a buffer, and the chain of the entry before it. */
-export interface RecordPlace {
+export interface RecordPosition {
   readonly at: number;
   readonly prevChain: number;
 }
 
 /** Steps over frames and records from a point to the record of `index`; null when it is not in `buf`. */
-export function locate(buf: Buffer, point: IndexPoint, index: number): RecordPlace | null {
+export function locate(buf: Buffer, point: IndexPoint, index: number): RecordPosition | null {
   let next = point.index;
   let prevChain = point.prevChain;
   for (let at = skipFrames(buf, 0); at + RECORD_HEADER_BYTES <= buf.length;) {

@@ -29,7 +29,7 @@ export class HintWriter {
       .catch(() => {});
   }
 
-  /** Resolves when nothing is under way. */
+  /** Resolves when nothing is in flight. */
   close(): Promise<void> {
     return this.#last;
   }

@@ -55,7 +55,7 @@ export class Segment {
   endOffset = SEGMENT_HEADER_BYTES;
   /** The positions are from a hint, which nobody has compared with the records yet. */
   isHinted = false;
-  /** Reads under way; the file stays as it is as long as there are any. */
+  /** Reads in flight; the file stays as it is as long as there are any. */
   readers = 0;
   #onUnread: (() => void) | null = null;
 
@@ -126,7 +126,7 @@ export class Segment {
     }
   }
 
-  /** Resolves when no read is under way. */
+  /** Resolves when no read is in flight. */
   whenUnread(): Promise<void> {
     return this.readers === 0
       ? Promise.resolve()

@@ -60,7 +60,7 @@ export class FileSnapshotWriter implements SnapshotWriter {
   #state: "writing" | "finished" | "aborted" = "writing";
   #finishing: Promise<SnapshotMeta> | null = null;
   #aborting: Promise<void> | null = null;
-  /** The call under way; an abort waits for it. */
+  /** The call in flight; an abort waits for it. */
   #running: Promise<unknown> = Promise.resolve();
 
   constructor(context: SnapshotWriterContext) {
