@@ -1,94 +1,77 @@
-import { Command, Option } from "commander";
+import { tmpdir } from "node:os";
+import { Command } from "commander";
 import { allCommand } from "./suites/all-bench.ts";
 import {
-  EXIT_MISSING,
   common,
   duration,
   fail,
-  flags,
   positive,
   print,
   valueBytes,
-  type Common,
+  choiceOption,
+  failMissing,
+  optionsOf,
+  type Flags,
 } from "./harness/command-options.ts";
 import { compareWithEtcd, type CompareOptions } from "./peers/compare-etcd.ts";
-import { formatComparison } from "./peers/comparison.ts";
-import { runCrashBench } from "./kv/crash-bench.ts";
-import { ETCD_MISSING, isEtcdInstalled } from "./peers/etcd-target.ts";
+import { runCrashBench, type CrashOptions } from "./kv/crash-bench.ts";
+import { ETCD_MISSING } from "./peers/etcd-target.ts";
 import { groupsCommand } from "./raft/groups-command.ts";
-import { runKvBench } from "./kv/kv-bench.ts";
-import type { KvOperation } from "./kv/kv-load.ts";
-import { defaultDirectory } from "./kv-target.ts";
+import { runKvBench, type KvBenchOptions } from "./kv/kv-bench.ts";
 import { keysCommand } from "./kv/keys-bench.ts";
 import { logCommands } from "./log/log-commands.ts";
 import { compareDiskCommand, compareNatsCommand, mqCommand } from "./mq/mq-command.ts";
 import { metricsCommand } from "./kv/metrics-bench.ts";
 import { powerLossCommand } from "./log/power-loss-command.ts";
-import { runRaftBench } from "./raft/raft-bench.ts";
-import { formatResults, recordResults } from "./suites/record.ts";
+import { runRaftBench, type RaftBenchOptions } from "./raft/raft-bench.ts";
+import { formatResults, recordResults, type RecordOptions } from "./suites/record.ts";
 import { compareRedisCommand } from "./peers/compare-redis.ts";
 import { compareGrpcCommand, rpcCommands } from "./rpc/rpc-commands.ts";
 import { turnsCommand } from "./suites/turns-bench.ts";
 import { upgradeCommand } from "./suites/upgrade-bench.ts";
 import { watchCommand } from "./kv/watch-bench.ts";
 import { workersCommand } from "./raft/workers-bench.ts";
+import { isInstalled } from "./peers/peer-servers.ts";
+import { printComparison } from "./peers/comparison.ts";
 
 /** Adds `bench` and its workloads to a program. */
 export function registerBenchCommands(program: Command): void {
   const bench = program
     .command("bench")
     .description("measure this machine: throughput and latency, with their environment");
-  for (const command of rpcCommands()) {
+  for (const command of [
+    ...rpcCommands(),
+    ...logCommands(),
+    raftCommand(),
+    kvCommand(),
+    mqCommand(),
+    watchCommand(),
+    keysCommand(),
+    groupsCommand(),
+    metricsCommand(),
+    compareCommand(),
+    crashCommand(),
+    powerLossCommand(),
+    upgradeCommand(),
+    recordCommand(),
+    allCommand(),
+    turnsCommand(),
+    workersCommand(),
+  ]) {
     bench.addCommand(command);
   }
-  for (const command of logCommands()) {
-    bench.addCommand(command);
-  }
-  bench.addCommand(raftCommand());
-  bench.addCommand(kvCommand());
-  bench.addCommand(mqCommand());
-  bench.addCommand(watchCommand());
-  bench.addCommand(keysCommand());
-  bench.addCommand(groupsCommand());
-  bench.addCommand(metricsCommand());
-  bench.addCommand(compareCommand());
-  bench.addCommand(crashCommand());
-  bench.addCommand(powerLossCommand());
-  bench.addCommand(upgradeCommand());
-  bench.addCommand(recordCommand());
-  bench.addCommand(allCommand());
-  bench.addCommand(turnsCommand());
-  bench.addCommand(workersCommand());
 }
 
 function raftCommand(): Command {
   return common("raft", "the bare core of a group in one process, without network and disk", 4096)
     .option("--size <bytes>", "bytes of a payload", positive, 256)
     .option("--nodes <n>", "members of the group", positive, 3)
-    .action((options: Common & { size: number; nodes: number }) => {
-      const { size, inFlight, seconds, nodes } = options;
-      print(runRaftBench({ size, inFlight, seconds, nodes }), options.output);
-    });
-}
-
-interface KvFlags extends Common {
-  readonly op: KvOperation;
-  readonly warmUp?: number;
-  readonly valueSize: number;
-  readonly keys: number;
-  readonly nodes: number;
-  readonly endpoints: string;
-  readonly verify: boolean;
-  readonly killLeaderAfter: number;
-  readonly transfers: number;
-  readonly replaceMembers: boolean;
-  readonly leaseReads: boolean;
-  readonly joinPuts: boolean;
+    .action((flags: Flags<RaftBenchOptions>) => print(runRaftBench(flags), flags.output));
 }
 
 function kvCommand(): Command {
   return common("kv", "writes and reads of the config center, through its client", 2000)
-    .addOption(new Option("--op <op>", "operation").choices(["put", "get", "mixed"]).default("put"))
+    .addOption(choiceOption("--op <op>", "operation", ["put", "get", "mixed"]))
     .option(
       "--warm-up <s>",
       "the same load before the measurement; default: half as long, up to 2 s",
@@ -108,11 +91,9 @@ function kvCommand(): Command {
       false,
     )
     .option("--no-join-puts", "the client sends each put with a request of its own")
-    .action(async (options: KvFlags) => {
+    .action(async (options: Flags<KvBenchOptions> & { readonly leaseReads: boolean }) => {
       const { report, problems } = await runKvBench({
-        ...options,
-        directory: options.dir,
-        nodeFlags: flags(options),
+        ...optionsOf(options),
         settings: { raft: { leaseReads: options.leaseReads } },
       });
       print(report, options.output);
@@ -123,27 +104,21 @@ function kvCommand(): Command {
 function compareCommand(): Command {
   const etcd = common("etcd", "the same writes against etcd, in turn", 1000)
     .addOption(
-      new Option("--op <op>", "put, or watch: until another connection has heard of the write")
-        .choices(["put", "watch"])
-        .default("put"),
+      choiceOption("--op <op>", "put, or watch: until another connection has heard of the write", [
+        "put",
+        "watch",
+      ]),
     )
     .option("--value-size <bytes>", "bytes of a value", valueBytes, 256)
     .option("--keys <n>", "different keys", positive, 10_000)
     .option("--nodes <n>", "server processes on each side", positive, 1)
     .option("--rounds <n>", "rounds of each side; the median counts", positive, 3)
-    .action(
-      async (
-        options: Common & Pick<CompareOptions, "op" | "valueSize" | "keys" | "nodes" | "rounds">,
-      ) => {
-        if (!isEtcdInstalled()) {
-          process.stderr.write(`${ETCD_MISSING}\n`);
-          process.exitCode = EXIT_MISSING;
-          return;
-        }
-        const comparison = await compareWithEtcd({ ...options, directory: options.dir });
-        process.stdout.write(`${formatComparison(comparison, options.output)}\n`);
-      },
-    );
+    .action(async (flags: Flags<CompareOptions>) => {
+      if (!isInstalled("etcd")) {
+        return failMissing(ETCD_MISSING);
+      }
+      printComparison(await compareWithEtcd(optionsOf(flags)), flags.output);
+    });
   return new Command("compare")
     .description("measure a peer in the same run")
     .addCommand(etcd)
@@ -151,15 +126,6 @@ function compareCommand(): Command {
     .addCommand(compareNatsCommand())
     .addCommand(compareRedisCommand())
     .addCommand(compareDiskCommand());
-}
-
-interface CrashFlags {
-  readonly rounds: number;
-  readonly nodes: number;
-  readonly keys: number;
-  readonly inFlight: number;
-  readonly valueSize: number;
-  readonly dir: string;
 }
 
 function crashCommand(): Command {
@@ -172,8 +138,8 @@ function crashCommand(): Command {
     .option("--keys <n>", "different keys", positive, 20_000)
     .option("--in-flight <n>", "writes under way", positive, 500)
     .option("--value-size <bytes>", "bytes of a value", valueBytes, 256)
-    .option("--dir <path>", "where to keep the data; on a real disk", defaultDirectory())
-    .action(async (options: CrashFlags) => {
+    .option("--dir <path>", "where to keep the data; on a real disk", tmpdir())
+    .action(async (options: Flags<CrashOptions>) => {
       const problems = await runCrashBench({
         ...options,
         directory: options.dir,
@@ -194,13 +160,6 @@ function crashCommand(): Command {
     });
 }
 
-interface RecordFlags {
-  readonly out: string;
-  readonly rounds: number;
-  readonly seconds: number;
-  readonly only: string;
-}
-
 function recordCommand(): Command {
   return new Command("record")
     .description(
@@ -210,12 +169,8 @@ function recordCommand(): Command {
     .option("--rounds <n>", "runs of each workload", positive, 3)
     .option("--seconds <s>", "length of each measurement", duration, 10)
     .option("--only <text>", "only workloads whose name contains this", "")
-    .action(async (options: RecordFlags) => {
-      await recordResults({
-        ...options,
-        directory: options.out,
-        onProgress: (line) => process.stderr.write(`${line}\n`),
-      });
+    .action(async (options: RecordOptions) => {
+      await recordResults(options);
       process.stdout.write(`${formatResults(options.out)}\n`);
     });
 }

@@ -1,7 +1,4 @@
 // This file must keep its path: `dt bench turns` of another build imports it from here.
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import {
@@ -12,6 +9,8 @@ import {
   type HostPort,
   type NodeSettings,
 } from "@dt/server";
+import { createScratch, type Scratch } from "./harness/scratch.ts";
+import { poll } from "./harness/wait.ts";
 
 export interface KvTargetOptions {
   /** Nodes of the cluster to start, when `endpoints` is empty. */
@@ -36,17 +35,17 @@ export class KvTarget {
   readonly cluster: Cluster | null;
   readonly raft: RaftClient;
   readonly kv: KvClient;
-  readonly #scratch: string | null;
+  readonly #scratch: Scratch | null;
   readonly #watching: RaftClient[] = [];
 
   static async open(options: KvTargetOptions): Promise<KvTarget> {
     if (options.endpoints !== "") {
       return new KvTarget(options, options.endpoints, null, null);
     }
-    const scratch = mkdtempSync(join(options.directory, "dt-bench-"));
+    const scratch = createScratch(options.directory);
     try {
       const cluster = await startCluster({
-        directory: scratch,
+        directory: scratch.path,
         nodeCount: options.nodes,
         settings: { log: { level: "warn" }, ...options.settings },
         nodeFlags: options.nodeFlags,
@@ -54,7 +53,7 @@ export class KvTarget {
       });
       return new KvTarget(options, cluster.endpoints, cluster, scratch);
     } catch (error) {
-      rmSync(scratch, { recursive: true, force: true });
+      scratch.remove();
       throw error;
     }
   }
@@ -63,7 +62,7 @@ export class KvTarget {
     { joinPuts = true }: KvTargetOptions,
     endpoints: string,
     cluster: Cluster | null,
-    scratch: string | null,
+    scratch: Scratch | null,
   ) {
     this.cluster = cluster;
     this.#scratch = scratch;
@@ -99,22 +98,13 @@ export class KvTarget {
   }
 
   /** Waits until every node has applied what any of them has committed; resolves with that index. */
-  async settle(timeoutMs: number): Promise<number> {
-    const endMs = performance.now() + timeoutMs;
-    for (;;) {
+  settle(timeoutMs: number): Promise<number> {
+    return poll<number>(timeoutMs, 50, async () => {
       const { committed, applied } = await this.#indexes();
-      if (applied === committed) {
-        return committed;
-      }
-      if (performance.now() > endMs) {
-        throw new Error(
-          `after ${timeoutMs} ms a node is still ${committed - applied} entries behind`,
-        );
-      }
-      await new Promise((resolve) => {
-        setTimeout(resolve, 50);
-      });
-    }
+      return applied === committed
+        ? committed
+        : new Error(`after ${timeoutMs} ms a node is still ${committed - applied} entries behind`);
+    });
   }
 
   /** The highest commit index and the lowest applied one. */
@@ -140,9 +130,11 @@ export class KvTarget {
   async close(): Promise<void> {
     await Promise.all([this.raft, ...this.#watching].map((client) => client.close()));
     await this.cluster?.close();
-    if (this.#scratch !== null) {
-      rmSync(this.#scratch, { recursive: true, force: true });
-    }
+    this.#scratch?.remove();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 }
 
@@ -152,8 +144,4 @@ function toEndpoint(text: string): HostPort {
     throw new Error(`not an address: ${text}`);
   }
   return address;
-}
-
-export function defaultDirectory(): string {
-  return tmpdir();
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { pause } from "../src/harness/closed-loop.ts";
 import { runOpenLoop } from "../src/harness/open-loop.ts";
+import { pause } from "../src/harness/wait.ts";
 
 test("an operation that holds up others makes them late, too", async () => {
   let started = 0;

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { mkdtempSync, readdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { tmpdir } from "node:os";
 import { test } from "vitest";
-import { defaultDirectory } from "../src/kv-target.ts";
 import { type DiskSpace, PlainDisk } from "../src/log/plain-disk.ts";
 
 const HALF_FILE = 32 << 20;
@@ -12,7 +12,7 @@ test.each<[DiskSpace, number[]]>([
   ["fresh", [1]],
   ["allocated", [2]],
 ])("three halves of a file, written to %s space, leave files of %j halves", async (space, left) => {
-  const directory = mkdtempSync(join(defaultDirectory(), "dt-plain-"));
+  const directory = mkdtempSync(join(tmpdir(), "dt-plain-"));
   const disk = new PlainDisk(directory, "disk", space);
   try {
     for (let i = 0; i < 3; i++) {

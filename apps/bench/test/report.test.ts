@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { describe, test } from "vitest";
-import { pause, runClosedLoop } from "../src/harness/closed-loop.ts";
+import { runClosedLoop } from "../src/harness/closed-loop.ts";
 import { describeEnvironment } from "../src/harness/environment.ts";
 import { LatencyHistogram } from "../src/harness/histogram.ts";
 import { formatReport, type Report } from "../src/harness/report.ts";
+import { pause } from "../src/harness/wait.ts";
 
 const REPORT: Report = {
   workload: "kv put",

@@ -47,4 +47,4 @@ export const IMPORT_TABLE: ImportTable = {
 };
 
 /** These still have import cycles and are exempt from that check. Remove one when its cycles are gone; add none. */
-export const WORKSPACES_WITH_CYCLES: readonly string[] = ["apps/bench", "apps/cli", "apps/console"];
+export const WORKSPACES_WITH_CYCLES: readonly string[] = ["apps/cli", "apps/console"];

@@ -14,11 +14,11 @@ export class BenchChild {
   readonly #messages: unknown[] = [];
   readonly #waiters: Waiter[] = [];
 
-  /** `name` is the path of a module relative to `src`. The module receives `argument` in argv[2]. */
-  constructor(name: string, argument: string, nodeFlags: readonly string[]) {
+  /** `name` is the path of a module relative to `src`. The module receives `argument` as JSON in argv[2]. */
+  constructor(name: string, argument: object, nodeFlags: readonly string[]) {
     this.#name = name;
     const path = fileURLToPath(new URL(`../${name}.js`, import.meta.url));
-    this.#process = fork(path, [argument], { execArgv: [...nodeFlags] });
+    this.#process = fork(path, [JSON.stringify(argument)], { execArgv: [...nodeFlags] });
     this.#process.on("message", (message) => {
       const waiter = this.#waiters.shift();
       if (waiter === undefined) {
@@ -70,6 +70,10 @@ export class BenchChild {
     if (!this.#hasEnded) {
       await once(this.#process, "exit");
     }
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
   }
 
   get #hasEnded(): boolean {

@@ -1,5 +1,6 @@
 // Hot path: per operation. No closures; the one promise is the operation's own.
 import { LatencyHistogram, type Percentiles } from "./histogram.ts";
+import { pause } from "./wait.ts";
 
 /** One operation of the slot `slot`; a slot has one operation under way at a time. */
 export type Operation = (slot: number) => Promise<unknown>;
@@ -125,10 +126,4 @@ class ClosedLoop {
     }
     this.#lastSuccessMs = nowMs;
   }
-}
-
-export function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => {
-    setTimeout(resolve, ms);
-  });
 }

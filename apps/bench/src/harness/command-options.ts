@@ -1,11 +1,11 @@
+import { tmpdir } from "node:os";
 import { Command, InvalidArgumentError, Option } from "commander";
-import { defaultDirectory } from "../kv-target.ts";
 import { alignRows, formatReport, type OutputFormat, type Report } from "./report.ts";
 
 /** A write was lost, or logs differ. */
-export const EXIT_LOST = 1;
+const EXIT_LOST = 1;
 /** What is needed to measure is not installed. */
-export const EXIT_MISSING = 69;
+const EXIT_MISSING = 69;
 
 /** The options that most workloads have. */
 export interface Common {
@@ -16,25 +16,41 @@ export interface Common {
   readonly nodeFlags: string;
 }
 
+/** The flags of a command whose workload takes `Options`. */
+export type Flags<Options> = Common & Omit<Options, "directory" | "nodeFlags">;
+
 export function common(name: string, description: string, inFlight: number): Command {
   return new Command(name)
     .description(description)
     .option("--seconds <s>", "length of the measurement", duration, 10)
     .option("--in-flight <n>", "operations under way at any time", positive, inFlight)
-    .option("--dir <path>", "where to keep data; on a real disk", defaultDirectory())
+    .option("--dir <path>", "where to keep data; on a real disk", tmpdir())
     .option("--node-flags <flags>", "flags for Node in the server processes", "")
     .addOption(outputOption());
 }
 
 export function outputOption(): Option {
-  return new Option("-o, --output <format>", "output").choices(["table", "json"]).default("table");
+  return choiceOption("-o, --output <format>", "output", ["table", "json"]);
+}
+
+/** An option whose default is the first choice. */
+export function choiceOption(
+  flags: string,
+  description: string,
+  choices: readonly string[],
+): Option {
+  return new Option(flags, description).choices(choices).default(choices[0]);
+}
+
+export function printProgress(line: string): void {
+  process.stderr.write(`${line}\n`);
 }
 
 export function print(report: Report, output: OutputFormat): void {
   process.stdout.write(`${formatReport(report, output)}\n`);
 }
 
-export function printObject(values: Readonly<Record<string, unknown>>, output: OutputFormat): void {
+export function printObject(values: object, output: OutputFormat): void {
   const text = (value: unknown): string =>
     typeof value === "string" ? value : JSON.stringify(value);
   process.stdout.write(
@@ -45,16 +61,24 @@ export function printObject(values: Readonly<Record<string, unknown>>, output: O
 }
 
 export function fail(problems: readonly string[]): void {
-  for (const problem of problems) {
-    process.stderr.write(`${problem}\n`);
-  }
+  problems.forEach(printProgress);
   if (problems.length > 0) {
     process.exitCode = EXIT_LOST;
   }
 }
 
-export function flags(options: Common): string[] {
-  return options.nodeFlags.split(" ").filter((flag) => flag !== "");
+/** Reports that the measurement needs something that is not available. */
+export function failMissing(message: string): void {
+  printProgress(message);
+  process.exitCode = EXIT_MISSING;
+}
+
+/** Converts the flags of a command to the options of its workload. */
+export function optionsOf<T extends Common>(
+  flags: T,
+): Omit<T, "nodeFlags"> & { readonly directory: string; readonly nodeFlags: string[] } {
+  const nodeFlags = flags.nodeFlags.split(" ").filter((flag) => flag !== "");
+  return { ...flags, directory: flags.dir, nodeFlags };
 }
 
 export function positive(text: string): number {

@@ -1,18 +1,14 @@
 // Hot path: per operation.
-import { pause, type LoopOptions, type Operation } from "./closed-loop.ts";
-import { LatencyHistogram, type Percentiles } from "./histogram.ts";
+import type { LoopOptions, Operation } from "./closed-loop.ts";
+import { LatencyHistogram } from "./histogram.ts";
+import { pause } from "./wait.ts";
+import type { Figures } from "./report.ts";
 
 export interface OpenLoopOptions extends Pick<
   LoopOptions,
   "warmUpMs" | "measureMs" | "onMeasure" | "onEnd"
 > {
   readonly opsPerSec: number;
-}
-
-export interface OpenLoopResult extends Percentiles {
-  /** Those that have ended, of those that were due in the measurement. */
-  readonly opsPerSec: number;
-  readonly errors: number;
 }
 
 const STEP_MS = 1;
@@ -24,7 +20,7 @@ const STEP_MS = 1;
 export async function runOpenLoop(
   operation: Operation,
   { opsPerSec, warmUpMs, measureMs, onMeasure, onEnd }: OpenLoopOptions,
-): Promise<OpenLoopResult> {
+): Promise<Figures> {
   const histogram = new LatencyHistogram();
   const perMs = opsPerSec / 1000;
   const running = new Set<Promise<void>>();

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { cpus } from "node:os";
 import type { Scalar } from "./report.ts";
+import { rounded } from "./statistics.ts";
 
 /** Of the kernel's clock in /proc, on every Linux that Node runs on. */
 const TICKS_PER_SECOND = 100;
@@ -61,7 +62,7 @@ export class ProcessorShare {
       return null;
     }
     const cores = (seconds * 1000) / (performance.now() - this.#startMs);
-    return Math.round(cores * 100) / 100;
+    return rounded(cores);
   }
 }
 
@@ -89,7 +90,7 @@ export class MachineShare {
     const serverCores = this.#servers.length === 0 ? null : this.#server.cores();
     const busy = (busyMs() - this.#startBusyMs) / (performance.now() - this.#startMs);
     const others = busy - (clientCores ?? 0) - (serverCores ?? 0);
-    const othersCores = clientCores === null ? null : Math.max(0, Math.round(others * 100) / 100);
+    const othersCores = clientCores === null ? null : Math.max(0, rounded(others));
     return { clientCores, serverCores, othersCores, serverMiB: peakMiB(this.#servers) };
   }
 }

@@ -3,26 +3,42 @@ import type { Percentiles } from "./histogram.ts";
 
 export type Scalar = string | number | boolean | null;
 
-/** The outcome of one run; `-o json` prints it as one object. */
-export interface Report extends Percentiles {
-  readonly workload: string;
-  readonly config: Readonly<Record<string, Scalar>>;
+/** Throughput and latencies of one measurement. */
+export interface Figures extends Percentiles {
   readonly opsPerSec: number;
   /** Operations that failed. */
   readonly errors: number;
+}
+
+/** The outcome of one run; `-o json` prints it as one object. */
+export interface Report extends Figures {
+  readonly workload: string;
+  readonly config: Readonly<Record<string, Scalar>>;
   readonly environment: Environment;
-  /** What this workload measures besides. */
+  /** Additional figures of this workload. */
   readonly extra: Readonly<Record<string, Scalar>>;
+}
+
+/** Drops the other fields of a result. */
+export function figuresOf({ opsPerSec, p50Us, p99Us, p999Us, maxUs, errors }: Figures): Figures {
+  return { opsPerSec, p50Us, p99Us, p999Us, maxUs, errors };
+}
+
+/** The figures of a measurement that does not time single operations. */
+export function throughputOnly(opsPerSec: number): Figures {
+  return { opsPerSec, p50Us: 0, p99Us: 0, p999Us: 0, maxUs: 0, errors: 0 };
 }
 
 export type OutputFormat = "table" | "json";
 
 export function formatReport(report: Report, format: OutputFormat): string {
   if (format === "json") {
-    const { workload, config, opsPerSec, p50Us, p99Us, p999Us, maxUs, errors, environment } =
-      report;
-    const head = { workload, config, opsPerSec, p50Us, p99Us, p999Us, maxUs, errors, environment };
-    return JSON.stringify({ ...head, ...report.extra }, null, 2);
+    const { workload, config, environment, extra } = report;
+    return JSON.stringify(
+      { workload, config, ...figuresOf(report), environment, ...extra },
+      null,
+      2,
+    );
   }
   const rows: [string, string][] = [
     ["workload", report.workload],

@@ -1,10 +1,10 @@
 import { randomInt } from "node:crypto";
-import { pause } from "../harness/closed-loop.ts";
 import { KvLoad } from "./kv-load.ts";
 import { KvTarget, type KvTargetOptions } from "../kv-target.ts";
 import { compareLogs, type LogComparison } from "./log-comparison.ts";
 import type { NodeSettings } from "@dt/server";
 import { WriteLedger } from "./write-ledger.ts";
+import { pause } from "../harness/wait.ts";
 
 export interface CrashOptions extends Pick<KvTargetOptions, "directory"> {
   readonly rounds: number;
@@ -39,7 +39,7 @@ export interface CrashRound {
 /** Kills every process of a cluster in the middle of writes, starts them again and looks for what was acknowledged. */
 export async function runCrashBench(options: CrashOptions): Promise<readonly string[]> {
   const { directory, nodes, keys, inFlight, valueSize, rounds } = options;
-  const target = await KvTarget.open({
+  await using target = await KvTarget.open({
     nodes,
     endpoints: "",
     directory,
@@ -48,41 +48,37 @@ export async function runCrashBench(options: CrashOptions): Promise<readonly str
   });
   const { cluster } = target;
   const problems: string[] = [];
-  try {
-    if (cluster === null) {
-      throw new Error("a crash needs processes of its own");
-    }
-    const ledger = new WriteLedger(keys);
-    const load = new KvLoad(target.kv, keys, inFlight, valueSize, ledger);
-    for (let round = 1; round <= rounds; round++) {
-      const ranMs = randomInt(options.minRunMs, options.maxRunMs);
-      const before = ledger.acknowledgedCount;
-      await writeUntilKilled(load, inFlight, ranMs, () =>
-        Promise.all(cluster.nodes.map((node) => node.kill("SIGKILL"))),
-      );
-      const startMs = performance.now();
-      await cluster.start();
-      await cluster.waitUntilServing();
-      const recoveredMs = Math.round(performance.now() - startMs);
-      const found = await load.verify(ledger);
-      problems.push(...found.map((problem) => `round ${round}: ${problem}`));
-      options.onRound({
-        round,
-        ranMs,
-        acknowledged: ledger.acknowledgedCount - before,
-        recoveredMs,
-        problems: found,
-      });
-    }
-    const committedIndex = await target.settle(30_000);
-    await cluster.close();
-    const comparison = await compareLogs(target.dataDirectories, committedIndex);
-    options.onCompared(comparison);
-    problems.push(...comparison.problems);
-    return problems;
-  } finally {
-    await target.close();
+  if (cluster === null) {
+    throw new Error("a crash needs processes of its own");
   }
+  const ledger = new WriteLedger(keys);
+  const load = new KvLoad(target.kv, keys, inFlight, valueSize, ledger);
+  for (let round = 1; round <= rounds; round++) {
+    const ranMs = randomInt(options.minRunMs, options.maxRunMs);
+    const before = ledger.acknowledgedCount;
+    await writeUntilKilled(load, inFlight, ranMs, () =>
+      Promise.all(cluster.nodes.map((node) => node.kill("SIGKILL"))),
+    );
+    const startMs = performance.now();
+    await cluster.start();
+    await cluster.waitUntilServing();
+    const recoveredMs = Math.round(performance.now() - startMs);
+    const found = await load.verify(ledger);
+    problems.push(...found.map((problem) => `round ${round}: ${problem}`));
+    options.onRound({
+      round,
+      ranMs,
+      acknowledged: ledger.acknowledgedCount - before,
+      recoveredMs,
+      problems: found,
+    });
+  }
+  const committedIndex = await target.settle(30_000);
+  await cluster.close();
+  const comparison = await compareLogs(target.dataDirectories, committedIndex);
+  options.onCompared(comparison);
+  problems.push(...comparison.problems);
+  return problems;
 }
 
 /** Writes in every slot; a slot ends with its first failure after the kill. */

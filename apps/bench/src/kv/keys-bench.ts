@@ -3,20 +3,20 @@ import { RaftClient } from "@dt/raft";
 import { KV_GROUP_ID } from "@dt/server";
 import { runClosedLoop, type LoopResult } from "../harness/closed-loop.ts";
 import { describeEnvironment } from "../harness/environment.ts";
-import { warmUpMs } from "./kv-bench.ts";
 import { KvTarget } from "../kv-target.ts";
-import { largestMemory } from "../harness/process-usage.ts";
-import { processorSeconds } from "../harness/process-usage.ts";
-import type { Report } from "../harness/report.ts";
+import { largestMemory, processorSeconds } from "../harness/process-usage.ts";
 import type { Command } from "commander";
 import {
   common,
-  flags,
   positive,
   print,
   valueBytes,
-  type Common,
+  optionsOf,
+  type Flags,
 } from "../harness/command-options.ts";
+import { timing } from "../harness/rounds.ts";
+import { figuresOf, type Report } from "../harness/report.ts";
+import { rounded } from "../harness/statistics.ts";
 
 export interface KeysBenchOptions {
   readonly nodes: number;
@@ -37,57 +37,49 @@ const PATIENCE_MS = 600_000;
 /** Fills a tree, writes without a snapshot and during one, and starts all nodes again. */
 export async function runKeysBench(options: KeysBenchOptions): Promise<Report> {
   const { nodes, keys, valueSize, inFlight, seconds } = options;
-  const target = await KvTarget.open({ ...options, endpoints: "" });
-  try {
-    const emptyBytes = largestMemory(target.pids);
-    const startMs = performance.now();
-    await fill(target.kv, options);
-    const loadMs = performance.now() - startMs;
-    // Later writes leave their history, and a snapshot what was overwritten meanwhile.
-    const loadedBytes = largestMemory(target.pids);
-    const calm = await write(target.kv, options, seconds);
-    let snapshotMs = 0;
-    const busy = await write(target.kv, options, 0, async () => {
-      const beganMs = performance.now();
-      await Promise.all(
-        target.raft
-          .endpoints()
-          .map((endpoint) => target.raft.takeSnapshot(endpoint, KV_GROUP_ID, PATIENCE_MS)),
-      );
-      snapshotMs = performance.now() - beganMs;
-    });
-    const fullBytes = largestMemory(target.pids);
-    const restartMs = await restart(target);
-    // Of processes that have done nothing else.
-    const restartCpuSeconds = processorSeconds(target.pids);
-    const { opsPerSec, p50Us, p99Us, p999Us, maxUs, errors } = busy;
-    return {
-      workload: "kv keys",
-      config: { nodes, keys, valueSize, inFlight, seconds },
-      opsPerSec,
-      p50Us,
-      p99Us,
-      p999Us,
-      maxUs,
-      errors: calm.errors + errors,
-      environment: describeEnvironment("fsync"),
-      extra: {
-        loadSeconds: Math.round(loadMs / 100) / 10,
-        calmP99Us: calm.p99Us,
-        snapshotMs: Math.round(snapshotMs),
-        snapshotP99Ratio: Math.round((busy.p99Us / calm.p99Us) * 100) / 100,
-        restartMs: Math.round(restartMs),
-        restartCpuSeconds,
-        overheadBytes:
-          emptyBytes === null || loadedBytes === null
-            ? null
-            : Math.round((loadedBytes - emptyBytes) / keys - valueSize - keyName(0).length),
-        serverMiB: fullBytes === null ? null : Math.round(fullBytes / 2 ** 20),
-      },
-    };
-  } finally {
-    await target.close();
-  }
+  await using target = await KvTarget.open({ ...options, endpoints: "" });
+  const emptyBytes = largestMemory(target.pids);
+  const startMs = performance.now();
+  await fill(target.kv, options);
+  const loadMs = performance.now() - startMs;
+  // Later writes leave their history, and a snapshot what was overwritten meanwhile.
+  const loadedBytes = largestMemory(target.pids);
+  const calm = await write(target.kv, options, seconds);
+  let snapshotMs = 0;
+  const busy = await write(target.kv, options, 0, async () => {
+    const beganMs = performance.now();
+    await Promise.all(
+      target.raft
+        .endpoints()
+        .map((endpoint) => target.raft.takeSnapshot(endpoint, KV_GROUP_ID, PATIENCE_MS)),
+    );
+    snapshotMs = performance.now() - beganMs;
+  });
+  const fullBytes = largestMemory(target.pids);
+  const restartMs = await restart(target);
+  // Of processes that have done nothing else.
+  const restartCpuSeconds = processorSeconds(target.pids);
+
+  return {
+    workload: "kv keys",
+    config: { nodes, keys, valueSize, inFlight, seconds },
+    ...figuresOf(busy),
+    errors: calm.errors + busy.errors,
+    environment: describeEnvironment("fsync"),
+    extra: {
+      loadSeconds: Math.round(loadMs / 100) / 10,
+      calmP99Us: calm.p99Us,
+      snapshotMs: Math.round(snapshotMs),
+      snapshotP99Ratio: rounded(busy.p99Us / calm.p99Us),
+      restartMs: Math.round(restartMs),
+      restartCpuSeconds,
+      overheadBytes:
+        emptyBytes === null || loadedBytes === null
+          ? null
+          : Math.round((loadedBytes - emptyBytes) / keys - valueSize - keyName(0).length),
+      serverMiB: fullBytes === null ? null : Math.round(fullBytes / 2 ** 20),
+    },
+  };
 }
 
 async function fill(kv: KvClient, { keys, valueSize }: KeysBenchOptions): Promise<void> {
@@ -118,8 +110,7 @@ function write(
   let count = 0;
   return runClosedLoop(() => kv.put(keyName((count++ * STRIDE) % keys), value), {
     inFlight,
-    warmUpMs: warmUpMs(seconds),
-    measureMs: seconds * 1000,
+    ...timing(seconds),
     meanwhile,
   });
 }
@@ -147,17 +138,12 @@ function keyName(i: number): string {
   return `services/dir-${i % 1000}/key-${String(i).padStart(8, "0")}`;
 }
 
-type KeysFlags = Common & Pick<KeysBenchOptions, "keys" | "nodes" | "valueSize">;
-
 export function keysCommand(): Command {
   return common("keys", "a large tree: loading it, writes during a snapshot, a restart", 100)
     .option("--keys <n>", "keys in the tree", positive, 1_000_000)
     .option("--value-size <bytes>", "bytes of a value", valueBytes, 256)
     .option("--nodes <n>", "server processes to start", positive, 1)
-    .action(async (options: KeysFlags) => {
-      print(
-        await runKeysBench({ ...options, directory: options.dir, nodeFlags: flags(options) }),
-        options.output,
-      );
+    .action(async (options: Flags<KeysBenchOptions>) => {
+      print(await runKeysBench(optionsOf(options)), options.output);
     });
 }

@@ -1,16 +1,19 @@
 import { KvError } from "@dt/kv";
 import { RaftError } from "@dt/raft";
 import { measureDisk } from "@dt/raft-log-file";
-import type { Cluster, ClusterNode } from "@dt/server";
-import { pause, runClosedLoop, type LoopResult } from "../harness/closed-loop.ts";
+import type { ClusterNode } from "@dt/server";
+import { runClosedLoop, type LoopResult } from "../harness/closed-loop.ts";
 import { describeEnvironment } from "../harness/environment.ts";
 import { KvLoad, type KvOperation } from "./kv-load.ts";
 import { KvTarget, type KvTargetOptions } from "../kv-target.ts";
 import { compareLogs } from "./log-comparison.ts";
 import { changeMembers, type MemberChangeOptions } from "./member-changes.ts";
 import { MachineShare } from "../harness/process-usage.ts";
-import type { Report, Scalar } from "../harness/report.ts";
 import { WriteLedger } from "./write-ledger.ts";
+import { warmUpMs } from "../harness/rounds.ts";
+import { pause, poll } from "../harness/wait.ts";
+import { figuresOf, type Report, type Scalar } from "../harness/report.ts";
+import { rounded } from "../harness/statistics.ts";
 
 export interface KvBenchOptions extends KvTargetOptions, MemberChangeOptions {
   readonly op: KvOperation;
@@ -43,12 +46,8 @@ export async function runKvBench(options: KvBenchOptions): Promise<KvBenchResult
     options.op === "put" && options.inFlight === 1 && options.endpoints === ""
       ? await measureDisk(options.directory, 4096, 1000)
       : null;
-  const target = await KvTarget.open(options);
-  try {
-    return await measure(target, options, disk?.p50Us ?? null);
-  } finally {
-    await target.close();
-  }
+  await using target = await KvTarget.open(options);
+  return await measure(target, options, disk?.p50Us ?? null);
 }
 
 async function measure(
@@ -106,7 +105,7 @@ async function measure(
   }
   if (diskP50Us !== null) {
     extra["diskP50Us"] = Math.round(diskP50Us);
-    extra["putToDiskRatio"] = Math.round((result.p50Us / diskP50Us) * 100) / 100;
+    extra["putToDiskRatio"] = rounded(result.p50Us / diskP50Us);
   }
   if (killed !== null) {
     extra["killedNode"] = killed.nodeId;
@@ -145,12 +144,7 @@ function toReport(
       ...(options.joinPuts === false ? { joinPuts: false } : {}),
       ...(options.settings?.raft?.["leaseReads"] === true ? { leaseReads: true } : {}),
     },
-    opsPerSec: result.opsPerSec,
-    p50Us: result.p50Us,
-    p99Us: result.p99Us,
-    p999Us: result.p999Us,
-    maxUs: result.maxUs,
-    errors: result.errors,
+    ...figuresOf(result),
     environment: describeEnvironment("fsync"),
     extra,
   };
@@ -166,21 +160,15 @@ async function killLeaderLater(
     return null;
   }
   await pause(warmUpOf(options) + options.killLeaderAfter * 1000);
-  const leader = await anyLeader(cluster);
+  const leader = await poll<ClusterNode>(
+    Infinity,
+    50,
+    async () => (await cluster.leader()) ?? new Error("no leader"),
+  );
   await leader.kill("SIGKILL");
   await pause(AWAY_MS);
   await leader.start();
   return leader;
-}
-
-async function anyLeader(cluster: Cluster): Promise<ClusterNode> {
-  for (;;) {
-    const leader = await cluster.leader();
-    if (leader !== null) {
-      return leader;
-    }
-    await pause(50);
-  }
 }
 
 function mayHaveExecuted(error: unknown): boolean {
@@ -189,9 +177,4 @@ function mayHaveExecuted(error: unknown): boolean {
 
 function warmUpOf({ warmUp, seconds }: KvBenchOptions): number {
   return warmUp === undefined ? warmUpMs(seconds) : warmUp * 1000;
-}
-
-/** Long enough for the compilers of both sides to settle under load. One call at a time takes them 20 s. */
-export function warmUpMs(seconds: number): number {
-  return Math.min(2000, seconds * 500);
 }

@@ -3,6 +3,7 @@ import { randomFillSync } from "node:crypto";
 import type { KvClient } from "@dt/kv";
 import type { Operation } from "../harness/closed-loop.ts";
 import type { WriteLedger } from "./write-ledger.ts";
+import { keyNames } from "./key-names.ts";
 
 /** Digits of the write's number at the start of each value. */
 const NUMBER_DIGITS = 16;
@@ -32,10 +33,7 @@ export class KvLoad {
     this.#client = client;
     this.#inFlight = inFlight;
     this.#ledger = ledger;
-    this.keys = Array.from(
-      { length: keyCount },
-      (_, i) => `bench/key-${String(i).padStart(8, "0")}`,
-    );
+    this.keys = keyNames(keyCount);
     this.#cursors = Int32Array.from({ length: inFlight }, (_, slot) => slot % keyCount);
     this.#values = Array.from({ length: ledger === null ? 1 : inFlight }, () =>
       randomFillSync(Buffer.alloc(valueBytes)),

@@ -1,8 +1,8 @@
 import { RaftAdmin, type Member } from "@dt/raft";
 import { KV_GROUP_ID, type Cluster, type ClusterNode } from "@dt/server";
-import { pause } from "../harness/closed-loop.ts";
 import type { KvTarget } from "../kv-target.ts";
 import type { Scalar } from "../harness/report.ts";
+import { pause } from "../harness/wait.ts";
 
 export interface MemberChangeOptions {
   /** Times that the leadership is handed to another node. */

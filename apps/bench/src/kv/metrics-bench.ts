@@ -3,17 +3,19 @@ import { runClosedLoop, type LoopResult } from "../harness/closed-loop.ts";
 import {
   common,
   duration,
-  flags,
   positive,
   print,
   valueBytes,
+  optionsOf,
   type Common,
 } from "../harness/command-options.ts";
 import { describeEnvironment } from "../harness/environment.ts";
 import { KvLoad } from "./kv-load.ts";
 import { KvTarget } from "../kv-target.ts";
-import { median } from "../harness/statistics.ts";
+import { median, medianRun, sum, rounded } from "../harness/statistics.ts";
 import { ProcessorShare } from "../harness/process-usage.ts";
+import { runRounds } from "../harness/rounds.ts";
+import { figuresOf } from "../harness/report.ts";
 
 interface MetricsFlags extends Common {
   readonly nodes: number;
@@ -41,18 +43,9 @@ export function metricsCommand(): Command {
     .action(async (options: MetricsFlags) => {
       const { inFlight, seconds, nodes, keys, valueSize, rounds, scrapeEvery } = options;
       const open = (http: boolean): Promise<KvTarget> =>
-        KvTarget.open({
-          nodes,
-          endpoints: "",
-          directory: options.dir,
-          nodeFlags: flags(options),
-          http,
-        });
-      const measured = await open(true);
-      const plain = await open(false).catch(async (error: unknown) => {
-        await measured.close();
-        throw error;
-      });
+        KvTarget.open({ ...optionsOf(options), endpoints: "", http });
+      await using measured = await open(true);
+      await using plain = await open(false);
       const asking =
         scrapeEvery === 0
           ? undefined
@@ -72,45 +65,30 @@ export function metricsCommand(): Command {
           const cpuUsPerOp = cores === null ? null : (cores * 1e6) / result.opsPerSec;
           return { ...result, cpuUsPerOp };
         };
-        const runs: { readonly ours: Run; readonly theirs: Run }[] = [];
-        for (let round = 0; round < rounds; round++) {
-          const first = await run(round % 2 === 0 ? measured : plain);
-          const second = await run(round % 2 === 0 ? plain : measured);
-          runs.push(
-            round % 2 === 0 ? { ours: first, theirs: second } : { ours: second, theirs: first },
-          );
-        }
-        const ratio = median(runs.map(({ ours, theirs }) => ours.opsPerSec / theirs.opsPerSec));
-        const cpuRatio = median(
-          runs.map(({ ours, theirs }) => (ours.cpuUsPerOp ?? 0) / (theirs.cpuUsPerOp ?? 1)),
+        const [ours = [], theirs = []] = await runRounds(
+          rounds,
+          [measured, plain],
+          run,
+          "alternating",
         );
-        const middle = runs.map(({ ours }) => ours).toSorted((a, b) => a.opsPerSec - b.opsPerSec)[
-          rounds >> 1
-        ];
-        const { opsPerSec = 0, p50Us = 0, p99Us = 0, p999Us = 0, maxUs = 0 } = middle ?? {};
+        const ratioOf = (ratio: (a: Run, b: Run) => number): number =>
+          rounded(median(ours.map((each, i) => ratio(each, theirs[i] as Run))), 3);
         const report = {
           workload: "kv put with metrics",
           config: { nodes, inFlight, seconds, keys, valueSize, rounds, scrapeEvery },
-          opsPerSec,
-          p50Us,
-          p99Us,
-          p999Us,
-          maxUs,
-          errors: runs.reduce((sum, { ours, theirs }) => sum + ours.errors + theirs.errors, 0),
+          ...figuresOf(medianRun(ours)),
+          errors: sum([...ours, ...theirs], ({ errors }) => errors),
           environment: describeEnvironment("fsync"),
-          extra: { plainRatio: rounded(ratio), cpuRatio: rounded(cpuRatio) },
+          extra: {
+            plainRatio: ratioOf((a, b) => a.opsPerSec / b.opsPerSec),
+            cpuRatio: ratioOf((a, b) => (a.cpuUsPerOp ?? 0) / (b.cpuUsPerOp ?? 1)),
+          },
         };
         print(report, options.output);
       } finally {
         clearInterval(asking);
-        await measured.close();
-        await plain.close();
       }
     });
-}
-
-function rounded(ratio: number): number {
-  return Math.round(ratio * 1000) / 1000;
 }
 
 async function askAll({ cluster }: KvTarget): Promise<void> {

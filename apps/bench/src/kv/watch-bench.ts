@@ -1,11 +1,10 @@
+import { tmpdir } from "node:os";
 import { KvClient, type KvChange } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { KV_GROUP_ID } from "@dt/server";
-import { pause } from "../harness/closed-loop.ts";
 import { describeEnvironment } from "../harness/environment.ts";
 import { LatencyHistogram } from "../harness/histogram.ts";
-import { warmUpMs } from "./kv-bench.ts";
-import { KvTarget, defaultDirectory } from "../kv-target.ts";
+import { KvTarget } from "../kv-target.ts";
 import { largestMemory } from "../harness/process-usage.ts";
 import type { Report } from "../harness/report.ts";
 import { Command } from "commander";
@@ -16,8 +15,10 @@ import {
   positive,
   print,
   valueBytes,
-  type Common,
+  type Flags,
 } from "../harness/command-options.ts";
+import { warmUpMs } from "../harness/rounds.ts";
+import { pause, poll } from "../harness/wait.ts";
 
 export interface WatchBenchOptions {
   readonly nodes: number;
@@ -71,7 +72,13 @@ export async function runWatchBench(options: WatchBenchOptions): Promise<Report>
       const puts = new LatencyHistogram();
       events = new LatencyHistogram();
       const errors = await writeSteadily(target.kv, { ...options, seconds: length }, puts);
-      await settled(() => events.count >= puts.count);
+      await poll(
+        LATE_MS,
+        10,
+        () =>
+          events.count >= puts.count ||
+          new Error(`events are missing ${LATE_MS} ms after the last write`),
+      );
       return [puts, errors];
     };
     await measure(warmUpMs(seconds) / 1000);
@@ -128,16 +135,6 @@ async function writeSteadily(
   return errors;
 }
 
-async function settled(isDone: () => boolean): Promise<void> {
-  const endMs = performance.now() + LATE_MS;
-  while (!isDone()) {
-    if (performance.now() > endMs) {
-      throw new Error(`events are missing ${LATE_MS} ms after the last write`);
-    }
-    await pause(10);
-  }
-}
-
 /** Memory of the largest server; null where the system does not tell. */
 function serverMiB({ pids }: KvTarget): number | null {
   const bytes = largestMemory(pids);
@@ -147,9 +144,6 @@ function serverMiB({ pids }: KvTarget): number | null {
 function ignore(): void {
   // A watch ends with its connection.
 }
-
-type WatchFlags = Omit<WatchBenchOptions, "directory" | "nodeFlags"> &
-  Pick<Common, "dir" | "output">;
 
 export function watchCommand(): Command {
   return new Command("watch")
@@ -161,9 +155,9 @@ export function watchCommand(): Command {
     .option("--rate <n>", "writes a second", positive, 10_000)
     .option("--value-size <bytes>", "bytes of a value", valueBytes, 256)
     .option("--idle <n>", "more watches, of keys that nobody writes", natural, 0)
-    .option("--dir <path>", "where to keep data; on a real disk", defaultDirectory())
+    .option("--dir <path>", "where to keep data; on a real disk", tmpdir())
     .addOption(outputOption())
-    .action(async (options: WatchFlags) => {
+    .action(async (options: Flags<WatchBenchOptions>) => {
       print(
         await runWatchBench({ ...options, directory: options.dir, nodeFlags: [] }),
         options.output,

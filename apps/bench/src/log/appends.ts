@@ -1,8 +1,8 @@
 // Hot path: per entry. A closure for each write.
 import { BatchBuilder, type EntryBatch, EntryType, recordBytes } from "@dt/raft";
 import type { FileLog } from "@dt/raft-log-file";
-import { pause } from "../harness/closed-loop.ts";
 import type { LatencyHistogram } from "../harness/histogram.ts";
+import { pause } from "../harness/wait.ts";
 
 export interface AppendOptions {
   readonly size: number;

@@ -1,12 +1,12 @@
-import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { DataDirectory } from "@dt/raft-log-file";
 import { type Appended, type AppendOptions, Appends } from "./appends.ts";
 import { describeEnvironment } from "../harness/environment.ts";
 import { LatencyHistogram } from "../harness/histogram.ts";
-import { median } from "../harness/statistics.ts";
+import { median, sum, rounded } from "../harness/statistics.ts";
 import { PlainDisk, type PlainWrites } from "./plain-disk.ts";
 import type { Report } from "../harness/report.ts";
+import { createScratch } from "../harness/scratch.ts";
 
 export interface LogBenchOptions extends AppendOptions {
   /** Of appends; the plain loops take as long each. */
@@ -37,10 +37,10 @@ interface Round {
  * appends, less that of the plain loop for as many bytes, less that of making the entries.
  */
 export async function runLogBench(options: LogBenchOptions): Promise<Report> {
-  const scratch = mkdtempSync(join(options.directory, "dt-bench-"));
-  const path = join(scratch, "data");
-  const fresh = new PlainDisk(scratch, "fresh", "fresh");
-  const allocated = new PlainDisk(scratch, "allocated", "allocated");
+  using scratch = createScratch(options.directory);
+  const path = join(scratch.path, "data");
+  const fresh = new PlainDisk(scratch.path, "fresh", "fresh");
+  const allocated = new PlainDisk(scratch.path, "allocated", "allocated");
   try {
     const data = await DataDirectory.open({ path, clusterId: "bench", nodeId: 1 });
     const log = data.log(1, { dropDelayMs: 0 });
@@ -86,7 +86,6 @@ export async function runLogBench(options: LogBenchOptions): Promise<Report> {
   } finally {
     fresh.close();
     allocated.close();
-    rmSync(scratch, { recursive: true, force: true });
   }
 }
 
@@ -143,20 +142,10 @@ function diskFigures(
   };
 }
 
-function mibPerSec({
-  bytes,
-  seconds,
-}: {
-  readonly bytes: number;
-  readonly seconds: number;
-}): number {
+function mibPerSec({ bytes, seconds }: Appended | PlainWrites): number {
   return bytes / seconds / 2 ** 20;
 }
 
-function sum(rounds: readonly Round[], of: (round: Round) => number): number {
-  return rounds.reduce((total, each) => total + of(each), 0);
-}
-
 function ratio(a: number, b: number): number {
-  return Math.round((a / b) * 100) / 100;
+  return rounded(a / b);
 }

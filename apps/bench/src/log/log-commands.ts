@@ -1,22 +1,21 @@
-import { Command, InvalidArgumentError, Option } from "commander";
-import { common, positive, print, type Common } from "../harness/command-options.ts";
-import { defaultDirectory } from "../kv-target.ts";
+import { tmpdir } from "node:os";
+import { Command, InvalidArgumentError } from "commander";
+import {
+  common,
+  positive,
+  print,
+  outputOption,
+  printProgress,
+  optionsOf,
+  type Flags,
+} from "../harness/command-options.ts";
 import { runLogBench } from "./log-bench.ts";
-import { runLogGroupsBench } from "./log-groups-bench.ts";
-import type { OutputFormat } from "../harness/report.ts";
-import { formatRestart, runRestartBench } from "./restart-bench.ts";
+import { runLogGroupsBench, type LogGroupsOptions } from "./log-groups-bench.ts";
+import { formatRestart, runRestartBench, type RestartBenchOptions } from "./restart-bench.ts";
 
 /** What is measured of the log on disk. */
 export function logCommands(): Command[] {
   return [logCommand(), restartCommand()];
-}
-
-interface LogFlags extends Common {
-  readonly size: number;
-  readonly recycle: boolean;
-  readonly groups: number;
-  readonly rounds: number;
-  readonly sync: string;
 }
 
 function logCommand(): Command {
@@ -31,23 +30,10 @@ function logCommand(): Command {
     )
     .option("--rounds <n>", "with --groups: runs of each, in turn; the medians count", positive, 3)
     .option("--sync <way>", "with --groups: shared, or direct for a sync of each log", "shared")
-    .action(async (options: LogFlags) => {
-      const { size, inFlight, seconds, dir, recycle } = options;
-      if (options.groups > 1) {
-        print(await runLogGroupsBench({ ...options, directory: dir }), options.output);
-        return;
-      }
-      const report = await runLogBench({ size, inFlight, seconds, directory: dir, recycle });
-      print(report, options.output);
+    .action(async (flags: Flags<LogGroupsOptions>) => {
+      const run = flags.groups > 1 ? runLogGroupsBench : runLogBench;
+      print(await run(optionsOf(flags)), flags.output);
     });
-}
-
-interface RestartFlags {
-  readonly gib: number;
-  readonly tailGib: number;
-  readonly size: number;
-  readonly dir: string;
-  readonly output: OutputFormat;
 }
 
 function restartCommand(): Command {
@@ -63,13 +49,10 @@ function restartCommand(): Command {
       0.25,
     )
     .option("--size <bytes>", "bytes of a payload", positive, 256)
-    .option("--dir <path>", "where to keep data; on a real disk", defaultDirectory())
-    .addOption(
-      new Option("-o, --output <format>", "output").choices(["table", "json"]).default("table"),
-    )
-    .action(async ({ gib, tailGib, size, dir: directory, output }: RestartFlags) => {
-      const onProgress = (line: string): void => void process.stderr.write(`${line}\n`);
-      const report = await runRestartBench({ gib, tailGib, size, directory, onProgress });
+    .option("--dir <path>", "where to keep data; on a real disk", tmpdir())
+    .addOption(outputOption())
+    .action(async ({ dir: directory, output, ...flags }: Flags<RestartBenchOptions>) => {
+      const report = await runRestartBench({ ...flags, directory, onProgress: printProgress });
       process.stdout.write(`${formatRestart(report, output)}\n`);
     });
 }

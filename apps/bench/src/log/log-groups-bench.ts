@@ -1,12 +1,12 @@
-import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { DataDirectory, type DataDirectoryDeps } from "@dt/raft-log-file";
 import { type Appended, Appends } from "./appends.ts";
 import { describeEnvironment } from "../harness/environment.ts";
 import { LatencyHistogram } from "../harness/histogram.ts";
 import type { LogBenchOptions } from "./log-bench.ts";
-import { median } from "../harness/statistics.ts";
+import { median, sum, rounded } from "../harness/statistics.ts";
 import type { Report } from "../harness/report.ts";
+import { createScratch } from "../harness/scratch.ts";
 
 export interface LogGroupsOptions extends LogBenchOptions {
   readonly groups: number;
@@ -34,42 +34,38 @@ const SLICE_MS = 1000;
  */
 export async function runLogGroupsBench(options: LogGroupsOptions): Promise<Report> {
   const { size, inFlight, seconds, groups, rounds, sync } = options;
-  const scratch = mkdtempSync(join(options.directory, "dt-bench-"));
-  try {
-    const one = await Side.open(join(scratch, "one"), options, 1);
-    const many = await Side.open(join(scratch, "many"), options, groups);
-    const sliceMs = Math.min(SLICE_MS, seconds * 1000);
-    const slices = Math.max(1, Math.round((rounds * seconds * 1000) / sliceMs));
-    await one.run(sliceMs, null);
-    await many.run(sliceMs, null);
-    for (let done = 0; done < slices; done++) {
-      await one.run(sliceMs, one.latencies);
-      await many.run(sliceMs, many.latencies);
-    }
-    const { syncs, flushes } = many.data.sharedSyncs;
-    await one.data.close();
-    await many.data.close();
-    const ratios = many.slices.map((each, i) => each.opsPerSec / (one.slices[i]?.opsPerSec ?? 0));
-    return {
-      workload: "log append, many groups",
-      config: { size, inFlight, seconds, groups, rounds, sync },
-      ...many.latencies.percentiles(),
-      opsPerSec: Math.round(many.opsPerSec),
-      errors: 0,
-      environment: describeEnvironment("fsync"),
-      extra: {
-        cores: round(many.cores),
-        entriesPerWrite: Math.round(many.entriesPerWrite),
-        flushesPerSharedSync: Math.round(flushes / Math.max(1, syncs)),
-        oneGroupOpsPerSec: Math.round(one.opsPerSec),
-        oneGroupP99Us: one.latencies.percentiles().p99Us,
-        oneGroupCores: round(one.cores),
-        toOneGroup: round(median(ratios)),
-      },
-    };
-  } finally {
-    rmSync(scratch, { recursive: true, force: true });
+  using scratch = createScratch(options.directory);
+  const one = await Side.open(join(scratch.path, "one"), options, 1);
+  const many = await Side.open(join(scratch.path, "many"), options, groups);
+  const sliceMs = Math.min(SLICE_MS, seconds * 1000);
+  const slices = Math.max(1, Math.round((rounds * seconds * 1000) / sliceMs));
+  await one.run(sliceMs, null);
+  await many.run(sliceMs, null);
+  for (let done = 0; done < slices; done++) {
+    await one.run(sliceMs, one.latencies);
+    await many.run(sliceMs, many.latencies);
   }
+  const { syncs, flushes } = many.data.sharedSyncs;
+  await one.data.close();
+  await many.data.close();
+  const ratios = many.slices.map((each, i) => each.opsPerSec / (one.slices[i]?.opsPerSec ?? 0));
+  return {
+    workload: "log append, many groups",
+    config: { size, inFlight, seconds, groups, rounds, sync },
+    ...many.latencies.percentiles(),
+    opsPerSec: Math.round(many.opsPerSec),
+    errors: 0,
+    environment: describeEnvironment("fsync"),
+    extra: {
+      cores: rounded(many.cores),
+      entriesPerWrite: Math.round(many.entriesPerWrite),
+      flushesPerSharedSync: Math.round(flushes / Math.max(1, syncs)),
+      oneGroupOpsPerSec: Math.round(one.opsPerSec),
+      oneGroupP99Us: one.latencies.percentiles().p99Us,
+      oneGroupCores: rounded(one.cores),
+      toOneGroup: rounded(median(ratios)),
+    },
+  };
 }
 
 /** One data directory, with one log or with many. */
@@ -109,26 +105,22 @@ class Side {
   }
 
   get cores(): number {
-    return this.#sum((each) => each.cpuUs) / this.#sum((each) => each.seconds) / 1e6;
+    return sum(this.slices, (each) => each.cpuUs) / sum(this.slices, (each) => each.seconds) / 1e6;
   }
 
   get entriesPerWrite(): number {
-    return this.#sum((each) => each.entries) / this.#sum((each) => each.writes);
-  }
-
-  #sum(of: (slice: Slice) => number): number {
-    return this.slices.reduce((total, each) => total + of(each), 0);
+    return sum(this.slices, (each) => each.entries) / sum(this.slices, (each) => each.writes);
   }
 }
 
 /** Logs that ran side by side: each saw the time and the processor time of all. */
 function together(appended: readonly Appended[]): Slice {
-  const entries = appended.reduce((sum, each) => sum + each.entries, 0);
+  const entries = sum(appended, (each) => each.entries);
   const seconds = Math.max(...appended.map((each) => each.seconds));
   return {
     opsPerSec: entries / seconds,
     entries,
-    writes: appended.reduce((sum, each) => sum + each.writes, 0),
+    writes: sum(appended, (each) => each.writes),
     seconds,
     cpuUs: Math.max(...appended.map((each) => each.cpuUs)),
   };
@@ -137,8 +129,4 @@ function together(appended: readonly Appended[]): Slice {
 /** A journal that waits for more flushes than there are is never used. */
 function depsFor(sync: string): Partial<DataDirectoryDeps> {
   return sync === "direct" ? { journal: { hotFlushes: Infinity, fileBytes: 1 << 20 } } : {};
-}
-
-function round(value: number): number {
-  return Math.round(value * 100) / 100;
 }

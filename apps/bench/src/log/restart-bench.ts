@@ -1,5 +1,4 @@
 import { randomBytes } from "node:crypto";
-import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import {
   BatchBuilder,
@@ -12,6 +11,8 @@ import {
 import { FileLog } from "@dt/raft-log-file";
 import { describeEnvironment } from "../harness/environment.ts";
 import { alignRows, grouped, type OutputFormat } from "../harness/report.ts";
+import { createScratch } from "../harness/scratch.ts";
+import { rounded } from "../harness/statistics.ts";
 
 export interface RestartBenchOptions {
   readonly gib: number;
@@ -58,10 +59,10 @@ const READY_MS_PER_TAIL_GIB = 200;
 
 /** Builds a log by the appender that every node uses and measures how long it takes to have it back. */
 export async function runRestartBench(options: RestartBenchOptions): Promise<RestartReport> {
-  const scratch = mkdtempSync(join(options.directory, "dt-bench-"));
+  using scratch = createScratch(options.directory);
   const storeId = randomBytes(16);
   const openLog = (): FileLog =>
-    new FileLog({ directory: join(scratch, "1"), groupId: 1, storeId }, {});
+    new FileLog({ directory: join(scratch.path, "1"), groupId: 1, storeId }, {});
   const built = openLog();
   try {
     const buildStart = performance.now();
@@ -91,7 +92,6 @@ export async function runRestartBench(options: RestartBenchOptions): Promise<Res
     };
   } finally {
     await built.close().catch(() => {}); // Another one has cleaned up behind it.
-    rmSync(scratch, { recursive: true, force: true });
   }
 }
 
@@ -177,7 +177,7 @@ interface MeasuredStart {
 }
 
 /** Looks at every entry, as a state machine does, and keeps nothing. */
-class Looker implements StateMachine<null> {
+class ByteCounter implements StateMachine<null> {
   payloadBytes = 0;
 
   applyBatch(entries: EntryCursor, results: null[]): void {
@@ -194,7 +194,7 @@ async function measureStart(log: FileLog, tailEntries: number): Promise<Measured
   const server = new RaftServer({ clusterId: "bench", nodeId: 1, members: [member] });
   const start = performance.now();
   try {
-    const group = await server.addGroup({ groupId: 1, stateMachine: new Looker(), log });
+    const group = await server.addGroup({ groupId: 1, stateMachine: new ByteCounter(), log });
     const { lastIndex } = group.status();
     const isReady = (): boolean =>
       group.status().role === "leader" && group.status().commitIndex >= lastIndex;
@@ -212,8 +212,4 @@ async function elapsed(start: number, condition: () => boolean): Promise<number>
     await new Promise(setImmediate);
   }
   return performance.now() - start;
-}
-
-function rounded(value: number): number {
-  return Math.round(value * 100) / 100;
 }

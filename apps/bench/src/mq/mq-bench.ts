@@ -1,12 +1,18 @@
 import { TopicDirectory } from "@dt/server";
 import { runClosedLoop } from "../harness/closed-loop.ts";
 import { describeEnvironment } from "../harness/environment.ts";
-import { warmUpMs } from "../kv/kv-bench.ts";
 import { KvTarget, type KvTargetOptions } from "../kv-target.ts";
 import { MqLoad, TOPIC } from "./mq-load.ts";
 import { MachineShare } from "../harness/process-usage.ts";
 import { runOpenLoop } from "../harness/open-loop.ts";
-import type { Report, Scalar } from "../harness/report.ts";
+import { warmUpMs } from "../harness/rounds.ts";
+import {
+  figuresOf,
+  throughputOnly,
+  type Report,
+  type Scalar,
+  type Figures,
+} from "../harness/report.ts";
 
 /**
  * `produce`: batches with a promise each; `send`: messages with a promise each; `consume`: all messages of a topic; `work`: the same as
@@ -31,42 +37,36 @@ export interface MqBenchOptions extends KvTargetOptions {
   readonly messages: number;
 }
 
-type Rates = Pick<Report, "opsPerSec" | "p50Us" | "p99Us" | "p999Us" | "maxUs" | "errors">;
-
 /** Load on one topic through the public client; figures count messages. */
 export async function runMqBench(options: MqBenchOptions): Promise<Report> {
-  const target = await KvTarget.open(options);
-  try {
-    const topics = new TopicDirectory(target.raft, { timeoutMs: 60_000 });
-    const replicas = options.replicas === 0 ? undefined : options.replicas;
-    await topics.create({ name: TOPIC, partitions: options.partitions, replicas });
-    const load = new MqLoad(target.raft, options.messageSize, options.batch);
-    let share: MachineShare | null = null;
-    let shares: Readonly<Record<string, Scalar>> = {};
-    const onMeasure = (): void => void (share = new MachineShare(target.pids));
-    const onEnd = (): void => void (shares = share?.toExtra() ?? {});
-    const rates = await measure(load, options, onMeasure, onEnd);
-    await load.close();
-    const { op, messageSize, batch, inFlight, partitions, seconds, nodes, endpoints } = options;
-    return {
-      workload: `mq ${op}`,
-      config: {
-        messageSize,
-        ...(op === "produce" ? { batch } : {}),
-        ...(op === "consume" || op === "work" ? { messages: options.messages } : {}),
-        ...(op === "consume" ? {} : options.rate === 0 ? { inFlight } : { rate: options.rate }),
-        partitions,
-        ...(replicas === undefined ? {} : { replicas }),
-        seconds,
-        ...(endpoints === "" ? { nodes } : { endpoints }),
-      },
-      ...rates,
-      environment: describeEnvironment("fsync"),
-      extra: { mibPerSec: Math.round((rates.opsPerSec * messageSize) / 2 ** 20), ...shares },
-    };
-  } finally {
-    await target.close();
-  }
+  await using target = await KvTarget.open(options);
+  const topics = new TopicDirectory(target.raft, { timeoutMs: 60_000 });
+  const replicas = options.replicas === 0 ? undefined : options.replicas;
+  await topics.create({ name: TOPIC, partitions: options.partitions, replicas });
+  const load = new MqLoad(target.raft, options.messageSize, options.batch);
+  let share: MachineShare | null = null;
+  let shares: Readonly<Record<string, Scalar>> = {};
+  const onMeasure = (): void => void (share = new MachineShare(target.pids));
+  const onEnd = (): void => void (shares = share?.toExtra() ?? {});
+  const rates = await measure(load, options, onMeasure, onEnd);
+  await load.close();
+  const { op, messageSize, batch, inFlight, partitions, seconds, nodes, endpoints } = options;
+  return {
+    workload: `mq ${op}`,
+    config: {
+      messageSize,
+      ...(op === "produce" ? { batch } : {}),
+      ...(op === "consume" || op === "work" ? { messages: options.messages } : {}),
+      ...(op === "consume" ? {} : options.rate === 0 ? { inFlight } : { rate: options.rate }),
+      partitions,
+      ...(replicas === undefined ? {} : { replicas }),
+      seconds,
+      ...(endpoints === "" ? { nodes } : { endpoints }),
+    },
+    ...rates,
+    environment: describeEnvironment("fsync"),
+    extra: { mibPerSec: Math.round((rates.opsPerSec * messageSize) / 2 ** 20), ...shares },
+  };
 }
 
 async function measure(
@@ -74,13 +74,13 @@ async function measure(
   { op, batch, inFlight, rate, messages, seconds }: MqBenchOptions,
   onMeasure: () => void,
   onEnd: () => void,
-): Promise<Rates> {
+): Promise<Figures> {
   const measureMs = seconds * 1000;
   if (op === "consume") {
     await load.fill(Math.ceil(messages / batch));
     const opsPerSec = await load.consume(warmUpMs(seconds), measureMs, onMeasure);
     onEnd();
-    return { opsPerSec, p50Us: 0, p99Us: 0, p999Us: 0, maxUs: 0, errors: 0 };
+    return throughputOnly(opsPerSec);
   }
   if (op === "work") {
     await load.fill(Math.ceil(messages / batch));
@@ -90,26 +90,13 @@ async function measure(
     await load.workOnce(messages, inFlight);
     const opsPerSec = Math.round((messages * 1000) / (performance.now() - startMs));
     onEnd();
-    return { opsPerSec, p50Us: 0, p99Us: 0, p999Us: 0, maxUs: 0, errors: 0 };
+    return throughputOnly(opsPerSec);
   }
   const operation = op === "produce" ? load.sendBatch : load.send;
   const count = op === "produce" ? batch : 1;
   const times = { warmUpMs: warmUpMs(seconds), measureMs, onMeasure, onEnd };
-  if (rate > 0) {
-    const result = await runOpenLoop(operation, { ...times, opsPerSec: rate / count });
-    return { ...result, opsPerSec: result.opsPerSec * count };
-  }
-  const { opsPerSec, ...rest } = await runClosedLoop(operation, {
-    inFlight,
-    ...times,
-  });
-  const { p50Us, p99Us, p999Us, maxUs, errors } = rest;
-  return {
-    opsPerSec: opsPerSec * count,
-    p50Us,
-    p99Us,
-    p999Us,
-    maxUs,
-    errors,
-  };
+  const result = await (rate > 0
+    ? runOpenLoop(operation, { ...times, opsPerSec: rate / count })
+    : runClosedLoop(operation, { ...times, inFlight }));
+  return { ...figuresOf(result), opsPerSec: result.opsPerSec * count };
 }

@@ -1,21 +1,28 @@
-import { Option, type Command } from "commander";
+import type { Command } from "commander";
 import {
   common,
-  EXIT_MISSING,
   fail,
-  flags,
   positive,
   print,
   printObject,
   valueBytes,
+  choiceOption,
+  failMissing,
+  optionsOf,
   type Common,
+  type Flags,
 } from "../harness/command-options.ts";
-import { compareWithDisk } from "../peers/compare-disk.ts";
-import { compareWithNats, NATS_OPERATIONS, type NatsOperation } from "../peers/compare-nats.ts";
-import { formatComparison } from "../peers/comparison.ts";
+import { compareWithDisk, type CompareDiskOptions } from "../peers/compare-disk.ts";
+import {
+  compareWithNats,
+  NATS_OPERATIONS,
+  type CompareNatsOptions,
+} from "../peers/compare-nats.ts";
 import { MQ_OPERATIONS, runMqBench, type MqOperation } from "./mq-bench.ts";
 import { runMqFailover } from "./mq-failover.ts";
-import { isNatsInstalled, NATS_MISSING } from "../peers/nats-target.ts";
+import { NATS_MISSING } from "../peers/nats-target.ts";
+import { isInstalled } from "../peers/peer-servers.ts";
+import { printComparison } from "../peers/comparison.ts";
 
 interface MqFlags extends Omit<Common, "inFlight"> {
   readonly op: MqOperation;
@@ -44,12 +51,11 @@ const IN_FLIGHT: Readonly<Record<MqOperation, number>> = {
 export function mqCommand(): Command {
   return common("mq", "messages to and from a topic, through its client", 0)
     .addOption(
-      new Option(
+      choiceOption(
         "--op <op>",
         "batches with a promise each, messages with one each, reading, or the jobs of a work queue",
-      )
-        .choices([...MQ_OPERATIONS])
-        .default("produce"),
+        MQ_OPERATIONS,
+      ),
     )
     .option("--message-size <bytes>", "bytes of a message", valueBytes, 256)
     .option("--batch <n>", "messages that the program hands over with one promise", positive, 1000)
@@ -71,42 +77,30 @@ export function mqCommand(): Command {
     .option("--hand-over", "have the leader hand over in time instead", false)
     .option("--rounds <n>", "how often that is done", positive, 5)
     .action(async (options: MqFlags & Common) => {
-      const { op, inFlight, dir: directory, replicas = 0 } = options;
+      const { op, inFlight, replicas = 0 } = options;
       if (options.killLeader || options.handOver) {
         const copies = replicas === 0 ? 3 : replicas;
         const nodes = options.nodes ?? Math.max(3, copies);
-        const nodeFlags = flags(options);
         const report = await runMqFailover({
-          ...options,
+          ...optionsOf(options),
           nodes,
           replicas: copies,
-          directory,
-          nodeFlags,
           isPlanned: options.handOver,
         });
-        printObject({ ...report }, options.output);
+        printObject(report, options.output);
         fail(report.problems);
         return;
       }
       const report = await runMqBench({
-        ...options,
+        ...optionsOf(options),
         replicas,
         // The group of the cluster, where the witness votes, has three members whatever a topic has.
         nodes: options.nodes ?? (replicas === 0 ? 1 : Math.max(3, replicas)),
         inFlight: inFlight || IN_FLIGHT[op],
         rate: options.rate ?? 0,
-        directory,
-        nodeFlags: flags(options),
       });
       print(report, options.output);
     });
-}
-
-interface DiskFlags extends Common {
-  readonly replicas: number;
-  readonly messageSize: number;
-  readonly batch: number;
-  readonly rounds: number;
 }
 
 export function compareDiskCommand(): Command {
@@ -115,20 +109,9 @@ export function compareDiskCommand(): Command {
     .option("--message-size <bytes>", "bytes of a message", valueBytes, 256)
     .option("--batch <n>", "messages that are handed over together", positive, 1000)
     .option("--rounds <n>", "rounds of each side; the median counts", positive, 3)
-    .action(async (options: DiskFlags) => {
-      const comparison = await compareWithDisk({ ...options, directory: options.dir });
-      process.stdout.write(`${formatComparison(comparison, options.output)}\n`);
+    .action(async (options: Flags<CompareDiskOptions>) => {
+      printComparison(await compareWithDisk(optionsOf(options)), options.output);
     });
-}
-
-interface NatsFlags extends Common {
-  readonly op: NatsOperation;
-  readonly replicas: number;
-  readonly messageSize: number;
-  readonly batch: number;
-  readonly messages: number;
-  readonly cold: boolean;
-  readonly rounds: number;
 }
 
 export function compareNatsCommand(): Command {
@@ -138,9 +121,7 @@ export function compareNatsCommand(): Command {
     8,
   )
     .addOption(
-      new Option("--op <op>", "send, read, or deal with each message as a job")
-        .choices([...NATS_OPERATIONS])
-        .default("produce"),
+      choiceOption("--op <op>", "send, read, or deal with each message as a job", NATS_OPERATIONS),
     )
     .option("--replicas <n>", "nodes that have each message", positive, 1)
     .option("--message-size <bytes>", "bytes of a message", valueBytes, 256)
@@ -148,13 +129,10 @@ export function compareNatsCommand(): Command {
     .option("--messages <n>", "messages that are read", positive, 1_000_000)
     .option("--cold", "read them from the disk, and not from the memory of the system", false)
     .option("--rounds <n>", "rounds of each side; the median counts", positive, 3)
-    .action(async (options: NatsFlags) => {
-      if (!isNatsInstalled()) {
-        process.stderr.write(`${NATS_MISSING}\n`);
-        process.exitCode = EXIT_MISSING;
-        return;
+    .action(async (options: Flags<CompareNatsOptions>) => {
+      if (!isInstalled("nats-server")) {
+        return failMissing(NATS_MISSING);
       }
-      const comparison = await compareWithNats({ ...options, directory: options.dir });
-      process.stdout.write(`${formatComparison(comparison, options.output)}\n`);
+      printComparison(await compareWithNats(optionsOf(options)), options.output);
     });
 }

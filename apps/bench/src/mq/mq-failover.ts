@@ -1,10 +1,10 @@
 import { DEFAULT_GROUP_OPTIONS, RaftAdmin } from "@dt/raft";
 import { ClusterAdmin, TopicDirectory } from "@dt/server";
-import { pause } from "../harness/closed-loop.ts";
 import { describeEnvironment, type Environment } from "../harness/environment.ts";
 import { KvTarget, type KvTargetOptions } from "../kv-target.ts";
 import { median } from "../harness/statistics.ts";
 import { MqLoad, TOPIC } from "./mq-load.ts";
+import { pause, poll } from "../harness/wait.ts";
 
 export interface MqFailoverOptions extends KvTargetOptions {
   readonly replicas: number;
@@ -38,36 +38,32 @@ export async function runMqFailover(options: MqFailoverOptions): Promise<MqFailo
   const limitMs = isPlanned
     ? HANDOVER_LIMIT_MS
     : LIMIT_TIMEOUTS * DEFAULT_GROUP_OPTIONS.electionTimeoutMaxMs;
-  const target = await KvTarget.open({ ...options, endpoints: "" });
-  try {
-    const topics = new TopicDirectory(target.raft, { timeoutMs: 60_000 });
-    const { groups } = await topics.create({ name: TOPIC, replicas });
-    const [groupId = 0] = groups;
-    const load = new MqLoad(target.raft, messageSize, 1);
-    const pausesMs: number[] = [];
-    for (let round = 0; round < rounds; round++) {
-      const leaderId = await leaderWhenWell(target, groupId);
-      await load.send(0);
-      const pauseMs = isPlanned
-        ? await handOver(target, groupId, load)
-        : await killLeader(target, leaderId, load);
-      pausesMs.push(Math.round(pauseMs));
-    }
-    await load.close();
-    const late = pausesMs.filter((ms) => ms > limitMs).length;
-    return {
-      workload: isPlanned ? "mq, the leader hands over" : "mq, the leader killed",
-      nodes,
-      replicas,
-      pausesMs,
-      medianMs: median(pausesMs),
-      limitMs,
-      environment: describeEnvironment("fsync"),
-      problems: late === 0 ? [] : [`${late} times nobody could send for more than ${limitMs} ms`],
-    };
-  } finally {
-    await target.close();
+  await using target = await KvTarget.open({ ...options, endpoints: "" });
+  const topics = new TopicDirectory(target.raft, { timeoutMs: 60_000 });
+  const { groups } = await topics.create({ name: TOPIC, replicas });
+  const [groupId = 0] = groups;
+  const load = new MqLoad(target.raft, messageSize, 1);
+  const pausesMs: number[] = [];
+  for (let round = 0; round < rounds; round++) {
+    const leaderId = await leaderWhenWell(target, groupId);
+    await load.send(0);
+    const pauseMs = isPlanned
+      ? await handOver(target, groupId, load)
+      : await killLeader(target, leaderId, load);
+    pausesMs.push(Math.round(pauseMs));
   }
+  await load.close();
+  const late = pausesMs.filter((ms) => ms > limitMs).length;
+  return {
+    workload: isPlanned ? "mq, the leader hands over" : "mq, the leader killed",
+    nodes,
+    replicas,
+    pausesMs,
+    medianMs: median(pausesMs),
+    limitMs,
+    environment: describeEnvironment("fsync"),
+    problems: late === 0 ? [] : [`${late} times nobody could send for more than ${limitMs} ms`],
+  };
 }
 
 async function killLeader(target: KvTarget, leaderId: number, load: MqLoad): Promise<number> {
@@ -97,21 +93,16 @@ async function handOver({ raft }: KvTarget, groupId: number, load: MqLoad): Prom
 }
 
 /** Waits until one more node of the group may fail. */
-async function leaderWhenWell({ raft }: KvTarget, groupId: number): Promise<number> {
+function leaderWhenWell({ raft }: KvTarget, groupId: number): Promise<number> {
   const admin = new ClusterAdmin(raft);
-  const endMs = performance.now() + WELL_MS;
-  for (;;) {
+  return poll<number>(WELL_MS, LOOK_MS, async () => {
     const { groups } = await admin.look().catch(() => ({ groups: [] }));
     const group = groups.find((each) => each.groupId === groupId);
     const isWell = groups.every(({ outlook }) => outlook.spare > 0);
-    if (group !== undefined && isWell) {
-      return group.leaderId;
-    }
-    if (performance.now() > endMs) {
-      throw new Error(`group ${groupId} has not enough nodes after ${WELL_MS} ms`);
-    }
-    await pause(LOOK_MS);
-  }
+    return group !== undefined && isWell
+      ? group.leaderId
+      : new Error(`group ${groupId} has not enough nodes after ${WELL_MS} ms`);
+  });
 }
 
 /** What was under way may be refused with an outcome that nobody knows. */

@@ -2,7 +2,8 @@
 import { randomFillSync } from "node:crypto";
 import { MqClient, type Message, type Producer } from "@dt/mq";
 import type { RaftClient } from "@dt/raft";
-import { pause, type Operation } from "../harness/closed-loop.ts";
+import type { Operation } from "../harness/closed-loop.ts";
+import { pause } from "../harness/wait.ts";
 
 export const TOPIC = "bench";
 

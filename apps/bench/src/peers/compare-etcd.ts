@@ -1,10 +1,10 @@
 import { randomBytes } from "node:crypto";
-import { runClosedLoop, type LoopResult, type Operation } from "../harness/closed-loop.ts";
-import { compareRounds, type Comparison } from "./comparison.ts";
+import { runClosedLoop, type Operation } from "../harness/closed-loop.ts";
+import { compareRounds, type Comparison, type Run } from "./comparison.ts";
 import { EtcdTarget } from "./etcd-target.ts";
 import { keyCycle, keyNames } from "../kv/key-names.ts";
-import { warmUpMs } from "../kv/kv-bench.ts";
 import { KvTarget } from "../kv-target.ts";
+import { timing } from "../harness/rounds.ts";
 
 /** Writes that are over when another connection has heard of them. Each slot has a key of its own. */
 class WatchedPuts {
@@ -45,36 +45,19 @@ export interface CompareOptions {
 }
 
 /** The same writes against this project and against etcd, in the same run, in turn. */
-export async function compareWithEtcd(options: CompareOptions): Promise<Comparison> {
+export function compareWithEtcd(options: CompareOptions): Promise<Comparison> {
   const { op, nodes, valueSize, inFlight, seconds, rounds, directory } = options;
   const keys = op === "watch" ? inFlight : options.keys;
   const names = keyNames(keys);
   const value = randomBytes(valueSize);
-  const ours: LoopResult[] = [];
-  const peer: LoopResult[] = [];
-  const loop = (operation: Operation) =>
-    runClosedLoop(operation, {
-      inFlight,
-      warmUpMs: warmUpMs(seconds),
-      measureMs: seconds * 1000,
-    });
   const next = keyCycle(names);
-  for (let round = 0; round < rounds; round++) {
-    const target = await KvTarget.open({ nodes, endpoints: "", directory, nodeFlags: [] });
-    try {
-      const put = (key: string) => target.kv.put(key, value);
-      ours.push(await loop(op === "put" ? () => put(next()) : await watched(target, put)));
-    } finally {
-      await target.close();
-    }
-    const etcd = await EtcdTarget.open(nodes, directory);
-    try {
-      const put = (key: string) => etcd.put(key, value);
-      peer.push(await loop(op === "put" ? () => put(next()) : await watched(etcd, put)));
-    } finally {
-      await etcd.close();
-    }
-  }
+  const measure = async (
+    target: KvTarget | EtcdTarget,
+    put: (key: string) => Promise<unknown>,
+  ): Promise<Run> => {
+    const operation = op === "put" ? () => put(next()) : await watched(target, put);
+    return runClosedLoop(operation, { inFlight, ...timing(seconds) });
+  };
   return compareRounds({
     workload: op === "put" ? "kv put" : "kv put until another connection has the event",
     config: {
@@ -87,8 +70,15 @@ export async function compareWithEtcd(options: CompareOptions): Promise<Comparis
       peer: `etcd, grpc-js client over 16 connections${op === "watch" ? ", watch at one node" : ""}`,
     },
     fsync: "fsync",
-    ours,
-    peer,
+    rounds,
+    ours: async () => {
+      await using target = await KvTarget.open({ nodes, endpoints: "", directory, nodeFlags: [] });
+      return await measure(target, (key) => target.kv.put(key, value));
+    },
+    peer: async () => {
+      await using etcd = await EtcdTarget.open(nodes, directory);
+      return await measure(etcd, (key) => etcd.put(key, value));
+    },
   });
 }
 

@@ -1,18 +1,22 @@
-import { runClosedLoop } from "../harness/closed-loop.ts";
-import { compareRounds, formatComparison, type Comparison, type Side } from "./comparison.ts";
-import { warmUpMs } from "../kv/kv-bench.ts";
+import {
+  compareRounds,
+  measureLoop,
+  printComparison,
+  type Comparison,
+  type Run,
+} from "./comparison.ts";
 import { KvTarget } from "../kv-target.ts";
-import { MachineShare } from "../harness/process-usage.ts";
 import { RedisTarget, REDIS_PROGRAM, redisMissing, redisVersion } from "./redis-target.ts";
 import { prepareLoad, STORE_OPERATIONS, type Store, type StoreOperation } from "./store-load.ts";
-import { Option, type Command } from "commander";
+import type { Command } from "commander";
 import {
-  EXIT_MISSING,
   common,
-  flags,
   positive,
   valueBytes,
-  type Common,
+  choiceOption,
+  failMissing,
+  optionsOf,
+  type Flags,
 } from "../harness/command-options.ts";
 
 /** About what Redis reads of one connection between two syncs. */
@@ -43,20 +47,10 @@ export interface CompareRedisOptions {
   readonly nodeFlags: readonly string[];
 }
 
-interface Measured extends Side {
-  readonly othersCores: number;
-}
-
 /** The same writes or reads against one node of this project and against Redis, in the same run, in turn. */
-export async function compareWithRedis(options: CompareRedisOptions): Promise<Comparison> {
+export function compareWithRedis(options: CompareRedisOptions): Promise<Comparison> {
   const { op, valueSize, inFlight, keys, seconds, rounds, joinPuts, peerVersion } = options;
   const connections = Math.min(inFlight, options.connections ?? defaultConnections(options));
-  const ours: Measured[] = [];
-  const peer: Measured[] = [];
-  for (let round = 0; round < rounds; round++) {
-    ours.push(await measureOurs(options));
-    peer.push(await measurePeer(options, connections));
-  }
   return compareRounds({
     workload: `kv ${op}`,
     config: {
@@ -72,9 +66,9 @@ export async function compareWithRedis(options: CompareRedisOptions): Promise<Co
       peerConnections: connections,
     },
     fsync: "fsync",
-    ours,
-    peer,
-    othersCores: [...ours, ...peer].map(({ othersCores }) => othersCores),
+    rounds,
+    ours: () => measureOurs(options),
+    peer: () => measurePeer(options, connections),
   });
 }
 
@@ -84,56 +78,43 @@ function defaultConnections({ op, inFlight, valueSize }: CompareRedisOptions): n
   return Math.min(MAX_CONNECTIONS, Math.ceil(bytes / READ_BYTES));
 }
 
-async function measureOurs(options: CompareRedisOptions): Promise<Measured> {
+async function measureOurs(options: CompareRedisOptions): Promise<Run> {
   const { directory, nodeFlags, joinPuts } = options;
-  const target = await KvTarget.open({ nodes: 1, endpoints: "", directory, nodeFlags, joinPuts });
-  try {
-    return await measure(options, target.pids, {
-      put: (_slot, key, value) => target.kv.put(key, value),
-      get: (_slot, key) => target.kv.get(key),
-      lengthOf: (node) => (node?.kind === "value" ? node.value.length : null),
-    });
-  } finally {
-    await target.close();
-  }
+  await using target = await KvTarget.open({
+    nodes: 1,
+    endpoints: "",
+    directory,
+    nodeFlags,
+    joinPuts,
+  });
+  return await measure(options, target.pids, {
+    put: (_slot, key, value) => target.kv.put(key, value),
+    get: (_slot, key) => target.kv.get(key),
+    lengthOf: (node) => (node?.kind === "value" ? node.value.length : null),
+  });
 }
 
-async function measurePeer(options: CompareRedisOptions, connections: number): Promise<Measured> {
-  const redis = await RedisTarget.open(options.redisServer, connections, options.directory);
-  try {
-    return await measure(options, redis.pids, {
-      put: (slot, key, value) => redis.connectionOf(slot).set(key, value),
-      get: (slot, key) => redis.connectionOf(slot).get(key),
-      lengthOf: (value) => value?.length ?? null,
-    });
-  } finally {
-    await redis.close();
-  }
+async function measurePeer(options: CompareRedisOptions, connections: number): Promise<Run> {
+  await using redis = await RedisTarget.open(options.redisServer, connections, options.directory);
+  return await measure(options, redis.pids, {
+    put: (slot, key, value) => redis.connectionOf(slot).set(key, value),
+    get: (slot, key) => redis.connectionOf(slot).get(key),
+    lengthOf: (value) => value?.length ?? null,
+  });
 }
 
 async function measure<Found>(
-  { op, keys, valueSize, inFlight, seconds }: CompareRedisOptions,
+  options: CompareRedisOptions,
   pids: readonly number[],
   store: Store<Found>,
-): Promise<Measured> {
-  const operation = await prepareLoad(store, op, keys, valueSize);
-  let share = new MachineShare(pids);
-  let othersCores = 0;
-  const result = await runClosedLoop(operation, {
-    inFlight,
-    warmUpMs: warmUpMs(seconds),
-    measureMs: seconds * 1000,
-    onMeasure: () => void (share = new MachineShare(pids)),
-    onEnd: () => void (othersCores = share.othersCores()),
-  });
-  return { ...result, othersCores };
+): Promise<Run> {
+  const { op, keys, valueSize } = options;
+  return measureLoop(await prepareLoad(store, op, keys, valueSize), options, pids);
 }
-
-type RedisFlags = Common & Omit<CompareRedisOptions, "peerVersion" | "directory" | "nodeFlags">;
 
 export function compareRedisCommand(): Command {
   return common("redis", "the same writes or reads against Redis, in turn; both sync", 2000)
-    .addOption(new Option("--op <op>", "operation").choices([...STORE_OPERATIONS]).default("put"))
+    .addOption(choiceOption("--op <op>", "operation", STORE_OPERATIONS))
     .option("--value-size <bytes>", "bytes of a value", valueBytes, 256)
     .option("--keys <n>", "different keys", positive, 100_000)
     .option("--rounds <n>", "rounds of each side; the median counts", positive, 3)
@@ -144,19 +125,12 @@ export function compareRedisCommand(): Command {
       positive,
     )
     .option("--redis-server <path>", "the program of Redis", REDIS_PROGRAM)
-    .action(async (options: RedisFlags) => {
+    .action(async (options: Flags<Omit<CompareRedisOptions, "peerVersion">>) => {
       const peerVersion = redisVersion(options.redisServer);
       if (peerVersion === null) {
-        process.stderr.write(`${redisMissing(options.redisServer)}\n`);
-        process.exitCode = EXIT_MISSING;
-        return;
+        return failMissing(redisMissing(options.redisServer));
       }
-      const comparison = await compareWithRedis({
-        ...options,
-        peerVersion,
-        directory: options.dir,
-        nodeFlags: flags(options),
-      });
-      process.stdout.write(`${formatComparison(comparison, options.output)}\n`);
+      const comparison = await compareWithRedis({ ...optionsOf(options), peerVersion });
+      printComparison(comparison, options.output);
     });
 }

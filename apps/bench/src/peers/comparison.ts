@@ -1,18 +1,22 @@
-import type { LoopResult } from "../harness/closed-loop.ts";
 import { describeEnvironment, type Environment } from "../harness/environment.ts";
-import { alignRows, grouped, type OutputFormat } from "../harness/report.ts";
+import { alignRows, grouped, type OutputFormat, type Figures } from "../harness/report.ts";
+import { runRounds, timing } from "../harness/rounds.ts";
+import { runClosedLoop, type Operation } from "../harness/closed-loop.ts";
+import { MachineShare } from "../harness/process-usage.ts";
+import { median, sum, rounded } from "../harness/statistics.ts";
 
-/** Figures of one side: medians over the rounds, the sum of the errors. */
-export type Side = Pick<
-  LoopResult,
-  "opsPerSec" | "p50Us" | "p99Us" | "p999Us" | "maxUs" | "errors"
->;
+/** One round of one side. */
+export interface Run extends Figures {
+  /** Cores that other programs used during the round, if that was measured. */
+  readonly othersCores?: number;
+}
 
 export interface Comparison {
   readonly workload: string;
   readonly config: Readonly<Record<string, string | number | boolean>>;
-  readonly ours: Side;
-  readonly peer: Side;
+  /** Medians over the rounds, and the sum of the errors. */
+  readonly ours: Figures;
+  readonly peer: Figures;
   /** Throughput, ours to the peer's: above 1 we are faster. */
   readonly ratio: number;
   /** Latency, ours to the peer's: below 1 we are faster. */
@@ -28,17 +32,17 @@ export interface Rounds {
   readonly config: Readonly<Record<string, string | number | boolean>>;
   /** What an acknowledged operation has been through: "fsync" or "none". */
   readonly fsync: string;
-  readonly ours: readonly Side[];
-  readonly peer: readonly Side[];
-  /** Of each measurement, where it was looked at. */
-  readonly othersCores?: readonly number[];
+  readonly rounds: number;
+  readonly ours: () => Promise<Run>;
+  readonly peer: () => Promise<Run>;
 }
 
-/** Compares the medians of both sides. */
-export function compareRounds(rounds: Rounds): Comparison {
-  const { workload, config, fsync, ours, peer, othersCores = [] } = rounds;
-  const a = medianOf(ours);
-  const b = medianOf(peer);
+/** Measures both sides in turn and compares their medians. */
+export async function compareRounds(options: Rounds): Promise<Comparison> {
+  const { workload, config, fsync, rounds, ours, peer } = options;
+  const runs = await runRounds(rounds, [ours, peer], (measure) => measure());
+  const [a, b] = [medianOf(runs[0]), medianOf(runs[1])];
+  const othersCores = runs.flat().flatMap((run) => run.othersCores ?? []);
   return {
     workload,
     config,
@@ -52,12 +56,33 @@ export function compareRounds(rounds: Rounds): Comparison {
   };
 }
 
-export function formatComparison(comparison: Comparison, format: OutputFormat): string {
+/** Runs a closed loop and records how many cores other programs use meanwhile. */
+export async function measureLoop(
+  operation: Operation,
+  { inFlight, seconds }: { readonly inFlight: number; readonly seconds: number },
+  pids: readonly number[],
+): Promise<Run> {
+  let share = new MachineShare(pids);
+  let othersCores = 0;
+  const result = await runClosedLoop(operation, {
+    inFlight,
+    ...timing(seconds),
+    onMeasure: () => void (share = new MachineShare(pids)),
+    onEnd: () => void (othersCores = share.othersCores()),
+  });
+  return { ...result, othersCores };
+}
+
+export function printComparison(comparison: Comparison, format: OutputFormat): void {
+  process.stdout.write(`${formatComparison(comparison, format)}\n`);
+}
+
+function formatComparison(comparison: Comparison, format: OutputFormat): string {
   if (format === "json") {
     return JSON.stringify(comparison, null, 2);
   }
   const { ours, peer, othersCores } = comparison;
-  const line = (side: Side) =>
+  const line = (side: Figures) =>
     `${grouped(side.opsPerSec)}/s  p50 ${grouped(side.p50Us)} us  p99 ${grouped(side.p99Us)} us  p99.9 ${grouped(side.p999Us)} us  errors ${side.errors}`;
   const others: [string, string][] =
     othersCores === undefined ? [] : [["cores of others", String(othersCores)]];
@@ -79,21 +104,18 @@ function latencyRatios({ p50Ratio, p99Ratio }: Comparison): [string, string][] {
   ];
 }
 
-function medianOf(results: readonly Side[]): Side {
-  const median = (pick: (result: Side) => number): number => {
-    const sorted = results.map(pick).toSorted((x, y) => x - y);
-    return sorted[Math.floor(sorted.length / 2)] ?? 0;
-  };
+function medianOf(runs: readonly Run[] = []): Figures {
+  const of = (name: keyof Figures): number => median(runs.map((run) => run[name]));
   return {
-    opsPerSec: median((result) => result.opsPerSec),
-    p50Us: median((result) => result.p50Us),
-    p99Us: median((result) => result.p99Us),
-    p999Us: median((result) => result.p999Us),
-    maxUs: median((result) => result.maxUs),
-    errors: results.reduce((sum, result) => sum + result.errors, 0),
+    opsPerSec: of("opsPerSec"),
+    p50Us: of("p50Us"),
+    p99Us: of("p99Us"),
+    p999Us: of("p999Us"),
+    maxUs: of("maxUs"),
+    errors: sum(runs, (run) => run.errors),
   };
 }
 
 function round2(value: number): number {
-  return value >= 0.1 ? Math.round(value * 100) / 100 : Math.round(value * 10_000) / 10_000;
+  return rounded(value, value >= 0.1 ? 2 : 4);
 }

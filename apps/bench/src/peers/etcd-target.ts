@@ -1,11 +1,9 @@
-import { spawn, spawnSync, type ChildProcess } from "node:child_process";
-import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { BinaryWriter, BinaryReader } from "@dt/codec";
 import { freePorts } from "@dt/raft/testing";
 import { Client, credentials } from "@grpc/grpc-js";
-import { pause } from "../harness/closed-loop.ts";
+import { poll } from "../harness/wait.ts";
+import { PeerServers } from "./peer-servers.ts";
 
 export const ETCD_MISSING =
   "etcd is not installed. On Debian: apt-get install etcd-server etcd-client";
@@ -25,70 +23,17 @@ type Answered = Readonly<Record<string, never>>;
 
 const ANSWERED: Answered = Object.freeze({});
 
-export function isEtcdInstalled(): boolean {
-  return spawnSync("etcd", ["--version"], { stdio: "ignore" }).status === 0;
-}
-
 /** A cluster of etcd with its defaults, every write synced, on loopback; asked over gRPC. */
-export class EtcdTarget {
-  readonly #processes: readonly ChildProcess[];
-  readonly #clients: readonly Client[];
+export class EtcdTarget extends PeerServers {
+  readonly #clients: Client[] = [];
   readonly #watching: Client[] = [];
-  /** Of one of the nodes. */
-  readonly #address: string;
-  readonly #scratch: string;
+  /** The address of the first node. */
+  #address = "";
   #next = 0;
 
-  static async open(nodes: number, directory: string): Promise<EtcdTarget> {
-    const scratch = mkdtempSync(join(directory, "dt-etcd-"));
-    const ports = await freePorts(nodes * 2);
-    const names = Array.from({ length: nodes }, (_, i) => `n${i + 1}`);
-    const peerUrl = (i: number) => `http://127.0.0.1:${ports[nodes + i] ?? 0}`;
-    const clientUrl = (i: number) => `http://127.0.0.1:${ports[i] ?? 0}`;
-    const initialCluster = names.map((name, i) => `${name}=${peerUrl(i)}`).join(",");
-    const processes = names.map((name, i) =>
-      spawn(
-        "etcd",
-        [
-          ["--name", name],
-          ["--data-dir", join(scratch, name)],
-          ["--listen-client-urls", clientUrl(i)],
-          ["--advertise-client-urls", clientUrl(i)],
-          ["--listen-peer-urls", peerUrl(i)],
-          ["--initial-advertise-peer-urls", peerUrl(i)],
-          ["--initial-cluster", initialCluster],
-          ["--log-level", "error"],
-          // Room for the history of a long run: etcd keeps every version until it is compacted.
-          ["--quota-backend-bytes", String(8 * 2 ** 30)],
-        ].flat(),
-        { stdio: "ignore" },
-      ),
-    );
-    const clients = Array.from({ length: CHANNELS }, (_, i) => {
-      const address = `127.0.0.1:${ports[i % nodes] ?? 0}`;
-      return new Client(address, credentials.createInsecure(), OWN_CONNECTION);
-    });
-    const address = `127.0.0.1:${ports[0] ?? 0}`;
-    const target = new EtcdTarget(processes, clients, address, scratch);
-    try {
-      await target.#waitUntilReady();
-      return target;
-    } catch (error) {
-      await target.close();
-      throw error;
-    }
-  }
-
-  private constructor(
-    processes: readonly ChildProcess[],
-    clients: readonly Client[],
-    address: string,
-    scratch: string,
-  ) {
-    this.#processes = processes;
-    this.#clients = clients;
-    this.#address = address;
-    this.#scratch = scratch;
+  static open(nodes: number, directory: string): Promise<EtcdTarget> {
+    const target = new EtcdTarget(directory, "etcd");
+    return target.started(target.#start(nodes));
   }
 
   put(key: string, value: Buffer): Promise<void> {
@@ -117,32 +62,44 @@ export class EtcdTarget {
     return watchEtcd(client, prefix, onEvent);
   }
 
-  async close(): Promise<void> {
+  protected override disconnect(): void {
     for (const client of [...this.#clients, ...this.#watching]) {
       client.close();
     }
-    for (const child of this.#processes) {
-      if (child.exitCode === null && child.signalCode === null) {
-        child.kill("SIGKILL");
-        await once(child, "exit");
-      }
-    }
-    rmSync(this.#scratch, { recursive: true, force: true });
   }
 
-  async #waitUntilReady(): Promise<void> {
+  async #start(nodes: number): Promise<void> {
+    const addresses = (await freePorts(nodes * 2)).map((port) => `127.0.0.1:${port}`);
+    const names = Array.from({ length: nodes }, (_, i) => `n${i + 1}`);
+    const peerUrl = (i: number) => `http://${addresses[nodes + i]}`;
+    const clientUrl = (i: number) => `http://${addresses[i]}`;
+    const initialCluster = names.map((name, i) => `${name}=${peerUrl(i)}`).join(",");
+    for (const [i, name] of names.entries()) {
+      this.spawn("etcd", [
+        ["--name", name],
+        ["--data-dir", join(this.scratch.path, name)],
+        ["--listen-client-urls", clientUrl(i)],
+        ["--advertise-client-urls", clientUrl(i)],
+        ["--listen-peer-urls", peerUrl(i)],
+        ["--initial-advertise-peer-urls", peerUrl(i)],
+        ["--initial-cluster", initialCluster],
+        ["--log-level", "error"],
+        // etcd keeps every version until compaction, so a long run needs a large quota.
+        ["--quota-backend-bytes", String(8 * 2 ** 30)],
+      ]);
+    }
+    this.#address = addresses[0] ?? "";
+    for (let i = 0; i < CHANNELS; i++) {
+      const address = addresses[i % nodes] ?? "";
+      this.#clients.push(new Client(address, credentials.createInsecure(), OWN_CONNECTION));
+    }
     const endMs = performance.now() + READY_TIMEOUT_MS;
-    let ready = 0;
-    while (ready < this.#clients.length) {
-      try {
-        await this.put("bench/ready", Buffer.from("1"));
-        ready++;
-      } catch (error) {
-        if (performance.now() > endMs) {
-          throw new Error("etcd did not become ready", { cause: error });
-        }
-        await pause(100);
-      }
+    for (let ready = 0; ready < CHANNELS; ready++) {
+      await poll(endMs - performance.now(), 100, () =>
+        this.put("bench/ready", Buffer.from("1")).catch(
+          (cause: unknown) => new Error("etcd did not become ready", { cause }),
+        ),
+      );
     }
   }
 }

@@ -1,10 +1,8 @@
-import { spawn, spawnSync, type ChildProcess } from "node:child_process";
-import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "@dt/raft/testing";
-import { pause } from "../harness/closed-loop.ts";
 import { NatsConnection } from "./nats-connection.ts";
+import { poll } from "../harness/wait.ts";
+import { PeerServers } from "./peer-servers.ts";
 
 export const NATS_MISSING = "nats-server is not installed. On Debian: apt-get install nats-server";
 
@@ -14,65 +12,17 @@ const SUBJECT = "bench";
 /** Answers to the bench itself, and acknowledgements of messages by the slot that has sent them. */
 const INBOX = "_INBOX.bench";
 
-export function isNatsInstalled(): boolean {
-  return spawnSync("nats-server", ["--version"], { stdio: "ignore" }).status === 0;
-}
-
 /** Servers of NATS with a JetStream on files, on loopback. It acknowledges before its disk has anything: it does not sync. */
-export class NatsTarget {
-  readonly #processes: readonly ChildProcess[];
-  readonly #scratch: string;
-  readonly #port: number;
+export class NatsTarget extends PeerServers {
   #connection: NatsConnection | null = null;
   #onAnswer: (text: string) => void = () => {};
   readonly #waiting = new Map<string, { left: number; readonly resolve: () => void }>();
   #batch: Buffer = Buffer.alloc(0);
   #onConsumed: (reply: string) => void = () => {};
 
-  static async open(nodes: number, directory: string): Promise<NatsTarget> {
-    const scratch = mkdtempSync(join(directory, "dt-nats-"));
-    const ports = await freePorts(nodes * 2);
-    const routes = ports.slice(nodes).map((port) => `nats://127.0.0.1:${port}`);
-    const processes = ports
-      .slice(0, nodes)
-      .map((port, i) =>
-        spawn(
-          "nats-server",
-          [
-            ["--addr", "127.0.0.1", "--port", String(port), "--name", `n${i + 1}`],
-            ["--jetstream", "--store_dir", join(scratch, `n${i + 1}`)],
-            nodes === 1
-              ? []
-              : [
-                  "--cluster_name",
-                  "bench",
-                  "--cluster",
-                  routes[i] ?? "",
-                  "--routes",
-                  routes.join(","),
-                ],
-          ].flat(),
-          { stdio: "ignore" },
-        ),
-      );
-    const target = new NatsTarget(processes, scratch, ports[0] ?? 0);
-    try {
-      await target.#makeStream(nodes);
-      return target;
-    } catch (error) {
-      await target.close();
-      throw error;
-    }
-  }
-
-  private constructor(processes: readonly ChildProcess[], scratch: string, port: number) {
-    this.#processes = processes;
-    this.#scratch = scratch;
-    this.#port = port;
-  }
-
-  get pids(): number[] {
-    return this.#processes.map(({ pid }) => pid ?? 0);
+  static open(nodes: number, directory: string): Promise<NatsTarget> {
+    const target = new NatsTarget(directory, "nats");
+    return target.started(target.#start(nodes));
   }
 
   /** The messages of `publish`, with a place for the slot that waits for their acknowledgements. */
@@ -142,39 +92,39 @@ export class NatsTarget {
     });
   }
 
-  async close(): Promise<void> {
+  protected override disconnect(): void {
     this.#connection?.close();
-    for (const child of this.#processes) {
-      if (child.exitCode === null && child.signalCode === null) {
-        child.kill("SIGKILL");
-        await once(child, "exit");
-      }
-    }
-    rmSync(this.#scratch, { recursive: true, force: true });
   }
 
-  async #makeStream(replicas: number): Promise<void> {
-    const endMs = performance.now() + READY_TIMEOUT_MS;
+  async #start(nodes: number): Promise<void> {
+    const ports = await freePorts(nodes * 2);
+    const routes = ports.slice(nodes).map((port) => `nats://127.0.0.1:${port}`);
+    for (const [i, route] of routes.entries()) {
+      const cluster = ["--cluster_name", "bench", "--cluster", route, "--routes", routes.join(",")];
+      this.spawn("nats-server", [
+        ["--addr", "127.0.0.1", "--port", String(ports[i]), "--name", `n${i + 1}`],
+        ["--jetstream", "--store_dir", join(this.scratch.path, `n${i + 1}`)],
+        nodes === 1 ? [] : cluster,
+      ]);
+    }
+    await poll(READY_TIMEOUT_MS, 200, () =>
+      this.#createStream(ports[0] ?? 0, nodes).catch(
+        (cause: unknown) => new Error("nats-server did not become ready", { cause }),
+      ),
+    );
+  }
+
+  async #createStream(port: number, replicas: number): Promise<void> {
+    this.#connection ??= await this.#connect(port);
     const config = { name: STREAM, subjects: [SUBJECT], storage: "file", num_replicas: replicas };
-    for (;;) {
-      try {
-        this.#connection ??= await this.#connect();
-        const answer = await this.#ask(`$JS.API.STREAM.CREATE.${STREAM}`, config);
-        if (!answer.includes('"error"')) {
-          return;
-        }
-        throw new Error(answer);
-      } catch (error) {
-        if (performance.now() > endMs) {
-          throw new Error("nats-server did not become ready", { cause: error });
-        }
-        await pause(200);
-      }
+    const answer = await this.#ask(`$JS.API.STREAM.CREATE.${STREAM}`, config);
+    if (answer.includes('"error"')) {
+      throw new Error(answer);
     }
   }
 
-  async #connect(): Promise<NatsConnection> {
-    const connection = await NatsConnection.open(this.#port);
+  async #connect(port: number): Promise<NatsConnection> {
+    const connection = await NatsConnection.open(port);
     connection.subscribe(`${INBOX}.>`, (subject, reply, buf, start, end) => {
       const waiting = this.#waiting.get(subject);
       if (waiting !== undefined) {

@@ -1,13 +1,6 @@
-import {
-  spawn,
-  spawnSync,
-  type ChildProcess,
-  type ChildProcessWithoutNullStreams,
-} from "node:child_process";
-import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { spawnSync, type ChildProcess } from "node:child_process";
 import { freePorts } from "@dt/raft/testing";
+import { PeerServers } from "./peer-servers.ts";
 
 export const REDIS_PROGRAM = "redis-server";
 
@@ -28,28 +21,12 @@ export function redisVersion(program: string): string | null {
 }
 
 /** One server of Redis on loopback, which syncs every write before it answers, in a directory that goes with it. */
-export class RedisTarget {
-  readonly #scratch: string;
+export class RedisTarget extends PeerServers {
   readonly #connections: RedisConnection[] = [];
-  #process: ChildProcess | null = null;
 
-  static async open(program: string, connections: number, directory: string): Promise<RedisTarget> {
-    const target = new RedisTarget(mkdtempSync(join(directory, "dt-redis-")));
-    try {
-      await target.#start(program, connections);
-      return target;
-    } catch (error) {
-      await target.close();
-      throw error;
-    }
-  }
-
-  private constructor(scratch: string) {
-    this.#scratch = scratch;
-  }
-
-  get pids(): number[] {
-    return [this.#process?.pid ?? 0];
+  static open(program: string, connections: number, directory: string): Promise<RedisTarget> {
+    const target = new RedisTarget(directory, "redis");
+    return target.started(target.#start(program, connections));
   }
 
   /** A slot of the load stays with one connection. */
@@ -61,35 +38,25 @@ export class RedisTarget {
     return connection;
   }
 
-  async close(): Promise<void> {
+  protected override disconnect(): void {
     for (const connection of this.#connections) {
       connection.close();
     }
-    const child = this.#process;
-    if (child?.pid !== undefined && child.exitCode === null && child.signalCode === null) {
-      child.kill("SIGKILL");
-      await once(child, "exit");
-    }
-    rmSync(this.#scratch, { recursive: true, force: true });
   }
 
   async #start(program: string, connections: number): Promise<void> {
     const [port = 0] = await freePorts(1);
-    const child = spawn(
-      program,
-      [
-        ["--bind", "127.0.0.1"],
-        ["--port", String(port)],
-        ["--dir", this.#scratch],
-        ["--appendonly", "yes"],
-        ["--appendfsync", "always"],
-        ["--save", ""],
-        // A rewrite of the log is an RDB save, too, and would come every 64 MiB.
-        ["--auto-aof-rewrite-percentage", "0"],
-      ].flat(),
-    );
-    this.#process = child;
-    await untilReady(child);
+    const args = [
+      ["--bind", "127.0.0.1"],
+      ["--port", String(port)],
+      ["--dir", this.scratch.path],
+      ["--appendonly", "yes"],
+      ["--appendfsync", "always"],
+      ["--save", ""],
+      // A rewrite of the log is an RDB save, too, and would come every 64 MiB.
+      ["--auto-aof-rewrite-percentage", "0"],
+    ];
+    await untilReady(this.spawn(program, args, "pipe"));
     for (let i = 0; i < connections; i++) {
       this.#connections.push(await connectToRedis(port));
     }
@@ -97,7 +64,7 @@ export class RedisTarget {
 }
 
 /** Goes by the server's own log: an open port might be that of another program. */
-function untilReady(child: ChildProcessWithoutNullStreams): Promise<void> {
+function untilReady(child: ChildProcess): Promise<void> {
   return new Promise((resolve, reject) => {
     let log = "";
     const fail = (cause?: Error): void => {
@@ -113,8 +80,8 @@ function untilReady(child: ChildProcessWithoutNullStreams): Promise<void> {
         resolve();
       }
     };
-    child.stdout.on("data", read);
-    child.stderr.on("data", read);
+    child.stdout?.on("data", read);
+    child.stderr?.on("data", read);
     child.once("error", fail);
     child.once("close", () => fail());
   });

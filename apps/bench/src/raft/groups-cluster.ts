@@ -1,12 +1,12 @@
-import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { KvClient } from "@dt/kv";
 import { type Member, RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { BenchChild } from "../harness/bench-child.ts";
-import { pause } from "../harness/closed-loop.ts";
 import type { GroupsServerOptions, GroupsView } from "./groups-server.ts";
 import type { MemorySample } from "../harness/memory-sample.ts";
+import { createScratch, type Scratch } from "../harness/scratch.ts";
+import { poll } from "../harness/wait.ts";
 
 export interface GroupsClusterOptions {
   readonly nodes: number;
@@ -29,7 +29,7 @@ const LOOK_MS = 50;
 /** Server processes that have the same groups, with their data in a directory that goes with them. */
 export class GroupsCluster {
   readonly groups: number;
-  readonly #scratch: string;
+  readonly #scratch: Scratch;
   #servers: Server[];
   readonly #client: RaftClient;
   /** By group id - 1. */
@@ -37,14 +37,14 @@ export class GroupsCluster {
 
   static async start(options: GroupsClusterOptions): Promise<GroupsCluster> {
     const { nodes, groups, directory, nodeFlags } = options;
-    const scratch = mkdtempSync(join(directory, "dt-bench-"));
+    const scratch = createScratch(directory);
     const ports = await freePorts(nodes);
     const members = ports.map((port, i) => ({ nodeId: i + 1, host: "127.0.0.1", port }));
     const started = members.map(async ({ nodeId }) => {
-      const path = join(scratch, String(nodeId));
+      const path = join(scratch.path, String(nodeId));
       const given: GroupsServerOptions = { nodeId, members, path, groups };
       const flags = ["--expose-gc", ...nodeFlags];
-      const process = new BenchChild("raft/groups-server", JSON.stringify(given), flags);
+      const process = new BenchChild("raft/groups-server", given, flags);
       const { heapBytes } = await process.next<MemorySample>();
       return { nodeId, process, emptyBytes: heapBytes };
     });
@@ -53,7 +53,7 @@ export class GroupsCluster {
 
   private constructor(
     groups: number,
-    scratch: string,
+    scratch: Scratch,
     members: readonly Member[],
     servers: Server[],
   ) {
@@ -83,9 +83,8 @@ export class GroupsCluster {
   }
 
   /** Waits until all servers know the same living leader of every group; resolves with the leaders by group id - 1. */
-  async leaders(): Promise<readonly number[]> {
-    const endMs = performance.now() + ELECTION_MS;
-    for (;;) {
+  leaders(): Promise<readonly number[]> {
+    return poll<readonly number[]>(ELECTION_MS, LOOK_MS, async () => {
       const views = await Promise.all(
         this.#servers.map(({ process }) => process.ask<GroupsView>("view")),
       );
@@ -93,15 +92,11 @@ export class GroupsCluster {
       const living = new Set(this.#servers.map(({ nodeId }) => nodeId));
       const isLed = (leader: number, i: number): boolean =>
         living.has(leader) && views.every((view) => view.leaders[i] === leader);
-      if (leaders.length === this.groups && leaders.every(isLed)) {
-        return leaders;
-      }
-      if (performance.now() > endMs) {
-        const waiting = leaders.filter((leader, i) => !isLed(leader, i)).length;
-        throw new Error(`${waiting} of ${this.groups} groups have no leader`);
-      }
-      await pause(LOOK_MS);
-    }
+      const waiting = leaders.filter((leader, i) => !isLed(leader, i)).length;
+      return leaders.length === this.groups && waiting === 0
+        ? leaders
+        : new Error(`${waiting} of ${this.groups} groups have no leader`);
+    });
   }
 
   /** Ends a server's process as a crash does. */
@@ -114,6 +109,10 @@ export class GroupsCluster {
   async close(): Promise<void> {
     await this.#client.close();
     await Promise.all(this.#servers.map(({ process }) => process.stop()));
-    rmSync(this.#scratch, { recursive: true, force: true });
+    this.#scratch.remove();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 }

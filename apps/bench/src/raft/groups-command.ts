@@ -3,23 +3,15 @@ import type { Command } from "commander";
 import {
   common,
   fail,
-  flags,
   positive,
   print,
   printObject,
   valueBytes,
-  type Common,
+  optionsOf,
+  type Flags,
 } from "../harness/command-options.ts";
-import { runGroupsBench } from "./groups-bench.ts";
+import { runGroupsBench, type GroupsBenchOptions } from "./groups-bench.ts";
 import { runGroupsFailover } from "./groups-failover.ts";
-
-interface GroupsFlags extends Common {
-  readonly nodes: number;
-  readonly groups: number;
-  readonly rounds: number;
-  readonly valueSize: number;
-  readonly killNode: boolean;
-}
 
 export function groupsCommand(): Command {
   return common("groups", "many groups on the same servers: what they cost idle and busy", 1000)
@@ -32,17 +24,15 @@ export function groupsCommand(): Command {
       "kill the one that leads most of them instead, and time the others",
       false,
     )
-    .action(async (options: GroupsFlags) => {
-      const nodeFlags = [...serverNodeFlags(), ...flags(options)];
-      if (options.killNode) {
-        const report = await runGroupsFailover({ ...options, directory: options.dir, nodeFlags });
-        printObject({ ...report }, options.output);
+    .action(async (flags: Flags<GroupsBenchOptions> & { readonly killNode: boolean }) => {
+      const options = optionsOf(flags);
+      options.nodeFlags.unshift(...serverNodeFlags());
+      if (flags.killNode) {
+        const report = await runGroupsFailover(options);
+        printObject(report, flags.output);
         fail(report.problems);
-        return;
+      } else {
+        print(await runGroupsBench(options), flags.output);
       }
-      print(
-        await runGroupsBench({ ...options, directory: options.dir, nodeFlags }),
-        options.output,
-      );
     });
 }

@@ -1,7 +1,7 @@
 import { DEFAULT_GROUP_OPTIONS } from "@dt/raft";
-import { pause } from "../harness/closed-loop.ts";
 import { describeEnvironment, type Environment } from "../harness/environment.ts";
 import { GroupsCluster, type GroupsClusterOptions } from "./groups-cluster.ts";
+import { pause } from "../harness/wait.ts";
 
 export interface FailoverReport {
   readonly workload: "many groups, a node killed";
@@ -27,37 +27,32 @@ export async function runGroupsFailover(
 ): Promise<FailoverReport> {
   const { nodes, groups } = options;
   const limitMs = LIMIT_TIMEOUTS * DEFAULT_GROUP_OPTIONS.electionTimeoutMaxMs;
-  const cluster = await GroupsCluster.start(options);
-  try {
-    await cluster.leaders();
-    await pause(options.seconds * 1000);
-    const before = await cluster.leaders();
-    const victim = mostFrequent(before);
-    await cluster.kill(victim);
-    const startMs = performance.now();
-    const after = await cluster.leaders();
-    const ledAgainMs = Math.round(performance.now() - startMs);
-    const hitGroups = before.filter((leader) => leader === victim).length;
-    const isMoved = (leader: number, i: number): boolean =>
-      leader !== victim && after[i] !== leader;
-    const movedGroups = before.filter(isMoved).length;
-    const problems = [
-      ...(ledAgainMs > limitMs ? [`a group had no leader for more than ${limitMs} ms`] : []),
-      ...(movedGroups > 0 ? [`${movedGroups} groups that were not hit have another leader`] : []),
-    ];
-    const workload = "many groups, a node killed";
-    const figures = { hitGroups, ledAgainMs, limitMs, movedGroups };
-    return {
-      workload,
-      nodes,
-      groups,
-      ...figures,
-      environment: describeEnvironment("fsync"),
-      problems,
-    };
-  } finally {
-    await cluster.close();
-  }
+  await using cluster = await GroupsCluster.start(options);
+  await cluster.leaders();
+  await pause(options.seconds * 1000);
+  const before = await cluster.leaders();
+  const victim = mostFrequent(before);
+  await cluster.kill(victim);
+  const startMs = performance.now();
+  const after = await cluster.leaders();
+  const ledAgainMs = Math.round(performance.now() - startMs);
+  const hitGroups = before.filter((leader) => leader === victim).length;
+  const isMoved = (leader: number, i: number): boolean => leader !== victim && after[i] !== leader;
+  const movedGroups = before.filter(isMoved).length;
+  const problems = [
+    ...(ledAgainMs > limitMs ? [`a group had no leader for more than ${limitMs} ms`] : []),
+    ...(movedGroups > 0 ? [`${movedGroups} groups that were not hit have another leader`] : []),
+  ];
+  const workload = "many groups, a node killed";
+  const figures = { hitGroups, ledAgainMs, limitMs, movedGroups };
+  return {
+    workload,
+    nodes,
+    groups,
+    ...figures,
+    environment: describeEnvironment("fsync"),
+    problems,
+  };
 }
 
 function mostFrequent(leaders: readonly number[]): number {

@@ -1,9 +1,9 @@
 // A server process of `dt bench groups`: argv[2] is a GroupsServerOptions as JSON.
-import { addKvCommands, KvStateMachine } from "@dt/kv";
 import { type Member, RaftServer } from "@dt/raft";
 import { DataDirectory } from "@dt/raft-log-file";
 import { announce } from "../harness/announce.ts";
 import { sampleMemory } from "../harness/memory-sample.ts";
+import { addKvGroup } from "./kv-groups.ts";
 
 export interface GroupsServerOptions {
   readonly nodeId: number;
@@ -37,21 +37,10 @@ process.on("message", (question) => {
   }
 });
 
-async function open(groupId: number): Promise<void> {
-  const stateMachine = new KvStateMachine();
-  await server.addGroup({
-    groupId,
-    stateMachine,
-    commands: (table, group) => addKvCommands(table, group, stateMachine),
-    log: data.log(groupId),
-    snapshots: data.snapshots(groupId),
-  });
-}
-
 const before = await sampleMemory();
 for (let first = 1; first <= options.groups; first += BATCH) {
   const count = Math.min(BATCH, options.groups - first + 1);
-  await Promise.all(Array.from({ length: count }, (_, i) => open(first + i)));
+  await Promise.all(Array.from({ length: count }, (_, i) => addKvGroup(server, data, first + i)));
 }
 await server.listen();
 announce(before);

@@ -3,10 +3,10 @@
 import { once } from "node:events";
 import { join } from "node:path";
 import { isMainThread, parentPort, Worker } from "node:worker_threads";
-import { addKvCommands, KvStateMachine } from "@dt/kv";
 import { RaftServer } from "@dt/raft";
 import { DataDirectory } from "@dt/raft-log-file";
 import { announce } from "../harness/announce.ts";
+import { addKvGroup } from "./kv-groups.ts";
 
 export interface ShardServerOptions {
   readonly path: string;
@@ -27,14 +27,7 @@ async function serve(port: number): Promise<void> {
   const members = [{ nodeId: 1, host: "127.0.0.1", port }];
   const server = new RaftServer({ clusterId: "bench", nodeId: 1, members });
   for (let groupId = 1; groupId <= groupsPerPort; groupId++) {
-    const stateMachine = new KvStateMachine();
-    await server.addGroup({
-      groupId,
-      stateMachine,
-      commands: (table, group) => addKvCommands(table, group, stateMachine),
-      log: data.log(groupId),
-      snapshots: data.snapshots(groupId),
-    });
+    await addKvGroup(server, data, groupId);
   }
   await server.listen();
 }

@@ -1,23 +1,24 @@
-import { randomFillSync } from "node:crypto";
-import { mkdtempSync, rmSync } from "node:fs";
-import { join } from "node:path";
 import type { Command } from "commander";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { BenchChild } from "../harness/bench-child.ts";
-import { runClosedLoop, type LoopResult } from "../harness/closed-loop.ts";
+import type { LoopResult } from "../harness/closed-loop.ts";
 import {
   common,
-  flags,
   positive,
   print,
   valueBytes,
+  optionsOf,
   type Common,
 } from "../harness/command-options.ts";
 import { describeEnvironment } from "../harness/environment.ts";
-import { median } from "../harness/statistics.ts";
 import type { ShardServerOptions } from "./shard-server.ts";
+import { runRounds } from "../harness/rounds.ts";
+import { createScratch } from "../harness/scratch.ts";
+import { measurePuts } from "./kv-groups.ts";
+import { figuresOf } from "../harness/report.ts";
+import { medianRun, sum } from "../harness/statistics.ts";
 
 /** How the groups of one machine are shared out: processes, and threads in each. */
 interface Layout {
@@ -26,9 +27,9 @@ interface Layout {
   readonly threads: number;
 }
 
-const ONE: Layout = { name: "one", processes: 1, threads: 1 };
+/** The first layout is the baseline. */
 const LAYOUTS: readonly Layout[] = [
-  ONE,
+  { name: "one", processes: 1, threads: 1 },
   { name: "workers2", processes: 1, threads: 2 },
   { name: "workers4", processes: 1, threads: 4 },
   { name: "processes2", processes: 2, threads: 1 },
@@ -36,7 +37,6 @@ const LAYOUTS: readonly Layout[] = [
 
 /** In all. Every layout gives each thread as many. */
 const GROUPS = 8;
-const WARM_UP_MS = 1000;
 
 interface WorkersFlags extends Common {
   readonly valueSize: number;
@@ -49,29 +49,20 @@ export function workersCommand(): Command {
     .option("--rounds <n>", "runs of each, in turn; the medians count", positive, 3)
     .action(async (options: WorkersFlags) => {
       const { inFlight, seconds, valueSize, rounds } = options;
-      const runs = new Map<string, LoopResult[]>(LAYOUTS.map(({ name }) => [name, []]));
-      for (let round = 0; round < rounds; round++) {
-        for (const layout of LAYOUTS) {
-          runs.get(layout.name)?.push(await measure(layout, options));
-        }
-      }
-      const rateOf = (name: string): number =>
-        median((runs.get(name) ?? []).map(({ opsPerSec }) => opsPerSec));
-      const ones = (runs.get(ONE.name) ?? []).toSorted((a, b) => a.opsPerSec - b.opsPerSec);
-      const { p50Us = 0, p99Us = 0, p999Us = 0, maxUs = 0 } = ones[rounds >> 1] ?? {};
-      const others = LAYOUTS.filter((layout) => layout !== ONE).flatMap(({ name }) => [
-        [`${name}OpsPerSec`, rateOf(name)],
-        [`${name}Ratio`, Math.round((100 * rateOf(name)) / rateOf(ONE.name)) / 100],
-      ]);
+      const runs = await runRounds(rounds, LAYOUTS, (layout) => measure(layout, options));
+      const one = medianRun(runs[0] ?? []);
+      const others = LAYOUTS.slice(1).flatMap(({ name }, i) => {
+        const { opsPerSec } = medianRun(runs[i + 1] ?? []);
+        return [
+          [`${name}OpsPerSec`, opsPerSec],
+          [`${name}Ratio`, Math.round((100 * opsPerSec) / one.opsPerSec) / 100],
+        ];
+      });
       const report = {
         workload: "groups on several threads",
         config: { groups: GROUPS, inFlight, seconds, valueSize, rounds },
-        opsPerSec: rateOf(ONE.name),
-        p50Us,
-        p99Us,
-        p999Us,
-        maxUs,
-        errors: [...runs.values()].flat().reduce((sum, { errors }) => sum + errors, 0),
+        ...figuresOf(one),
+        errors: sum(runs.flat(), ({ errors }) => errors),
         environment: describeEnvironment("fsync"),
         extra: Object.fromEntries(others) as Record<string, number>,
       };
@@ -80,14 +71,13 @@ export function workersCommand(): Command {
 }
 
 async function measure({ processes, threads }: Layout, options: WorkersFlags): Promise<LoopResult> {
-  const { dir, seconds, inFlight, valueSize } = options;
-  const path = mkdtempSync(join(dir, "dt-bench-"));
+  using scratch = createScratch(options.dir);
   const ports = await freePorts(processes * threads);
   const groupsPerPort = GROUPS / ports.length;
   const servers = Array.from({ length: processes }, (_, i) => {
     const own = ports.slice(i * threads, (i + 1) * threads);
-    const given: ShardServerOptions = { path, ports: own, groupsPerPort };
-    return new BenchChild("raft/shard-server", JSON.stringify(given), flags(options));
+    const given: ShardServerOptions = { path: scratch.path, ports: own, groupsPerPort };
+    return new BenchChild("raft/shard-server", given, optionsOf(options).nodeFlags);
   });
   const clients = ports.map((port) => new RaftClient({ endpoints: [{ host: "127.0.0.1", port }] }));
   try {
@@ -95,14 +85,9 @@ async function measure({ processes, threads }: Layout, options: WorkersFlags): P
     const trees = clients.flatMap((client) =>
       Array.from({ length: groupsPerPort }, (_, i) => new KvClient(client, { groupId: i + 1 })),
     );
-    const value = randomFillSync(Buffer.alloc(valueSize));
-    const put = (slot: number): Promise<unknown> =>
-      trees[slot % trees.length]?.put(`bench/key-${slot}`, value) ?? Promise.resolve();
-    const measureMs = seconds * 1000;
-    return await runClosedLoop(put, { inFlight, warmUpMs: WARM_UP_MS, measureMs });
+    return await measurePuts(trees, options);
   } finally {
     await Promise.all(clients.map((client) => client.close()));
     await Promise.all(servers.map((server) => server.stop()));
-    rmSync(path, { recursive: true, force: true });
   }
 }

@@ -1,8 +1,9 @@
 import type { EchoResult } from "./echo/echo-client.ts";
-import { ECHO_TIMEOUT_MS, runEcho, type EchoRunOptions } from "./echo/echo-run.ts";
+import { ECHO_TIMEOUT_MS, runEcho, makeTlsPair, type EchoRunOptions } from "./echo/echo-run.ts";
 import { describeEnvironment } from "../harness/environment.ts";
-import type { Report, Scalar } from "../harness/report.ts";
-import { makeTlsPair } from "./echo/echo-run.ts";
+import { runRounds } from "../harness/rounds.ts";
+import { figuresOf, type Report, type Scalar } from "../harness/report.ts";
+import { medianRun, sum, rounded } from "../harness/statistics.ts";
 
 export interface RpcBenchOptions extends Omit<EchoRunOptions, "tls"> {
   /** Calls travel over TLS, and the same without it is measured beside them. */
@@ -18,22 +19,18 @@ export interface RpcBenchOptions extends Omit<EchoRunOptions, "tls"> {
 export async function runRpcBench({ tls, ...options }: RpcBenchOptions): Promise<Report> {
   const { size, inFlight, seconds, groups, rounds } = options;
   const pair = tls ? await makeTlsPair() : undefined;
-  const runs: EchoResult[] = [];
-  const raw: EchoResult[] = [];
-  const oneGroup: EchoResult[] = [];
-  const plain: EchoResult[] = [];
-  for (let round = 0; round < rounds; round++) {
-    runs.push(await runEcho("rpc", { ...options, tls: pair }));
-    raw.push(await runEcho("raw", options));
-    if (groups > 0) {
-      oneGroup.push(await runEcho("rpc", { ...options, groups: 1, tls: pair }));
-    }
-    if (tls) {
-      plain.push(await runEcho("rpc", options));
-    }
-  }
+  const sides = [
+    () => runEcho("rpc", { ...options, tls: pair }),
+    () => runEcho("raw", options),
+    () => (groups > 0 ? runEcho("rpc", { ...options, groups: 1, tls: pair }) : null),
+    () => (tls ? runEcho("rpc", options) : null),
+  ];
+  const results = await runRounds(rounds, sides, async (side) => side());
+  const [runs = [], raw = [], oneGroup = [], plain = []] = results.map((side) =>
+    side.filter((run) => run !== null),
+  );
   const result = medianRun(runs);
-  const { opsPerSec, p50Us, p99Us, p999Us, maxUs } = result;
+  const { opsPerSec } = result;
   return {
     workload: "rpc echo",
     config: {
@@ -46,12 +43,8 @@ export async function runRpcBench({ tls, ...options }: RpcBenchOptions): Promise
       connections: 1,
       deadlineMs: ECHO_TIMEOUT_MS,
     },
-    opsPerSec,
-    p50Us,
-    p99Us,
-    p999Us,
-    maxUs,
-    errors: runs.reduce((sum, run) => sum + run.errors, 0),
+    ...figuresOf(result),
+    errors: sum(runs, (run) => run.errors),
     environment: describeEnvironment("none"),
     extra: {
       clientCores: result.clientCores,
@@ -74,15 +67,6 @@ function beside(
   const other = medianRun(runs).opsPerSec;
   return {
     [`${name}OpsPerSec`]: other,
-    [`${name}Share`]: Math.round((opsPerSec / other) * 100) / 100,
+    [`${name}Share`]: rounded(opsPerSec / other),
   };
-}
-
-function medianRun(runs: readonly EchoResult[]): EchoResult {
-  const sorted = runs.toSorted((a, b) => a.opsPerSec - b.opsPerSec);
-  const median = sorted[Math.floor(sorted.length / 2)];
-  if (median === undefined) {
-    throw new Error("no run");
-  }
-  return median;
 }

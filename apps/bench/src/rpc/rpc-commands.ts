@@ -1,35 +1,28 @@
 import { Command } from "commander";
 import {
-  EXIT_MISSING,
   common,
   duration,
   fail,
-  flags,
   natural,
   outputOption,
   positive,
   print,
   printObject,
-  type Common,
+  failMissing,
+  optionsOf,
+  type Flags,
 } from "../harness/command-options.ts";
-import { compareWithGrpc } from "../peers/compare-grpc.ts";
-import { formatComparison } from "../peers/comparison.ts";
+import { compareWithGrpc, type CompareGrpcOptions } from "../peers/compare-grpc.ts";
 import { openFilesLimit, openFilesProblem } from "./idle/open-files.ts";
 import { grouped, type OutputFormat } from "../harness/report.ts";
-import { runRpcBench } from "./rpc-bench.ts";
+import { runRpcBench, type RpcBenchOptions } from "./rpc-bench.ts";
 import { runIdleBench } from "./idle/rpc-idle-bench.ts";
 import { runSoakBench, type SoakPoint } from "./soak/rpc-soak-bench.ts";
+import { printComparison } from "../peers/comparison.ts";
 
 /** The workloads of the rpc layer alone. */
 export function rpcCommands(): Command[] {
   return [rpcCommand(), idleCommand(), soakCommand()];
-}
-
-interface RpcFlags {
-  readonly size: number;
-  readonly groups: number;
-  readonly tls: boolean;
-  readonly rounds: number;
 }
 
 function rpcCommand(): Command {
@@ -43,8 +36,8 @@ function rpcCommand(): Command {
     )
     .option("--tls", "over TLS, with the same without it beside", false)
     .option("--rounds <n>", "rounds of each kind; the median counts", positive, 1)
-    .action(async (options: Common & RpcFlags) => {
-      print(await runRpcBench({ ...options, nodeFlags: flags(options) }), options.output);
+    .action(async (options: Flags<RpcBenchOptions>) => {
+      print(await runRpcBench(optionsOf(options)), options.output);
     });
 }
 
@@ -63,12 +56,10 @@ function idleCommand(): Command {
     .action(async (options: IdleFlags) => {
       const problem = openFilesProblem(options.connections, openFilesLimit());
       if (problem !== null) {
-        process.stderr.write(`${problem}\n`);
-        process.exitCode = EXIT_MISSING;
-        return;
+        return failMissing(problem);
       }
       const report = await runIdleBench(options);
-      printObject({ ...report }, options.output);
+      printObject(report, options.output);
       fail(report.problems);
     });
 }
@@ -115,8 +106,7 @@ export function compareGrpcCommand(): Command {
   return common("grpc", "the same echo against @grpc/grpc-js, in turn", 1000)
     .option("--size <bytes>", "bytes of a body", positive, 128)
     .option("--rounds <n>", "rounds of each side; the median counts", positive, 3)
-    .action(async (options: Common & { size: number; rounds: number }) => {
-      const comparison = await compareWithGrpc({ ...options, nodeFlags: flags(options) });
-      process.stdout.write(`${formatComparison(comparison, options.output)}\n`);
+    .action(async (options: Flags<CompareGrpcOptions>) => {
+      printComparison(await compareWithGrpc(optionsOf(options)), options.output);
     });
 }

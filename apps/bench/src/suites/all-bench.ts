@@ -1,9 +1,9 @@
 import { Command } from "commander";
-import { EXIT_MISSING, duration, outputOption, positive } from "../harness/command-options.ts";
+import { duration, outputOption, positive, printProgress } from "../harness/command-options.ts";
 import { describeEnvironment, type Environment } from "../harness/environment.ts";
 import { median } from "../harness/statistics.ts";
-import { BuildError, buildOther } from "./other-build.ts";
-import { alignRows, grouped, type OutputFormat } from "../harness/report.ts";
+import { buildOther, reportingBuildErrors } from "./other-build.ts";
+import { alignRows, grouped, type OutputFormat, type Figures } from "../harness/report.ts";
 import {
   NO_JOIN_PUTS,
   LEASE_READS,
@@ -12,20 +12,16 @@ import {
   measure,
   type Measured,
 } from "./standard-workloads.ts";
+import { runRounds } from "../harness/rounds.ts";
 
 /** Medians of the rounds. */
-interface Figures {
-  readonly opsPerSec: number;
-  readonly p50Us: number;
-  readonly p99Us: number;
-  readonly p999Us: number;
-}
+type Medians = Omit<Figures, "maxUs" | "errors">;
 
 interface Bench {
   readonly command: string;
-  readonly ours: Figures;
+  readonly ours: Medians;
   /** Null without another build, and where it does not know the workload. */
-  readonly theirs: Figures | null;
+  readonly theirs: Medians | null;
 }
 
 interface AllReport {
@@ -55,23 +51,15 @@ export function allCommand(): Command {
     .option("--seconds <s>", "length of each run", duration, 4)
     .option("--only <text>", "only workloads whose name contains this", "")
     .addOption(outputOption())
-    .action(async (options: AllFlags) => {
-      const report = await runAll(options).catch((error: unknown) => {
-        if (!(error instanceof BuildError)) {
-          throw error;
-        }
-        process.stderr.write(`${error.message}\n`);
-        process.exitCode = EXIT_MISSING;
-      });
-      if (report) {
-        process.stdout.write(`${format(report, options.output)}\n`);
-      }
-    });
+    .action(
+      reportingBuildErrors(async (flags: AllFlags) => {
+        process.stdout.write(`${format(await runAll(flags), flags.output)}\n`);
+      }),
+    );
 }
 
 async function runAll({ against, rounds, seconds, only }: AllFlags): Promise<AllReport> {
-  const onProgress = (line: string): void => void process.stderr.write(`${line}\n`);
-  const other = against === undefined ? null : await buildOther(against, onProgress);
+  const other = against === undefined ? null : await buildOther(against);
   const [, program = ""] = process.argv;
   const benches: Record<string, Bench> = {};
   const ratios: Record<string, number> = {};
@@ -91,7 +79,7 @@ async function runAll({ against, rounds, seconds, only }: AllFlags): Promise<All
     if (theirs !== null) {
       ratios[name] = Math.round((100 * ours.opsPerSec) / theirs.opsPerSec) / 100;
     }
-    onProgress(`${name}: ${grouped(ours.opsPerSec)}/s, ratio ${ratios[name] ?? "-"}`);
+    printProgress(`${name}: ${grouped(ours.opsPerSec)}/s, ratio ${ratios[name] ?? "-"}`);
   }
   const environment = describeEnvironment("fsync");
   return { against: other?.commit ?? null, ratios, benches, rounds, seconds, environment };
@@ -127,26 +115,27 @@ async function measureInTurn(
   other: Side | null,
   rounds: number,
 ): Promise<{ readonly ours: readonly Measured[]; readonly theirs: readonly Measured[] }> {
-  const ours: Measured[] = [];
-  const theirs: Measured[] = [];
-  let theirSide = other;
-  for (let round = 0; round < rounds; round++) {
-    for (const isOurs of round % 2 === 0 ? [true, false] : [false, true]) {
-      if (isOurs) {
-        ours.push(await measure(own.program, own.command));
-      } else if (theirSide !== null) {
-        try {
-          theirs.push(await measure(theirSide.program, theirSide.command));
-        } catch (error) {
-          if (!isUnknownThere(error)) {
-            throw error;
-          }
-          theirSide = null;
-        }
+  let isKnown = true;
+  const measureSide = async (side: Side | null): Promise<Measured[]> => {
+    try {
+      return side === null || (side === other && !isKnown)
+        ? []
+        : [await measure(side.program, side.command)];
+    } catch (error) {
+      if (side === own || !isUnknownThere(error)) {
+        throw error;
       }
+      isKnown = false;
+      return [];
     }
-  }
-  return { ours, theirs };
+  };
+  const [ours = [], theirs = []] = await runRounds(
+    rounds,
+    [own, other],
+    measureSide,
+    "alternating",
+  );
+  return { ours: ours.flat(), theirs: theirs.flat() };
 }
 
 /** An earlier build may not have the workload yet, or one of its options. */
@@ -155,7 +144,7 @@ function isUnknownThere(error: unknown): boolean {
   return /unknown (option|command)/.test(stderr);
 }
 
-function figures(runs: readonly Measured[]): Figures {
+function figures(runs: readonly Measured[]): Medians {
   return {
     opsPerSec: median(runs.map((run) => run.opsPerSec)),
     p50Us: median(runs.map((run) => run.p50Us)),
@@ -178,6 +167,6 @@ function format(report: AllReport, output: OutputFormat): string {
   );
 }
 
-function describe({ opsPerSec, p50Us, p99Us, p999Us }: Figures): string {
+function describe({ opsPerSec, p50Us, p99Us, p999Us }: Medians): string {
   return `${grouped(opsPerSec)}/s, p50 ${p50Us} us, p99 ${p99Us} us, p99.9 ${p999Us} us`;
 }

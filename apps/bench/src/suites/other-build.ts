@@ -5,11 +5,12 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { printProgress, failMissing } from "../harness/command-options.ts";
 
 const runFile = promisify(execFile);
 
 /** The commit is not there, or it cannot be built. */
-export class BuildError extends Error {
+class BuildError extends Error {
   override readonly name = "BuildError";
 }
 
@@ -20,11 +21,21 @@ export interface OtherBuild {
   readonly program: string;
 }
 
+/** Wraps the action of a command, so that a failed build is reported without a stack trace. */
+export function reportingBuildErrors<Options>(
+  action: (options: Options) => Promise<void>,
+): (options: Options) => Promise<void> {
+  return (options) =>
+    action(options).catch((error: unknown) => {
+      if (!(error instanceof BuildError)) {
+        throw error;
+      }
+      failMissing(error.message);
+    });
+}
+
 /** Builds another commit of this repository, beside it, and keeps the build for the next time. */
-export async function buildOther(
-  revision: string,
-  onProgress: (line: string) => void,
-): Promise<OtherBuild> {
+export async function buildOther(revision: string): Promise<OtherBuild> {
   const root = await git(fileURLToPath(new URL(".", import.meta.url)), [
     "rev-parse",
     "--show-toplevel",
@@ -39,7 +50,7 @@ export async function buildOther(
   const directory = join(builds, commit);
   const program = join(directory, "apps", "cli", "bin", "dt.mjs");
   if (!existsSync(program)) {
-    onProgress(`building ${commit.slice(0, 12)}`);
+    printProgress(`building ${commit.slice(0, 12)}`);
     const unfinished = `${directory}.${process.pid}`;
     await mkdir(builds, { recursive: true });
     try {

@@ -2,14 +2,17 @@ import { mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { grouped } from "../harness/report.ts";
 import { STANDARD_WORKLOADS, measure, type Measured } from "./standard-workloads.ts";
+import { runRounds } from "../harness/rounds.ts";
+import { printProgress } from "../harness/command-options.ts";
+import { medianRun } from "../harness/statistics.ts";
 
 export interface RecordOptions {
-  readonly directory: string;
+  /** The directory of the JSON files. */
+  readonly out: string;
   readonly rounds: number;
   readonly seconds: number;
   /** Only files whose name contains this. */
   readonly only: string;
-  readonly onProgress: (line: string) => void;
 }
 
 interface Recorded extends Measured {
@@ -18,20 +21,16 @@ interface Recorded extends Measured {
 
 /** Runs the workloads, each in processes of its own; of several rounds the one with the median throughput is kept. */
 export async function recordResults(options: RecordOptions): Promise<void> {
-  const { directory, rounds, seconds, only, onProgress } = options;
+  const { out: directory, rounds, seconds, only } = options;
   const [, program = ""] = process.argv;
   mkdirSync(directory, { recursive: true });
   for (const [name, text] of STANDARD_WORKLOADS.filter(([each]) => each.includes(only))) {
     const command = `${text} --seconds ${seconds}`;
-    const runs: Measured[] = [];
-    for (let round = 0; round < rounds; round++) {
-      runs.push(await measure(program, command));
-    }
-    runs.sort((a, b) => a.opsPerSec - b.opsPerSec);
-    const median = runs[Math.floor(runs.length / 2)];
+    const [runs = []] = await runRounds(rounds, [command], (args) => measure(program, args));
+    const median = medianRun(runs);
     const kept = { command: `dt bench ${command}`, rounds, ...median };
     writeFileSync(join(directory, `${name}.json`), `${JSON.stringify(kept, null, 2)}\n`);
-    onProgress(`${name}: ${grouped(median?.opsPerSec ?? 0)}/s`);
+    printProgress(`${name}: ${grouped(median.opsPerSec)}/s`);
   }
 }
 

@@ -1,5 +1,6 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
+import type { Figures } from "../harness/report.ts";
 
 const runFile = promisify(execFile);
 
@@ -38,13 +39,7 @@ export const STANDARD_WORKLOADS: readonly (readonly [string, string])[] = [
   ["mq-produce-3-replicas", "mq --op produce --replicas 3"],
 ];
 
-export interface Measured {
-  readonly opsPerSec: number;
-  readonly p50Us: number;
-  readonly p99Us: number;
-  readonly p999Us: number;
-  readonly maxUs: number;
-  readonly errors: number;
+export interface Measured extends Figures {
   readonly clientCores?: number | null;
   readonly serverCores?: number | null;
   readonly environment: { readonly fsync: string };

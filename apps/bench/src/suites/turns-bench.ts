@@ -1,12 +1,13 @@
-import { Command, Option } from "commander";
+import { tmpdir } from "node:os";
+import { Command } from "commander";
 import { BenchChild } from "../harness/bench-child.ts";
-import { EXIT_MISSING, outputOption, positive, printObject } from "../harness/command-options.ts";
+import { outputOption, positive, printObject, choiceOption } from "../harness/command-options.ts";
 import { describeEnvironment } from "../harness/environment.ts";
 import type { KvOperation } from "../kv/kv-load.ts";
-import { defaultDirectory } from "../kv-target.ts";
-import { median } from "../harness/statistics.ts";
-import { BuildError, buildOther } from "./other-build.ts";
+import { median, rounded } from "../harness/statistics.ts";
+import { buildOther, reportingBuildErrors } from "./other-build.ts";
 import type { OutputFormat } from "../harness/report.ts";
+import { runRounds } from "../harness/rounds.ts";
 
 /** Turns in which the code of both sides becomes as fast as it gets. */
 const WARM_UP_TURNS = 8;
@@ -46,32 +47,25 @@ export function turnsCommand(): Command {
   return new Command("turns")
     .description("reads or writes of this build and another one, in short turns")
     .requiredOption("--against <commit>", "the other build")
-    .addOption(new Option("--op <op>", "operation").choices(["put", "get", "mixed"]).default("put"))
+    .addOption(choiceOption("--op <op>", "operation", ["put", "get", "mixed"]))
     .option("--nodes <n>", "server processes of each build", positive, 1)
     .option("--in-flight <n>", "operations under way at any time", positive, 2000)
     .option("--value-size <bytes>", "bytes of a value", positive, 256)
     .option("--lease-reads", "read by a lease, as the first release always does", false)
     .option("--turns <n>", "turns of each build", positive, 100)
     .option("--turn-ms <ms>", "length of a turn", positive, 250)
-    .option("--dir <path>", "where to keep data; on a real disk", defaultDirectory())
+    .option("--dir <path>", "where to keep data; on a real disk", tmpdir())
     .addOption(outputOption())
-    .action(async (options: TurnsFlags) => {
-      const report = await compareInTurns(options).catch((error: unknown) => {
-        if (!(error instanceof BuildError)) {
-          throw error;
-        }
-        process.stderr.write(`${error.message}\n`);
-        process.exitCode = EXIT_MISSING;
-      });
-      if (report) {
-        printObject(report, options.output);
-      }
-    });
+    .action(
+      reportingBuildErrors(async (flags: TurnsFlags) =>
+        printObject(await compareInTurns(flags), flags.output),
+      ),
+    );
 }
 
 async function compareInTurns(flags: TurnsFlags): Promise<Readonly<Record<string, unknown>>> {
   const { against, dir: directory, output: _output, turns, turnMs, ...workload } = flags;
-  const other = await buildOther(against, (line) => void process.stderr.write(`${line}\n`));
+  const other = await buildOther(against);
   const programs = [process.argv[1] ?? "", other.program];
   const { ours, theirs } = await takeTurns(
     programs.map((program) => ({ ...workload, program, directory, keys: KEYS })),
@@ -79,7 +73,7 @@ async function compareInTurns(flags: TurnsFlags): Promise<Readonly<Record<string
     turnMs,
   );
   const ratioOf = (value: (turn: Turn) => number): number =>
-    Math.round(1000 * median(ours.map((turn, i) => value(turn) / value(theirs[i] as Turn)))) / 1000;
+    rounded(median(ours.map((turn, i) => value(turn) / value(theirs[i] as Turn))), 3);
   return {
     against: other.commit,
     ratio: ratioOf((turn) => turn.opsPerSec),
@@ -101,22 +95,13 @@ export async function takeTurns(
   try {
     for (const side of sides) {
       const flags = ["--min-semi-space-size=16"];
-      const worker = new BenchChild("suites/turns-worker", JSON.stringify(side), flags);
+      const worker = new BenchChild("suites/turns-worker", side, flags);
       workers.push(worker);
       await worker.next();
     }
-    for (let i = 0; i < WARM_UP_TURNS; i++) {
-      for (const worker of workers) {
-        await worker.ask(String(turnMs));
-      }
-    }
-    const [ours, theirs]: [Turn[], Turn[]] = [[], []];
-    for (let i = 0; i < turns; i++) {
-      for (const side of i % 2 === 0 ? [0, 1] : [1, 0]) {
-        const turn = await (workers[side] as BenchChild).ask<Turn>(String(turnMs));
-        (side === 0 ? ours : theirs).push(turn);
-      }
-    }
+    const turn = (worker: BenchChild): Promise<Turn> => worker.ask<Turn>(String(turnMs));
+    await runRounds(WARM_UP_TURNS, workers, turn);
+    const [ours = [], theirs = []] = await runRounds(turns, workers, turn, "alternating");
     return { ours, theirs };
   } finally {
     await Promise.all(workers.map((worker) => worker.stop()));

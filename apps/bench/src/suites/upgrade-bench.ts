@@ -1,27 +1,31 @@
 import { execFile } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { tmpdir } from "node:os";
 import { KvClient } from "@dt/kv";
 import { GroupDirectory, prepareCluster, type Cluster, type ClusterNode } from "@dt/server";
-import { type Operation, pause, runClosedLoop } from "../harness/closed-loop.ts";
+import { type Operation, runClosedLoop } from "../harness/closed-loop.ts";
 import { describeEnvironment } from "../harness/environment.ts";
 import { KvLoad } from "../kv/kv-load.ts";
-import { KvTarget, defaultDirectory } from "../kv-target.ts";
+import { KvTarget } from "../kv-target.ts";
 import { compareLogs } from "../kv/log-comparison.ts";
-import type { Report, OutputFormat } from "../harness/report.ts";
 import { WriteLedger } from "../kv/write-ledger.ts";
 import { Command } from "commander";
 import {
-  EXIT_MISSING,
   fail,
   outputOption,
   positive,
   print,
   valueBytes,
+  printProgress,
+  type Flags,
 } from "../harness/command-options.ts";
-import { BuildError, buildOther } from "./other-build.ts";
+import { buildOther, reportingBuildErrors } from "./other-build.ts";
+import { createScratch } from "../harness/scratch.ts";
+import { pause, poll } from "../harness/wait.ts";
+import { figuresOf, type Report } from "../harness/report.ts";
 
 export interface UpgradeOptions {
   readonly nodes: number;
@@ -59,9 +63,9 @@ const run = promisify(execFile);
  * time.
  */
 export async function runUpgrade(options: UpgradeOptions): Promise<UpgradeResult> {
-  const scratch = mkdtempSync(join(options.directory, "dt-upgrade-"));
+  using scratch = createScratch(options.directory, "upgrade");
   const cluster = await prepareCluster({
-    directory: scratch,
+    directory: scratch.path,
     nodeCount: options.nodes,
     settings: { log: { level: "warn" } },
     program: LAUNCHER,
@@ -74,7 +78,6 @@ export async function runUpgrade(options: UpgradeOptions): Promise<UpgradeResult
     return await upgrade(cluster, options);
   } finally {
     await cluster.close();
-    rmSync(scratch, { recursive: true, force: true });
   }
 }
 
@@ -82,7 +85,7 @@ async function upgrade(cluster: Cluster, options: UpgradeOptions): Promise<Upgra
   const { nodes, inFlight, valueSize, keys, groups = 1, from, onProgress } = options;
   const { endpoints } = cluster;
   const after = fileURLToPath(new URL("main.js", import.meta.resolve("@dt/server")));
-  const target = await KvTarget.open({ nodes, endpoints, directory: "", nodeFlags: [] });
+  await using target = await KvTarget.open({ nodes, endpoints, directory: "", nodeFlags: [] });
   const problems: string[] = [];
   const callAsBefore = async (value: string): Promise<void> => {
     for (const args of [
@@ -93,63 +96,54 @@ async function upgrade(cluster: Cluster, options: UpgradeOptions): Promise<Upgra
       await run(process.execPath, argv).catch((error: Error) => void problems.push(error.message));
     }
   };
-  try {
-    const slots = Math.ceil(inFlight / groups);
-    const loads = (await treesOf(target, cluster, groups)).map((tree) => {
-      const ledger = new WriteLedger(Math.max(slots, Math.ceil(keys / groups)));
-      return { ledger, load: new KvLoad(tree, ledger.keyCount, slots, valueSize, ledger) };
-    });
-    const puts = loads.map(({ load }) => load.operation("put"));
-    const put: Operation = (slot) => (puts[slot % groups] as Operation)(Math.floor(slot / groups));
-    const result = await runClosedLoop(put, {
-      inFlight: slots * groups,
-      warmUpMs: WARM_UP_MS,
-      measureMs: 0,
-      onError: (error) => void problems.push(String(error)),
-      meanwhile: async () => {
-        for (const node of cluster.nodes) {
-          await callAsBefore(`before node ${node.nodeId}`);
-          await node.stop(STOP_MS);
-          useBuild(node, after);
-          await node.start();
-          onProgress(`node ${node.nodeId} runs this build`);
-          await pause(MIXED_MS);
-        }
-        await callAsBefore("at the end");
-      },
-    });
-    await untilAllKnow(target.kv);
-    for (const { load, ledger } of loads) {
-      problems.push(...(await load.verify(ledger)));
-    }
-    const committedIndex = await target.settle(SETTLE_MS);
-    await cluster.close();
-    const logs = await compareLogs(
-      cluster.nodes.map(({ dataDir }) => dataDir),
-      committedIndex,
-    );
-    problems.push(...logs.problems);
-    const { opsPerSec, errors, p50Us, p99Us, p999Us, maxUs, longestGapMs } = result;
-    const report = {
-      workload: "kv put while nodes are upgraded",
-      config: { nodes, groups, inFlight, valueSize, keys },
-      opsPerSec,
-      p50Us,
-      p99Us,
-      p999Us,
-      maxUs,
-      errors,
-      environment: describeEnvironment("fsync"),
-      extra: {
-        longestGapMs,
-        acknowledgedWrites: loads.reduce((sum, { ledger }) => sum + ledger.acknowledgedCount, 0),
-        equalLogEntries: logs.equalEntries,
-      },
-    };
-    return { report, problems };
-  } finally {
-    await target.close();
+  const slots = Math.ceil(inFlight / groups);
+  const loads = (await treesOf(target, cluster, groups)).map((tree) => {
+    const ledger = new WriteLedger(Math.max(slots, Math.ceil(keys / groups)));
+    return { ledger, load: new KvLoad(tree, ledger.keyCount, slots, valueSize, ledger) };
+  });
+  const puts = loads.map(({ load }) => load.operation("put"));
+  const put: Operation = (slot) => (puts[slot % groups] as Operation)(Math.floor(slot / groups));
+  const result = await runClosedLoop(put, {
+    inFlight: slots * groups,
+    warmUpMs: WARM_UP_MS,
+    measureMs: 0,
+    onError: (error) => void problems.push(String(error)),
+    meanwhile: async () => {
+      for (const node of cluster.nodes) {
+        await callAsBefore(`before node ${node.nodeId}`);
+        await node.stop(STOP_MS);
+        useBuild(node, after);
+        await node.start();
+        onProgress(`node ${node.nodeId} runs this build`);
+        await pause(MIXED_MS);
+      }
+      await callAsBefore("at the end");
+    },
+  });
+  await untilAllKnow(target.kv);
+  for (const { load, ledger } of loads) {
+    problems.push(...(await load.verify(ledger)));
   }
+  const committedIndex = await target.settle(SETTLE_MS);
+  await cluster.close();
+  const logs = await compareLogs(
+    cluster.nodes.map(({ dataDir }) => dataDir),
+    committedIndex,
+  );
+  problems.push(...logs.problems);
+
+  const report = {
+    workload: "kv put while nodes are upgraded",
+    config: { nodes, groups, inFlight, valueSize, keys },
+    ...figuresOf(result),
+    environment: describeEnvironment("fsync"),
+    extra: {
+      longestGapMs: result.longestGapMs,
+      acknowledgedWrites: loads.reduce((sum, { ledger }) => sum + ledger.acknowledgedCount, 0),
+      equalLogEntries: logs.equalEntries,
+    },
+  };
+  return { report, problems };
 }
 
 /** The tree of the config group, and those of new groups on all nodes. */
@@ -175,28 +169,9 @@ function useBuild({ configFile }: ClusterNode, main: string): void {
 
 /** What is new, such as transactions, begins when every node knows it. */
 async function untilAllKnow(kv: KvClient): Promise<void> {
-  for (const endMs = performance.now() + SETTLE_MS; ;) {
-    try {
-      await kv.txn({ success: [{ op: "get", key: "earlier" }] });
-      return;
-    } catch (error) {
-      if (performance.now() > endMs) {
-        throw error;
-      }
-      await pause(RETRY_MS);
-    }
-  }
-}
-
-interface UpgradeFlags {
-  readonly from: string;
-  readonly nodes: number;
-  readonly keys: number;
-  readonly groups: number;
-  readonly inFlight: number;
-  readonly valueSize: number;
-  readonly dir: string;
-  readonly output: OutputFormat;
+  await poll(SETTLE_MS, RETRY_MS, () =>
+    kv.txn({ success: [{ op: "get", key: "earlier" }] }).catch((error: Error) => error),
+  );
 }
 
 export function upgradeCommand(): Command {
@@ -208,27 +183,15 @@ export function upgradeCommand(): Command {
     .option("--groups <n>", "groups that share the load; bdf1e77 has only one", positive, 1)
     .option("--in-flight <n>", "writes under way", positive, 200)
     .option("--value-size <bytes>", "bytes of a value", valueBytes, 256)
-    .option("--dir <path>", "where to keep the data; on a real disk", defaultDirectory())
+    .option("--dir <path>", "where to keep the data; on a real disk", tmpdir())
     .addOption(outputOption())
-    .action(async (options: UpgradeFlags) => {
-      const onProgress = (line: string): void => void process.stderr.write(`${line}\n`);
-      try {
-        const { program } = await buildOther(options.from, onProgress);
-        const directory = options.dir;
-        const { report, problems } = await runUpgrade({
-          ...options,
-          directory,
-          from: program,
-          onProgress,
-        });
-        print(report, options.output);
+    .action(
+      reportingBuildErrors(async (flags: Flags<UpgradeOptions>) => {
+        const { program: from } = await buildOther(flags.from);
+        const options = { ...flags, directory: flags.dir, from, onProgress: printProgress };
+        const { report, problems } = await runUpgrade(options);
+        print(report, flags.output);
         fail(problems);
-      } catch (error) {
-        if (!(error instanceof BuildError)) {
-          throw error;
-        }
-        process.stderr.write(`${error.message}\n`);
-        process.exitCode = EXIT_MISSING;
-      }
-    });
+      }),
+    );
 }

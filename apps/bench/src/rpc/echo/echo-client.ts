@@ -2,12 +2,14 @@
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { connect } from "node:net";
-import { pause, runClosedLoop, type LoopResult } from "../../harness/closed-loop.ts";
+import { runClosedLoop, type LoopResult } from "../../harness/closed-loop.ts";
 import type { EchoCaller, HostPort } from "./echo-caller.ts";
 import { openGrpcCaller } from "./grpc-echo.ts";
 import { ProcessorShare } from "../../harness/process-usage.ts";
 import { RawBounce } from "./raw-bounce.ts";
 import { openRpcCaller } from "./rpc-echo.ts";
+import { pause } from "../../harness/wait.ts";
+import { throughputOnly } from "../../harness/report.ts";
 
 export type EchoProtocol = "rpc" | "grpc" | "raw";
 
@@ -129,8 +131,7 @@ async function bounce(
   onEnd();
   const opsPerSec = Math.round((operations * 1000) / (performance.now() - startMs));
   socket.destroy();
-  const none = { p50Us: 0, p99Us: 0, p999Us: 0, maxUs: 0, errors: 0, longestGapMs: 0 };
-  return { opsPerSec, operations, ...none };
+  return { ...throughputOnly(opsPerSec), operations, longestGapMs: 0 };
 }
 
 process.send?.(await measure(JSON.parse(process.argv[2] ?? "{}") as EchoClientOptions));

@@ -2,8 +2,8 @@ import { LARGE_NEW_SPACE } from "@dt/server/prepare";
 import { BenchChild } from "../../harness/bench-child.ts";
 import type { HostPort } from "./echo-caller.ts";
 import type { EchoClientOptions, EchoProtocol, EchoResult } from "./echo-client.ts";
-import { warmUpMs } from "../../kv/kv-bench.ts";
 import { generate } from "selfsigned";
+import { timing } from "../../harness/rounds.ts";
 
 export interface EchoRunOptions {
   readonly size: number;
@@ -33,30 +33,21 @@ export async function runEcho(
   const { groups, seconds, size, inFlight, tls } = options;
   const nodeFlags = [LARGE_NEW_SPACE, ...options.nodeFlags];
   const serverOptions: EchoServerOptions = { groups, tls };
-  const argument = JSON.stringify(serverOptions);
-  const server = new BenchChild(`rpc/echo/${protocol}-echo-server`, argument, nodeFlags);
-  try {
-    const clientOptions: EchoClientOptions = {
-      protocol,
-      address: await server.next<HostPort>(),
-      serverPid: server.pid,
-      size,
-      inFlight,
-      groups,
-      warmUpMs: warmUpMs(seconds),
-      measureMs: seconds * 1000,
-      timeoutMs: ECHO_TIMEOUT_MS,
-      ca: tls?.cert,
-    };
-    const client = new BenchChild("rpc/echo/echo-client", JSON.stringify(clientOptions), nodeFlags);
-    try {
-      return await client.next<EchoResult>();
-    } finally {
-      await client.stop();
-    }
-  } finally {
-    await server.stop();
-  }
+
+  await using server = new BenchChild(`rpc/echo/${protocol}-echo-server`, serverOptions, nodeFlags);
+  const clientOptions: EchoClientOptions = {
+    protocol,
+    address: await server.next<HostPort>(),
+    serverPid: server.pid,
+    size,
+    inFlight,
+    groups,
+    ...timing(seconds),
+    timeoutMs: ECHO_TIMEOUT_MS,
+    ca: tls?.cert,
+  };
+  await using client = new BenchChild("rpc/echo/echo-client", clientOptions, nodeFlags);
+  return await client.next<EchoResult>();
 }
 
 /** A certificate of 127.0.0.1 that vouches for itself, with its key: PEM. */

@@ -1,11 +1,11 @@
 import { BenchChild } from "../../harness/bench-child.ts";
-import { pause } from "../../harness/closed-loop.ts";
 import type { HostPort } from "../echo/echo-caller.ts";
 import { describeEnvironment, type Environment } from "../../harness/environment.ts";
 import type { MemorySample } from "../../harness/memory-sample.ts";
 import { openFilesLimit, openFilesProblem } from "./open-files.ts";
 import { ProcessorShare } from "../../harness/process-usage.ts";
-import type { IdleClientOptions } from "./rpc-idle-clients.ts";
+import { pause } from "../../harness/wait.ts";
+import { rounded } from "../../harness/statistics.ts";
 
 export interface IdleBenchOptions {
   readonly connections: number;
@@ -20,6 +20,11 @@ export interface IdleSample {
   /** Sent and received so far; counted by the server only. */
   readonly frames: number;
   readonly bytes: number;
+}
+
+export interface IdleClientOptions {
+  readonly address: HostPort;
+  readonly connections: number;
 }
 
 export interface IdleReport {
@@ -54,53 +59,41 @@ export async function runIdleBench(options: IdleBenchOptions): Promise<IdleRepor
   if (problem !== null) {
     throw new Error(problem);
   }
-  const server = new BenchChild("rpc/idle/rpc-idle-server", "", FLAGS);
-  try {
-    const address = await server.next<HostPort>();
-    const before = await server.ask<IdleSample>("sample");
-    const clientOptions: IdleClientOptions = { address, connections };
-    const clients = new BenchChild(
-      "rpc/idle/rpc-idle-clients",
-      JSON.stringify(clientOptions),
-      FLAGS,
-    );
-    try {
-      const clientBefore = await clients.next<MemorySample>();
-      const start = await server.ask<IdleSample>("sample");
-      const clientStart = await clients.ask<IdleSample>("sample");
-      const serverShare = new ProcessorShare([server.pid]);
-      const clientShare = new ProcessorShare([clients.pid]);
-      const startMs = performance.now();
-      await pause(seconds * 1000);
-      const [serverCores, clientCores] = [serverShare.cores(), clientShare.cores()];
-      const end = await server.ask<IdleSample>("sample");
-      const clientEnd = await clients.ask<IdleSample>("sample");
-      const connectionSeconds = (connections * (performance.now() - startMs)) / 1000;
-      const perConnection = (after: number, earlier: number): number =>
-        Math.round((after - earlier) / connections);
-      const figures = {
-        serverHeapPerConnection: perConnection(end.memory.heapBytes, before.memory.heapBytes),
-        clientHeapPerConnection: perConnection(clientEnd.memory.heapBytes, clientBefore.heapBytes),
-        serverRssPerConnection: perConnection(end.memory.rssBytes, before.memory.rssBytes),
-        framesPerConnectionPerSecond: round3((end.frames - start.frames) / connectionSeconds),
-        bytesPerConnectionPerSecond: round3((end.bytes - start.bytes) / connectionSeconds),
-      };
-      return {
-        workload: "rpc idle connections",
-        connections,
-        seconds,
-        ...figures,
-        serverCores,
-        clientCores,
-        environment: describeEnvironment("none"),
-        problems: problemsOf(connections, figures, [start, clientStart, end, clientEnd]),
-      };
-    } finally {
-      await clients.stop();
-    }
-  } finally {
-    await server.stop();
-  }
+  await using server = new BenchChild("rpc/idle/rpc-idle-server", {}, FLAGS);
+  const address = await server.next<HostPort>();
+  const before = await server.ask<IdleSample>("sample");
+  const clientOptions: IdleClientOptions = { address, connections };
+  await using clients = new BenchChild("rpc/idle/rpc-idle-clients", clientOptions, FLAGS);
+  const clientBefore = await clients.next<MemorySample>();
+  const start = await server.ask<IdleSample>("sample");
+  const clientStart = await clients.ask<IdleSample>("sample");
+  const serverShare = new ProcessorShare([server.pid]);
+  const clientShare = new ProcessorShare([clients.pid]);
+  const startMs = performance.now();
+  await pause(seconds * 1000);
+  const [serverCores, clientCores] = [serverShare.cores(), clientShare.cores()];
+  const end = await server.ask<IdleSample>("sample");
+  const clientEnd = await clients.ask<IdleSample>("sample");
+  const connectionSeconds = (connections * (performance.now() - startMs)) / 1000;
+  const perConnection = (after: number, earlier: number): number =>
+    Math.round((after - earlier) / connections);
+  const figures = {
+    serverHeapPerConnection: perConnection(end.memory.heapBytes, before.memory.heapBytes),
+    clientHeapPerConnection: perConnection(clientEnd.memory.heapBytes, clientBefore.heapBytes),
+    serverRssPerConnection: perConnection(end.memory.rssBytes, before.memory.rssBytes),
+    framesPerConnectionPerSecond: rounded((end.frames - start.frames) / connectionSeconds, 3),
+    bytesPerConnectionPerSecond: rounded((end.bytes - start.bytes) / connectionSeconds, 3),
+  };
+  return {
+    workload: "rpc idle connections",
+    connections,
+    seconds,
+    ...figures,
+    serverCores,
+    clientCores,
+    environment: describeEnvironment("none"),
+    problems: problemsOf(connections, figures, [start, clientStart, end, clientEnd]),
+  };
 }
 
 type Figures = Pick<
@@ -130,8 +123,4 @@ function problemsOf(
     );
   }
   return problems;
-}
-
-function round3(value: number): number {
-  return Math.round(value * 1000) / 1000;
 }

@@ -1,14 +1,8 @@
 // The client process of `dt bench rpc-idle`: argv[2] is an IdleClientOptions as JSON.
 import { RpcClient } from "@dt/rpc";
 import { announce } from "../../harness/announce.ts";
-import type { HostPort } from "../echo/echo-caller.ts";
 import { sampleMemory } from "../../harness/memory-sample.ts";
-import type { IdleSample } from "./rpc-idle-bench.ts";
-
-export interface IdleClientOptions {
-  readonly address: HostPort;
-  readonly connections: number;
-}
+import type { IdleSample, IdleClientOptions } from "./rpc-idle-bench.ts";
 
 /** Connections that are made at the same time. */
 const BATCH = 100;

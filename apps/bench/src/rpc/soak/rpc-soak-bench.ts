@@ -1,10 +1,10 @@
 import { BenchChild } from "../../harness/bench-child.ts";
-import { pause } from "../../harness/closed-loop.ts";
 import type { HostPort } from "../echo/echo-caller.ts";
 import { describeEnvironment, type Environment } from "../../harness/environment.ts";
 import type { MemorySample } from "../../harness/memory-sample.ts";
-import type { SoakClientOptions } from "./rpc-soak-client.ts";
-import type { SoakTally } from "./soak-load.ts";
+import type { SoakTally, SoakLoadOptions } from "./soak-load.ts";
+import { pause } from "../../harness/wait.ts";
+import { median, sum } from "../../harness/statistics.ts";
 
 export interface SoakOptions {
   readonly seconds: number;
@@ -16,6 +16,11 @@ export interface SoakOptions {
   readonly cutEveryMs: number;
   /** Called for each point of the curve. */
   readonly onSample: (point: SoakPoint) => void;
+}
+
+export interface SoakClientOptions extends SoakLoadOptions {
+  /** The share of the connections' capacity to use. The client measures the capacity first. */
+  readonly load: number;
 }
 
 export interface SoakServerSample {
@@ -75,37 +80,29 @@ const OWN_RESOURCES: readonly string[] = ["PipeWrap", "TTYWrap", "FileHandle", "
  */
 export async function runSoakBench(options: SoakOptions): Promise<SoakReport> {
   const { connections, size, load, seconds } = options;
-  const server = new BenchChild("rpc/soak/rpc-soak-server", "", FLAGS);
-  try {
-    const address = await server.next<HostPort>();
-    const clientOptions: SoakClientOptions = { address, connections, size, load };
-    const client = new BenchChild("rpc/soak/rpc-soak-client", JSON.stringify(clientOptions), FLAGS);
-    try {
-      const ratePerSec = await client.next<number>();
-      const curve = await follow(server, client, options);
-      const end = await client.ask<SoakClientSample>("finish");
-      const serverEnd = await server.ask<SoakServerSample>("sample");
-      return {
-        workload: "rpc soak",
-        seconds,
-        connections,
-        ratePerSec,
-        cuts: curve.at(-1)?.cuts ?? 0,
-        tally: tallyOf(end),
-        curve,
-        clientHeapAtEndBytes: end.memory.heapBytes,
-        environment: describeEnvironment("none"),
-        problems: [
-          ...outcomeProblems(end, serverEnd),
-          ...(seconds < GROWTH_SECONDS ? [] : growthProblems(curve)),
-        ],
-      };
-    } finally {
-      await client.stop();
-    }
-  } finally {
-    await server.stop();
-  }
+  await using server = new BenchChild("rpc/soak/rpc-soak-server", {}, FLAGS);
+  const address = await server.next<HostPort>();
+  const clientOptions: SoakClientOptions = { address, connections, size, load };
+  await using client = new BenchChild("rpc/soak/rpc-soak-client", clientOptions, FLAGS);
+  const ratePerSec = await client.next<number>();
+  const curve = await follow(server, client, options);
+  const end = await client.ask<SoakClientSample>("finish");
+  const serverEnd = await server.ask<SoakServerSample>("sample");
+  return {
+    workload: "rpc soak",
+    seconds,
+    connections,
+    ratePerSec,
+    cuts: curve.at(-1)?.cuts ?? 0,
+    tally: tallyOf(end),
+    curve,
+    clientHeapAtEndBytes: end.memory.heapBytes,
+    environment: describeEnvironment("none"),
+    problems: [
+      ...outcomeProblems(end, serverEnd),
+      ...(seconds < GROWTH_SECONDS ? [] : growthProblems(curve)),
+    ],
+  };
 }
 
 /** Cuts connections and takes the points of the curve. */
@@ -137,7 +134,7 @@ async function follow(
       cuts,
       started: near.started,
       replied: near.replied,
-      failed: sum(near.failed),
+      failed: sum(Object.values(near.failed), Number),
       clientHeapBytes: near.memory.heapBytes,
       serverHeapBytes: far.memory.heapBytes,
     };
@@ -154,7 +151,7 @@ function tallyOf(end: SoakClientSample): SoakTally {
 
 function outcomeProblems(end: SoakClientSample, server: SoakServerSample): string[] {
   const problems: string[] = [];
-  const lost = end.started - end.replied - sum(end.failed);
+  const lost = end.started - end.replied - sum(Object.values(end.failed), Number);
   const counts: readonly (readonly [number, string])[] = [
     [lost, "calls have no outcome"],
     [end.wrong, "replies were those of other calls"],
@@ -185,13 +182,4 @@ export function growthProblems(curve: readonly SoakPoint[]): string[] {
       ? [`${name} grew from ${first} to ${last}`]
       : [];
   });
-}
-
-function median(values: readonly number[]): number {
-  const sorted = values.toSorted((a, b) => a - b);
-  return sorted[Math.floor(sorted.length / 2)] ?? 0;
-}
-
-function sum(counts: Readonly<Record<string, number>>): number {
-  return Object.values(counts).reduce((total, count) => total + count, 0);
 }

@@ -2,19 +2,11 @@
 import { randomInt } from "node:crypto";
 import { RpcError } from "@dt/rpc";
 import { announce } from "../../harness/announce.ts";
-import { pause, runClosedLoop } from "../../harness/closed-loop.ts";
-import type { HostPort } from "../echo/echo-caller.ts";
+import { runClosedLoop } from "../../harness/closed-loop.ts";
 import { sampleMemory } from "../../harness/memory-sample.ts";
-import type { SoakClientSample } from "./rpc-soak-bench.ts";
+import type { SoakClientSample, SoakClientOptions } from "./rpc-soak-bench.ts";
 import { SoakLoad } from "./soak-load.ts";
-
-export interface SoakClientOptions {
-  readonly address: HostPort;
-  readonly connections: number;
-  readonly size: number;
-  /** Share of what the connections can carry, measured first. */
-  readonly load: number;
-}
+import { pause } from "../../harness/wait.ts";
 
 const CALIBRATION = { inFlight: 500, warmUpMs: 1000, measureMs: 1000, sampleEvery: 8 };
 const CUT = new RpcError({ code: "DT_RPC_SOCKET", errno: "CUT" });

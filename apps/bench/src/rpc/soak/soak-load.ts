@@ -1,6 +1,5 @@
 import { RpcClient, RpcError } from "@dt/rpc";
 import type { ByteWriter } from "@dt/codec";
-import { pause } from "../../harness/closed-loop.ts";
 import type { HostPort } from "../echo/echo-caller.ts";
 import {
   NOTED_ECHO_COMMAND,
@@ -9,6 +8,7 @@ import {
   readSerial,
   writeSerial,
 } from "./soak-protocol.ts";
+import { pause } from "../../harness/wait.ts";
 
 export interface SoakLoadOptions {
   readonly address: HostPort;
