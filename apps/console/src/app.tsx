@@ -1,7 +1,6 @@
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { ApiError, asApiError, findUser, LOGGED_OUT, logOut } from "./api.ts";
-import type { User } from "./api.ts";
+import { ApiError, asApiError, findUser, LOGGED_OUT, logOut, type User } from "./api.ts";
 import { Config } from "./config/config.tsx";
 import { Keys } from "./keys/keys.tsx";
 import { Leases } from "./leases/leases.tsx";

@@ -1,6 +1,5 @@
 import { useState } from "preact/hooks";
-import { asApiError, logIn } from "./api.ts";
-import type { ApiError, User } from "./api.ts";
+import { asApiError, logIn, type ApiError, type User } from "./api.ts";
 import { Notice } from "./notice.tsx";
 import { textField } from "./text-field.ts";
 

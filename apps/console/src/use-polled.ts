@@ -1,6 +1,5 @@
 import { useEffect, useState } from "preact/hooks";
-import { asApiError } from "./api.ts";
-import type { ApiError } from "./api.ts";
+import { asApiError, type ApiError } from "./api.ts";
 import { isUsed } from "./use.ts";
 
 export interface Polled<T> {

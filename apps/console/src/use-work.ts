@@ -1,6 +1,5 @@
 import { useState } from "preact/hooks";
-import { asApiError } from "./api.ts";
-import type { ApiError } from "./api.ts";
+import { asApiError, type ApiError } from "./api.ts";
 
 export interface Work {
   /** Why the last one failed. */

@@ -1,6 +1,5 @@
 import { useEffect, useState } from "preact/hooks";
-import { asApiError } from "../api.ts";
-import type { ApiError } from "../api.ts";
+import { asApiError, type ApiError } from "../api.ts";
 import { watchKey } from "../keys/watch-key.ts";
 import { Notice } from "../notice.tsx";
 import { textField } from "../text-field.ts";

@@ -2,7 +2,7 @@ import type { Namespace } from "../answers.ts";
 import { textField } from "../text-field.ts";
 import { Audience, audienceOf } from "./audience.tsx";
 import { DifferenceTable } from "./difference-table.tsx";
-import type { Run } from "./namespace-page.tsx";
+import type { Run } from "./releases.ts";
 
 interface DraftProps {
   readonly namespace: Namespace;

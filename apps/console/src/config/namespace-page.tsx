@@ -1,18 +1,13 @@
 import { useCallback, useEffect, useRef, useState } from "preact/hooks";
 import type { Change, Instance, Namespace } from "../answers.ts";
-import { asApiError } from "../api.ts";
-import type { ApiError } from "../api.ts";
+import { asApiError, type ApiError } from "../api.ts";
 import { watchKey } from "../keys/watch-key.ts";
 import { Notice } from "../notice.tsx";
 import { useRetry } from "../use-retry.ts";
 import { Draft } from "./draft.tsx";
-import { act, readNamespace, targetText } from "./releases.ts";
-import type { Action } from "./releases.ts";
+import { act, readNamespace, targetText, type Run } from "./releases.ts";
 import { TimeLine } from "./time-line.tsx";
 import { Values } from "./values.tsx";
-
-/** Carries out an action, and shows what has become of the namespace. Resolves with whether it worked. */
-export type Run = (action: Action) => Promise<boolean>;
 
 export function NamespacePage({ name }: { readonly name: string }) {
   const [shown, setShown] = useState<Namespace | null>(null);

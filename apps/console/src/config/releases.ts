@@ -22,6 +22,9 @@ export type Action =
       readonly only?: Target;
     };
 
+/** Runs an action and refreshes the namespace. Resolves with whether the action succeeded. */
+export type Run = (action: Action) => Promise<boolean>;
+
 export async function listNamespaces(): Promise<readonly string[]> {
   const { namespaces } = await ask<Namespaces>("/console/config/");
   return namespaces;

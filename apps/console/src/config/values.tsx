@@ -2,7 +2,7 @@ import { useState } from "preact/hooks";
 import type { Namespace } from "../answers.ts";
 import { textField } from "../text-field.ts";
 import { textOf } from "./difference-table.tsx";
-import type { Run } from "./namespace-page.tsx";
+import type { Run } from "./releases.ts";
 
 interface ValuesProps {
   readonly values: Namespace["values"];

@@ -1,5 +1,3 @@
-import { compareLines } from "./compare-lines.ts";
-
 interface ComparisonProps {
   readonly before: string;
   readonly after: string;
@@ -23,4 +21,38 @@ export function Comparison({ before, after }: ComparisonProps) {
       {rest > 0 ? `… and ${rest.toLocaleString("en")} lines more` : null}
     </pre>
   );
+}
+
+interface ComparedLine {
+  readonly kind: "same" | "removed" | "added";
+  readonly text: string;
+}
+
+/** Lines beside a change that are shown with it. */
+const CONTEXT = 3;
+
+/** What lies between the lines that both texts begin and end with. */
+function compareLines(before: string, after: string): ComparedLine[] {
+  const [old, now] = [linesOf(before), linesOf(after)];
+  const most = Math.min(old.length, now.length);
+  let start = 0;
+  while (start < most && old[start] === now[start]) {
+    start++;
+  }
+  let end = 0;
+  while (end < most - start && old.at(-1 - end) === now.at(-1 - end)) {
+    end++;
+  }
+  const lines = (kind: ComparedLine["kind"], texts: readonly string[]): ComparedLine[] =>
+    texts.map((text) => ({ kind, text }));
+  return [
+    ...lines("same", old.slice(Math.max(0, start - CONTEXT), start)),
+    ...lines("removed", old.slice(start, old.length - end)),
+    ...lines("added", now.slice(start, now.length - end)),
+    ...lines("same", old.slice(old.length - end, old.length - end + CONTEXT)),
+  ];
+}
+
+function linesOf(text: string): string[] {
+  return text === "" ? [] : text.split("\n");
 }

@@ -1,11 +1,9 @@
 import { useEffect, useState } from "preact/hooks";
-import { asApiError } from "../api.ts";
-import type { ApiError } from "../api.ts";
+import { asApiError, type ApiError } from "../api.ts";
 import { Notice } from "../notice.tsx";
 import { useRetry } from "../use-retry.ts";
 import { KeyList, nameWithin } from "./key-list.tsx";
-import { listKeys } from "./tree.ts";
-import type { Page } from "./tree.ts";
+import { listKeys, type Page } from "./tree.ts";
 
 interface FoundProps {
   readonly directory: string;

@@ -3,8 +3,7 @@ import { ApiError } from "../api.ts";
 import { Notice } from "../notice.tsx";
 import { useWork } from "../use-work.ts";
 import { Comparison } from "./comparison.tsx";
-import { readKeyAt, timeOf } from "./tree.ts";
-import type { Entry } from "./tree.ts";
+import { readKeyAt, timeOf, type Entry } from "./tree.ts";
 
 interface HistoryProps {
   /** As it is now. */

@@ -3,8 +3,7 @@ import type { KeyFacts } from "../answers.ts";
 import { ask, keyPath } from "../api.ts";
 import { useClock } from "../use-clock.ts";
 import { usePolled } from "../use-polled.ts";
-import { timeOf } from "./tree.ts";
-import type { Entry } from "./tree.ts";
+import { timeOf, type Entry } from "./tree.ts";
 
 const LOOK_MS = 5000;
 const MOST_WATCHERS = 10;

@@ -1,5 +1,4 @@
-import { placeOf } from "./tree.ts";
-import type { Page } from "./tree.ts";
+import { placeOf, type Page } from "./tree.ts";
 
 interface KeyListProps {
   readonly directory: string;

@@ -1,13 +1,11 @@
 import { useCallback, useEffect, useRef, useState } from "preact/hooks";
-import { asApiError } from "../api.ts";
-import type { ApiError } from "../api.ts";
+import { asApiError, type ApiError } from "../api.ts";
 import { Notice } from "../notice.tsx";
 import { textField } from "../text-field.ts";
 import { useRetry } from "../use-retry.ts";
 import { Directory } from "./directory.tsx";
 import { NewKey } from "./new-key.tsx";
-import { nameOf, parentOf, placeOf, readKey } from "./tree.ts";
-import type { Entry } from "./tree.ts";
+import { nameOf, parentOf, placeOf, readKey, type Entry } from "./tree.ts";
 import { Value } from "./value.tsx";
 import { watchKey } from "./watch-key.ts";
 

@@ -1,14 +1,11 @@
-import { useState } from "preact/hooks";
-import type { Dispatch, StateUpdater } from "preact/hooks";
-import { asApiError, keyPath } from "../api.ts";
-import type { ApiError } from "../api.ts";
+import { useState, type Dispatch, type StateUpdater } from "preact/hooks";
+import { asApiError, keyPath, type ApiError } from "../api.ts";
 import { Notice } from "../notice.tsx";
 import { Comparison } from "./comparison.tsx";
 import { Deletion } from "./deletion.tsx";
 import { History } from "./history.tsx";
 import { Facts } from "./key-facts.tsx";
-import { writeKey } from "./tree.ts";
-import type { Entry } from "./tree.ts";
+import { writeKey, type Entry } from "./tree.ts";
 
 interface ValueProps {
   readonly entry: Entry;

@@ -1,8 +1,7 @@
 import { useState } from "preact/hooks";
 import type { ManagedNode } from "../answers.ts";
 import { Confirmation } from "../confirmation.tsx";
-import { drain, replaceNode, riskText } from "../overview/cluster.ts";
-import type { Successor } from "../overview/cluster.ts";
+import { drain, replaceNode, riskText, type Successor } from "../overview/cluster.ts";
 import { textField } from "../text-field.ts";
 
 const STEPS = {

@@ -3,12 +3,10 @@ import type { Load, Overview as Answer } from "../answers.ts";
 import { GroupTable } from "../nodes/group-table.tsx";
 import { NodeTable } from "../nodes/node-table.tsx";
 import { Notice } from "../notice.tsx";
-import { Plot } from "../plot.tsx";
-import type { Line } from "../plot.tsx";
+import { Plot, type Line } from "../plot.tsx";
 import { usePolled } from "../use-polled.ts";
 import { judge, loadOverview } from "./cluster.ts";
-import { columnsOf, loadMore } from "./load.ts";
-import type { ValueOf } from "./load.ts";
+import { columnsOf, loadMore, type ValueOf } from "./load.ts";
 
 const CLUSTER_MS = 2000;
 const LOAD_MS = 5000;

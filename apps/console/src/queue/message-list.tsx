@@ -3,8 +3,7 @@ import type { Message, Messages } from "../answers.ts";
 import { Notice } from "../notice.tsx";
 import { textField } from "../text-field.ts";
 import { useWork } from "../use-work.ts";
-import { readMessages, sendBack } from "./topics.ts";
-import type { Start } from "./topics.ts";
+import { readMessages, sendBack, type Start } from "./topics.ts";
 
 /** The header that says why a message is a dead letter. */
 const REASON = "dead-letter-reason";
