@@ -1,14 +1,14 @@
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { ApiError, asApiError, findUser, LOGGED_OUT, logOut, type User } from "./api.ts";
+import { ApiError, asApiError, findUser, LOGGED_OUT, logOut, type User } from "./api/client.ts";
 import { Config } from "./config/config.tsx";
 import { Keys } from "./keys/keys.tsx";
 import { Leases } from "./leases/leases.tsx";
 import { LogIn } from "./log-in.tsx";
 import { Nodes } from "./nodes/nodes.tsx";
-import { Notice } from "./notice.tsx";
+import { Notice } from "./ui/notice.tsx";
 import { Overview } from "./overview/overview.tsx";
-import { useRetry } from "./use-retry.ts";
+import { useRetry } from "./hooks/use-retry.ts";
 import { Queue } from "./queue/queue.tsx";
 
 /** What stands behind the # of the address. */

@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
-import { asApiError, logIn, type ApiError, type User } from "./api.ts";
-import { Notice } from "./notice.tsx";
-import { textField } from "./text-field.ts";
+import { asApiError, logIn, type ApiError, type User } from "./api/client.ts";
+import { Notice } from "./ui/notice.tsx";
+import { textField } from "./ui/text-field.ts";
 
 export function LogIn({ onUser }: { readonly onUser: (user: User) => void }) {
   const [error, setError] = useState<ApiError | null>(null);

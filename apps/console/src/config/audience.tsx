@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
-import type { Namespace, Target } from "../answers.ts";
-import { textField } from "../text-field.ts";
+import type { Namespace, Target } from "../api/responses.ts";
+import { textField } from "../ui/text-field.ts";
 import { parseTarget } from "./releases.ts";
 import { TargetField } from "./target-field.tsx";
 

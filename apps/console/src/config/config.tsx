@@ -1,9 +1,9 @@
 import { useEffect, useState } from "preact/hooks";
-import { asApiError, type ApiError } from "../api.ts";
+import { asApiError, type ApiError } from "../api/client.ts";
 import { watchKey } from "../keys/watch-key.ts";
-import { Notice } from "../notice.tsx";
-import { textField } from "../text-field.ts";
-import { useRetry } from "../use-retry.ts";
+import { Notice } from "../ui/notice.tsx";
+import { textField } from "../ui/text-field.ts";
+import { useRetry } from "../hooks/use-retry.ts";
 import { NamespacePage } from "./namespace-page.tsx";
 import { listNamespaces } from "./releases.ts";
 

@@ -1,4 +1,4 @@
-import type { Difference, Shown } from "../answers.ts";
+import type { Difference, Shown } from "../api/responses.ts";
 
 interface DifferenceTableProps {
   readonly differences: readonly Difference[];

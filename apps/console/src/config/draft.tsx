@@ -1,5 +1,5 @@
-import type { Namespace } from "../answers.ts";
-import { textField } from "../text-field.ts";
+import type { Namespace } from "../api/responses.ts";
+import { textField } from "../ui/text-field.ts";
 import { Audience, audienceOf } from "./audience.tsx";
 import { DifferenceTable } from "./difference-table.tsx";
 import type { Run } from "./releases.ts";

@@ -1,12 +1,12 @@
 import { useCallback, useEffect, useRef, useState } from "preact/hooks";
-import type { Change, Instance, Namespace } from "../answers.ts";
-import { asApiError, type ApiError } from "../api.ts";
+import type { Change, Instance, Namespace } from "../api/responses.ts";
+import { asApiError, type ApiError } from "../api/client.ts";
 import { watchKey } from "../keys/watch-key.ts";
-import { Notice } from "../notice.tsx";
-import { useRetry } from "../use-retry.ts";
+import { Notice } from "../ui/notice.tsx";
+import { useRetry } from "../hooks/use-retry.ts";
 import { Draft } from "./draft.tsx";
 import { act, readNamespace, targetText, type Run } from "./releases.ts";
-import { TimeLine } from "./time-line.tsx";
+import { TimeLine } from "./timeline.tsx";
 import { Values } from "./values.tsx";
 
 export function NamespacePage({ name }: { readonly name: string }) {

@@ -1,5 +1,12 @@
-import type { Difference, Differences, Hits, Namespace, Namespaces, Target } from "../answers.ts";
-import { ask, keyPath } from "../api.ts";
+import type {
+  Difference,
+  Differences,
+  Hits,
+  Namespace,
+  Namespaces,
+  Target,
+} from "../api/responses.ts";
+import { ask, keyPath } from "../api/client.ts";
 
 export type Edit =
   | { readonly op: "put"; readonly key: string; readonly value: string }

@@ -1,5 +1,5 @@
 import { useEffect, useState } from "preact/hooks";
-import type { Instance, Namespace } from "../answers.ts";
+import type { Instance, Namespace } from "../api/responses.ts";
 import { findHits, parseTarget } from "./releases.ts";
 
 const PAUSE_MS = 300;

@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
-import type { Namespace } from "../answers.ts";
-import { textField } from "../text-field.ts";
+import type { Namespace } from "../api/responses.ts";
+import { textField } from "../ui/text-field.ts";
 import { textOf } from "./difference-table.tsx";
 import type { Run } from "./releases.ts";
 

@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
-import { asApiError, type ApiError } from "../api.ts";
-import { Notice } from "../notice.tsx";
-import { useRetry } from "../use-retry.ts";
+import { asApiError, type ApiError } from "../api/client.ts";
+import { Notice } from "../ui/notice.tsx";
+import { useRetry } from "../hooks/use-retry.ts";
 import { KeyList } from "./key-list.tsx";
 import { listKeys, type Page } from "./tree.ts";
 

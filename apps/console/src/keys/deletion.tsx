@@ -1,4 +1,4 @@
-import { Confirmation } from "../confirmation.tsx";
+import { Confirmation } from "../ui/confirmation.tsx";
 import { deleteKey, parentOf, placeOf } from "./tree.ts";
 
 interface DeletionProps {

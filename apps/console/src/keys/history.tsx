@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
-import { ApiError } from "../api.ts";
-import { Notice } from "../notice.tsx";
-import { useWork } from "../use-work.ts";
+import { ApiError } from "../api/client.ts";
+import { Notice } from "../ui/notice.tsx";
+import { useWork } from "../hooks/use-task.ts";
 import { Comparison } from "./comparison.tsx";
 import { readKeyAt, timeOf, type Entry } from "./tree.ts";
 

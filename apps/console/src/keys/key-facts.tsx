@@ -1,8 +1,8 @@
 import { useCallback } from "preact/hooks";
-import type { KeyFacts } from "../answers.ts";
-import { ask, keyPath } from "../api.ts";
-import { useClock } from "../use-clock.ts";
-import { usePolled } from "../use-polled.ts";
+import type { KeyFacts } from "../api/responses.ts";
+import { ask, keyPath } from "../api/client.ts";
+import { useClock } from "../hooks/use-clock.ts";
+import { usePolled } from "../hooks/use-polled.ts";
 import { timeOf, type Entry } from "./tree.ts";
 
 const LOOK_MS = 5000;

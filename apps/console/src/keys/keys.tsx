@@ -1,8 +1,8 @@
 import { useCallback, useEffect, useRef, useState } from "preact/hooks";
-import { asApiError, type ApiError } from "../api.ts";
-import { Notice } from "../notice.tsx";
-import { textField } from "../text-field.ts";
-import { useRetry } from "../use-retry.ts";
+import { asApiError, type ApiError } from "../api/client.ts";
+import { Notice } from "../ui/notice.tsx";
+import { textField } from "../ui/text-field.ts";
+import { useRetry } from "../hooks/use-retry.ts";
 import { Directory } from "./directory.tsx";
 import { NewKey } from "./new-key.tsx";
 import { nameOf, parentOf, placeOf, readKey, type Entry } from "./tree.ts";

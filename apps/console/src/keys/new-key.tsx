@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
-import { asApiError, type ApiError } from "../api.ts";
-import { Notice } from "../notice.tsx";
-import { textField } from "../text-field.ts";
+import { asApiError, type ApiError } from "../api/client.ts";
+import { Notice } from "../ui/notice.tsx";
+import { textField } from "../ui/text-field.ts";
 import { placeOf, writeKey } from "./tree.ts";
 
 interface NewKeyProps {

@@ -1,4 +1,4 @@
-import { ask, keyPath } from "../api.ts";
+import { ask, keyPath } from "../api/client.ts";
 
 export interface Entry {
   readonly key: string;

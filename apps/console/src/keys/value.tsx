@@ -1,6 +1,6 @@
 import { useState, type Dispatch, type StateUpdater } from "preact/hooks";
-import { asApiError, keyPath, type ApiError } from "../api.ts";
-import { Notice } from "../notice.tsx";
+import { asApiError, keyPath, type ApiError } from "../api/client.ts";
+import { Notice } from "../ui/notice.tsx";
 import { Comparison } from "./comparison.tsx";
 import { Deletion } from "./deletion.tsx";
 import { History } from "./history.tsx";

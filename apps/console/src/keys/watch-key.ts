@@ -1,4 +1,4 @@
-import { keyPath } from "../api.ts";
+import { keyPath } from "../api/client.ts";
 
 /** Between a change and the next one that a page hears of. */
 const PAUSE_MS = 500;

@@ -1,11 +1,11 @@
 import { useState } from "preact/hooks";
-import type { Lease, Leases as LeaseAnswer } from "../answers.ts";
-import { ask } from "../api.ts";
-import { Confirmation } from "../confirmation.tsx";
+import type { Lease, Leases as LeaseAnswer } from "../api/responses.ts";
+import { ask } from "../api/client.ts";
+import { Confirmation } from "../ui/confirmation.tsx";
 import { placeOf } from "../keys/tree.ts";
-import { Notice } from "../notice.tsx";
-import { useClock } from "../use-clock.ts";
-import { usePolled } from "../use-polled.ts";
+import { Notice } from "../ui/notice.tsx";
+import { useClock } from "../hooks/use-clock.ts";
+import { usePolled } from "../hooks/use-polled.ts";
 
 const LOOK_MS = 5000;
 /** What stands in a queue for a lock: the name, and the id of the lease. */

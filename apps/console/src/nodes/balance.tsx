@@ -1,8 +1,8 @@
 import { useState } from "preact/hooks";
-import type { Move } from "../answers.ts";
-import { Notice } from "../notice.tsx";
+import type { Move } from "../api/responses.ts";
+import { Notice } from "../ui/notice.tsx";
 import { balance } from "../overview/cluster.ts";
-import { useWork } from "../use-work.ts";
+import { useWork } from "../hooks/use-task.ts";
 
 /** Spreads the groups; first it says what that moves. */
 export function Balance() {

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from "preact";
-import type { GroupRow } from "../answers.ts";
+import type { GroupRow } from "../api/responses.ts";
 
 interface GroupTableProps {
   readonly groups: readonly GroupRow[];

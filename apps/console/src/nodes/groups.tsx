@@ -1,8 +1,8 @@
 import { useState } from "preact/hooks";
-import type { GroupRow } from "../answers.ts";
-import { Notice } from "../notice.tsx";
+import type { GroupRow } from "../api/responses.ts";
+import { Notice } from "../ui/notice.tsx";
 import { transfer } from "../overview/cluster.ts";
-import { useWork } from "../use-work.ts";
+import { useWork } from "../hooks/use-task.ts";
 import { GroupTable } from "./group-table.tsx";
 
 interface GroupsProps {

@@ -1,8 +1,8 @@
 import { useState } from "preact/hooks";
-import type { ManagedNode } from "../answers.ts";
-import { Confirmation } from "../confirmation.tsx";
+import type { ManagedNode } from "../api/responses.ts";
+import { Confirmation } from "../ui/confirmation.tsx";
 import { drain, replaceNode, riskText, type Successor } from "../overview/cluster.ts";
-import { textField } from "../text-field.ts";
+import { textField } from "../ui/text-field.ts";
 
 const STEPS = {
   drain: "is going to stop for a while",

@@ -1,5 +1,5 @@
-import type { NodeRow } from "../answers.ts";
-import { sizeText } from "../size-text.ts";
+import type { NodeRow } from "../api/responses.ts";
+import { sizeText } from "../ui/size-text.ts";
 
 /** Below this share a disk is worth a look. */
 const LITTLE_SPACE = 0.1;

@@ -1,8 +1,8 @@
 import { useCallback, useState } from "preact/hooks";
-import { Notice } from "../notice.tsx";
+import { Notice } from "../ui/notice.tsx";
 import { loadCluster } from "../overview/cluster.ts";
-import { usePolled } from "../use-polled.ts";
-import { useRested } from "../use-rested.ts";
+import { usePolled } from "../hooks/use-polled.ts";
+import { useRested } from "../hooks/use-debounced.ts";
 import { Balance } from "./balance.tsx";
 import { Groups } from "./groups.tsx";
 import { Maintenance } from "./maintenance.tsx";

@@ -1,5 +1,5 @@
-import type { Cluster, Move, Moves, Overview, Risk, SomeGroups } from "../answers.ts";
-import { ask } from "../api.ts";
+import type { Cluster, Move, Moves, Overview, Risk, SomeGroups } from "../api/responses.ts";
+import { ask } from "../api/client.ts";
 
 export function loadOverview(): Promise<Overview> {
   return ask("/console/overview");

@@ -1,5 +1,5 @@
-import type { Load, LoadPoint } from "../answers.ts";
-import { ask } from "../api.ts";
+import type { Load, LoadPoint } from "../api/responses.ts";
+import { ask } from "../api/client.ts";
 
 const HOUR_SECONDS = 3600;
 /** The nodes may be late with the last one. */

@@ -1,10 +1,10 @@
 import { useMemo } from "preact/hooks";
-import type { Load, Overview as Answer } from "../answers.ts";
+import type { Load, Overview as Answer } from "../api/responses.ts";
 import { GroupTable } from "../nodes/group-table.tsx";
 import { NodeTable } from "../nodes/node-table.tsx";
-import { Notice } from "../notice.tsx";
-import { Plot, type Line } from "../plot.tsx";
-import { usePolled } from "../use-polled.ts";
+import { Notice } from "../ui/notice.tsx";
+import { Plot, type Line } from "../ui/plot.tsx";
+import { usePolled } from "../hooks/use-polled.ts";
 import { judge, loadOverview } from "./cluster.ts";
 import { columnsOf, loadMore, type ValueOf } from "./load.ts";
 

@@ -1,6 +1,6 @@
 import { useCallback } from "preact/hooks";
-import { Plot } from "../plot.tsx";
-import { usePolled } from "../use-polled.ts";
+import { Plot } from "../ui/plot.tsx";
+import { usePolled } from "../hooks/use-polled.ts";
 import { loadLag } from "./topics.ts";
 
 const LOOK_MS = 15_000;

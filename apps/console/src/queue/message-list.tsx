@@ -1,8 +1,8 @@
 import { useEffect, useState } from "preact/hooks";
-import type { Message, Messages } from "../answers.ts";
-import { Notice } from "../notice.tsx";
-import { textField } from "../text-field.ts";
-import { useWork } from "../use-work.ts";
+import type { Message, Messages } from "../api/responses.ts";
+import { Notice } from "../ui/notice.tsx";
+import { textField } from "../ui/text-field.ts";
+import { useWork } from "../hooks/use-task.ts";
 import { readMessages, sendBack, type Start } from "./topics.ts";
 
 /** The header that says why a message is a dead letter. */

@@ -1,8 +1,8 @@
 import { useCallback, useState } from "preact/hooks";
-import type { Consumer, Topic } from "../answers.ts";
-import { Notice } from "../notice.tsx";
-import { usePolled } from "../use-polled.ts";
-import { useRested } from "../use-rested.ts";
+import type { Consumer, Topic } from "../api/responses.ts";
+import { Notice } from "../ui/notice.tsx";
+import { usePolled } from "../hooks/use-polled.ts";
+import { useRested } from "../hooks/use-debounced.ts";
 import { TopicPage } from "./topic-page.tsx";
 import { loadQueue } from "./topics.ts";
 

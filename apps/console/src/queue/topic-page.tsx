@@ -1,8 +1,8 @@
 import { useCallback, useRef, useState } from "preact/hooks";
-import type { Partition, TopicView, WorkQueue } from "../answers.ts";
-import { Notice } from "../notice.tsx";
-import { sizeText } from "../size-text.ts";
-import { usePolled } from "../use-polled.ts";
+import type { Partition, TopicView, WorkQueue } from "../api/responses.ts";
+import { Notice } from "../ui/notice.tsx";
+import { sizeText } from "../ui/size-text.ts";
+import { usePolled } from "../hooks/use-polled.ts";
 import { LagPlot } from "./lag-plot.tsx";
 import { MessageList } from "./message-list.tsx";
 import { loadTopic } from "./topics.ts";

@@ -1,5 +1,5 @@
-import type { LagHistory, Messages, Queue, TopicView } from "../answers.ts";
-import { ask } from "../api.ts";
+import type { LagHistory, Messages, Queue, TopicView } from "../api/responses.ts";
+import { ask } from "../api/client.ts";
 
 /** At most so many topics and consumer groups that have a text in their names. */
 export function loadQueue(find: string, topics: number, consumers: number): Promise<Queue> {

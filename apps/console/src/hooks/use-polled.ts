@@ -1,6 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
-import { asApiError, type ApiError } from "./api.ts";
-import { isUsed } from "./use.ts";
+import { asApiError, type ApiError } from "../api/client.ts";
+import { isUsed } from "../api/user-activity.ts";
 
 export interface Polled<T> {
   /** The last answer; null before the first one. */

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { Notice } from "./notice.tsx";
-import { useWork } from "./use-work.ts";
+import { useWork } from "../hooks/use-task.ts";
 
 interface ConfirmationProps {
   /** What has to be typed: nobody does this by a slip. */

@@ -1,11 +1,11 @@
 import { useState, useEffect } from "preact/hooks";
-import type { Change, Namespace, Difference } from "../answers.ts";
-import { textField } from "../text-field.ts";
+import type { Change, Namespace, Difference } from "../api/responses.ts";
+import { textField } from "../ui/text-field.ts";
 import { Audience, audienceOf } from "./audience.tsx";
 import { targetText, compareReleases, type Run } from "./releases.ts";
-import { asApiError, type ApiError } from "../api.ts";
-import { Notice } from "../notice.tsx";
-import { useRetry } from "../use-retry.ts";
+import { asApiError, type ApiError } from "../api/client.ts";
+import { Notice } from "../ui/notice.tsx";
+import { useRetry } from "../hooks/use-retry.ts";
 import { DifferenceTable } from "./difference-table.tsx";
 
 interface TimeLineProps {

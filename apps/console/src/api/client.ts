@@ -1,4 +1,4 @@
-import { isUsed } from "./use.ts";
+import { isUsed } from "./user-activity.ts";
 
 /** What the server refuses, with its code and the next step. */
 export class ApiError extends Error {

@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import { asApiError, type ApiError } from "./api.ts";
+import { asApiError, type ApiError } from "../api/client.ts";
 
 export interface Work {
   /** Why the last one failed. */

@@ -1,4 +1,4 @@
-import type { ApiError } from "./api.ts";
+import type { ApiError } from "../api/client.ts";
 
 const MISSING_NODES = "The overview says which nodes to start.";
 /** What helps, by the code. The server's own words say what is wrong. */
