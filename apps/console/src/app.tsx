@@ -12,21 +12,21 @@ import { useRetry } from "./hooks/use-retry.ts";
 import { Queue } from "./queue/queue.tsx";
 
 /** What stands behind the # of the address. */
-function usePlace(): string {
-  const [place, setPlace] = useState(location.hash.slice(1));
+function useRoute(): string {
+  const [route, setRoute] = useState(location.hash.slice(1));
   useEffect(() => {
-    const follow = (): void => setPlace(location.hash.slice(1));
+    const follow = (): void => setRoute(location.hash.slice(1));
     window.addEventListener("hashchange", follow);
     return () => window.removeEventListener("hashchange", follow);
   }, []);
-  return place;
+  return route;
 }
 
 interface PageEntry {
   readonly title: string;
   readonly start: string;
-  /** `place` is the rest of the address. */
-  readonly Page: (props: { readonly place: string }) => JSX.Element;
+  /** `route` is the rest of the address. */
+  readonly Page: (props: { readonly route: string }) => JSX.Element;
 }
 
 const PAGES: readonly PageEntry[] = [
@@ -38,20 +38,20 @@ const PAGES: readonly PageEntry[] = [
   { title: "Locks", start: "/locks", Page: Leases },
 ];
 
-function findPage(place: string): { readonly Page: PageEntry["Page"]; readonly rest: string } {
-  const found = PAGES.findLast(({ start }) => place === start || place.startsWith(`${start}/`));
-  return { Page: found?.Page ?? Overview, rest: place.slice(found?.start.length ?? 0) };
+function findPage(route: string): { readonly Page: PageEntry["Page"]; readonly rest: string } {
+  const found = PAGES.findLast(({ start }) => route === start || route.startsWith(`${start}/`));
+  return { Page: found?.Page ?? Overview, rest: route.slice(found?.start.length ?? 0) };
 }
 
 type Admission = User | "asking" | "refused" | ApiError;
 
 export function App() {
-  const place = usePlace();
+  const route = useRoute();
   const [admission, setAdmission] = useState<Admission>("asking");
   const enter = (): void => {
     findUser().then(setAdmission, (error: unknown) => {
-      const isRefused = error instanceof ApiError && error.status === 401;
-      setAdmission(isRefused ? "refused" : asApiError(error));
+      const isRejected = error instanceof ApiError && error.status === 401;
+      setAdmission(isRejected ? "refused" : asApiError(error));
     });
   };
   useRetry(admission instanceof ApiError ? admission : null, enter);
@@ -71,7 +71,7 @@ export function App() {
     return <Notice error={admission} />;
   }
   const { user } = admission;
-  const { Page, rest } = findPage(place);
+  const { Page, rest } = findPage(route);
   return (
     <>
       <header>
@@ -99,7 +99,7 @@ export function App() {
         )}
       </header>
       <main>
-        <Page place={rest} />
+        <Page route={rest} />
       </main>
     </>
   );

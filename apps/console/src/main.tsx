@@ -3,7 +3,7 @@ import { App } from "./app.tsx";
 import "uplot/dist/uPlot.min.css";
 import "./console.css";
 
-const place = document.querySelector("#console");
-if (place !== null) {
-  render(<App />, place);
+const container = document.querySelector("#console");
+if (container !== null) {
+  render(<App />, container);
 }

@@ -1,4 +1,4 @@
-import { isUsed } from "./user-activity.ts";
+import { isUserActive } from "./user-activity.ts";
 
 /** What the server refuses, with its code and the next step. */
 export class ApiError extends Error {
@@ -40,7 +40,7 @@ export interface Request {
 export async function ask<T>(path: string, request: Request = {}): Promise<T> {
   const headers = {
     // Pages ask by themselves, too: that keeps no session alive.
-    "Dt-Console": isUsed() ? "1" : "idle",
+    "Dt-Console": isUserActive() ? "1" : "idle",
     "Dt-Token": token,
     ...request.headers,
   };
@@ -57,10 +57,10 @@ export async function ask<T>(path: string, request: Request = {}): Promise<T> {
   if (response.status === 401) {
     window.dispatchEvent(new Event(LOGGED_OUT));
   }
-  throw refusal(response.status, text);
+  throw toApiError(response.status, text);
 }
 
-function refusal(status: number, text: string): ApiError {
+function toApiError(status: number, text: string): ApiError {
   try {
     const { code, message } = JSON.parse(text) as {
       readonly code: string;

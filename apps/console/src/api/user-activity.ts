@@ -6,6 +6,6 @@ for (const kind of ["pointerdown", "pointermove", "keydown"]) {
 }
 
 /** Whether somebody has had his hands at the page within the last minute. */
-export function isUsed(): boolean {
+export function isUserActive(): boolean {
   return performance.now() - usedMs < IDLE_MS;
 }

@@ -7,13 +7,13 @@ import { useRetry } from "../hooks/use-retry.ts";
 import { NamespacePage } from "./namespace-page.tsx";
 import { listNamespaces } from "./releases.ts";
 
-/** `place` is the namespace behind a slash, escaped. */
-export function Config({ place }: { readonly place: string }) {
-  const name = decodeURIComponent(place.replace(/^\//u, ""));
+/** `route` is the namespace behind a slash, escaped. */
+export function Config({ route }: { readonly route: string }) {
+  const name = decodeURIComponent(route.replace(/^\//u, ""));
   return name === "" ? <Namespaces /> : <NamespacePage key={name} name={name} />;
 }
 
-function placeOf(name: string): string {
+function routeOf(name: string): string {
   return `#/config/${encodeURIComponent(name)}`;
 }
 
@@ -35,7 +35,7 @@ function Namespaces() {
   }, []);
   const open = (event: SubmitEvent): void => {
     event.preventDefault();
-    location.hash = placeOf(textField(event.currentTarget as HTMLFormElement, "name"));
+    location.hash = routeOf(textField(event.currentTarget as HTMLFormElement, "name"));
   };
   return (
     <>
@@ -50,7 +50,7 @@ function Namespaces() {
       <ul class="keys">
         {names?.map((name) => (
           <li key={name}>
-            <a href={placeOf(name)}>{name}</a>
+            <a href={routeOf(name)}>{name}</a>
           </li>
         ))}
       </ul>

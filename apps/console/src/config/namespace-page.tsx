@@ -6,7 +6,7 @@ import { Notice } from "../ui/notice.tsx";
 import { useRetry } from "../hooks/use-retry.ts";
 import { Draft } from "./draft.tsx";
 import { act, readNamespace, targetText, type Run } from "./releases.ts";
-import { TimeLine } from "./timeline.tsx";
+import { Timeline } from "./timeline.tsx";
 import { Values } from "./values.tsx";
 
 export function NamespacePage({ name }: { readonly name: string }) {
@@ -52,7 +52,7 @@ export function NamespacePage({ name }: { readonly name: string }) {
       <Notice error={error} />
       {shown === null ? null : (
         <>
-          <Verdict namespace={shown} />
+          <RolloutSummary namespace={shown} />
           {shown.damaged.map((text) => (
             <p key={text} class="notice">
               {text}
@@ -61,7 +61,7 @@ export function NamespacePage({ name }: { readonly name: string }) {
           <Draft namespace={shown} run={run} />
           <Values values={shown.values} run={run} />
           <Instances instances={shown.instances} />
-          <TimeLine namespace={shown} run={run} />
+          <Timeline namespace={shown} run={run} />
         </>
       )}
     </>
@@ -69,7 +69,7 @@ export function NamespacePage({ name }: { readonly name: string }) {
 }
 
 /** Who gets what, and whether somebody cannot use it. */
-function Verdict({ namespace: { current, instances } }: { readonly namespace: Namespace }) {
+function RolloutSummary({ namespace: { current, instances } }: { readonly namespace: Namespace }) {
   const count = instances.filter(({ problem }) => problem !== null).length;
   return (
     <p class={`verdict ${count === 0 ? "plain" : "bad"}`} role="status">

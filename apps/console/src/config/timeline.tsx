@@ -14,7 +14,7 @@ interface TimeLineProps {
 }
 
 /** Who has changed what, and the way back. */
-export function TimeLine({ namespace, run }: TimeLineProps) {
+export function Timeline({ namespace, run }: TimeLineProps) {
   const { current, history } = namespace;
   /** The release that somebody is about to give to others. */
   const [chosen, setChosen] = useState(0);

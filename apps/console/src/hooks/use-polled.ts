@@ -1,6 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
 import { asApiError, type ApiError } from "../api/client.ts";
-import { isUsed } from "../api/user-activity.ts";
+import { isUserActive } from "../api/user-activity.ts";
 
 export interface Polled<T> {
   /** The last answer; null before the first one. */
@@ -50,7 +50,7 @@ export function usePolled<T>(load: (last: T | null) => Promise<T>, pauseMs: numb
       if (document.hidden) {
         return;
       }
-      if (isUsed() || performance.now() >= restMs) {
+      if (isUserActive() || performance.now() >= restMs) {
         void look();
       } else {
         timer = window.setTimeout(wait, pauseMs);

@@ -1,5 +1,5 @@
 import { Confirmation } from "../ui/confirmation.tsx";
-import { deleteKey, parentOf, placeOf } from "./tree.ts";
+import { deleteKey, parentOf, routeOf } from "./tree.ts";
 
 interface DeletionProps {
   readonly name: string;
@@ -9,7 +9,7 @@ interface DeletionProps {
 export function Deletion({ name, isDirectory }: DeletionProps) {
   const remove = async (): Promise<void> => {
     await deleteKey(name, isDirectory);
-    location.hash = placeOf(parentOf(name));
+    location.hash = routeOf(parentOf(name));
   };
   return (
     <details>

@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import { ApiError } from "../api/client.ts";
 import { Notice } from "../ui/notice.tsx";
-import { useWork } from "../hooks/use-task.ts";
+import { useTask } from "../hooks/use-task.ts";
 import { Comparison } from "./comparison.tsx";
 import { readKeyAt, timeOf, type Entry } from "./tree.ts";
 
@@ -21,7 +21,7 @@ export function History({ entry, onTake }: HistoryProps) {
   const [versions, setVersions] = useState<readonly Entry[]>([]);
   /** Why there are no more. */
   const [end, setEnd] = useState("");
-  const { error, isBusy, run } = useWork();
+  const { error, isBusy, run } = useTask();
   const add = (known: readonly Entry[]): void =>
     run(async () => {
       const found = await versionsBefore(known.at(-1) ?? entry);

@@ -5,7 +5,7 @@ import { useClock } from "../hooks/use-clock.ts";
 import { usePolled } from "../hooks/use-polled.ts";
 import { timeOf, type Entry } from "./tree.ts";
 
-const LOOK_MS = 5000;
+const POLL_MS = 5000;
 const MOST_WATCHERS = 10;
 
 /** When it was written, when it goes, and who hears of its changes. */
@@ -18,7 +18,7 @@ export function Facts({ entry }: { readonly entry: Entry }) {
     }),
     [key],
   );
-  const { value: facts } = usePolled(load, LOOK_MS);
+  const { value: facts } = usePolled(load, POLL_MS);
   return (
     <dl class="facts">
       <dt>Written</dt>

@@ -1,4 +1,4 @@
-import { placeOf, type Page } from "./tree.ts";
+import { routeOf, type Page } from "./tree.ts";
 
 interface KeyListProps {
   readonly directory: string;
@@ -11,7 +11,7 @@ export function KeyList({ directory, entries }: KeyListProps) {
     <ul class="keys">
       {entries.map(({ key, kind }) => (
         <li key={key}>
-          <a href={placeOf(key)}>
+          <a href={routeOf(key)}>
             <bdi>{nameWithin(directory, key)}</bdi>
             {kind === "directory" ? "/" : ""}
           </a>

@@ -5,13 +5,13 @@ import { textField } from "../ui/text-field.ts";
 import { useRetry } from "../hooks/use-retry.ts";
 import { Directory } from "./directory.tsx";
 import { NewKey } from "./new-key.tsx";
-import { nameOf, parentOf, placeOf, readKey, type Entry } from "./tree.ts";
+import { nameOf, parentOf, routeOf, readKey, type Entry } from "./tree.ts";
 import { Value } from "./value.tsx";
 import { watchKey } from "./watch-key.ts";
 
-/** `place` is the key behind a slash, escaped. */
-export function Keys({ place }: { readonly place: string }) {
-  const key = decodeURIComponent(place.replace(/^\//u, ""));
+/** `route` is the key behind a slash, escaped. */
+export function Keys({ route }: { readonly route: string }) {
+  const key = decodeURIComponent(route.replace(/^\//u, ""));
   const [entry, setEntry] = useState<Entry | null>(null);
   const [error, setError] = useState<ApiError | null>(null);
   /** Counts what has changed, so that the list below is read again. */
@@ -76,7 +76,7 @@ function Path({ wanted }: { readonly wanted: string }) {
   const open = (event: SubmitEvent): void => {
     event.preventDefault();
     const typed = textField(event.currentTarget as HTMLFormElement, "key");
-    location.hash = placeOf(typed.replace(/^\/+|\/+$/gu, ""));
+    location.hash = routeOf(typed.replace(/^\/+|\/+$/gu, ""));
   };
   return (
     <div class="path">
@@ -85,7 +85,7 @@ function Path({ wanted }: { readonly wanted: string }) {
         {names.slice(0, -1).map((name, at) => (
           <span key={at}>
             {" / "}
-            <a href={placeOf(names.slice(0, at + 1).join("/"))}>{name}</a>
+            <a href={routeOf(names.slice(0, at + 1).join("/"))}>{name}</a>
           </span>
         ))}
       </nav>

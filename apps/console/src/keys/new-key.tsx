@@ -2,7 +2,7 @@ import { useState } from "preact/hooks";
 import { asApiError, type ApiError } from "../api/client.ts";
 import { Notice } from "../ui/notice.tsx";
 import { textField } from "../ui/text-field.ts";
-import { placeOf, writeKey } from "./tree.ts";
+import { routeOf, writeKey } from "./tree.ts";
 
 interface NewKeyProps {
   readonly directory: string;
@@ -19,7 +19,7 @@ export function NewKey({ directory, name }: NewKeyProps) {
     const value = textField(form, "value");
     writeKey(key, value, 0).then(
       () => {
-        location.hash = placeOf(key);
+        location.hash = routeOf(key);
       },
       (failure: unknown) => setError(asApiError(failure)),
     );

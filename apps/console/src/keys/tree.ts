@@ -64,6 +64,6 @@ export function timeOf(text: string): string {
 }
 
 /** Where the console shows a key. */
-export function placeOf(key: string): string {
+export function routeOf(key: string): string {
   return `#/keys/${encodeURIComponent(key)}`;
 }

@@ -1,35 +1,35 @@
 import { useState } from "preact/hooks";
-import type { Lease, Leases as LeaseAnswer } from "../api/responses.ts";
+import type { Lease, Leases as LeasesResponse } from "../api/responses.ts";
 import { ask } from "../api/client.ts";
 import { Confirmation } from "../ui/confirmation.tsx";
-import { placeOf } from "../keys/tree.ts";
+import { routeOf } from "../keys/tree.ts";
 import { Notice } from "../ui/notice.tsx";
 import { useClock } from "../hooks/use-clock.ts";
 import { usePolled } from "../hooks/use-polled.ts";
 
-const LOOK_MS = 5000;
+const POLL_MS = 5000;
 /** What stands in a queue for a lock: the name, and the id of the lease. */
 const WAITING = /^(?<name>.+)@lock-[0-9a-f]{16}$/u;
 
-interface Look extends LeaseAnswer {
+interface LeaseList extends LeasesResponse {
   /** When it was. */
   readonly atMs: number;
 }
 
 /** Locks first; by name, so that they stay in their places while they are renewed. */
-async function loadLeases(): Promise<Look> {
-  const { count, leases } = await ask<LeaseAnswer>("/console/leases/");
-  const placeOfLease = (lease: Lease): string => {
+async function loadLeases(): Promise<LeaseList> {
+  const { count, leases } = await ask<LeasesResponse>("/console/leases/");
+  const sortKeyOf = (lease: Lease): string => {
     const name = nameOf(lease);
     return `${lockOf(name) === null ? 1 : 0} ${name}`;
   };
-  const sorted = leases.toSorted((a, b) => (placeOfLease(a) < placeOfLease(b) ? -1 : 1));
+  const sorted = leases.toSorted((a, b) => (sortKeyOf(a) < sortKeyOf(b) ? -1 : 1));
   return { count, leases: sorted, atMs: performance.now() };
 }
 
 /** Locks, elections and temporary keys, each with the time that is left. */
 export function Leases() {
-  const { value, error } = usePolled(loadLeases, LOOK_MS);
+  const { value, error } = usePolled(loadLeases, POLL_MS);
   const nowMs = useClock();
   /** The lease that somebody is about to end. */
   const [chosen, setChosen] = useState("");
@@ -67,7 +67,7 @@ export function Leases() {
                     {keys.length === 0 ? "nothing goes with it" : null}
                     {keys.map((key) => (
                       <div key={key}>
-                        <a href={placeOf(key)}>{titleOf(key)}</a>
+                        <a href={routeOf(key)}>{titleOf(key)}</a>
                       </div>
                     ))}
                   </td>

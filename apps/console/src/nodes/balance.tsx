@@ -2,12 +2,12 @@ import { useState } from "preact/hooks";
 import type { Move } from "../api/responses.ts";
 import { Notice } from "../ui/notice.tsx";
 import { balance } from "../overview/cluster.ts";
-import { useWork } from "../hooks/use-task.ts";
+import { useTask } from "../hooks/use-task.ts";
 
 /** Spreads the groups; first it says what that moves. */
 export function Balance() {
   const [plan, setPlan] = useState<readonly Move[] | null>(null);
-  const { error, isBusy, run } = useWork();
+  const { error, isBusy, run } = useTask();
   const look = (): void => run(async () => setPlan(await balance(true)));
   const carryOut = (): void =>
     run(async () => {

@@ -2,7 +2,7 @@ import { useState } from "preact/hooks";
 import type { GroupRow } from "../api/responses.ts";
 import { Notice } from "../ui/notice.tsx";
 import { transfer } from "../overview/cluster.ts";
-import { useWork } from "../hooks/use-task.ts";
+import { useTask } from "../hooks/use-task.ts";
 import { GroupTable } from "./group-table.tsx";
 
 interface GroupsProps {
@@ -17,7 +17,7 @@ interface GroupsProps {
 
 export function Groups({ groups, count, filter, onFilter, onMore }: GroupsProps) {
   const [moving, setMoving] = useState(0);
-  const { error, isBusy, run } = useWork();
+  const { error, isBusy, run } = useTask();
   const moveTo = (groupId: number, nodeId: number): void =>
     run(async () => {
       await transfer(groupId, nodeId);

@@ -2,22 +2,22 @@ import { useCallback, useState } from "preact/hooks";
 import { Notice } from "../ui/notice.tsx";
 import { loadCluster } from "../overview/cluster.ts";
 import { usePolled } from "../hooks/use-polled.ts";
-import { useRested } from "../hooks/use-debounced.ts";
+import { useDebounced } from "../hooks/use-debounced.ts";
 import { Balance } from "./balance.tsx";
 import { Groups } from "./groups.tsx";
 import { Maintenance } from "./maintenance.tsx";
 import { NodeTable } from "./node-table.tsx";
 
-const LOOK_MS = 4000;
+const POLL_MS = 4000;
 const PAGE_SIZE = 100;
 
 /** Members and groups, and what can be done about them. */
 export function Nodes() {
   const [filter, setFilter] = useState("");
   const [limit, setLimit] = useState(PAGE_SIZE);
-  const find = useRested(filter);
+  const find = useDebounced(filter);
   const load = useCallback(() => loadCluster(find, limit), [find, limit]);
-  const { value: cluster, error } = usePolled(load, LOOK_MS);
+  const { value: cluster, error } = usePolled(load, POLL_MS);
   if (cluster === null) {
     return <Notice error={error} />;
   }

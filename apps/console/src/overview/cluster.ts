@@ -48,14 +48,14 @@ export function riskText({ fragile, stopped }: Risk, then: string): string {
   return parts.length === 0 ? `no group is in danger ${then}` : parts.join(", and ");
 }
 
-export interface Verdict {
+export interface HealthSummary {
   readonly level: "good" | "warning" | "bad";
   readonly text: string;
 }
 
 /** The state of the cluster, what the next failure would cost, and which groups are under-replicated. */
-export function judge(overview: Overview): Verdict {
-  const { level, text } = judgeFailures(overview);
+export function assessHealth(overview: Overview): HealthSummary {
+  const { level, text } = assessFailures(overview);
   const { underReplicated, groupCount } = overview;
   if (underReplicated.count === 0) {
     return { level, text };
@@ -65,7 +65,7 @@ export function judge(overview: Overview): Verdict {
   return { level: level === "good" ? "warning" : level, text: `${text} ${warning}` };
 }
 
-function judgeFailures({ nodes, groupCount, stopped, fragile }: Overview): Verdict {
+function assessFailures({ nodes, groupCount, stopped, fragile }: Overview): HealthSummary {
   const silent = nodes.filter(({ reason }) => reason !== "").map(({ nodeId }) => nodeId);
   const missing =
     silent.length === 0

@@ -1,11 +1,11 @@
 import { useMemo } from "preact/hooks";
-import type { Load, Overview as Answer } from "../api/responses.ts";
+import type { Load, Overview as OverviewResponse } from "../api/responses.ts";
 import { GroupTable } from "../nodes/group-table.tsx";
 import { NodeTable } from "../nodes/node-table.tsx";
 import { Notice } from "../ui/notice.tsx";
 import { Plot, type Line } from "../ui/plot.tsx";
 import { usePolled } from "../hooks/use-polled.ts";
-import { judge, loadOverview } from "./cluster.ts";
+import { assessHealth, loadOverview } from "./cluster.ts";
 import { columnsOf, loadMore, type ValueOf } from "./load.ts";
 
 const CLUSTER_MS = 2000;
@@ -35,7 +35,7 @@ export function Overview() {
   if (cluster === null) {
     return <Notice error={error} />;
   }
-  const { level, text } = judge(cluster);
+  const { level, text } = assessHealth(cluster);
   return (
     <>
       <h1>{cluster.clusterId}</h1>
@@ -69,7 +69,11 @@ function LoadPlot({ title, unit, load, lines }: LoadPlotProps) {
 }
 
 /** Those that somebody has to see to; of the others only how many there are. */
-function Groups({ overview: { groupCount, lag, needy, nodes } }: { readonly overview: Answer }) {
+function Groups({
+  overview: { groupCount, lag, needy, nodes },
+}: {
+  readonly overview: OverviewResponse;
+}) {
   const isAway = nodes.some(({ reason }) => reason !== "");
   return (
     <section>

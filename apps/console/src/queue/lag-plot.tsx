@@ -3,13 +3,13 @@ import { Plot } from "../ui/plot.tsx";
 import { usePolled } from "../hooks/use-polled.ts";
 import { loadLag } from "./topics.ts";
 
-const LOOK_MS = 15_000;
+const POLL_MS = 15_000;
 const COLORS = ["#3b82f6", "#f59e0b", "#10b981", "#ef4444", "#a78bfa", "#ec4899"] as const;
 
 /** How far consumer groups were behind within the last hour: those that are furthest now. */
 export function LagPlot({ topic }: { readonly topic: string }) {
   const load = useCallback(() => loadLag(topic), [topic]);
-  const { value: history } = usePolled(load, LOOK_MS);
+  const { value: history } = usePolled(load, POLL_MS);
   if (history === null || history.consumers.length === 0) {
     return null;
   }

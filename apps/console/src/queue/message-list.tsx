@@ -2,7 +2,7 @@ import { useEffect, useState } from "preact/hooks";
 import type { Message, Messages } from "../api/responses.ts";
 import { Notice } from "../ui/notice.tsx";
 import { textField } from "../ui/text-field.ts";
-import { useWork } from "../hooks/use-task.ts";
+import { useTask } from "../hooks/use-task.ts";
 import { readMessages, sendBack, type Start } from "./topics.ts";
 
 /** The header that says why a message is a dead letter. */
@@ -16,7 +16,7 @@ interface MessageListProps {
 /** A page of messages from an offset or a time on, the last ones at first. */
 export function MessageList({ topic, partition }: MessageListProps) {
   const [page, setPage] = useState<Messages | null>(null);
-  const { error, isBusy, run } = useWork();
+  const { error, isBusy, run } = useTask();
   const show = (start: Start): void =>
     run(async () => setPage(await readMessages(topic, partition, start)));
   useEffect(() => show(null), [topic, partition]);
@@ -77,7 +77,7 @@ function DeadLetters({
   messages,
 }: MessageListProps & Pick<Messages, "messages">) {
   const [sent, setSent] = useState<number | null>(null);
-  const { error, isBusy, run } = useWork();
+  const { error, isBusy, run } = useTask();
   const letters = messages.filter(({ origin }) => origin !== null);
   const [first] = letters;
   if (first === undefined) {

@@ -2,16 +2,16 @@ import { useCallback, useState } from "preact/hooks";
 import type { Consumer, Topic } from "../api/responses.ts";
 import { Notice } from "../ui/notice.tsx";
 import { usePolled } from "../hooks/use-polled.ts";
-import { useRested } from "../hooks/use-debounced.ts";
+import { useDebounced } from "../hooks/use-debounced.ts";
 import { TopicPage } from "./topic-page.tsx";
 import { loadQueue } from "./topics.ts";
 
 const LIST_MS = 5000;
 const PAGE_SIZE = 100;
 
-/** `place` is the topic behind a slash, escaped. */
-export function Queue({ place }: { readonly place: string }) {
-  const topic = decodeURIComponent(place.replace(/^\//u, ""));
+/** `route` is the topic behind a slash, escaped. */
+export function Queue({ route }: { readonly route: string }) {
+  const topic = decodeURIComponent(route.replace(/^\//u, ""));
   return topic === "" ? <Topics /> : <TopicPage key={topic} topic={topic} />;
 }
 
@@ -19,7 +19,7 @@ function Topics() {
   const [filter, setFilter] = useState("");
   const [topics, setTopics] = useState(PAGE_SIZE);
   const [consumers, setConsumers] = useState(PAGE_SIZE);
-  const find = useRested(filter);
+  const find = useDebounced(filter);
   const load = useCallback(() => loadQueue(find, topics, consumers), [find, topics, consumers]);
   const { value: queue, error } = usePolled(load, LIST_MS);
   if (queue === null) {

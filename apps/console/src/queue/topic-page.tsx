@@ -7,7 +7,7 @@ import { LagPlot } from "./lag-plot.tsx";
 import { MessageList } from "./message-list.tsx";
 import { loadTopic } from "./topics.ts";
 
-const LOOK_MS = 3000;
+const POLL_MS = 3000;
 /** As many partitions as the server shows at once. */
 const PAGE_SIZE = 50;
 
@@ -18,7 +18,7 @@ export function TopicPage({ topic }: { readonly topic: string }) {
     (last: TopicView | null) => loadTopic(topic, from ?? last?.from ?? null),
     [topic, from],
   );
-  const { value: view, error } = usePolled(load, LOOK_MS);
+  const { value: view, error } = usePolled(load, POLL_MS);
   const [clicked, setClicked] = useState<number | null>(null);
   /** The first one with messages, when somebody came. */
   const first = useRef<number | null>(null);

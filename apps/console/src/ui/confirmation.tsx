@@ -1,7 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { Notice } from "./notice.tsx";
-import { useWork } from "../hooks/use-task.ts";
+import { useTask } from "../hooks/use-task.ts";
 
 interface ConfirmationProps {
   /** What has to be typed: nobody does this by a slip. */
@@ -27,7 +27,7 @@ export function Confirmation({
   onConfirm,
 }: ConfirmationProps) {
   const [typed, setTyped] = useState("");
-  const { error, isBusy, run } = useWork();
+  const { error, isBusy, run } = useTask();
   const submit = (event: SubmitEvent): void => {
     event.preventDefault();
     const form = event.currentTarget as HTMLFormElement;

@@ -19,10 +19,10 @@ const LEAST_SECONDS = 120;
 
 /** Times on the way to now. */
 export function Plot({ title, unit, lines, data }: PlotProps) {
-  const place = useRef<HTMLDivElement>(null);
+  const container = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | null>(null);
   useEffect(() => {
-    const element = place.current;
+    const element = container.current;
     if (element === null) {
       return;
     }
@@ -46,7 +46,7 @@ export function Plot({ title, unit, lines, data }: PlotProps) {
   return (
     <figure>
       <figcaption>{title}</figcaption>
-      <div class="plot" ref={place} />
+      <div class="plot" ref={container} />
     </figure>
   );
 }
