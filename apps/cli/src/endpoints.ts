@@ -1,6 +1,5 @@
 import { join, relative } from "node:path";
-import { parseAddress, readClusterFile } from "@dt/server";
-import type { HostPort } from "@dt/server";
+import { parseAddress, readClusterFile, type HostPort } from "@dt/server";
 import { CliError } from "./cli-error.ts";
 import type { Terminal } from "./terminal.ts";
 

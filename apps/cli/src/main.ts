@@ -3,8 +3,7 @@ import { CliContext } from "./cli-context.ts";
 import { CliExit } from "./exit-code.ts";
 import { describeFailure } from "./failure.ts";
 import { createProgram } from "./program.ts";
-import { processTerminal } from "./terminal.ts";
-import type { Terminal } from "./terminal.ts";
+import { processTerminal, type Terminal } from "./terminal.ts";
 
 /** Runs the command that `argv` names and resolves to the exit status. */
 export async function main(

@@ -5,15 +5,19 @@ import { fileURLToPath } from "node:url";
 import { KvClient } from "@dt/kv";
 import { asJob, MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
-import { formatAddress, GroupDirectory, prepareCluster, startCluster } from "@dt/server";
-import type { Cluster } from "@dt/server";
+import {
+  formatAddress,
+  GroupDirectory,
+  prepareCluster,
+  startCluster,
+  type Cluster,
+} from "@dt/server";
 import { beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { Omissions } from "../src/backup/omissions.ts";
 import { CliExit } from "../src/exit-code.ts";
 import { QUICK, shareCluster } from "./cluster.kit.ts";
 import { restore } from "./restored.kit.ts";
-import { dt as run } from "./run-dt.kit.ts";
-import type { Finished } from "./run-dt.kit.ts";
+import { dt as run, type Finished } from "./run-dt.kit.ts";
 
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
 

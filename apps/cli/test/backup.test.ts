@@ -4,8 +4,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { freePorts } from "@dt/raft/testing";
-import { formatAddress, prepareCluster, startCluster } from "@dt/server";
-import type { Cluster, ClusterNode } from "@dt/server";
+import {
+  formatAddress,
+  prepareCluster,
+  startCluster,
+  type Cluster,
+  type ClusterNode,
+} from "@dt/server";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import type { MemberView } from "../src/cluster/member-list.ts";
 import { CliExit } from "../src/exit-code.ts";

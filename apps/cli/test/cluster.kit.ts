@@ -1,8 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { startCluster } from "@dt/server";
-import type { Cluster, NodeSettings } from "@dt/server";
+import { startCluster, type Cluster, type NodeSettings } from "@dt/server";
 import { afterAll } from "vitest";
 
 /** Elections that are soon over. */

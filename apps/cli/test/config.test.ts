@@ -1,14 +1,11 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { KvClient, openSettings } from "@dt/kv";
-import type { SettingsSchema } from "@dt/kv";
+import { KvClient, openSettings, type SettingsSchema } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
-import { KV_GROUP_ID, startCluster } from "@dt/server";
-import type { Cluster } from "@dt/server";
+import { KV_GROUP_ID, startCluster, type Cluster } from "@dt/server";
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
-import { dt } from "./run-dt.kit.ts";
-import type { Finished } from "./run-dt.kit.ts";
+import { dt, type Finished } from "./run-dt.kit.ts";
 
 const WAIT = { timeout: 60_000, interval: 50 };
 

@@ -4,8 +4,7 @@ import { join } from "node:path";
 import { startCluster } from "@dt/server";
 import { expect, it, onTestFinished } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
-import { dt as run } from "./run-dt.kit.ts";
-import type { Finished } from "./run-dt.kit.ts";
+import { dt as run, type Finished } from "./run-dt.kit.ts";
 
 it("shows what consumer groups have still to read, and has them go on elsewhere", async () => {
   const directory = mkdtempSync(join(tmpdir(), "dt-cli-groups-"));

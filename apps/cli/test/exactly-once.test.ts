@@ -1,10 +1,8 @@
 import { mkdtempSync, rmSync } from "node:fs";
-import { createServer, connect } from "node:net";
-import type { Server, Socket } from "node:net";
+import { createServer, connect, type Server, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { startCluster } from "@dt/server";
-import type { Cluster } from "@dt/server";
+import { startCluster, type Cluster } from "@dt/server";
 import { freePorts } from "@dt/raft/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { CliExit } from "../src/exit-code.ts";

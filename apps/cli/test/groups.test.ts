@@ -3,8 +3,14 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
-import { formatAddress, prepareCluster, startCluster } from "@dt/server";
-import type { Cluster, ClusterNode, GroupRow } from "@dt/server";
+import {
+  formatAddress,
+  prepareCluster,
+  startCluster,
+  type Cluster,
+  type ClusterNode,
+  type GroupRow,
+} from "@dt/server";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { shareCluster } from "./cluster.kit.ts";

@@ -3,12 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
-import { KV_GROUP_ID, startCluster } from "@dt/server";
-import type { Cluster } from "@dt/server";
+import { KV_GROUP_ID, startCluster, type Cluster } from "@dt/server";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { listPages } from "../src/kv/list-pages.ts";
-import { dt } from "./run-dt.kit.ts";
-import type { Finished } from "./run-dt.kit.ts";
+import { dt, type Finished } from "./run-dt.kit.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "dt-history-"));
 let cluster: Cluster;

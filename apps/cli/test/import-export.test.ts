@@ -6,8 +6,7 @@ import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import { CliExit } from "../src/exit-code.ts";
 import { QUICK, shareCluster } from "./cluster.kit.ts";
-import { dt as run, DtProcess } from "./run-dt.kit.ts";
-import type { RunOptions } from "./run-dt.kit.ts";
+import { dt as run, DtProcess, type RunOptions } from "./run-dt.kit.ts";
 
 const FIXTURE = fileURLToPath(new URL("../../test/fixtures/shop.yaml", import.meta.url));
 

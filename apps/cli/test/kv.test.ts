@@ -3,8 +3,7 @@ import { join } from "node:path";
 import { describe, expect, it, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { QUICK, shareCluster } from "./cluster.kit.ts";
-import { dt as run, DtProcess } from "./run-dt.kit.ts";
-import type { RunOptions } from "./run-dt.kit.ts";
+import { dt as run, DtProcess, type RunOptions } from "./run-dt.kit.ts";
 
 const { cluster, directory } = await shareCluster(QUICK);
 const env = { DT_ENDPOINTS: cluster.endpoints };

@@ -1,8 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { startCluster } from "@dt/server";
-import type { Cluster } from "@dt/server";
+import { startCluster, type Cluster } from "@dt/server";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { dt, DtProcess } from "./run-dt.kit.ts";
 

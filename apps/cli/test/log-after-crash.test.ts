@@ -3,8 +3,13 @@ import { lstatSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { BatchBuilder, EntryType, RaftServer } from "@dt/raft";
-import { adoptCopy, DataDirectory, nodeFileSystem, readIdentity } from "@dt/raft-log-file";
-import type { FileLog } from "@dt/raft-log-file";
+import {
+  adoptCopy,
+  DataDirectory,
+  nodeFileSystem,
+  readIdentity,
+  type FileLog,
+} from "@dt/raft-log-file";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { packDirectory, unpackDirectory } from "./released/packed-directory.ts";

@@ -1,5 +1,4 @@
-import { spawn } from "node:child_process";
-import type { ChildProcess } from "node:child_process";
+import { spawn, type ChildProcess } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { text as textIn } from "node:stream/consumers";
@@ -7,8 +6,7 @@ import { fileURLToPath } from "node:url";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { QUICK, shareCluster } from "./cluster.kit.ts";
-import { DT, dt as run, DtProcess } from "./run-dt.kit.ts";
-import type { Finished, RunOptions } from "./run-dt.kit.ts";
+import { DT, dt as run, DtProcess, type Finished, type RunOptions } from "./run-dt.kit.ts";
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
 

@@ -1,5 +1,4 @@
-import { formatAddress } from "@dt/server";
-import type { NodeRow, Placement } from "@dt/server";
+import { formatAddress, type NodeRow, type Placement } from "@dt/server";
 import { expect, it, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { shareCluster } from "./cluster.kit.ts";

@@ -11,8 +11,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
-import { formatAddress, GroupDirectory, startCluster } from "@dt/server";
-import type { GroupRow, NewGroup } from "@dt/server";
+import {
+  formatAddress,
+  GroupDirectory,
+  startCluster,
+  type GroupRow,
+  type NewGroup,
+} from "@dt/server";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { dt as run } from "./run-dt.kit.ts";

@@ -3,11 +3,16 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ByteWriter } from "@dt/codec";
 import { DIRECTORY_KINDS, encodeCas, EntryKind, KvClient, KvStateMachine, valuesIn } from "@dt/kv";
-import { BatchBuilder, EntryType, RaftClient, RaftServer } from "@dt/raft";
-import type { RaftGroup, StateMachine } from "@dt/raft";
+import {
+  BatchBuilder,
+  EntryType,
+  RaftClient,
+  RaftServer,
+  type RaftGroup,
+  type StateMachine,
+} from "@dt/raft";
 import { DataDirectory } from "@dt/raft-log-file";
-import { formatAddress, startCluster } from "@dt/server";
-import type { GroupRow } from "@dt/server";
+import { formatAddress, startCluster, type GroupRow } from "@dt/server";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { SummingMachine } from "./released/summing-machine.ts";

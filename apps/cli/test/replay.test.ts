@@ -17,8 +17,9 @@ import {
   scramAuth,
   TopicSink,
   TrafficRecorder,
+  type Address,
+  type Handler,
 } from "@dt/rpc";
-import type { Address, Handler } from "@dt/rpc";
 import { MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import { startCluster, TopicDirectory } from "@dt/server";

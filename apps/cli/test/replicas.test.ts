@@ -3,8 +3,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { KvClient } from "@dt/kv";
 import { RaftAdmin, RaftClient } from "@dt/raft";
-import { ClusterAdmin, formatAddress, KV_GROUP_ID, startCluster } from "@dt/server";
-import type { GroupRow, Placement } from "@dt/server";
+import {
+  ClusterAdmin,
+  formatAddress,
+  KV_GROUP_ID,
+  startCluster,
+  type GroupRow,
+  type Placement,
+} from "@dt/server";
 import { afterAll, expect, it, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { QUICK } from "./cluster.kit.ts";

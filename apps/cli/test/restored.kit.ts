@@ -1,6 +1,11 @@
 import { readFileSync, writeFileSync } from "node:fs";
-import { formatAddress, prepareCluster } from "@dt/server";
-import type { Cluster, ClusterNode, NodeSettings } from "@dt/server";
+import {
+  formatAddress,
+  prepareCluster,
+  type Cluster,
+  type ClusterNode,
+  type NodeSettings,
+} from "@dt/server";
 import { expect, onTestFinished } from "vitest";
 import { dt } from "./run-dt.kit.ts";
 

@@ -2,8 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { makeScramSecret, scramCredentials } from "@dt/rpc";
-import { startCluster } from "@dt/server";
-import type { Cluster } from "@dt/server";
+import { startCluster, type Cluster } from "@dt/server";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { dt } from "./run-dt.kit.ts";
 

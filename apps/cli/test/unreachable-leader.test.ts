@@ -1,8 +1,7 @@
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type { Socket } from "node:net";
 import { RaftClient } from "@dt/raft";
-import { ClusterAdmin } from "@dt/server";
-import type { ClusterNode, ClusterPicture } from "@dt/server";
+import { ClusterAdmin, type ClusterNode, type ClusterPicture } from "@dt/server";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { QUICK, shareCluster } from "./cluster.kit.ts";

@@ -6,8 +6,7 @@ import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
 import { fileError, readInput } from "../kv/value-input.ts";
 import { askSecrets, canAsk } from "../prompt.ts";
-import { print, readLine } from "../terminal.ts";
-import type { Terminal } from "../terminal.ts";
+import { print, readLine, type Terminal } from "../terminal.ts";
 import { registerRightsCommands } from "./rights-commands.ts";
 
 const TOKEN_BYTES = 32;

@@ -1,15 +1,11 @@
-import { ClusterRights, KV_GROUP_ID, RIGHT_NAMES } from "@dt/server";
-import type { Right, RightsBook } from "@dt/server";
-import { Argument } from "commander";
-import type { Command } from "commander";
+import { ClusterRights, KV_GROUP_ID, RIGHT_NAMES, type Right, type RightsBook } from "@dt/server";
+import { Argument, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { adminCommand } from "../cluster/admin.ts";
-import type { AdminCommandOptions } from "../cluster/admin.ts";
+import { adminCommand, type AdminCommandOptions } from "../cluster/admin.ts";
 import { positiveInteger, withClient } from "../cluster/connect.ts";
 import { CliExit } from "../exit-code.ts";
 import { trimKey } from "../kv/trim-key.ts";
-import { formatJson, formatTable } from "../output.ts";
-import type { OutputFormat } from "../output.ts";
+import { formatJson, formatTable, type OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";
 
 interface GroupOptions extends AdminCommandOptions {

@@ -1,5 +1,4 @@
-import { Option } from "commander";
-import type { Command } from "commander";
+import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { withConnectOptions } from "../cluster/connect.ts";
 import { parseNodeId } from "../cluster/member-argument.ts";

@@ -1,7 +1,11 @@
 import type { FileHandle } from "node:fs/promises";
 import type { BackupHead } from "@dt/server";
-import { writeEnd, writeEntries, writeSnapshotFile } from "../snapshot/snapshot-file.ts";
-import type { SavedHead } from "../snapshot/snapshot-file.ts";
+import {
+  writeEnd,
+  writeEntries,
+  writeSnapshotFile,
+  type SavedHead,
+} from "../snapshot/snapshot-file.ts";
 import type { Terminal } from "../terminal.ts";
 import type { GroupWarning, LeftOut, NamedGroup } from "./omissions.ts";
 import { PartProgress } from "./part-progress.ts";

@@ -1,10 +1,12 @@
 import { mkdir, open, readdir, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { EntryBatch, LogBase, RaftLog, SnapshotMeta, Write } from "@dt/raft";
-import { DataDirectory } from "@dt/raft-log-file";
-import type { DataDirectoryOptions, FileSnapshotStore } from "@dt/raft-log-file";
-import { keepRestored } from "@dt/server";
-import type { GroupEntry } from "@dt/server";
+import {
+  DataDirectory,
+  type DataDirectoryOptions,
+  type FileSnapshotStore,
+} from "@dt/raft-log-file";
+import { keepRestored, type GroupEntry } from "@dt/server";
 import { CliError } from "../cli-error.ts";
 
 /** Throws DT_CLI_USAGE for a directory that holds something. */

@@ -1,5 +1,4 @@
-import { startProgress } from "../progress.ts";
-import type { Progress } from "../progress.ts";
+import { startProgress, type Progress } from "../progress.ts";
 import { watched } from "../snapshot/save.ts";
 import type { Terminal } from "../terminal.ts";
 import type { SentPart } from "./sending-node.ts";

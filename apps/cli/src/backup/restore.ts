@@ -1,26 +1,19 @@
 import { resolve } from "node:path";
-import { moveRevisions } from "@dt/kv";
-import type { TreeSurvey } from "@dt/kv";
+import { moveRevisions, type TreeSurvey } from "@dt/kv";
 import { PartitionState } from "@dt/mq";
-import { renewSnapshot } from "@dt/raft";
-import type { Member, RenewState } from "@dt/raft";
-import { placeRestored, restoredValue } from "@dt/server";
-import type { GroupEntry } from "@dt/server";
+import { renewSnapshot, type Member, type RenewState } from "@dt/raft";
+import { placeRestored, restoredValue, type GroupEntry } from "@dt/server";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
 import { formatJson } from "../output.ts";
-import { SnapshotFile } from "../snapshot/snapshot-file.ts";
-import type { SavedGroup } from "../snapshot/snapshot-file.ts";
+import { SnapshotFile, type SavedGroup } from "../snapshot/snapshot-file.ts";
 import { print } from "../terminal.ts";
 import { firstRevision, newHistory, readHistory } from "./history.ts";
-import { checkNew, makeDataDirectory } from "./new-directory.ts";
-import type { NewGroupData, NewPart } from "./new-directory.ts";
-import { describeOmissions, NEVER_SAVED } from "./omissions.ts";
-import type { Omissions } from "./omissions.ts";
+import { checkNew, makeDataDirectory, type NewGroupData, type NewPart } from "./new-directory.ts";
+import { describeOmissions, NEVER_SAVED, type Omissions } from "./omissions.ts";
 import { firstConfiguration, formatMembers } from "./restored-members.ts";
 import { joined, RenewedLog } from "./saved-log.ts";
-import { surveyBackup } from "./survey.ts";
-import type { BackupSurvey, SurveyedGroup } from "./survey.ts";
+import { surveyBackup, type BackupSurvey, type SurveyedGroup } from "./survey.ts";
 
 const CHUNK_BYTES = 64 << 10;
 

@@ -1,5 +1,4 @@
-import { encodeConfigPayload } from "@dt/raft";
-import type { Member } from "@dt/raft";
+import { encodeConfigPayload, type Member } from "@dt/raft";
 import { formatAddress } from "@dt/server";
 import { InvalidArgumentError } from "commander";
 import { parseMember } from "../cluster/member-argument.ts";

@@ -1,18 +1,19 @@
 import { MqError } from "@dt/mq";
 import type { RaftClient } from "@dt/raft";
 import type { ClientOptions } from "@dt/rpc";
-import { ClusterAdmin, KV_GROUP_ID, TopicDirectory } from "@dt/server";
-import type { HostPort } from "@dt/server";
+import { ClusterAdmin, KV_GROUP_ID, TopicDirectory, type HostPort } from "@dt/server";
 import type { TimeLimit } from "../cluster/time-limit.ts";
 import { nameCall } from "../failure.ts";
-import { reportGroup } from "./backup-writer.ts";
-import type { BackupWriter, HeadNotes, ReportedGroup, SavedCluster } from "./backup-writer.ts";
-import { UNKNOWN_GROUP } from "./omissions.ts";
-import type { NamedGroup } from "./omissions.ts";
-import { firstToSend } from "./sending-node.ts";
-import type { Wanted } from "./sending-node.ts";
-import { chooseGroups } from "./wanted-groups.ts";
-import type { ChosenGroups, WantedGroups } from "./wanted-groups.ts";
+import {
+  reportGroup,
+  type BackupWriter,
+  type HeadNotes,
+  type ReportedGroup,
+  type SavedCluster,
+} from "./backup-writer.ts";
+import { UNKNOWN_GROUP, type NamedGroup } from "./omissions.ts";
+import { firstToSend, type Wanted } from "./sending-node.ts";
+import { chooseGroups, type ChosenGroups, type WantedGroups } from "./wanted-groups.ts";
 
 export interface RunningCluster {
   readonly client: RaftClient;

@@ -1,6 +1,11 @@
 import { crc32 } from "@dt/codec";
-import { renewEntries, scanRecords } from "@dt/raft";
-import type { EntryBatch, LogBase, SnapshotMeta } from "@dt/raft";
+import {
+  renewEntries,
+  scanRecords,
+  type EntryBatch,
+  type LogBase,
+  type SnapshotMeta,
+} from "@dt/raft";
 
 const START: LogBase = { index: 0, term: 0, chain: 0 };
 

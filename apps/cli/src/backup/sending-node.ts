@@ -1,11 +1,15 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { createClient, RpcClient, RpcError, Status } from "@dt/rpc";
-import type { ClientOptions } from "@dt/rpc";
-import { BACKUP_COMMANDS, BackupDefinition } from "@dt/server";
-import type { BackupEntries, BackupHead, BackupPart, HostPort } from "@dt/server";
+import { createClient, RpcClient, RpcError, Status, type ClientOptions } from "@dt/rpc";
+import {
+  BACKUP_COMMANDS,
+  BackupDefinition,
+  type BackupEntries,
+  type BackupHead,
+  type BackupPart,
+  type HostPort,
+} from "@dt/server";
 import { CliError } from "../cli-error.ts";
-import { within } from "../cluster/time-limit.ts";
-import type { TimeLimit } from "../cluster/time-limit.ts";
+import { within, type TimeLimit } from "../cluster/time-limit.ts";
 
 /** A snapshot, or entries of the log; the content is to be read whole before the next part. */
 export type SentPart = { readonly content: AsyncIterable<Buffer> } & (

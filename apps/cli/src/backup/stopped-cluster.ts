@@ -1,18 +1,18 @@
 import type { KvStateMachine } from "@dt/kv";
-import { decodeConfigPayload } from "@dt/raft";
-import type { SnapshotMeta } from "@dt/raft";
-import { LogError, openReadOnly, SnapshotError } from "@dt/raft-log-file";
-import type { DataDirectory } from "@dt/raft-log-file";
-import { groupsIn, KV_GROUP_ID } from "@dt/server";
-import type { GroupEntry } from "@dt/server";
+import { decodeConfigPayload, type SnapshotMeta } from "@dt/raft";
+import { LogError, openReadOnly, SnapshotError, type DataDirectory } from "@dt/raft-log-file";
+import { groupsIn, KV_GROUP_ID, type GroupEntry } from "@dt/server";
 import { CliError } from "../cli-error.ts";
-import { reportGroup } from "./backup-writer.ts";
-import type { BackupWriter, ReportedGroup, SavedCluster, WrittenGroup } from "./backup-writer.ts";
-import { nameGroup, UNKNOWN_GROUP } from "./omissions.ts";
-import type { GroupWarning, LeftOut } from "./omissions.ts";
+import {
+  reportGroup,
+  type BackupWriter,
+  type ReportedGroup,
+  type SavedCluster,
+  type WrittenGroup,
+} from "./backup-writer.ts";
+import { nameGroup, UNKNOWN_GROUP, type GroupWarning, type LeftOut } from "./omissions.ts";
 import { compare, StoppedReplica } from "./stopped-replica.ts";
-import { chooseGroups } from "./wanted-groups.ts";
-import type { ChosenGroups, WantedGroups } from "./wanted-groups.ts";
+import { chooseGroups, type ChosenGroups, type WantedGroups } from "./wanted-groups.ts";
 
 /** The reason for a group that was wanted and could not be saved. */
 export const UNREADABLE_GROUP = "none of the directories has a replica that dt can read";

@@ -1,11 +1,9 @@
 import { KvStateMachine } from "@dt/kv";
 import { CoordinatorState, PartitionState } from "@dt/mq";
-import { replayLog } from "@dt/raft";
-import type { LogState, SnapshotMeta, StateMachine } from "@dt/raft";
+import { replayLog, type LogState, type SnapshotMeta, type StateMachine } from "@dt/raft";
 import type { DataDirectory, FileLog, FileSnapshotStore } from "@dt/raft-log-file";
 import { backupParts, PARTITION_KIND } from "@dt/server";
-import { partsOf } from "./sending-node.ts";
-import type { SentPart } from "./sending-node.ts";
+import { partsOf, type SentPart } from "./sending-node.ts";
 
 /** An entry of a log. */
 export interface Position {

@@ -1,18 +1,22 @@
-import { createHash } from "node:crypto";
-import type { Hash } from "node:crypto";
-import { surveyTree } from "@dt/kv";
-import type { TreeSurvey } from "@dt/kv";
+import { createHash, type Hash } from "node:crypto";
+import { surveyTree, type TreeSurvey } from "@dt/kv";
 import { PartitionState } from "@dt/mq";
 import { renewSnapshot } from "@dt/raft";
-import { groupsIn, KV_GROUP_ID, PARTITION_KIND } from "@dt/server";
-import type { GroupEntry } from "@dt/server";
+import { groupsIn, KV_GROUP_ID, PARTITION_KIND, type GroupEntry } from "@dt/server";
 import { CliError } from "../cli-error.ts";
 import { startProgress } from "../progress.ts";
 import { watched } from "../snapshot/save.ts";
 import type { SavedGroup, SavedPart, SnapshotFile } from "../snapshot/snapshot-file.ts";
 import type { Terminal } from "../terminal.ts";
-import { byTopic, messagesOf, nameGroup, UNKNOWN_GROUP } from "./omissions.ts";
-import type { LeftOutMessages, NamedGroup, Omissions } from "./omissions.ts";
+import {
+  byTopic,
+  messagesOf,
+  nameGroup,
+  UNKNOWN_GROUP,
+  type LeftOutMessages,
+  type NamedGroup,
+  type Omissions,
+} from "./omissions.ts";
 import { joined, SavedLog } from "./saved-log.ts";
 
 /** What a backup holds of one group. */

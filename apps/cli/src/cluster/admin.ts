@@ -1,13 +1,16 @@
-import { ClusterAdmin } from "@dt/server";
-import type { AdminStep, ClusterAdminOptions, ClusterPicture, Risk } from "@dt/server";
-import { Option } from "commander";
-import type { Command } from "commander";
+import {
+  ClusterAdmin,
+  type AdminStep,
+  type ClusterAdminOptions,
+  type ClusterPicture,
+  type Risk,
+} from "@dt/server";
+import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
 import { CliExit } from "../exit-code.ts";
 import { ask, canAsk } from "../prompt.ts";
-import { withClient, withConnectOptions } from "./connect.ts";
-import type { ConnectOptions } from "./connect.ts";
+import { withClient, withConnectOptions, type ConnectOptions } from "./connect.ts";
 
 export interface AdminCommandOptions extends ConnectOptions {
   readonly output: "table" | "json";

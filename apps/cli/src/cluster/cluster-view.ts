@@ -1,6 +1,5 @@
 import { RpcError } from "@dt/rpc";
-import { formatAddress, KV_GROUP_ID } from "@dt/server";
-import type { HostPort } from "@dt/server";
+import { formatAddress, KV_GROUP_ID, type HostPort } from "@dt/server";
 import type { RaftClient, RoleName, StatusReply } from "@dt/raft";
 
 /** One node as it describes itself, or why it does not. */

@@ -1,18 +1,14 @@
-import { KvClient } from "@dt/kv";
-import type { ChannelCallOptions, KvChannel } from "@dt/kv";
+import { KvClient, type ChannelCallOptions, type KvChannel } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import type { Decode, Encode } from "@dt/rpc";
 import { KV_GROUP_ID } from "@dt/server";
-import { InvalidArgumentError } from "commander";
-import type { Command } from "commander";
+import { InvalidArgumentError, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { resolveEndpoints } from "../endpoints.ts";
-import type { Endpoints } from "../endpoints.ts";
+import { resolveEndpoints, type Endpoints } from "../endpoints.ts";
 import { adviceOn, isCallError } from "../failure.ts";
 import { CallFailure } from "./call-failure.ts";
 import { Lookout } from "./lookout.ts";
-import { resolveSecurity, withSecurityOptions } from "./security-options.ts";
-import type { SecurityFlags } from "./security-options.ts";
+import { resolveSecurity, withSecurityOptions, type SecurityFlags } from "./security-options.ts";
 import { TimeLimit, within } from "./time-limit.ts";
 
 export interface ConnectOptions extends SecurityFlags {

@@ -1,15 +1,18 @@
-import { ServerError } from "@dt/server";
-import type { ClusterAdmin, GroupOutlook, GroupRow, ListedGroup } from "@dt/server";
-import { InvalidArgumentError, Option } from "commander";
-import type { Command } from "commander";
+import {
+  ServerError,
+  type ClusterAdmin,
+  type GroupOutlook,
+  type GroupRow,
+  type ListedGroup,
+} from "@dt/server";
+import { InvalidArgumentError, Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
 import { CliExit } from "../exit-code.ts";
 import { formatJson, formatTable } from "../output.ts";
 import { ask, canAsk } from "../prompt.ts";
 import { print } from "../terminal.ts";
-import { adminCommand, lookAnyway, withAdmin } from "./admin.ts";
-import type { AdminCommandOptions } from "./admin.ts";
+import { adminCommand, lookAnyway, withAdmin, type AdminCommandOptions } from "./admin.ts";
 import { positiveInteger } from "./connect.ts";
 import { parseNodeId } from "./member-argument.ts";
 

@@ -1,10 +1,7 @@
-import { RpcClient, RpcError, Status } from "@dt/rpc";
-import type { ClientOptions } from "@dt/rpc";
+import { RpcClient, RpcError, Status, type ClientOptions } from "@dt/rpc";
 import type { RaftClient } from "@dt/raft";
-import { formatAddress } from "@dt/server";
-import type { HostPort } from "@dt/server";
-import { viewCluster } from "./cluster-view.ts";
-import type { ClusterView, NodeView } from "./cluster-view.ts";
+import { formatAddress, type HostPort } from "@dt/server";
+import { viewCluster, type ClusterView, type NodeView } from "./cluster-view.ts";
 import { adviceOnTls } from "./advice-on-tls.ts";
 import { within } from "./time-limit.ts";
 

@@ -1,19 +1,14 @@
-import { RaftAdmin } from "@dt/raft";
-import type { Member, MemberTarget, RaftClient } from "@dt/raft";
+import { RaftAdmin, type Member, type MemberTarget, type RaftClient } from "@dt/raft";
 import { askNodes, ClusterAdmin, formatAddress, KV_GROUP_ID, riskOfDeparture } from "@dt/server";
-import type { Command } from "commander";
-import { Option } from "commander";
+import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { describeFailure, isCallError } from "../failure.ts";
 import { formatJson, formatTable } from "../output.ts";
-import { print } from "../terminal.ts";
-import type { Terminal } from "../terminal.ts";
-import { adminCommand, adminOptions, warn, withAdmin } from "./admin.ts";
-import type { AdminCommandOptions } from "./admin.ts";
+import { print, type Terminal } from "../terminal.ts";
+import { adminCommand, adminOptions, warn, withAdmin, type AdminCommandOptions } from "./admin.ts";
 import { positiveInteger, withClient } from "./connect.ts";
 import { collectMembers, parseMember, parseNodeId } from "./member-argument.ts";
-import { describeMembers } from "./member-list.ts";
-import type { MemberView } from "./member-list.ts";
+import { describeMembers, type MemberView } from "./member-list.ts";
 import type { TimeLimit } from "./time-limit.ts";
 
 interface GroupOptions extends AdminCommandOptions {

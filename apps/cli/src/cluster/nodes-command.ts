@@ -1,14 +1,20 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Member } from "@dt/raft";
-import { ClusterAdmin, formatAddress, riskOfAbsence, riskOfDeparture } from "@dt/server";
-import type { ClusterPicture, HostPort, NodeRow } from "@dt/server";
+import {
+  ClusterAdmin,
+  formatAddress,
+  riskOfAbsence,
+  riskOfDeparture,
+  type ClusterPicture,
+  type HostPort,
+  type NodeRow,
+} from "@dt/server";
 import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { describeFailure, nameCall } from "../failure.ts";
 import { formatJson, formatTable } from "../output.ts";
 import { print } from "../terminal.ts";
-import { adminCommand, lookAnyway, warn, withAdmin } from "./admin.ts";
-import type { AdminCommandOptions } from "./admin.ts";
+import { adminCommand, lookAnyway, warn, withAdmin, type AdminCommandOptions } from "./admin.ts";
 import { positiveInteger, withClient } from "./connect.ts";
 import { parseMember, parseNodeId } from "./member-argument.ts";
 import { adviceOnLate } from "./members-command.ts";

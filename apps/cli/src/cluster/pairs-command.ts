@@ -1,12 +1,9 @@
-import { ServerError } from "@dt/server";
-import type { TakeOverPlan } from "@dt/server";
+import { ServerError, type TakeOverPlan } from "@dt/server";
 import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { adminCommand, withAdmin } from "./admin.ts";
-import type { AdminCommandOptions } from "./admin.ts";
+import { adminCommand, withAdmin, type AdminCommandOptions } from "./admin.ts";
 import { positiveInteger } from "./connect.ts";
-import { confirm, printRows } from "./groups-command.ts";
-import type { SureOptions } from "./groups-command.ts";
+import { confirm, printRows, type SureOptions } from "./groups-command.ts";
 
 /** Adds what only groups with two replicas and a witness need. */
 export function registerPairCommands(cluster: Command, context: CliContext): void {

@@ -1,12 +1,10 @@
 import { ClusterAdmin, TopicDirectory } from "@dt/server";
-import { Option } from "commander";
-import type { Command } from "commander";
+import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
 import { adminCommand, adminOptions, warn } from "./admin.ts";
 import { positiveInteger, withClient } from "./connect.ts";
-import { printRows } from "./groups-command.ts";
-import type { SureOptions } from "./groups-command.ts";
+import { printRows, type SureOptions } from "./groups-command.ts";
 
 interface ReplicasOptions extends SureOptions {
   readonly group?: readonly number[];

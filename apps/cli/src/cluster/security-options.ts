@@ -1,7 +1,14 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { RpcClient, RpcError, certificateCredentials, tokenCredentials } from "@dt/rpc";
-import type { ClientCredentials, ClientOptions, ClientTls } from "@dt/rpc";
+import {
+  RpcClient,
+  RpcError,
+  certificateCredentials,
+  tokenCredentials,
+  type ClientCredentials,
+  type ClientOptions,
+  type ClientTls,
+} from "@dt/rpc";
 import { passwordLogin } from "@dt/server";
 import type { Command } from "commander";
 import { CliError } from "../cli-error.ts";

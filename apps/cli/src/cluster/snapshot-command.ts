@@ -1,14 +1,12 @@
 import { formatAddress, KV_GROUP_ID } from "@dt/server";
 import type { RaftClient } from "@dt/raft";
-import type { Command } from "commander";
-import { Option } from "commander";
+import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import type { Endpoints } from "../endpoints.ts";
 import { CliExit } from "../exit-code.ts";
 import { formatJson, formatTable } from "../output.ts";
 import { print } from "../terminal.ts";
-import { withClient, withConnectOptions } from "./connect.ts";
-import type { ConnectOptions } from "./connect.ts";
+import { withClient, withConnectOptions, type ConnectOptions } from "./connect.ts";
 import { within } from "./time-limit.ts";
 
 interface SnapshotOptions extends ConnectOptions {

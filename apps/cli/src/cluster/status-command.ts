@@ -1,19 +1,21 @@
 import type { RaftClient } from "@dt/raft";
-import { askNodes, describeDifference, describeUnderReplication } from "@dt/server";
-import type { HostPort, NodeReport } from "@dt/server";
-import type { Command } from "commander";
-import { Option } from "commander";
+import {
+  askNodes,
+  describeDifference,
+  describeUnderReplication,
+  type HostPort,
+  type NodeReport,
+} from "@dt/server";
+import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { CliExit } from "../exit-code.ts";
 import { formatJson, formatTable } from "../output.ts";
 import { print } from "../terminal.ts";
 import { registerTopCommand } from "../top/top-command.ts";
 import { nameGroups } from "./admin.ts";
-import { viewCluster } from "./cluster-view.ts";
-import type { ClusterView, NodeView } from "./cluster-view.ts";
+import { viewCluster, type ClusterView, type NodeView } from "./cluster-view.ts";
 import { registerGroupCommands } from "./groups-command.ts";
-import { withClient, withConnectOptions } from "./connect.ts";
-import type { ConnectOptions } from "./connect.ts";
+import { withClient, withConnectOptions, type ConnectOptions } from "./connect.ts";
 import { registerMemberCommands } from "./members-command.ts";
 import { registerNodeCommands } from "./nodes-command.ts";
 import { registerPairCommands } from "./pairs-command.ts";

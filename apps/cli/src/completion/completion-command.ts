@@ -1,10 +1,8 @@
-import { Argument } from "commander";
-import type { Command } from "commander";
+import { Argument, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { print } from "../terminal.ts";
 import { completeInBash } from "./bash.ts";
-import { outline } from "./command-outline.ts";
-import type { CommandOutline } from "./command-outline.ts";
+import { outline, type CommandOutline } from "./command-outline.ts";
 import { completeInFish } from "./fish.ts";
 import { completeInZsh } from "./zsh.ts";
 

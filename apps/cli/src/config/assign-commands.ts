@@ -1,14 +1,10 @@
-import { KvError, Releases } from "@dt/kv";
-import type { Assignment, ReleaseChange, ReleaseState } from "@dt/kv";
+import { KvError, Releases, type Assignment, type ReleaseChange, type ReleaseState } from "@dt/kv";
 import { CliError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
 import { withTree, withTreeToRead } from "../cluster/connect.ts";
-import { formatJson } from "../output.ts";
-import type { OutputFormat } from "../output.ts";
-import { print } from "../terminal.ts";
-import type { Terminal } from "../terminal.ts";
-import { confirm, targetOf } from "./publish-command.ts";
-import type { NoteOptions, TargetOptions } from "./publish-command.ts";
+import { formatJson, type OutputFormat } from "../output.ts";
+import { print, type Terminal } from "../terminal.ts";
+import { confirm, targetOf, type NoteOptions, type TargetOptions } from "./publish-command.ts";
 import { authorOf, describeAssignment } from "./release-text.ts";
 
 interface GrayOptions extends NoteOptions, TargetOptions {

@@ -1,5 +1,4 @@
-import { Argument, InvalidArgumentError } from "commander";
-import type { Command } from "commander";
+import { Argument, InvalidArgumentError, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { positiveInteger, withConnectOptions } from "../cluster/connect.ts";
 import { textOrJsonOption } from "../output.ts";

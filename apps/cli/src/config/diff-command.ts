@@ -1,13 +1,9 @@
-import { diffValues, Releases } from "@dt/kv";
-import type { StoredValues, ValueChange } from "@dt/kv";
+import { diffValues, Releases, type StoredValues, type ValueChange } from "@dt/kv";
 import type { CliContext } from "../cli-context.ts";
-import { withTreeToRead } from "../cluster/connect.ts";
-import type { ConnectOptions } from "../cluster/connect.ts";
+import { withTreeToRead, type ConnectOptions } from "../cluster/connect.ts";
 import { valueJson } from "../kv/value-json.ts";
-import { formatJson } from "../output.ts";
-import type { OutputFormat } from "../output.ts";
-import { print } from "../terminal.ts";
-import type { Terminal } from "../terminal.ts";
+import { formatJson, type OutputFormat } from "../output.ts";
+import { print, type Terminal } from "../terminal.ts";
 import { describeValues } from "./release-text.ts";
 
 interface DiffOptions extends ConnectOptions {

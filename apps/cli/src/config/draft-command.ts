@@ -1,15 +1,12 @@
-import { diffValues, Releases } from "@dt/kv";
-import type { DraftEdit, ReleaseState } from "@dt/kv";
+import { diffValues, Releases, type DraftEdit, type ReleaseState } from "@dt/kv";
 import { CliError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
-import { withTree, withTreeToRead } from "../cluster/connect.ts";
-import type { ConnectOptions } from "../cluster/connect.ts";
+import { withTree, withTreeToRead, type ConnectOptions } from "../cluster/connect.ts";
 import { readInput } from "../kv/value-input.ts";
 import type { OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";
 import { printChanges } from "./diff-command.ts";
-import { authorOf } from "./release-text.ts";
-import type { AuthorOptions } from "./release-text.ts";
+import { authorOf, type AuthorOptions } from "./release-text.ts";
 
 interface DraftOptions extends ConnectOptions, AuthorOptions {
   readonly file: Readonly<Record<string, string>>;

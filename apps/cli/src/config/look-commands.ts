@@ -1,11 +1,8 @@
-import { KvError, Releases } from "@dt/kv";
-import type { ReleaseChange, RunningInstance } from "@dt/kv";
+import { KvError, Releases, type ReleaseChange, type RunningInstance } from "@dt/kv";
 import type { CliContext } from "../cli-context.ts";
-import { withTreeToRead } from "../cluster/connect.ts";
-import type { ConnectOptions } from "../cluster/connect.ts";
+import { withTreeToRead, type ConnectOptions } from "../cluster/connect.ts";
 import { printable } from "../kv/node-text.ts";
-import { formatJson, formatTable } from "../output.ts";
-import type { OutputFormat } from "../output.ts";
+import { formatJson, formatTable, type OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";
 import { describeAssignment } from "./release-text.ts";
 

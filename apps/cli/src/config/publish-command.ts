@@ -1,19 +1,21 @@
-import { diffValues, Releases } from "@dt/kv";
-import type { GrayTarget, Release, ReleaseState, StoredValues } from "@dt/kv";
+import {
+  diffValues,
+  Releases,
+  type GrayTarget,
+  type Release,
+  type ReleaseState,
+  type StoredValues,
+} from "@dt/kv";
 import { CliError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
-import { withTree, withTreeToRead } from "../cluster/connect.ts";
-import type { ConnectOptions } from "../cluster/connect.ts";
+import { withTree, withTreeToRead, type ConnectOptions } from "../cluster/connect.ts";
 import { printable } from "../kv/node-text.ts";
-import { formatJson } from "../output.ts";
-import type { OutputFormat } from "../output.ts";
+import { formatJson, type OutputFormat } from "../output.ts";
 import { ask, canAsk } from "../prompt.ts";
-import { print } from "../terminal.ts";
-import type { Terminal } from "../terminal.ts";
+import { print, type Terminal } from "../terminal.ts";
 import { changeJson } from "./diff-command.ts";
 import { readDocuments } from "./documents.ts";
-import { authorOf, describeTarget, describeValues } from "./release-text.ts";
-import type { AuthorOptions } from "./release-text.ts";
+import { authorOf, describeTarget, describeValues, type AuthorOptions } from "./release-text.ts";
 
 export interface NoteOptions extends ConnectOptions, AuthorOptions {
   readonly comment: string;

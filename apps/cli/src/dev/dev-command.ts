@@ -1,6 +1,5 @@
 import { resolve } from "node:path";
-import { InvalidArgumentError } from "commander";
-import type { Command } from "commander";
+import { InvalidArgumentError, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { positiveInteger } from "../cluster/connect.ts";
 import { CliExit } from "../exit-code.ts";
@@ -8,8 +7,7 @@ import { print } from "../terminal.ts";
 import { DEFAULT_BASE_PORT, DEFAULT_DATA_DIR } from "../endpoints.ts";
 import { sendCommand } from "./control-port.ts";
 import { DEV_HELP } from "./dev-commands.ts";
-import { runDev } from "./run-dev.ts";
-import type { DevOptions } from "./run-dev.ts";
+import { runDev, type DevOptions } from "./run-dev.ts";
 
 const MAX_NODES = 9;
 const MAX_PORT = 65_535;

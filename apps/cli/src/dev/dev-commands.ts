@@ -1,5 +1,4 @@
-import { describeExit, formatAddress } from "@dt/server";
-import type { Cluster, ClusterNode } from "@dt/server";
+import { describeExit, formatAddress, type Cluster, type ClusterNode } from "@dt/server";
 import { CliError } from "../cli-error.ts";
 import { parseNodeId } from "../cluster/member-argument.ts";
 import { formatTable } from "../output.ts";

@@ -1,16 +1,21 @@
 import { relative, resolve } from "node:path";
 import { createInterface } from "node:readline";
-import { describeExit, formatAddress, readClusterFile, startCluster } from "@dt/server";
-import type { Cluster, ClusterNode, NodeExit } from "@dt/server";
+import {
+  describeExit,
+  formatAddress,
+  readClusterFile,
+  startCluster,
+  type Cluster,
+  type ClusterNode,
+  type NodeExit,
+} from "@dt/server";
 import { CliError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
 import { DEFAULT_BASE_PORT, DEFAULT_DATA_DIR } from "../endpoints.ts";
 import { CliExit } from "../exit-code.ts";
 import { describeFailure } from "../failure.ts";
-import { print } from "../terminal.ts";
-import type { Terminal } from "../terminal.ts";
-import { ControlPort } from "./control-port.ts";
-import type { Answer } from "./control-port.ts";
+import { print, type Terminal } from "../terminal.ts";
+import { ControlPort, type Answer } from "./control-port.ts";
 import { DevCommands } from "./dev-commands.ts";
 import { isInForeground } from "./foreground.ts";
 import { StopSignal } from "./stop-signal.ts";

@@ -1,8 +1,7 @@
 import type { CasExpectation } from "@dt/kv";
 import { CliError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
-import { withTree } from "../cluster/connect.ts";
-import type { WriteOptions } from "../cluster/connect.ts";
+import { withTree, type WriteOptions } from "../cluster/connect.ts";
 import type { OutputFormat } from "../output.ts";
 import { LastHeader } from "./last-header.ts";
 import { printWrite } from "./print-write.ts";

@@ -1,13 +1,10 @@
 import { nodeJson } from "@dt/server";
 import type { CliContext } from "../cli-context.ts";
-import { withTreeToRead } from "../cluster/connect.ts";
-import type { ConnectOptions } from "../cluster/connect.ts";
-import { formatJson } from "../output.ts";
-import type { OutputFormat } from "../output.ts";
+import { withTreeToRead, type ConnectOptions } from "../cluster/connect.ts";
+import { formatJson, type OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";
 import { describeChange, describeRemoval } from "./import-diff.ts";
-import { changesBetween } from "./tree-changes.ts";
-import type { NodeChange } from "./tree-changes.ts";
+import { changesBetween, type NodeChange } from "./tree-changes.ts";
 import { readState } from "./tree-state.ts";
 import { trimKey } from "./trim-key.ts";
 

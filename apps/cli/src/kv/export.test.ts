@@ -1,5 +1,4 @@
-import { KvClient, KvCommand } from "@dt/kv";
-import type { KvChannel, KvEntry, KvNode } from "@dt/kv";
+import { KvClient, KvCommand, type KvChannel, type KvEntry, type KvNode } from "@dt/kv";
 import { describe, expect, it } from "vitest";
 import { readStore } from "./export.ts";
 

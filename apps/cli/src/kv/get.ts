@@ -1,10 +1,8 @@
 import { nodeJson } from "@dt/server";
 import { CliError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
-import { withTreeToRead } from "../cluster/connect.ts";
-import type { ConnectOptions } from "../cluster/connect.ts";
-import { formatJson, formatTable } from "../output.ts";
-import type { OutputFormat } from "../output.ts";
+import { withTreeToRead, type ConnectOptions } from "../cluster/connect.ts";
+import { formatJson, formatTable, type OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";
 import { LastHeader } from "./last-header.ts";
 import { NODE_HEAD, nodeRow } from "./node-text.ts";

@@ -1,5 +1,4 @@
-import { Argument } from "commander";
-import type { Command } from "commander";
+import { Argument, type Command } from "commander";
 import { parsePause, parseSize } from "../amount.ts";
 import type { CliContext } from "../cli-context.ts";
 import { positiveInteger, withConnectOptions, withWriteOptions } from "../cluster/connect.ts";

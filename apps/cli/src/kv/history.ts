@@ -1,11 +1,8 @@
-import { KvError } from "@dt/kv";
-import type { KvClient, KvEvent, KvWatch } from "@dt/kv";
+import { KvError, type KvClient, type KvEvent, type KvWatch } from "@dt/kv";
 import { nodeJson } from "@dt/server";
 import type { CliContext } from "../cli-context.ts";
-import { withLastingTree } from "../cluster/connect.ts";
-import type { ConnectOptions } from "../cluster/connect.ts";
-import { formatJson, formatTable } from "../output.ts";
-import type { OutputFormat } from "../output.ts";
+import { withLastingTree, type ConnectOptions } from "../cluster/connect.ts";
+import { formatJson, formatTable, type OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";
 import { keyName, shortText } from "./node-text.ts";
 import { trimKey } from "./trim-key.ts";

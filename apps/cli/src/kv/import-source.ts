@@ -1,8 +1,6 @@
 import { CliError } from "../cli-error.ts";
-import { flattenTree } from "../tree/flatten-tree.ts";
-import type { StoredNode } from "../tree/flatten-tree.ts";
-import { formatOfFile, readTree } from "../tree/read-tree.ts";
-import type { SourceFormat } from "../tree/read-tree.ts";
+import { flattenTree, type StoredNode } from "../tree/flatten-tree.ts";
+import { formatOfFile, readTree, type SourceFormat } from "../tree/read-tree.ts";
 import { startReading } from "../tree/reading.ts";
 
 export interface SourceOptions {

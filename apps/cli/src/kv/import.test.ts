@@ -1,5 +1,4 @@
-import { KvClient } from "@dt/kv";
-import type { KvChannel, PutRequest } from "@dt/kv";
+import { KvClient, type KvChannel, type PutRequest } from "@dt/kv";
 import { RaftError } from "@dt/raft";
 import { describe, expect, it } from "vitest";
 import { CliExit } from "../exit-code.ts";

@@ -1,5 +1,4 @@
-import { KvError, MAX_BATCH_KEYS } from "@dt/kv";
-import type { BatchPutResult, KvClient } from "@dt/kv";
+import { KvError, MAX_BATCH_KEYS, type BatchPutResult, type KvClient } from "@dt/kv";
 import { RaftError } from "@dt/raft";
 import { CliError } from "../cli-error.ts";
 import { isCallError } from "../failure.ts";

@@ -1,9 +1,7 @@
 import { formatBytes, formatTime } from "../amount.ts";
 import type { CliContext } from "../cli-context.ts";
-import { withTree } from "../cluster/connect.ts";
-import type { WriteOptions } from "../cluster/connect.ts";
-import { formatJson } from "../output.ts";
-import type { OutputFormat } from "../output.ts";
+import { withTree, type WriteOptions } from "../cluster/connect.ts";
+import { formatJson, type OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";
 
 interface KeepOptions extends WriteOptions {

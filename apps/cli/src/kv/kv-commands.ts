@@ -1,9 +1,7 @@
-import { Argument, Option } from "commander";
-import type { Command } from "commander";
+import { Argument, Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { positiveInteger, withConnectOptions, withWriteOptions } from "../cluster/connect.ts";
-import { OUTPUT_FORMATS, textOrJsonOption } from "../output.ts";
-import type { OutputFormat } from "../output.ts";
+import { OUTPUT_FORMATS, textOrJsonOption, type OutputFormat } from "../output.ts";
 import { SOURCE_FORMATS } from "../tree/read-tree.ts";
 import { TREE_FORMATS } from "../tree/write-tree.ts";
 import { casKey } from "./cas.ts";

@@ -1,10 +1,15 @@
 import { hostname } from "node:os";
-import { acquireLock, KvElection, tryLock } from "@dt/kv";
-import type { KvClient, KvLeader, KvLock } from "@dt/kv";
+import {
+  acquireLock,
+  KvElection,
+  tryLock,
+  type KvClient,
+  type KvLeader,
+  type KvLock,
+} from "@dt/kv";
 import { CliError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
-import { withLastingTree } from "../cluster/connect.ts";
-import type { ConnectOptions } from "../cluster/connect.ts";
+import { withLastingTree, type ConnectOptions } from "../cluster/connect.ts";
 import { StopSignal } from "../dev/stop-signal.ts";
 import { CliExit } from "../exit-code.ts";
 import type { OutputFormat } from "../output.ts";

@@ -1,7 +1,6 @@
 import type { KvHeader } from "@dt/kv";
 import type { CliContext } from "../cli-context.ts";
-import { formatJson } from "../output.ts";
-import type { OutputFormat } from "../output.ts";
+import { formatJson, type OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";
 
 /** Says that a write is done, by its revision. */

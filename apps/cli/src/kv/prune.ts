@@ -1,5 +1,4 @@
-import { KvError } from "@dt/kv";
-import type { KvClient } from "@dt/kv";
+import { KvError, type KvClient } from "@dt/kv";
 import { CliError } from "../cli-error.ts";
 import type { Progress } from "../progress.ts";
 import { ask, canAsk } from "../prompt.ts";

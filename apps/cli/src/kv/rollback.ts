@@ -1,18 +1,13 @@
 import type { KvClient } from "@dt/kv";
 import { CliError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
-import { withTree } from "../cluster/connect.ts";
-import type { WriteOptions } from "../cluster/connect.ts";
-import { formatJson } from "../output.ts";
-import type { OutputFormat } from "../output.ts";
+import { withTree, type WriteOptions } from "../cluster/connect.ts";
+import { formatJson, type OutputFormat } from "../output.ts";
 import { ask, canAsk } from "../prompt.ts";
-import { print } from "../terminal.ts";
-import type { Terminal } from "../terminal.ts";
+import { print, type Terminal } from "../terminal.ts";
 import { changeJson, describeChanges } from "./diff.ts";
-import { planRollback } from "./rollback-plan.ts";
-import type { RollbackStep } from "./rollback-plan.ts";
-import { changesBetween } from "./tree-changes.ts";
-import type { NodeChange } from "./tree-changes.ts";
+import { planRollback, type RollbackStep } from "./rollback-plan.ts";
+import { changesBetween, type NodeChange } from "./tree-changes.ts";
 import { readState } from "./tree-state.ts";
 import { trimKey } from "./trim-key.ts";
 

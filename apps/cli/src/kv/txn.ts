@@ -1,8 +1,7 @@
 import { parseTxn, txnJson } from "@dt/server";
 import { CliError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
-import { withTree } from "../cluster/connect.ts";
-import type { WriteOptions } from "../cluster/connect.ts";
+import { withTree, type WriteOptions } from "../cluster/connect.ts";
 import { CliExit } from "../exit-code.ts";
 import { formatJson } from "../output.ts";
 import { print } from "../terminal.ts";

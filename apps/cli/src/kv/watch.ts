@@ -1,8 +1,7 @@
 import type { KvChange, KvEvent, WatchOptions } from "@dt/kv";
 import { nodeJson } from "@dt/server";
 import type { CliContext } from "../cli-context.ts";
-import { withLastingTree } from "../cluster/connect.ts";
-import type { ConnectOptions } from "../cluster/connect.ts";
+import { withLastingTree, type ConnectOptions } from "../cluster/connect.ts";
 import { StopSignal } from "../dev/stop-signal.ts";
 import type { OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";

@@ -1,8 +1,12 @@
 import { join } from "node:path";
 import { KvStateMachine, surveyTree } from "@dt/kv";
 import { EntryType, replayLog } from "@dt/raft";
-import { inspectLog, inspectSnapshots, readStoredSnapshot } from "@dt/raft-log-file";
-import type { ReadOnlyView } from "@dt/raft-log-file";
+import {
+  inspectLog,
+  inspectSnapshots,
+  readStoredSnapshot,
+  type ReadOnlyView,
+} from "@dt/raft-log-file";
 import { groupEntriesIn, type GroupEntry, isMetadataEntry, KV_GROUP_ID } from "@dt/server";
 import { surveySnapshot } from "../backup/survey.ts";
 

@@ -1,8 +1,7 @@
 import { join } from "node:path";
 import { BatchPutWalk, DIRECTORY_KINDS, EntryKind } from "@dt/kv";
 import { EntryType } from "@dt/raft";
-import { inspectLog } from "@dt/raft-log-file";
-import type { InspectedRecord } from "@dt/raft-log-file";
+import { inspectLog, type InspectedRecord } from "@dt/raft-log-file";
 import type { CliContext } from "../cli-context.ts";
 import { shortText } from "../kv/node-text.ts";
 import { print } from "../terminal.ts";

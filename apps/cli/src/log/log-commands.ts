@@ -1,5 +1,4 @@
-import { Option } from "commander";
-import type { Command } from "commander";
+import { Option, type Command } from "commander";
 import { KV_GROUP_ID } from "@dt/server";
 import type { CliContext } from "../cli-context.ts";
 import { positiveInteger } from "../cluster/connect.ts";

@@ -1,6 +1,13 @@
 import { basename, dirname } from "node:path";
-import { isSnapshotDamaged, RaftError } from "@dt/raft";
-import type { ConfigEntry, EntryBatch, LogState, SnapshotMeta, Write } from "@dt/raft";
+import {
+  isSnapshotDamaged,
+  RaftError,
+  type ConfigEntry,
+  type EntryBatch,
+  type LogState,
+  type SnapshotMeta,
+  type Write,
+} from "@dt/raft";
 import type { DataDirectory, FileLog, FileSnapshotStore } from "@dt/raft-log-file";
 import { type GroupEntry, PARTITION_KIND } from "@dt/server";
 import type { DroppedFiles, SaveMethod } from "./dropped-files.ts";

@@ -6,8 +6,13 @@ import { CliExit } from "../exit-code.ts";
 import { print } from "../terminal.ts";
 import { findDataDirectory, openDataDirectory } from "./data-directory.ts";
 import { DroppedFiles } from "./dropped-files.ts";
-import { forcedPlan, planRecovery } from "./recovery-plan.ts";
-import type { GroupPlan, RecoveryPlan, RecoveryRequest } from "./recovery-plan.ts";
+import {
+  forcedPlan,
+  planRecovery,
+  type GroupPlan,
+  type RecoveryPlan,
+  type RecoveryRequest,
+} from "./recovery-plan.ts";
 import { describeNextSteps, describePlan, sentenceOf } from "./recovery-text.ts";
 import { OfflineReplica } from "./offline-replica.ts";
 

@@ -1,8 +1,20 @@
-import { planForcedMembers, RaftError } from "@dt/raft";
-import type { Configuration, ForcedMembers, ForcedPlan, LogState, Member } from "@dt/raft";
+import {
+  planForcedMembers,
+  RaftError,
+  type Configuration,
+  type ForcedMembers,
+  type ForcedPlan,
+  type LogState,
+  type Member,
+} from "@dt/raft";
 import { LogError, openReadOnly, type ReadOnlyView, restoreStatus } from "@dt/raft-log-file";
-import { GroupRecords, KV_GROUP_ID, recoveredEntry, restartedEntry } from "@dt/server";
-import type { GroupEntry } from "@dt/server";
+import {
+  GroupRecords,
+  KV_GROUP_ID,
+  recoveredEntry,
+  restartedEntry,
+  type GroupEntry,
+} from "@dt/server";
 import { CliError } from "../cli-error.ts";
 import { type ClusterMetadata, readMetadata } from "./cluster-metadata.ts";
 import { OfflineReplica } from "./offline-replica.ts";

@@ -1,6 +1,5 @@
 import { relative } from "node:path";
-import { verifyLogs } from "@dt/raft-log-file";
-import type { LogVerification, VerifiedCopy } from "@dt/raft-log-file";
+import { verifyLogs, type LogVerification, type VerifiedCopy } from "@dt/raft-log-file";
 import type { CliContext } from "../cli-context.ts";
 import { CliExit } from "../exit-code.ts";
 import { formatJson, formatTable } from "../output.ts";

@@ -1,8 +1,7 @@
 import type { MqClient } from "@dt/mq";
 import { CliError } from "../cli-error.ts";
 import { StopSignal } from "../dev/stop-signal.ts";
-import { print } from "../terminal.ts";
-import type { Terminal } from "../terminal.ts";
+import { print, type Terminal } from "../terminal.ts";
 import type { ConsumeOptions } from "./consume.ts";
 import { formatMessage } from "./format-message.ts";
 import { reportRetries } from "./report-retries.ts";

@@ -1,9 +1,7 @@
-import { MqClient } from "@dt/mq";
-import type { Consumer, Place } from "@dt/mq";
+import { MqClient, type Consumer, type Place } from "@dt/mq";
 import { InvalidArgumentError } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { withClient } from "../cluster/connect.ts";
-import type { ConnectOptions } from "../cluster/connect.ts";
+import { withClient, type ConnectOptions } from "../cluster/connect.ts";
 import { print } from "../terminal.ts";
 import { consumeAsMember } from "./consume-as-member.ts";
 import { formatMessage } from "./format-message.ts";

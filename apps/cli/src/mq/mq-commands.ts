@@ -1,12 +1,9 @@
-import { Option } from "commander";
-import type { Command } from "commander";
+import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { positiveInteger, withConnectOptions } from "../cluster/connect.ts";
-import { consume, parseFrom, tail } from "./consume.ts";
-import type { ConsumeOptions, TailOptions } from "./consume.ts";
+import { consume, parseFrom, tail, type ConsumeOptions, type TailOptions } from "./consume.ts";
 import { parsePause } from "../amount.ts";
-import { collectHeader, INPUT_FORMATS, produce } from "./produce.ts";
-import type { ProduceOptions } from "./produce.ts";
+import { collectHeader, INPUT_FORMATS, produce, type ProduceOptions } from "./produce.ts";
 import { registerQueueCommands } from "./queue-commands.ts";
 import { registerConsumerGroupCommands } from "./group-commands.ts";
 import { registerTopicCommands } from "./topic-commands.ts";

@@ -1,5 +1,4 @@
-import { MqClient, MqCommand } from "@dt/mq";
-import type { Message, MqChannel } from "@dt/mq";
+import { MqClient, MqCommand, type Message, type MqChannel } from "@dt/mq";
 import { RaftError } from "@dt/raft";
 import { expect, it } from "vitest";
 import { CliError } from "../cli-error.ts";

@@ -1,20 +1,16 @@
 import { createReadStream } from "node:fs";
 import { resolve } from "node:path";
 import type { Readable } from "node:stream";
-import { asJob, MqClient, MqError } from "@dt/mq";
-import type { Message, Producer, StoredRun } from "@dt/mq";
+import { asJob, MqClient, MqError, type Message, type Producer, type StoredRun } from "@dt/mq";
 import { InvalidArgumentError } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
-import { withClient } from "../cluster/connect.ts";
-import type { ConnectOptions } from "../cluster/connect.ts";
+import { withClient, type ConnectOptions } from "../cluster/connect.ts";
 import { isCallError } from "../failure.ts";
 import { fileError } from "../kv/value-input.ts";
 import { formatJson } from "../output.ts";
-import { startCount } from "../progress.ts";
-import type { Progress } from "../progress.ts";
-import { print, readAll } from "../terminal.ts";
-import type { Terminal } from "../terminal.ts";
+import { startCount, type Progress } from "../progress.ts";
+import { print, readAll, type Terminal } from "../terminal.ts";
 
 export const INPUT_FORMATS = ["lines", "json", "whole"] as const;
 

@@ -1,14 +1,16 @@
 import { MqClient } from "@dt/mq";
-import { Option } from "commander";
-import type { Command } from "commander";
+import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { positiveInteger, withClient, withConnectOptions } from "../cluster/connect.ts";
-import type { ConnectOptions } from "../cluster/connect.ts";
+import {
+  positiveInteger,
+  withClient,
+  withConnectOptions,
+  type ConnectOptions,
+} from "../cluster/connect.ts";
 import { formatJson, formatTable } from "../output.ts";
 import { print } from "../terminal.ts";
 import { parsePause } from "../amount.ts";
-import { work } from "./work.ts";
-import type { WorkOptions } from "./work.ts";
+import { work, type WorkOptions } from "./work.ts";
 
 interface QueueOptions extends ConnectOptions {
   readonly output: "table" | "json";

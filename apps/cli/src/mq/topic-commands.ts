@@ -1,14 +1,20 @@
-import type { PartitionOptions, PartitionSummary } from "@dt/mq";
-import { MqError, resolvePartitionOptions } from "@dt/mq";
-import { describeUnderReplication, TopicDirectory } from "@dt/server";
-import type { ListedTopic } from "@dt/server";
-import { Option } from "commander";
-import type { Command } from "commander";
+import {
+  MqError,
+  resolvePartitionOptions,
+  type PartitionOptions,
+  type PartitionSummary,
+} from "@dt/mq";
+import { describeUnderReplication, TopicDirectory, type ListedTopic } from "@dt/server";
+import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
 import { adminOptions } from "../cluster/admin.ts";
-import { positiveInteger, withClient, withConnectOptions } from "../cluster/connect.ts";
-import type { ConnectOptions } from "../cluster/connect.ts";
+import {
+  positiveInteger,
+  withClient,
+  withConnectOptions,
+  type ConnectOptions,
+} from "../cluster/connect.ts";
 import { formatJson, formatTable } from "../output.ts";
 import { ask, canAsk } from "../prompt.ts";
 import { print } from "../terminal.ts";

@@ -1,10 +1,8 @@
-import { Option } from "commander";
-import type { Command } from "commander";
+import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { positiveInteger } from "../cluster/connect.ts";
 import { withSecurityOptions } from "../cluster/security-options.ts";
-import { replay } from "./replay.ts";
-import type { ReplayFlags } from "./replay.ts";
+import { replay, type ReplayFlags } from "./replay.ts";
 
 export function registerRpcCommands(program: Command, context: CliContext): void {
   const rpc = program.command("rpc").description("recorded traffic of rpc servers");

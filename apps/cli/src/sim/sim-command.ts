@@ -1,7 +1,6 @@
 import { availableParallelism } from "node:os";
 import { SEED_FOCUSES, type SeedFocus } from "@dt/raft/testing";
-import { Option } from "commander";
-import type { Command } from "commander";
+import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { positiveInteger } from "../cluster/connect.ts";
 import { replaySeed } from "./replay.ts";

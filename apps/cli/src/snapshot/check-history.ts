@@ -1,5 +1,4 @@
-import { recordHeaderCrc, recordOffset } from "@dt/raft";
-import type { LogState, RaftLog } from "@dt/raft";
+import { recordHeaderCrc, recordOffset, type LogState, type RaftLog } from "@dt/raft";
 import type { Identity } from "@dt/raft-log-file";
 import { CliError } from "../cli-error.ts";
 import type { SavedHead } from "./snapshot-file.ts";

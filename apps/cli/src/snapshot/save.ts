@@ -8,8 +8,7 @@ import {
   SnapshotError,
 } from "@dt/raft-log-file";
 import type { GroupEntry } from "@dt/server";
-import { describeOmissions, nameGroup } from "../backup/omissions.ts";
-import type { LeftOut } from "../backup/omissions.ts";
+import { describeOmissions, nameGroup, type LeftOut } from "../backup/omissions.ts";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
 import { findDataDirectory } from "../log/data-directory.ts";

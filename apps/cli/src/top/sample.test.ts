@@ -1,7 +1,6 @@
 import { expect, it } from "vitest";
 import { parseMetrics } from "./parse-metrics.ts";
-import { compare } from "./sample.ts";
-import type { NodeScrape } from "./sample.ts";
+import { compare, type NodeScrape } from "./sample.ts";
 import { formatSample } from "./view.ts";
 
 /** Counters after so many seconds, in which a node answered `calls` in about 10 ms. */

@@ -1,7 +1,6 @@
 import { formatAddress } from "@dt/server";
 import type { Member } from "@dt/raft";
-import { Interval, quantileMs } from "./interval.ts";
-import type { Scrape } from "./interval.ts";
+import { Interval, quantileMs, type Scrape } from "./interval.ts";
 
 /** One node at one moment, or why it says nothing. */
 export interface NodeScrape {

@@ -1,18 +1,19 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { RaftAdmin } from "@dt/raft";
-import type { Member, RaftClient } from "@dt/raft";
+import { RaftAdmin, type Member, type RaftClient } from "@dt/raft";
 import { createClient } from "@dt/rpc";
 import { errorCode, KV_GROUP_ID, MONITOR_COMMANDS, MonitorDefinition } from "@dt/server";
-import type { Command } from "commander";
-import { Option } from "commander";
+import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { positiveInteger, withClient, withConnectOptions } from "../cluster/connect.ts";
-import type { ConnectOptions } from "../cluster/connect.ts";
+import {
+  positiveInteger,
+  withClient,
+  withConnectOptions,
+  type ConnectOptions,
+} from "../cluster/connect.ts";
 import { formatJson } from "../output.ts";
 import { print } from "../terminal.ts";
 import { parseMetrics } from "./parse-metrics.ts";
-import { compare } from "./sample.ts";
-import type { NodeScrape } from "./sample.ts";
+import { compare, type NodeScrape } from "./sample.ts";
 import { formatSample } from "./view.ts";
 
 interface TopOptions extends ConnectOptions {

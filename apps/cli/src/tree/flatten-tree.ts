@@ -1,9 +1,14 @@
 import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "@dt/kv";
-import { EMPTY_LIST, encodeLeaf } from "./leaf-text.ts";
-import type { Leaf } from "./leaf-text.ts";
+import { EMPTY_LIST, encodeLeaf, type Leaf } from "./leaf-text.ts";
 import { itemSegment, keySegment } from "./key-segment.ts";
-import { isTreeList, isTreeMap } from "./tree.ts";
-import type { Exact, Tree, TreeMap, TreeProblem } from "./tree.ts";
+import {
+  isTreeList,
+  isTreeMap,
+  type Exact,
+  type Tree,
+  type TreeMap,
+  type TreeProblem,
+} from "./tree.ts";
 
 /** One thing to store: a value, or a directory where the document has a map without keys. */
 export type StoredNode =

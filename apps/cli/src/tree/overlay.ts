@@ -1,5 +1,4 @@
-import { isTreeMap } from "./tree.ts";
-import type { MapKey, Tree } from "./tree.ts";
+import { isTreeMap, type MapKey, type Tree } from "./tree.ts";
 
 /**
  * One document laid over another: maps are joined, and of anything else the upper one counts. `onReplaced` hears each path

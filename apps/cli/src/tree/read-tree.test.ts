@@ -1,9 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { flattenTree } from "./flatten-tree.ts";
-import { formatOfFile, readTree } from "./read-tree.ts";
-import type { SourceFormat } from "./read-tree.ts";
-import { startReading } from "./reading.ts";
-import type { Reading } from "./reading.ts";
+import { formatOfFile, readTree, type SourceFormat } from "./read-tree.ts";
+import { startReading, type Reading } from "./reading.ts";
 
 function read(
   input: string | Buffer,

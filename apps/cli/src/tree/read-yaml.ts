@@ -1,12 +1,21 @@
 import { isUtf8 } from "node:buffer";
-import { isAlias, isMap, isScalar, isSeq, LineCounter, parseAllDocuments } from "yaml";
-import type { Alias, Document, Node, Scalar as YamlScalar } from "yaml";
+import {
+  isAlias,
+  isMap,
+  isScalar,
+  isSeq,
+  LineCounter,
+  parseAllDocuments,
+  type Alias,
+  type Document,
+  type Node,
+  type Scalar as YamlScalar,
+} from "yaml";
 import { exactKey } from "./key-segment.ts";
 import { leafOf } from "./leaf-text.ts";
 import type { Reading } from "./reading.ts";
 import { typedNumber } from "./scalar-text.ts";
-import { isTreeList, isTreeMap } from "./tree.ts";
-import type { MapKey, Tree } from "./tree.ts";
+import { isTreeList, isTreeMap, type MapKey, type Tree } from "./tree.ts";
 
 const STRING_TAG = "tag:yaml.org,2002:str";
 /** Words of YAML 1.2 that stand for a value; `yes` is text in YAML 1.1, too. */

@@ -1,8 +1,7 @@
 import { toJsonKey, toJsonTag } from "./json-tags.ts";
 import { keyText } from "./key-segment.ts";
 import { plainText } from "./scalar-text.ts";
-import { isTreeList, isTreeMap } from "./tree.ts";
-import type { Tree, TreeMap, TreeProblem } from "./tree.ts";
+import { isTreeList, isTreeMap, type Tree, type TreeMap, type TreeProblem } from "./tree.ts";
 
 const INDENT = "  ";
 

@@ -1,6 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { Document, Scalar, visit } from "yaml";
-import type { ScalarTag } from "yaml";
+import { Document, Scalar, visit, type ScalarTag } from "yaml";
 import { AMBIGUOUS } from "./ambiguous-text.ts";
 import type { Tree } from "./tree.ts";
 

@@ -2,15 +2,13 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { parse, stringify } from "yaml";
 import { buildTree } from "../../src/tree/build-tree.ts";
-import { flattenTree } from "../../src/tree/flatten-tree.ts";
-import type { StoredNode } from "../../src/tree/flatten-tree.ts";
+import { flattenTree, type StoredNode } from "../../src/tree/flatten-tree.ts";
 import { decodeLeaf, encodeLeaf, leafOf } from "../../src/tree/leaf-text.ts";
 import { keyOfText, keySegment, readSegment } from "../../src/tree/key-segment.ts";
 import { readTree } from "../../src/tree/read-tree.ts";
 import { startReading } from "../../src/tree/reading.ts";
 import type { Tree, TreeProblem } from "../../src/tree/tree.ts";
-import { writeTree } from "../../src/tree/write-tree.ts";
-import type { TreeFormat } from "../../src/tree/write-tree.ts";
+import { writeTree, type TreeFormat } from "../../src/tree/write-tree.ts";
 
 const CHARACTERS = "0123456789.-+eE@%/:#'\"{}[]&*!|>, \n\t~_x".split("");
 const SCALAR_LOOKS =

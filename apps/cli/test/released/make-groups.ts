@@ -1,8 +1,7 @@
 // Fills the logs of many groups at once, prints what they hold and kills itself, so that their last flushes are in the
 // journal only: node make-groups.js DIRECTORY
 import { writeSync } from "node:fs";
-import { RaftServer } from "@dt/raft";
-import type { RaftGroup } from "@dt/raft";
+import { RaftServer, type RaftGroup } from "@dt/raft";
 import { DataDirectory } from "@dt/raft-log-file";
 import { SummingMachine } from "./summing-machine.ts";
 

@@ -4,8 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { KvClient, KvError } from "@dt/kv";
 import { asJob, MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
-import { GroupDirectory, startCluster } from "@dt/server";
-import type { Cluster } from "@dt/server";
+import { GroupDirectory, startCluster, type Cluster } from "@dt/server";
 import { FLAT_GROUP_ID, LEASE_ID, readServices, runDt, SERVICE_SETTINGS } from "./kept-services.ts";
 import { packDirectory } from "./packed-directory.ts";
 

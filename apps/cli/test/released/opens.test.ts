@@ -10,8 +10,11 @@ import {
   RECORD_HEADER_BYTES,
   recordLength,
   storedBytes,
+  type Member,
+  type RaftGroup,
+  type RaftLog,
+  type SnapshotStore,
 } from "@dt/raft";
-import type { Member, RaftGroup, RaftLog, SnapshotStore } from "@dt/raft";
 import { adoptCopy, DataDirectory, nodeFileSystem, readIdentity } from "@dt/raft-log-file";
 import { freePorts } from "@dt/raft/testing";
 import { RecordingReader } from "@dt/rpc";
