@@ -12,7 +12,7 @@ import { registerMqCommands } from "./mq/mq-commands.ts";
 import { registerLogCommands } from "./log/log-commands.ts";
 import { registerRpcCommands } from "./rpc/rpc-commands.ts";
 import { registerSnapshotCommands } from "./snapshot/snapshot-commands.ts";
-import { registerServerCommand } from "./server-command.ts";
+import { runServer } from "@dt/server";
 
 const EXIT_CODES = `
 Exit codes: 0 done, 1 failed or refused, 2 wrong arguments or input, 3 not found, 4 compare failed,
@@ -74,4 +74,16 @@ function adopt(command: Command, context: CliContext): void {
   for (const child of command.commands) {
     adopt(child, context);
   }
+}
+
+function registerServerCommand(program: Command, context: CliContext): void {
+  program
+    .command("server")
+    .description("run one node from its configuration file (see dt server --help)")
+    .argument("[arguments...]")
+    .helpOption(false)
+    .allowUnknownOption()
+    .action(async (argv: string[]) => {
+      context.exitCode = await runServer(argv);
+    });
 }

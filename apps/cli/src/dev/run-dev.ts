@@ -17,8 +17,8 @@ import { describeFailure } from "../failure.ts";
 import { print, type Terminal } from "../terminal.ts";
 import { ControlPort, type Answer } from "./control-port.ts";
 import { DevCommands } from "./dev-commands.ts";
-import { isInForeground } from "./foreground.ts";
 import { StopSignal } from "./stop-signal.ts";
+import { execFileSync } from "node:child_process";
 
 export interface DevOptions {
   readonly nodes?: number;
@@ -163,4 +163,19 @@ function describeEnd(terminal: Terminal, node: ClusterNode, exit: NodeExit): str
     `dt: node ${node.nodeId} ${describeExit(exit)}; the other nodes go on. See ${logFile}.\n` +
     `  To start it again: npx dt dev start ${node.nodeId}\n`
   );
+}
+
+/** Whether what is typed at the terminal of this process is for it: not when a shell runs it in the background. */
+function isInForeground(): boolean {
+  try {
+    const groups = execFileSync("ps", ["-o", "pgid=,tpgid=", "-p", String(process.pid)], {
+      encoding: "utf8",
+      stdio: ["ignore", "pipe", "ignore"],
+    });
+    const [own, ofTerminal] = groups.trim().split(/\s+/u);
+    return own !== undefined && own === ofTerminal;
+  } catch {
+    // Without ps nobody can tell: commands of other terminals are taken all the same.
+    return false;
+  }
 }

@@ -1,13 +1,46 @@
 import { Argument, type Command } from "commander";
-import { parsePause, parseSize } from "../amount.ts";
+import { parsePause, parseSize, formatBytes, formatTime } from "../amount.ts";
 import type { CliContext } from "../cli-context.ts";
-import { positiveInteger, withConnectOptions, withWriteOptions } from "../cluster/connect.ts";
-import { textOrJsonOption } from "../output.ts";
+import {
+  positiveInteger,
+  withConnectOptions,
+  withWriteOptions,
+  withTree,
+  type WriteOptions,
+} from "../cluster/connect.ts";
+import { textOrJsonOption, formatJson, type OutputFormat } from "../output.ts";
 import { diffTree } from "./diff.ts";
 import { showHistory } from "./history.ts";
-import { keepHistory } from "./keep.ts";
 import { rollBack } from "./rollback.ts";
 import { drawTree } from "./tree.ts";
+import { print } from "../terminal.ts";
+
+interface KeepOptions extends WriteOptions {
+  readonly revisions?: number;
+  readonly age?: number;
+  readonly bytes?: number;
+  readonly output: OutputFormat;
+}
+
+/** Changes how much of its history the tree keeps, and says what that is now. */
+async function keepHistory(
+  context: CliContext,
+  { revisions, age, bytes, ...options }: KeepOptions,
+): Promise<void> {
+  const limits = {
+    ...(revisions === undefined ? {} : { revisions }),
+    ...(age === undefined ? {} : { ageMs: age }),
+    ...(bytes === undefined ? {} : { bytes }),
+  };
+  const kept = await withTree(context, options, (tree) => tree.keepHistory(limits));
+  const [time, size] = [formatTime(kept.ageMs), formatBytes(kept.bytes)];
+  const text =
+    options.output === "json"
+      ? formatJson(kept)
+      : `the last ${kept.revisions} revisions and those of ${time} are kept, up to ${size}\n` +
+        `the oldest one is ${kept.oldestRevision}\n`;
+  await print(context.terminal.stdout, text);
+}
 
 const REVISION = new Argument("<revision>", "a write of the past, see dt kv history").argParser(
   positiveInteger,

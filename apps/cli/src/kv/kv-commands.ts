@@ -4,8 +4,8 @@ import { positiveInteger, withConnectOptions, withWriteOptions } from "../cluste
 import { OUTPUT_FORMATS, textOrJsonOption, type OutputFormat } from "../output.ts";
 import { SOURCE_FORMATS } from "../tree/read-tree.ts";
 import { TREE_FORMATS } from "../tree/write-tree.ts";
-import { casKey } from "./cas.ts";
-import { deleteKey } from "./delete.ts";
+import { casKey } from "./put.ts";
+import { deleteKey } from "./put.ts";
 import { exportTree } from "./export.ts";
 import { getKey } from "./get.ts";
 import { registerHistoryCommands } from "./history-commands.ts";
@@ -13,7 +13,7 @@ import { importTree } from "./import-command.ts";
 import { listKeys } from "./list.ts";
 import { elect, runLocked } from "./lock.ts";
 import { putKey } from "./put.ts";
-import { runTxn } from "./txn.ts";
+import { runTxn } from "./put.ts";
 import { watchKey } from "./watch.ts";
 
 const KEY = new Argument("<key>", "names separated by slashes, such as app/db/host");

@@ -1,9 +1,81 @@
 import type { CliContext } from "../cli-context.ts";
 import { withTree, type WriteOptions } from "../cluster/connect.ts";
-import type { OutputFormat } from "../output.ts";
 import { LastHeader } from "./last-header.ts";
-import { printWrite } from "./print-write.ts";
-import { readValue } from "./value-input.ts";
+import { readValue, readInput } from "./value-input.ts";
+import type { KvHeader, CasExpectation } from "@dt/kv";
+import { formatJson, type OutputFormat } from "../output.ts";
+import { print } from "../terminal.ts";
+import { CliError } from "../cli-error.ts";
+import { parseTxn, txnJson } from "@dt/server";
+import { CliExit } from "../exit-code.ts";
+
+interface CasOptions extends WriteOptions {
+  readonly file?: string;
+  readonly expectValue?: string;
+  readonly expectRevision?: number;
+  readonly expectAbsent: boolean;
+  readonly output: OutputFormat;
+}
+
+export async function casKey(
+  context: CliContext,
+  key: string,
+  argument: string | undefined,
+  options: CasOptions,
+): Promise<void> {
+  const expected = expectationOf(options);
+  const value = await readValue(context.terminal, argument, options.file);
+  const last = new LastHeader();
+  const result = await withTree(context, options, (tree) => tree.cas(key, expected, value, last));
+  if (!result.isSwapped) {
+    throw new CliError({ code: "DT_CLI_COMPARE_FAILED", key, modRevision: result.modRevision });
+  }
+  await printWrite(context, options.output, key, result.revision, last.header);
+}
+
+function expectationOf(options: CasOptions): CasExpectation {
+  const { expectValue, expectRevision, expectAbsent } = options;
+  const expectations: CasExpectation[] = [];
+  if (expectValue !== undefined) {
+    expectations.push({ value: expectValue });
+  }
+  if (expectRevision !== undefined) {
+    expectations.push({ revision: expectRevision });
+  }
+  if (expectAbsent) {
+    expectations.push({ value: null });
+  }
+  const [only] = expectations;
+  if (only === undefined || expectations.length > 1) {
+    throw new CliError({
+      code: "DT_CLI_USAGE",
+      message: "give one of --expect-value, --expect-revision and --expect-absent",
+    });
+  }
+  return only;
+}
+
+interface DeleteOptions extends WriteOptions {
+  readonly recursive: boolean;
+  readonly output: OutputFormat;
+}
+
+export async function deleteKey(
+  context: CliContext,
+  key: string,
+  options: DeleteOptions,
+): Promise<void> {
+  const { recursive, output } = options;
+  const last = new LastHeader();
+  const { onHeader } = last;
+  const revision = await withTree(context, options, (tree) =>
+    tree.delete(key, { recursive, onHeader }),
+  );
+  if (revision === 0) {
+    throw new CliError({ code: "DT_CLI_NOT_FOUND", key });
+  }
+  await printWrite(context, output, key, revision, last.header);
+}
 
 interface PutOptions extends WriteOptions {
   readonly file?: string;
@@ -20,4 +92,41 @@ export async function putKey(
   const last = new LastHeader();
   const revision = await withTree(context, options, (tree) => tree.put(key, value, last));
   await printWrite(context, options.output, key, revision, last.header);
+}
+
+/** Says that a write is done, by its revision. */
+function printWrite(
+  { terminal }: CliContext,
+  output: OutputFormat,
+  key: string,
+  revision: number,
+  header: KvHeader | null,
+): Promise<void> {
+  switch (output) {
+    case "json":
+      return print(terminal.stdout, formatJson({ key, revision, header }));
+    case "raw":
+      return print(terminal.stdout, `${revision}\n`);
+    case "table":
+      return print(terminal.stdout, `revision ${revision}\n`);
+  }
+}
+
+/** Carries out the transaction in a file of JSON. */
+export async function runTxn(
+  context: CliContext,
+  file: string,
+  options: WriteOptions,
+): Promise<void> {
+  const { terminal } = context;
+  const txn = parseTxn(await readInput(terminal, file));
+  if (typeof txn === "string") {
+    throw new CliError({ code: "DT_CLI_FILE", file, reason: txn });
+  }
+  const last = new LastHeader();
+  const result = await withTree(context, options, (tree) => tree.txn(txn, last));
+  await print(terminal.stdout, formatJson({ ...txnJson(txn, result), header: last.header }));
+  if (!result.isSuccess) {
+    context.exitCode = CliExit.compareFailed;
+  }
 }

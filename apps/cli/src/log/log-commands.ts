@@ -2,12 +2,15 @@ import { Option, type Command } from "commander";
 import { KV_GROUP_ID } from "@dt/server";
 import type { CliContext } from "../cli-context.ts";
 import { positiveInteger } from "../cluster/connect.ts";
-import { adoptDirectory } from "./adopt.ts";
 import { collectMembers } from "../cluster/member-argument.ts";
 import { dumpLog } from "./dump.ts";
 import { recoverNode } from "./recover.ts";
 import { repairDirectory } from "./repair.ts";
 import { verifyDirectories } from "./verify.ts";
+import { adoptCopy, isCopy } from "@dt/raft-log-file";
+import { CliExit } from "../exit-code.ts";
+import { print } from "../terminal.ts";
+import { findDataDirectory } from "./data-directory.ts";
 
 export function registerLogCommands(program: Command, context: CliContext): void {
   const log = program
@@ -99,4 +102,26 @@ function outputOption(): Option {
   return new Option("-o, --output <format>", "how to print")
     .choices(["table", "json"])
     .default("table");
+}
+
+/** Makes a copy of a node's data directory the node's own. Ends with 1 when it is one and nothing was done. */
+async function adoptDirectory(
+  context: CliContext,
+  name: string,
+  { yes }: { readonly yes: boolean },
+): Promise<void> {
+  const { cwd, stdout } = context.terminal;
+  const directory = findDataDirectory(cwd, name);
+  if (!(await isCopy(directory))) {
+    await print(stdout, "no copy: there is nothing to do\n");
+  } else if (yes) {
+    await adoptCopy(directory);
+    await print(stdout, "adopted: a node may start with it\n");
+  } else {
+    context.exitCode = CliExit.failed;
+    await print(
+      stdout,
+      "a copy, which has forgotten what its node promised since; when the original is gone for good, take it over with --yes\n",
+    );
+  }
 }

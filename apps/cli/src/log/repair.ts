@@ -1,13 +1,20 @@
-import { type LogRepair, planRepair, type RepairReport, repairLogs } from "@dt/raft-log-file";
+import {
+  planRepair,
+  repairLogs,
+  nodeFileSystem,
+  type LogRepair,
+  type RepairReport,
+} from "@dt/raft-log-file";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
 import { CliExit } from "../exit-code.ts";
 import { formatJson, formatTable } from "../output.ts";
 import { print } from "../terminal.ts";
-import { findDataDirectory } from "./data-directory.ts";
+import { findDataDirectory, openDataDirectory } from "./data-directory.ts";
 import { DroppedFiles } from "./dropped-files.ts";
-import { keepWhole, lossOf } from "./keep-whole.ts";
 import { withSegmentBar } from "./segment-bar.ts";
+import { GroupRecords } from "@dt/server";
+import { OfflineReplica } from "./offline-replica.ts";
 
 interface RepairOptions {
   readonly dryRun: boolean;
@@ -105,4 +112,33 @@ function stateOf(group: LogRepair, isDone: boolean): string {
     return `entries ${ranges.join(", ")} are damaged: the node gets them from others when it starts; where no other member has them, see --keep-whole`;
   }
   return needsWork(group) ? (isDone ? "repaired" : "to be repaired") : "good";
+}
+
+/** What is given up when the damaged entries of these groups are dropped; names them, so that it is not confirmed by habit. */
+function lossOf(groups: readonly LogRepair[]): string {
+  return groups
+    .filter(({ damaged }) => damaged.length > 0)
+    .map(
+      ({ groupId, damaged }) =>
+        `group ${groupId} loses all entries from ${damaged[0]?.firstIndex} on`,
+    )
+    .join(", ");
+}
+
+/** Drops the damaged entries of each group, and the entries that depend on them: no other member has them. */
+async function keepWhole(
+  path: string,
+  groups: readonly LogRepair[],
+  dropped: DroppedFiles,
+): Promise<void> {
+  const data = await openDataDirectory(path);
+  try {
+    const records = await new GroupRecords(data, nodeFileSystem).read();
+    for (const { groupId } of groups.filter(({ damaged }) => damaged.length > 0)) {
+      const entry = records.get(groupId)?.entry ?? null;
+      await OfflineReplica.use(data, groupId, entry, (replica) => replica.dropDamage(dropped));
+    }
+  } finally {
+    await data.close();
+  }
 }
