@@ -3,8 +3,8 @@ import { RaftError } from "@dt/raft";
 import { RpcError, Status } from "@dt/rpc";
 import { describe, expect, it } from "vitest";
 import { CliError } from "./cli-error.ts";
-import { CallFailure } from "./cluster/call-failure.ts";
-import type { ClusterView, NodeView } from "./cluster/cluster-view.ts";
+import { CallFailure } from "./client/call-failure.ts";
+import type { ClusterView, NodeView } from "./client/cluster-view.ts";
 import { CliExit } from "./exit-code.ts";
 import { describeFailure } from "./failure.ts";
 

@@ -6,8 +6,8 @@ import { RpcError } from "@dt/rpc";
 import { ServerError } from "@dt/server";
 import { InvalidArgumentError } from "commander";
 import { CliError, type CliFault } from "./cli-error.ts";
-import { CallFailure } from "./cluster/call-failure.ts";
-import type { ClusterView } from "./cluster/cluster-view.ts";
+import { CallFailure } from "./client/call-failure.ts";
+import type { ClusterView } from "./client/cluster-view.ts";
 import { CliExit } from "./exit-code.ts";
 
 /** What a failed command tells its user. */

@@ -4,10 +4,10 @@ import { passwordIn } from "@dt/server";
 import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
-import { fileError, readInput } from "../kv/value-input.ts";
+import { fileError, readInput } from "../input.ts";
 import { askSecrets, canAsk } from "../prompt.ts";
 import { print, readLine, type Terminal } from "../terminal.ts";
-import { registerRightsCommands } from "./rights-commands.ts";
+import { registerRightsCommands } from "./permission-commands.ts";
 
 const TOKEN_BYTES = 32;
 /** A line of those files that begins with # is a comment. */

@@ -1,7 +1,7 @@
 import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { withConnectOptions } from "../cluster/connect.ts";
-import { parseNodeId } from "../cluster/member-argument.ts";
+import { withConnectOptions } from "../client/connect.ts";
+import { parseNodeId } from "../arguments.ts";
 import { restoreBackup } from "./restore.ts";
 import { parseMembers } from "./restored-members.ts";
 import { saveBackup } from "./save.ts";

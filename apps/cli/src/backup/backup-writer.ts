@@ -8,7 +8,7 @@ import {
 } from "../snapshot/snapshot-file.ts";
 import type { Terminal } from "../terminal.ts";
 import type { GroupWarning, LeftOut, NamedGroup } from "./omissions.ts";
-import type { SentPart } from "./sending-node.ts";
+import type { SentPart } from "./source-node.ts";
 import { startProgress, type Progress } from "../progress.ts";
 import { watched } from "../snapshot/save.ts";
 

@@ -13,7 +13,7 @@ import { checkNew, makeDataDirectory, type NewGroupData, type NewPart } from "./
 import { describeOmissions, NEVER_SAVED, type Omissions } from "./omissions.ts";
 import { firstConfiguration, formatMembers } from "./restored-members.ts";
 import { joined, RenewedLog } from "./saved-log.ts";
-import { surveyBackup, type BackupSurvey, type SurveyedGroup } from "./survey.ts";
+import { surveyBackup, type BackupSurvey, type SurveyedGroup } from "./scan.ts";
 
 const CHUNK_BYTES = 64 << 10;
 

@@ -1,7 +1,7 @@
 import { encodeConfigPayload, type Member } from "@dt/raft";
 import { formatAddress } from "@dt/server";
 import { InvalidArgumentError } from "commander";
-import { parseMember } from "../cluster/member-argument.ts";
+import { parseMember } from "../arguments.ts";
 
 /** `1=host:port,2=host:port`, in the order of the ids. */
 export function parseMembers(text: string): readonly Member[] {

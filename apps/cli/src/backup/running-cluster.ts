@@ -2,7 +2,7 @@ import { MqError } from "@dt/mq";
 import type { RaftClient } from "@dt/raft";
 import type { ClientOptions } from "@dt/rpc";
 import { ClusterAdmin, KV_GROUP_ID, TopicDirectory, type HostPort } from "@dt/server";
-import type { TimeLimit } from "../cluster/time-limit.ts";
+import type { TimeLimit } from "../client/time-limit.ts";
 import { nameCall } from "../failure.ts";
 import {
   reportGroup,
@@ -12,7 +12,7 @@ import {
   type SavedCluster,
 } from "./backup-writer.ts";
 import { UNKNOWN_GROUP, type NamedGroup } from "./omissions.ts";
-import { firstToSend, type Wanted } from "./sending-node.ts";
+import { firstToSend, type Wanted } from "./source-node.ts";
 import { chooseGroups, type ChosenGroups, type WantedGroups } from "./wanted-groups.ts";
 
 export interface RunningCluster {

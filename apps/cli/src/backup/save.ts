@@ -2,9 +2,9 @@ import { access, open, rename, rm, type FileHandle } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
-import { CallFailure } from "../cluster/call-failure.ts";
-import { withClient, type ConnectOptions } from "../cluster/connect.ts";
-import { resolveSecurity } from "../cluster/security-options.ts";
+import { CallFailure } from "../client/call-failure.ts";
+import { withClient, type ConnectOptions } from "../client/connect.ts";
+import { resolveSecurity } from "../client/security-options.ts";
 import { CliExit } from "../exit-code.ts";
 import { adviceOn, nameCall } from "../failure.ts";
 import { findDataDirectory } from "../log/data-directory.ts";
@@ -15,9 +15,9 @@ import { BackupWriter, type SavedCluster } from "./backup-writer.ts";
 import { syncDirectory } from "./new-directory.ts";
 import { byTopic, describeOmissions, messagesOf, type LeftOutMessages } from "./omissions.ts";
 import { saveRunning } from "./running-cluster.ts";
-import { isPassing } from "./sending-node.ts";
+import { isPassing } from "./source-node.ts";
 import { saveStopped, UNREADABLE_GROUP } from "./stopped-cluster.ts";
-import { readPartition } from "./survey.ts";
+import { readPartition } from "./scan.ts";
 import type { WantedGroups } from "./wanted-groups.ts";
 
 export interface SaveOptions extends ConnectOptions, WantedGroups {

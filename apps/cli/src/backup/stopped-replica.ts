@@ -3,7 +3,7 @@ import { CoordinatorState, PartitionState } from "@dt/mq";
 import { replayLog, type LogState, type SnapshotMeta, type StateMachine } from "@dt/raft";
 import type { DataDirectory, FileLog, FileSnapshotStore } from "@dt/raft-log-file";
 import { backupParts, PARTITION_KIND } from "@dt/server";
-import { partsOf, type SentPart } from "./sending-node.ts";
+import { partsOf, type SentPart } from "./source-node.ts";
 
 /** An entry of a log. */
 export interface Position {

@@ -5,7 +5,7 @@ import { formatJson, formatTable } from "../output.ts";
 import { SnapshotFile } from "../snapshot/snapshot-file.ts";
 import { print } from "../terminal.ts";
 import { describeOmissions, NEVER_SAVED } from "./omissions.ts";
-import { surveyBackup, type BackupSurvey } from "./survey.ts";
+import { surveyBackup, type BackupSurvey } from "./scan.ts";
 
 interface VerifyOptions {
   readonly output: "table" | "json";

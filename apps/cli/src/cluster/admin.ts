@@ -10,7 +10,7 @@ import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
 import { CliExit } from "../exit-code.ts";
 import { ask, canAsk } from "../prompt.ts";
-import { withClient, withConnectOptions, type ConnectOptions } from "./connect.ts";
+import { withClient, withConnectOptions, type ConnectOptions } from "../client/connect.ts";
 
 export interface AdminCommandOptions extends ConnectOptions {
   readonly output: "table" | "json";

@@ -13,8 +13,8 @@ import { formatJson, formatTable } from "../output.ts";
 import { ask, canAsk } from "../prompt.ts";
 import { print } from "../terminal.ts";
 import { adminCommand, lookAnyway, withAdmin, type AdminCommandOptions } from "./admin.ts";
-import { positiveInteger } from "./connect.ts";
-import { parseNodeId } from "./member-argument.ts";
+import { positiveInteger } from "../client/connect.ts";
+import { parseNodeId } from "../arguments.ts";
 
 interface AddOptions extends AdminCommandOptions {
   readonly kind: string;

@@ -6,10 +6,10 @@ import { describeFailure, isCallError } from "../failure.ts";
 import { formatJson, formatTable } from "../output.ts";
 import { print, type Terminal } from "../terminal.ts";
 import { adminCommand, adminOptions, warn, withAdmin, type AdminCommandOptions } from "./admin.ts";
-import { positiveInteger, withClient } from "./connect.ts";
-import { collectMembers, parseMember, parseNodeId } from "./member-argument.ts";
+import { positiveInteger, withClient } from "../client/connect.ts";
+import { collectMembers, parseMember, parseNodeId } from "../arguments.ts";
 import { describeMembers, type MemberView } from "./member-list.ts";
-import type { TimeLimit } from "./time-limit.ts";
+import type { TimeLimit } from "../client/time-limit.ts";
 
 interface GroupOptions extends AdminCommandOptions {
   readonly group: number;

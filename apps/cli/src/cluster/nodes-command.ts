@@ -15,8 +15,8 @@ import { describeFailure, nameCall } from "../failure.ts";
 import { formatJson, formatTable } from "../output.ts";
 import { print } from "../terminal.ts";
 import { adminCommand, lookAnyway, warn, withAdmin, type AdminCommandOptions } from "./admin.ts";
-import { positiveInteger, withClient } from "./connect.ts";
-import { parseMember, parseNodeId } from "./member-argument.ts";
+import { positiveInteger, withClient } from "../client/connect.ts";
+import { parseMember, parseNodeId } from "../arguments.ts";
 import { adviceOnLate } from "./members-command.ts";
 
 interface StepOptions extends AdminCommandOptions {

@@ -3,7 +3,7 @@ import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
 import { adminCommand, adminOptions, warn } from "./admin.ts";
-import { positiveInteger, withClient } from "./connect.ts";
+import { positiveInteger, withClient } from "../client/connect.ts";
 import { printRows, type SureOptions } from "./groups-command.ts";
 
 interface ReplicasOptions extends SureOptions {

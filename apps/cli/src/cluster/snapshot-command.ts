@@ -2,12 +2,12 @@ import { formatAddress, KV_GROUP_ID } from "@dt/server";
 import type { RaftClient } from "@dt/raft";
 import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import type { Endpoints } from "../endpoints.ts";
+import type { Endpoints } from "../client/endpoints.ts";
 import { CliExit } from "../exit-code.ts";
 import { formatJson, formatTable } from "../output.ts";
 import { print } from "../terminal.ts";
-import { withClient, withConnectOptions, type ConnectOptions } from "./connect.ts";
-import { within } from "./time-limit.ts";
+import { withClient, withConnectOptions, type ConnectOptions } from "../client/connect.ts";
+import { within } from "../client/time-limit.ts";
 
 interface SnapshotOptions extends ConnectOptions {
   readonly output: "table" | "json";

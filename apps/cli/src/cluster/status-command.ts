@@ -13,12 +13,12 @@ import { formatJson, formatTable } from "../output.ts";
 import { print } from "../terminal.ts";
 import { registerTopCommand } from "../top/top-command.ts";
 import { nameGroups } from "./admin.ts";
-import { viewCluster, type ClusterView, type NodeView } from "./cluster-view.ts";
+import { viewCluster, type ClusterView, type NodeView } from "../client/cluster-view.ts";
 import { registerGroupCommands } from "./groups-command.ts";
-import { withClient, withConnectOptions, type ConnectOptions } from "./connect.ts";
+import { withClient, withConnectOptions, type ConnectOptions } from "../client/connect.ts";
 import { registerMemberCommands } from "./members-command.ts";
 import { registerNodeCommands } from "./nodes-command.ts";
-import { registerPairCommands } from "./pairs-command.ts";
+import { registerPairCommands } from "./witness-commands.ts";
 import { registerReplicasCommand } from "./replicas-command.ts";
 import { registerSnapshotCommand } from "./snapshot-command.ts";
 

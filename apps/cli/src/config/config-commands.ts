@@ -1,11 +1,11 @@
 import { Argument, InvalidArgumentError, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { positiveInteger, withConnectOptions } from "../cluster/connect.ts";
+import { positiveInteger, withConnectOptions } from "../client/connect.ts";
 import { textOrJsonOption } from "../output.ts";
 import { assignGray, rollBackRelease } from "./assign-commands.ts";
 import { diffReleases } from "./diff-command.ts";
 import { changeDraft } from "./draft-command.ts";
-import { showReleases, showWho } from "./look-commands.ts";
+import { showReleases, showWho } from "./show-commands.ts";
 import { publishRelease } from "./publish-command.ts";
 
 const NAMESPACE = new Argument("<namespace>", "the settings of one application, such as app/web");

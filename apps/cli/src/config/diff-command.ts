@@ -1,6 +1,6 @@
 import { diffValues, Releases, type StoredValues, type ValueChange } from "@dt/kv";
 import type { CliContext } from "../cli-context.ts";
-import { withTreeToRead, type ConnectOptions } from "../cluster/connect.ts";
+import { withTreeToRead, type ConnectOptions } from "../client/connect.ts";
 import { valueJson } from "../kv/value-json.ts";
 import { formatJson, type OutputFormat } from "../output.ts";
 import { print, type Terminal } from "../terminal.ts";

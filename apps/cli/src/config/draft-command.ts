@@ -1,8 +1,8 @@
 import { diffValues, Releases, type DraftEdit, type ReleaseState } from "@dt/kv";
 import { CliError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
-import { withTree, withTreeToRead, type ConnectOptions } from "../cluster/connect.ts";
-import { readInput } from "../kv/value-input.ts";
+import { withTree, withTreeToRead, type ConnectOptions } from "../client/connect.ts";
+import { readInput } from "../input.ts";
 import type { OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";
 import { printChanges } from "./diff-command.ts";

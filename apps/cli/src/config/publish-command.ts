@@ -8,7 +8,7 @@ import {
 } from "@dt/kv";
 import { CliError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
-import { withTree, withTreeToRead, type ConnectOptions } from "../cluster/connect.ts";
+import { withTree, withTreeToRead, type ConnectOptions } from "../client/connect.ts";
 import { printable } from "../kv/node-text.ts";
 import { formatJson, type OutputFormat } from "../output.ts";
 import { ask, canAsk } from "../prompt.ts";

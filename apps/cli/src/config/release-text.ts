@@ -1,6 +1,6 @@
 import { userInfo } from "node:os";
 import type { GrayRule, GrayTarget, ReleaseChange, ValueChange } from "@dt/kv";
-import { describeChange, describeRemoval } from "../kv/import-diff.ts";
+import { describeChange, describeRemoval } from "../kv/import-export/import-diff.ts";
 import { printable } from "../kv/node-text.ts";
 import type { Terminal } from "../terminal.ts";
 

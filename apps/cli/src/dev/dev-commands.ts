@@ -1,6 +1,6 @@
 import { describeExit, formatAddress, type Cluster, type ClusterNode } from "@dt/server";
 import { CliError } from "../cli-error.ts";
-import { parseNodeId } from "../cluster/member-argument.ts";
+import { parseNodeId } from "../arguments.ts";
 import { formatTable } from "../output.ts";
 
 interface DevCommand {

@@ -11,13 +11,13 @@ import {
 } from "@dt/server";
 import { CliError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
-import { DEFAULT_BASE_PORT, DEFAULT_DATA_DIR } from "../endpoints.ts";
+import { DEFAULT_BASE_PORT, DEFAULT_DATA_DIR } from "../client/endpoints.ts";
 import { CliExit } from "../exit-code.ts";
 import { describeFailure } from "../failure.ts";
 import { print, type Terminal } from "../terminal.ts";
 import { ControlPort, type Answer } from "./control-port.ts";
 import { DevCommands } from "./dev-commands.ts";
-import { StopSignal } from "./stop-signal.ts";
+import { StopSignal } from "../stop-signal.ts";
 import { execFileSync } from "node:child_process";
 
 export interface DevOptions {

@@ -1,7 +1,7 @@
 import { nodeJson } from "@dt/server";
 import { CliError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
-import { withTreeToRead, type ConnectOptions } from "../cluster/connect.ts";
+import { withTreeToRead, type ConnectOptions } from "../client/connect.ts";
 import { formatJson, formatTable, type OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";
 import { LastHeader } from "./last-header.ts";

@@ -1,19 +1,19 @@
 import { Argument, Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { positiveInteger, withConnectOptions, withWriteOptions } from "../cluster/connect.ts";
+import { positiveInteger, withConnectOptions, withWriteOptions } from "../client/connect.ts";
 import { OUTPUT_FORMATS, textOrJsonOption, type OutputFormat } from "../output.ts";
 import { SOURCE_FORMATS } from "../tree/read-tree.ts";
 import { TREE_FORMATS } from "../tree/write-tree.ts";
-import { casKey } from "./put.ts";
-import { deleteKey } from "./put.ts";
-import { exportTree } from "./export.ts";
+import { casKey } from "./write.ts";
+import { deleteKey } from "./write.ts";
+import { exportTree } from "./import-export/export.ts";
 import { getKey } from "./get.ts";
-import { registerHistoryCommands } from "./history-commands.ts";
-import { importTree } from "./import-command.ts";
+import { registerHistoryCommands } from "./history/history-commands.ts";
+import { importTree } from "./import-export/import-command.ts";
 import { listKeys } from "./list.ts";
 import { elect, runLocked } from "./lock.ts";
-import { putKey } from "./put.ts";
-import { runTxn } from "./put.ts";
+import { putKey } from "./write.ts";
+import { runTxn } from "./write.ts";
 import { watchKey } from "./watch.ts";
 
 const KEY = new Argument("<key>", "names separated by slashes, such as app/db/host");

@@ -9,8 +9,8 @@ import {
 } from "@dt/kv";
 import { CliError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
-import { withLastingTree, type ConnectOptions } from "../cluster/connect.ts";
-import { StopSignal } from "../dev/stop-signal.ts";
+import { withLastingTree, type ConnectOptions } from "../client/connect.ts";
+import { StopSignal } from "../stop-signal.ts";
 import { CliExit } from "../exit-code.ts";
 import type { OutputFormat } from "../output.ts";
 import { print, type Terminal } from "../terminal.ts";

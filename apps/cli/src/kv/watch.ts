@@ -1,8 +1,8 @@
 import type { KvChange, KvEvent, WatchOptions } from "@dt/kv";
 import { nodeJson } from "@dt/server";
 import type { CliContext } from "../cli-context.ts";
-import { withLastingTree, type ConnectOptions } from "../cluster/connect.ts";
-import { StopSignal } from "../dev/stop-signal.ts";
+import { withLastingTree, type ConnectOptions } from "../client/connect.ts";
+import { StopSignal } from "../stop-signal.ts";
 import type { OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";
 import { keyName, shortText } from "./node-text.ts";

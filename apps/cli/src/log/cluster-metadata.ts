@@ -8,7 +8,7 @@ import {
   type ReadOnlyView,
 } from "@dt/raft-log-file";
 import { groupEntriesIn, type GroupEntry, isMetadataEntry, KV_GROUP_ID } from "@dt/server";
-import { surveySnapshot } from "../backup/survey.ts";
+import { surveySnapshot } from "../backup/scan.ts";
 
 /** What the config group of a stopped node says about the other groups. */
 export interface ClusterMetadata {

@@ -1,8 +1,8 @@
 import { Option, type Command } from "commander";
 import { KV_GROUP_ID } from "@dt/server";
 import type { CliContext } from "../cli-context.ts";
-import { positiveInteger } from "../cluster/connect.ts";
-import { collectMembers } from "../cluster/member-argument.ts";
+import { positiveInteger } from "../client/connect.ts";
+import { collectMembers } from "../arguments.ts";
 import { dumpLog } from "./dump.ts";
 import { recoverNode } from "./recover.ts";
 import { repairDirectory } from "./repair.ts";

@@ -1,12 +1,12 @@
 import { MqClient, type Consumer, type Place } from "@dt/mq";
 import { InvalidArgumentError } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { withClient, type ConnectOptions } from "../cluster/connect.ts";
+import { withClient, type ConnectOptions } from "../client/connect.ts";
 import { print, type Terminal } from "../terminal.ts";
 import { formatMessage } from "./format-message.ts";
 import { failOnOutage, reportRetries } from "./report-retries.ts";
 import { CliError } from "../cli-error.ts";
-import { StopSignal } from "../dev/stop-signal.ts";
+import { StopSignal } from "../stop-signal.ts";
 
 type From = Place | { readonly offset: number };
 

@@ -1,7 +1,7 @@
 import { ConsumerGroups, type GroupOverview } from "@dt/mq";
 import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { withClient, withConnectOptions, type ConnectOptions } from "../cluster/connect.ts";
+import { withClient, withConnectOptions, type ConnectOptions } from "../client/connect.ts";
 import { formatJson, formatTable } from "../output.ts";
 import { print } from "../terminal.ts";
 import { parseFrom } from "./consume.ts";

@@ -1,6 +1,6 @@
 import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { positiveInteger, withConnectOptions } from "../cluster/connect.ts";
+import { positiveInteger, withConnectOptions } from "../client/connect.ts";
 import { consume, parseFrom, tail, type ConsumeOptions, type TailOptions } from "./consume.ts";
 import { parsePause } from "../amount.ts";
 import { collectHeader, INPUT_FORMATS, produce, type ProduceOptions } from "./produce.ts";

@@ -5,9 +5,9 @@ import { asJob, MqClient, MqError, type Message, type Producer, type StoredRun }
 import { InvalidArgumentError } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
-import { withClient, type ConnectOptions } from "../cluster/connect.ts";
+import { withClient, type ConnectOptions } from "../client/connect.ts";
 import { isCallError } from "../failure.ts";
-import { fileError } from "../kv/value-input.ts";
+import { fileError } from "../input.ts";
 import { formatJson } from "../output.ts";
 import { startCount, type Progress } from "../progress.ts";
 import { print, readAll, type Terminal } from "../terminal.ts";

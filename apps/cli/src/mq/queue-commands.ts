@@ -6,7 +6,7 @@ import {
   withClient,
   withConnectOptions,
   type ConnectOptions,
-} from "../cluster/connect.ts";
+} from "../client/connect.ts";
 import { formatJson, formatTable } from "../output.ts";
 import { print } from "../terminal.ts";
 import { parsePause } from "../amount.ts";

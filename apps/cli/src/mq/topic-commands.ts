@@ -14,7 +14,7 @@ import {
   withClient,
   withConnectOptions,
   type ConnectOptions,
-} from "../cluster/connect.ts";
+} from "../client/connect.ts";
 import { formatJson, formatTable } from "../output.ts";
 import { ask, canAsk } from "../prompt.ts";
 import { print } from "../terminal.ts";

@@ -6,8 +6,8 @@ import { delimiter, join } from "node:path";
 import { MqClient, type Job, type ReceivedMessage } from "@dt/mq";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
-import { withClient, type ConnectOptions } from "../cluster/connect.ts";
-import { StopSignal } from "../dev/stop-signal.ts";
+import { withClient, type ConnectOptions } from "../client/connect.ts";
+import { StopSignal } from "../stop-signal.ts";
 import { isCallError } from "../failure.ts";
 import { print } from "../terminal.ts";
 

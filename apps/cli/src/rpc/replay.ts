@@ -6,8 +6,8 @@ import { RecordingReader, RpcClient, RpcError, replayRecording, type ReplayResul
 import { parseAddress } from "@dt/server";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
-import { withClient } from "../cluster/connect.ts";
-import { resolveSecurity, type SecurityFlags } from "../cluster/security-options.ts";
+import { withClient } from "../client/connect.ts";
+import { resolveSecurity, type SecurityFlags } from "../client/security-options.ts";
 import { CliExit } from "../exit-code.ts";
 import { formatJson, formatTable } from "../output.ts";
 import { startProgress, type Progress } from "../progress.ts";

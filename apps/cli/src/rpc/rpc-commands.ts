@@ -1,7 +1,7 @@
 import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { positiveInteger } from "../cluster/connect.ts";
-import { withSecurityOptions } from "../cluster/security-options.ts";
+import { positiveInteger } from "../client/connect.ts";
+import { withSecurityOptions } from "../client/security-options.ts";
 import { replay, type ReplayFlags } from "./replay.ts";
 
 export function registerRpcCommands(program: Command, context: CliContext): void {

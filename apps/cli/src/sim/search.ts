@@ -3,11 +3,11 @@ import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import type { SeedFocus } from "@dt/raft/testing";
 import type { CliContext } from "../cli-context.ts";
-import { StopSignal } from "../dev/stop-signal.ts";
+import { StopSignal } from "../stop-signal.ts";
 import { CliExit } from "../exit-code.ts";
 import { type Progress, startProgress } from "../progress.ts";
 import { print } from "../terminal.ts";
-import { SearchTally } from "./search-tally.ts";
+import { SearchTally } from "./search-totals.ts";
 import type { RangeReport, SeedRange } from "./sim-worker.ts";
 
 export interface SearchOptions {

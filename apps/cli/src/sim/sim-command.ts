@@ -2,7 +2,7 @@ import { availableParallelism } from "node:os";
 import { SEED_FOCUSES, type SeedFocus } from "@dt/raft/testing";
 import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { positiveInteger } from "../cluster/connect.ts";
+import { positiveInteger } from "../client/connect.ts";
 import { replaySeed } from "./replay.ts";
 import { searchSeeds } from "./search.ts";
 

@@ -1,7 +1,7 @@
 import { Option, type Command } from "commander";
 import { KV_GROUP_ID } from "@dt/server";
 import type { CliContext } from "../cli-context.ts";
-import { positiveInteger } from "../cluster/connect.ts";
+import { positiveInteger } from "../client/connect.ts";
 import { listSnapshots, verifySnapshots } from "./inspect.ts";
 import { restoreSnapshot } from "./restore.ts";
 import { saveSnapshot } from "./save.ts";

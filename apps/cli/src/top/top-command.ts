@@ -9,7 +9,7 @@ import {
   withClient,
   withConnectOptions,
   type ConnectOptions,
-} from "../cluster/connect.ts";
+} from "../client/connect.ts";
 import { formatJson } from "../output.ts";
 import { print } from "../terminal.ts";
 import { parseMetrics } from "./parse-metrics.ts";

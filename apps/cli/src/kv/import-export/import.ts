@@ -1,9 +1,9 @@
 import { KvError, MAX_BATCH_KEYS, type BatchPutResult, type KvClient } from "@dt/kv";
 import { RaftError } from "@dt/raft";
-import { CliError } from "../cli-error.ts";
-import { isCallError } from "../failure.ts";
-import type { Progress } from "../progress.ts";
-import type { StoredNode } from "../tree/flatten-tree.ts";
+import { CliError } from "../../cli-error.ts";
+import { isCallError } from "../../failure.ts";
+import type { Progress } from "../../progress.ts";
+import type { StoredNode } from "../../tree/flatten-tree.ts";
 
 /** Keys and bytes of one batch: a small part of what one may have, so that progress is seen. */
 const BATCH_KEYS = MAX_BATCH_KEYS / 4;

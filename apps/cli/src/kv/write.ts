@@ -1,7 +1,7 @@
 import type { CliContext } from "../cli-context.ts";
-import { withTree, type WriteOptions } from "../cluster/connect.ts";
+import { withTree, type WriteOptions } from "../client/connect.ts";
 import { LastHeader } from "./last-header.ts";
-import { readValue, readInput } from "./value-input.ts";
+import { readValue, readInput } from "../input.ts";
 import type { KvHeader, CasExpectation } from "@dt/kv";
 import { formatJson, type OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";

@@ -12,7 +12,7 @@ import {
 import { passwordLogin } from "@dt/server";
 import type { Command } from "commander";
 import { CliError } from "../cli-error.ts";
-import { fileError } from "../kv/value-input.ts";
+import { fileError } from "../input.ts";
 import type { Terminal } from "../terminal.ts";
 
 /** How a command proves who it is and whom it trusts, as flags give it. */

@@ -1,7 +1,7 @@
 import { join, relative } from "node:path";
 import { parseAddress, readClusterFile, type HostPort } from "@dt/server";
-import { CliError } from "./cli-error.ts";
-import type { Terminal } from "./terminal.ts";
+import { CliError } from "../cli-error.ts";
+import type { Terminal } from "../terminal.ts";
 
 export const DEFAULT_DATA_DIR = ".dt-data";
 export const DEFAULT_BASE_PORT = 7001;

@@ -1,5 +1,5 @@
 import type { KvClient, KvNode } from "@dt/kv";
-import { listPages } from "./list-pages.ts";
+import { listPages } from "../list-pages.ts";
 
 /** What is at a key and below it, in tree order, after one revision. */
 export interface TreeState {

@@ -9,7 +9,7 @@ import {
   type HostPort,
 } from "@dt/server";
 import { CliError } from "../cli-error.ts";
-import { within, type TimeLimit } from "../cluster/time-limit.ts";
+import { within, type TimeLimit } from "../client/time-limit.ts";
 
 /** A snapshot, or entries of the log; the content is to be read whole before the next part. */
 export type SentPart = { readonly content: AsyncIterable<Buffer> } & (

@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import type { Change, ImportPlan } from "./import-plan.ts";
-import { keyName, printable } from "./node-text.ts";
-import { valueJson } from "./value-json.ts";
+import { keyName, printable } from "../node-text.ts";
+import { valueJson } from "../value-json.ts";
 
 const SHOWN_CHARACTERS = 100;
 /** What is shown of two long values before the place where they differ. */

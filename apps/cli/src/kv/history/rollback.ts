@@ -1,15 +1,15 @@
 import type { KvClient } from "@dt/kv";
-import { CliError } from "../cli-error.ts";
-import type { CliContext } from "../cli-context.ts";
-import { withTree, type WriteOptions } from "../cluster/connect.ts";
-import { formatJson, type OutputFormat } from "../output.ts";
-import { ask, canAsk } from "../prompt.ts";
-import { print, type Terminal } from "../terminal.ts";
+import { CliError } from "../../cli-error.ts";
+import type { CliContext } from "../../cli-context.ts";
+import { withTree, type WriteOptions } from "../../client/connect.ts";
+import { formatJson, type OutputFormat } from "../../output.ts";
+import { ask, canAsk } from "../../prompt.ts";
+import { print, type Terminal } from "../../terminal.ts";
 import { changeJson, describeChanges } from "./diff.ts";
 import { planRollback, type RollbackStep } from "./rollback-plan.ts";
 import { changesBetween, type NodeChange } from "./tree-changes.ts";
 import { readState } from "./tree-state.ts";
-import { trimKey } from "./trim-key.ts";
+import { trimKey } from "../trim-key.ts";
 
 /** So many keys change without a question. */
 const FEW_KEYS = 10;

@@ -1,11 +1,11 @@
 import { KvError, type KvClient, type KvEvent, type KvWatch } from "@dt/kv";
 import { nodeJson } from "@dt/server";
-import type { CliContext } from "../cli-context.ts";
-import { withLastingTree, type ConnectOptions } from "../cluster/connect.ts";
-import { formatJson, formatTable, type OutputFormat } from "../output.ts";
-import { print } from "../terminal.ts";
-import { keyName, shortText } from "./node-text.ts";
-import { trimKey } from "./trim-key.ts";
+import type { CliContext } from "../../cli-context.ts";
+import { withLastingTree, type ConnectOptions } from "../../client/connect.ts";
+import { formatJson, formatTable, type OutputFormat } from "../../output.ts";
+import { print } from "../../terminal.ts";
+import { keyName, shortText } from "../node-text.ts";
+import { trimKey } from "../trim-key.ts";
 
 interface HistoryOptions extends ConnectOptions {
   readonly recursive: boolean;

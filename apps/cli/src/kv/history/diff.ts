@@ -1,12 +1,12 @@
 import { nodeJson } from "@dt/server";
-import type { CliContext } from "../cli-context.ts";
-import { withTreeToRead, type ConnectOptions } from "../cluster/connect.ts";
-import { formatJson, type OutputFormat } from "../output.ts";
-import { print } from "../terminal.ts";
-import { describeChange, describeRemoval } from "./import-diff.ts";
+import type { CliContext } from "../../cli-context.ts";
+import { withTreeToRead, type ConnectOptions } from "../../client/connect.ts";
+import { formatJson, type OutputFormat } from "../../output.ts";
+import { print } from "../../terminal.ts";
+import { describeChange, describeRemoval } from "../import-export/import-diff.ts";
 import { changesBetween, type NodeChange } from "./tree-changes.ts";
 import { readState } from "./tree-state.ts";
-import { trimKey } from "./trim-key.ts";
+import { trimKey } from "../trim-key.ts";
 
 interface DiffOptions extends ConnectOptions {
   readonly to?: number;

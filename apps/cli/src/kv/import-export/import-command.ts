@@ -1,20 +1,20 @@
 import type { KvClient } from "@dt/kv";
-import { CliError } from "../cli-error.ts";
-import type { CliContext } from "../cli-context.ts";
-import { withTree, withTreeToRead, type ConnectOptions } from "../cluster/connect.ts";
-import { StopSignal } from "../dev/stop-signal.ts";
-import { CliExit } from "../exit-code.ts";
-import { formatJson, type OutputFormat } from "../output.ts";
-import { startProgress } from "../progress.ts";
-import { print } from "../terminal.ts";
-import type { StoredNode } from "../tree/flatten-tree.ts";
+import { CliError } from "../../cli-error.ts";
+import type { CliContext } from "../../cli-context.ts";
+import { withTree, withTreeToRead, type ConnectOptions } from "../../client/connect.ts";
+import { StopSignal } from "../../stop-signal.ts";
+import { CliExit } from "../../exit-code.ts";
+import { formatJson, type OutputFormat } from "../../output.ts";
+import { startProgress } from "../../progress.ts";
+import { print } from "../../terminal.ts";
+import type { StoredNode } from "../../tree/flatten-tree.ts";
 import { describePlan, planJson } from "./import-diff.ts";
 import { planImport, readHeld, type ImportPlan } from "./import-plan.ts";
 import { readSource, type ImportSource, type SourceOptions } from "./import-source.ts";
 import { storeNodes, type Refused } from "./import.ts";
 import { confirmRemoval, removeKeys } from "./prune.ts";
-import { trimKey } from "./trim-key.ts";
-import { readInput } from "./value-input.ts";
+import { trimKey } from "../trim-key.ts";
+import { readInput } from "../../input.ts";
 
 export interface ImportOptions extends ConnectOptions, SourceOptions {
   readonly prefix: string;

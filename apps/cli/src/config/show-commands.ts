@@ -1,6 +1,6 @@
 import { KvError, Releases, type ReleaseChange, type RunningInstance } from "@dt/kv";
 import type { CliContext } from "../cli-context.ts";
-import { withTreeToRead, type ConnectOptions } from "../cluster/connect.ts";
+import { withTreeToRead, type ConnectOptions } from "../client/connect.ts";
 import { printable } from "../kv/node-text.ts";
 import { formatJson, formatTable, type OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";

@@ -1,7 +1,7 @@
-import { CliError } from "../cli-error.ts";
-import { flattenTree, type StoredNode } from "../tree/flatten-tree.ts";
-import { formatOfFile, readTree, type SourceFormat } from "../tree/read-tree.ts";
-import { startReading } from "../tree/reading.ts";
+import { CliError } from "../../cli-error.ts";
+import { flattenTree, type StoredNode } from "../../tree/flatten-tree.ts";
+import { formatOfFile, readTree, type SourceFormat } from "../../tree/read-tree.ts";
+import { startReading } from "../../tree/reading.ts";
 
 export interface SourceOptions {
   /** What the file is written in; by its name without it. */

@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
-import { CliError } from "../cli-error.ts";
-import { readAll, type Terminal } from "../terminal.ts";
+import { CliError } from "./cli-error.ts";
+import { readAll, type Terminal } from "./terminal.ts";
 
 const STDIN = "-";
 

@@ -4,10 +4,10 @@ import type { Decode, Encode } from "@dt/rpc";
 import { KV_GROUP_ID } from "@dt/server";
 import { InvalidArgumentError, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { resolveEndpoints, type Endpoints } from "../endpoints.ts";
+import { resolveEndpoints, type Endpoints } from "./endpoints.ts";
 import { adviceOn, isCallError } from "../failure.ts";
 import { CallFailure } from "./call-failure.ts";
-import { Lookout } from "./lookout.ts";
+import { Lookout } from "./connection-probe.ts";
 import { resolveSecurity, withSecurityOptions, type SecurityFlags } from "./security-options.ts";
 import { TimeLimit, within } from "./time-limit.ts";
 

@@ -1,19 +1,19 @@
 import { Argument, type Command } from "commander";
-import { parsePause, parseSize, formatBytes, formatTime } from "../amount.ts";
-import type { CliContext } from "../cli-context.ts";
+import { parsePause, parseSize, formatBytes, formatTime } from "../../amount.ts";
+import type { CliContext } from "../../cli-context.ts";
 import {
   positiveInteger,
   withConnectOptions,
   withWriteOptions,
   withTree,
   type WriteOptions,
-} from "../cluster/connect.ts";
-import { textOrJsonOption, formatJson, type OutputFormat } from "../output.ts";
+} from "../../client/connect.ts";
+import { textOrJsonOption, formatJson, type OutputFormat } from "../../output.ts";
 import { diffTree } from "./diff.ts";
 import { showHistory } from "./history.ts";
 import { rollBack } from "./rollback.ts";
 import { drawTree } from "./tree.ts";
-import { print } from "../terminal.ts";
+import { print } from "../../terminal.ts";
 
 interface KeepOptions extends WriteOptions {
   readonly revisions?: number;

@@ -2,7 +2,7 @@ import { ServerError, type TakeOverPlan } from "@dt/server";
 import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { adminCommand, withAdmin, type AdminCommandOptions } from "./admin.ts";
-import { positiveInteger } from "./connect.ts";
+import { positiveInteger } from "../client/connect.ts";
 import { confirm, printRows, type SureOptions } from "./groups-command.ts";
 
 /** Adds what only groups with two replicas and a witness need. */

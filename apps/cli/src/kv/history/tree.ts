@@ -1,13 +1,13 @@
 import type { KvNode } from "@dt/kv";
 import { nodeJson } from "@dt/server";
-import { CliError } from "../cli-error.ts";
-import type { CliContext } from "../cli-context.ts";
-import { withTreeToRead, type ConnectOptions } from "../cluster/connect.ts";
-import { formatJson, type OutputFormat } from "../output.ts";
-import { print } from "../terminal.ts";
-import { keyName, shortText } from "./node-text.ts";
+import { CliError } from "../../cli-error.ts";
+import type { CliContext } from "../../cli-context.ts";
+import { withTreeToRead, type ConnectOptions } from "../../client/connect.ts";
+import { formatJson, type OutputFormat } from "../../output.ts";
+import { print } from "../../terminal.ts";
+import { keyName, shortText } from "../node-text.ts";
 import { readState } from "./tree-state.ts";
-import { trimKey } from "./trim-key.ts";
+import { trimKey } from "../trim-key.ts";
 
 interface TreeOptions extends ConnectOptions {
   readonly rev?: number;

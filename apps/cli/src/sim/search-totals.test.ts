@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { SearchTally } from "./search-tally.ts";
+import { SearchTally } from "./search-totals.ts";
 
 const CLEAN = { done: 100, byFocus: { loss: 100 }, steps: 700, failures: [], rejected: [] };
 const FAILED = [{ seed: 7, problem: "I3: two leaders" }];

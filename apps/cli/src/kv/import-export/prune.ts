@@ -1,8 +1,8 @@
 import { KvError, type KvClient } from "@dt/kv";
-import { CliError } from "../cli-error.ts";
-import type { Progress } from "../progress.ts";
-import { ask, canAsk } from "../prompt.ts";
-import type { Terminal } from "../terminal.ts";
+import { CliError } from "../../cli-error.ts";
+import type { Progress } from "../../progress.ts";
+import { ask, canAsk } from "../../prompt.ts";
+import type { Terminal } from "../../terminal.ts";
 import type { ImportPlan } from "./import-plan.ts";
 import { interrupted, repeat, untilStopped } from "./import.ts";
 

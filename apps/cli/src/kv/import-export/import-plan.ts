@@ -1,6 +1,6 @@
 import type { KvClient } from "@dt/kv";
-import type { StoredNode } from "../tree/flatten-tree.ts";
-import { listPages } from "./list-pages.ts";
+import type { StoredNode } from "../../tree/flatten-tree.ts";
+import { listPages } from "../list-pages.ts";
 
 /** What the store holds below the prefix of an import: null for a directory. */
 export type Held = ReadonlyMap<string, Buffer | null>;
