@@ -29,7 +29,7 @@ export function describeFailure(error: unknown, advice: string | null = null): F
       cause,
       describeView(view, from),
       isRead,
-      advice ?? (isOneGroup ? STANDING_ADVICE : null),
+      advice ?? (isOneGroup ? UNAVAILABLE_ADVICE : null),
     );
   }
   if (isCallError(error)) {
@@ -64,11 +64,11 @@ function describeCall(
   const { code, message } = nameCall(error);
   const exitCode = exitOfCall(error, code, isRead);
   // What the store refuses is wrong with the command, and not with the cluster.
-  const isRefusal = error instanceof KvError && !error.mayHaveExecuted;
+  const isRejection = error instanceof KvError && !error.mayHaveExecuted;
   const advice =
     exitCode === CliExit.outcomeUnknown
       ? UNKNOWN_ADVICE
-      : (ADVICE[code] ?? (isRefusal ? undefined : ADVICE_OF_CALLS));
+      : (ADVICE[code] ?? (isRejection ? undefined : ADVICE_OF_CALLS));
   return { exitCode, text: join(message, cluster, known ?? advice) };
 }
 
@@ -166,7 +166,7 @@ const UNAVAILABLE: ReadonlySet<string> = new Set([
 const UNKNOWN_ADVICE =
   "the write may have been carried out: read the key before you repeat it (dt kv get KEY)";
 /** The cluster itself has a leader, and the group that was asked has none. */
-const STANDING_ADVICE = "see which groups stand still, and why: dt cluster groups";
+const UNAVAILABLE_ADVICE = "see which groups stand still, and why: dt cluster groups";
 const ADVICE_OF_CALLS = "see the state of the cluster: dt cluster status";
 
 /** What to do next, by code. */

@@ -7,7 +7,7 @@ import { CliError } from "../cli-error.ts";
 import { fileError, readInput } from "../input.ts";
 import { askSecrets, canAsk } from "../prompt.ts";
 import { print, readLine, type Terminal } from "../terminal.ts";
-import { registerRightsCommands } from "./permission-commands.ts";
+import { registerPermissionCommands } from "./permission-commands.ts";
 
 const TOKEN_BYTES = 32;
 /** A line of those files that begins with # is a comment. */
@@ -32,7 +32,7 @@ export function registerAuthCommands(program: Command, context: CliContext): voi
     .description("a new token on the standard output, its line of a tokensFile on standard error")
     .argument("<name>", "who the token is for")
     .action((name: string) => printToken(context, name));
-  registerRightsCommands(auth, context);
+  registerPermissionCommands(auth, context);
 }
 
 async function printSecret({ terminal }: CliContext, user: string, file: string): Promise<void> {

@@ -35,7 +35,7 @@ const PREFIX = new Argument(
 const RIGHT = new Argument("<right>", "each has those before it").choices([...RIGHT_NAMES]);
 
 /** Commands about who may read and write which keys. */
-export function registerRightsCommands(auth: Command, context: CliContext): void {
+export function registerPermissionCommands(auth: Command, context: CliContext): void {
   adminCommand(auth, "enable")
     .description("from now on, users may do only what their roles allow")
     .action((options: AdminCommandOptions) =>
@@ -58,7 +58,9 @@ export function registerRightsCommands(auth: Command, context: CliContext): void
     .description("print the rights of a role, or of all")
     .argument("[role]", "its name")
     .action((role: string | undefined, options: AdminCommandOptions) =>
-      show(context, options, (book) => printRoles(context, options.output, book, role)),
+      show(context, options, (permissions) =>
+        printRoles(context, options.output, permissions, role),
+      ),
     );
   spaceCommand(auth, "grant")
     .description("give a role a right to keys, in place of the one that it had to the same prefix")
@@ -122,7 +124,7 @@ async function userCommand(
 ): Promise<void> {
   const { add, remove, output } = options;
   if (user === undefined || add.length + remove.length === 0) {
-    await show(context, options, (book) => printUsers(context, output, book, user));
+    await show(context, options, (permissions) => printUsers(context, output, permissions, user));
   } else {
     await change(context, options, (rights) => rights.assign(user, add, remove));
   }
@@ -178,7 +180,7 @@ async function canI(
     options,
     (client) =>
       new ClusterRights(client).canI({ right, key: trimKey(key), of: spaceOf(options), user }),
-    { isRead: true, endsRefused: true },
+    { isRead: true, failsOnRejection: true },
   );
   const { isAllowed, reason } = answer;
   await print(
@@ -198,7 +200,7 @@ async function change(
   run: (rights: ClusterRights) => Promise<number>,
 ): Promise<void> {
   const revision = await withClient(context, options, (client) => run(new ClusterRights(client)), {
-    endsRefused: true,
+    failsOnRejection: true,
   });
   const isChanged = revision > 0;
   await print(
@@ -214,18 +216,18 @@ async function change(
 function look(context: CliContext, options: AdminCommandOptions): Promise<RightsBook> {
   return withClient(context, options, (client) => new ClusterRights(client).show(), {
     isRead: true,
-    endsRefused: true,
+    failsOnRejection: true,
   });
 }
 
 async function show(
   context: CliContext,
   options: AdminCommandOptions,
-  printBook: (book: RightsBook) => Promise<void>,
+  printPermissions: (permissions: RightsBook) => Promise<void>,
 ): Promise<void> {
-  const book = await look(context, options);
-  await printBook(book);
-  if (!book.isOn) {
+  const permissions = await look(context, options);
+  await printPermissions(permissions);
+  if (!permissions.isOn) {
     await print(context.terminal.stderr, "dt: rights are off: dt auth enable\n");
   }
 }

@@ -13,7 +13,7 @@ import { checkNew, makeDataDirectory, type NewGroupData, type NewPart } from "./
 import { describeOmissions, NEVER_SAVED, type Omissions } from "./omissions.ts";
 import { firstConfiguration, formatMembers } from "./restored-members.ts";
 import { joined, RenewedLog } from "./saved-log.ts";
-import { surveyBackup, type BackupSurvey, type SurveyedGroup } from "./scan.ts";
+import { scanBackup, type BackupScan, type ScannedGroup } from "./scan.ts";
 
 const CHUNK_BYTES = 64 << 10;
 
@@ -55,24 +55,24 @@ export async function restoreBackup(
   await checkNew(directory);
   const saved = await SnapshotFile.open(resolve(terminal.cwd, file));
   try {
-    const survey = await surveyBackup(file, saved, terminal);
+    const scan = await scanBackup(file, saved, terminal);
     const placed = placeRestored(
-      survey.first.tree.directory,
+      scan.first.tree.directory,
       members.map(({ nodeId }) => nodeId),
-      new Set(survey.others.map((group) => group.saved.newest.head.groupId)),
+      new Set(scan.others.map((group) => group.saved.newest.head.groupId)),
     );
-    const restored = { digest: survey.digest, cluster, members, groups: [...placed] };
+    const restored = { digest: scan.digest, cluster, members, groups: [...placed] };
     const historyId =
       options.history === undefined
         ? newHistory(restored, Date.now())
         : readHistory(options.history, restored);
-    const groups = groupsOf(survey, placed, historyId, options);
+    const groups = groupsOf(scan, placed, historyId, options);
     await makeDataDirectory(
       { path: directory, clusterId: cluster, nodeId: node, historyId },
       groups,
     );
     const history = historyId.toString("hex");
-    const { tree } = survey.first;
+    const { tree } = scan.first;
     const done = {
       cluster,
       node,
@@ -81,7 +81,7 @@ export async function restoreBackup(
       revision: tree.revision + distanceOf(tree, historyId),
       groups: groups.map(({ groupId }) => groupId),
       underReplicated: underReplicated(placed),
-      ...survey.omissions,
+      ...scan.omissions,
     };
     await print(
       terminal.stdout,
@@ -94,7 +94,7 @@ export async function restoreBackup(
 
 /** Those that the node gets, in places that are the same whichever node is restored. */
 function groupsOf(
-  { first, others }: BackupSurvey,
+  { first, others }: BackupScan,
   placed: ReadonlyMap<number, GroupEntry>,
   historyId: Buffer,
   { members, node }: RestoreOptions,
@@ -117,7 +117,7 @@ function underReplicated(placed: ReadonlyMap<number, GroupEntry>): UnderReplicat
 }
 
 function newGroup(
-  group: SurveyedGroup,
+  group: ScannedGroup,
   historyId: Buffer,
   voters: readonly Member[],
   entry: GroupEntry | null,

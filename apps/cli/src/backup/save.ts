@@ -15,7 +15,7 @@ import { BackupWriter, type SavedCluster } from "./backup-writer.ts";
 import { syncDirectory } from "./new-directory.ts";
 import { byTopic, describeOmissions, messagesOf, type LeftOutMessages } from "./omissions.ts";
 import { saveRunning } from "./running-cluster.ts";
-import { isPassing } from "./source-node.ts";
+import { isTransient } from "./source-node.ts";
 import { saveStopped, UNREADABLE_GROUP } from "./stopped-cluster.ts";
 import { readPartition } from "./scan.ts";
 import type { WantedGroups } from "./wanted-groups.ts";
@@ -58,7 +58,11 @@ export async function saveBackup(
     }
   } catch (error) {
     await rm(unfinished, { force: true });
-    if (error instanceof CallFailure && adviceOn(error.cause) === null && isPassing(error.cause)) {
+    if (
+      error instanceof CallFailure &&
+      adviceOn(error.cause) === null &&
+      isTransient(error.cause)
+    ) {
       context.advice ??= ADVICE;
     } else if (error instanceof CallFailure && nameCall(error.cause).code === "DT_RPC_DENIED") {
       context.advice ??= "log in as one of the users in auth.admins";
@@ -84,7 +88,7 @@ function writeGroups(
     context,
     options,
     (client, { addresses }, time) => saveRunning(writer, { client, addresses, rpc, time }, options),
-    { isRead: true, endsRefused: true },
+    { isRead: true, failsOnRejection: true },
   );
 }
 

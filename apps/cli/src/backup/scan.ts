@@ -20,18 +20,18 @@ import {
 import { joined, SavedLog } from "./saved-log.ts";
 
 /** What a backup holds of one group. */
-export interface SurveyedGroup {
+export interface ScannedGroup {
   readonly saved: SavedGroup;
   /** Of the group that it was taken from. */
   readonly level: number;
   /** Null for a group that is no store of keys. */
   readonly tree: TreeSurvey | null;
   /** Null for a group that is no partition. */
-  readonly partition: PartitionSurvey | null;
+  readonly partition: PartitionScan | null;
 }
 
 /** What a backup holds of a partition. */
-export interface PartitionSurvey {
+export interface PartitionScan {
   /** 0 where only the offsets were saved. */
   readonly messages: number;
   /** The next message gets it. */
@@ -41,21 +41,21 @@ export interface PartitionSurvey {
 }
 
 /** What a backup holds. */
-export interface BackupSurvey {
+export interface BackupScan {
   /** The configuration tree, with the directory of the groups. */
-  readonly first: SurveyedGroup & { readonly tree: TreeSurvey };
-  readonly others: readonly SurveyedGroup[];
+  readonly first: ScannedGroup & { readonly tree: TreeSurvey };
+  readonly others: readonly ScannedGroup[];
   /** SHA-256 of all snapshots. */
   readonly digest: Buffer;
   readonly omissions: Omissions;
 }
 
 /** Reads a backup whole and checks it as nodes do that are restored from it. Rejects with DT_CLI_FILE. */
-export async function surveyBackup(
+export async function scanBackup(
   file: string,
   { first, others }: SnapshotFile,
   { stderr }: Terminal,
-): Promise<BackupSurvey> {
+): Promise<BackupScan> {
   if (first.head.groupId !== KV_GROUP_ID) {
     throw broken(file, `it is of group ${first.head.groupId}, which holds no configuration tree`);
   }
@@ -67,15 +67,15 @@ export async function surveyBackup(
     hashed(watched(part.content(), progress), hash);
   try {
     const saved = { newest: first, parts: [first] };
-    const { tree, ...rest } = await surveyGroup(saved, { kind: "tree", topic: null }, read);
+    const { tree, ...rest } = await scanGroup(saved, { kind: "tree", topic: null }, read);
     if (tree === null) {
       throw broken(file, "it holds no tree");
     }
     const entries = groupsIn(tree.directory);
-    const groups: SurveyedGroup[] = [];
+    const groups: ScannedGroup[] = [];
     for (const group of others) {
       const { groupId } = group.newest.head;
-      groups.push(await surveyGroup(group, nameGroup(groupId, entries.get(groupId)), read));
+      groups.push(await scanGroup(group, nameGroup(groupId, entries.get(groupId)), read));
     }
     const omissions = findOmissions(entries, rest.saved, groups);
     return { first: { ...rest, tree }, others: groups, digest: hash.digest(), omissions };
@@ -90,7 +90,7 @@ export async function surveyBackup(
 function findOmissions(
   entries: ReadonlyMap<number, GroupEntry>,
   first: SavedGroup,
-  others: readonly SurveyedGroup[],
+  others: readonly ScannedGroup[],
 ): Omissions {
   const heads = others.map(({ saved }) => saved.newest.head);
   const ids = new Set(heads.map(({ groupId }) => groupId));
@@ -111,17 +111,17 @@ function findOmissions(
 
 type Read = (part: SavedPart) => AsyncGenerator<Buffer>;
 
-async function surveyGroup(
+async function scanGroup(
   saved: SavedGroup,
   { kind, topic }: Omit<NamedGroup, "groupId">,
   read: Read,
-): Promise<SurveyedGroup> {
+): Promise<ScannedGroup> {
   const { newest, parts } = saved;
   const log = new SavedLog();
   for (const part of parts.slice(0, -1)) {
     if (part.isSnapshot()) {
       log.meet(part.head.meta);
-      await surveySnapshot(read(part), drain);
+      await scanSnapshot(read(part), drain);
     } else {
       log.add(await joined(read(part)));
     }
@@ -137,7 +137,7 @@ async function surveyGroup(
     return { saved, level, tree: null, partition };
   }
   let tree: TreeSurvey | null = null;
-  const level = await surveySnapshot(read(newest), async (chunks, itsLevel) => {
+  const level = await scanSnapshot(read(newest), async (chunks, itsLevel) => {
     if (kind === "tree" || kind === "flat") {
       tree = await surveyTree(chunks, itsLevel, kind === "flat");
     } else {
@@ -152,12 +152,12 @@ export async function readPartition(
   content: AsyncGenerator<Buffer>,
 ): Promise<{ readonly state: PartitionState; readonly level: number }> {
   const state = new PartitionState();
-  const level = await surveySnapshot(content, (chunks) => state.restoreSnapshot(chunks));
+  const level = await scanSnapshot(content, (chunks) => state.restoreSnapshot(chunks));
   return { state, level };
 }
 
 /** Resolves with its level. `look` reads the state to its end. */
-export async function surveySnapshot(
+export async function scanSnapshot(
   content: AsyncGenerator<Buffer>,
   look: (chunks: AsyncIterable<Buffer>, level: number) => Promise<void>,
 ): Promise<number> {

@@ -52,7 +52,7 @@ export async function firstToSend(
         failure = failure === null || isAnswer(error) ? error : failure;
       }
     }
-    if (time.leftMs() <= PAUSE_MS || !isPassing(failure)) {
+    if (time.leftMs() <= PAUSE_MS || !isTransient(failure)) {
       throw failure;
     }
     await sleep(PAUSE_MS);
@@ -143,7 +143,7 @@ function isAnswer(error: unknown): boolean {
 }
 
 /** Another try, or another node, may do better. */
-export function isPassing(error: unknown): boolean {
+export function isTransient(error: unknown): boolean {
   const lasting: readonly (Status | null)[] = [
     Status.unauthenticated,
     Status.denied,

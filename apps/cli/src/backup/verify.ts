@@ -5,7 +5,7 @@ import { formatJson, formatTable } from "../output.ts";
 import { SnapshotFile } from "../snapshot/snapshot-file.ts";
 import { print } from "../terminal.ts";
 import { describeOmissions, NEVER_SAVED } from "./omissions.ts";
-import { surveyBackup, type BackupSurvey } from "./scan.ts";
+import { scanBackup, type BackupScan } from "./scan.ts";
 
 interface VerifyOptions {
   readonly output: "table" | "json";
@@ -19,14 +19,14 @@ export async function verifyBackup(
 ): Promise<void> {
   const saved = await SnapshotFile.open(resolve(terminal.cwd, file));
   try {
-    const found = describe(await surveyBackup(file, saved, terminal));
+    const found = describe(await scanBackup(file, saved, terminal));
     await print(terminal.stdout, output === "json" ? formatJson(found) : format(found));
   } finally {
     await saved.close();
   }
 }
 
-function describe({ first, others, omissions }: BackupSurvey) {
+function describe({ first, others, omissions }: BackupScan) {
   const { meta, origin } = first.saved.newest.head;
   const entries = groupsIn(first.tree.directory);
   return {

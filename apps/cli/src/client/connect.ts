@@ -7,7 +7,7 @@ import type { CliContext } from "../cli-context.ts";
 import { resolveEndpoints, type Endpoints } from "./endpoints.ts";
 import { adviceOn, isCallError } from "../failure.ts";
 import { CallFailure } from "./call-failure.ts";
-import { Lookout } from "./connection-probe.ts";
+import { ConnectionProbe } from "./connection-probe.ts";
 import { resolveSecurity, withSecurityOptions, type SecurityFlags } from "./security-options.ts";
 import { TimeLimit, within } from "./time-limit.ts";
 
@@ -69,7 +69,7 @@ export interface CallStyle {
   /** It only reads: a lost answer leaves no write to be found out about. */
   readonly isRead?: boolean;
   /** It needs a node that lets it in: it ends at once when none does. */
-  readonly endsRefused?: boolean;
+  readonly failsOnRejection?: boolean;
   /** It takes as many calls as there is data: each of them has the whole time. */
   readonly isLong?: boolean;
 }
@@ -82,7 +82,7 @@ export async function withClient<T>(
   context: CliContext,
   options: ConnectOptions,
   use: (client: RaftClient, endpoints: Endpoints, time: TimeLimit) => Promise<T>,
-  { isRead = false, endsRefused = false }: CallStyle = {},
+  { isRead = false, failsOnRejection = false }: CallStyle = {},
 ): Promise<T> {
   const endpoints = resolveEndpoints(options.endpoints, context.terminal);
   const rpc = {
@@ -97,29 +97,29 @@ export async function withClient<T>(
     rpc,
   });
   const time = new TimeLimit(options.timeout);
-  const lookout = new Lookout(client, endpoints.addresses, rpc);
+  const probe = new ConnectionProbe(client, endpoints.addresses, rpc);
   try {
-    const refusal = lookout.refusal(options.timeout);
+    const rejection = probe.rejection(options.timeout);
     const work = use(client, endpoints, time);
-    if (!endsRefused) {
+    if (!failsOnRejection) {
       const result = await work;
-      const found = await within(refusal, EXPLAIN_MS, null);
+      const found = await within(rejection, EXPLAIN_MS, null);
       context.advice = found === null ? null : (found.advice ?? adviceOn(found.error));
       return result;
     }
-    const refused = refusal.then(async (found): Promise<T> => {
+    const refused = rejection.then(async (found): Promise<T> => {
       if (found === null) {
         return work;
       }
       context.advice = found.advice;
-      const view = await lookout.view(VIEW_TIMEOUT_MS);
+      const view = await probe.view(VIEW_TIMEOUT_MS);
       throw new CallFailure(found.error, view, endpoints.from, true);
     });
     return await Promise.race([work, refused]);
   } catch (error) {
     if (isCallError(error)) {
       const viewMs = Math.min(VIEW_TIMEOUT_MS, Math.max(MIN_VIEW_MS, time.leftMs()));
-      const view = await lookout.view(viewMs);
+      const view = await probe.view(viewMs);
       const isLeaderless = error.code === "DT_RAFT_NO_LEADER" && view.nodes.some(isReachable);
       context.advice ??= isLeaderless ? ADVICE_WITHOUT_LEADER : null;
       throw new CallFailure(error, view, endpoints.from, isRead);
@@ -152,7 +152,7 @@ export function withTree<T>(
       const channel = new TimedChannel(client, time, style.isLong === true);
       return use(new KvClient(channel, { groupId: KV_GROUP_ID, session }));
     },
-    { ...style, endsRefused: true },
+    { ...style, failsOnRejection: true },
   );
 }
 
@@ -175,7 +175,7 @@ export function withLastingTree<T>(
 ): Promise<T> {
   const treeOptions = { groupId: KV_GROUP_ID, timeoutMs: options.timeout };
   const useClient = (client: RaftClient): Promise<T> => use(new KvClient(client, treeOptions));
-  return withClient(context, options, useClient, { ...style, endsRefused: true });
+  return withClient(context, options, useClient, { ...style, failsOnRejection: true });
 }
 
 /** Gives every call what is left of the command's time. */
@@ -200,10 +200,10 @@ class TimedChannel implements KvChannel {
   ): Promise<T> {
     const timeoutMs = this.#time.leftMs();
     const all = { ...options, timeoutMs };
-    const answer = await this.#client.call(command, groupId, encode, argument, decode, all);
+    const response = await this.#client.call(command, groupId, encode, argument, decode, all);
     if (this.#renews) {
       this.#time.renew();
     }
-    return answer;
+    return response;
   }
 }

@@ -36,8 +36,8 @@ async function adviceOnTls(
 function speaksTls({ host, port }: HostPort): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ host, port, rejectUnauthorized: false }, () => end(true));
-    const end = (answer: boolean): void => {
-      resolve(answer);
+    const end = (response: boolean): void => {
+      resolve(response);
       socket.destroy();
     };
     socket.on("error", () => end(false));
@@ -49,7 +49,7 @@ function speaksTls({ host, port }: HostPort): Promise<boolean> {
 const OTHERS_MS = 500;
 
 /** Why no node lets this client in. */
-export interface Refusal {
+export interface Rejection {
   readonly error: RpcError;
   /** What the user can do about it, where the error does not tell. */
   readonly advice: string | null;
@@ -59,7 +59,7 @@ export interface Refusal {
  * Asks each node once when a command begins. A client that is refused for its password or certificate is so until its
  * user changes something: the command need not try until its time is over.
  */
-export class Lookout {
+export class ConnectionProbe {
   readonly #client: RaftClient;
   readonly #addresses: readonly HostPort[];
   readonly #rpc: Omit<ClientOptions, "address">;
@@ -75,7 +75,7 @@ export class Lookout {
   }
 
   /** Resolves when it is sure that no node lets this client in; with null when one does, or may later. */
-  refusal(timeoutMs: number): Promise<Refusal | null> {
+  rejection(timeoutMs: number): Promise<Rejection | null> {
     return new Promise((resolve) => {
       const errors = new Map<HostPort, RpcError>();
       let left = this.#addresses.length;
@@ -93,7 +93,7 @@ export class Lookout {
         }
         if (left === 0) {
           void decide();
-        } else if (isRefusal(error)) {
+        } else if (isRejection(error)) {
           setTimeout(() => void decide(), OTHERS_MS).unref();
         }
       };
@@ -121,13 +121,13 @@ export class Lookout {
   }
 
   /** Null when a node may let the client in later. */
-  async #explain(errors: ReadonlyMap<HostPort, RpcError>): Promise<Refusal | null> {
+  async #explain(errors: ReadonlyMap<HostPort, RpcError>): Promise<Rejection | null> {
     for (const [address, error] of errors) {
       const advice = await adviceOnTls(address, error, this.#rpc.tls !== undefined);
       if (advice !== null) {
         return { error, advice };
       }
-      if (isRefusal(error)) {
+      if (isRejection(error)) {
         return (await this.#isAccepted(address)) ? null : { error, advice };
       }
     }
@@ -165,7 +165,7 @@ function termOf({ nodes, leader }: ClusterView): number {
 }
 
 /** As @dt/rpc sees it: credentials and certificates that were refused once will be again. */
-function isRefusal(error: unknown): boolean {
+function isRejection(error: unknown): boolean {
   return (
     error instanceof RpcError &&
     (error.status === Status.unauthenticated ||

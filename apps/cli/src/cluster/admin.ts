@@ -34,7 +34,7 @@ export function withAdmin<T>(
     context,
     options,
     (raft) => use(new ClusterAdmin(raft, adminOptions(context, options))),
-    { isRead, endsRefused: true },
+    { isRead, failsOnRejection: true },
   );
 }
 
@@ -52,9 +52,11 @@ export async function lookAnyway(
   context: CliContext,
   options: ConnectOptions,
 ): Promise<ClusterPicture> {
-  const picture = await withAdmin(context, options, true, (admin) => admin.lookAnyway());
-  const leaderId = picture.groups[0]?.leaderId;
-  const isSilent = picture.nodes.some((node) => node.nodeId === leaderId && node.reason !== "");
+  const clusterStatus = await withAdmin(context, options, true, (admin) => admin.lookAnyway());
+  const leaderId = clusterStatus.groups[0]?.leaderId;
+  const isSilent = clusterStatus.nodes.some(
+    (node) => node.nodeId === leaderId && node.reason !== "",
+  );
   if (leaderId === 0 || isSilent) {
     const what = isSilent
       ? "the leader of the cluster's own group does not answer"
@@ -64,7 +66,7 @@ export async function lookAnyway(
     );
     context.exitCode = CliExit.unavailable;
   }
-  return picture;
+  return clusterStatus;
 }
 
 function describeStep(step: AdminStep): string {
@@ -91,7 +93,7 @@ export async function warn(
   { terminal }: CliContext,
   when: string,
   { stopped, fragile }: Risk,
-  isSure: boolean,
+  isConfirmed: boolean,
 ): Promise<void> {
   const stand = stopped.length === 1 ? "stands" : "stand";
   const lines = [
@@ -102,7 +104,11 @@ export async function warn(
     return;
   }
   terminal.stderr.write(lines.map((line) => `dt: ${line}\n`).join(""));
-  if (!isSure && canAsk(terminal) && !/^y(?:es)?$/iu.test(await ask(terminal, "Go on? [y/N] "))) {
+  if (
+    !isConfirmed &&
+    canAsk(terminal) &&
+    !/^y(?:es)?$/iu.test(await ask(terminal, "Go on? [y/N] "))
+  ) {
     throw new CliError({ code: "DT_CLI_INTERRUPTED" });
   }
 }

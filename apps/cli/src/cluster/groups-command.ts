@@ -23,7 +23,7 @@ interface AddOptions extends AdminCommandOptions {
   readonly replicas: string;
 }
 
-export interface SureOptions extends AdminCommandOptions {
+export interface ConfirmOptions extends AdminCommandOptions {
   readonly yes: boolean;
 }
 
@@ -51,7 +51,7 @@ export function registerGroupCommands(cluster: Command, context: CliContext): vo
     .argument("<id>", "the group", positiveInteger)
     .option("--yes", "do not ask", false)
     .description("remove a group and delete its data on every node")
-    .action((groupId: number, options: SureOptions) => removeGroup(context, groupId, options));
+    .action((groupId: number, options: ConfirmOptions) => removeGroup(context, groupId, options));
 }
 
 function parseNodeIds(text: string): readonly number[] {
@@ -65,7 +65,7 @@ function parseNodeIds(text: string): readonly number[] {
 async function showGroups(context: CliContext, options: AdminCommandOptions): Promise<void> {
   const { groups } = await lookAnyway(context, options);
   await printRows(context, options, groups);
-  if (groups.some(({ problems, outlook }) => problems.length > 0 || standsStill(outlook))) {
+  if (groups.some(({ problems, outlook }) => problems.length > 0 || isUnavailable(outlook))) {
     context.exitCode ||= CliExit.failed;
   }
 }
@@ -85,7 +85,7 @@ async function addGroup(context: CliContext, options: AddOptions): Promise<void>
       there ?? (await admin.groups.add({ groupId: id, kind, members, hasWitness }));
     const rowIn = ({ groups }: { readonly groups: readonly GroupRow[] }) =>
       groups.find((each) => each.groupId === groupId) ?? null;
-    return rowIn(await admin.until((picture) => isServing(rowIn(picture))));
+    return rowIn(await admin.until((clusterStatus) => isServing(rowIn(clusterStatus))));
   });
   if (row !== null) {
     await printRows(context, options, [row]);
@@ -123,14 +123,14 @@ function isServing(row: GroupRow | null): boolean {
   return leaderId !== 0 && members.every((id) => running.includes(id));
 }
 
-function standsStill({ spare, advice }: GroupOutlook): boolean {
+function isUnavailable({ spare, advice }: GroupOutlook): boolean {
   return spare < 0 && advice !== "";
 }
 
 async function removeGroup(
   context: CliContext,
   groupId: number,
-  options: SureOptions,
+  options: ConfirmOptions,
 ): Promise<void> {
   const before = await withAdmin(context, options, true, ({ groups }) => groups.get(groupId));
   if (before === null) {
@@ -141,7 +141,9 @@ async function removeGroup(
   }
   const { groups } = await withAdmin(context, options, false, async (admin) => {
     await admin.groups.remove(groupId);
-    return admin.until((picture) => picture.groups.every((each) => each.groupId !== groupId));
+    return admin.until((clusterStatus) =>
+      clusterStatus.groups.every((each) => each.groupId !== groupId),
+    );
   });
   const left = groups.find((each) => each.groupId === groupId);
   const { stdout } = context.terminal;

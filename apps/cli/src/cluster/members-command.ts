@@ -106,7 +106,7 @@ function change(
         (await adviceOnHalfway(client, target, time)) ?? (isUnknown ? ADVICE_ON_UNKNOWN : null);
       throw error;
     }
-    await warnOfPlaces(context.terminal, client, before, target);
+    await warnOfAddresses(context.terminal, client, before, target);
     if (options.force !== true) {
       await widen(context, options, client);
     }
@@ -132,7 +132,7 @@ async function widen(
 }
 
 /** Who says that a node has moved may have mistyped where to: the cluster has lost it then. */
-async function warnOfPlaces(
+async function warnOfAddresses(
   { stderr }: Pick<Terminal, "stderr">,
   client: RaftClient,
   before: MemberTarget,
@@ -145,12 +145,12 @@ async function warnOfPlaces(
     const address = earlier.get(each.nodeId);
     return address !== undefined && address !== formatAddress(each);
   });
-  for (const { nodeId, report, reason } of await askNodes(client, moved, ANSWER_MS)) {
+  for (const { nodeId, report, reason } of await askNodes(client, moved, RESPONSE_TIMEOUT_MS)) {
     if (report === null) {
-      const place = moved.find((each) => each.nodeId === nodeId) as Member;
+      const member = moved.find((each) => each.nodeId === nodeId) as Member;
       await print(
         stderr,
-        `dt: node ${nodeId} does not answer at ${formatAddress(place)} (${reason}). Start it there, or say where it is; before, it was there:
+        `dt: node ${nodeId} does not answer at ${formatAddress(member)} (${reason}). Start it there, or say where it is; before, it was there:
   dt cluster add ${nodeId}=${earlier.get(nodeId)}\n`,
       );
     }
@@ -185,7 +185,7 @@ async function show(
     context,
     options,
     (client, _endpoints, time) => work(client, time),
-    { endsRefused: true },
+    { failsOnRejection: true },
   );
   if (view === null) {
     return;
@@ -234,7 +234,7 @@ async function viewMembers(
   time: TimeLimit,
   groupId: number = KV_GROUP_ID,
 ): Promise<MemberView> {
-  const timeoutMs = Math.max(LOOK_MS, time.leftMs());
+  const timeoutMs = Math.max(STATUS_TIMEOUT_MS, time.leftMs());
   return describeMembers(await new RaftAdmin(client, groupId).status({ timeoutMs }));
 }
 
@@ -265,10 +265,10 @@ const ADVICE_ON_UNKNOWN =
   "the change may have been made, in part or whole: see the members with dt cluster members, then repeat the command, which goes on where this one ended";
 
 /** For a look at the members after a change, when its time is over. */
-const LOOK_MS = 250;
+const STATUS_TIMEOUT_MS = 250;
 
 /** A node that is there answers within this time. */
-const ANSWER_MS = 2000;
+const RESPONSE_TIMEOUT_MS = 2000;
 
 const HEAD = ["node", "address", "role", "log", "leader"];
 

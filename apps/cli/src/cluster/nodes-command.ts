@@ -74,7 +74,7 @@ async function replaceNode(
   successor: Member,
   options: StepOptions,
 ): Promise<void> {
-  const picture = await withAdmin(context, options, false, async (admin) => {
+  const clusterStatus = await withAdmin(context, options, false, async (admin) => {
     const risk = riskOfDeparture(await admin.look(), nodeId, successor.nodeId);
     await warn(context, "after this", risk, options.yes);
     try {
@@ -87,7 +87,7 @@ async function replaceNode(
     }
     return admin.look();
   });
-  await printNodes(context, options, picture);
+  await printNodes(context, options, clusterStatus);
 }
 
 async function drainNode(
@@ -95,7 +95,7 @@ async function drainNode(
   given: number | null,
   options: DrainOptions,
 ): Promise<void> {
-  const picture = await withClient(
+  const clusterStatus = await withClient(
     context,
     options,
     async (raft, { addresses }, time) => {
@@ -108,9 +108,9 @@ async function drainNode(
       }
       return admin.drain(nodeId, options.end);
     },
-    { endsRefused: true },
+    { failsOnRejection: true },
   );
-  await printNodes(context, options, picture);
+  await printNodes(context, options, clusterStatus);
 }
 
 async function balance(context: CliContext, options: BalanceOptions): Promise<void> {

@@ -4,9 +4,9 @@ import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
 import { adminCommand, adminOptions, warn } from "./admin.ts";
 import { positiveInteger, withClient } from "../client/connect.ts";
-import { printRows, type SureOptions } from "./groups-command.ts";
+import { printRows, type ConfirmOptions } from "./groups-command.ts";
 
-interface ReplicasOptions extends SureOptions {
+interface ReplicasOptions extends ConfirmOptions {
   readonly group?: readonly number[];
   readonly topic?: string;
 }
@@ -52,7 +52,7 @@ async function setReplicas(
         : topics.alter(topic, { replicas: count }));
       return look();
     },
-    { endsRefused: true },
+    { failsOnRejection: true },
   );
   await printRows(context, options, rows);
 }

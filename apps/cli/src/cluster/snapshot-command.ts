@@ -57,20 +57,20 @@ async function takeSnapshots(context: CliContext, options: SnapshotOptions): Pro
         }
       }),
     );
-  const answers = await withClient(context, options, ask);
+  const responses = await withClient(context, options, ask);
   const { stdout } = context.terminal;
-  await print(stdout, options.output === "json" ? formatJson(answers) : format(answers));
-  if (answers.some(({ reason }) => reason !== "")) {
+  await print(stdout, options.output === "json" ? formatJson(responses) : format(responses));
+  if (responses.some(({ reason }) => reason !== "")) {
     context.exitCode = CliExit.failed;
   }
 }
 
 const HEAD = ["address", "index", "bytes", "snapshot"];
 
-function format(answers: readonly Taken[]): string {
+function format(responses: readonly Taken[]): string {
   return formatTable(
     HEAD,
-    answers.map(({ address, index, bytes, id, reason }) =>
+    responses.map(({ address, index, bytes, id, reason }) =>
       reason === "" ? [address, index, bytes, id] : [address, "-", "-", `failed: ${reason}`],
     ),
   );

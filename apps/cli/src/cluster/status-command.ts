@@ -18,7 +18,7 @@ import { registerGroupCommands } from "./groups-command.ts";
 import { withClient, withConnectOptions, type ConnectOptions } from "../client/connect.ts";
 import { registerMemberCommands } from "./members-command.ts";
 import { registerNodeCommands } from "./nodes-command.ts";
-import { registerPairCommands } from "./witness-commands.ts";
+import { registerWitnessCommands } from "./witness-commands.ts";
 import { registerReplicasCommand } from "./replicas-command.ts";
 import { registerSnapshotCommand } from "./snapshot-command.ts";
 
@@ -45,7 +45,7 @@ export function registerClusterCommands(program: Command, context: CliContext): 
   registerMemberCommands(cluster, context);
   registerGroupCommands(cluster, context);
   registerReplicasCommand(cluster, context);
-  registerPairCommands(cluster, context);
+  registerWitnessCommands(cluster, context);
   registerTopCommand(program, context);
 }
 
@@ -88,12 +88,12 @@ async function readReports(
   { nodes }: ClusterView,
   timeoutMs: number,
 ): Promise<NodeReport[]> {
-  const answering = nodes.flatMap((node, at) => {
+  const reachable = nodes.flatMap((node, at) => {
     const address = addresses[at];
     return node.isReachable && address !== undefined ? [{ nodeId: node.nodeId, ...address }] : [];
   });
-  const answers = await askNodes(client, answering, timeoutMs);
-  return answers.flatMap(({ report }) => report ?? []);
+  const responses = await askNodes(client, reachable, timeoutMs);
+  return responses.flatMap(({ report }) => report ?? []);
 }
 
 /** Each node reports on the whole cluster. Nodes with outdated cluster metadata are ignored. */
@@ -120,11 +120,11 @@ function formatUnderReplicated(groups: NodeReport["underReplicated"]): string {
 const HEAD = ["node", "address", "role", "term", "commit", "applied", "last", "leader"];
 
 function formatStatus({ nodes }: ClusterView): string {
-  return formatTable(HEAD, nodes.map(row)) + nodes.map(formatRefusals).join("");
+  return formatTable(HEAD, nodes.map(row)) + nodes.map(formatRejections).join("");
 }
 
 /** One line for each reason that keeps a node from others. */
-function formatRefusals(node: NodeView): string {
+function formatRejections(node: NodeView): string {
   if (!node.isReachable) {
     return "";
   }

@@ -3,17 +3,17 @@ import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { adminCommand, withAdmin, type AdminCommandOptions } from "./admin.ts";
 import { positiveInteger } from "../client/connect.ts";
-import { confirm, printRows, type SureOptions } from "./groups-command.ts";
+import { confirm, printRows, type ConfirmOptions } from "./groups-command.ts";
 
 /** Adds what only groups with two replicas and a witness need. */
-export function registerPairCommands(cluster: Command, context: CliContext): void {
+export function registerWitnessCommands(cluster: Command, context: CliContext): void {
   adminCommand(cluster, "take-over")
     .argument("<id>", "the group, which has two replicas and stands still", positiveInteger)
     .option("--yes", "do not ask", false)
     .description(
       "give up a lost node that had the newest entries: says what is lost, then the other one leads",
     )
-    .action((groupId: number, options: SureOptions) => takeOver(context, groupId, options));
+    .action((groupId: number, options: ConfirmOptions) => takeOver(context, groupId, options));
   adminCommand(cluster, "renew-witnesses")
     .description(
       "after dt log recover of the cluster's own group: new third votes for groups with two replicas",
@@ -21,7 +21,11 @@ export function registerPairCommands(cluster: Command, context: CliContext): voi
     .action((options: AdminCommandOptions) => renewWitnesses(context, options));
 }
 
-async function takeOver(context: CliContext, groupId: number, options: SureOptions): Promise<void> {
+async function takeOver(
+  context: CliContext,
+  groupId: number,
+  options: ConfirmOptions,
+): Promise<void> {
   const plan = await withAdmin(context, options, true, (admin) => admin.planTakeOver(groupId));
   context.terminal.stderr.write(describePlan(plan));
   if (!options.yes) {
@@ -29,11 +33,11 @@ async function takeOver(context: CliContext, groupId: number, options: SureOptio
     const warning = `make sure that ${lost} is stopped and never starts again with this data`;
     await confirm(context, groupId, warning);
   }
-  const picture = await withAdmin(context, options, false, (admin) => admin.takeOver(plan));
+  const clusterStatus = await withAdmin(context, options, false, (admin) => admin.takeOver(plan));
   await printRows(
     context,
     options,
-    picture.groups.filter((each) => each.groupId === groupId),
+    clusterStatus.groups.filter((each) => each.groupId === groupId),
   );
 }
 

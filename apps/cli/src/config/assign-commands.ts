@@ -7,7 +7,7 @@ import { print, type Terminal } from "../terminal.ts";
 import { confirm, targetOf, type NoteOptions, type TargetOptions } from "./publish-command.ts";
 import { authorOf, describeAssignment } from "./release-text.ts";
 
-interface GrayOptions extends NoteOptions, TargetOptions {
+interface CanaryOptions extends NoteOptions, TargetOptions {
   readonly all: boolean;
 }
 
@@ -44,11 +44,11 @@ async function releaseBefore(releases: Releases, { current }: ReleaseState): Pro
 }
 
 /** Says which instances try a release, or gives it to all. Without either, prints who runs what. */
-export async function assignGray(
+export async function assignCanary(
   context: CliContext,
   namespace: string,
   release: number | undefined,
-  options: GrayOptions,
+  options: CanaryOptions,
 ): Promise<void> {
   const only = targetOf(options);
   if (options.all && only !== undefined) {

@@ -2,7 +2,7 @@ import { Argument, InvalidArgumentError, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { positiveInteger, withConnectOptions } from "../client/connect.ts";
 import { textOrJsonOption } from "../output.ts";
-import { assignGray, rollBackRelease } from "./assign-commands.ts";
+import { assignCanary, rollBackRelease } from "./assign-commands.ts";
 import { diffReleases } from "./diff-command.ts";
 import { changeDraft } from "./draft-command.ts";
 import { showReleases, showWho } from "./show-commands.ts";
@@ -50,7 +50,7 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     .addArgument(NAMESPACE)
     .argument("[release]", "its number; default: the one that is tried", positiveInteger)
     .option("--all", "all instances get it", false)
-    .action((namespace, release, options) => assignGray(context, namespace, release, options));
+    .action((namespace, release, options) => assignCanary(context, namespace, release, options));
 
   withConnectOptions(config.command("history"))
     .description("print who has published what, the latest first")

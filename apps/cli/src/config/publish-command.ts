@@ -1,7 +1,7 @@
 import {
   diffValues,
   Releases,
-  type GrayTarget,
+  type CanaryTarget,
   type Release,
   type ReleaseState,
   type StoredValues,
@@ -102,8 +102,8 @@ function describeLast({ base }: ReleaseState): string {
 }
 
 /** Undefined for all instances. */
-export function targetOf({ address, label, percent }: TargetOptions): GrayTarget | undefined {
-  const target: GrayTarget = {
+export function targetOf({ address, label, percent }: TargetOptions): CanaryTarget | undefined {
+  const target: CanaryTarget = {
     ...(address.length === 0 ? {} : { addresses: address }),
     ...(Object.keys(label).length === 0 ? {} : { labels: label }),
     ...(percent === undefined ? {} : { percent }),
@@ -112,8 +112,12 @@ export function targetOf({ address, label, percent }: TargetOptions): GrayTarget
 }
 
 /** A person is asked; a script has decided. */
-export async function confirm(terminal: Terminal, what: string, isSure: boolean): Promise<void> {
-  if (isSure || !canAsk(terminal)) {
+export async function confirm(
+  terminal: Terminal,
+  what: string,
+  isConfirmed: boolean,
+): Promise<void> {
+  if (isConfirmed || !canAsk(terminal)) {
     return;
   }
   const answer = await ask(terminal, `dt: ${printable(what)}? [y/N] `);

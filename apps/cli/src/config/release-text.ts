@@ -1,5 +1,5 @@
 import { userInfo } from "node:os";
-import type { GrayRule, GrayTarget, ReleaseChange, ValueChange } from "@dt/kv";
+import type { CanaryRule, CanaryTarget, ReleaseChange, ValueChange } from "@dt/kv";
 import { describeChange, describeRemoval } from "../kv/import-export/import-diff.ts";
 import { printable } from "../kv/node-text.ts";
 import type { Terminal } from "../terminal.ts";
@@ -40,7 +40,7 @@ export function describeValues(changes: readonly ValueChange[]): string {
 }
 
 /** Who is meant, as options say it. */
-export function describeTarget({ addresses = [], labels = {}, percent }: GrayTarget): string {
+export function describeTarget({ addresses = [], labels = {}, percent }: CanaryTarget): string {
   const texts = [
     ...Object.entries(labels).map((pair) => pair.join("=")),
     ...(addresses.length === 0 ? [] : [addresses.join(" or ")]),
@@ -54,7 +54,7 @@ export function describeAssignment({
   release,
   rules,
 }: Pick<ReleaseChange, "release" | "rules">): string {
-  const tried = rules.map((rule: GrayRule) => `${rule.release} for ${describeTarget(rule)}`);
+  const tried = rules.map((rule: CanaryRule) => `${rule.release} for ${describeTarget(rule)}`);
   const others = release === 0 ? "none" : String(release);
   return [...tried, `${others} for all${tried.length === 0 ? "" : " others"}`].join(", ");
 }

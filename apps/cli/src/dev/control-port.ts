@@ -11,7 +11,7 @@ const NAME = "dev.port";
 const HOST = "127.0.0.1";
 
 /** What a command has come to. */
-export interface Answer {
+export interface ControlResponse {
   readonly exitCode: number;
   readonly text: string;
 }
@@ -31,7 +31,7 @@ export class ControlPort {
 
   static async open(
     directory: string,
-    answer: (words: readonly string[]) => Promise<Answer>,
+    answer: (words: readonly string[]) => Promise<ControlResponse>,
   ): Promise<ControlPort> {
     const token = randomBytes(16).toString("hex");
     const server = createServer((socket) => {
@@ -64,7 +64,10 @@ export class ControlPort {
 }
 
 /** Gives a command to the `dt dev` that runs the cluster in a directory. Rejects with DT_CLI_NO_DEV when none does. */
-export async function sendCommand(directory: string, words: readonly string[]): Promise<Answer> {
+export async function sendCommand(
+  directory: string,
+  words: readonly string[],
+): Promise<ControlResponse> {
   try {
     const [port, token] = readFileSync(join(directory, NAME), "utf8").trim().split(" ");
     const socket: Socket = connect(Number(port), HOST);

@@ -15,7 +15,7 @@ import { DEFAULT_BASE_PORT, DEFAULT_DATA_DIR } from "../client/endpoints.ts";
 import { CliExit } from "../exit-code.ts";
 import { describeFailure } from "../failure.ts";
 import { print, type Terminal } from "../terminal.ts";
-import { ControlPort, type Answer } from "./control-port.ts";
+import { ControlPort, type ControlResponse } from "./control-port.ts";
 import { DevCommands } from "./dev-commands.ts";
 import { StopSignal } from "../stop-signal.ts";
 import { execFileSync } from "node:child_process";
@@ -53,7 +53,7 @@ export async function runDev({ terminal }: CliContext, options: DevOptions): Pro
       ...nodesAndPorts(directory, options),
     });
     commands = new DevCommands(cluster);
-    const answer = answerWith(commands);
+    const answer = respondWith(commands);
     control = await ControlPort.open(directory, answer);
     await print(terminal.stdout, describeCluster(terminal, cluster, options));
     stopInput = obeyInput(terminal, answer);
@@ -78,7 +78,9 @@ export async function runDev({ terminal }: CliContext, options: DevOptions): Pro
 }
 
 /** One way for both: the standard input, and other terminals. */
-function answerWith(commands: DevCommands): (words: readonly string[]) => Promise<Answer> {
+function respondWith(
+  commands: DevCommands,
+): (words: readonly string[]) => Promise<ControlResponse> {
   return async (words) => {
     try {
       return { exitCode: CliExit.ok, text: await commands.run(words) };
@@ -95,7 +97,7 @@ function answerWith(commands: DevCommands): (words: readonly string[]) => Promis
  */
 function obeyInput(
   { stdin, stdout, stderr }: Terminal,
-  answer: (words: readonly string[]) => Promise<Answer>,
+  answer: (words: readonly string[]) => Promise<ControlResponse>,
 ): () => void {
   if (stdin.isTTY === true && !isInForeground()) {
     return () => {};

@@ -8,7 +8,7 @@ import {
   type ReadOnlyView,
 } from "@dt/raft-log-file";
 import { groupEntriesIn, type GroupEntry, isMetadataEntry, KV_GROUP_ID } from "@dt/server";
-import { surveySnapshot } from "../backup/scan.ts";
+import { scanSnapshot } from "../backup/scan.ts";
 
 /** What the config group of a stopped node says about the other groups. */
 export interface ClusterMetadata {
@@ -52,7 +52,7 @@ async function hasMetadata({ data, fileSystem }: ReadOnlyView): Promise<boolean>
 async function hasDirectory(content: AsyncGenerator<Buffer>): Promise<boolean> {
   let revision = 0;
   try {
-    await surveySnapshot(content, async (chunks, level) => {
+    await scanSnapshot(content, async (chunks, level) => {
       revision = (await surveyTree(chunks, level)).directory.revision;
     });
   } catch {

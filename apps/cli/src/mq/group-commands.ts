@@ -61,7 +61,7 @@ function withGroups<T>(
 ): Promise<T> {
   return withClient(context, options, (raft) => use(new ConsumerGroups(raft)), {
     isRead,
-    endsRefused: true,
+    failsOnRejection: true,
   });
 }
 
@@ -121,14 +121,14 @@ async function seek(
   options: SeekOptions,
 ): Promise<void> {
   const { to, partition, output } = options;
-  const places = await withGroups(context, options, false, (all) =>
+  const positions = await withGroups(context, options, false, (all) =>
     all.seek(group, topic, to, partition),
   );
   await print(
     context.terminal.stdout,
     output === "json"
-      ? formatJson({ group, topic, partitions: places })
-      : places.map((each) => `partition ${each.partition} offset ${each.offset}\n`).join(""),
+      ? formatJson({ group, topic, partitions: positions })
+      : positions.map((each) => `partition ${each.partition} offset ${each.offset}\n`).join(""),
   );
 }
 

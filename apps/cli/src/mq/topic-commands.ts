@@ -101,7 +101,7 @@ function withTopics<T>(
     context,
     options,
     (raft) => use(new TopicDirectory(raft, adminOptions(context, options))),
-    { isRead, endsRefused: true },
+    { isRead, failsOnRejection: true },
   );
 }
 

@@ -75,9 +75,11 @@ export async function work(
 async function checkCommand(file: string): Promise<void> {
   const { PATH = "/usr/bin:/bin" } = process.env;
   const isPath = file === "" || file.includes("/");
-  const places = isPath ? [file] : PATH.split(delimiter).map((directory) => join(directory, file));
+  const candidates = isPath
+    ? [file]
+    : PATH.split(delimiter).map((directory) => join(directory, file));
   try {
-    await Promise.any(places.map((place) => access(place, constants.X_OK)));
+    await Promise.any(candidates.map((candidate) => access(candidate, constants.X_OK)));
   } catch (error) {
     throw notStarted(file, (error as AggregateError).errors[0]);
   }

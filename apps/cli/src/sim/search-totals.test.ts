@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { SearchTally } from "./search-totals.ts";
+import { SearchTotals } from "./search-totals.ts";
 
 const CLEAN = { done: 100, byFocus: { loss: 100 }, steps: 700, failures: [], rejected: [] };
 const FAILED = [{ seed: 7, problem: "I3: two leaders" }];
@@ -9,12 +9,12 @@ function rejected(count: number): { seed: number; problem: string }[] {
 }
 
 test("a search fails by one seed that broke a rule, and names the command that replays it", () => {
-  const tally = new SearchTally();
-  tally.add(CLEAN);
-  expect(tally.hasFailed).toBe(false);
-  tally.add({ ...CLEAN, failures: FAILED });
-  expect(tally.hasFailed).toBe(true);
-  const text = tally.text(1, "loss", 2000);
+  const totals = new SearchTotals();
+  totals.add(CLEAN);
+  expect(totals.hasFailed).toBe(false);
+  totals.add({ ...CLEAN, failures: FAILED });
+  expect(totals.hasFailed).toBe(true);
+  const text = totals.text(1, "loss", 2000);
   expect(text).toMatch(/^loss +200$/mu);
   expect(text).toContain(
     "200 seeds from 1, 1400 checked steps, 2.0 s, 100.0 seeds/s, 1 failed, 0 rejected\n",
@@ -23,10 +23,12 @@ test("a search fails by one seed that broke a rule, and names the command that r
 });
 
 test("runs without their fault are counted and named, and fail a search only when they are many", () => {
-  const tally = new SearchTally();
-  tally.add({ ...CLEAN, rejected: rejected(2) });
-  expect(tally.hasFailed).toBe(false);
-  expect(tally.text(1, null, 1000)).toContain("0 failed, 2 rejected\nseed 0: rejected: without it");
-  tally.add({ ...CLEAN, done: 0, rejected: rejected(1) });
-  expect(tally.hasFailed).toBe(true);
+  const totals = new SearchTotals();
+  totals.add({ ...CLEAN, rejected: rejected(2) });
+  expect(totals.hasFailed).toBe(false);
+  expect(totals.text(1, null, 1000)).toContain(
+    "0 failed, 2 rejected\nseed 0: rejected: without it",
+  );
+  totals.add({ ...CLEAN, done: 0, rejected: rejected(1) });
+  expect(totals.hasFailed).toBe(true);
 });

@@ -5,7 +5,7 @@ import type { RangeReport, SeedFailure } from "./sim-worker.ts";
 const MAX_REJECTED_SHARE = 0.01;
 
 /** What the ranges of a search added up to. */
-export class SearchTally {
+export class SearchTotals {
   readonly #byFocus = new Map<string, number>();
   readonly #failures: SeedFailure[] = [];
   readonly #rejected: SeedFailure[] = [];

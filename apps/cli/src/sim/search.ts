@@ -7,7 +7,7 @@ import { StopSignal } from "../stop-signal.ts";
 import { CliExit } from "../exit-code.ts";
 import { type Progress, startProgress } from "../progress.ts";
 import { print } from "../terminal.ts";
-import { SearchTally } from "./search-totals.ts";
+import { SearchTotals } from "./search-totals.ts";
 import type { RangeReport, SeedRange } from "./sim-worker.ts";
 
 export interface SearchOptions {
@@ -37,13 +37,13 @@ export async function searchSeeds(context: CliContext, options: SearchOptions): 
     stop.release();
   }
   await print(context.terminal.stdout, search.summary());
-  if (search.tally.hasFailed) {
+  if (search.totals.hasFailed) {
     context.exitCode = CliExit.failed;
   }
 }
 
 class Search {
-  readonly tally = new SearchTally();
+  readonly totals = new SearchTotals();
   readonly #options: SearchOptions;
   readonly #signal: AbortSignal;
   readonly #progress: Progress;
@@ -71,7 +71,7 @@ class Search {
   }
 
   summary(): string {
-    return this.tally.text(this.#options.from, this.#options.focus, this.#elapsedMs);
+    return this.totals.text(this.#options.from, this.#options.focus, this.#elapsedMs);
   }
 
   /** One worker process from its start to its end. */
@@ -82,7 +82,7 @@ class Search {
       for (let range = this.#nextRange(); range !== null; range = this.#nextRange()) {
         worker.send(range);
         const report = await answerOf(worker);
-        this.tally.add(report);
+        this.totals.add(report);
         this.#progress.advance(report.done);
       }
     } finally {
@@ -97,7 +97,7 @@ class Search {
     const { from, count, limitMs, focus } = this.#options;
     const isOver = performance.now() - this.#startMs >= limitMs || this.#signal.aborted;
     const left = from + count - this.#nextSeed;
-    if (isOver || left <= 0 || this.tally.failures >= MAX_FAILURES) {
+    if (isOver || left <= 0 || this.totals.failures >= MAX_FAILURES) {
       return null;
     }
     const range = { from: this.#nextSeed, count: Math.min(RANGE, left), focus };

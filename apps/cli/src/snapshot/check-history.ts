@@ -20,19 +20,19 @@ export async function checkHistory(
   { meta, origin, isReplayed }: SavedHead,
   { identity, log, state }: SnapshotTarget,
 ): Promise<void> {
-  const refuse = (reason: string): CliError =>
+  const reject = (reason: string): CliError =>
     new CliError({ code: "DT_CLI_OTHER_HISTORY", file, reason });
   if (isReplayed === true) {
-    throw refuse(
+    throw reject(
       "it was saved from a stopped cluster, and may include entries that were not committed",
     );
   }
   const history = identity.historyId?.toString("hex") ?? "";
   if (origin !== undefined && origin.clusterId !== identity.clusterId) {
-    throw refuse(`it is of cluster ${origin.clusterId}, the node of ${identity.clusterId}`);
+    throw reject(`it is of cluster ${origin.clusterId}, the node of ${identity.clusterId}`);
   }
   if (origin !== undefined && origin.historyId !== history) {
-    throw refuse("a backup was restored between the snapshot and the data of the node");
+    throw reject("a backup was restored between the snapshot and the data of the node");
   }
   const isNew = state.hardState.term === 0 && state.lastIndex === 0;
   if (isNew && origin !== undefined) {
@@ -43,12 +43,12 @@ export async function checkHistory(
   if (chain === null) {
     const { firstIndex, lastIndex } = state;
     const held = lastIndex < firstIndex ? "is empty" : `has entries ${firstIndex} to ${lastIndex}`;
-    throw refuse(
+    throw reject(
       `it ends with entry ${index}, and the node's log, which ${held}, cannot show that it is of the same history`,
     );
   }
   if (chain !== meta.chain) {
-    throw refuse(`it ends with entry ${index}, and the node's log has another one there`);
+    throw reject(`it ends with entry ${index}, and the node's log has another one there`);
   }
 }
 

@@ -22,7 +22,7 @@ interface TopOptions extends ConnectOptions {
 }
 
 const DEFAULT_INTERVAL_MS = 2000;
-const ANSWER_MS = 2000;
+const RESPONSE_TIMEOUT_MS = 2000;
 const MEASURES_NOTHING = "it measures nothing: http.listen is not set";
 /** To the upper left corner; clears the rest of a line; clears the rest of the screen. */
 const HOME = "\u001B[H";
@@ -63,10 +63,10 @@ async function showLoad(context: CliContext, options: TopOptions): Promise<void>
         await print(stdout, `${HOME}${lines}${CLEAR}`);
         before = after;
         // Without a leader it goes on with the nodes that it knows.
-        nodes = await findNodes(raft, ANSWER_MS).catch(() => nodes);
+        nodes = await findNodes(raft, RESPONSE_TIMEOUT_MS).catch(() => nodes);
       }
     },
-    { isRead: true, endsRefused: true },
+    { isRead: true, failsOnRejection: true },
   );
 }
 
@@ -79,8 +79,8 @@ function scrapeAll(raft: RaftClient, nodes: readonly Member[]): Promise<NodeScra
   return Promise.all(
     nodes.map(async (node) => {
       try {
-        const channel = await raft.connectTo(node, AbortSignal.timeout(ANSWER_MS));
-        const options = { commands: MONITOR_COMMANDS, timeoutMs: ANSWER_MS };
+        const channel = await raft.connectTo(node, AbortSignal.timeout(RESPONSE_TIMEOUT_MS));
+        const options = { commands: MONITOR_COMMANDS, timeoutMs: RESPONSE_TIMEOUT_MS };
         const monitor = createClient(MonitorDefinition, channel, options);
         const { text } = await monitor.metrics({});
         const scrape = { atMs: performance.now(), metrics: parseMetrics(text) };

@@ -25,7 +25,7 @@ export function buildTree(
   const root: Branch = new Map();
   const skip = prefix === "" ? 0 : prefix.length + 1;
   for (const { key, value } of nodes) {
-    place(root, key.slice(skip).split("/"), value);
+    insert(root, key.slice(skip).split("/"), value);
   }
   try {
     return treeOf(root, prefix, problems);
@@ -36,7 +36,7 @@ export function buildTree(
 }
 
 /** Directories come before what is in them, but a page may begin anywhere: make what is missing. */
-function place(root: Branch, segments: readonly string[], value: Buffer | null): void {
+function insert(root: Branch, segments: readonly string[], value: Buffer | null): void {
   let branch = root;
   const last = segments.length - 1;
   for (const [depth, segment] of segments.entries()) {

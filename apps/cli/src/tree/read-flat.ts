@@ -28,7 +28,7 @@ function treeOfPairs(pairs: readonly (readonly [string, string])[], reading: Rea
   for (const [name, text] of new Map(pairs)) {
     const { keySeparator } = reading;
     const path = keySeparator === null ? [name] : name.split(keySeparator);
-    if (!place(root, path.map(keyOfText), leafOf(Buffer.from(text)))) {
+    if (!insert(root, path.map(keyOfText), leafOf(Buffer.from(text)))) {
       const message = "a key is both a value and the beginning of another key";
       reading.problems.push({ path: name, message });
     }
@@ -37,7 +37,7 @@ function treeOfPairs(pairs: readonly (readonly [string, string])[], reading: Rea
 }
 
 /** False when a value stands where a map is needed, or the other way round. */
-function place(root: Map<Scalar, Tree>, path: readonly Scalar[], value: Tree): boolean {
+function insert(root: Map<Scalar, Tree>, path: readonly Scalar[], value: Tree): boolean {
   let map = root;
   for (const segment of path.slice(0, -1)) {
     const next = map.get(segment) ?? new Map<Scalar, Tree>();

@@ -94,10 +94,10 @@ class YamlReader {
       return this.#readScalar(node);
     }
     if (!isMap(node) && !isSeq(node)) {
-      return this.#refuse(node, "this kind of node is not supported");
+      return this.#reject(node, "this kind of node is not supported");
     }
     if (this.#open.has(node)) {
-      return this.#refuse(node, "an alias stands inside of what it is an alias of");
+      return this.#reject(node, "an alias stands inside of what it is an alias of");
     }
     this.#open.add(node);
     const tree = isMap(node)
@@ -111,7 +111,7 @@ class YamlReader {
   #readAlias(alias: Alias): Tree {
     const node = alias.resolve(this.#document);
     if (node === undefined) {
-      return this.#refuse(alias, `the alias *${alias.source} stands for nothing`);
+      return this.#reject(alias, `the alias *${alias.source} stands for nothing`);
     }
     const known = this.#copies.get(node);
     if (known !== undefined) {
@@ -132,11 +132,11 @@ class YamlReader {
       }
       const name = exactKeyOf(key) ?? this.read(key);
       if (isTreeMap(name) || isTreeList(name)) {
-        this.#refuse(key, "a map or a list cannot be a key");
+        this.#reject(key, "a map or a list cannot be a key");
       } else if (Buffer.isBuffer(name) && !isUtf8(name)) {
-        this.#refuse(key, "binary data cannot be a key");
+        this.#reject(key, "binary data cannot be a key");
       } else if (map.has(name)) {
-        this.#refuse(key, `the key ${String(name)} is given twice`);
+        this.#reject(key, `the key ${String(name)} is given twice`);
       } else {
         this.#hintAtMergeKey(key, value);
         map.set(name, this.read(value));
@@ -151,7 +151,7 @@ class YamlReader {
     const source = this.read(value);
     for (const each of isTreeList(source) ? source : [source]) {
       if (!isTreeMap(each)) {
-        this.#refuse(value, "only maps can be merged");
+        this.#reject(value, "only maps can be merged");
         return;
       }
       for (const [name, child] of each) {
@@ -199,17 +199,17 @@ class YamlReader {
     ) {
       return value;
     }
-    return this.#refuse(node, "this type of value is not supported; write it as text in quotes");
+    return this.#reject(node, "this type of value is not supported; write it as text in quotes");
   }
 
   #readBinary(node: YamlScalar, bytes: Buffer, source: string): Tree {
     const digits = source.replace(/[\s=]+/gu, "");
     return bytes.toString("base64").replace(/=+$/u, "") === digits
       ? bytes
-      : this.#refuse(node, "the value is not base64");
+      : this.#reject(node, "the value is not base64");
   }
 
-  #refuse(node: unknown, message: string): null {
+  #reject(node: unknown, message: string): null {
     const line = this.#lineOf(node);
     const at = line === null ? "" : `line ${line}: `;
     this.#reading.problems.push({ path: "", message: at + message });

@@ -46,7 +46,7 @@ export async function rollBack(
   }
   await confirm(terminal, changes, revision, options.yes);
   const steps = planRollback(changes);
-  const last = await withTree(context, options, (tree) => carryOut(tree, steps), { isLong: true });
+  const last = await withTree(context, options, (tree) => execute(tree, steps), { isLong: true });
   const writes = steps.length === 1 ? "one write" : `${steps.length} writes`;
   await say(
     `${changes.length} keys are as after revision ${revision}: ${writes}, revision ${last}\n`,
@@ -60,7 +60,7 @@ async function changesTo(tree: KvClient, revision: number, key: string): Promise
   return changesBetween(await readState(tree, trimKey(key)), then);
 }
 
-async function carryOut(tree: KvClient, steps: readonly RollbackStep[]): Promise<number> {
+async function execute(tree: KvClient, steps: readonly RollbackStep[]): Promise<number> {
   let last = 0;
   for (const [done, step] of steps.entries()) {
     const { isSuccess, revision } = await tree.txn(step);

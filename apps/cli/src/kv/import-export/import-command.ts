@@ -11,7 +11,7 @@ import type { StoredNode } from "../../tree/flatten-tree.ts";
 import { describePlan, planJson } from "./import-diff.ts";
 import { planImport, readHeld, type ImportPlan } from "./import-plan.ts";
 import { readSource, type ImportSource, type SourceOptions } from "./import-source.ts";
-import { storeNodes, type Refused } from "./import.ts";
+import { storeNodes, type RejectedKey } from "./import.ts";
 import { confirmRemoval, removeKeys } from "./prune.ts";
 import { trimKey } from "../trim-key.ts";
 import { readInput } from "../../input.ts";
@@ -56,7 +56,7 @@ export async function importTree(
   if (plan !== null) {
     await confirmRemoval(terminal, plan, prefix, options.yes);
   }
-  await carryOut(context, source, plan, options);
+  await execute(context, source, plan, options);
 }
 
 /** An empty file is more often an accident than the wish to remove everything. */
@@ -94,7 +94,7 @@ async function showPlan(
   }
 }
 
-async function carryOut(
+async function execute(
   context: CliContext,
   { nodes }: ImportSource,
   plan: ImportPlan | null,
@@ -104,7 +104,7 @@ async function carryOut(
   const total = nodes.length + (plan === null ? 0 : plan.inTheWay.length + plan.leftOver.length);
   const stop = new StopSignal();
   const progress = startProgress(terminal.stderr, "import", total);
-  let refused: Refused[];
+  let refused: RejectedKey[];
   try {
     refused = await withTree(
       context,
@@ -135,7 +135,7 @@ async function replace(
   plan: ImportPlan,
   progress: ReturnType<typeof startProgress>,
   stop: AbortSignal,
-): Promise<Refused[]> {
+): Promise<RejectedKey[]> {
   await removeKeys(store, plan.inTheWay, progress, { stop, stored: 0, total: nodes.length });
   const refused = await storeNodes(store, nodes, progress, stop);
   const stored = nodes.length - refused.length;

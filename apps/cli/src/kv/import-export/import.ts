@@ -11,11 +11,11 @@ const BATCH_BYTES = 256 * 1024;
 const BATCHES_IN_FLIGHT = 4;
 const ATTEMPTS = 5;
 /** How long answers are waited for after the wish to stop. */
-const STOP_PATIENCE_MS = 1000;
+const STOP_GRACE_MS = 1000;
 
 type StoredValue = StoredNode & { readonly kind: "value" };
 
-export interface Refused {
+export interface RejectedKey {
   readonly key: string;
   readonly code: string;
 }
@@ -29,18 +29,18 @@ export async function storeNodes(
   nodes: readonly StoredNode[],
   progress: Progress,
   stop?: AbortSignal,
-): Promise<Refused[]> {
-  const refused: Refused[] = [];
+): Promise<RejectedKey[]> {
+  const refused: RejectedKey[] = [];
   const failures: unknown[] = [];
   let stored = 0;
-  let underWay = 0;
+  let inFlight = 0;
   const jobs = jobsOf(tree, nodes);
   const worker = async (): Promise<void> => {
     for (const job of jobs) {
       if (stop?.aborted === true) {
         return;
       }
-      underWay++;
+      inFlight++;
       try {
         const found = await repeat(job.run, stop);
         refused.push(...found);
@@ -51,14 +51,14 @@ export async function storeNodes(
         // Leaving the loop ends the generator for every worker.
         return;
       } finally {
-        underWay--;
+        inFlight--;
       }
     }
   };
   await untilStopped(Promise.all(Array.from({ length: BATCHES_IN_FLIGHT }, worker)), stop);
   const failure = failures.find(isOutcomeUnknown) ?? failures[0];
   if (stop?.aborted === true && stored + refused.length < nodes.length) {
-    const mayBeMore = underWay > 0 || isOutcomeUnknown(failure);
+    const mayBeMore = inFlight > 0 || isOutcomeUnknown(failure);
     throw interrupted(stored, nodes.length, mayBeMore);
   }
   if (failures.length > 0) {
@@ -76,7 +76,7 @@ export async function untilStopped(work: Promise<unknown>, stop?: AbortSignal): 
   const patience = Promise.withResolvers<void>();
   let timer: NodeJS.Timeout | undefined;
   const onStop = (): void => {
-    timer = setTimeout(patience.resolve, STOP_PATIENCE_MS);
+    timer = setTimeout(patience.resolve, STOP_GRACE_MS);
   };
   stop.addEventListener("abort", onStop, { once: true });
   try {
@@ -113,7 +113,7 @@ export function interrupted(stored: number, total: number, mayBeMore: boolean): 
 
 interface Job {
   readonly count: number;
-  readonly run: () => Promise<Refused[]>;
+  readonly run: () => Promise<RejectedKey[]>;
 }
 
 /** Workers take from one generator, so each job runs once. */
@@ -148,7 +148,7 @@ function* batchesOf(nodes: readonly StoredNode[]): Generator<StoredValue[]> {
   }
 }
 
-async function putBatch(tree: KvClient, batch: readonly StoredValue[]): Promise<Refused[]> {
+async function putBatch(tree: KvClient, batch: readonly StoredValue[]): Promise<RejectedKey[]> {
   const results = await tree.batchPut(batch);
   return results.flatMap((result: BatchPutResult, index) => {
     const key = batch[index]?.key ?? "";
@@ -156,7 +156,7 @@ async function putBatch(tree: KvClient, batch: readonly StoredValue[]): Promise<
   });
 }
 
-async function makeDirectory(tree: KvClient, key: string): Promise<Refused[]> {
+async function makeDirectory(tree: KvClient, key: string): Promise<RejectedKey[]> {
   try {
     await tree.mkdir(key);
     return [];
