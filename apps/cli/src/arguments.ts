@@ -18,9 +18,26 @@ export function collectMembers(text: string, before: readonly Member[]): readonl
 }
 
 export function parseNodeId(text: string): number {
-  const nodeId = Number(text);
-  if (!Number.isSafeInteger(nodeId) || nodeId < 1) {
-    throw new InvalidArgumentError("Not the id of a node.");
+  return parsePositive(text, "Not the id of a node.");
+}
+
+export function positiveInteger(text: string): number {
+  return parsePositive(text, "Not a positive integer.");
+}
+
+/** An integer of at least 0. */
+export function wholeNumber(text: string): number {
+  const value = Number(text);
+  if (!/^\d+$/u.test(text) || !Number.isSafeInteger(value)) {
+    throw new InvalidArgumentError("Not an integer from 0 on.");
   }
-  return nodeId;
+  return value;
+}
+
+function parsePositive(text: string, problem: string): number {
+  const value = Number(text);
+  if (!Number.isSafeInteger(value) || value < 1) {
+    throw new InvalidArgumentError(problem);
+  }
+  return value;
 }

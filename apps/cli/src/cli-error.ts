@@ -132,3 +132,11 @@ function lines(head: string, items: readonly string[]): string {
   const more = items.length > SHOWN ? [`... and ${items.length - SHOWN} more`] : [];
   return [`${head}:`, ...items.slice(0, SHOWN), ...more].join("\n  ");
 }
+
+export function usageError(message: string): CliError {
+  return new CliError({ code: "DT_CLI_USAGE", message });
+}
+
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}

@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
-import { CliError } from "./cli-error.ts";
+import { CliError, usageError, messageOf } from "./cli-error.ts";
 import { readAll, type Terminal } from "./terminal.ts";
 
 const STDIN = "-";
@@ -12,10 +12,9 @@ export async function readValue(
   file: string | undefined,
 ): Promise<Uint8Array | string> {
   if ((argument === undefined) === (file === undefined)) {
-    throw new CliError({
-      code: "DT_CLI_USAGE",
-      message: "give the value either as an argument (- for the standard input) or with --file",
-    });
+    throw usageError(
+      "give the value either as an argument (- for the standard input) or with --file",
+    );
   }
   if (file !== undefined) {
     return readInput(terminal, file);
@@ -36,6 +35,6 @@ export async function readInput(terminal: Terminal, file: string): Promise<Buffe
 }
 
 export function fileError(file: string, error: unknown): CliError {
-  const reason = error instanceof Error ? error.message : String(error);
+  const reason = messageOf(error);
   return new CliError({ code: "DT_CLI_FILE", file, reason }, { cause: error });
 }

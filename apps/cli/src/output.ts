@@ -3,11 +3,12 @@ import { Option } from "commander";
 export const OUTPUT_FORMATS = ["table", "json", "raw"] as const;
 export type OutputFormat = (typeof OUTPUT_FORMATS)[number];
 
-/** Of commands that print text for people, or JSON. */
-export function textOrJsonOption(): Option {
-  return new Option("-o, --output <format>", "how to print")
-    .choices(["table", "json"])
-    .default("table");
+/** The `--output` option. By default, a command prints a table or JSON. */
+export function outputOption(
+  formats: readonly string[] = ["table", "json"],
+  format: string = "table",
+): Option {
+  return new Option("-o, --output <format>", "how to print").choices(formats).default(format);
 }
 
 /** Columns of plain text under a head in capitals, without colours. */

@@ -1,6 +1,6 @@
 import { createInterface } from "node:readline/promises";
 import { Writable } from "node:stream";
-import { CliError } from "./cli-error.ts";
+import { CliError, usageError } from "./cli-error.ts";
 import type { Terminal } from "./terminal.ts";
 
 /** True when a person can be asked: the input is a terminal, and what is written there is seen. */
@@ -12,6 +12,18 @@ export function canAsk({ stdin, stderr }: Terminal): boolean {
 export async function ask(terminal: Terminal, question: string): Promise<string> {
   const [answer = ""] = await converse(terminal, [question], true);
   return answer;
+}
+
+/** Asks for a typed confirmation. Without it, or without a terminal, throws a usage error. */
+export async function requireConfirmation(
+  terminal: Terminal,
+  question: string,
+  expected: string,
+  problem: string,
+): Promise<void> {
+  if (!canAsk(terminal) || (await ask(terminal, question)).trim().toLowerCase() !== expected) {
+    throw usageError(problem);
+  }
 }
 
 /** As `ask`, for several lines that are not shown while they are typed. */

@@ -3,11 +3,11 @@ import { makeScramSecret, saslPrep, tokenDigest } from "@dt/rpc";
 import { passwordIn } from "@dt/server";
 import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { CliError } from "../cli-error.ts";
 import { fileError, readInput } from "../input.ts";
 import { askSecrets, canAsk } from "../prompt.ts";
 import { print, readLine, type Terminal } from "../terminal.ts";
 import { registerPermissionCommands } from "./permission-commands.ts";
+import { usageError } from "../cli-error.ts";
 
 const TOKEN_BYTES = 32;
 /** A line of those files that begins with # is a comment. */
@@ -54,7 +54,7 @@ async function readPassword(terminal: Terminal, user: string, file: string): Pro
     const questions = [`Password of ${user}: `, "The same again: "];
     const [password = "", again] = await askSecrets(terminal, questions);
     if (again !== password) {
-      throw new CliError({ code: "DT_CLI_USAGE", message: "the two passwords are different" });
+      throw usageError("the two passwords are different");
     }
     return password;
   }
@@ -71,9 +71,6 @@ async function printToken({ terminal }: CliContext, name: string): Promise<void>
 
 function checkName(name: string): void {
   if (!NAME.test(name)) {
-    throw new CliError({
-      code: "DT_CLI_USAGE",
-      message: "a name has no white space or control characters and does not begin with #",
-    });
+    throw usageError("a name has no white space or control characters and does not begin with #");
   }
 }

@@ -2,11 +2,12 @@ import { ClusterRights, KV_GROUP_ID, RIGHT_NAMES, type Right, type RightsBook } 
 import { Argument, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { adminCommand, type AdminCommandOptions } from "../cluster/admin.ts";
-import { positiveInteger, withClient } from "../client/connect.ts";
+import { withClient } from "../client/connect.ts";
 import { CliExit } from "../exit-code.ts";
 import { trimKey } from "../kv/trim-key.ts";
 import { formatJson, formatTable, type OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";
+import { positiveInteger } from "../arguments.ts";
 
 interface GroupOptions extends AdminCommandOptions {
   readonly group: number;

@@ -6,6 +6,7 @@ import { restoreBackup } from "./restore.ts";
 import { parseMembers } from "./restored-members.ts";
 import { saveBackup } from "./save.ts";
 import { verifyBackup } from "./verify.ts";
+import { outputOption } from "../output.ts";
 
 export function registerBackupCommands(program: Command, context: CliContext): void {
   const backup = program
@@ -62,10 +63,4 @@ export function registerBackupCommands(program: Command, context: CliContext): v
 
 function split(text: string): readonly string[] {
   return text.split(",").map((each) => each.trim());
-}
-
-function outputOption(): Option {
-  return new Option("-o, --output <format>", "how to print")
-    .choices(["table", "json"])
-    .default("table");
 }

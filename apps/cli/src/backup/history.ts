@@ -1,7 +1,7 @@
 import { createHash, randomBytes } from "node:crypto";
 import type { Member } from "@dt/raft";
-import { CliError } from "../cli-error.ts";
 import { formatMembers } from "./restored-members.ts";
+import { usageError } from "../cli-error.ts";
 
 /** What all nodes of a restored cluster must have alike. */
 export interface RestoredCluster {
@@ -39,11 +39,11 @@ export function readHistory(text: string, restored: RestoredCluster): Buffer {
   const history = Buffer.from(HISTORY.test(text) ? text : "", "hex");
   if (history.length === 0) {
     const message = "--history is the id that the restore of the first node has printed";
-    throw new CliError({ code: "DT_CLI_USAGE", message });
+    throw usageError(message);
   }
   if (!complete(history.subarray(0, TIME_BYTES + RANDOM_BYTES), restored).equals(history)) {
     const message = `history ${text} began with another file, --cluster or --members: give every node the same, and use one version of dt`;
-    throw new CliError({ code: "DT_CLI_USAGE", message });
+    throw usageError(message);
   }
   return history;
 }

@@ -1,13 +1,10 @@
 import { mkdir, open, readdir, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { EntryBatch, LogBase, RaftLog, SnapshotMeta, Write } from "@dt/raft";
-import {
-  DataDirectory,
-  type DataDirectoryOptions,
-  type FileSnapshotStore,
-} from "@dt/raft-log-file";
+import { DataDirectory, type DataDirectoryOptions } from "@dt/raft-log-file";
 import { keepRestored, type GroupEntry } from "@dt/server";
-import { CliError } from "../cli-error.ts";
+import { CliError, usageError } from "../cli-error.ts";
+import { storeSnapshot } from "../snapshot/snapshot-file.ts";
 
 /** Throws DT_CLI_USAGE for a directory that holds something. */
 export async function checkNew(path: string): Promise<void> {
@@ -22,7 +19,7 @@ export async function checkNew(path: string): Promise<void> {
   });
   if (names.length > 0) {
     const message = `${path} is not empty: a backup is restored into a new directory`;
-    throw new CliError({ code: "DT_CLI_USAGE", message });
+    throw usageError(message);
   }
 }
 
@@ -91,7 +88,7 @@ async function fill(
   let sequence = 0;
   for await (const part of parts) {
     if ("meta" in part) {
-      await keep(snapshots, part.meta, part.content);
+      await storeSnapshot(snapshots, part.meta, part.content);
       start = sequence === 0 ? part.meta : null;
     } else {
       const hardState = sequence === 0 ? { term, vote: 0, commitIndex: 0 } : null;
@@ -101,22 +98,6 @@ async function fill(
     }
   }
   await Promise.all([log.close(), snapshots.close()]);
-}
-
-async function keep(
-  snapshots: FileSnapshotStore,
-  meta: Omit<SnapshotMeta, "byteLength">,
-  content: AsyncIterable<Buffer>,
-): Promise<void> {
-  const writer = await snapshots.create(meta);
-  try {
-    for await (const chunk of content) {
-      await writer.write(chunk);
-    }
-    await writer.finish();
-  } finally {
-    await writer.abort();
-  }
 }
 
 function append(log: RaftLog, write: Write): Promise<void> {

@@ -4,7 +4,6 @@ import { PartitionState } from "@dt/mq";
 import { renewSnapshot, type Member, type RenewState } from "@dt/raft";
 import { placeRestored, restoredValue, type GroupEntry } from "@dt/server";
 import type { CliContext } from "../cli-context.ts";
-import { CliError } from "../cli-error.ts";
 import { formatJson } from "../output.ts";
 import { SnapshotFile, type SavedGroup } from "../snapshot/snapshot-file.ts";
 import { print } from "../terminal.ts";
@@ -14,6 +13,7 @@ import { describeOmissions, NEVER_SAVED, type Omissions } from "./omissions.ts";
 import { firstConfiguration, formatMembers } from "./restored-members.ts";
 import { joined, RenewedLog } from "./saved-log.ts";
 import { scanBackup, type BackupScan, type ScannedGroup } from "./scan.ts";
+import { usageError } from "../cli-error.ts";
 
 const CHUNK_BYTES = 64 << 10;
 
@@ -178,7 +178,7 @@ function checkNode({ cluster, history, members, node }: RestoreOptions): void {
     message = `restore node ${first?.nodeId} first: it prints the commands for the others, with the --history that this one lacks`;
   }
   if (message !== null) {
-    throw new CliError({ code: "DT_CLI_USAGE", message });
+    throw usageError(message);
   }
 }
 

@@ -2,7 +2,7 @@ import type { KvStateMachine } from "@dt/kv";
 import { decodeConfigPayload, type SnapshotMeta } from "@dt/raft";
 import { LogError, openReadOnly, SnapshotError, type DataDirectory } from "@dt/raft-log-file";
 import { groupsIn, KV_GROUP_ID, type GroupEntry } from "@dt/server";
-import { CliError } from "../cli-error.ts";
+import { CliError, usageError, messageOf } from "../cli-error.ts";
 import {
   reportGroup,
   type BackupWriter,
@@ -63,8 +63,7 @@ function checkSameCluster(one: DataDirectory, other: DataDirectory): void {
     problem = `both belong to node ${a.nodeId}`;
   }
   if (problem !== null) {
-    const message = `${one.path} and ${other.path} ${problem}`;
-    throw new CliError({ code: "DT_CLI_USAGE", message });
+    throw usageError(`${one.path} and ${other.path} ${problem}`);
   }
 }
 
@@ -182,7 +181,7 @@ class StoppedCluster {
   }
 
   #skip(groupId: number, nodeId: number, error: unknown): void {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     this.#warnings.push({
       groupId,
       message: `the replica of node ${nodeId} was skipped: ${reason}`,

@@ -1,4 +1,5 @@
 import type { ClusterView } from "./cluster-view.ts";
+import { messageOf } from "../cli-error.ts";
 
 /** A failed call with what the cluster looked like right after it. */
 export class CallFailure extends Error {
@@ -11,7 +12,7 @@ export class CallFailure extends Error {
   readonly isRead: boolean;
 
   constructor(cause: unknown, view: ClusterView, from: string, isRead: boolean = false) {
-    super(cause instanceof Error ? cause.message : String(cause), { cause });
+    super(messageOf(cause), { cause });
     this.view = view;
     this.from = from;
     this.isRead = isRead;

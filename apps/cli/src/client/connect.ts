@@ -2,7 +2,7 @@ import { KvClient, type ChannelCallOptions, type KvChannel } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import type { Decode, Encode } from "@dt/rpc";
 import { KV_GROUP_ID } from "@dt/server";
-import { InvalidArgumentError, type Command } from "commander";
+import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { resolveEndpoints, type Endpoints } from "./endpoints.ts";
 import { adviceOn, isCallError } from "../failure.ts";
@@ -10,6 +10,7 @@ import { CallFailure } from "./call-failure.ts";
 import { ConnectionProbe } from "./connection-probe.ts";
 import { resolveSecurity, withSecurityOptions, type SecurityFlags } from "./security-options.ts";
 import { TimeLimit, within } from "./time-limit.ts";
+import { positiveInteger } from "../arguments.ts";
 
 export interface ConnectOptions extends SecurityFlags {
   readonly endpoints?: string;
@@ -54,14 +55,6 @@ export function withWriteOptions(command: Command): Command {
     "repeat a write whose answer is lost; it is carried out once and told its first result",
     false,
   );
-}
-
-export function positiveInteger(text: string): number {
-  const value = Number(text);
-  if (!Number.isSafeInteger(value) || value < 1) {
-    throw new InvalidArgumentError("Not a positive integer.");
-  }
-  return value;
 }
 
 /** How a command calls the cluster. */

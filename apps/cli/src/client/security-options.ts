@@ -11,9 +11,9 @@ import {
 } from "@dt/rpc";
 import { passwordLogin } from "@dt/server";
 import type { Command } from "commander";
-import { CliError } from "../cli-error.ts";
 import { fileError } from "../input.ts";
 import type { Terminal } from "../terminal.ts";
+import { usageError } from "../cli-error.ts";
 
 /** How a command proves who it is and whom it trusts, as flags give it. */
 export interface SecurityFlags {
@@ -68,7 +68,7 @@ function withVariables(flags: SecurityFlags, env: NodeJS.ProcessEnv): SecurityFl
     const flag = flags[key as keyof SecurityFlags];
     if (flag === "") {
       const name = key.replace(/[A-Z]/gu, (letter) => `-${letter.toLowerCase()}`);
-      throw usage(`--${name} is empty`);
+      throw usageError(`--${name} is empty`);
     }
     const value = flag ?? env[variable];
     if (value !== undefined && value !== "") {
@@ -84,12 +84,12 @@ function resolveTls(
 ): ClientTls | null {
   if (tlsCa === undefined) {
     if (tlsCert !== undefined || tlsKey !== undefined || tlsServerName !== undefined) {
-      throw usage("TLS needs --tls-ca: whose certificates are trusted");
+      throw usageError("TLS needs --tls-ca: whose certificates are trusted");
     }
     return null;
   }
   if ((tlsCert === undefined) !== (tlsKey === undefined)) {
-    throw usage("--tls-cert and --tls-key belong together");
+    throw usageError("--tls-cert and --tls-key belong together");
   }
   const tls: ClientTls = {
     ca: readText(tlsCa, terminal),
@@ -118,17 +118,17 @@ function resolveCredentials(
   terminal: Terminal,
 ): ClientCredentials | null {
   if ((user === undefined) !== (passwordFile === undefined)) {
-    throw usage("--user and --password-file belong together");
+    throw usageError("--user and --password-file belong together");
   }
   if (user !== undefined && tokenFile !== undefined) {
-    throw usage("--user and --token-file do not go together");
+    throw usageError("--user and --token-file do not go together");
   }
   if (user !== undefined && passwordFile !== undefined) {
     return fromFile(passwordFile, terminal, (text) => passwordLogin(user, text));
   }
   if (tokenFile !== undefined) {
     if (tlsCa === undefined) {
-      throw usage("a token needs --tls-ca: without TLS, whoever listens could use it");
+      throw usageError("a token needs --tls-ca: without TLS, whoever listens could use it");
     }
     return fromFile(tokenFile, terminal, (text) => tokenCredentials(text.trimEnd()));
   }
@@ -153,8 +153,4 @@ function readText(file: string, terminal: Terminal): string {
   } catch (error) {
     throw fileError(file, error);
   }
-}
-
-function usage(message: string): CliError {
-  return new CliError({ code: "DT_CLI_USAGE", message });
 }

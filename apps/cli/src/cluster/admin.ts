@@ -5,22 +5,25 @@ import {
   type ClusterPicture,
   type Risk,
 } from "@dt/server";
-import { Option, type Command } from "commander";
+import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { CliError } from "../cli-error.ts";
 import { CliExit } from "../exit-code.ts";
 import { ask, canAsk } from "../prompt.ts";
 import { withClient, withConnectOptions, type ConnectOptions } from "../client/connect.ts";
+import { outputOption } from "../output.ts";
 
 export interface AdminCommandOptions extends ConnectOptions {
   readonly output: "table" | "json";
 }
 
+export interface ConfirmOptions extends AdminCommandOptions {
+  readonly yes: boolean;
+}
+
 /** A command of `dt cluster` that prints a table or JSON. */
 export function adminCommand(cluster: Command, name: string): Command {
-  return withConnectOptions(cluster.command(name)).addOption(
-    new Option("-o, --output <format>", "how to print").choices(["table", "json"]).default("table"),
-  );
+  return withConnectOptions(cluster.command(name)).addOption(outputOption());
 }
 
 /** Runs `use` on the whole cluster. What it does step by step is told on the standard error. */

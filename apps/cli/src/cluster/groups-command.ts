@@ -7,24 +7,25 @@ import {
 } from "@dt/server";
 import { InvalidArgumentError, Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { CliError } from "../cli-error.ts";
 import { CliExit } from "../exit-code.ts";
 import { formatJson, formatTable } from "../output.ts";
-import { ask, canAsk } from "../prompt.ts";
 import { print } from "../terminal.ts";
-import { adminCommand, lookAnyway, withAdmin, type AdminCommandOptions } from "./admin.ts";
-import { positiveInteger } from "../client/connect.ts";
-import { parseNodeId } from "../arguments.ts";
+import {
+  adminCommand,
+  lookAnyway,
+  withAdmin,
+  type AdminCommandOptions,
+  type ConfirmOptions,
+} from "./admin.ts";
+import { parseNodeId, positiveInteger } from "../arguments.ts";
+import { usageError } from "../cli-error.ts";
+import { requireConfirmation } from "../prompt.ts";
 
 interface AddOptions extends AdminCommandOptions {
   readonly kind: string;
   readonly id?: number;
   readonly nodes?: readonly number[];
   readonly replicas: string;
-}
-
-export interface ConfirmOptions extends AdminCommandOptions {
-  readonly yes: boolean;
 }
 
 /** Copies of the data. With two, a witness has the third vote. */
@@ -75,8 +76,7 @@ async function addGroup(context: CliContext, options: AddOptions): Promise<void>
   const replicas = Number(options.replicas);
   const hasWitness = replicas === 2;
   if (hasWitness && nodes !== undefined && nodes.length !== replicas) {
-    const message = "two replicas are on two nodes: name two in --nodes";
-    throw new CliError({ code: "DT_CLI_USAGE", message });
+    throw usageError("two replicas are on two nodes: name two in --nodes");
   }
   const row = await withAdmin(context, options, false, async (admin) => {
     const there = id === undefined ? null : await findAsked(admin, id, options);
@@ -170,14 +170,9 @@ export async function confirm(
   groupId: number,
   warning: string,
 ): Promise<void> {
-  if (canAsk(terminal)) {
-    const answer = await ask(terminal, `dt: ${warning}. Type ${groupId} to do it: `);
-    if (answer.trim() === String(groupId)) {
-      return;
-    }
-  }
-  const message = `${warning}; nothing was changed. Do it with --yes`;
-  throw new CliError({ code: "DT_CLI_USAGE", message });
+  const question = `dt: ${warning}. Type ${groupId} to do it: `;
+  const problem = `${warning}; nothing was changed. Do it with --yes`;
+  await requireConfirmation(terminal, question, String(groupId), problem);
 }
 
 const HEAD = ["group", "kind", "state", "members", "leader", "term", "lag", "may fail", "nodes"];

@@ -5,9 +5,16 @@ import type { CliContext } from "../cli-context.ts";
 import { describeFailure, isCallError } from "../failure.ts";
 import { formatJson, formatTable } from "../output.ts";
 import { print, type Terminal } from "../terminal.ts";
-import { adminCommand, adminOptions, warn, withAdmin, type AdminCommandOptions } from "./admin.ts";
-import { positiveInteger, withClient } from "../client/connect.ts";
-import { collectMembers, parseMember, parseNodeId } from "../arguments.ts";
+import {
+  adminCommand,
+  adminOptions,
+  warn,
+  withAdmin,
+  type AdminCommandOptions,
+  type ConfirmOptions,
+} from "./admin.ts";
+import { withClient } from "../client/connect.ts";
+import { collectMembers, parseMember, parseNodeId, positiveInteger } from "../arguments.ts";
 import { describeMembers, type MemberView } from "./member-list.ts";
 import type { TimeLimit } from "../client/time-limit.ts";
 
@@ -41,9 +48,7 @@ export function registerMemberCommands(cluster: Command, context: CliContext): v
     .argument("<id>", "the node", parseNodeId)
     .option("--yes", "do not ask", false)
     .description("remove a node, whose groups move to others; its id never comes back")
-    .action((nodeId: number, options: AdminCommandOptions & { readonly yes: boolean }) =>
-      remove(context, nodeId, options),
-    );
+    .action((nodeId: number, options: ConfirmOptions) => remove(context, nodeId, options));
   adminCommand(cluster, "change")
     .option("--voter <id=host:port>", "a member that votes; repeat for each", collectMembers, [])
     .option("--observer <id=host:port>", "one that only follows; repeat", collectMembers, [])
@@ -157,11 +162,7 @@ async function warnOfAddresses(
   }
 }
 
-async function remove(
-  context: CliContext,
-  nodeId: number,
-  options: AdminCommandOptions & { readonly yes: boolean },
-): Promise<void> {
+async function remove(context: CliContext, nodeId: number, options: ConfirmOptions): Promise<void> {
   await withAdmin(context, options, false, async (admin) => {
     await warn(
       context,

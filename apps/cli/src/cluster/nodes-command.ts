@@ -14,16 +14,19 @@ import type { CliContext } from "../cli-context.ts";
 import { describeFailure, nameCall } from "../failure.ts";
 import { formatJson, formatTable } from "../output.ts";
 import { print } from "../terminal.ts";
-import { adminCommand, lookAnyway, warn, withAdmin, type AdminCommandOptions } from "./admin.ts";
-import { positiveInteger, withClient } from "../client/connect.ts";
-import { parseMember, parseNodeId } from "../arguments.ts";
+import {
+  adminCommand,
+  lookAnyway,
+  warn,
+  withAdmin,
+  type AdminCommandOptions,
+  type ConfirmOptions,
+} from "./admin.ts";
+import { withClient } from "../client/connect.ts";
+import { parseMember, parseNodeId, positiveInteger } from "../arguments.ts";
 import { adviceOnLate } from "./members-command.ts";
 
-interface StepOptions extends AdminCommandOptions {
-  readonly yes: boolean;
-}
-
-interface DrainOptions extends StepOptions {
+interface DrainOptions extends ConfirmOptions {
   readonly end: boolean;
 }
 
@@ -45,7 +48,7 @@ export function registerNodeCommands(cluster: Command, context: CliContext): voi
     .argument("<id=host:port>", "the one that takes its place, which runs", parseMember)
     .option("--yes", "do not ask", false)
     .description("give the place of a node in every group to another one; repeat it to go on")
-    .action((nodeId: number, successor: Member, options: StepOptions) =>
+    .action((nodeId: number, successor: Member, options: ConfirmOptions) =>
       replaceNode(context, nodeId, successor, options),
     );
   adminCommand(cluster, "drain")
@@ -72,7 +75,7 @@ async function replaceNode(
   context: CliContext,
   nodeId: number,
   successor: Member,
-  options: StepOptions,
+  options: ConfirmOptions,
 ): Promise<void> {
   const clusterStatus = await withAdmin(context, options, false, async (admin) => {
     const risk = riskOfDeparture(await admin.look(), nodeId, successor.nodeId);

@@ -1,10 +1,11 @@
 import { ClusterAdmin, TopicDirectory } from "@dt/server";
 import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { CliError } from "../cli-error.ts";
-import { adminCommand, adminOptions, warn } from "./admin.ts";
-import { positiveInteger, withClient } from "../client/connect.ts";
-import { printRows, type ConfirmOptions } from "./groups-command.ts";
+import { adminCommand, adminOptions, warn, type ConfirmOptions } from "./admin.ts";
+import { withClient } from "../client/connect.ts";
+import { printRows } from "./groups-command.ts";
+import { usageError } from "../cli-error.ts";
+import { positiveInteger } from "../arguments.ts";
 
 interface ReplicasOptions extends ConfirmOptions {
   readonly group?: readonly number[];
@@ -32,7 +33,7 @@ async function setReplicas(
 ): Promise<void> {
   const { group, topic } = options;
   if (group === undefined && topic === undefined) {
-    throw new CliError({ code: "DT_CLI_USAGE", message: "pass --group or --topic" });
+    throw usageError("pass --group or --topic");
   }
   const rows = await withClient(
     context,

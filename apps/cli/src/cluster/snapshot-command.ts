@@ -1,17 +1,15 @@
 import { formatAddress, KV_GROUP_ID } from "@dt/server";
 import type { RaftClient } from "@dt/raft";
-import { Option, type Command } from "commander";
+import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import type { Endpoints } from "../client/endpoints.ts";
 import { CliExit } from "../exit-code.ts";
-import { formatJson, formatTable } from "../output.ts";
+import { formatJson, formatTable, outputOption } from "../output.ts";
 import { print } from "../terminal.ts";
-import { withClient, withConnectOptions, type ConnectOptions } from "../client/connect.ts";
+import { withClient, withConnectOptions } from "../client/connect.ts";
 import { within } from "../client/time-limit.ts";
-
-interface SnapshotOptions extends ConnectOptions {
-  readonly output: "table" | "json";
-}
+import { messageOf } from "../cli-error.ts";
+import type { AdminCommandOptions } from "./admin.ts";
 
 /** What one node answered. */
 interface Taken {
@@ -28,15 +26,11 @@ export function registerSnapshotCommand(cluster: Command, context: CliContext): 
     .description(
       "has every given node take a snapshot of the tree now; exits with 1 when one does not",
     )
-    .addOption(
-      new Option("-o, --output <format>", "how to print")
-        .choices(["table", "json"])
-        .default("table"),
-    )
-    .action((options: SnapshotOptions) => takeSnapshots(context, options));
+    .addOption(outputOption())
+    .action((options: AdminCommandOptions) => takeSnapshots(context, options));
 }
 
-async function takeSnapshots(context: CliContext, options: SnapshotOptions): Promise<void> {
+async function takeSnapshots(context: CliContext, options: AdminCommandOptions): Promise<void> {
   const ask = (client: RaftClient, { addresses }: Endpoints): Promise<Taken[]> =>
     Promise.all(
       addresses.map(async (endpoint): Promise<Taken> => {
@@ -53,7 +47,7 @@ async function takeSnapshots(context: CliContext, options: SnapshotOptions): Pro
           }
           return { address, index: taken.index, bytes: taken.byteLength, id: taken.id, reason: "" };
         } catch (error) {
-          return { address, index: 0, bytes: 0, id: "", reason: reasonOf(error) };
+          return { address, index: 0, bytes: 0, id: "", reason: messageOf(error) };
         }
       }),
     );
@@ -74,8 +68,4 @@ function format(responses: readonly Taken[]): string {
       reason === "" ? [address, index, bytes, id] : [address, "-", "-", `failed: ${reason}`],
     ),
   );
-}
-
-function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -6,16 +6,16 @@ import {
   type HostPort,
   type NodeReport,
 } from "@dt/server";
-import { Option, type Command } from "commander";
+import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { CliExit } from "../exit-code.ts";
-import { formatJson, formatTable } from "../output.ts";
+import { formatJson, formatTable, outputOption } from "../output.ts";
 import { print } from "../terminal.ts";
 import { registerTopCommand } from "../top/top-command.ts";
-import { nameGroups } from "./admin.ts";
+import { nameGroups, type AdminCommandOptions } from "./admin.ts";
 import { viewCluster, type ClusterView, type NodeView } from "../client/cluster-view.ts";
 import { registerGroupCommands } from "./groups-command.ts";
-import { withClient, withConnectOptions, type ConnectOptions } from "../client/connect.ts";
+import { withClient, withConnectOptions } from "../client/connect.ts";
 import { registerMemberCommands } from "./members-command.ts";
 import { registerNodeCommands } from "./nodes-command.ts";
 import { registerWitnessCommands } from "./witness-commands.ts";
@@ -24,22 +24,14 @@ import { registerSnapshotCommand } from "./snapshot-command.ts";
 
 const STATUS_TIMEOUT_MS = 2000;
 
-interface StatusOptions extends ConnectOptions {
-  readonly output: "table" | "json";
-}
-
 export function registerClusterCommands(program: Command, context: CliContext): void {
   const cluster = program
     .command("cluster")
     .description("look at the nodes of a cluster and change them");
   withConnectOptions(cluster.command("status"))
     .description("what every node says about itself; exits with 5 when nobody leads")
-    .addOption(
-      new Option("-o, --output <format>", "how to print")
-        .choices(["table", "json"])
-        .default("table"),
-    )
-    .action((options: StatusOptions) => showStatus(context, options));
+    .addOption(outputOption())
+    .action((options: AdminCommandOptions) => showStatus(context, options));
   registerSnapshotCommand(cluster, context);
   registerNodeCommands(cluster, context);
   registerMemberCommands(cluster, context);
@@ -49,7 +41,7 @@ export function registerClusterCommands(program: Command, context: CliContext): 
   registerTopCommand(program, context);
 }
 
-async function showStatus(context: CliContext, options: StatusOptions): Promise<void> {
+async function showStatus(context: CliContext, options: AdminCommandOptions): Promise<void> {
   const timeoutMs = Math.min(options.timeout, STATUS_TIMEOUT_MS);
   const { view, reports } = await withClient(context, options, async (client, { addresses }) => {
     const seen = await viewCluster(client, addresses, timeoutMs);

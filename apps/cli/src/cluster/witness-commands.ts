@@ -1,9 +1,9 @@
 import { ServerError, type TakeOverPlan } from "@dt/server";
 import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { adminCommand, withAdmin, type AdminCommandOptions } from "./admin.ts";
-import { positiveInteger } from "../client/connect.ts";
-import { confirm, printRows, type ConfirmOptions } from "./groups-command.ts";
+import { adminCommand, withAdmin, type AdminCommandOptions, type ConfirmOptions } from "./admin.ts";
+import { confirm, printRows } from "./groups-command.ts";
+import { positiveInteger } from "../arguments.ts";
 
 /** Adds what only groups with two replicas and a witness need. */
 export function registerWitnessCommands(cluster: Command, context: CliContext): void {

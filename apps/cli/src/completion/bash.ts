@@ -3,15 +3,7 @@ import type { CommandOutline } from "./command-outline.ts";
 /** Works without the package bash-completion, and with the bash 3.2 of macOS. */
 export function completeInBash(commands: readonly CommandOutline[]): string {
   const inner = commands.slice(1).map(({ path }) => quote(path));
-  const values = commands.flatMap(({ path, options }) =>
-    options.flatMap(({ flags, value }) =>
-      value === "none"
-        ? []
-        : [
-            `    ${flags.map((flag) => quote(`${path} ${flag}`)).join("|")}) ${replyWith(value)} ;;`,
-          ],
-    ),
-  );
+  const values = valueCases(commands, replyWith);
   const words = commands.map(
     ({ path, commands: children, options, takesFiles }) =>
       `    ${quote(path)}) names=${quote(children.map(({ name }) => name).join(" "))} files=${
@@ -56,6 +48,17 @@ function replyWith(value: "text" | "file" | readonly string[]): string {
     return value === "file" ? "_dt_files; return" : "return";
   }
   return `COMPREPLY=($(compgen -W ${quote(value.join(" "))} -- "$current")); return`;
+}
+
+/** The `case` branches of bash and zsh that complete the values of options. */
+export function valueCases(commands: readonly CommandOutline[], reply: typeof replyWith): string[] {
+  return commands.flatMap(({ path, options }) =>
+    options.flatMap(({ flags, value }) =>
+      value === "none"
+        ? []
+        : [`    ${flags.map((flag) => quote(`${path} ${flag}`)).join("|")}) ${reply(value)} ;;`],
+    ),
+  );
 }
 
 /** For bash and zsh. */

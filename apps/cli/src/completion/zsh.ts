@@ -1,17 +1,9 @@
-import { quote } from "./bash.ts";
+import { quote, valueCases } from "./bash.ts";
 import type { CommandOutline } from "./command-outline.ts";
 
 export function completeInZsh(commands: readonly CommandOutline[]): string {
   const inner = commands.slice(1).map(({ path }) => quote(path));
-  const values = commands.flatMap(({ path, options }) =>
-    options.flatMap(({ flags, value }) =>
-      value === "none"
-        ? []
-        : [
-            `    ${flags.map((flag) => quote(`${path} ${flag}`)).join("|")}) ${replyWith(value)} ;;`,
-          ],
-    ),
-  );
+  const values = valueCases(commands, replyWith);
   const words = commands.map(({ path, commands: children, options, takesFiles }) => {
     const names = children.map(({ name, description }) => item(name, description));
     const flags = options.flatMap((option) =>

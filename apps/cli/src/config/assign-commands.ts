@@ -1,11 +1,11 @@
 import { KvError, Releases, type Assignment, type ReleaseChange, type ReleaseState } from "@dt/kv";
-import { CliError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
 import { withTree, withTreeToRead } from "../client/connect.ts";
 import { formatJson, type OutputFormat } from "../output.ts";
 import { print, type Terminal } from "../terminal.ts";
 import { confirm, targetOf, type NoteOptions, type TargetOptions } from "./publish-command.ts";
 import { authorOf, describeAssignment } from "./release-text.ts";
+import { usageError } from "../cli-error.ts";
 
 interface CanaryOptions extends NoteOptions, TargetOptions {
   readonly all: boolean;
@@ -38,7 +38,7 @@ async function releaseBefore(releases: Releases, { current }: ReleaseState): Pro
   );
   if (earlier === undefined) {
     const message = `${releases.namespace} has no earlier release: see dt config history`;
-    throw new CliError({ code: "DT_CLI_USAGE", message });
+    throw usageError(message);
   }
   return earlier.release;
 }
@@ -52,8 +52,7 @@ export async function assignCanary(
 ): Promise<void> {
   const only = targetOf(options);
   if (options.all && only !== undefined) {
-    const message = "--all goes with neither --label nor --address nor --percent";
-    throw new CliError({ code: "DT_CLI_USAGE", message });
+    throw usageError("--all goes with neither --label nor --address nor --percent");
   }
   const seen = await withTreeToRead(context, options, (tree) =>
     new Releases(tree, namespace).state(),
@@ -61,7 +60,7 @@ export async function assignCanary(
   const { current } = seen;
   if (current === null) {
     const message = `${namespace} has no release yet: dt config publish ${namespace}`;
-    throw new CliError({ code: "DT_CLI_USAGE", message });
+    throw usageError(message);
   }
   const { rules } = current;
   if (!options.all && only === undefined) {

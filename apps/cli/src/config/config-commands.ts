@@ -1,12 +1,13 @@
 import { Argument, InvalidArgumentError, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { positiveInteger, withConnectOptions } from "../client/connect.ts";
-import { textOrJsonOption } from "../output.ts";
+import { withConnectOptions } from "../client/connect.ts";
+import { outputOption } from "../output.ts";
 import { assignCanary, rollBackRelease } from "./assign-commands.ts";
 import { diffReleases } from "./diff-command.ts";
 import { changeDraft } from "./draft-command.ts";
 import { showReleases, showWho } from "./show-commands.ts";
 import { publishRelease } from "./publish-command.ts";
+import { positiveInteger } from "../arguments.ts";
 
 const NAMESPACE = new Argument("<namespace>", "the settings of one application, such as app/web");
 
@@ -21,7 +22,7 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     .option("--file <key=file>", "take a value from a file, byte for byte", appendPair, {})
     .option("--delete <key>", "leave out a key, with everything below it", append, [])
     .option("--discard", "forget all that was changed since the last release", false)
-    .addOption(textOrJsonOption())
+    .addOption(outputOption())
     .action((namespace, changes, options) => changeDraft(context, namespace, changes, options));
 
   withConnectOptions(config.command("diff"))
@@ -29,7 +30,7 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     .addArgument(NAMESPACE)
     .argument("[from]", "the number of a release; default: the one that the draft changes", version)
     .argument("[to]", "the number of a release, or draft", version, "draft")
-    .addOption(textOrJsonOption())
+    .addOption(outputOption())
     .action((namespace, from, to, options) => diffReleases(context, namespace, from, to, options));
 
   withTarget(withNote(withConnectOptions(config.command("publish"))))
@@ -56,13 +57,13 @@ export function registerConfigCommands(program: Command, context: CliContext): v
     .description("print who has published what, the latest first")
     .addArgument(NAMESPACE)
     .option("--limit <n>", "print at most so many changes", positiveInteger, 100)
-    .addOption(textOrJsonOption())
+    .addOption(outputOption())
     .action((namespace, options) => showReleases(context, namespace, options));
 
   withConnectOptions(config.command("who"))
     .description("print which instance runs which release")
     .addArgument(NAMESPACE)
-    .addOption(textOrJsonOption())
+    .addOption(outputOption())
     .action((namespace, options) => showWho(context, namespace, options));
 }
 
@@ -74,7 +75,7 @@ function withNote(command: Command): Command {
   return withAuthor(command)
     .option("-m, --comment <text>", "why, for the history", "")
     .option("--yes", "without a question", false)
-    .addOption(textOrJsonOption());
+    .addOption(outputOption());
 }
 
 function withTarget(command: Command): Command {

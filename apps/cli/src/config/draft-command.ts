@@ -1,5 +1,4 @@
 import { diffValues, Releases, type DraftEdit, type ReleaseState } from "@dt/kv";
-import { CliError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
 import { withTree, withTreeToRead, type ConnectOptions } from "../client/connect.ts";
 import { readInput } from "../input.ts";
@@ -7,6 +6,7 @@ import type { OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";
 import { printChanges } from "./diff-command.ts";
 import { authorOf, type AuthorOptions } from "./release-text.ts";
+import { usageError } from "../cli-error.ts";
 
 interface DraftOptions extends ConnectOptions, AuthorOptions {
   readonly file: Readonly<Record<string, string>>;
@@ -60,7 +60,7 @@ async function editsOf(
     const at = text.indexOf("=");
     if (at < 1) {
       const message = `a change is KEY=VALUE, and ${JSON.stringify(text)} has no key`;
-      throw new CliError({ code: "DT_CLI_USAGE", message });
+      throw usageError(message);
     }
     edits.push({ op: "put", key: text.slice(0, at), value: text.slice(at + 1) });
   }

@@ -1,13 +1,13 @@
 import { resolve } from "node:path";
 import { InvalidArgumentError, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { positiveInteger } from "../client/connect.ts";
 import { CliExit } from "../exit-code.ts";
 import { print } from "../terminal.ts";
 import { DEFAULT_BASE_PORT, DEFAULT_DATA_DIR } from "../client/endpoints.ts";
 import { sendCommand } from "./control-port.ts";
 import { DEV_HELP } from "./dev-commands.ts";
 import { runDev, type DevOptions } from "./run-dev.ts";
+import { positiveInteger } from "../arguments.ts";
 
 const MAX_NODES = 9;
 const MAX_PORT = 65_535;

@@ -1,5 +1,5 @@
 import { describeExit, formatAddress, type Cluster, type ClusterNode } from "@dt/server";
-import { CliError } from "../cli-error.ts";
+import { CliError, usageError } from "../cli-error.ts";
 import { parseNodeId } from "../arguments.ts";
 import { formatTable } from "../output.ts";
 
@@ -159,5 +159,5 @@ function describeEnd(exit: Awaited<ReturnType<ClusterNode["kill"]>> | undefined)
 }
 
 function usage(message: string): CliError {
-  return new CliError({ code: "DT_CLI_USAGE", message });
+  return usageError(message);
 }

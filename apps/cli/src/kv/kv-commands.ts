@@ -1,20 +1,18 @@
 import { Argument, Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { positiveInteger, withConnectOptions, withWriteOptions } from "../client/connect.ts";
-import { OUTPUT_FORMATS, textOrJsonOption, type OutputFormat } from "../output.ts";
+import { withConnectOptions, withWriteOptions } from "../client/connect.ts";
+import { OUTPUT_FORMATS, outputOption } from "../output.ts";
 import { SOURCE_FORMATS } from "../tree/read-tree.ts";
 import { TREE_FORMATS } from "../tree/write-tree.ts";
-import { casKey } from "./write.ts";
-import { deleteKey } from "./write.ts";
+import { casKey, deleteKey, putKey, runTxn } from "./write.ts";
 import { exportTree } from "./import-export/export.ts";
 import { getKey } from "./get.ts";
 import { registerHistoryCommands } from "./history/history-commands.ts";
 import { importTree } from "./import-export/import-command.ts";
 import { listKeys } from "./list.ts";
 import { elect, runLocked } from "./lock.ts";
-import { putKey } from "./write.ts";
-import { runTxn } from "./write.ts";
 import { watchKey } from "./watch.ts";
+import { positiveInteger } from "../arguments.ts";
 
 const KEY = new Argument("<key>", "names separated by slashes, such as app/db/host");
 const VALUE = new Argument("[value]", "the value, or - for the standard input");
@@ -27,7 +25,7 @@ export function registerKvCommands(program: Command, context: CliContext): void 
     .addArgument(KEY)
     .addArgument(VALUE)
     .option("--file <file>", "take the value from a file, byte for byte")
-    .addOption(outputOption("table"))
+    .addOption(outputOption(OUTPUT_FORMATS, "table"))
     .action((key, value, options) => putKey(context, key, value, options));
 
   withConnectOptions(kv.command("get"))
@@ -39,14 +37,14 @@ export function registerKvCommands(program: Command, context: CliContext): void 
       false,
     )
     .option("--rev <n>", "what it held after this revision", positiveInteger)
-    .addOption(outputOption("raw"))
+    .addOption(outputOption(OUTPUT_FORMATS, "raw"))
     .action((key, options) => getKey(context, key, options));
 
   withWriteOptions(kv.command("del"))
     .description("delete a key, or an empty directory")
     .addArgument(KEY)
     .option("-r, --recursive", "delete a directory with everything in it", false)
-    .addOption(outputOption("table"))
+    .addOption(outputOption(OUTPUT_FORMATS, "table"))
     .action((key, options) => deleteKey(context, key, options));
 
   withConnectOptions(kv.command("list"))
@@ -55,7 +53,7 @@ export function registerKvCommands(program: Command, context: CliContext): void 
     .option("-r, --recursive", "print everything below it", false)
     .option("--keys-only", "leave out the values", false)
     .option("--limit <n>", "print at most so many keys", positiveInteger)
-    .addOption(outputOption("table"))
+    .addOption(outputOption(OUTPUT_FORMATS, "table"))
     .action((directory, options) => listKeys(context, directory, options));
 
   withWriteOptions(kv.command("cas"))
@@ -66,7 +64,7 @@ export function registerKvCommands(program: Command, context: CliContext): void 
     .option("--expect-value <value>", "the key holds this value")
     .option("--expect-revision <n>", "the key was last written by this revision", positiveInteger)
     .option("--expect-absent", "nothing is stored at the key", false)
-    .addOption(outputOption("table"))
+    .addOption(outputOption(OUTPUT_FORMATS, "table"))
     .action((key, value, options) => casKey(context, key, value, options));
 
   registerHistoryCommands(kv, context);
@@ -74,9 +72,7 @@ export function registerKvCommands(program: Command, context: CliContext): void 
   withWriteOptions(kv.command("txn"))
     .description("change several keys at once, under conditions")
     .argument("<file>", "JSON with compare, success and failure, or - for the standard input")
-    .addOption(
-      new Option("-o, --output <format>", "how to print").choices(["json"]).default("json"),
-    )
+    .addOption(outputOption(["json"], "json"))
     .action((file, options) => runTxn(context, file, options));
 
   withConnectOptions(kv.command("watch"))
@@ -90,7 +86,7 @@ export function registerKvCommands(program: Command, context: CliContext): void 
     .option("--previous", "with -o json, also what was there before", false)
     .addOption(new Option("--only <changes>", "leave out the others").choices(["puts", "deletes"]))
     .option("--limit <n>", "end after so many writes", positiveInteger)
-    .addOption(outputOption("table"))
+    .addOption(outputOption(OUTPUT_FORMATS, "table"))
     .action((key, options) => watchKey(context, key, options));
 
   withLockOptions(kv.command("lock"))
@@ -104,7 +100,7 @@ export function registerKvCommands(program: Command, context: CliContext): void 
     .argument("<name>", "a key that stands for the election")
     .argument("[command...]", "behind --: the command with its arguments")
     .option("--limit <n>", "without a command: end after so many leaders", positiveInteger)
-    .addOption(outputOption("table"))
+    .addOption(outputOption(OUTPUT_FORMATS, "table"))
     .action((name, command, options) => elect(context, name, command, options));
 
   withConnectOptions(kv.command("import"))
@@ -119,7 +115,7 @@ export function registerKvCommands(program: Command, context: CliContext): void 
     .option("--yes", "with --prune: remove without a question, however many keys there are", false)
     .option("--merge-keys", "YAML: let << bring in the keys of other maps", false)
     .option("--key-separator <text>", "properties and env: split keys here, such as at a dot")
-    .addOption(textOrJsonOption())
+    .addOption(outputOption())
     .action((file, options) => importTree(context, file, options));
 
   withConnectOptions(kv.command("export"))
@@ -132,7 +128,7 @@ export function registerKvCommands(program: Command, context: CliContext): void 
         "what the document is written in (default: yaml; with -o json: json)",
       ),
     )
-    .addOption(textOrJsonOption())
+    .addOption(outputOption())
     .action((directory, options) => exportTree(context, directory, options));
 }
 
@@ -146,12 +142,6 @@ function withLockOptions(command: Command): Command {
     )
     .option("--no-wait", "end with exit code 4 when somebody else has it")
     .option("--value <text>", "what others see of this process (default: host and process id)");
-}
-
-function outputOption(format: OutputFormat): Option {
-  return new Option("-o, --output <format>", "how to print")
-    .choices([...OUTPUT_FORMATS])
-    .default(format);
 }
 
 function formatOption(formats: readonly string[], description: string): Option {

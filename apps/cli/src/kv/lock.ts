@@ -7,7 +7,7 @@ import {
   type KvLeader,
   type KvLock,
 } from "@dt/kv";
-import { CliError } from "../cli-error.ts";
+import { CliError, usageError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
 import { withLastingTree, type ConnectOptions } from "../client/connect.ts";
 import { StopSignal } from "../stop-signal.ts";
@@ -82,7 +82,7 @@ export async function runLocked(
   options: LockCommandOptions,
 ): Promise<void> {
   if (command.length === 0) {
-    throw new CliError({ code: "DT_CLI_USAGE", message: "name a command: dt kv lock NAME -- CMD" });
+    throw usageError("name a command: dt kv lock NAME -- CMD");
   }
   await withLastingTree(context, options, async (tree) => {
     const lock = await takeLock(tree, name, options);

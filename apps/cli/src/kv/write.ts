@@ -5,7 +5,7 @@ import { readValue, readInput } from "../input.ts";
 import type { KvHeader, CasExpectation } from "@dt/kv";
 import { formatJson, type OutputFormat } from "../output.ts";
 import { print } from "../terminal.ts";
-import { CliError } from "../cli-error.ts";
+import { CliError, usageError } from "../cli-error.ts";
 import { parseTxn, txnJson } from "@dt/server";
 import { CliExit } from "../exit-code.ts";
 
@@ -47,10 +47,7 @@ function expectationOf(options: CasOptions): CasExpectation {
   }
   const [only] = expectations;
   if (only === undefined || expectations.length > 1) {
-    throw new CliError({
-      code: "DT_CLI_USAGE",
-      message: "give one of --expect-value, --expect-revision and --expect-absent",
-    });
+    throw usageError("give one of --expect-value, --expect-revision and --expect-absent");
   }
   return only;
 }

@@ -1,8 +1,7 @@
-import { Option, type Command } from "commander";
+import type { Command } from "commander";
 import { KV_GROUP_ID } from "@dt/server";
 import type { CliContext } from "../cli-context.ts";
-import { positiveInteger } from "../client/connect.ts";
-import { collectMembers } from "../arguments.ts";
+import { collectMembers, positiveInteger } from "../arguments.ts";
 import { dumpLog } from "./dump.ts";
 import { recoverNode } from "./recover.ts";
 import { repairDirectory } from "./repair.ts";
@@ -11,6 +10,7 @@ import { adoptCopy, isCopy } from "@dt/raft-log-file";
 import { CliExit } from "../exit-code.ts";
 import { print } from "../terminal.ts";
 import { findDataDirectory } from "./data-directory.ts";
+import { outputOption } from "../output.ts";
 
 export function registerLogCommands(program: Command, context: CliContext): void {
   const log = program
@@ -96,12 +96,6 @@ export function registerLogCommands(program: Command, context: CliContext): void
 
 function collectGroups(text: string, before: readonly number[] = []): readonly number[] {
   return [...before, positiveInteger(text)];
-}
-
-function outputOption(): Option {
-  return new Option("-o, --output <format>", "how to print")
-    .choices(["table", "json"])
-    .default("table");
 }
 
 /** Makes a copy of a node's data directory the node's own. Ends with 1 when it is one and nothing was done. */

@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 import { EntryType, readLevel } from "@dt/raft";
 import type { InspectedRecord } from "@dt/raft-log-file";
 import protobuf from "protobufjs";
-import { CliError } from "../cli-error.ts";
+import { CliError, usageError, messageOf } from "../cli-error.ts";
 
 const RAFT_PROTO = join(
   dirname(fileURLToPath(import.meta.resolve("@dt/raft"))),
@@ -20,7 +20,7 @@ export async function payloadDecoder(
   { proto, message }: { readonly proto?: string; readonly message?: string },
 ): Promise<PayloadDecoder> {
   if ((proto === undefined) !== (message === undefined)) {
-    throw new CliError({ code: "DT_CLI_USAGE", message: "--proto and --message go together" });
+    throw usageError("--proto and --message go together");
   }
   const config = await typeIn(RAFT_PROTO, CONFIG_TYPE);
   const normal =
@@ -40,7 +40,7 @@ async function typeIn(file: string, name: string): Promise<protobuf.Type> {
   try {
     return (await protobuf.load(file)).lookupType(name);
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = messageOf(cause);
     throw new CliError({ code: "DT_CLI_FILE", file, reason }, { cause });
   }
 }

@@ -15,9 +15,9 @@ import {
   restartedEntry,
   type GroupEntry,
 } from "@dt/server";
-import { CliError } from "../cli-error.ts";
 import { type ClusterMetadata, readMetadata } from "./cluster-metadata.ts";
 import { OfflineReplica } from "./offline-replica.ts";
+import { usageError } from "../cli-error.ts";
 
 export interface RecoveryRequest {
   /** Only these groups; the cluster metadata stays as it is. Default: all groups. */
@@ -126,7 +126,7 @@ class Planner {
     const { group: named, except = [] } = this.#request;
     if (except.includes(KV_GROUP_ID) || (named !== undefined && except.length > 0)) {
       const message = `--except excludes --group, and cannot name group ${KV_GROUP_ID}`;
-      throw new CliError({ code: "DT_CLI_USAGE", message });
+      throw usageError(message);
     }
     const groups: GroupPlan[] = [];
     for (const groupId of ascending(named ?? [KV_GROUP_ID])) {
@@ -136,7 +136,7 @@ class Planner {
       const all = ascending([...this.#stored, ...(this.#metadata?.entries.keys() ?? [])]);
       const unknown = except.find((id) => !all.includes(id));
       if (unknown !== undefined) {
-        throw new CliError({ code: "DT_CLI_USAGE", message: `there is no group ${unknown}` });
+        throw usageError(`there is no group ${unknown}`);
       }
       for (const groupId of all.filter((id) => id !== KV_GROUP_ID)) {
         const entry = this.#entryOf(groupId);
@@ -153,8 +153,7 @@ class Planner {
   async #planForced(groupId: number): Promise<GroupPlan> {
     const { data } = this.#view;
     if (!this.#stored.has(groupId)) {
-      const message = `${data.path} holds nothing of group ${groupId}`;
-      throw new CliError({ code: "DT_CLI_USAGE", message });
+      throw usageError(`${data.path} holds nothing of group ${groupId}`);
     }
     const entry = this.#entryOf(groupId);
     const { force } = await this.#examine(groupId, entry);

@@ -6,7 +6,6 @@ import {
   type RepairReport,
 } from "@dt/raft-log-file";
 import type { CliContext } from "../cli-context.ts";
-import { CliError } from "../cli-error.ts";
 import { CliExit } from "../exit-code.ts";
 import { formatJson, formatTable } from "../output.ts";
 import { print } from "../terminal.ts";
@@ -15,6 +14,7 @@ import { DroppedFiles } from "./dropped-files.ts";
 import { withSegmentBar } from "./segment-bar.ts";
 import { GroupRecords } from "@dt/server";
 import { OfflineReplica } from "./offline-replica.ts";
+import { usageError } from "../cli-error.ts";
 
 interface RepairOptions {
   readonly dryRun: boolean;
@@ -32,8 +32,7 @@ export async function repairDirectory(
   options: RepairOptions,
 ): Promise<void> {
   if (options.dryRun && (options.yes || options.confirm !== undefined)) {
-    const message = "--dry-run excludes --yes and --confirm";
-    throw new CliError({ code: "DT_CLI_USAGE", message });
+    throw usageError("--dry-run excludes --yes and --confirm");
   }
   const { cwd, stdout, stderr } = context.terminal;
   const directory = findDataDirectory(cwd, name);

@@ -5,8 +5,8 @@ import { withClient, type ConnectOptions } from "../client/connect.ts";
 import { print, type Terminal } from "../terminal.ts";
 import { formatMessage } from "./format-message.ts";
 import { failOnOutage, reportRetries } from "./report-retries.ts";
-import { CliError } from "../cli-error.ts";
 import { StopSignal } from "../stop-signal.ts";
+import { usageError } from "../cli-error.ts";
 
 type From = Place | { readonly offset: number };
 
@@ -132,7 +132,7 @@ async function consumeAsMember(
   if (partition !== undefined || (typeof from !== "string" && "offset" in from)) {
     const message =
       "a consumer group shares the partitions out, and begins at no offset; dt mq seek moves it";
-    throw new CliError({ code: "DT_CLI_USAGE", message });
+    throw usageError(message);
   }
   const member = mq.group(group, topic, { from, onError: reportRetries(stderr) });
   // The `finally` block awaits the result.

@@ -1,11 +1,11 @@
 import { ConsumerGroups, type GroupOverview } from "@dt/mq";
-import { Option, type Command } from "commander";
+import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { withClient, withConnectOptions, type ConnectOptions } from "../client/connect.ts";
-import { formatJson, formatTable } from "../output.ts";
+import { formatJson, formatTable, outputOption } from "../output.ts";
 import { print } from "../terminal.ts";
 import { parseFrom } from "./consume.ts";
-import { wholeNumber } from "./whole-number.ts";
+import { wholeNumber } from "../arguments.ts";
 
 interface GroupCommandOptions extends ConnectOptions {
   readonly output: "table" | "json";
@@ -22,11 +22,7 @@ export function registerConsumerGroupCommands(mq: Command, context: CliContext):
     .command("group")
     .description("consumer groups, and what they have still to read");
   const command = (parent: Command, name: string): Command =>
-    withConnectOptions(parent.command(name)).addOption(
-      new Option("-o, --output <format>", "how to print")
-        .choices(["table", "json"])
-        .default("table"),
-    );
+    withConnectOptions(parent.command(name)).addOption(outputOption());
   command(group, "list")
     .description("all consumer groups")
     .action((options: GroupCommandOptions) => listGroups(context, options));

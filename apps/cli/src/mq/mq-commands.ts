@@ -1,13 +1,14 @@
 import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { positiveInteger, withConnectOptions } from "../client/connect.ts";
+import { withConnectOptions } from "../client/connect.ts";
 import { consume, parseFrom, tail, type ConsumeOptions, type TailOptions } from "./consume.ts";
 import { parsePause } from "../amount.ts";
 import { collectHeader, INPUT_FORMATS, produce, type ProduceOptions } from "./produce.ts";
 import { registerQueueCommands } from "./queue-commands.ts";
 import { registerConsumerGroupCommands } from "./group-commands.ts";
 import { registerTopicCommands } from "./topic-commands.ts";
-import { wholeNumber } from "./whole-number.ts";
+import { outputOption } from "../output.ts";
+import { positiveInteger, wholeNumber } from "../arguments.ts";
 
 export function registerMqCommands(program: Command, context: CliContext): void {
   const mq = program.command("mq").description("send and read messages, and manage their topics");
@@ -62,8 +63,4 @@ export function registerMqCommands(program: Command, context: CliContext): void 
     .option("-n, --lines <n>", "how many of each partition come first", wholeNumber, 10)
     .addOption(outputOption(["raw", "json"], "raw"))
     .action((topic: string, options: TailOptions) => tail(context, topic, options));
-}
-
-function outputOption(formats: readonly string[], format: string): Option {
-  return new Option("-o, --output <format>", "how to print").choices([...formats]).default(format);
 }

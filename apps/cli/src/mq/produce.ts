@@ -4,7 +4,7 @@ import type { Readable } from "node:stream";
 import { asJob, MqClient, MqError, type Message, type Producer, type StoredRun } from "@dt/mq";
 import { InvalidArgumentError } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { CliError } from "../cli-error.ts";
+import { CliError, usageError, messageOf } from "../cli-error.ts";
 import { withClient, type ConnectOptions } from "../client/connect.ts";
 import { isCallError } from "../failure.ts";
 import { fileError } from "../input.ts";
@@ -52,8 +52,7 @@ export async function produce(
   options: ProduceOptions,
 ): Promise<void> {
   if (values.length > 0 && options.file !== undefined) {
-    const message = "give the messages either as arguments or with --file";
-    throw new CliError({ code: "DT_CLI_USAGE", message });
+    throw usageError("give the messages either as arguments or with --file");
   }
   const { key, header, partition, compression, timeout: timeoutMs } = options;
   const given = {
@@ -175,7 +174,7 @@ export async function sendAll(
     if (stored === 0) {
       throw cause;
     }
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = messageOf(cause);
     // Where only the input is bad, all lines before are stored.
     const areFirst = failures.every((error) => error instanceof CliError);
     const fault = { stored, areFirst, mayBeMore: unknown !== undefined, reason };
@@ -247,7 +246,7 @@ function parseMessage(line: Buffer, number: number): Message {
       },
     };
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = messageOf(cause);
     const message = `line ${number} of the input is no message: ${reason}`;
     throw new CliError({ code: "DT_CLI_USAGE", message }, { cause });
   }

@@ -1,16 +1,12 @@
 import { MqClient } from "@dt/mq";
-import { Option, type Command } from "commander";
+import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import {
-  positiveInteger,
-  withClient,
-  withConnectOptions,
-  type ConnectOptions,
-} from "../client/connect.ts";
-import { formatJson, formatTable } from "../output.ts";
+import { withClient, withConnectOptions, type ConnectOptions } from "../client/connect.ts";
+import { formatJson, formatTable, outputOption } from "../output.ts";
 import { print } from "../terminal.ts";
 import { parsePause } from "../amount.ts";
 import { work, type WorkOptions } from "./work.ts";
+import { positiveInteger } from "../arguments.ts";
 
 interface QueueOptions extends ConnectOptions {
   readonly output: "table" | "json";
@@ -34,11 +30,7 @@ export function registerQueueCommands(mq: Command, context: CliContext): void {
   const command = (name: string): Command =>
     withConnectOptions(queue.command(name))
       .argument("<topic>", "its topic")
-      .addOption(
-        new Option("-o, --output <format>", "how to print")
-          .choices(["table", "json"])
-          .default("table"),
-      );
+      .addOption(outputOption());
   command("list")
     .description("how many messages each queue has left")
     .action((topic: string, options: QueueOptions) => listQueues(context, topic, options));

@@ -5,21 +5,16 @@ import {
   type PartitionSummary,
 } from "@dt/mq";
 import { describeUnderReplication, TopicDirectory, type ListedTopic } from "@dt/server";
-import { Option, type Command } from "commander";
+import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { CliError } from "../cli-error.ts";
 import { adminOptions } from "../cluster/admin.ts";
-import {
-  positiveInteger,
-  withClient,
-  withConnectOptions,
-  type ConnectOptions,
-} from "../client/connect.ts";
-import { formatJson, formatTable } from "../output.ts";
+import { withClient, withConnectOptions, type ConnectOptions } from "../client/connect.ts";
+import { formatJson, formatTable, outputOption } from "../output.ts";
 import { ask, canAsk } from "../prompt.ts";
 import { print } from "../terminal.ts";
 import { formatBytes, formatTime, parseBytes, parseTime } from "../amount.ts";
-import { wholeNumber } from "./whole-number.ts";
+import { usageError } from "../cli-error.ts";
+import { positiveInteger, wholeNumber } from "../arguments.ts";
 
 interface TopicCommandOptions extends ConnectOptions {
   readonly output: "table" | "json";
@@ -36,11 +31,7 @@ interface SettingFlags extends TopicCommandOptions {
 export function registerTopicCommands(mq: Command, context: CliContext): void {
   const topic = mq.command("topic").description("create, show, change and delete topics");
   const command = (name: string): Command =>
-    withConnectOptions(topic.command(name)).addOption(
-      new Option("-o, --output <format>", "how to print")
-        .choices(["table", "json"])
-        .default("table"),
-    );
+    withConnectOptions(topic.command(name)).addOption(outputOption());
   withSettings(command("create"))
     .argument("<topic>", "its name")
     .option(
@@ -252,6 +243,5 @@ async function confirm({ terminal }: CliContext, name: string): Promise<void> {
       return;
     }
   }
-  const message = `${warning}; nothing was changed. Do it with --yes`;
-  throw new CliError({ code: "DT_CLI_USAGE", message });
+  throw usageError(`${warning}; nothing was changed. Do it with --yes`);
 }

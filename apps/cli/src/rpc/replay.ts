@@ -5,7 +5,7 @@ import { MqClient } from "@dt/mq";
 import { RecordingReader, RpcClient, RpcError, replayRecording, type ReplayResult } from "@dt/rpc";
 import { parseAddress } from "@dt/server";
 import type { CliContext } from "../cli-context.ts";
-import { CliError } from "../cli-error.ts";
+import { CliError, usageError } from "../cli-error.ts";
 import { withClient } from "../client/connect.ts";
 import { resolveSecurity, type SecurityFlags } from "../client/security-options.ts";
 import { CliExit } from "../exit-code.ts";
@@ -39,7 +39,7 @@ export async function replay(
   }
   if (topic === undefined || file !== undefined) {
     const message = "name either a file, or a --topic and perhaps its --recording";
-    throw new CliError({ code: "DT_CLI_USAGE", message });
+    throw usageError(message);
   }
   const directory = await mkdtemp(join(tmpdir(), "dt-replay-"));
   try {

@@ -1,8 +1,9 @@
 import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { positiveInteger } from "../client/connect.ts";
 import { withSecurityOptions } from "../client/security-options.ts";
 import { replay, type ReplayFlags } from "./replay.ts";
+import { outputOption } from "../output.ts";
+import { positiveInteger } from "../arguments.ts";
 
 export function registerRpcCommands(program: Command, context: CliContext): void {
   const rpc = program.command("rpc").description("recorded traffic of rpc servers");
@@ -23,10 +24,6 @@ export function registerRpcCommands(program: Command, context: CliContext): void
     )
     .option("--in-flight <n>", "calls under way at a time", positiveInteger, 1000)
     .option("--timeout <ms>", "of each call, milliseconds", positiveInteger, 10_000)
-    .addOption(
-      new Option("-o, --output <format>", "how to print")
-        .choices(["table", "json"])
-        .default("table"),
-    )
+    .addOption(outputOption())
     .action((file: string | undefined, options: ReplayFlags) => replay(context, file, options));
 }

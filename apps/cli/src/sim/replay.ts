@@ -2,7 +2,7 @@ import { writeFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { runSeed, type SeedFocus } from "@dt/raft/testing";
 import type { CliContext } from "../cli-context.ts";
-import { CliError } from "../cli-error.ts";
+import { CliError, messageOf } from "../cli-error.ts";
 import { CliExit } from "../exit-code.ts";
 import { formatJson } from "../output.ts";
 import { print } from "../terminal.ts";
@@ -24,13 +24,13 @@ export async function replaySeed(context: CliContext, options: ReplayOptions): P
   try {
     text = formatJson(await runSeed(seed, trace === null ? { focus } : { focus, onLine }));
   } catch (error) {
-    text = `${error instanceof Error ? error.message : String(error)}\n`;
+    text = `${messageOf(error)}\n`;
     context.exitCode = CliExit.failed;
   }
   if (trace !== null) {
     const file = resolve(cwd, trace);
     await writeFile(file, lines.map((line) => `${line}\n`).join("")).catch((cause: unknown) => {
-      const reason = cause instanceof Error ? cause.message : String(cause);
+      const reason = messageOf(cause);
       throw new CliError({ code: "DT_CLI_FILE", file, reason }, { cause });
     });
   }

@@ -2,9 +2,9 @@ import { availableParallelism } from "node:os";
 import { SEED_FOCUSES, type SeedFocus } from "@dt/raft/testing";
 import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { positiveInteger } from "../client/connect.ts";
 import { replaySeed } from "./replay.ts";
 import { searchSeeds } from "./search.ts";
+import { positiveInteger } from "../arguments.ts";
 
 const DEFAULT_SEEDS = 1000;
 

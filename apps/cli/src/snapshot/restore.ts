@@ -10,7 +10,7 @@ import { formatJson } from "../output.ts";
 import { startProgress } from "../progress.ts";
 import { print } from "../terminal.ts";
 import { watched } from "./save.ts";
-import { SnapshotFile } from "./snapshot-file.ts";
+import { SnapshotFile, storeSnapshot } from "./snapshot-file.ts";
 
 interface RestoreOptions {
   readonly yes: boolean;
@@ -82,15 +82,7 @@ async function store(
     await checkHistory(file, saved.head, { identity, log, state });
     const snapshots = data.snapshots(saved.head.groupId);
     await snapshots.open();
-    const writer = await snapshots.create(saved.head.meta);
-    try {
-      for await (const chunk of content) {
-        await writer.write(chunk);
-      }
-      await writer.finish();
-    } finally {
-      await writer.abort();
-    }
+    await storeSnapshot(snapshots, saved.head.meta, content);
   } finally {
     await data.close();
   }

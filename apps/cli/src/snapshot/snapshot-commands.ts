@@ -1,10 +1,11 @@
-import { Option, type Command } from "commander";
+import type { Command } from "commander";
 import { KV_GROUP_ID } from "@dt/server";
 import type { CliContext } from "../cli-context.ts";
-import { positiveInteger } from "../client/connect.ts";
 import { listSnapshots, verifySnapshots } from "./inspect.ts";
 import { restoreSnapshot } from "./restore.ts";
 import { saveSnapshot } from "./save.ts";
+import { outputOption } from "../output.ts";
+import { positiveInteger } from "../arguments.ts";
 
 export function registerSnapshotCommands(program: Command, context: CliContext): void {
   const snapshot = program
@@ -41,10 +42,4 @@ export function registerSnapshotCommands(program: Command, context: CliContext):
     .option("--yes", "do it", false)
     .addOption(outputOption())
     .action((directory, file, options) => restoreSnapshot(context, directory, file, options));
-}
-
-function outputOption(): Option {
-  return new Option("-o, --output <format>", "how to print")
-    .choices(["table", "json"])
-    .default("table");
 }

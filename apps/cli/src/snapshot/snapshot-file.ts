@@ -1,3 +1,4 @@
+import type { FileSnapshotStore } from "@dt/raft-log-file";
 import { crc32 } from "@dt/codec";
 import { type FileHandle, open } from "node:fs/promises";
 import type { SnapshotMeta } from "@dt/raft";
@@ -252,4 +253,21 @@ async function readAt(handle: FileHandle, position: number, bytes: number): Prom
 
 function broken(file: string, reason: string): CliError {
   return new CliError({ code: "DT_CLI_FILE", file, reason });
+}
+
+/** Writes a snapshot into a node's store. If that fails, no partial snapshot remains. */
+export async function storeSnapshot(
+  snapshots: FileSnapshotStore,
+  meta: Omit<SnapshotMeta, "byteLength">,
+  content: AsyncIterable<Buffer>,
+): Promise<void> {
+  const writer = await snapshots.create(meta);
+  try {
+    for await (const chunk of content) {
+      await writer.write(chunk);
+    }
+    await writer.finish();
+  } finally {
+    await writer.abort();
+  }
 }

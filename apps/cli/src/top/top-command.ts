@@ -4,17 +4,13 @@ import { createClient } from "@dt/rpc";
 import { errorCode, KV_GROUP_ID, MONITOR_COMMANDS, MonitorDefinition } from "@dt/server";
 import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import {
-  positiveInteger,
-  withClient,
-  withConnectOptions,
-  type ConnectOptions,
-} from "../client/connect.ts";
+import { withClient, withConnectOptions, type ConnectOptions } from "../client/connect.ts";
 import { formatJson } from "../output.ts";
 import { print } from "../terminal.ts";
 import { parseMetrics } from "./parse-metrics.ts";
 import { compare, type NodeScrape } from "./sample.ts";
 import { formatSample } from "./view.ts";
+import { positiveInteger } from "../arguments.ts";
 
 interface TopOptions extends ConnectOptions {
   readonly interval: number;

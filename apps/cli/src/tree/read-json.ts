@@ -2,6 +2,7 @@ import stripJsonComments from "strip-json-comments";
 import { fromJsonKey, fromJsonTag } from "./json-tags.ts";
 import { typedNumber } from "./scalar-text.ts";
 import type { MapKey, Tree, TreeProblem } from "./tree.ts";
+import { messageOf } from "../cli-error.ts";
 
 /**
  * Reads JSON, also with comments and commas after the last item. Of a key that is given twice the last one counts. A
@@ -11,7 +12,7 @@ export function readJson(text: string, problems: TreeProblem[]): Tree | undefine
   try {
     return parse(text);
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error);
+    const message = messageOf(error);
     problems.push({ path: "", message: `not JSON: ${message}` });
     return null;
   }

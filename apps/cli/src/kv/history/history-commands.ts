@@ -2,18 +2,18 @@ import { Argument, type Command } from "commander";
 import { parsePause, parseSize, formatBytes, formatTime } from "../../amount.ts";
 import type { CliContext } from "../../cli-context.ts";
 import {
-  positiveInteger,
   withConnectOptions,
   withWriteOptions,
   withTree,
   type WriteOptions,
 } from "../../client/connect.ts";
-import { textOrJsonOption, formatJson, type OutputFormat } from "../../output.ts";
+import { outputOption, formatJson, type OutputFormat } from "../../output.ts";
 import { diffTree } from "./diff.ts";
 import { showHistory } from "./history.ts";
 import { rollBack } from "./rollback.ts";
 import { drawTree } from "./tree.ts";
 import { print } from "../../terminal.ts";
+import { positiveInteger } from "../../arguments.ts";
 
 interface KeepOptions extends WriteOptions {
   readonly revisions?: number;
@@ -54,7 +54,7 @@ export function registerHistoryCommands(kv: Command, context: CliContext): void 
     .argument("[directory]", "default: the root", "")
     .option("--depth <n>", "directories below each other, at most", positiveInteger)
     .option("--rev <n>", "as it was after this revision", positiveInteger)
-    .addOption(textOrJsonOption())
+    .addOption(outputOption())
     .action((directory, options) => drawTree(context, directory, options));
 
   withConnectOptions(kv.command("history"))
@@ -62,7 +62,7 @@ export function registerHistoryCommands(kv: Command, context: CliContext): void 
     .argument("<key>", "a key, or with -r a directory")
     .option("-r, --recursive", "the directory, with everything below it", false)
     .option("--limit <n>", "print at most so many", positiveInteger)
-    .addOption(textOrJsonOption())
+    .addOption(outputOption())
     .action((key, options) => showHistory(context, key, options));
 
   withWriteOptions(kv.command("keep"))
@@ -70,7 +70,7 @@ export function registerHistoryCommands(kv: Command, context: CliContext): void 
     .option("--revisions <n>", "the last writes; at first 10000", positiveInteger)
     .option("--age <time>", "and those of so long, such as 24h; at first 5m", parsePause)
     .option("--bytes <size>", "but no more than this, in memory; at first 64MiB", parseSize)
-    .addOption(textOrJsonOption())
+    .addOption(outputOption())
     .action((options) => keepHistory(context, options));
 
   withConnectOptions(kv.command("diff"))
@@ -78,7 +78,7 @@ export function registerHistoryCommands(kv: Command, context: CliContext): void 
     .addArgument(REVISION)
     .addArgument(KEY)
     .option("--to <n>", "up to this revision; default: now", positiveInteger)
-    .addOption(textOrJsonOption())
+    .addOption(outputOption())
     .action((revision, key, options) => diffTree(context, revision, key, options));
 
   withWriteOptions(kv.command("rollback"))
@@ -87,6 +87,6 @@ export function registerHistoryCommands(kv: Command, context: CliContext): void 
     .addArgument(KEY)
     .option("--dry-run", "store nothing, and show what would change", false)
     .option("--yes", "without a question, however many keys change", false)
-    .addOption(textOrJsonOption())
+    .addOption(outputOption())
     .action((revision, key, options) => rollBack(context, revision, key, options));
 }

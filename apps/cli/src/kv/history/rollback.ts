@@ -3,13 +3,13 @@ import { CliError } from "../../cli-error.ts";
 import type { CliContext } from "../../cli-context.ts";
 import { withTree, type WriteOptions } from "../../client/connect.ts";
 import { formatJson, type OutputFormat } from "../../output.ts";
-import { ask, canAsk } from "../../prompt.ts";
 import { print, type Terminal } from "../../terminal.ts";
 import { changeJson, describeChanges } from "./diff.ts";
 import { planRollback, type RollbackStep } from "./rollback-plan.ts";
 import { changesBetween, type NodeChange } from "./tree-changes.ts";
 import { readState } from "./tree-state.ts";
 import { trimKey } from "../trim-key.ts";
+import { requireConfirmation } from "../../prompt.ts";
 
 /** So many keys change without a question. */
 const FEW_KEYS = 10;
@@ -82,12 +82,11 @@ async function confirm(
     return;
   }
   const what = `${changes.length} keys are not as after revision ${revision}`;
-  if (canAsk(terminal)) {
-    const answer = await ask(terminal, `dt: ${what}. Roll them back? Only yes does it: `);
-    if (answer.trim().toLowerCase() === "yes") {
-      return;
-    }
-  }
-  const message = `${what}; nothing was changed. See them with --dry-run, go on with --yes`;
-  throw new CliError({ code: "DT_CLI_USAGE", message });
+  const problem = `${what}; nothing was changed. See them with --dry-run, go on with --yes`;
+  await requireConfirmation(
+    terminal,
+    `dt: ${what}. Roll them back? Only yes does it: `,
+    "yes",
+    problem,
+  );
 }

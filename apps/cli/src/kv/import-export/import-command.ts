@@ -1,5 +1,5 @@
 import type { KvClient } from "@dt/kv";
-import { CliError } from "../../cli-error.ts";
+import { CliError, usageError } from "../../cli-error.ts";
 import type { CliContext } from "../../cli-context.ts";
 import { withTree, withTreeToRead, type ConnectOptions } from "../../client/connect.ts";
 import { StopSignal } from "../../stop-signal.ts";
@@ -67,7 +67,7 @@ async function storeNothing(
 ): Promise<void> {
   if (prune) {
     const message = `${file} is empty: to remove everything, use dt kv del -r ${prefix || "KEY"}`;
-    throw new CliError({ code: "DT_CLI_USAGE", message });
+    throw usageError(message);
   }
   const json = dryRun ? { changes: [], unchanged: 0 } : { stored: 0, removed: 0 };
   const text = `${file} is empty: nothing was stored\n`;

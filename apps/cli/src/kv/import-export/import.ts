@@ -1,6 +1,6 @@
 import { KvError, MAX_BATCH_KEYS, type BatchPutResult, type KvClient } from "@dt/kv";
 import { RaftError } from "@dt/raft";
-import { CliError } from "../../cli-error.ts";
+import { CliError, messageOf } from "../../cli-error.ts";
 import { isCallError } from "../../failure.ts";
 import type { Progress } from "../../progress.ts";
 import type { StoredNode } from "../../tree/flatten-tree.ts";
@@ -93,7 +93,7 @@ function isOutcomeUnknown(error: unknown): boolean {
 
 function brokenOff(stored: number, total: number, cause: unknown): CliError {
   const mayBeMore = isOutcomeUnknown(cause);
-  const reason = cause instanceof Error ? cause.message : String(cause);
+  const reason = messageOf(cause);
   return new CliError(
     { code: "DT_CLI_IMPORT_BROKEN_OFF", stored, total, mayBeMore, reason },
     { cause },

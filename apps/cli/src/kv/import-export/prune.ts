@@ -1,10 +1,9 @@
 import { KvError, type KvClient } from "@dt/kv";
-import { CliError } from "../../cli-error.ts";
 import type { Progress } from "../../progress.ts";
-import { ask, canAsk } from "../../prompt.ts";
 import type { Terminal } from "../../terminal.ts";
 import type { ImportPlan } from "./import-plan.ts";
 import { interrupted, repeat, untilStopped } from "./import.ts";
+import { requireConfirmation } from "../../prompt.ts";
 
 /** So many keys go without a question. */
 const FEW_KEYS = 10;
@@ -22,14 +21,13 @@ export async function confirmRemoval(
   }
   const where = prefix === "" ? "the whole tree" : prefix;
   const what = `${missing.length} keys of ${where} are not in the file`;
-  if (canAsk(terminal)) {
-    const answer = await ask(terminal, `dt: ${what}. Remove them? Only yes does it: `);
-    if (answer.trim().toLowerCase() === "yes") {
-      return;
-    }
-  }
-  const message = `${what}; nothing was changed. See them with --dry-run, remove them with --yes`;
-  throw new CliError({ code: "DT_CLI_USAGE", message });
+  const problem = `${what}; nothing was changed. See them with --dry-run, remove them with --yes`;
+  await requireConfirmation(
+    terminal,
+    `dt: ${what}. Remove them? Only yes does it: `,
+    "yes",
+    problem,
+  );
 }
 
 interface Removal {
