@@ -1,12 +1,12 @@
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer, type AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { dt, DtProcess } from "./run-dt.kit.ts";
+import { scratchDirectory } from "./scratch.kit.ts";
 
 const RECORDING = fileURLToPath(
   new URL("../../test/released/bdf1e77/calls.recording", import.meta.url),
@@ -107,8 +107,7 @@ describe("a node that accepts connections and never answers", () => {
       onTestFinished(() => void silent.close());
       const { port } = silent.address() as AddressInfo;
       const address = `127.0.0.1:${port}`;
-      const directory = mkdtempSync(join(tmpdir(), "dt-silent-"));
-      onTestFinished(() => rmSync(directory, { recursive: true }));
+      const directory = scratchDirectory();
       const places = { ADDRESS: address, RECORDING, DOCUMENT, DIRECTORY: directory };
       const argv = line
         .split(" ")
@@ -159,8 +158,7 @@ describe("a cluster that does not answer", () => {
 
 describe("the addresses of a cluster", () => {
   function directoryWith(clusterFile: string): string {
-    const directory = mkdtempSync(join(tmpdir(), "dt-cli-"));
-    onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+    const directory = scratchDirectory();
     mkdirSync(join(directory, ".dt-data"));
     writeFileSync(join(directory, ".dt-data", "cluster.json"), clusterFile);
     return directory;

@@ -1,6 +1,5 @@
-import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { watch } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { freePorts } from "@dt/raft/testing";
@@ -16,23 +15,20 @@ import type { MemberView } from "../src/cluster/member-list.ts";
 import { CliExit } from "../src/exit-code.ts";
 import { membersOf, prepareNew, rename, restore } from "./restored.kit.ts";
 import { dt as run } from "./run-dt.kit.ts";
+import { sharedDirectory } from "./scratch.kit.ts";
 
 const RELEASED = fileURLToPath(
   new URL("../../test/released/bdf1e77/snapshot.file", import.meta.url),
 );
 
-let directory = "";
+const directory = sharedDirectory();
 let old: Cluster;
 
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), "dt-cli-backup-"));
   old = await startCluster({ directory: join(directory, "old"), nodeCount: 3 });
 });
 
-afterAll(async () => {
-  await old.close();
-  rmSync(directory, { recursive: true, force: true });
-});
+afterAll(() => old.close());
 
 function dt(cluster: Cluster | null, ...argv: readonly string[]) {
   const env = cluster === null ? {} : { DT_ENDPOINTS: cluster.endpoints };

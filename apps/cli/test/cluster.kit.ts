@@ -1,8 +1,7 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { startCluster, type Cluster, type NodeSettings } from "@dt/server";
 import { afterAll } from "vitest";
+import { sharedDirectory } from "./scratch.kit.ts";
 
 /** Elections that are soon over. */
 export const QUICK: NodeSettings = {
@@ -13,12 +12,9 @@ export const QUICK: NodeSettings = {
 export async function shareCluster(
   settings: NodeSettings = {},
 ): Promise<{ readonly cluster: Cluster; readonly directory: string }> {
-  const directory = mkdtempSync(join(tmpdir(), "dt-cli-"));
+  const directory = sharedDirectory();
   const options = { directory: join(directory, "cluster"), nodeCount: 3, settings };
   const cluster = await startCluster(options);
-  afterAll(async () => {
-    await cluster.close();
-    rmSync(directory, { recursive: true, force: true });
-  });
+  afterAll(() => cluster.close());
   return { cluster, directory };
 }

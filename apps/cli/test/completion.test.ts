@@ -1,24 +1,21 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { beforeAll, describe, expect, it } from "vitest";
 import { dt } from "./run-dt.kit.ts";
 import { hasTerminal, typeInto } from "./terminal.kit.ts";
+import { sharedDirectory } from "./scratch.kit.ts";
 
 const SHELLS = ["bash", "zsh", "fish"] as const;
 
-let directory = "";
+const directory = sharedDirectory();
 
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), "dt-cli-completion-"));
   writeFileSync(join(directory, "tree of ours.yaml"), "");
   for (const shell of SHELLS) {
     writeFileSync(scriptOf(shell), (await dt(["completion", shell])).stdout);
   }
 });
-
-afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 function scriptOf(shell: string): string {
   return join(directory, `dt.${shell}`);

@@ -1,25 +1,22 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { KvClient, openSettings, type SettingsSchema } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { KV_GROUP_ID, startCluster, type Cluster } from "@dt/server";
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
 import { dt, type Finished } from "./run-dt.kit.ts";
+import { sharedDirectory } from "./scratch.kit.ts";
 
 const WAIT = { timeout: 60_000, interval: 50 };
 
-const directory = mkdtempSync(join(tmpdir(), "dt-config-"));
+const directory = sharedDirectory();
 let cluster: Cluster;
 
 beforeAll(async () => {
   cluster = await startCluster({ directory: join(directory, "data"), nodeCount: 3 });
 }, 120_000);
 
-afterAll(async () => {
-  await cluster?.close();
-  rmSync(directory, { recursive: true, force: true });
-});
+afterAll(() => cluster?.close());
 
 function config(...argv: string[]): Promise<Finished> {
   const env = { DT_ENDPOINTS: cluster.endpoints };

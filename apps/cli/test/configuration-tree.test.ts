@@ -1,5 +1,3 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { KvClient, type KvWatch } from "@dt/kv";
@@ -8,6 +6,7 @@ import { formatAddress, KV_GROUP_ID, prepareCluster, startCluster, type Cluster 
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { listPages } from "../src/kv/list-pages.ts";
 import { dt } from "./run-dt.kit.ts";
+import { sharedDirectory } from "./scratch.kit.ts";
 
 const FIXTURE = fileURLToPath(new URL("../../test/fixtures/shop.yaml", import.meta.url));
 /** Of each of two clients. */
@@ -16,17 +15,14 @@ const WRITES = 300;
 /** What is below a directory: the text of each value, and null for a directory. */
 type State = Map<string, string | null>;
 
-const directory = mkdtempSync(join(tmpdir(), "dt-configuration-"));
+const directory = sharedDirectory();
 let cluster: Cluster;
 
 beforeAll(async () => {
   cluster = await startCluster({ directory: join(directory, "first"), nodeCount: 3 });
 });
 
-afterAll(async () => {
-  await cluster?.close();
-  rmSync(directory, { recursive: true, force: true });
-});
+afterAll(() => cluster?.close());
 
 async function run(to: Cluster | null, line: string): Promise<string> {
   const env = to === null ? {} : { DT_ENDPOINTS: to.endpoints };

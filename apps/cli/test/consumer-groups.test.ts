@@ -1,14 +1,11 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { startCluster } from "@dt/server";
 import { expect, it, onTestFinished } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { dt as run, type Finished } from "./run-dt.kit.ts";
+import { scratchDirectory } from "./scratch.kit.ts";
 
 it("shows what consumer groups have still to read, and has them go on elsewhere", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "dt-cli-groups-"));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  const directory = scratchDirectory();
   const cluster = await startCluster({ directory, nodeCount: 1 });
   onTestFinished(() => cluster.close());
   const dt = (...argv: string[]): Promise<Finished> =>

@@ -1,13 +1,13 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { makeScramSecret, scramCredentials, tokenDigest } from "@dt/rpc";
 import { startCluster } from "@dt/server";
-import { afterAll, beforeEach, describe, expect, it, vi } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { Authority } from "./certificates.kit.ts";
 import { DtProcess, dt } from "./run-dt.kit.ts";
+import { sharedDirectory } from "./scratch.kit.ts";
 
 const PAUSE_MS = 20;
 /** Far more than anything takes, because a machine may stand still for a while. */
@@ -18,7 +18,7 @@ vi.setConfig({ testTimeout: 2 * PATIENCE_MS });
 const authority = await Authority.create();
 const certificate = await authority.issue("node", 0.2);
 const users = `alice ${await makeScramSecret("wonderland", { iterations: 4096 })}\n`;
-const directory = mkdtempSync(join(tmpdir(), "dt-credentials-"));
+const directory = sharedDirectory();
 
 const GOOD = {
   "ca.crt": authority.cert,
@@ -40,8 +40,6 @@ beforeEach(() => {
     write(name, text);
   }
 });
-
-afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 describe("a file that holds nothing of what it is for", () => {
   it("is no configuration, whatever else lets clients in", async () => {

@@ -1,37 +1,15 @@
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { once } from "node:events";
 import { createServer } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { dt, DtProcess } from "./run-dt.kit.ts";
+import { scratchDirectory } from "./scratch.kit.ts";
+import { until, PATIENCE_MS } from "./until.kit.ts";
 
-const PAUSE_MS = 20;
 /** Far more than anything takes, because a machine may stand still for a while. */
-const PATIENCE_MS = 60_000;
 
 vi.setConfig({ testTimeout: 2 * PATIENCE_MS });
-
-async function until<T>(what: () => string, probe: () => T | null): Promise<T> {
-  const deadline = performance.now() + PATIENCE_MS;
-  for (;;) {
-    const value = probe();
-    if (value !== null) {
-      return value;
-    }
-    if (performance.now() > deadline) {
-      throw new Error(`not within ${PATIENCE_MS} ms: ${what()}`);
-    }
-    await delay(PAUSE_MS);
-  }
-}
-
-function emptyDirectory(): string {
-  const directory = mkdtempSync(join(tmpdir(), "dt-dev-"));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
-  return directory;
-}
 
 interface DevNode {
   readonly nodeId: number;
@@ -93,7 +71,7 @@ function isAlive(pid: number): boolean {
 
 describe("dt dev", () => {
   it("runs three processes, suggests three commands that work, survives a crash, stops on Ctrl-C", async () => {
-    const cwd = emptyDirectory();
+    const cwd = scratchDirectory();
     const dev = await Dev.start(cwd, ["--port", "21001"]);
     expect(dev.nodes.map(({ nodeId }) => nodeId)).toEqual([1, 2, 3]);
     expect(new Set(dev.nodes.map(({ pid }) => pid)).size).toBe(3);
@@ -123,7 +101,7 @@ describe("dt dev", () => {
   });
 
   it("takes commands that are typed, and the same from another terminal", async () => {
-    const cwd = emptyDirectory();
+    const cwd = scratchDirectory();
     const dev = await Dev.start(cwd);
     const run = async (...words: readonly string[]): Promise<string> => {
       const { code, stdout, stderr } = await dt(["dev", ...words], { cwd });
@@ -164,7 +142,7 @@ describe("dt dev", () => {
   });
 
   it("finds its data and its ports again, once at a time and in the same size", async () => {
-    const cwd = emptyDirectory();
+    const cwd = scratchDirectory();
     const first = await Dev.start(cwd, ["--nodes", "1", "--port", "22001"]);
     expect((await dt(["kv", "put", "kept", "yes"], { cwd })).code).toBe(0);
     expect(await first.stop("SIGTERM")).toBe(0);
@@ -184,7 +162,7 @@ describe("dt dev", () => {
   });
 
   it("takes another port when one is taken, in a directory of one's choice", async () => {
-    const cwd = emptyDirectory();
+    const cwd = scratchDirectory();
     const thief = createServer().listen(0, "127.0.0.1");
     onTestFinished(() => void thief.close());
     await once(thief, "listening");
@@ -204,14 +182,14 @@ describe("dt dev", () => {
   });
 
   it("ends with 1 when all of its nodes have ended", async () => {
-    const dev = await Dev.start(emptyDirectory(), ["--nodes", "1"]);
+    const dev = await Dev.start(scratchDirectory(), ["--nodes", "1"]);
     process.kill(dev.nodes[0]?.pid ?? 0, "SIGKILL");
     expect(await dev.process.exit).toBe(1);
     expect(dev.process.stderr).toContain("DT_CLI_CLUSTER_ENDED");
   });
 
   it("leaves no process behind when it is killed", async () => {
-    const dev = await Dev.start(emptyDirectory(), ["--nodes", "1"]);
+    const dev = await Dev.start(scratchDirectory(), ["--nodes", "1"]);
     await dev.stop("SIGKILL");
     await until(
       () => "no server is left",
@@ -220,7 +198,7 @@ describe("dt dev", () => {
   });
 
   it("stops while it starts, with nothing left", async () => {
-    const cwd = emptyDirectory();
+    const cwd = scratchDirectory();
     const dev = new Dev(cwd);
     const log = join(cwd, ".dt-data", "node-1", "server.log");
     const pid = await until(

@@ -1,12 +1,11 @@
-import { mkdtempSync, rmSync } from "node:fs";
 import { createServer, connect, type Server, type Socket } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { startCluster, type Cluster } from "@dt/server";
 import { freePorts } from "@dt/raft/testing";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { dt as run } from "./run-dt.kit.ts";
+import { sharedDirectory } from "./scratch.kit.ts";
 
 /** A way to a node that loses the first answer to what mentions a text, and the connection with it. */
 class LossyWay {
@@ -68,12 +67,11 @@ class LossyWay {
   }
 }
 
-let directory = "";
+const directory = sharedDirectory();
 let cluster: Cluster;
 let way: LossyWay;
 
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), "dt-cli-once-"));
   cluster = await startCluster({ directory: join(directory, "cluster"), nodeCount: 1 });
   const [host = "", port] = cluster.endpoints.split(":");
   const [free = 0] = await freePorts(1);
@@ -84,7 +82,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await way.close();
   await cluster.close();
-  rmSync(directory, { recursive: true, force: true });
 });
 
 function dt(argv: readonly string[]) {

@@ -1,24 +1,19 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { KV_GROUP_ID, startCluster, type Cluster } from "@dt/server";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { listPages } from "../src/kv/list-pages.ts";
 import { dt, type Finished } from "./run-dt.kit.ts";
+import { sharedDirectory } from "./scratch.kit.ts";
 
-const directory = mkdtempSync(join(tmpdir(), "dt-history-"));
+const directory = sharedDirectory();
 let cluster: Cluster;
 
 beforeAll(async () => {
   cluster = await startCluster({ directory, nodeCount: 1 });
 });
 
-afterAll(async () => {
-  await cluster?.close();
-  rmSync(directory, { recursive: true, force: true });
-});
+afterAll(() => cluster?.close());
 
 function run(line: string, stdin = ""): Promise<Finished> {
   return dt(line.split(" "), { env: { DT_ENDPOINTS: cluster.endpoints }, stdin });

@@ -1,11 +1,12 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { networkInterfaces, tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
+import { networkInterfaces } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "@dt/raft/testing";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it } from "vitest";
 import { stringify } from "yaml";
 import { CliExit } from "../src/exit-code.ts";
 import { dt as run, DtProcess } from "./run-dt.kit.ts";
+import { scratchDirectory } from "./scratch.kit.ts";
 
 const HOST = "::1";
 const hasIpv6 = Object.values(networkInterfaces())
@@ -13,8 +14,7 @@ const hasIpv6 = Object.values(networkInterfaces())
   .some((each) => each?.address === HOST);
 
 it.runIf(hasIpv6)("members at IPv6 addresses are added, changed and removed", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "dt-cli-ipv6-"));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  const directory = scratchDirectory();
   const [port = 0, other = 0] = await freePorts(2);
   const config = {
     cluster: { id: "six", members: [{ id: 1, host: HOST, port }] },

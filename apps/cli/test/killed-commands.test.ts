@@ -1,6 +1,3 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { RaftClient } from "@dt/raft";
 import { ClusterAdmin, formatAddress, startCluster } from "@dt/server";
@@ -8,6 +5,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { QUICK } from "./cluster.kit.ts";
 import { ConstantLoad } from "./constant-load.kit.ts";
 import { DtProcess } from "./run-dt.kit.ts";
+import { scratchDirectory } from "./scratch.kit.ts";
 
 const PATIENCE_MS = 60_000;
 const PAUSE_MS = 20;
@@ -19,8 +17,7 @@ function sorted(ids: readonly number[]): string {
 it(
   "commands that are killed after each change that they make end their work when they are repeated, and no call fails",
   async () => {
-    const directory = mkdtempSync(join(tmpdir(), "dt-killed-"));
-    onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+    const directory = scratchDirectory();
     const cluster = await startCluster({ directory, settings: QUICK });
     onTestFinished(() => cluster.close());
     const raft = new RaftClient({ endpoints: [...cluster.nodes], timeoutMs: PATIENCE_MS });

@@ -1,11 +1,9 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { startCluster, type Cluster } from "@dt/server";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { dt, DtProcess } from "./run-dt.kit.ts";
+import { sharedDirectory } from "./scratch.kit.ts";
 
-const directory = mkdtempSync(join(tmpdir(), "dt-cli-lock-"));
+const directory = sharedDirectory();
 let cluster: Cluster;
 let env: NodeJS.ProcessEnv;
 
@@ -18,10 +16,7 @@ beforeAll(async () => {
   }, 60_000);
 });
 
-afterAll(async () => {
-  await cluster?.close();
-  rmSync(directory, { recursive: true, force: true });
-});
+afterAll(() => cluster?.close());
 
 /** Prints the token, and goes on until its input ends, or for ever. */
 function locked(script: string): DtProcess {

@@ -1,6 +1,5 @@
 import { createHash } from "node:crypto";
-import { lstatSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { lstatSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { BatchBuilder, EntryType, RaftServer } from "@dt/raft";
 import {
@@ -10,11 +9,12 @@ import {
   readIdentity,
   type FileLog,
 } from "@dt/raft-log-file";
-import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { beforeAll, describe, expect, test, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { packDirectory, unpackDirectory } from "./released/packed-directory.ts";
 import { SummingMachine } from "./released/summing-machine.ts";
 import { dt } from "./run-dt.kit.ts";
+import { sharedDirectory } from "./scratch.kit.ts";
 
 vi.setConfig({ testTimeout: 120_000 });
 
@@ -34,20 +34,17 @@ interface Crashed {
   readonly place: RegExp;
 }
 
-let root = "";
+const root = sharedDirectory();
 let count = 0;
 const crashed = new Map<string, Crashed>();
 let liveDump = "";
 
 beforeAll(async () => {
-  root = mkdtempSync(join(tmpdir(), "dt-cli-crash-"));
   const { sums } = JSON.parse(readFileSync(new URL("bundles.json", RELEASED), "utf8")) as Crashed;
   const packed = readFileSync(new URL("bundles.gz", RELEASED));
   crashed.set("bundles", { packed, sums, place: /^bundles\/log\/.*\.log$/u });
   crashed.set("the journal", await crashWithJournal());
 });
-
-afterAll(() => rmSync(root, { recursive: true, force: true }));
 
 function amount(value: number): Buffer {
   const payload = Buffer.alloc(4);

@@ -1,26 +1,25 @@
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { EntryType } from "@dt/raft";
 import { adoptCopy, DataDirectory } from "@dt/raft-log-file";
 import { KV_GROUP_ID, startCluster } from "@dt/server";
 import protobuf from "protobufjs";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { beforeAll, describe, expect, it } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { payloadDecoder } from "../src/log/payload-decoder.ts";
 import { dt } from "./run-dt.kit.ts";
+import { sharedDirectory } from "./scratch.kit.ts";
 
 /** A snapshot of another cluster, in a file that does not say so. */
 const RELEASED = fileURLToPath(
   new URL("../../test/released/bdf1e77/snapshot.file", import.meta.url),
 );
 
-let directory = "";
+const directory = sharedDirectory();
 let whileRunning: Awaited<ReturnType<typeof dt>>[] = [];
 
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), "dt-cli-tools-"));
   const cluster = await startCluster({ directory: join(directory, "cluster"), nodeCount: 1 });
   const options = { cwd: directory, env: { DT_ENDPOINTS: cluster.endpoints } };
   await dt(["kv", "put", "first/key", "its value"], options);
@@ -32,8 +31,6 @@ beforeAll(async () => {
   ];
   await cluster.close();
 });
-
-afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 function run(...argv: string[]) {
   return dt(argv, { cwd: directory });

@@ -1,19 +1,18 @@
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { KV_GROUP_ID, startCluster } from "@dt/server";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { beforeAll, describe, expect, it } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { dt } from "./run-dt.kit.ts";
+import { sharedDirectory } from "./scratch.kit.ts";
 
 const NODES = ["cluster/node-1", "cluster/node-2", "cluster/node-3"];
 
-let directory = "";
+const directory = sharedDirectory();
 
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), "dt-cli-log-"));
   const cluster = await startCluster({ directory: join(directory, "cluster"), nodeCount: 3 });
   const options = { cwd: directory, env: { DT_ENDPOINTS: cluster.endpoints } };
   await dt(["kv", "put", "first/key", "its\tvalue"], options);
@@ -29,8 +28,6 @@ beforeAll(async () => {
   await raft.close();
   await cluster.close();
 });
-
-afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 function run(...argv: string[]) {
   return dt(argv, { cwd: directory });

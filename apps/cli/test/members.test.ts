@@ -1,5 +1,3 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "@dt/raft/testing";
 import { formatAddress, startCluster, type Cluster, type ClusterNode } from "@dt/server";
@@ -7,21 +5,18 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import type { MemberView } from "../src/cluster/member-list.ts";
 import { dt as run } from "./run-dt.kit.ts";
+import { sharedDirectory } from "./scratch.kit.ts";
 
-let directory = "";
+const directory = sharedDirectory();
 let cluster: Cluster;
 let joining: ClusterNode;
 
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), "dt-cli-members-"));
   cluster = await startCluster({ directory: join(directory, "cluster"), nodeCount: 3 });
   joining = await cluster.startJoining();
 });
 
-afterAll(async () => {
-  await cluster.close();
-  rmSync(directory, { recursive: true, force: true });
-});
+afterAll(() => cluster.close());
 
 function dt(...argv: readonly string[]) {
   return run(argv, { cwd: directory, env: { DT_ENDPOINTS: cluster.endpoints } });

@@ -1,13 +1,11 @@
-import { appendFileSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { appendFileSync } from "node:fs";
 import { prepareCluster } from "@dt/server";
 import { expect, it, onTestFinished } from "vitest";
 import { dt } from "./run-dt.kit.ts";
+import { scratchDirectory } from "./scratch.kit.ts";
 
 it("stores or rejects each write where the nodes have different limits", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "dt-cli-limits-"));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  const directory = scratchDirectory();
   const cluster = await prepareCluster({ directory, nodeCount: 2 });
   onTestFinished(() => cluster.close());
   const small = [

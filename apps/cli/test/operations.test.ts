@@ -1,11 +1,10 @@
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { readFileSync } from "node:fs";
 import { RaftClient } from "@dt/raft";
 import { ClusterAdmin, formatAddress, startCluster } from "@dt/server";
 import { expect, it, onTestFinished } from "vitest";
 import { ConstantLoad } from "./constant-load.kit.ts";
 import { dt as run } from "./run-dt.kit.ts";
+import { scratchDirectory } from "./scratch.kit.ts";
 
 const PATIENCE_MS = 60_000;
 const GUIDE = readFileSync(new URL("../../../../docs/operations.md", import.meta.url), "utf8");
@@ -22,8 +21,7 @@ function commandsIn(guide: string): string[] {
 it(
   "no call fails while an operator does a day's work by the guide",
   async () => {
-    const directory = mkdtempSync(join(tmpdir(), "dt-operations-"));
-    onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+    const directory = scratchDirectory();
     const cluster = await startCluster({ directory, http: true });
     onTestFinished(() => cluster.close());
     const load = new ConstantLoad(cluster, PATIENCE_MS);

@@ -1,11 +1,11 @@
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "@dt/raft/testing";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { dt, DT, DtProcess } from "./run-dt.kit.ts";
+import { scratchDirectory } from "./scratch.kit.ts";
 
 it("a Node that is too old is told so in a sentence", () => {
   const old = `Object.defineProperty(process, "versions", { value: { node: "20.20.2" } });`;
@@ -18,8 +18,7 @@ it("a Node that is too old is told so in a sentence", () => {
 });
 
 it.runIf(process.platform === "linux")("dt server has the flags of a server process", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "dt-cli-server-"));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  const directory = scratchDirectory();
   const [port = 0] = await freePorts(1);
   const member = { id: 1, host: "127.0.0.1", port };
   const config = { cluster: { id: "one", members: [member] }, node: { id: 1 }, dataDir: "data" };

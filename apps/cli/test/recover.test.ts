@@ -17,6 +17,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { SummingMachine } from "./released/summing-machine.ts";
 import { dt as run } from "./run-dt.kit.ts";
+import { scratchDirectory } from "./scratch.kit.ts";
 
 const PATIENCE_MS = 60_000;
 vi.setConfig({ testTimeout: 4 * PATIENCE_MS });
@@ -168,8 +169,7 @@ async function recoverAlone(directory: string): Promise<string> {
 }
 
 test("M14 the state machine of another program gets nothing that it has not written", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "dt-cli-recover-"));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  const directory = scratchDirectory();
   const path = join(directory, "data");
   const before = new SnappedSum();
   await runGroup(path, before, async (propose, group) => {
@@ -184,8 +184,7 @@ test("M14 the state machine of another program gets nothing that it has not writ
 });
 
 test("M14 what witnesses have said is forgotten also where only a snapshot has it", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "dt-cli-recover-"));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  const directory = scratchDirectory();
   const path = join(directory, "data");
   const writer = new ByteWriter();
   encodeCas(writer, { key: "witnesses/2/1/9", expected: { revision: 0 }, value: "{}" });
@@ -238,8 +237,7 @@ test.each([
   ["that ends before its newest snapshot", 0],
   ["with another entry where its snapshot ends", 3],
 ])("M14 a log %s is forced after the snapshot, so that the start keeps it", async (_, count) => {
-  const directory = mkdtempSync(join(tmpdir(), "dt-cli-recover-"));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  const directory = scratchDirectory();
   const identity = { clusterId: "tested", nodeId: 1 };
   const data = await DataDirectory.open({ path: join(directory, "data"), ...identity });
   const log = data.log(1);

@@ -1,13 +1,14 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { makeScramSecret } from "@dt/rpc";
 import { prepareCluster, type Cluster, type ClusterNode } from "@dt/server";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { dt as run } from "./run-dt.kit.ts";
+import { sharedDirectory } from "./scratch.kit.ts";
+import { QUICK } from "./cluster.kit.ts";
 
-const directory = mkdtempSync(join(tmpdir(), "dt-refused-"));
+const directory = sharedDirectory();
 const RIGHT = join(directory, "node.password");
 const WRONG = join(directory, "old.password");
 let cluster: Cluster;
@@ -28,17 +29,14 @@ beforeAll(async () => {
     directory: join(directory, "cluster"),
     nodeCount: 3,
     settings: {
-      raft: { electionTimeoutMinMs: 300, electionTimeoutMaxMs: 600, heartbeatMs: 60, tickMs: 20 },
+      ...QUICK,
       auth: { usersFile: users, anonymous: true, self, members: ["scram:node"] },
     },
   });
   refused = cluster.nodes[2] as ClusterNode;
 });
 
-afterAll(async () => {
-  await cluster.close();
-  rmSync(directory, { recursive: true, force: true });
-});
+afterAll(() => cluster.close());
 
 /** What `dt cluster status` prints when the others serve, and has all of this in it. */
 async function statusWith(...texts: readonly string[]): Promise<string> {

@@ -1,13 +1,4 @@
-import {
-  copyFileSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  truncateSync,
-  writeFileSync,
-} from "node:fs";
-import { tmpdir } from "node:os";
+import { copyFileSync, readFileSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import {
   makeScramSecret,
@@ -24,15 +15,16 @@ import { MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import { startCluster, TopicDirectory } from "@dt/server";
 import type { ByteWriter } from "@dt/codec";
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { dt } from "./run-dt.kit.ts";
+import { sharedDirectory } from "./scratch.kit.ts";
 
 const UPPER = 300;
 const FILE = "traffic.dtr";
 const REQUESTS = 250;
 
-let directory = "";
+const directory = sharedDirectory();
 
 const upper: Handler = (request, body, start, end) => {
   request.replyBytes(Buffer.from(body.toString("utf8", start, end).toUpperCase()));
@@ -62,7 +54,6 @@ async function serve(handler: Handler): Promise<string> {
 }
 
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), "dt-cli-replay-"));
   const recorder = await TrafficRecorder.create(join(directory, FILE));
   const server = new RpcServer({}, { interceptors: [recorder] });
   server.commands.on(UPPER, upper);
@@ -77,8 +68,6 @@ beforeAll(async () => {
   await server.close();
   await recorder.close();
 });
-
-afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 function replay(endpoint: string, ...more: string[]) {
   return dt(["rpc", "replay", FILE, "--endpoint", endpoint, ...more], { cwd: directory });

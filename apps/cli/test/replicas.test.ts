@@ -1,6 +1,3 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { KvClient } from "@dt/kv";
 import { RaftAdmin, RaftClient } from "@dt/raft";
 import {
@@ -15,12 +12,13 @@ import { afterAll, expect, it, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { QUICK } from "./cluster.kit.ts";
 import { dt as run } from "./run-dt.kit.ts";
+import { sharedDirectory } from "./scratch.kit.ts";
 
 const PATIENCE_MS = 60_000;
 vi.setConfig({ testTimeout: 3 * PATIENCE_MS, hookTimeout: PATIENCE_MS });
 
 // The tests follow one cluster that starts with a single node.
-const directory = mkdtempSync(join(tmpdir(), "dt-replicas-"));
+const directory = sharedDirectory();
 const cluster = await startCluster({ directory, nodeCount: 1, settings: QUICK, http: true });
 const first = cluster.node(1);
 const raft = new RaftClient({ endpoints: [first], timeoutMs: PATIENCE_MS });
@@ -28,7 +26,6 @@ const admin = new ClusterAdmin(raft, { timeoutMs: PATIENCE_MS });
 afterAll(async () => {
   await raft.close();
   await cluster.close();
-  rmSync(directory, { recursive: true, force: true });
 });
 
 const COORDINATORS = [2, 3, 4];

@@ -1,12 +1,12 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { makeScramSecret, scramCredentials } from "@dt/rpc";
 import { startCluster, type Cluster } from "@dt/server";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { dt } from "./run-dt.kit.ts";
+import { sharedDirectory } from "./scratch.kit.ts";
 
-const directory = mkdtempSync(join(tmpdir(), "dt-rights-"));
+const directory = sharedDirectory();
 let cluster: Cluster;
 
 beforeAll(async () => {
@@ -35,10 +35,7 @@ beforeAll(async () => {
   });
 });
 
-afterAll(async () => {
-  await cluster?.close();
-  rmSync(directory, { recursive: true, force: true });
-});
+afterAll(() => cluster?.close());
 
 /** What a command prints, or its exit code and the first line of its error. */
 async function run(user: string, line: string): Promise<string> {

@@ -1,7 +1,5 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
 import { connect as connectTls } from "node:tls";
 import { RpcClient, RpcError, RpcServer, scramCredentials } from "@dt/rpc";
 import { startCluster, type Cluster, type ClusterNode } from "@dt/server";
@@ -9,15 +7,16 @@ import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { Authority } from "./certificates.kit.ts";
 import { dt as run } from "./run-dt.kit.ts";
+import { sharedDirectory } from "./scratch.kit.ts";
+import { until, PATIENCE_MS } from "./until.kit.ts";
+import { QUICK } from "./cluster.kit.ts";
 
-const PAUSE_MS = 20;
 /** Far more than anything takes, because a machine may stand still for a while. */
-const PATIENCE_MS = 60_000;
 
 vi.setConfig({ testTimeout: 2 * PATIENCE_MS, hookTimeout: 2 * PATIENCE_MS });
 
 const authority = await Authority.create();
-const directory = mkdtempSync(join(tmpdir(), "dt-secured-"));
+const directory = sharedDirectory();
 let cluster: Cluster;
 
 function file(name: string, text?: string): string {
@@ -51,16 +50,6 @@ function dt(argv: readonly string[], user = "alice") {
   });
 }
 
-async function until(what: string, isTrue: () => boolean | Promise<boolean>): Promise<void> {
-  const deadline = performance.now() + PATIENCE_MS;
-  while (!(await isTrue())) {
-    if (performance.now() > deadline) {
-      throw new Error(`not within ${PATIENCE_MS} ms: ${what}`);
-    }
-    await delay(PAUSE_MS);
-  }
-}
-
 beforeAll(async () => {
   file("ca.crt", authority.cert);
   file("other.crt", (await Authority.create()).cert);
@@ -79,7 +68,7 @@ beforeAll(async () => {
     directory: join(directory, "cluster"),
     readyTimeoutMs: PATIENCE_MS,
     settings: {
-      raft: { electionTimeoutMinMs: 300, electionTimeoutMaxMs: 600, heartbeatMs: 60, tickMs: 20 },
+      ...QUICK,
       tls: { certFile: file("node.crt"), keyFile: file("node.key"), caFile: file("ca.crt") },
       auth: {
         usersFile: file("users"),
@@ -95,10 +84,7 @@ beforeAll(async () => {
   });
 });
 
-afterAll(async () => {
-  await cluster.close();
-  rmSync(directory, { recursive: true, force: true });
-});
+afterAll(() => cluster.close());
 
 /** The common name of the certificate that a node shows. */
 async function shownBy({ host, port }: ClusterNode): Promise<string> {

@@ -1,10 +1,10 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { startCluster } from "@dt/server";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it } from "vitest";
 import { DT } from "./run-dt.kit.ts";
 import { hasTerminal, typeInto } from "./terminal.kit.ts";
+import { scratchDirectory } from "./scratch.kit.ts";
 
 const SECRET = [process.execPath, DT, "auth", "secret", "bob"];
 
@@ -25,8 +25,7 @@ it.runIf(hasTerminal)("Ctrl-C at a question ends the command, with a word", asyn
 it.runIf(hasTerminal)(
   "Ctrl-C in an import shows the cursor again, and says what is stored",
   async () => {
-    const directory = mkdtempSync(join(tmpdir(), "dt-terminal-"));
-    onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+    const directory = scratchDirectory();
     await using cluster = await startCluster({
       directory: join(directory, "cluster"),
       nodeCount: 1,

@@ -1,6 +1,3 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { KV_GROUP_ID, startCluster } from "@dt/server";
@@ -8,12 +5,12 @@ import { expect, it, onTestFinished, vi } from "vitest";
 import type { LoadSample } from "../src/top/sample.ts";
 import { dt, DT } from "./run-dt.kit.ts";
 import { hasTerminal, typeInto } from "./terminal.kit.ts";
+import { scratchDirectory } from "./scratch.kit.ts";
 
 vi.setConfig({ testTimeout: 120_000 });
 
 it("shows what a cluster has to do, and of a node that is down why nothing is known", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "dt-top-"));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  const directory = scratchDirectory();
   const cluster = await startCluster({ directory, http: true });
   onTestFinished(() => cluster.close());
   const raft = new RaftClient({ endpoints: cluster.nodes });
@@ -57,8 +54,7 @@ it("shows what a cluster has to do, and of a node that is down why nothing is kn
 it.runIf(hasTerminal)(
   "goes on in a terminal until Ctrl-C, each look in the place of the last one",
   async () => {
-    const directory = mkdtempSync(join(tmpdir(), "dt-top-"));
-    onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+    const directory = scratchDirectory();
     await using cluster = await startCluster({ directory, nodeCount: 1, http: true });
     const argv = [
       process.execPath,

@@ -1,22 +1,18 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { startCluster, type GroupRow } from "@dt/server";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { CliExit } from "../src/exit-code.ts";
 import { dt as run } from "./run-dt.kit.ts";
+import { scratchDirectory } from "./scratch.kit.ts";
+import { QUICK } from "./cluster.kit.ts";
 
 const PATIENCE_MS = 60_000;
 vi.setConfig({ testTimeout: 5 * PATIENCE_MS });
 
-const QUICK = { electionTimeoutMinMs: 300, electionTimeoutMaxMs: 600, heartbeatMs: 60, tickMs: 20 };
-
 it("says why a group with two replicas stands still, and gives up a node only with what it names as lost", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "dt-cli-pair-"));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
-  const cluster = await startCluster({ directory, nodeCount: 3, settings: { raft: QUICK } });
+  const directory = scratchDirectory();
+  const cluster = await startCluster({ directory, nodeCount: 3, settings: QUICK });
   onTestFinished(() => cluster.close());
   const within = (timeoutMs: number, ...argv: readonly string[]) =>
     run(["cluster", ...argv, "--timeout", String(timeoutMs)], {

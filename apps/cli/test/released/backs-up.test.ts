@@ -1,20 +1,18 @@
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { open } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { prepareCluster } from "@dt/server";
-import { afterAll, expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { SnapshotFile, writeSnapshotFile } from "../../src/snapshot/snapshot-file.ts";
 import { restore } from "../restored.kit.ts";
 import { dt } from "../run-dt.kit.ts";
 import { readServices, SERVICE_SETTINGS } from "./kept-services.ts";
 import { unpackDirectory } from "./packed-directory.ts";
+import { sharedDirectory } from "../scratch.kit.ts";
 
 const RELEASED = fileURLToPath(new URL("../../../test/released/a21dfb20/", import.meta.url));
-const cwd = mkdtempSync(join(tmpdir(), "dt-released-backup-"));
-
-afterAll(() => rmSync(cwd, { recursive: true, force: true }));
+const cwd = sharedDirectory();
 
 test("the directory of a killed a21dfb20 node is backed up with every service", async () => {
   unpackDirectory(readFileSync(join(RELEASED, "services.gz")), join(cwd, "old"));

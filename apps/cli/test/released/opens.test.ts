@@ -1,5 +1,4 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { KvClient, KvStateMachine, addKvCommands } from "@dt/kv";
@@ -26,6 +25,7 @@ import { readServices, SERVICE_SETTINGS } from "./kept-services.ts";
 import { readTree } from "./kept-tree.ts";
 import { unpackDirectory } from "./packed-directory.ts";
 import { SummingMachine } from "./summing-machine.ts";
+import { scratchDirectory } from "../scratch.kit.ts";
 
 /** A folder for each version of the stored formats, named by a commit that wrote it: see make-data.ts. */
 const RELEASED = fileURLToPath(new URL("../../../test/released/", import.meta.url));
@@ -148,7 +148,7 @@ describe("what a21dfb20 added", () => {
   });
 });
 
-async function prepareNode(directory = scratch()): Promise<Cluster> {
+async function prepareNode(directory = scratchDirectory()): Promise<Cluster> {
   const cluster = await prepareCluster({ directory, nodeCount: 1, settings: SERVICE_SETTINGS });
   onTestFinished(() => cluster.close());
   return cluster;
@@ -170,15 +170,9 @@ async function sumOf(log: RaftLog): Promise<number> {
   return machine.sum;
 }
 
-function scratch(): string {
-  const directory = mkdtempSync(join(tmpdir(), "dt-released-"));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
-  return directory;
-}
-
 /** Unpacked is copied, and a copy has to be adopted. */
 async function unpacked(file: string): Promise<string> {
-  const directory = scratch();
+  const directory = scratchDirectory();
   unpackDirectory(readFileSync(file), directory);
   await adoptCopy(directory);
   return directory;
