@@ -1,6 +1,6 @@
 import { RpcError } from "@dt/rpc";
 
-/** The code that says most: that of the node which refused. */
+/** The most specific code of an error. For a rejected call, that is the code of the remote node. */
 export function errorCode(error: unknown): string {
   if (error instanceof RpcError) {
     return error.remoteCode ?? error.code;

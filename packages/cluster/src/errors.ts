@@ -61,7 +61,7 @@ export type ServerFault =
       readonly nodeId: number;
       readonly known: readonly number[];
     }
-  /** The file that describes a cluster's directory makes no sense. */
+  /** The file that describes a local cluster is invalid. */
   | { readonly code: "DT_SERVER_CLUSTER_FILE"; readonly file: string }
   /** No free port was found. */
   | { readonly code: "DT_SERVER_NO_PORT"; readonly host: string; readonly from: number }
@@ -75,14 +75,14 @@ export type ServerFault =
     }
   /** Another group has the id. */
   | { readonly code: "DT_SERVER_GROUP_EXISTS"; readonly groupId: number }
-  /** The directory has no such group. */
+  /** The cluster metadata has no such group. */
   | { readonly code: "DT_SERVER_GROUP_UNKNOWN"; readonly groupId: number }
-  /** Groups do not have the members yet that the directory names for them. Their leaders go on. */
+  /** Groups have not reached the members that the cluster metadata names. Their leaders continue the change. */
   | {
       readonly code: "DT_SERVER_GROUP_PENDING";
       readonly groups: readonly { readonly groupId: number; readonly reason: string }[];
     }
-  /** Nodes that have to answer, or to take the lead of groups, do not. Nothing was changed. */
+  /** Nodes that must respond or lead groups are unreachable or drained. Nothing was changed. */
   | {
       readonly code: "DT_SERVER_NODES_AWAY";
       readonly nodes: readonly { readonly nodeId: number; readonly reason: string }[];
@@ -93,11 +93,11 @@ export type ServerFault =
       readonly kind: string;
       readonly known: readonly string[];
     }
-  /** Whoever asks is no administrator, and has no right to change this. Nothing was changed. */
+  /** The caller lacks the permission for this change. Nothing was changed. */
   | { readonly code: "DT_SERVER_RIGHTS_DENIED"; readonly reason: string }
-  /** Rights that cannot be as they are described. Nothing was changed. */
+  /** The change to the ACL is invalid. Nothing was changed. */
   | { readonly code: "DT_SERVER_RIGHTS_INVALID"; readonly reason: string }
-  /** What a node has stored of a group is another life of it than the directory says, or cannot be read. It stays. */
+  /** A replica on disk is unreadable, or of another incarnation than the cluster metadata names. Its data is kept. */
   | {
       readonly code: "DT_SERVER_GROUP_OTHER";
       readonly groupId: number;

@@ -2,14 +2,14 @@ import * as z from "zod";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { identitySet } from "./identity-set.ts";
 
-/** Where rights are in the directory of the cluster. */
+/** The parent key of the ACL in the cluster metadata. */
 export const ACL_ROOT = "rights";
 export const ROLES = "rights/roles";
 export const USERS = "rights/users";
 export const SWITCH_KEY = "rights/switch";
 export const QUOTAS_KEY = "rights/quotas";
 
-/** Stands in place of a group for rights to topics, which are all in one space. */
+/** Used instead of a group id for permissions on topics, which share one namespace. */
 export const TOPIC_SPACE = 0;
 
 /** Which keys are meant, by what a request says. */
@@ -23,7 +23,7 @@ export function spaceOf({
   return isTopic ? TOPIC_SPACE : groupId === 0 ? CONFIG_GROUP_ID : groupId;
 }
 
-/** Each has those before it, too. `admin` may also change who has rights below the prefix. */
+/** Each includes the earlier ones. `admin` may also change the permissions below the prefix. */
 export const PERMISSIONS = ["read", "write", "admin"] as const;
 export type Permission = (typeof PERMISSIONS)[number];
 
@@ -40,7 +40,7 @@ const roleName = z
 
 const GRANT = z.object({
   right: z.enum(PERMISSIONS),
-  /** A key; the right is to it and to everything below it. */
+  /** The permission applies to this key and everything below it. */
   prefix: z.string().regex(PREFIX, "not names separated by single slashes"),
   /** TOPIC_SPACE for those. */
   groupId: z.int().min(0).max(0xffff_ffff).default(CONFIG_GROUP_ID),
@@ -64,7 +64,7 @@ export type Grant = Readonly<z.output<typeof GRANT>>;
 export type RoleEntry = Readonly<z.output<typeof ROLE>>;
 export type UserEntry = Readonly<z.output<typeof USER>>;
 
-/** The value of a key, in each of its forms. Null for one that makes no sense. */
+/** Decoders for the stored values. They return null for an invalid one. */
 export const decodeRole = decoder(ROLE);
 export const decodeUser = decoder(USER);
 export const decodeSwitch = decoder(SWITCH);

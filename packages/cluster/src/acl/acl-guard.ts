@@ -1,4 +1,4 @@
-// Hot path while rights are on: `allows`, per request.
+// Hot path while the ACL is enabled: `allows`, per request.
 import type { KvGuard, KvQuota } from "@dt/kv";
 import type { AuthIdentity, IncomingRequest } from "@dt/rpc";
 import { TOPIC_SPACE, type Permission } from "./acl-entry.ts";
@@ -14,14 +14,14 @@ export interface Caller {
   readonly address: string;
 }
 
-/** Decides on this node who may read and write what, by the rights that it has followed. */
+/** Checks permissions against this node's replica of the ACL. */
 export class AclGuard implements KvGuard {
   readonly onChange: Set<() => void> = new Set();
   /** Tells members and administrators from others. */
   readonly hasAll: (identity: AuthIdentity) => boolean;
   readonly #denials: DenialLog;
   #rights: LocalAcl | null = null;
-  /** By the object that a connection has; null for somebody who may do everything. */
+  /** Keyed by the identity object of a connection. Null means that the ACL does not apply. */
   #principals = new WeakMap<AuthIdentity, Principal | null>();
   #revision = -1;
 
@@ -47,7 +47,10 @@ export class AclGuard implements KvGuard {
     return this.allowsCaller(request.connection.peer, right, request.groupId, key, isPrefix);
   }
 
-  /** Whether somebody may read or write a topic. For a pattern: all that begin with what stands before its first star. */
+  /**
+   * Whether a caller has a permission on a topic. A pattern needs it on all topics that begin with the text before its
+   * first star.
+   */
   allowsTopic(caller: Caller, right: Permission, topic: string): boolean {
     if (!this.isOn) {
       return true;
@@ -75,7 +78,7 @@ export class AclGuard implements KvGuard {
     return false;
   }
 
-  /** Rights have changed: whoever is at something for longer is asked for again. */
+  /** Call it after the ACL has changed. Long-running requests, such as watches, are checked again. */
   renew(): void {
     this.onChange.forEach((listener) => listener());
   }

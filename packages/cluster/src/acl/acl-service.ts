@@ -63,7 +63,7 @@ interface Write {
   readonly entry: object | null;
 }
 
-/** Answers what somebody may do, and changes it. The leader does, one change after the other. */
+/** Adds the commands that query and change the ACL. The leader applies one change at a time. */
 export function addAclService(table: CommandTable, parts: AclParts): void {
   const { rights, security } = parts;
   let last: Promise<unknown> = Promise.resolve();
@@ -137,7 +137,7 @@ async function carryOut(
   identity: AuthIdentity,
   change: RightsChange,
 ): Promise<RightsChanged> {
-  // What was acknowledged before is there then, also right after an election.
+  // This makes every acknowledged change visible, even right after an election.
   await new Promise<void>((resolve, reject) => {
     parts.group.read({ ready: resolve, fail: (error) => reject(asServiceError(error)) });
   });
@@ -185,13 +185,13 @@ function plan(
   return turn.isOn === rights.isOn ? null : { key: SWITCH_KEY, entry: { isOn: turn.isOn } };
 }
 
-/** `check` throws for somebody without the right. */
+/** `check` throws if the caller lacks the permission. */
 function planRole(
   rights: LocalAcl,
   { name, grant: given }: RoleChange,
   check: (right: Permission, groupId: number, prefix: string) => void,
 ): Write | null {
-  // Without a right, the change is that there is such a role.
+  // Without a permission, the change only creates the role.
   const { right, prefix: written, ...space } = given ?? { ...WHOLE, right: "" };
   const groupId = spaceOf(space);
   const prefix = written.replace(/^\//u, "");
@@ -254,7 +254,7 @@ function isEqual(a: Grant, b: Grant): boolean {
   return a.right === b.right && a.prefix === b.prefix && a.groupId === b.groupId;
 }
 
-/** Resolves with the revision of the directory. */
+/** Resolves with the revision of the cluster metadata. */
 function store(
   group: Pick<RaftGroup<KvResult>, "propose">,
   { key, entry }: Write,

@@ -22,7 +22,7 @@ export interface Question {
   readonly key: string;
   /** The tree that the key is in, or `topics` for the name of a topic. Default: the configuration tree. */
   readonly of?: Space | undefined;
-  /** As `kind:name`. Default: whoever asks. Administrators may ask about others. */
+  /** As `kind:name`. Default: the caller. Administrators may ask about other users. */
   readonly user?: string | undefined;
 }
 
@@ -36,10 +36,9 @@ export interface QuotaLimits {
 type Method = keyof typeof ACL_COMMANDS;
 
 /**
- * Who may read and write which keys of a cluster. Users log in as the files of the nodes say; here they have roles, and roles
- * have rights to prefixes. Changes hold at once, without a restart.
- *
- * Rejects with DT_SERVER_RIGHTS_DENIED, with DT_SERVER_RIGHTS_INVALID, and as calls of `RaftClient` do.
+ * Manages the ACL of a cluster. Users log in as each node is configured. The ACL gives them roles, and gives roles
+ * permissions on key prefixes. Changes apply without a restart. Rejects with DT_SERVER_RIGHTS_DENIED, with
+ * DT_SERVER_RIGHTS_INVALID, and as calls of `RaftClient` do.
  */
 export class ClusterAcl {
   readonly #raft: RaftClient;
@@ -53,7 +52,7 @@ export class ClusterAcl {
     return this.#change({ turn: { isOn } });
   }
 
-  /** Gives a role a right to a key and to everything below it, in place of the one that it had to the same key. */
+  /** Gives a role a permission on a key and everything below it. It replaces the role's permission on the same key. */
   grant(
     role: string,
     right: Permission,
@@ -63,12 +62,12 @@ export class ClusterAcl {
     return this.#changeRole({ name: role, grant: { right, prefix, ...requestOf(of) } });
   }
 
-  /** Makes a role that has no rights yet. */
+  /** Creates a role without permissions. */
   addRole(name: string): Promise<number> {
     return this.#changeRole({ name, grant: undefined });
   }
 
-  /** Takes a role from all users, and lets it go with its rights. Nothing happens where there is none. */
+  /** Removes a role from all users and deletes it. Does nothing for an unknown role. */
   async removeRole(name: string): Promise<number> {
     const { users } = await this.show();
     for (const user of users.filter(({ roles }) => roles.includes(name))) {
@@ -92,8 +91,8 @@ export class ClusterAcl {
   }
 
   /**
-   * Limits what may be below a key: values, and bytes of these and their keys. Without limits there is no quota any more. What
-   * is stored stays, and writes that make nothing larger go on.
+   * Limits the number of values below a key, and the bytes of these values and their keys. Without limits, the quota is
+   * removed. Stored data stays, and writes that add nothing are still accepted.
    */
   limit(
     prefix: string,
@@ -140,7 +139,7 @@ function requestOf(of: Space): { readonly groupId: number; readonly isTopic: boo
   return of === "topics" ? { groupId: 0, isTopic: true } : { groupId: of, isTopic: false };
 }
 
-/** The refusals of this service are errors of this package. */
+/** Converts a rejection by the service to a `ServerError`. */
 function toError(error: RpcError): Error {
   const { fault } = error;
   if (fault.code === "DT_RPC_REMOTE") {

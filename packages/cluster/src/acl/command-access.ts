@@ -1,7 +1,7 @@
 import type { AuthIdentity } from "@dt/rpc";
 import { REPORT_COMMANDS, ACL_COMMANDS } from "../commands.ts";
 
-/** For everybody: what a node says of itself, the sessions of clients, where a group lives, and what somebody may do. */
+/** Open to all clients: node status, client sessions, group location and the ACL service. */
 const STATUS_COMMAND = 30;
 const CLIENT_COMMANDS: ReadonlySet<number> = new Set([
   STATUS_COMMAND,
@@ -12,7 +12,7 @@ const CLIENT_COMMANDS: ReadonlySet<number> = new Set([
 ]);
 const RAFT_COMMANDS = { first: 16, last: 31 } as const;
 const ADMINISTRATION = { first: 64, last: 95 } as const;
-/** Commands of the directory, and those of them that only read it: get, list, batchGet, watch and range. */
+/** The commands of the cluster metadata. Its reads are get, list, batchGet, watch and range. */
 const DIRECTORY = [
   { first: 72, last: 79 },
   { first: 84, last: 87 },
@@ -26,8 +26,8 @@ export interface Trusted {
 }
 
 /**
- * Whether somebody may send a command. Some are for administrators, others for them and the members of the cluster; with
- * null for `trusted`, all of these are for everybody who is not anonymous.
+ * Whether an identity may send a command. Some commands are for administrators, and others also for nodes. If `trusted`
+ * is null, every client that is not anonymous may send them.
  */
 export function mayUse(
   { kind, name }: AuthIdentity,
@@ -45,7 +45,7 @@ export function mayUse(
   return isMember || trusted.admins.has(identity);
 }
 
-/** Members read the directory and follow it; what changes it, and the draining of nodes, is not for them. */
+/** Nodes may read the cluster metadata. Only administrators may change it or drain a node. */
 function isForAdmins(command: number): boolean {
   const isOfDirectory = DIRECTORY.some((range) => isWithin(command, range));
   return (isOfDirectory && !DIRECTORY_READS.has(command)) || command === REPORT_COMMANDS.drain;

@@ -5,7 +5,7 @@ const WINDOW_MS = 10_000;
 /** Different ones that are logged in that time. */
 const MAX_LOGGED = 100;
 
-/** What somebody was not allowed to do. */
+/** A request that was denied. */
 export interface Denial {
   /** As kind:name. */
   readonly user: string;
@@ -15,7 +15,10 @@ export interface Denial {
   readonly address?: string;
 }
 
-/** Writes down every denied call: the first of its kind at once, the same again as a number, so that nobody can fill a disk. */
+/**
+ * Logs denied requests. The first one is logged at once and its repetitions are counted, so that a client cannot fill the
+ * disk.
+ */
 export class DenialLog {
   readonly #logger: Logger;
   #counts = new Map<string, { readonly denial: Denial; repeats: number }>();

@@ -4,13 +4,13 @@ import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { retryUntil } from "../retry-until.ts";
 import type { Caller, AclGuard } from "./acl-guard.ts";
 
-/** A node that has not heard of a leader for so long may not know that rights are on. */
+/** After so long without a leader, a node may have missed that the ACL was enabled. */
 const MAX_AGE_MS = 5000;
 /** Elections take less. Clients of the cluster wait for them, too. */
 const LEADERLESS_MS = 5000;
 const RETRY_MS = 50;
 
-/** Rights to the configuration tree, for callers in whose place this node asks the cluster with rights of its own. */
+/** Checks permissions for callers on whose behalf this node calls the cluster with its own credentials. */
 export class FreshAcl {
   readonly guard: AclGuard;
   readonly #group: Pick<RaftGroup, "read" | "freshness">;
@@ -34,8 +34,8 @@ export class FreshAcl {
   }
 
   /**
-   * Before an answer that may be old: this node begins with the rights of its last snapshot, which may be older than what others
-   * answer. Rejects as `renew`.
+   * Call it before a stale read. A node starts with the ACL of its last snapshot, which may be older than the data that
+   * other nodes return. Rejects as `renew`.
    */
   async catchUp({ identity }: Caller): Promise<void> {
     if (this.#group.freshness().ageMs === Infinity && !this.guard.hasAll(identity)) {

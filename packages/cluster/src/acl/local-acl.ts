@@ -25,7 +25,7 @@ interface Seen<T> {
   readonly revision: number;
 }
 
-/** Rights as this node's own replica of the directory has them: a look costs no message, and nothing when they are the same. */
+/** The ACL in this node's replica of the cluster metadata. Reading it sends no message, and decodes only what has changed. */
 export class LocalAcl {
   readonly #tree: KvStateMachine["directory"];
   #revision = -1;
@@ -41,7 +41,7 @@ export class LocalAcl {
     this.#tree = stateMachine.directory;
   }
 
-  /** Of the directory. */
+  /** Of the cluster metadata. */
   get revision(): number {
     this.#follow();
     return this.#revision;
@@ -82,7 +82,7 @@ export class LocalAcl {
     return this.#quotas.length === 0 ? NO_QUOTAS : (this.#quotasByGroup.get(groupId) ?? NO_QUOTAS);
   }
 
-  /** What somebody may do by his roles. */
+  /** The permissions that a user has through its roles. */
   holder(identity: string): Principal {
     this.#follow();
     let holder = this.#principals.get(identity);
@@ -112,12 +112,12 @@ export class LocalAcl {
     this.#principals = new Map();
     const others = new Map(Array.from(valuesIn(tree, ACL_ROOT), (value) => [value.key, value]));
     const turn = others.get(SWITCH_KEY);
-    // One that makes no sense does not open everything.
+    // An invalid value must not disable the ACL.
     this.#isOn = turn !== undefined && decodeSwitch(turn.copyValue())?.isOn !== false;
     this.#readQuotas(others.get(QUOTAS_KEY));
   }
 
-  /** They stay the same objects until they change: whoever counts by them begins anew for others. */
+  /** The objects keep their identity until a quota changes, because usage is counted again for a new object. */
   #readQuotas(value: LocalValue | undefined): void {
     const { modRevision = 0 } = value ?? {};
     if (modRevision === this.#quotasRevision) {
@@ -129,7 +129,7 @@ export class LocalAcl {
   }
 }
 
-/** Decodes only what has changed; what makes no sense gives no rights. */
+/** Decodes only what has changed. An invalid entry grants nothing. */
 function readEntries<T>(
   tree: KvStateMachine["directory"],
   at: string,

@@ -1,4 +1,4 @@
-// Hot path while rights are on: `find`, per key of a request.
+// Hot path while the ACL is enabled: `find`, per key of a request.
 import { TOPIC_SPACE, type Grant, type Permission } from "./acl-entry.ts";
 
 /** A grant, and the role that has it. */
@@ -8,9 +8,9 @@ export interface RoleGrant extends Grant {
 
 const LEVELS: Readonly<Record<Permission, number>> = { read: 0, write: 1, admin: 2 };
 
-/** What somebody may do. */
+/** The permissions of one user. */
 export class Principal {
-  /** The highest right to each prefix, by group. */
+  /** The highest permission on each prefix, by group. */
   readonly #groups = new Map<number, Map<string, RoleGrant>>();
 
   constructor(grants: readonly RoleGrant[]) {
@@ -21,8 +21,8 @@ export class Principal {
   }
 
   /**
-   * By which grant somebody has a right to `key` and everything below it; with `isPrefix`, to every key that begins with this
-   * text. Null for none.
+   * The grant that gives a permission on `key` and everything below it, or null. With `isPrefix`, it must cover every key
+   * that begins with this text.
    */
   find(right: Permission, groupId: number, key: string, isPrefix: boolean): RoleGrant | null {
     const prefixes = this.#groups.get(groupId);

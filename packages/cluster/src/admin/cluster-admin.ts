@@ -52,10 +52,10 @@ const RESPONSE_MS = 2000;
 const PAUSE_MS = 100;
 /** A node that was started again is found within this time. */
 const RETURN_MS = 6000;
-/** Of versions that have no other groups than that of the cluster itself. */
+/** The response of versions that have only the config group. */
 const NO_METADATA = "DT_RPC_UNKNOWN_COMMAND";
 const NOTHING_LISTED: Listed = { groups: [], withoutWitness: new Set(), wantedReplicas: new Map() };
-/** What a look ends with when nobody leads the group of the cluster itself. */
+/** The errors of `look` while the config group has no leader. */
 const NO_LEADER: ReadonlySet<string> = new Set([
   "DT_RAFT_NO_LEADER",
   "DT_RAFT_NOT_LEADER",
@@ -63,8 +63,8 @@ const NO_LEADER: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Administration of a whole cluster with all of its groups. Everything may be repeated after an error, by whomever: what is
- * done stays done, and the next try goes on from there.
+ * Administers the nodes of a cluster together with their groups. After an error, any administrator may repeat a call to
+ * resume it.
  */
 export class ClusterAdmin {
   readonly groups: GroupAdmin;
@@ -100,8 +100,8 @@ export class ClusterAdmin {
   }
 
   /**
-   * As `look`, also while no leader of the cluster's own group answers: it is what the nodes say that do, and the directory as
-   * one of them knows it, which may be old. The group has the leader 0 when they know none. Half of the time is for the leader.
+   * As `look`, but also works while the config group has no leader. The result then comes from the nodes that respond and
+   * may be stale. The leader is 0 if they know none. It waits half of the timeout for a leader.
    */
   async lookAnyway(): Promise<ClusterStatus> {
     try {
@@ -119,7 +119,7 @@ export class ClusterAdmin {
     }
   }
 
-  /** Looks until `isOver` says so, or the time is over; the last picture. */
+  /** Polls the status until `isOver` accepts it or the time is over. Resolves with the last status. */
   async until(
     isOver: (clusterStatus: ClusterStatus) => boolean,
     timeoutMs: number = this.#timeoutMs,
@@ -175,7 +175,7 @@ export class ClusterAdmin {
   async choose(size: number): Promise<readonly number[]> {
     const { nodes, groups } = await this.look();
     const heard = nodes.filter(isHeard);
-    // A group gets no smaller because a node is down: whoever adds it hears of that.
+    // A node that is down does not reduce the size of a group. Adding the group reports that node.
     const ids = (heard.length < size ? nodes : heard).map(({ nodeId }) => nodeId);
     const wanted = { groupId: 0, members: [], leaderId: 0, size };
     // What is uneven elsewhere stays so.
@@ -184,9 +184,9 @@ export class ClusterAdmin {
   }
 
   /**
-   * Takes a node out of the cluster and of all groups. `successor`, which is new or a member already, gets its place in each
-   * of them; with null, other nodes do. `timeoutMs` is the time without progress. Rejects with DT_RAFT_MEMBERS_INVALID, and
-   * with DT_SERVER_GROUP_PENDING.
+   * Removes a node from the cluster and from all groups. `successor`, a new or an existing node, replaces it in each group.
+   * With null, the other nodes do. `timeoutMs` limits the time without progress. Rejects with DT_RAFT_MEMBERS_INVALID and
+   * DT_SERVER_GROUP_PENDING.
    */
   async replaceNode(nodeId: number, successor: Member | null): Promise<void> {
     let last = "";
@@ -222,8 +222,8 @@ export class ClusterAdmin {
   }
 
   /**
-   * Gives a node the places of others that had its address before and are gone for good, in the cluster and in all groups.
-   * Nothing happens where it has them already. A new node also gets the missing replicas of groups. Rejects as `replaceNode`.
+   * Makes a node replace the permanently lost nodes that had its address, in the cluster and in all groups. Idempotent. A
+   * new node also gets the missing replicas of groups. Rejects as `replaceNode`.
    */
   async takePlaces(node: Member, earlier: readonly number[]): Promise<void> {
     for (;;) {
@@ -249,8 +249,9 @@ export class ClusterAdmin {
   }
 
   /**
-   * Widens under-replicated groups. Then moves members and leaders, one after the other, until `placing` finds nothing to move.
-   * Resolves with what was moved. Rejects with DT_SERVER_NODES_AWAY while a node does not answer or is drained, and with DT_SERVER_GROUP_PENDING.
+   * Widens under-replicated groups, and then moves replicas and leaders one at a time until `placing` finds nothing to
+   * move. Resolves with the moves. Rejects with DT_SERVER_NODES_AWAY while a node is unreachable or drained, and with
+   * DT_SERVER_GROUP_PENDING.
    */
   async balance({ leadersOnly = false, isTrial = false }: BalanceOptions = {}): Promise<
     Placement[]
@@ -260,7 +261,7 @@ export class ClusterAdmin {
       ({ nodes }) => nodes.some(({ isDrained }) => isDrained) || nodes.every(isHeard),
       Math.min(this.#timeoutMs, RETURN_MS),
     );
-    // The usual refusal comes before any change.
+    // Check the usual reason for a rejection before anything is changed.
     idsOfPresent(clusterStatus);
     const widened = leadersOnly ? [] : planWidening(clusterStatus, this.#placing);
     if (widened.length > 0 && !isTrial) {
@@ -279,7 +280,7 @@ export class ClusterAdmin {
       const groups = placed.map((group) => (leadersOnly ? { ...group, isFixed: true } : group));
       const next = this.#placing(groups, ids, new Map());
       const text = JSON.stringify(next);
-      // What does not stay where it was put is left alone.
+      // A group that does not stay where it was moved is not moved again.
       if (next === null || done.has(text)) {
         return [...widened.map(toPlacement), ...done.values()];
       }
@@ -319,14 +320,14 @@ export class ClusterAdmin {
   }
 
   /**
-   * Gives up the node that had the newest entries of a group with two replicas: the other one leads with what it has, and a third
-   * node takes the place. May be repeated with the same plan.
+   * Abandons the node that had the newest entries of a group with two replicas. The other replica leads with the entries
+   * that it has, and a third node replaces the lost one. May be repeated with the same plan.
    */
   takeOver(plan: TakeOverPlan): Promise<ClusterStatus> {
     return takeOver(this.#raft, this, plan, this.#timeoutMs);
   }
 
-  /** The group of the cluster itself as the node knows it that has its newest members; null when none answers. */
+  /** The config group as seen by the node with the newest membership. Null if no node responds. */
   async #askConfigGroup(): Promise<ConfigGroupStatus | null> {
     const replies = await Promise.allSettled(
       this.#raft.endpoints().map((endpoint) => this.#raft.status(endpoint, RESPONSE_MS)),

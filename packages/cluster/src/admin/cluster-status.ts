@@ -23,9 +23,9 @@ export interface GroupOnNode {
 export interface GroupRow {
   readonly groupId: number;
   readonly kind: string;
-  /** `wanted`, `removed` while a node still has data of it, or `unknown` to the directory. */
+  /** `wanted`, `removed` while a node still has its data, or `unknown` if the cluster metadata lacks it. */
   readonly state: "wanted" | "removed" | "unknown";
-  /** The nodes that are to vote; of a group that the directory does not know, those that do. */
+  /** The wanted voters. For a group that the cluster metadata lacks, the current ones. */
   readonly members: readonly number[];
   /** Those that do, as the leader says, or another node when none is known. */
   readonly voters: readonly number[];
@@ -52,9 +52,9 @@ export interface NodeRow {
   readonly nodeId: number;
   readonly host: string;
   readonly port: number;
-  /** In the group of the cluster itself. */
+  /** In the config group. */
   readonly role: "voter" | "observer";
-  /** Why it does not answer; empty when it does. */
+  /** Why the node does not respond; empty if it does. */
   readonly reason: string;
   /** It gives away the lead of its groups. */
   readonly isDrained: boolean;
@@ -66,7 +66,7 @@ export interface NodeRow {
 /** A cluster at one moment: what is wanted, and what its nodes say. */
 export interface ClusterStatus {
   readonly nodes: readonly NodeRow[];
-  /** That of the cluster itself is the first one. */
+  /** The config group comes first. */
   readonly groups: readonly GroupRow[];
 }
 
@@ -76,7 +76,7 @@ export function hasVoters(group: GroupRow | undefined, members: readonly number[
   return areSameNodes(voters, members);
 }
 
-/** The group of the cluster itself, as its leader sees it, or another node while there is none. */
+/** The config group as its leader sees it, or as another node does while there is no leader. */
 export interface ConfigGroupStatus {
   readonly configuration?: Pick<Configuration, "members" | "voters"> | undefined;
   readonly leaderId: number;
@@ -86,7 +86,7 @@ export interface ConfigGroupStatus {
   readonly progress: readonly { readonly nodeId: number; readonly matchIndex: number }[];
 }
 
-/** What the directory says. */
+/** What the cluster metadata says. */
 export interface Listed {
   readonly groups: readonly ListedGroup[];
   /** See `GroupAdmin.withoutWitness`. */
@@ -95,7 +95,7 @@ export interface Listed {
   readonly wantedReplicas: ReadonlyMap<number, number>;
 }
 
-/** Brings together what the directory wants and what the nodes say. */
+/** Combines the cluster metadata with the reports of the nodes. */
 export function buildClusterStatus(
   first: ConfigGroupStatus,
   listed: Listed,
@@ -190,7 +190,7 @@ function rowOf(
   const leader = { leaderId: there.includes(leaderId) ? leaderId : silentId };
   const facts = { groupId, hasWitness, recordSpare, ...leader, running };
   const members = entry?.members ?? voters;
-  // When all are silent, only the directory says who they are.
+  // If no member responds, only the cluster metadata names them.
   const isSilent = !members.some((id) => heard.has(id));
   const outlook = healthOf({ ...facts, voters: isSilent ? members : voters });
   const replicas = countReplicas(members, voters, nodes);

@@ -4,13 +4,13 @@ import { NO_RECORD_SPARE, recordSpareOf, spareOf } from "./group-health.ts";
 
 /** Groups that a step leaves worse off. */
 export interface Risk {
-  /** They stand still after it. */
+  /** These become unavailable. */
   readonly stopped: readonly number[];
-  /** They stand still after it when one more node fails. */
+  /** These become unavailable if one more node fails. */
   readonly fragile: readonly number[];
 }
 
-/** By group: how many of its voters may still fail; below 0 it stands still already. */
+/** How many more voters each group can lose. Below 0 it is already unavailable. */
 export function sparesOf(clusterStatus: ClusterStatus): ReadonlyMap<number, number> {
   return sparesWith(clusterStatus.groups, idsUp(clusterStatus));
 }
@@ -61,7 +61,7 @@ function sparesWith(
   );
   const spare = ({ voters, hasWitness, lacksRecord, leaderId, outlook }: GroupRow): number => {
     if (outlook.aloneMs > 0) {
-      // Only that node has what is new, whoever else is there.
+      // Only that node has the newest entries, whichever others are up.
       return up.has(leaderId) ? 0 : -1;
     }
     const there = present(voters);

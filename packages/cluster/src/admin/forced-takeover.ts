@@ -27,8 +27,8 @@ export interface TakeOverPlan {
 }
 
 /**
- * Rejects with DT_SERVER_GROUP_UNKNOWN, and with DT_SERVER_GROUP_INVALID when nothing has to be given up, or the node that would be
- * answers.
+ * Rejects with DT_SERVER_GROUP_UNKNOWN. Rejects with DT_SERVER_GROUP_INVALID if no node has to be abandoned, or if that
+ * node responds.
  */
 export async function planTakeOver(
   raft: RaftClient,
@@ -98,7 +98,7 @@ export async function takeOver(
     const service = await nodeService(raft, survivor, timeoutMs);
     await service.takeOver({ groupId });
   }
-  // Whoever is given up must not come back with what others never had.
+  // An abandoned node must not return with entries that the others never had.
   await admin.groups.change(groupId, { members: [survivor.nodeId], replicas });
   const clusterStatus = await admin.until((now) => hasVoters(rowIn(now), [survivor.nodeId]));
   if (!hasVoters(rowIn(clusterStatus), [survivor.nodeId])) {
@@ -113,7 +113,7 @@ export async function takeOver(
   return admin.until((now) => hasVoters(rowIn(now), members));
 }
 
-/** The node with the fewest groups that can take the place; null when there is none. */
+/** The eligible replacement with the fewest groups, or null. */
 function nextReplica({ nodes }: ClusterStatus, { survivor, givenUp }: TakeOverPlan): number | null {
   const free = nodes.filter(
     ({ nodeId, reason }) =>

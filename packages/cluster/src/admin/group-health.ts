@@ -5,13 +5,13 @@ export interface GroupHealth {
   readonly term: number;
   /** Entries that the last of its nodes does not have on its disk. */
   readonly lag: number;
-  /** How many more of its nodes may fail before it stands still; below 0 it does already. */
+  /** How many more nodes the group can lose. Below 0 it is already unavailable. */
   readonly spare: number;
   /** With a witness: for how long one node has had the only copy of what is new; 0 = both have it. */
   readonly aloneMs: number;
   /** For how long its nodes have known no leader; 0 = one leads. */
   readonly leaderlessMs: number;
-  /** What is wrong, and what helps; empty when it needs nobody. */
+  /** The problem and how to fix it; empty if no action is needed. */
   readonly advice: string;
 }
 
@@ -61,8 +61,8 @@ export function followedIn(
 }
 
 /**
- * How many voters of a group may fail before it stands still, with `up` of them there. A witness has a vote as long as the
- * cluster's own group, which keeps its record, outlives the same failures: it does `recordSpare` of them.
+ * How many more voters a group can lose while `up` of them run. A witness votes only while the config group, which stores
+ * its record, is available. That group tolerates `recordSpare` of the same failures.
  */
 export function spareOf(
   { voters, hasWitness, recordSpare }: Pick<GroupFacts, "voters" | "hasWitness" | "recordSpare">,
@@ -77,7 +77,7 @@ export function spareOf(
 /** The `recordSpare` of a group whose witness has no record any more. */
 export const NO_RECORD_SPARE = -1;
 
-/** How many failures of `members` the cluster's own group outlives, when it outlives `spare` of its own voters. */
+/** How many failures among `members` the config group tolerates, if it can lose `spare` of its own voters. */
 export function recordSpareOf(
   spare: number,
   configVoters: readonly number[],

@@ -6,7 +6,7 @@ import { errorCode } from "../error-code.ts";
 import { GroupsDefinition, type NodeReport } from "../gen/groups.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 
-/** What a node says about the groups of the directory, or why it says nothing. */
+/** The report of a node about its groups, or why there is none. */
 export interface NodeResponse {
   readonly nodeId: number;
   readonly report: NodeReport | null;

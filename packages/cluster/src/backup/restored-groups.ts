@@ -12,7 +12,7 @@ import {
 import { REPLICAS_WITH_WITNESS, wantedReplicasIn } from "../metadata/wanted-replicas.ts";
 import { isWitnessKey, NO_RECORD } from "../witness/witness-entry.ts";
 
-/** The groups that a directory wants, by id. */
+/** The wanted groups in the cluster metadata, by id. */
 export function groupsIn(directory: KvStateMachine["directory"]): ReadonlyMap<number, GroupEntry> {
   const wanted = new Map<number, GroupEntry>();
   for (const value of valuesIn(directory, GROUPS)) {
@@ -26,9 +26,8 @@ export function groupsIn(directory: KvStateMachine["directory"]): ReadonlyMap<nu
 }
 
 /**
- * The groups of a directory that is restored into a cluster of other nodes, spread evenly over these: the same for every node
- * that is restored from it. Each gets its wanted replica count, as far as there are nodes. Those in `saved` have data, and the
- * others begin anew.
+ * Spreads the groups of a backup evenly over the nodes of a new cluster. Every node computes the same result. Each group
+ * gets its wanted replica count if there are enough nodes. Groups in `saved` have data, and the others start empty.
  */
 export function placeRestored(
   directory: KvStateMachine["directory"],
@@ -42,7 +41,7 @@ export function placeRestored(
   for (const [groupId, entry] of groupsIn(directory)) {
     const { founders: _founders, witness, ...kept } = entry;
     const count = wanted.get(groupId) ?? entry.members.length;
-    // The records of a witness are of the old cluster: a third member takes its place.
+    // Witness records belong to the old cluster, so a third replica replaces the witness.
     const replicas = witness !== undefined && count === REPLICAS_WITH_WITNESS ? count + 1 : count;
     const members = [...loads.keys()]
       .toSorted((a, b) => loadOf(a) - loadOf(b) || a - b)
@@ -60,7 +59,7 @@ export function placeRestored(
   return placed;
 }
 
-/** What stands in the directory instead; null where nothing changes. */
+/** The new value of a key in the cluster metadata; null if it is unchanged. */
 export function restoredValue(placed: ReadonlyMap<number, GroupEntry>, key: string): Buffer | null {
   if (isWitnessKey(key)) {
     return NO_RECORD;
@@ -70,7 +69,7 @@ export function restoredValue(placed: ReadonlyMap<number, GroupEntry>, key: stri
   return entry === undefined ? null : Buffer.from(encodeGroupEntry(groupId as number, entry));
 }
 
-/** Has a node run a group whose data was put into its directory. */
+/** Makes a node run a group whose data was copied into its data directory. */
 export async function keepRestored(
   data: DataDirectory,
   groupId: number,

@@ -21,7 +21,7 @@ export interface ReplicaDifference {
   readonly leaderId: number;
   /** Of the tree, when they differed. */
   readonly revision: number;
-  /** The first key that may differ lies behind this one, and not behind `to`; empty for the begin and the end. */
+  /** The first key that may differ is after this one and not after `to`. Empty values mean the start and the end. */
   readonly after: string;
   readonly to: string;
 }
@@ -29,9 +29,9 @@ export interface ReplicaDifference {
 type Replicas = ServiceClient<typeof ReplicasDefinition>;
 
 /**
- * Compares, for each tree that this node leads, what the other members hold with what is here: part by part, each at one
- * revision, so that writes go on. Replicas that have applied the same entries are equal; one that is not has a fault of its
- * memory or of the program.
+ * Compares each tree that this node leads with its other replicas. It compares one part at a time, each at a fixed
+ * revision, so writes continue. Replicas that applied the same entries must be equal; a difference means a memory fault
+ * or a bug.
  */
 export class ReplicaCheck {
   readonly #raft: Pick<RaftServer, "group" | "groups" | "nodeId">;
@@ -42,7 +42,7 @@ export class ReplicaCheck {
   #isClosed = false;
   #differences: readonly ReplicaDifference[] = [];
 
-  /** `everyMs` is the time between two looks at everything; 0 for none. */
+  /** `everyMs` is the time between two full comparisons; 0 disables them. */
   constructor(
     raft: Pick<RaftServer, "group" | "groups" | "nodeId">,
     client: Pick<NodeClient, "raft">,
@@ -56,7 +56,7 @@ export class ReplicaCheck {
     this.#schedule();
   }
 
-  /** In the groups that this node leads, as of the last look. */
+  /** In the groups that this node leads, as of the last comparison. */
   get differences(): readonly ReplicaDifference[] {
     return this.#differences.filter(({ groupId }) => {
       const group = this.#raft.group(groupId);
@@ -130,7 +130,7 @@ export class ReplicaCheck {
     }
   }
 
-  /** Null for one that does not answer. */
+  /** Null for a node that does not respond. */
   async #connect({ host, port }: Member): Promise<Replicas | null> {
     try {
       const signal = AbortSignal.timeout(RESPONSE_MS);
@@ -142,7 +142,7 @@ export class ReplicaCheck {
     }
   }
 
-  /** Those that differ, and those that do not answer to the end, are taken out of `replicas`. */
+  /** Removes from `replicas` those that differ or stop responding. */
   async #walk(
     group: RaftGroup<never>,
     stateMachine: KvStateMachine,
@@ -205,7 +205,7 @@ async function judge(
     }
     return answer.digest === digest ? "equal" : "different";
   } catch {
-    // It is gone, stands still, or is of an earlier version.
+    // The node is down, hangs, or runs an earlier version.
     return "silent";
   }
 }

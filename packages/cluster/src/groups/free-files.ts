@@ -3,8 +3,8 @@ import { LogError } from "@dt/raft-log-file";
 import { openFilesLimit } from "@dt/rpc";
 
 /**
- * That stay free when a group starts: for connections, without which nobody could ask why another one does not, and for
- * what running groups open later.
+ * File descriptors that stay free when a group starts. Connections need them, also those of an operator, and so do the
+ * running groups.
  */
 const RESERVED_FILES = 256;
 /** Of a small limit, this part: more than a server keeps from connections. */

@@ -22,7 +22,7 @@ interface Failure {
 /** Between tries, at most. */
 const MAX_PAUSE_MS = 60_000;
 
-/** One group of the directory, or of the disk, as a node has it. */
+/** The state of one group on this node. The group is in the cluster metadata, on disk, or both. */
 class ReconciledGroup {
   readonly groupId: number;
   /** Null while there is nothing of it on the disk. */
@@ -30,13 +30,13 @@ class ReconciledGroup {
   /** Null while it does not run. */
   group: RaftGroup<never> | null = null;
   isLeading = false;
-  /** Work on it is under way: one at a time. */
+  /** A step is in flight. There is one at a time. */
   isBusy = false;
   /** Its members are being changed to these on the way to `wanted`. */
   change: { readonly wanted: readonly number[]; readonly abort: AbortController } | null = null;
-  /** Why it does not do what the directory says. */
+  /** Why the replica does not match the cluster metadata. */
   problem: Error | null = null;
-  /** Why its members are not yet those of the directory. */
+  /** Why the voters do not match the cluster metadata yet. */
   changeProblem: Error | null = null;
   failure: Failure | null = null;
 
@@ -87,7 +87,7 @@ export interface GroupReport {
   readonly kind: string;
   readonly incarnation: number;
   readonly phase: GroupPhase;
-  /** Why it does not do what the directory says; null when it does. */
+  /** Why the replica does not match the cluster metadata; null if it does. */
   readonly problem: Error | null;
   /** By its own log; empty where it does not run. */
   readonly voters: readonly number[];
@@ -102,16 +102,16 @@ const RETRY_MS = 1000;
 const NO_WITNESS = 0;
 
 /**
- * Has a node run the groups that the directory gives to it. It looks whenever something may have changed, compares all that
- * it has with all that is wanted, and works on each group by itself: one that hangs or fails holds up no other. Without the
- * directory it runs what it ran before.
+ * Runs the groups that the cluster metadata assigns to this node. After every possible change it compares all replicas
+ * with the metadata. Groups are reconciled independently, so one that hangs or fails delays no other. While the metadata
+ * is unavailable, the node runs the groups that it ran before.
  */
 export class GroupReconciler {
   readonly #parts: ReconcilerParts;
   readonly #groups = new Map<number, ReconciledGroup>();
   readonly #work = new Set<Promise<void>>();
   #isConfirming = false;
-  /** The directory was seen as it is since the node started; before that, what it lacks may be there. */
+  /** The metadata was confirmed as current since the node started. Until then, a missing entry may still exist. */
   #hasConfirmed = false;
   #nextPass: NodeJS.Immediate | null = null;
   #timer: NodeJS.Timeout | null = null;
@@ -129,7 +129,7 @@ export class GroupReconciler {
     this.#pass(false);
   }
 
-  /** Something may have changed, such as the groups in the directory. */
+  /** Call it when something may have changed, such as the groups in the cluster metadata. */
   look(): void {
     this.#nextPass ??= setImmediate(() => {
       this.#nextPass = null;
@@ -137,7 +137,7 @@ export class GroupReconciler {
     });
   }
 
-  /** The revision of the directory that the node has followed. */
+  /** The revision of the cluster metadata on this node. */
   get revision(): number {
     return this.#parts.source.revision;
   }
@@ -168,19 +168,19 @@ export class GroupReconciler {
     return this.#groups.get(groupId)?.group ?? null;
   }
 
-  /** Follows no longer. The groups go on. */
+  /** Stops reconciling. The groups keep running. */
   stop(): void {
     this.#isClosed = true;
     clearTimeout(this.#timer ?? undefined);
     clearImmediate(this.#nextPass ?? undefined);
   }
 
-  /** Resolves when what is under way now has ended. */
+  /** Resolves when the steps that are in flight have ended. */
   async settled(): Promise<void> {
     await Promise.all(this.#work);
   }
 
-  /** `isNewest`: the directory is seen as it is, not as it was: only then may a group begin here. */
+  /** `isNewest` means that the metadata is confirmed as current. Only then may a new replica start here. */
   #pass(isNewest: boolean): void {
     if (this.#isClosed) {
       return;
@@ -356,7 +356,7 @@ export class GroupReconciler {
   async #remove(followed: ReconciledGroup): Promise<void> {
     const { groupId, record } = followed;
     const removing = { entry: null, revision: 0, began: [], ...record, phase: "removing" } as const;
-    // From here on it is not run again, whatever the directory looks like after a restart.
+    // From here on the replica never runs again, whatever the metadata says after a restart.
     await this.#parts.records.write(groupId, removing);
     followed.record = removing;
     await this.#parts.hosted.remove(groupId);
@@ -386,7 +386,7 @@ export class GroupReconciler {
     });
   }
 
-  /** Takes the next step from the voters that a group has to those that the directory wants. */
+  /** Takes the next step from the current voters to those in the cluster metadata. */
   #changeMembers(followed: ReconciledGroup, entry: GroupEntry): void {
     const { group, groupId } = followed;
     const { members, retiredWitness } = entry;
@@ -409,7 +409,7 @@ export class GroupReconciler {
         const all = next.map((id) => this.#placeIn(known, id) ?? this.#memberOf(groupId, id));
         // One that has the address of another comes when that is gone: its disk was lost.
         const voters = all.filter((one) => !known.some((other) => sharesAddress(one, other)));
-        // One thing at a time: the witness is replaced when the replicas are right.
+        // One change at a time: the witness is replaced after the replicas.
         const isThere = areSameNodes(replicasOf(group.configuration), members);
         const target = { voters, observers: [], ...(isThere ? { witness } : {}) };
         // An idle witness looks silent, so raft would reject leaving one replica with it. The leader calls on it when needed.

@@ -31,7 +31,7 @@ export class GroupRecords {
     this.#fileSystem = fileSystem;
   }
 
-  /** All groups but the one of the directory itself. Data whose record is lost or damaged has one without an entry. */
+  /** All groups except the config group. Data whose record is lost or damaged gets a record without an entry. */
   async read(): Promise<Map<number, GroupRecord>> {
     const names = await this.#fileSystem.list(this.#data.path);
     const ids = names.filter((name) => /^[1-9]\d{0,9}$/u.test(name)).map(Number);
@@ -77,7 +77,7 @@ export class GroupRecords {
   }
 }
 
-/** Null for one that makes no sense. */
+/** Null for an invalid record. */
 function parse(groupId: number, text: string): GroupRecord | null {
   try {
     const { entry, ...record } = RECORD.parse(JSON.parse(text));

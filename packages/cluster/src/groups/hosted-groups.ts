@@ -106,7 +106,7 @@ export class HostedGroups {
         },
       });
     } catch (error) {
-      // A server that refuses a group leaves them open: the next try, or a removal, needs others.
+      // A server that rejects a group leaves them open. A retry or a removal opens new ones.
       if (!(error instanceof RaftError && error.code === "DT_RAFT_LOG_DAMAGED")) {
         await Promise.all([log.close(), snapshots.close()]);
       }
@@ -134,7 +134,7 @@ export class HostedGroups {
     const log = this.#data.log(groupId, this.#config.storage);
     await log.close();
     await this.#data.snapshots(groupId).removeAll();
-    // Last: with its log the directory forgets the group.
+    // Last, because removing the log makes the data directory forget the group.
     await log.remove();
   }
 

@@ -1,9 +1,9 @@
 import type { Configuration } from "@dt/raft";
 
 /**
- * The voters that a group gets next on its way to `wanted`: one node comes, one goes, or one takes the place of another.
- * Null when it has arrived. A node comes before another one goes, so that the group never has fewer than both lists. The leader
- * goes last: it may have the only copy.
+ * The next voters of a group on its way to `wanted`: one node is added, removed or replaced. Null when there is nothing
+ * to do. Additions come before removals, so the group never has fewer voters than both lists. The leader leaves last,
+ * because it may have the only copy.
  */
 export function nextMembers(
   voters: readonly number[],
@@ -21,8 +21,8 @@ export function nextMembers(
 }
 
 /**
- * The witness that a group is to have. Each has a lower id than those before it, which vote no more: the directory may have lost what it
- * said last, and the group knows better.
+ * The witness that a group should have. Each witness has a lower id than its predecessors, which no longer vote. The
+ * group's own log wins, because the cluster metadata may have lost its last change.
  */
 export function nextWitness(
   { witnesses = [] }: Pick<Configuration, "witnesses">,

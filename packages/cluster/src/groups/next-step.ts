@@ -2,11 +2,11 @@ import type { Member } from "@dt/raft";
 import { ServerError } from "../errors.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
 
-/** What a node has stored of one life of a group. */
+/** What a node has stored about one incarnation of a group. */
 export interface GroupRecord {
-  /** As the directory said last; null for data whose record is lost. */
+  /** The last entry seen in the cluster metadata; null for data whose record is lost. */
   readonly entry: GroupEntry | null;
-  /** Of the entry in the directory. */
+  /** Of the entry in the cluster metadata. */
   readonly revision: number;
   /** `here`: it takes part. `left`: it does so no more, and its data stays. `removing`: its data is being deleted. */
   readonly phase: "here" | "left" | "removing";
@@ -14,7 +14,7 @@ export interface GroupRecord {
   readonly began: readonly Member[];
 }
 
-/** An entry of the directory, or why it makes no sense. */
+/** An entry of the cluster metadata, or why it is invalid. */
 export interface SeenEntry {
   readonly entry: GroupEntry | ServerError;
   readonly revision: number;
@@ -24,11 +24,11 @@ export interface SeenEntry {
 export type Step =
   /** Nothing of it is here, and nothing has to be. */
   | { readonly kind: "none" }
-  /** It takes part for the first time: only by a state of the directory that is the newest. */
+  /** The node joins the group. This requires metadata that is confirmed as current. */
   | { readonly kind: "join"; readonly entry: GroupEntry }
-  /** It goes on taking part; `problem` says why it does not follow the directory. */
+  /** The replica keeps running. `problem` says why it does not match the cluster metadata. */
   | { readonly kind: "run"; readonly entry: GroupEntry; readonly problem: ServerError | null }
-  /** It goes on until the group itself has let go of it. */
+  /** The replica keeps running until the group has removed it. */
   | { readonly kind: "leave"; readonly entry: GroupEntry }
   /** Data that is not run. */
   | { readonly kind: "rest"; readonly problem: ServerError | null }
@@ -37,8 +37,8 @@ export type Step =
 const NONE: Step = { kind: "none" };
 
 /**
- * Compares what a node has of a group with what the directory says. Data is removed only because an entry says so, of this
- * life or a later one: never because an entry is missing, cannot be read, or is of an earlier life.
+ * Compares a local replica with the cluster metadata. Data is deleted only because an entry of this or a later
+ * incarnation says so. An entry that is missing, unreadable or of an earlier incarnation never deletes data.
  */
 export function nextStep(
   groupId: number,
@@ -65,7 +65,7 @@ export function nextStep(
       ? { kind: "remove" }
       : keep(local, other(groupId, "there is data of it here, and nothing says of which life"));
   }
-  // After a restart the directory may be seen as it was before.
+  // After a restart, the local metadata may be older than the record.
   if (seen.revision < local.revision) {
     return keep(local, null);
   }

@@ -66,8 +66,8 @@ const RESPONSE_MS = 2000;
 const LEADER_MS = 500;
 
 /**
- * Says which groups a cluster has. Its servers follow it by themselves: a group is there some time after a call, and gone some
- * time after it was removed.
+ * Adds, changes and removes groups in the cluster metadata. The nodes apply each change automatically, shortly after the
+ * call.
  */
 export class GroupAdmin {
   readonly #raft: RaftClient;
@@ -82,7 +82,7 @@ export class GroupAdmin {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** All of them, the removed ones included, by id; with `stale` as any node knows them, also while nobody leads the cluster. */
+  /** All groups by id, including removed ones. With `stale`, any node responds, even while the config group has no leader. */
   async list({ stale = false }: Pick<ReadOptions, "stale"> = {}): Promise<ListedGroup[]> {
     const groups: ListedGroup[] = [];
     for (const { key, value, revision } of await this.#valuesIn(GROUPS, stale)) {
@@ -149,14 +149,14 @@ export class GroupAdmin {
     return new Set(missing.values());
   }
 
-  /** Who looks again and again finds nearly all of them as they were. */
+  /** Cached, because a caller that polls finds nearly all entries unchanged. */
   #decode(groupId: number, value: Buffer): ListedGroup["entry"] {
     const known = this.#decoded.get(groupId);
     if (known?.value.equals(value) === true) {
       return known.entry;
     }
     const entry = decodeGroupEntry(groupId, value);
-    // The whole answer would stay with a part of it.
+    // Copied, because a slice would keep the whole response in memory.
     this.#decoded.set(groupId, { value: Buffer.from(value), entry });
     return entry;
   }
@@ -172,15 +172,15 @@ export class GroupAdmin {
     }
   }
 
-  /** Null for one that the directory never had. */
+  /** Null for a group that never existed. */
   async get(groupId: number): Promise<ListedGroup | null> {
     return toListed(groupId, await this.#tree.get(groupKey(groupId)));
   }
 
   /**
-   * Adds a group. The id of a removed one is free when its nodes have deleted the data, which is waited for. Rejects with
-   * DT_SERVER_GROUP_EXISTS when the id is in use, and with DT_SERVER_GROUP_INVALID: also when a member does not answer or does
-   * not know the kind, and when nodes that do not answer may still have data of an earlier group with the id.
+   * Adds a group. For the id of a removed group, it waits until the nodes have deleted the old data. Rejects with
+   * DT_SERVER_GROUP_EXISTS if the id is in use, and with DT_SERVER_GROUP_INVALID. The latter includes a member that is
+   * unreachable or lacks the kind, and unreachable nodes that may still have data of an earlier group with this id.
    */
   async add(group: NewGroup): Promise<ListedGroup> {
     const endMs = performance.now() + this.#timeoutMs;
@@ -188,7 +188,7 @@ export class GroupAdmin {
       const groupId = group.groupId ?? (await this.#freeId());
       const before = await this.get(groupId);
       const previous = removedIncarnation(before);
-      // An id that was free a moment ago may be somebody else's by now: then there is another one.
+      // Another caller may have taken the free id. Then the next one is tried.
       const mayLookAgain = group.groupId === undefined && performance.now() < endMs;
       if (before !== null && previous === null) {
         if (mayLookAgain) {
@@ -215,7 +215,7 @@ export class GroupAdmin {
       if (revision !== null) {
         return { groupId, entry, revision };
       }
-      // Somebody else was faster: look again.
+      // Another caller changed the entry first. Retry.
     }
   }
 
@@ -232,7 +232,7 @@ export class GroupAdmin {
         const entry = newEntry(groupId, group, null);
         await this.#createWitness(groupId, entry);
         const revision = await this.#store(groupId, entry, 0);
-        // Somebody else has the id.
+        // Another caller took the id.
         return revision === null ? this.add(group) : { groupId, entry, revision };
       }),
     );
@@ -281,8 +281,8 @@ export class GroupAdmin {
   }
 
   /**
-   * Has every node delete the data of a group. Resolves with the entry from then on, also when it was removed before. Rejects
-   * with DT_SERVER_GROUP_UNKNOWN, and with DT_SERVER_GROUP_INVALID for an entry that makes no sense.
+   * Makes every node delete the data of a group, and resolves with the new entry. Idempotent. Rejects with
+   * DT_SERVER_GROUP_UNKNOWN, and with DT_SERVER_GROUP_INVALID for an invalid entry.
    */
   async remove(groupId: number): Promise<ListedGroup> {
     const removed = await this.#edit(groupId, (entry) =>
@@ -290,7 +290,7 @@ export class GroupAdmin {
     );
     const { entry } = removed;
     if (!(entry instanceof ServerError) && (entry.witness ?? entry.retiredWitness) !== undefined) {
-      // This life of the group is over for good: nobody may be elected in it any more.
+      // This incarnation has ended, so its witness must not elect a leader any more.
       const { incarnation } = entry;
       await this.#tree.delete(witnessesOf({ groupId, incarnation }), { recursive: true });
     }
@@ -298,9 +298,10 @@ export class GroupAdmin {
   }
 
   /**
-   * Has a group with two replicas replace its witness by a new one, because the cluster may have lost what its record said last.
-   * Resolves with the entry from then on when the group has left the old one. Rejects with DT_SERVER_GROUP_UNKNOWN, also for a group
-   * without a witness, and with DT_SERVER_GROUP_PENDING while nobody leads it or its replicas change: then the old one votes on.
+   * Replaces the witness of a group with two replicas, because the cluster may have lost the last update of its record.
+   * Resolves with the new entry once the group has removed the old witness. Rejects with DT_SERVER_GROUP_UNKNOWN, also for
+   * a group without a witness. Rejects with DT_SERVER_GROUP_PENDING while the group has no leader or its replicas change;
+   * the old witness then keeps voting.
    */
   async renewWitness(groupId: number): Promise<ListedGroup> {
     const listed = await this.get(groupId);
@@ -316,7 +317,7 @@ export class GroupAdmin {
       await this.#leaveWitnesses({ groupId, incarnation, witness: last }, endMs);
       return listed;
     }
-    // The directory may have lost the last one, too.
+    // The cluster metadata may have lost the last witness too.
     const witness = Math.min(last, ...voting) - 1;
     await this.#createWitness(groupId, { ...entry, witness });
     const renewed = await this.#edit(groupId, (now) =>
@@ -444,7 +445,7 @@ export class GroupAdmin {
   }
 }
 
-/** `previous` is the life that was removed before; null for none. */
+/** `previous` is the incarnation that was removed before, or null. */
 function newEntry(
   groupId: number,
   { kind, members, replicas = members.length, options = {}, topic, hasWitness = false }: NewGroup,
@@ -457,7 +458,7 @@ function newEntry(
     replicas,
     options,
     state: "wanted",
-    // No life that a restored directory has forgotten has the same number.
+    // The time keeps it distinct from incarnations that restored metadata has forgotten.
     incarnation: Math.max(Date.now(), (previous ?? 0) + 1),
     ...(previous === null ? {} : { previous }),
     ...(topic === undefined ? {} : { topic }),

@@ -3,7 +3,7 @@ import * as z from "zod";
 import { ServerError } from "../errors.ts";
 import { CONFIG_GROUP_ID } from "./names.ts";
 
-/** Where the entries of groups are in the directory of the cluster: `groups/<id>`. */
+/** The parent key of the groups in the cluster metadata: `groups/<id>`. */
 export const GROUPS = "groups";
 
 const MAX_ID = 0xffff_ffff;
@@ -26,7 +26,7 @@ const ENTRY = z
     founders: nodeIds.optional(),
     /** The wanted replica count, which may exceed `members`. Earlier versions store none: see `wantedReplicas`. */
     replicas: z.int().min(1).optional(),
-    /** The third vote of a group with two members: the id of a witness, which is no node. */
+    /** The id of the witness of a group with two members. It is not a node. */
     witness: z.int().min(1).max(MAX_ID).optional(),
     /** The last witness that the group gave up. Its id cannot be used again. */
     retiredWitness: z.int().min(1).max(MAX_ID).optional(),
@@ -34,9 +34,9 @@ const ENTRY = z
     options: z.record(z.string(), z.union([z.number(), z.boolean()])).default({}),
     /** `removed`: its data is deleted. */
     state: z.enum(["wanted", "removed"]),
-    /** Which life of the id this is; a later one has a higher number. */
+    /** Distinguishes groups that had the same id. A later one has a higher number. */
     incarnation: z.int().min(1),
-    /** The life before this one, which was removed. */
+    /** The previous incarnation, which was removed. */
     previous: z.int().min(1).optional(),
   })
   .refine(({ previous = 0, incarnation }) => previous < incarnation, {
@@ -44,13 +44,13 @@ const ENTRY = z
     message: "is not below incarnation",
   });
 
-/** What the directory says of a group. Fields that this version does not know are kept. */
+/** The entry of a group in the cluster metadata. Fields that this version does not know are kept. */
 export type GroupEntry = Readonly<z.output<typeof ENTRY>>;
 
-/** A group as the directory has it. */
+/** A group in the cluster metadata. */
 export interface ListedGroup {
   readonly groupId: number;
-  /** What makes no sense in it instead of an entry. */
+  /** An error if the entry is invalid. */
   readonly entry: GroupEntry | ServerError;
   /** Of the last write to the entry. */
   readonly revision: number;
@@ -86,12 +86,12 @@ export function checkGroupEntry(groupId: number, value: unknown): GroupEntry {
   return result.data;
 }
 
-/** As it stands in the directory. */
+/** The stored form of an entry. */
 export function encodeGroupEntry(groupId: number, entry: GroupEntry): string {
   return JSON.stringify(checkGroupEntry(groupId, entry));
 }
 
-/** What stands in the directory, or DT_SERVER_GROUP_INVALID: one that makes no sense is no reason to miss the others. */
+/** Returns DT_SERVER_GROUP_INVALID instead of throwing it, so that an invalid entry does not hide the others. */
 export function decodeGroupEntry(groupId: number, bytes: Buffer): GroupEntry | ServerError {
   try {
     return checkGroupEntry(groupId, JSON.parse(bytes.toString()));

@@ -7,7 +7,7 @@ import { decodeGroupEntry, groupIdOf, GROUPS } from "./group-entry.ts";
 import { CONFIG_GROUP_ID } from "./names.ts";
 import { countReplicas, wantedReplicasIn } from "./wanted-replicas.ts";
 
-/** What a node learns from the directory of its cluster. */
+/** The cluster metadata as the reconciler needs it. */
 export interface MetadataSource {
   /** Of the last write. Asked often. */
   readonly revision: number;
@@ -19,7 +19,7 @@ export interface MetadataSource {
   member(nodeId: number): Member | null;
 }
 
-/** The directory as this node's own replica of it has it: a look costs no message. */
+/** This node's replica of the cluster metadata. Reading it sends no message. */
 export class LocalMetadata implements MetadataSource {
   readonly #group: Pick<RaftGroup, "read" | "configuration">;
   readonly #stateMachine: KvStateMachine;

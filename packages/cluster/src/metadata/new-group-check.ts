@@ -11,9 +11,9 @@ export interface WantedGroup {
 }
 
 /**
- * What speaks against a group before anything is changed. Its members must answer and know its kind. Where there was a group
- * with its id, so many nodes must have seen that it was removed that the others cannot lead it any more: clients would find
- * them. A node that comes back later removes what it has before it takes part in the new group.
+ * The reasons against adding a group. Its members must respond and know its kind. If an earlier group had its id, enough
+ * nodes must have seen the removal that the rest cannot elect a leader, which clients would find. A node that returns
+ * later deletes its old data before it joins the new group.
  */
 export function problemsOf(
   { groupId, kind, members }: WantedGroup,
@@ -48,8 +48,8 @@ export function problemsOf(
 }
 
 /**
- * Whether nodes that answer are about to delete what they have of a removed group, and its id is free then. Fewer than a majority
- * may come later, but until they have followed, one of them would take writes for the leader of the group that ends.
+ * Whether reachable nodes are about to delete a removed group, which frees its id. A minority may do so later. Until the
+ * reachable ones have, one of them could accept writes as the leader of the removed group.
  */
 export function isEnding(
   groupId: number,
@@ -75,7 +75,7 @@ function mayHave(groupId: number, report: NodeResponse["report"], revision: numb
     : report.revision < revision || report.groups.some((each) => each.groupId === groupId);
 }
 
-/** Fewer than a majority of the voters that the group had, whichever those were. Of one that the directory does not know, none. */
+/** A minority of the voters that the group had, whichever those were. Zero for a group that the cluster metadata lacks. */
 function maxLate(before: ListedGroup | null): number {
   const entry = before?.entry;
   if (entry === undefined || entry instanceof ServerError) {
@@ -86,8 +86,8 @@ function maxLate(before: ListedGroup | null): number {
 }
 
 /**
- * Whether a group has had a leader, and so most of its founders run it. Before that it must not get other members: founders that
- * are not among them would never begin, and nobody could be elected.
+ * Whether a group has had a leader, which means that a majority of its initial members run it. Its members must not
+ * change before that: initial members that were dropped would never start, and no leader could be elected.
  */
 export function hasBegun(
   groupId: number,

@@ -7,7 +7,7 @@ type Directory = KvStateMachine["directory"];
 
 /** The wanted replica count of every group and topic that is created without one. */
 export const DEFAULT_REPLICAS = 3;
-/** A group with this many replicas gets a witness as its third vote. */
+/** A group with this many replicas gets a witness. */
 export const REPLICAS_WITH_WITNESS = 2;
 
 interface StoredGroup {

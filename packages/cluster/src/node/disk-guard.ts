@@ -20,8 +20,8 @@ const RANDOM_BYTES = 1 << 20;
 export const RESERVE_FILE = "reserve";
 
 /**
- * Keeps space on the disk of a node for what deletes keys: puts are refused before it is used up. A file holds some of it against
- * everybody else who writes to the disk, and makes room when that is full.
+ * Reserves disk space for deletes by rejecting puts before the disk is full. A file protects part of the reserve from
+ * other programs, and is deleted when they fill the disk.
  */
 export class DiskGuard {
   /** Whether trees may get larger. */
@@ -86,7 +86,7 @@ export class DiskGuard {
     const left = Math.min(sizeBytes * SHARE, MAX_LEFT_BYTES);
     const held = Math.floor(Math.min(sizeBytes * SHARE, MAX_HELD_BYTES));
     const isHeld = this.#heldBytes > 0;
-    // Without the file, what it has held is there to be used by deletes alone.
+    // Once the file is deleted, its space is for deletes only.
     this.#isLow = freeBytes < left + (isHeld ? 0 : held);
     if (isHeld && freeBytes < held / 4) {
       this.#heldBytes = 0;
@@ -116,7 +116,7 @@ export class DiskGuard {
       return;
     }
     this.#triedMs = nowMs;
-    // Puts go on until all of this is over: a node that does not answer is waited for once, not for each tree.
+    // Puts are accepted until this ends, so an unreachable node is waited for once and not for each tree.
     const others = new Map(
       led.flatMap((group) => this.#othersOf(group)).map((member) => [member.nodeId, member]),
     );

@@ -1,6 +1,6 @@
 import type { RaftGroup, RaftServer } from "@dt/raft";
 
-/** Between looks at what the node leads: somebody may have elected it again. */
+/** Between two checks of the groups that the node leads. It may have been elected again. */
 const LOOK_MS = 1000;
 
 /** Keeps the lead of every group away from a node that is about to be worked on. It ends with the process. */
@@ -57,7 +57,7 @@ export class Drain {
     try {
       await group.transferLeadership(this.#successor(group));
     } catch {
-      // Nobody can take over now: asked again the next time.
+      // No node can take over now. The next check retries.
     } finally {
       this.#leaving.delete(group.groupId);
     }

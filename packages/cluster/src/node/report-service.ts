@@ -24,7 +24,7 @@ interface ReportSources {
   readonly underReplicated: () => NodeReport["underReplicated"];
 }
 
-/** Lets administrators ask a node about the groups that the directory gives to it, and keep their lead away from it. */
+/** Lets administrators get the report of a node about its groups, and drain it. */
 export function addReportService(
   table: CommandTable,
   { nodeId, reconciler, kinds, drain, check, space, underReplicated }: ReportSources,

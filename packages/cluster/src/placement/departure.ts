@@ -7,7 +7,7 @@ import type { PlacementStrategy } from "./placement.ts";
 
 /** One step on the way of a node out of its cluster. */
 export type DepartureStep =
-  /** The cluster itself gets these members. */
+  /** The config group gets these members. */
   | { readonly kind: "members"; readonly target: MemberTarget }
   /** Groups get other members. */
   | { readonly kind: "groups"; readonly moves: readonly GroupMove[] }
@@ -23,9 +23,9 @@ export interface GroupMove {
 export const MOVES = 16;
 
 /**
- * What comes next so that a node leaves its cluster, and `successor` takes its place in every group; null for the successor
- * spreads its groups over the other nodes. Null when it is gone. It is found by what the cluster looks like now: whoever was
- * interrupted begins again. The node follows until its groups have left it, and only then is it removed.
+ * The next step of removing a node from its cluster, or null when it is gone. `successor` replaces it in every group;
+ * without one, its groups are spread over the other nodes. The step depends only on the current status, so an interrupted
+ * caller can resume. The node is removed from the config group only after it has left its other groups.
  */
 export function nextDeparture(
   clusterStatus: ClusterStatus,
@@ -100,7 +100,7 @@ function movesOf(
     } else {
       const own = { groupId, members, leaderId: 0, size: members.length };
       const others = placed.filter((group) => group.groupId !== groupId);
-      // One that is only silent keeps its place: else it would be replaced instead of the node that leaves.
+      // An unreachable member stays. Otherwise it would be replaced instead of the node that leaves.
       const place = placing([own, ...others], [...new Set([...ids, ...rest])], new Map());
       // With no node left for it, the group gets smaller.
       const isPlace = place?.groupId === groupId && !place.members.includes(nodeId);

@@ -2,7 +2,7 @@ import type { GroupRow } from "../admin/cluster-status.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import type { PlacedGroup } from "./placement.ts";
 
-/** As a function that places groups takes them. Who votes for the cluster itself is not for it to say. */
+/** The input of a placement strategy. A strategy may not change the voters of the config group. */
 export function toPlaced(groups: readonly GroupRow[]): PlacedGroup[] {
   return groups
     .filter(({ state }) => state !== "removed")

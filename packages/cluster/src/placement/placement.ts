@@ -19,8 +19,8 @@ export interface Placement {
 }
 
 /**
- * Says what to move next: one group gets its first members, or one member or the leader of one group changes. Null when all is
- * well. `loads` has what a group costs a node, 1 where it is not named. Nothing calls it by itself.
+ * Chooses the next move: the first members of a group, one member of a group, or its leader. Null if nothing should move.
+ * `loads` has the cost of each group for a node, by default 1. It is never called automatically.
  */
 export type PlacementStrategy = (
   groups: readonly PlacedGroup[],

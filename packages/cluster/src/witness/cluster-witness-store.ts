@@ -26,7 +26,7 @@ interface Waiting {
   readonly reject: (error: unknown) => void;
 }
 
-/** Records in the directory of the cluster, for all groups of a node: what they ask in one turn travels together. */
+/** The witness records in the cluster metadata, for all groups of a node. The requests of one turn are sent together. */
 export class ClusterWitnessStore implements WitnessStore {
   readonly #client: () => RaftClient;
   #waiting: Waiting[] = [];

@@ -3,7 +3,7 @@ import { DIRECTORY_KINDS, encodeDelete, EntryKind } from "@dt/kv";
 import { NEW_WITNESS, type WitnessPlace, type WitnessRecord } from "@dt/raft";
 import type { WitnessWord } from "../gen/witness.ts";
 
-/** Where records are in the directory of the cluster: `witnesses/<group>/<incarnation>/<witness>`. */
+/** The parent key of the records in the cluster metadata: `witnesses/<group>/<incarnation>/<witness>`. */
 export const WITNESSES = "witnesses";
 /** Where the key is in what `encodeCas` writes. */
 const CAS_KEY_AT = 3;
@@ -15,7 +15,7 @@ export function witnessKey({ witness, ...group }: WitnessPlace): string {
   return `${witnessesOf(group)}/${witness}`;
 }
 
-/** In place of a record that says nothing any more: the witness gives no vote. */
+/** Replaces a record that is no longer valid. Its witness does not vote. */
 export const NO_RECORD = Buffer.alloc(0);
 
 export function isWitnessKey(key: string): boolean {
@@ -23,8 +23,8 @@ export function isWitnessKey(key: string): boolean {
 }
 
 /**
- * An entry of the cluster's own group by which no witness that there is gives a vote any more. It belongs at the end of a log that may
- * lack what others had: by an older word of its witness, a group would elect a replica that lacks entries.
+ * An entry for the config group that invalidates all witness records. Append it to a log that may have lost entries: with
+ * an outdated record, a group could elect a replica that lacks entries.
  */
 export function forgetWitnesses(): { readonly bizType: number; readonly payload: Buffer } {
   const writer = new ByteWriter();
@@ -35,7 +35,7 @@ export function forgetWitnesses(): { readonly bizType: number; readonly payload:
   };
 }
 
-/** Whether an entry writes what a witness has said: then its log is that of a cluster's own group. */
+/** Whether an entry writes a witness record, which shows that its log is that of a config group. */
 export function isWitnessEntry(bizType: number, payload: Buffer): boolean {
   return (
     bizType === DIRECTORY_KINDS + EntryKind.cas &&
@@ -43,7 +43,7 @@ export function isWitnessEntry(bizType: number, payload: Buffer): boolean {
   );
 }
 
-/** Where all records are that one life of a group ever had. */
+/** The parent key of all records of one incarnation of a group. */
 export function witnessesOf({ groupId, incarnation }: Omit<WitnessPlace, "witness">): string {
   return `${WITNESSES}/${groupId}/${incarnation}`;
 }
@@ -60,12 +60,12 @@ export function toRecord(word: WitnessWord): WitnessRecord {
   return { term, leader, index: hasAll ? Infinity : index };
 }
 
-/** As it stands in the directory. */
+/** The stored form of a record. */
 export function encodeRecord(record: WitnessRecord): string {
   return JSON.stringify(toWord(record));
 }
 
-/** Throws a SyntaxError for a value that nobody of this software has stored. */
+/** Throws a SyntaxError for a value that dt did not store. */
 export function decodeRecord(bytes: Buffer): WitnessRecord {
   return toRecord(JSON.parse(bytes.toString()) as WitnessWord);
 }

@@ -80,7 +80,7 @@ function whenReadable(group: ConfigGroup): Promise<void> {
   });
 }
 
-/** Resolves with whether the record took the place of the one with this version. */
+/** Resolves with whether the record replaced the one with this version. */
 async function exchange(
   group: ConfigGroup,
   key: string,

@@ -14,7 +14,7 @@ interface KnownTopic {
   readonly options: PartitionOptions;
 }
 
-/** The topics of the cluster as this node's own replica of the directory has them: a look costs no message. */
+/** The topics in this node's replica of the cluster metadata. Reading them sends no message. */
 export class LocalTopics implements TopicSource {
   readonly #stateMachine: KvStateMachine;
   readonly #maxEntryBytes: number;
@@ -81,7 +81,7 @@ export class LocalTopics implements TopicSource {
   }
 }
 
-/** Null for an entry that makes no sense, or has no partition yet. */
+/** Null for an entry that is invalid or has no partition yet. */
 function toKnown(
   name: string,
   revision: number,

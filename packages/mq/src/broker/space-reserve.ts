@@ -8,8 +8,8 @@ const RESERVED_SHARE = 0.05;
 const MAX_RESERVED_BYTES = 2 ** 30;
 
 /**
- * What messages leave free on the disk of a node, so that the groups of the cluster itself can go on writing there: whoever needs
- * space then, can still delete topics and shorten what they keep.
+ * The disk space that messages leave free, so that the config group can still write. An operator can then delete topics
+ * or shorten their retention.
  */
 export class SpaceReserve {
   readonly #disk: DiskSpace;

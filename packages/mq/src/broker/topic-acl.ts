@@ -1,4 +1,4 @@
-// Hot path while rights are on: per request.
+// Hot path while the ACL is enabled: per request.
 import type { Permission } from "@dt/cluster";
 import type { AclGuard } from "@dt/cluster/internal";
 import { Status, type CommandTable, type Handler, type IncomingRequest } from "@dt/rpc";
@@ -7,7 +7,7 @@ import { MqCommand } from "../command/numbers.ts";
 import type { GroupGuard } from "../group/group-permissions.ts";
 import type { LocalTopics } from "./local-topics.ts";
 
-/** What a client of a partition needs the right for. */
+/** The permission that each command of a partition requires. */
 const NEEDS: readonly (readonly [command: number, right: Permission])[] = [
   [MqCommand.produce, "write"],
   [MqCommand.trim, "admin"],

@@ -21,10 +21,10 @@ import type { PartitionOptions } from "../server/partition-options.ts";
 import { COORDINATORS, encodeCoordinators } from "./coordinators.ts";
 import { checkTopicEntry, decodeTopicEntry, topicKey, type TopicEntry } from "./topic-entry.ts";
 
-/** A topic as the directory has it. */
+/** A topic in the cluster metadata. */
 export interface ListedTopic {
   readonly name: string;
-  /** What makes no sense in it instead of an entry. */
+  /** An error if the entry is invalid. */
   readonly entry: TopicEntry | MqError;
   /** Of the last write to the entry. */
   readonly revision: number;
@@ -60,7 +60,7 @@ export interface TopicChange {
   readonly options?: Partial<PartitionOptions> | undefined;
 }
 
-/** What the directory gives at once. */
+/** The most entries that one list request returns. */
 const PAGE_SIZE = 1000;
 const MAX_PARTITIONS = 10_000;
 const COORDINATOR_COUNT = 3;
@@ -115,7 +115,7 @@ export class TopicAdmin {
     }
   }
 
-  /** Rejects with DT_MQ_TOPIC_UNKNOWN, and with DT_MQ_TOPIC_INVALID for an entry that makes no sense. */
+  /** Rejects with DT_MQ_TOPIC_UNKNOWN, and with DT_MQ_TOPIC_INVALID for an invalid entry. */
   async get(name: string): Promise<KnownTopic> {
     const known = await this.#get(name);
     const [counted = known] = await this.#withReplicas([known]);
@@ -205,7 +205,7 @@ export class TopicAdmin {
     const groups = await addPlacedGroups(this.#cluster, partition, partitions, wantedReplicas);
     const created = { ...entry, groups, state: "ready" } as const;
     if ((await this.#store(name, created, revision)) === null) {
-      // Somebody has removed it meanwhile, and may have missed these. There may be another one of that name by now.
+      // Another caller has deleted the topic and may have missed these groups. A new topic may have its name by now.
       await this.#discard(groups);
       throw new MqError({ code: "DT_MQ_TOPIC_UNKNOWN", topic: name });
     }
@@ -255,7 +255,7 @@ export class TopicAdmin {
         throw new MqError({ code: "DT_MQ_TOPIC_UNKNOWN", topic: name });
       }
       const { entry: before, revision } = now;
-      // Somebody else may have added some, too.
+      // Another caller may have added partitions too.
       const added = groups.slice(0, Math.max(0, (partitions ?? 0) - before.groups.length));
       const changed = checkTopicEntry(name, {
         ...before,
@@ -284,7 +284,7 @@ export class TopicAdmin {
     if (since === null) {
       const now = await this.#get(name);
       const [first] = entry.groups;
-      // Another first partition is that of another topic: somebody else has deleted the one that was meant.
+      // A different first partition means a new topic: another caller has deleted the intended one.
       return first === undefined || first === now.entry.groups[0] ? this.#delete(now) : undefined;
     }
     await this.#endRemoval(name, since);
@@ -365,7 +365,7 @@ export class TopicAdmin {
       this.#tree.cas(COORDINATORS, { revision: 0 }, encodeCoordinators(groups)),
     );
     if (!result.isSwapped) {
-      // Somebody else was faster.
+      // Another caller was first.
       await this.#discard(groups);
     }
   }
@@ -378,7 +378,7 @@ export class TopicAdmin {
   async #removeGroups(name: string, since: number): Promise<void> {
     const listed = await this.#cluster.groups.list();
     if ((await this.#find(name))?.revision !== since) {
-      // Somebody else has ended it, and what was listed may be of another topic with that name.
+      // Another caller has finished the removal. The listed groups may belong to a new topic with that name.
       return;
     }
     const own = listed.filter(

@@ -13,11 +13,11 @@ const ENTRY = z.looseObject({
   replicas: z.int().min(1),
   /** Of `@dt/mq`; those that are left out have their defaults. */
   options: z.record(z.string(), z.union([z.number(), z.null()])).default({}),
-  /** While it is created or removed it has no partitions; whoever does that may have been interrupted. */
+  /** A topic has no partitions while it is created or removed. The caller that does so may have been interrupted. */
   state: z.enum(["creating", "ready", "removing"]),
 });
 
-/** What the directory says of a topic. Fields that this version does not know are kept. */
+/** The entry of a topic in the cluster metadata. Fields that this version does not know are kept. */
 export type TopicEntry = Readonly<z.output<typeof ENTRY>>;
 
 export function topicKey(name: string): string {
@@ -48,7 +48,7 @@ export function checkTopicEntry(name: string, value: unknown): TopicEntry {
   return result.data;
 }
 
-/** What stands in the directory, or DT_MQ_TOPIC_INVALID: one that makes no sense is no reason to miss the others. */
+/** Returns DT_MQ_TOPIC_INVALID instead of throwing it, so that an invalid entry does not hide the others. */
 export function decodeTopicEntry(name: string, bytes: Buffer): TopicEntry | MqError {
   try {
     return checkTopicEntry(name, JSON.parse(bytes.toString()));
