@@ -20,7 +20,7 @@ export class AclGuard implements KvGuard {
   /** Tells members and administrators from others. */
   readonly hasAll: (identity: AuthIdentity) => boolean;
   readonly #denials: DenialLog;
-  #rights: LocalAcl | null = null;
+  #acl: LocalAcl | null = null;
   /** Keyed by the identity object of a connection. Null means that the ACL does not apply. */
   #principals = new WeakMap<AuthIdentity, Principal | null>();
   #revision = -1;
@@ -31,16 +31,16 @@ export class AclGuard implements KvGuard {
   }
 
   /** Before it is called, everything is open, and nothing is served. */
-  follow(rights: LocalAcl): void {
-    this.#rights = rights;
+  follow(acl: LocalAcl): void {
+    this.#acl = acl;
   }
 
   get isOn(): boolean {
-    return this.#rights !== null && this.#rights.isOn;
+    return this.#acl !== null && this.#acl.isOn;
   }
 
   quotas(groupId: number): readonly KvQuota[] {
-    return this.#rights?.quotasOf(groupId) ?? NO_QUOTAS;
+    return this.#acl?.quotasOf(groupId) ?? NO_QUOTAS;
   }
 
   allows(request: IncomingRequest, right: Permission, key: string, isPrefix: boolean): boolean {
@@ -68,10 +68,10 @@ export class AclGuard implements KvGuard {
     key: string,
     isPrefix: boolean,
   ): boolean {
-    const holder = this.#principalOf(identity);
+    const principal = this.#principalOf(identity);
     // Where keys are any text, they may begin with a slash; prefixes never do.
     const path = key.startsWith("/") ? key.slice(1) : key;
-    if (holder === null || holder.find(right, groupId, path, isPrefix) !== null) {
+    if (principal === null || principal.find(right, groupId, path, isPrefix) !== null) {
       return true;
     }
     this.#denials.note({ user: nameOf(identity), right, key, groupId, address });
@@ -84,20 +84,20 @@ export class AclGuard implements KvGuard {
   }
 
   #principalOf(identity: AuthIdentity): Principal | null {
-    const rights = this.#rights;
-    if (rights === null) {
+    const acl = this.#acl;
+    if (acl === null) {
       return null;
     }
-    if (rights.revision !== this.#revision) {
-      this.#revision = rights.revision;
+    if (acl.revision !== this.#revision) {
+      this.#revision = acl.revision;
       this.#principals = new WeakMap();
     }
-    let holder = this.#principals.get(identity);
-    if (holder === undefined) {
-      holder = this.hasAll(identity) ? null : rights.holder(nameOf(identity));
-      this.#principals.set(identity, holder);
+    let principal = this.#principals.get(identity);
+    if (principal === undefined) {
+      principal = this.hasAll(identity) ? null : acl.principal(nameOf(identity));
+      this.#principals.set(identity, principal);
     }
-    return holder;
+    return principal;
   }
 }
 

@@ -52,7 +52,7 @@ export interface AdminPolicy {
 
 export interface AclParts {
   readonly group: Pick<RaftGroup<KvResult>, "read" | "propose">;
-  readonly rights: LocalAcl;
+  readonly acl: LocalAcl;
   readonly security: AdminPolicy;
   readonly logger: Logger;
 }
@@ -65,7 +65,7 @@ interface Write {
 
 /** Adds the commands that query and change the ACL. The leader applies one change at a time. */
 export function addAclService(table: CommandTable, parts: AclParts): void {
-  const { rights, security } = parts;
+  const { acl, security } = parts;
   let last: Promise<unknown> = Promise.resolve();
   const implementation = {
     canI: async (request: CanIRequest, { connection }: ServiceContext): Promise<CanIReply> => {
@@ -79,16 +79,16 @@ export function addAclService(table: CommandTable, parts: AclParts): void {
     show: async (_request: object, { connection }: ServiceContext): Promise<RightsBook> => {
       requireAdmin(security, connection.peer.identity);
       return {
-        isOn: rights.isOn,
-        roles: Array.from(rights.roles, ([name, { entry }]) => ({
+        isOn: acl.isOn,
+        roles: Array.from(acl.roles, ([name, { entry }]) => ({
           name,
           grants: entry.grants.map((grant) => ({
             ...grant,
             isTopic: grant.groupId === TOPIC_SPACE,
           })),
         })),
-        users: Array.from(rights.users, ([name, { entry }]) => ({ name, roles: entry.roles })),
-        quotas: rights.quotas.map((quota) => ({
+        users: Array.from(acl.users, ([name, { entry }]) => ({ name, roles: entry.roles })),
+        quotas: acl.quotas.map((quota) => ({
           ...quota,
           maxKeys: quota.maxKeys ?? 0,
           maxBytes: quota.maxBytes ?? 0,
@@ -105,7 +105,7 @@ export function addAclService(table: CommandTable, parts: AclParts): void {
 }
 
 function answer(
-  { rights, security }: AclParts,
+  { acl, security }: AclParts,
   user: string,
   { right: wanted, key, groupId, isTopic }: CanIRequest,
 ): CanIReply {
@@ -117,12 +117,12 @@ function answer(
   if (security.hasAllPermissions({ kind, name: name.join(":") })) {
     return { isAllowed: true, user, reason: "members and administrators may do everything" };
   }
-  if (!rights.isOn) {
+  if (!acl.isOn) {
     const isAllowed = right !== "admin";
     return { isAllowed, user, reason: "rights are off: everybody may read and write" };
   }
   const group = spaceOf({ groupId, isTopic });
-  const grant = rights.holder(user).find(right, group, key.replace(/^\//u, ""), false);
+  const grant = acl.principal(user).find(right, group, key.replace(/^\//u, ""), false);
   return grant === null
     ? { isAllowed: false, user, reason: "no role of this user has the right" }
     : {
@@ -151,28 +151,28 @@ async function carryOut(
 }
 
 function plan(
-  { rights, security }: AclParts,
+  { acl, security }: AclParts,
   identity: AuthIdentity,
   { turn, role, user, quota }: RightsChange,
 ): Write | null {
   if (role?.isRemoved === true) {
     requireAdmin(security, identity);
-    return rights.role(role.name) === null ? null : { key: roleKey(role.name), entry: null };
+    return acl.role(role.name) === null ? null : { key: roleKey(role.name), entry: null };
   }
   if (role !== undefined) {
-    return planRole(rights, role, (right, groupId, prefix) => {
-      const holder = rights.holder(nameOf(identity));
-      if (holder.find(right, groupId, prefix, false) === null) {
+    return planRole(acl, role, (right, groupId, prefix) => {
+      const principal = acl.principal(nameOf(identity));
+      if (principal.find(right, groupId, prefix, false) === null) {
         requireAdmin(security, identity);
       }
     });
   }
   requireAdmin(security, identity);
   if (user !== undefined) {
-    return planUser(rights, user);
+    return planUser(acl, user);
   }
   if (quota !== undefined) {
-    return planQuota(rights, quota);
+    return planQuota(acl, quota);
   }
   if (turn === undefined) {
     throw invalid(["a change of nothing that this node knows"]);
@@ -182,12 +182,12 @@ function plan(
       "auth.admins is not in the configuration of this node: nobody could administrate any more",
     ]);
   }
-  return turn.isOn === rights.isOn ? null : { key: SWITCH_KEY, entry: { isOn: turn.isOn } };
+  return turn.isOn === acl.isOn ? null : { key: SWITCH_KEY, entry: { isOn: turn.isOn } };
 }
 
 /** `check` throws if the caller lacks the permission. */
 function planRole(
-  rights: LocalAcl,
+  acl: LocalAcl,
   { name, grant: given }: RoleChange,
   check: (right: Permission, groupId: number, prefix: string) => void,
 ): Write | null {
@@ -202,7 +202,7 @@ function planRole(
     throw invalid(problems);
   }
   check("admin", groupId, prefix);
-  const known = rights.role(name);
+  const known = acl.role(name);
   if (given === undefined) {
     return known === null ? { key: roleKey(name), entry: { grants: [] } } : null;
   }
@@ -217,20 +217,20 @@ function planRole(
 
 const WHOLE = { prefix: "", groupId: 0, isTopic: false } as const;
 
-function planUser(rights: LocalAcl, { name, addedRoles, removedRoles }: UserChange): Write | null {
+function planUser(acl: LocalAcl, { name, addedRoles, removedRoles }: UserChange): Write | null {
   const user = checkedIdentity(name);
   const problems = problemsOfRoles(addedRoles);
   if (problems.length > 0) {
     throw invalid(problems);
   }
-  const entry = rights.user(user) ?? { roles: [] };
+  const entry = acl.user(user) ?? { roles: [] };
   const kept = entry.roles.filter((role) => !removedRoles.includes(role));
   const roles = [...new Set([...kept, ...addedRoles])].toSorted();
   const isSame = JSON.stringify(roles) === JSON.stringify(entry.roles);
   return isSame ? null : { key: userKey(user), entry: { ...entry, roles } };
 }
 
-function planQuota(rights: LocalAcl, given: RightsQuota): Write | null {
+function planQuota(acl: LocalAcl, given: RightsQuota): Write | null {
   const quota = {
     groupId: given.groupId === 0 ? CONFIG_GROUP_ID : given.groupId,
     prefix: given.prefix.replace(/^\//u, ""),
@@ -241,12 +241,12 @@ function planQuota(rights: LocalAcl, given: RightsQuota): Write | null {
   if (problems.length > 0) {
     throw invalid(problems);
   }
-  const others = rights.quotas.filter(
+  const others = acl.quotas.filter(
     ({ groupId, prefix }) => groupId !== quota.groupId || prefix !== quota.prefix,
   );
   const isLimited = quota.maxKeys !== null || quota.maxBytes !== null;
   const quotas = isLimited ? [...others, quota] : others;
-  const isSame = quotas.length === 0 && rights.quotas.length === 0;
+  const isSame = quotas.length === 0 && acl.quotas.length === 0;
   return isSame ? null : { key: QUOTAS_KEY, entry: { quotas } };
 }
 

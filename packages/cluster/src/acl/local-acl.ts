@@ -83,22 +83,22 @@ export class LocalAcl {
   }
 
   /** The permissions that a user has through its roles. */
-  holder(identity: string): Principal {
+  principal(identity: string): Principal {
     this.#follow();
-    let holder = this.#principals.get(identity);
+    let principal = this.#principals.get(identity);
     const roles = this.#users.get(identity)?.entry.roles;
     if (roles === undefined) {
       return NOBODY;
     }
-    if (holder === undefined) {
-      holder = new Principal(
+    if (principal === undefined) {
+      principal = new Principal(
         roles.flatMap((role) =>
           (this.#roles.get(role)?.entry.grants ?? []).map((grant) => ({ ...grant, role })),
         ),
       );
-      this.#principals.set(identity, holder);
+      this.#principals.set(identity, principal);
     }
-    return holder;
+    return principal;
   }
 
   #follow(): void {

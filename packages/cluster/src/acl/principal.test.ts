@@ -19,16 +19,16 @@ it.each([
   ["app/d", true, false],
   ["", true, false],
 ])("who may read app/db may read %j, as a prefix %s: %s", (key, isPrefix, isAllowed) => {
-  const holder = new Principal([grant("app/db", "read")]);
-  expect(holder.find("read", 1, key, isPrefix) !== null).toBe(isAllowed);
-  expect(holder.find("write", 1, key, isPrefix)).toBeNull();
-  expect(holder.find("read", 2, key, isPrefix)).toBeNull();
+  const principal = new Principal([grant("app/db", "read")]);
+  expect(principal.find("read", 1, key, isPrefix) !== null).toBe(isAllowed);
+  expect(principal.find("write", 1, key, isPrefix)).toBeNull();
+  expect(principal.find("read", 2, key, isPrefix)).toBeNull();
 });
 
 it("divides the names of topics by dots", () => {
-  const holder = new Principal([grant("orders", "write", TOPIC_SPACE)]);
-  expect(holder.find("read", TOPIC_SPACE, "orders.eu", false)).not.toBeNull();
-  expect(holder.find("read", TOPIC_SPACE, "orders-eu", false)).toBeNull();
+  const principal = new Principal([grant("orders", "write", TOPIC_SPACE)]);
+  expect(principal.find("read", TOPIC_SPACE, "orders.eu", false)).not.toBeNull();
+  expect(principal.find("read", TOPIC_SPACE, "orders-eu", false)).toBeNull();
 });
 
 it("allows what one of the grants allows, and nothing else", () => {

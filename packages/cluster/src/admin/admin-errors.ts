@@ -2,7 +2,7 @@ import { RaftError, type Member } from "@dt/raft";
 import { ServerError } from "../errors.ts";
 import type { ClusterStatus, NodeRow } from "./cluster-status.ts";
 
-export function isHeard({ reason }: NodeRow): boolean {
+export function isReachable({ reason }: NodeRow): boolean {
   return reason === "";
 }
 

@@ -13,7 +13,7 @@ import { retryUntil } from "../retry-until.ts";
 import {
   assertReplaced,
   idsOfPresent,
-  isHeard,
+  isReachable,
   isKnown,
   notAMember,
   pending,
@@ -85,13 +85,13 @@ export class ClusterAdmin {
   }
 
   async look(timeoutMs: number = this.#timeoutMs): Promise<ClusterStatus> {
-    const [first, directory] = await Promise.all([
+    const [first, metadata] = await Promise.all([
       this.#cluster.status({ timeoutMs }),
       this.#list(),
     ]);
     const nodes = first.configuration?.members ?? [];
-    const answers = await askNodes(this.#raft, nodes, Math.min(RESPONSE_MS, timeoutMs));
-    return buildClusterStatus(first, directory, answers);
+    const responses = await askNodes(this.#raft, nodes, Math.min(RESPONSE_MS, timeoutMs));
+    return buildClusterStatus(first, metadata, responses);
   }
 
   /** The standard name of `look`. */
@@ -111,11 +111,11 @@ export class ClusterAdmin {
       if (first === null) {
         throw error;
       }
-      const [directory, answers] = await Promise.all([
+      const [metadata, responses] = await Promise.all([
         this.#list(true).catch(() => NOTHING_LISTED),
         askNodes(this.#raft, first.configuration?.members ?? [], RESPONSE_MS),
       ]);
-      return buildClusterStatus(first, directory, answers);
+      return buildClusterStatus(first, metadata, responses);
     }
   }
 
@@ -174,7 +174,7 @@ export class ClusterAdmin {
   /** The nodes that a new group should have: those that have least. */
   async choose(size: number): Promise<readonly number[]> {
     const { nodes, groups } = await this.look();
-    const heard = nodes.filter(isHeard);
+    const heard = nodes.filter(isReachable);
     // A node that is down does not reduce the size of a group. Adding the group reports that node.
     const ids = (heard.length < size ? nodes : heard).map(({ nodeId }) => nodeId);
     const wanted = { groupId: 0, members: [], leaderId: 0, size };
@@ -258,7 +258,7 @@ export class ClusterAdmin {
   > {
     const done = new Map<string, Placement>();
     let clusterStatus = await this.until(
-      ({ nodes }) => nodes.some(({ isDrained }) => isDrained) || nodes.every(isHeard),
+      ({ nodes }) => nodes.some(({ isDrained }) => isDrained) || nodes.every(isReachable),
       Math.min(this.#timeoutMs, RETURN_MS),
     );
     // Check the usual reason for a rejection before anything is changed.

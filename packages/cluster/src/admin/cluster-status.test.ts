@@ -17,7 +17,7 @@ test("a group whose nodes are all silent names them, and one that has not begun 
     { groupId: 7, entry: { ...entry, members: [2, 3], witness: 9 }, revision: 1 },
     { groupId: 8, entry: { ...entry, members: [1, 2], witness: 9 }, revision: 1 },
   ];
-  const answers = [
+  const responses = [
     { nodeId: 1, report: { ...REPORT, nodeId: 1, groups: [] }, reason: "" },
     { nodeId: 2, report: null, reason: "DT_RPC_CONNECT" },
     { nodeId: 3, report: null, reason: "DT_RPC_CONNECT" },
@@ -25,7 +25,7 @@ test("a group whose nodes are all silent names them, and one that has not begun 
   const [, silent, begins] = buildClusterStatus(
     CONFIG_GROUP,
     { groups, withoutWitness: new Set(), wantedReplicas: new Map() },
-    answers,
+    responses,
   ).groups;
   expect(silent?.outlook).toMatchObject({
     spare: -1,

@@ -99,19 +99,19 @@ export interface Listed {
 export function buildClusterStatus(
   first: ConfigGroupStatus,
   listed: Listed,
-  answers: readonly NodeResponse[],
+  responses: readonly NodeResponse[],
 ): ClusterStatus {
-  const config = firstRow(first, answers);
-  const groups = [config, ...otherRows(listed, answers, config)];
+  const config = firstRow(first, responses);
+  const groups = [config, ...otherRows(listed, responses, config)];
   const { members = [], voters = [] } = first.configuration ?? {};
-  return { groups, nodes: members.map((member) => nodeRow(member, voters, groups, answers)) };
+  return { groups, nodes: members.map((member) => nodeRow(member, voters, groups, responses)) };
 }
 
-function firstRow(first: ConfigGroupStatus, answers: readonly NodeResponse[]): GroupRow {
+function firstRow(first: ConfigGroupStatus, responses: readonly NodeResponse[]): GroupRow {
   const { configuration, leaderId, term, lastIndex, leaderlessMs, progress } = first;
   const members = (configuration?.voters ?? []).toSorted((a, b) => a - b);
   const nodes = members.flatMap((nodeId) =>
-    answers.some((each) => each.nodeId === nodeId && each.report !== null)
+    responses.some((each) => each.nodeId === nodeId && each.report !== null)
       ? [{ nodeId, phase: "running" }]
       : [],
   );
@@ -137,15 +137,15 @@ function firstRow(first: ConfigGroupStatus, answers: readonly NodeResponse[]): G
 
 function otherRows(
   { groups, withoutWitness, wantedReplicas }: Listed,
-  answers: readonly NodeResponse[],
+  responses: readonly NodeResponse[],
   config: GroupRow,
 ): GroupRow[] {
-  const heard = new Set(answers.flatMap(({ nodeId, report }) => (report === null ? [] : nodeId)));
-  const nodes = new Set(answers.map(({ nodeId }) => nodeId));
+  const heard = new Set(responses.flatMap(({ nodeId, report }) => (report === null ? [] : nodeId)));
+  const nodes = new Set(responses.map(({ nodeId }) => nodeId));
   const cluster = { config, nodes, heard, withoutWitness, wantedReplicas };
   const wanted = new Map(groups.map((group) => [group.groupId, group]));
   const found = Map.groupBy(
-    answers.flatMap(({ nodeId, report }) =>
+    responses.flatMap(({ nodeId, report }) =>
       (report?.groups ?? []).map((group) => ({ ...group, nodeId })),
     ),
     ({ groupId }) => groupId,
@@ -220,9 +220,9 @@ function nodeRow(
   { nodeId, host, port }: Member,
   voters: readonly number[],
   groups: readonly GroupRow[],
-  answers: readonly NodeResponse[],
+  responses: readonly NodeResponse[],
 ): NodeRow {
-  const { report, reason } = answers.find((each) => each.nodeId === nodeId) ?? SILENT;
+  const { report, reason } = responses.find((each) => each.nodeId === nodeId) ?? SILENT;
   return {
     nodeId,
     host,

@@ -41,32 +41,32 @@ export async function planTakeOver(
   if (group === undefined) {
     throw new ServerError({ code: "DT_SERVER_GROUP_UNKNOWN", groupId });
   }
-  const refuse = (problem: string): ServerError => refusal(groupId, problem);
+  const reject = (problem: string): ServerError => rejection(groupId, problem);
   if (!group.hasWitness) {
-    throw refuse("it has no witness: dt log recover is for groups with three replicas");
+    throw reject("it has no witness: dt log recover is for groups with three replicas");
   }
   if (group.leaderId !== 0) {
-    throw refuse(`node ${group.leaderId} leads it: replace the other one with dt cluster replace`);
+    throw reject(`node ${group.leaderId} leads it: replace the other one with dt cluster replace`);
   }
   const running = nodes.filter(
     ({ nodeId }) => group.voters.includes(nodeId) && group.nodes.some(runs(nodeId)),
   );
   const [survivor] = running;
   if (survivor === undefined) {
-    throw refuse("none of its nodes answers: start one");
+    throw reject("none of its nodes answers: start one");
   }
   if (running.length > 1) {
     const ids = running.map(({ nodeId }) => nodeId).join(" and ");
-    throw refuse(`nodes ${ids} run: stop the one that is to be given up`);
+    throw reject(`nodes ${ids} run: stop the one that is to be given up`);
   }
-  const [answer] = await askNodes(raft, [survivor], timeoutMs);
-  const own = answer?.report?.groups.find((each) => each.groupId === groupId);
+  const [response] = await askNodes(raft, [survivor], timeoutMs);
+  const own = response?.report?.groups.find((each) => each.groupId === groupId);
   if (own === undefined) {
-    throw refuse(`node ${survivor.nodeId} does not answer any more`);
+    throw reject(`node ${survivor.nodeId} does not answer any more`);
   }
   const { leaderId, lastIndex, lastStampMs, heardCommitIndex } = own;
   if (leaderId !== 0) {
-    throw refuse(`node ${leaderId} leads it, which only does not answer here`);
+    throw reject(`node ${leaderId} leads it, which only does not answer here`);
   }
   return {
     groupId,
@@ -92,7 +92,7 @@ export async function takeOver(
   const isBack = (id: number): boolean => (leaderId === 0 ? nodes.some(runs(id)) : leaderId === id);
   const back = givenUp.find(isBack);
   if (back !== undefined) {
-    throw refusal(groupId, `node ${back} is back: nothing was changed`);
+    throw rejection(groupId, `node ${back} is back: nothing was changed`);
   }
   if (leaderId === 0) {
     const service = await nodeService(raft, survivor, timeoutMs);
@@ -122,7 +122,7 @@ function nextReplica({ nodes }: ClusterStatus, { survivor, givenUp }: TakeOverPl
   return free.toSorted((a, b) => a.groups - b.groups)[0]?.nodeId ?? null;
 }
 
-function refusal(groupId: number, problem: string): ServerError {
+function rejection(groupId: number, problem: string): ServerError {
   return new ServerError({ code: "DT_SERVER_GROUP_INVALID", groupId, problems: [problem] });
 }
 

@@ -199,11 +199,11 @@ async function judge(
 ): Promise<"equal" | "different" | "forgotten" | "silent"> {
   const keys = { after: Buffer.from(after, "latin1"), to: Buffer.from(to, "latin1") };
   try {
-    const answer = await replica.digest({ groupId, isDirectory, revision, count, ...keys });
-    if (answer.digest === "") {
-      return answer.isBehind ? "different" : "forgotten";
+    const response = await replica.digest({ groupId, isDirectory, revision, count, ...keys });
+    if (response.digest === "") {
+      return response.isBehind ? "different" : "forgotten";
     }
-    return answer.digest === digest ? "equal" : "different";
+    return response.digest === digest ? "equal" : "different";
   } catch {
     // The node is down, hangs, or runs an earlier version.
     return "silent";

@@ -197,19 +197,19 @@ export class GroupAdmin {
         throw new ServerError({ code: "DT_SERVER_GROUP_EXISTS", groupId });
       }
       const entry = newEntry(groupId, group, previous);
-      const answers = await this.#askNodes();
-      const isRunning = answers.some(({ report }) =>
+      const responses = await this.#askNodes();
+      const isRunning = responses.some(({ report }) =>
         report?.groups.some((each) => each.groupId === groupId),
       );
       if (mayLookAgain && before === null && isRunning) {
         await sleep(PAUSE_MS);
         continue;
       }
-      if (isEnding(groupId, before, answers) && performance.now() < endMs) {
+      if (isEnding(groupId, before, responses) && performance.now() < endMs) {
         await sleep(PAUSE_MS);
         continue;
       }
-      checkNewGroup({ groupId, ...entry }, before, answers);
+      checkNewGroup({ groupId, ...entry }, before, responses);
       await this.#createWitness(groupId, entry);
       const revision = await this.#store(groupId, entry, before?.revision ?? 0);
       if (revision !== null) {
@@ -221,10 +221,10 @@ export class GroupAdmin {
 
   /** As `add`, for many groups that get ids of their own, and with few requests. When it rejects, some may have been added. */
   async addAll(groups: readonly NewGroup[]): Promise<ListedGroup[]> {
-    const answers = await this.#askNodes();
+    const responses = await this.#askNodes();
     const firstId = await this.#freeId();
     groups.forEach((group, at) =>
-      checkNewGroup({ ...group, groupId: firstId + at }, null, answers),
+      checkNewGroup({ ...group, groupId: firstId + at }, null, responses),
     );
     return Promise.all(
       groups.map(async (group, at): Promise<ListedGroup> => {

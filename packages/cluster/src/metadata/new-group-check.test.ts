@@ -6,7 +6,7 @@ import { isEnding, problemsOf } from "./new-group-check.ts";
 
 const WANTED = { groupId: 2, kind: "tree", members: [1, 2] };
 
-function answer(nodeId: number, groupIds: readonly number[] = [], revision = 10): NodeResponse {
+function response(nodeId: number, groupIds: readonly number[] = [], revision = 10): NodeResponse {
   const groups = groupIds.map((groupId) => ({ groupId }) as ReportedGroup);
   const report = {
     nodeId,
@@ -33,24 +33,24 @@ function removed(members: readonly number[]): ListedGroup {
 }
 
 it("lets a group begin whose members answer and know its kind", () => {
-  expect(problemsOf(WANTED, null, [answer(1), answer(2, [3]), silent(3)])).toEqual([]);
+  expect(problemsOf(WANTED, null, [response(1), response(2, [3]), silent(3)])).toEqual([]);
   expect(
-    problemsOf({ ...WANTED, kind: "counter", members: [1, 2, 9] }, null, [answer(1), silent(2)]),
+    problemsOf({ ...WANTED, kind: "counter", members: [1, 2, 9] }, null, [response(1), silent(2)]),
   ).toEqual([
     "node 2 does not answer (DT_RPC_CONNECT)",
     "node 9 is no member of the cluster",
     "node 1 knows no kind counter, only tree",
   ]);
-  expect(problemsOf({ ...WANTED, kind: "counter" }, null, [answer(1), answer(2)])).toEqual([
+  expect(problemsOf({ ...WANTED, kind: "counter" }, null, [response(1), response(2)])).toEqual([
     "nodes 1, 2 know no kind counter, only tree",
   ]);
 });
 
 it("gives an id again only when those that may have the earlier group cannot lead it", () => {
-  const others = [answer(1), answer(2)];
+  const others = [response(1), response(2)];
   const three = removed([1, 2, 3]);
-  const late = [silent(3), answer(3, [], 9), answer(3, [2])];
-  for (const third of [answer(3), ...late]) {
+  const late = [silent(3), response(3, [], 9), response(3, [2])];
+  for (const third of [response(3), ...late]) {
     expect(problemsOf(WANTED, three, [...others, third])).toEqual([]);
   }
   const mayHave = ["node 3 may still have the earlier group 2: take another id"];
@@ -59,16 +59,16 @@ it("gives an id again only when those that may have the earlier group cannot lea
     expect(problemsOf(WANTED, three, [...others, third, silent(4)])).toHaveLength(2);
   }
   // After a restore the directory may not know of it.
-  expect(problemsOf(WANTED, null, [...others, answer(3, [2])])).toEqual(mayHave);
+  expect(problemsOf(WANTED, null, [...others, response(3, [2])])).toEqual(mayHave);
 });
 
 it("waits for nodes that delete the earlier group, and not for those that do not answer", () => {
   const three = removed([1, 2, 3]);
-  expect(isEnding(2, three, [answer(1), answer(2), answer(3)])).toBe(false);
-  expect(isEnding(2, three, [answer(1), answer(2), silent(3)])).toBe(false);
-  expect(isEnding(2, three, [answer(1), answer(2), answer(3, [2])])).toBe(true);
-  expect(isEnding(2, three, [answer(1), answer(2, [], 9), answer(3, [2])])).toBe(true);
-  expect(isEnding(2, three, [answer(1), answer(2, [2]), silent(3)])).toBe(true);
-  expect(isEnding(2, three, [answer(1), silent(2), silent(3)])).toBe(false);
-  expect(isEnding(2, null, [answer(1, [2])])).toBe(false);
+  expect(isEnding(2, three, [response(1), response(2), response(3)])).toBe(false);
+  expect(isEnding(2, three, [response(1), response(2), silent(3)])).toBe(false);
+  expect(isEnding(2, three, [response(1), response(2), response(3, [2])])).toBe(true);
+  expect(isEnding(2, three, [response(1), response(2, [], 9), response(3, [2])])).toBe(true);
+  expect(isEnding(2, three, [response(1), response(2, [2]), silent(3)])).toBe(true);
+  expect(isEnding(2, three, [response(1), silent(2), silent(3)])).toBe(false);
+  expect(isEnding(2, null, [response(1, [2])])).toBe(false);
 });

@@ -18,19 +18,19 @@ export interface WantedGroup {
 export function problemsOf(
   { groupId, kind, members }: WantedGroup,
   before: ListedGroup | null,
-  answers: readonly NodeResponse[],
+  responses: readonly NodeResponse[],
 ): string[] {
   const problems: string[] = [];
   /** Of the members that lack this one: by the kinds that they know. */
   const lacking = new Map<string, number[]>();
   for (const nodeId of members) {
-    const answer = answers.find((each) => each.nodeId === nodeId);
-    if (answer === undefined) {
+    const response = responses.find((each) => each.nodeId === nodeId);
+    if (response === undefined) {
       problems.push(`node ${nodeId} is no member of the cluster`);
-    } else if (answer.report === null) {
-      problems.push(`node ${nodeId} does not answer (${answer.reason})`);
-    } else if (!answer.report.kinds.includes(kind)) {
-      const known = answer.report.kinds.join(", ");
+    } else if (response.report === null) {
+      problems.push(`node ${nodeId} does not answer (${response.reason})`);
+    } else if (!response.report.kinds.includes(kind)) {
+      const known = response.report.kinds.join(", ");
       lacking.set(known, [...(lacking.get(known) ?? []), nodeId]);
     }
   }
@@ -38,7 +38,7 @@ export function problemsOf(
     const who = ids.length === 1 ? `node ${ids[0]} knows` : `nodes ${ids.join(", ")} know`;
     problems.push(`${who} no kind ${kind}, only ${known}`);
   }
-  const late = lateNodes(groupId, before, answers);
+  const late = lateNodes(groupId, before, responses);
   if (late.length > maxLate(before)) {
     for (const { nodeId } of late) {
       problems.push(`node ${nodeId} may still have the earlier group ${groupId}: take another id`);
@@ -54,9 +54,9 @@ export function problemsOf(
 export function isEnding(
   groupId: number,
   before: ListedGroup | null,
-  answers: readonly NodeResponse[],
+  responses: readonly NodeResponse[],
 ): boolean {
-  const late = lateNodes(groupId, before, answers);
+  const late = lateNodes(groupId, before, responses);
   const silent = late.filter(({ report }) => report === null);
   return before !== null && late.length > silent.length && silent.length <= maxLate(before);
 }
@@ -64,9 +64,9 @@ export function isEnding(
 function lateNodes(
   groupId: number,
   before: ListedGroup | null,
-  answers: readonly NodeResponse[],
+  responses: readonly NodeResponse[],
 ): NodeResponse[] {
-  return answers.filter(({ report }) => mayHave(groupId, report, before?.revision ?? 0));
+  return responses.filter(({ report }) => mayHave(groupId, report, before?.revision ?? 0));
 }
 
 function mayHave(groupId: number, report: NodeResponse["report"], revision: number): boolean {
@@ -92,9 +92,9 @@ function maxLate(before: ListedGroup | null): number {
 export function hasBegun(
   groupId: number,
   { members, founders = [], incarnation }: GroupEntry,
-  answers: readonly NodeResponse[],
+  responses: readonly NodeResponse[],
 ): boolean {
-  const groups = answers.flatMap(({ report }) => report?.groups ?? []);
+  const groups = responses.flatMap(({ report }) => report?.groups ?? []);
   return (
     !areSameNodes(members, founders) ||
     groups.some(
@@ -107,9 +107,9 @@ export function hasBegun(
 export function checkNewGroup(
   wanted: WantedGroup,
   before: ListedGroup | null,
-  answers: readonly NodeResponse[],
+  responses: readonly NodeResponse[],
 ): void {
-  const problems = problemsOf(wanted, before, answers);
+  const problems = problemsOf(wanted, before, responses);
   if (problems.length > 0) {
     throw new ServerError({ code: "DT_SERVER_GROUP_INVALID", groupId: wanted.groupId, problems });
   }

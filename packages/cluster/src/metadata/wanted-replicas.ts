@@ -3,7 +3,7 @@ import { ServerError } from "../errors.ts";
 import { decodeGroupEntry, groupIdOf, GROUPS, type GroupEntry } from "./group-entry.ts";
 import { COORDINATOR_KIND, PARTITION_KIND, FLAT_KIND, TOPICS } from "./names.ts";
 
-type Directory = KvStateMachine["directory"];
+type Metadata = KvStateMachine["directory"];
 
 /** The wanted replica count of every group and topic that is created without one. */
 export const DEFAULT_REPLICAS = 3;
@@ -95,16 +95,16 @@ function replicasOfTopic(entry: Buffer): number | null {
 
 /** `wantedReplicas` for a local copy of the cluster metadata. A caller that has decoded its groups passes them. */
 export function wantedReplicasIn(
-  directory: Directory,
-  groups: readonly StoredGroup[] = decodeGroups(directory),
+  metadata: Metadata,
+  groups: readonly StoredGroup[] = decodeGroups(metadata),
 ): ReadonlyMap<number, number> {
-  const topics = groups.some(needsTopicCount) ? [...valuesIn(directory, TOPICS)] : [];
+  const topics = groups.some(needsTopicCount) ? [...valuesIn(metadata, TOPICS)] : [];
   const values = topics.map((topic) => ({ key: topic.key, value: topic.copyValue() }));
   return wantedReplicas(groups, topicCounts(values));
 }
 
-function decodeGroups(directory: Directory): StoredGroup[] {
-  return Array.from(valuesIn(directory, GROUPS), (value) => {
+function decodeGroups(metadata: Metadata): StoredGroup[] {
+  return Array.from(valuesIn(metadata, GROUPS), (value) => {
     const groupId = groupIdOf(value.key) ?? 0;
     return { groupId, entry: decodeGroupEntry(groupId, value.copyValue()) };
   });

@@ -120,8 +120,8 @@ export class DiskGuard {
     const others = new Map(
       led.flatMap((group) => this.#othersOf(group)).map((member) => [member.nodeId, member]),
     );
-    const answers = await askNodes(this.#client.raft, [...others.values()], ASK_MS);
-    const free = answers.filter(({ report }) => report !== null && !report.lacksSpace);
+    const responses = await askNodes(this.#client.raft, [...others.values()], ASK_MS);
+    const free = responses.filter(({ report }) => report !== null && !report.lacksSpace);
     await Promise.all(
       led.map(async (group) => {
         const ids = this.#othersOf(group).map(({ nodeId }) => nodeId);

@@ -213,8 +213,8 @@ class NodeHost {
       onApplied: () => onApplied(),
     });
     const commands = raft.commands(CONFIG_GROUP_ID);
-    const rights = new LocalAcl(stateMachine);
-    guard.follow(rights);
+    const acl = new LocalAcl(stateMachine);
+    guard.follow(acl);
     const hasSpace = (): boolean => space.hasSpace;
     addKvCommands(commands, group, stateMachine, { guard, hasSpace, joinPuts: true });
     addDirectoryCommands(commands, group, stateMachine);
@@ -243,7 +243,7 @@ class NodeHost {
     const drain = new Drain(raft);
     addReportService(commands, { nodeId, reconciler, kinds, drain, check, space, underReplicated });
     addWitnessService(commands, group, stateMachine);
-    addAclService(commands, { group, rights, security, logger: node.loggerFor("audit") });
+    addAclService(commands, { group, acl, security, logger: node.loggerFor("audit") });
     return { ...node, configGroup: group, configState: stateMachine, underReplicated };
   }
 

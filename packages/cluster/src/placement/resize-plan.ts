@@ -1,4 +1,4 @@
-import { isHeard } from "../admin/admin-errors.ts";
+import { isReachable } from "../admin/admin-errors.ts";
 import type { ClusterStatus, GroupRow } from "../admin/cluster-status.ts";
 import { areSameNodes } from "../groups/next-members.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
@@ -61,7 +61,7 @@ class Planner {
     this.#placing = placing;
     this.#nodes = new Set(nodes.map(({ nodeId }) => nodeId));
     this.#available = nodes
-      .filter((node) => isHeard(node) && !node.isDrained)
+      .filter((node) => isReachable(node) && !node.isDrained)
       .map(({ nodeId }) => nodeId);
     this.#placed = new Map(
       toPlaced(groups).map((group) => [group.groupId, { ...group, isFixed: true }]),
