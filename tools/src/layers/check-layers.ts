@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { checkCycles } from "./check-cycles.ts";
 import { checkManifests } from "./check-manifests.ts";
 import { checkSource } from "./check-source.ts";
-import { IMPORT_TABLE, WORKSPACES_WITH_CYCLES, type ImportTable } from "./import-table.ts";
+import { IMPORT_TABLE, type ImportTable } from "./import-table.ts";
 import { readSourceFacts, type ImportSite } from "./source-facts.ts";
 import type { Violation } from "./violation.ts";
 import { readWorkspaces } from "./workspace.ts";
@@ -27,9 +27,7 @@ export function checkLayers(root: string, table: ImportTable = IMPORT_TABLE): La
       graph.set(`${workspace.dir}/${path}`, facts.imports);
     }
     sourceCount += graph.size;
-    if (!WORKSPACES_WITH_CYCLES.includes(workspace.dir)) {
-      violations.push(...checkCycles(graph));
-    }
+    violations.push(...checkCycles(graph));
   }
   return { sourceCount, violations };
 }

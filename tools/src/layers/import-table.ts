@@ -45,6 +45,3 @@ export const IMPORT_TABLE: ImportTable = {
   "kv-etcd": { imports: ["kv"] },
   "mq-kafka": { imports: ["codec", "rpc", "raft", "mq"] },
 };
-
-/** These still have import cycles and are exempt from that check. Remove one when its cycles are gone; add none. */
-export const WORKSPACES_WITH_CYCLES: readonly string[] = ["apps/cli", "apps/console"];
