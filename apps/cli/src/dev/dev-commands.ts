@@ -1,5 +1,5 @@
 import { describeExit, formatAddress, type Cluster, type ClusterNode } from "@dt/server";
-import { CliError, usageError } from "../cli-error.ts";
+import { type CliError, usageError } from "../cli-error.ts";
 import { parseNodeId } from "../arguments.ts";
 import { formatTable } from "../output.ts";
 
