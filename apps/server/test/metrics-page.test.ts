@@ -12,7 +12,6 @@ import {
   tokenCredentials,
   tokenDigest,
 } from "@dt/rpc";
-import { generate } from "selfsigned";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { waitFor } from "./e2e/wait-for.ts";
 import {
@@ -25,11 +24,11 @@ import {
   type MonitoredNode,
 } from "./monitored-nodes.ts";
 import { readSeries } from "./series.ts";
+import { selfSignedCertificate } from "./certificate.ts";
 
 const DOCS = new URL("../../../../docs/", import.meta.url);
 const TOKEN = "a-long-random-token";
 const PASSWORD = "correct horse";
-const DAY_MS = 86_400_000;
 
 const ends: (() => void | Promise<void>)[] = [];
 const atEnd: AtEnd = (end) => void ends.unshift(end);
@@ -51,15 +50,7 @@ function basic(user: string, password: string): string {
 /** Two nodes with TLS and logins that have elected a leader, refused something, and taken a snapshot. */
 beforeAll(async () => {
   const directory = scratch(atEnd);
-  const { cert, private: key } = await generate([{ name: "commonName", value: "localhost" }], {
-    keyType: "ec",
-    algorithm: "sha256",
-    notBeforeDate: new Date(Date.now() - DAY_MS),
-    extensions: [
-      { name: "basicConstraints", cA: true },
-      { name: "subjectAltName", altNames: [{ type: 7, ip: "127.0.0.1" }] },
-    ],
-  });
+  const { cert, key } = await selfSignedCertificate();
   ca = cert;
   usersFile = join(directory, "users");
   const files = {

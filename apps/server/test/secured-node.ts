@@ -4,11 +4,9 @@ import { ClusterAcl } from "@dt/cluster";
 import { RaftClient } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
 import { makeScramSecret, scramCredentials } from "@dt/rpc";
-import { generate } from "selfsigned";
 import { waitFor } from "./e2e/wait-for.ts";
 import { scratch, startNodes, type AtEnd } from "./monitored-nodes.ts";
-
-const DAY_MS = 86_400_000;
+import { selfSignedCertificate } from "./certificate.ts";
 
 /** A node with logins, with rights switched on, and with a port for other clients. */
 export interface SecuredNode {
@@ -33,21 +31,7 @@ export async function startSecured(
   const lines = await Promise.all(
     names.map(async (name) => `${name} ${await makeScramSecret(name, { iterations: 4096 })}\n`),
   );
-  const { cert, private: key } = await generate([{ name: "commonName", value: "localhost" }], {
-    keyType: "ec",
-    algorithm: "sha256",
-    notBeforeDate: new Date(Date.now() - DAY_MS),
-    extensions: [
-      { name: "basicConstraints", cA: true },
-      {
-        name: "subjectAltName",
-        altNames: [
-          { type: 7, ip: "127.0.0.1" },
-          { type: 2, value: "localhost" },
-        ],
-      },
-    ],
-  });
+  const { cert, key } = await selfSignedCertificate();
   const files = { users: lines.join(""), password: "node", "node.crt": cert, "node.key": key };
   for (const [name, content] of Object.entries(files)) {
     writeFileSync(join(directory, name), content);

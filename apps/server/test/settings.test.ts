@@ -1,15 +1,12 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { KvClient, openSettings } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
 import { CONFIG_GROUP_ID, startCluster } from "../src/index.ts";
+import { scratchDirectory } from "./e2e/scratch.ts";
 
 it("settings take a schema of zod, with its types, defaults and messages", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "dt-settings-"));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  const directory = scratchDirectory();
   const cluster = await startCluster({ directory, nodeCount: 1 });
   onTestFinished(() => cluster.close());
   const client = new RaftClient({ endpoints: cluster.nodes });

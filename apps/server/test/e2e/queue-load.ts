@@ -1,6 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
@@ -16,8 +15,8 @@ import {
   type Shares,
 } from "@dt/mq";
 import { RaftError, type RaftClient } from "@dt/raft";
-import { onTestFinished } from "vitest";
 import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
+import { scratchDirectory } from "./scratch.ts";
 
 const CHECKER = fileURLToPath(
   new URL("../../../../../tools/dist/src/queue-histories/main.js", import.meta.url),
@@ -42,8 +41,7 @@ class History {
 
   /** Prints the problems; throws when there are any. */
   check(): string {
-    const directory = mkdtempSync(join(tmpdir(), "dt-queue-"));
-    onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+    const directory = scratchDirectory();
     const file = join(directory, "history.jsonl");
     writeFileSync(file, this.lines.join("\n"));
     return execFileSync(process.execPath, [CHECKER, file], { encoding: "utf8" });
