@@ -1,3 +1,4 @@
+import { OptionChecker } from "@dt/codec/internal";
 import type { StoredRun } from "./delivery.ts";
 import type { RejectionCode } from "./rejection.ts";
 
@@ -100,3 +101,8 @@ function describe(fault: MqFault): string {
       return fault.reason;
   }
 }
+
+/** Throws DT_MQ_OPTIONS. */
+export const checker: OptionChecker = new OptionChecker(
+  (problems) => new MqError({ code: "DT_MQ_OPTIONS", problems }),
+);

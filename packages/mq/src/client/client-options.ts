@@ -1,6 +1,7 @@
+import { is } from "@dt/codec/internal";
 import type { BatchCodec } from "../batch/compression.ts";
 import type { MqChannel } from "./channel.ts";
-import { checkIntegers, rejectProblems, withDefaults } from "./check-options.ts";
+import { resolveOptions } from "./check-options.ts";
 
 export interface MqClientOptions {
   /** The group that keeps the topics. Default 1, that of a `dt` cluster. */
@@ -11,22 +12,17 @@ export interface MqClientOptions {
 
 const DEFAULTS: Required<MqClientOptions> = { groupId: 1, codecs: [] };
 
+const RULES = {
+  groupId: is.integer(0, 0xffff_ffff),
+  codecs: is.arrayOf(is.matching("{ id, name, compress, decompress } with an id of 1..4", isCodec)),
+};
+
 /** Throws DT_MQ_OPTIONS with every problem. */
 export function resolveClientOptions(
   channel: MqChannel,
   input: MqClientOptions,
 ): Required<MqClientOptions> {
-  const problems: string[] = [];
-  if (typeof channel?.call !== "function") {
-    problems.push("channel: has no call(), as the RaftClient of @dt/raft does");
-  }
-  const options = withDefaults(input, DEFAULTS, problems);
-  checkIntegers(options, { groupId: [0, 0xffff_ffff] }, problems);
-  if (!(Array.isArray(options.codecs) && options.codecs.every(isCodec))) {
-    problems.push("codecs: is not an array of { id, name, compress, decompress } with ids 1..4");
-  }
-  rejectProblems(problems);
-  return options;
+  return resolveOptions(input, DEFAULTS, RULES, { channel });
 }
 
 /** A client that only reads or only writes needs one of the two functions. */

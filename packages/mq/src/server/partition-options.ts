@@ -1,4 +1,5 @@
-import { MqError } from "../errors.ts";
+import { is } from "@dt/codec/internal";
+import { checker } from "../errors.ts";
 
 /** What a topic says of its partitions. */
 export interface PartitionOptions {
@@ -17,27 +18,13 @@ export const DEFAULT_PARTITION_OPTIONS: PartitionOptions = Object.freeze({
 });
 
 /** Smallest and largest of each; where null is allowed, it stands for no limit. */
-const RANGES = {
-  maxBatchBytes: { min: 1024, max: 8 << 20, mayBeNull: false },
-  retentionMs: { min: 1000, max: Number.MAX_SAFE_INTEGER, mayBeNull: true },
-  retentionBytes: { min: 1 << 20, max: Number.MAX_SAFE_INTEGER, mayBeNull: true },
-} as const satisfies Record<keyof PartitionOptions, object>;
+const RULES = {
+  maxBatchBytes: is.integer(1024, 8 << 20),
+  retentionMs: is.nullable(is.integer(1000)),
+  retentionBytes: is.nullable(is.integer(1 << 20)),
+};
 
 /** Throws DT_MQ_OPTIONS with every problem. */
 export function resolvePartitionOptions(input: Partial<PartitionOptions>): PartitionOptions {
-  const options = { ...DEFAULT_PARTITION_OPTIONS, ...input };
-  const problems = Object.keys(options)
-    .filter((name) => !Object.hasOwn(RANGES, name))
-    .map((name) => `${name}: unknown option`);
-  for (const [name, { min, max, mayBeNull }] of Object.entries(RANGES)) {
-    const value = options[name as keyof PartitionOptions];
-    const isInRange = Number.isSafeInteger(value) && Number(value) >= min && Number(value) <= max;
-    if (!isInRange && !(mayBeNull && value === null)) {
-      problems.push(`${name}: ${String(value)} is not an integer within ${min}..${max}`);
-    }
-  }
-  if (problems.length > 0) {
-    throw new MqError({ code: "DT_MQ_OPTIONS", problems });
-  }
-  return Object.freeze(options);
+  return checker.resolve(input ?? {}, DEFAULT_PARTITION_OPTIONS, RULES);
 }

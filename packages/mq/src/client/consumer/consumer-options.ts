@@ -1,12 +1,6 @@
+import { is } from "@dt/codec/internal";
 import type { SeekTarget } from "../../command/find.ts";
-import {
-  checkFunction,
-  checkTopics,
-  isCount,
-  isSeekTarget,
-  rejectProblems,
-  withDefaults,
-} from "../check-options.ts";
+import { FETCH_BYTES, isSeekTarget, resolveOptions } from "../check-options.ts";
 import { warnOfOutage } from "../outage.ts";
 
 export interface ConsumerOptions {
@@ -38,25 +32,19 @@ const DEFAULTS: ResolvedConsumerOptions = {
   onError: warnOfOutage,
 };
 
+const RULES = {
+  from: is.matching("earliest, latest, { offset } or { timestampMs }", isSeekTarget),
+  partitions: is.nullable(is.arrayOf(is.integer(0))),
+  fetchBytes: FETCH_BYTES,
+  onError: is.func,
+};
+
 /** Throws DT_MQ_OPTIONS with every problem. */
 export function resolveConsumerOptions(
   topics: readonly string[],
   input: ConsumerOptions,
 ): ResolvedConsumerOptions {
-  const problems: string[] = [];
-  const options = withDefaults(input, DEFAULTS, problems);
-  const { from, partitions, fetchBytes } = options;
-  checkTopics(topics, problems);
-  if (!isSeekTarget(from)) {
-    problems.push("from: is none of earliest, latest, { offset }, { timestampMs }");
-  }
-  if (partitions !== null && !(Array.isArray(partitions) && partitions.every(isCount))) {
-    problems.push("partitions: not all of them are numbers of partitions");
-  }
-  if (!isCount(fetchBytes) || fetchBytes < 1 || fetchBytes > 0x4000_0000) {
-    problems.push(`fetchBytes: ${String(fetchBytes)} is not an integer within 1..2^30`);
-  }
-  checkFunction("onError", options.onError, problems);
-  rejectProblems(problems);
+  const options = resolveOptions(input, DEFAULTS, RULES, { topics });
+  const { from, partitions } = options;
   return { ...options, from: structuredClone(from), partitions: partitions?.slice() ?? null };
 }

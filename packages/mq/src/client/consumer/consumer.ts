@@ -5,7 +5,7 @@ import { MqCommand } from "../../command/numbers.ts";
 import { decodeOffset } from "../../command/offset.ts";
 import { MqError } from "../../errors.ts";
 import type { MqChannel } from "../channel.ts";
-import { checkFunction, rejectProblems, withDefaults } from "../check-options.ts";
+import { resolveOptions } from "../check-options.ts";
 import {
   resolveConsumerOptions,
   type ConsumerOptions,
@@ -108,10 +108,7 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
     handle: (message: ReceivedMessage) => Promise<void> | void,
     options: Readonly<Record<string, never>> = {},
   ): Promise<void> {
-    const problems: string[] = [];
-    checkFunction("handler", handle, problems);
-    withDefaults(options, {}, problems);
-    rejectProblems(problems);
+    resolveOptions(options, {}, {}, { handler: handle });
     for await (const run of this.#runs()) {
       for (const message of run.messages) {
         if (run.isOver) {

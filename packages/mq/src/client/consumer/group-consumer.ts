@@ -1,6 +1,7 @@
 // Hot path: per message. Bench: apps/bench mq.
 import { AsyncLocalStorage } from "node:async_hooks";
 import { randomUUID } from "node:crypto";
+import { is } from "@dt/codec/internal";
 import { RaftError } from "@dt/raft";
 import type { BatchCodecs } from "../../batch/compression.ts";
 import { encodeFind, type SeekTarget } from "../../command/find.ts";
@@ -17,7 +18,7 @@ import {
   type Shares,
 } from "../../group/group-request.ts";
 import type { ChannelCallOptions, MqChannel } from "../channel.ts";
-import { checkFunction, rejectProblems, withDefaults } from "../check-options.ts";
+import { resolveOptions } from "../check-options.ts";
 import { Fetcher } from "./fetcher.ts";
 import { resolveGroupOptions, type GroupConsumerOptions } from "./group-options.ts";
 import { AssignedPartition } from "./assigned-partition.ts";
@@ -162,13 +163,13 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     handle: (message: ReceivedMessage) => Promise<void> | void,
     options: RunOptions = {},
   ): Promise<void> {
-    const problems: string[] = [];
-    checkFunction("handler", handle, problems);
-    const { concurrency } = withDefaults(options, { concurrency: 1 }, problems);
-    if (!(Number.isFinite(concurrency) && concurrency >= 0)) {
-      problems.push(`concurrency: ${String(concurrency)} is not a positive integer`);
-    }
-    rejectProblems(problems);
+    const rules = {
+      concurrency: is.matching(
+        "a finite number of 0 or more",
+        (count: number) => Number.isFinite(count) && count >= 0,
+      ),
+    };
+    const { concurrency } = resolveOptions(options, { concurrency: 1 }, rules, { handler: handle });
     this.#runCalls++;
     try {
       await handling.run(this, () => this.#run(handle, concurrency));

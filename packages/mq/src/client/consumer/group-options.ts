@@ -1,12 +1,6 @@
+import { is } from "@dt/codec/internal";
 import type { SeekTarget } from "../../command/find.ts";
-import {
-  checkFunction,
-  checkIntegers,
-  checkTopics,
-  isSeekTarget,
-  rejectProblems,
-  withDefaults,
-} from "../check-options.ts";
+import { FETCH_BYTES, isSeekTarget, resolveOptions, SHORT_STRING } from "../check-options.ts";
 import { warnOfOutage } from "../outage.ts";
 
 export interface GroupConsumerOptions {
@@ -48,12 +42,19 @@ const DEFAULTS: Required<GroupConsumerOptions> = {
   onError: warnOfOutage,
 };
 
-const RANGES = {
-  sessionTimeoutMs: [100, 3_600_000],
-  commitEveryMs: [0, 3_600_000],
-  forgetAfterMs: [1, Number.MAX_SAFE_INTEGER],
-  fetchBytes: [1, 0x4000_0000],
-} as const;
+const RULES = {
+  from: is.matching(
+    "earliest, latest or { timestampMs }",
+    (from: object) => isSeekTarget(from) && !("offset" in Object(from)),
+  ),
+  instanceId: SHORT_STRING,
+  clientId: SHORT_STRING,
+  sessionTimeoutMs: is.integer(100, 3_600_000),
+  commitEveryMs: is.integer(0, 3_600_000),
+  forgetAfterMs: is.integer(1),
+  fetchBytes: FETCH_BYTES,
+  onError: is.func,
+};
 
 /** Throws DT_MQ_OPTIONS with every problem. */
 export function resolveGroupOptions(
@@ -61,23 +62,6 @@ export function resolveGroupOptions(
   topics: readonly string[],
   input: GroupConsumerOptions,
 ): Required<GroupConsumerOptions> {
-  const problems: string[] = [];
-  const options = withDefaults(input, DEFAULTS, problems);
-  if (typeof group !== "string" || group === "" || group.length > 249) {
-    problems.push("group: 1 to 249 characters");
-  }
-  checkTopics(topics, problems);
-  const { from } = options;
-  if (!isSeekTarget(from) || (typeof from === "object" && "offset" in from)) {
-    problems.push("from: is none of earliest, latest, { timestampMs }");
-  }
-  for (const name of ["instanceId", "clientId"] as const) {
-    if (typeof options[name] !== "string" || options[name].length > 249) {
-      problems.push(`${name}: no text of up to 249 characters`);
-    }
-  }
-  checkIntegers(options, RANGES, problems);
-  checkFunction("onError", options.onError, problems);
-  rejectProblems(problems);
-  return { ...options, from: structuredClone(from) };
+  const options = resolveOptions(input, DEFAULTS, RULES, { group, topics });
+  return { ...options, from: structuredClone(options.from) };
 }

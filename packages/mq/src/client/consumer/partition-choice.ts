@@ -1,5 +1,7 @@
+import { is } from "@dt/codec/internal";
 import type { SeekTarget } from "../../command/find.ts";
-import { isCount, isSeekTarget, rejectProblems, withDefaults } from "../check-options.ts";
+import { isSeekTarget, resolveOptions } from "../check-options.ts";
+import { checker } from "../../errors.ts";
 import { ReceivedMessage } from "./received-message.ts";
 
 /** Which partitions a call is about. Default: all of the consumer. */
@@ -14,6 +16,7 @@ const ALL: Readonly<Record<"topic" | "partition" | "offset", unknown>> = {
   partition: undefined,
   offset: undefined,
 };
+const RULES = { topic: is.string, partition: is.integer(0) };
 
 export function isChosen(
   part: { readonly topic: string; readonly partition: number },
@@ -27,18 +30,9 @@ export function isChosen(
 
 /** Throws DT_MQ_OPTIONS: a misspelt choice would select every partition. */
 export function checkChoice(choice: PartitionChoice): void {
-  if (choice instanceof ReceivedMessage) {
-    return;
+  if (!(choice instanceof ReceivedMessage)) {
+    resolveOptions(choice, ALL, RULES);
   }
-  const problems: string[] = [];
-  const { topic, partition } = withDefaults(choice, ALL, problems);
-  if (topic !== undefined && typeof topic !== "string") {
-    problems.push("topic: is not a string");
-  }
-  if (partition !== undefined && !isCount(partition)) {
-    problems.push("partition: is not a partition number");
-  }
-  rejectProblems(problems);
 }
 
 /** Throws DT_MQ_OPTIONS. The target may be a message or a position, which names its partition, if `choice` agrees with it. */
@@ -52,7 +46,7 @@ export function checkSeek(
   }
   const { topic, partition, ...place } = Object(to) as PartitionChoice;
   if (!isSeekTarget(place)) {
-    rejectProblems(["to: is none of earliest, latest, { offset }, { timestampMs }"]);
+    checker.reject(["to: is none of earliest, latest, { offset }, { timestampMs }"]);
   }
   const isOtherTopic = topic !== undefined && topic !== (choice.topic ?? topic);
   if (
@@ -60,6 +54,6 @@ export function checkSeek(
       ? topic !== choice.topic
       : partition !== choice.partition || isOtherTopic
   ) {
-    rejectProblems(["to: topic and partition belong in the next argument"]);
+    checker.reject(["to: topic and partition belong in the next argument"]);
   }
 }

@@ -1,5 +1,6 @@
+import { is } from "@dt/codec/internal";
 import type { BatchCodecs } from "../../batch/compression.ts";
-import { checkIntegers, rejectProblems, withDefaults } from "../check-options.ts";
+import { resolveOptions } from "../check-options.ts";
 import type { ResolvedProducerOptions } from "./producer-parts.ts";
 
 export interface ProducerOptions {
@@ -34,29 +35,21 @@ const DEFAULTS: Required<ProducerOptions> = {
 
 const MAX_MS = 0x7fff_ffff;
 /** Smallest and largest of each number. */
-const RANGES = {
-  lingerMs: [0, MAX_MS],
-  batchBytes: [1024, 1 << 30],
-  maxBufferedBytes: [1024, Number.MAX_SAFE_INTEGER],
-  timeoutMs: [1, MAX_MS],
-} as const;
+const RULES = {
+  lingerMs: is.integer(0, MAX_MS),
+  batchBytes: is.integer(1024, 1 << 30),
+  maxBufferedBytes: is.integer(1024),
+  timeoutMs: is.integer(1, MAX_MS),
+  idempotent: is.boolean,
+};
 
 /** Throws DT_MQ_OPTIONS with every problem. */
 export function resolveProducerOptions(
   input: ProducerOptions,
   codecs: BatchCodecs,
 ): ResolvedProducerOptions & { readonly timeoutMs: number } {
-  const problems: string[] = [];
-  const options = withDefaults(input, DEFAULTS, problems);
-  checkIntegers(options, RANGES, problems);
-  if (typeof options.idempotent !== "boolean") {
-    problems.push(`idempotent: ${String(options.idempotent)} is not a boolean`);
-  }
+  const compression = is.oneOf("none", ...codecs.names);
+  const options = resolveOptions(input, DEFAULTS, { ...RULES, compression });
   const codec = options.compression === "none" ? null : codecs.named(options.compression);
-  if (codec === null && options.compression !== "none") {
-    const known = ["none", ...codecs.names].join(", ");
-    problems.push(`compression: ${String(options.compression)} is none of ${known}`);
-  }
-  rejectProblems(problems);
   return Object.freeze({ ...options, codec });
 }

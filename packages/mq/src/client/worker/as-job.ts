@@ -1,6 +1,7 @@
+import { is } from "@dt/codec/internal";
 import { JobHeader } from "../../batch/job-headers.ts";
 import { MAX_PAUSE_MS } from "../../command/work.ts";
-import { checkIntegers, rejectProblems, withDefaults } from "../check-options.ts";
+import { resolveOptions } from "../check-options.ts";
 import {
   checkMessage,
   isBytesInput,
@@ -25,30 +26,26 @@ const DEFAULTS: { readonly [K in keyof JobOptions]-?: Required<JobOptions>[K] | 
   id: null,
 };
 
+const HEADER = is.nullable(is.matching("a string", isBytesInput));
+const RULES = { delayMs: is.nullable(is.integer(0, MAX_PAUSE_MS)), tag: HEADER, id: HEADER };
+
 /** The message with headers that say it. Throws DT_MQ_OPTIONS. */
 export function asJob(input: MessageInput, options: JobOptions): Message {
   const error = checkMessage(input);
   if (error !== null) {
     throw error;
   }
-  const problems: string[] = [];
-  const { delayMs, tag, id } = withDefaults(options, DEFAULTS, problems);
+  const { delayMs, tag, id } = resolveOptions(options, DEFAULTS, RULES);
   const headers: Record<string, string> = {};
   if (delayMs !== null) {
-    checkIntegers({ delayMs }, { delayMs: [0, MAX_PAUSE_MS] }, problems);
-    headers[JobHeader.deliverAt] = String(Date.now() + Number(delayMs));
+    headers[JobHeader.deliverAt] = String(Date.now() + delayMs);
   }
-  for (const [name, value] of [
-    ["tag", tag],
-    ["id", id],
-  ] as const) {
-    if (isBytesInput(value)) {
-      headers[JobHeader[name]] = value;
-    } else if (value !== null) {
-      problems.push(`${name}: is not a string`);
-    }
+  if (tag !== null) {
+    headers[JobHeader.tag] = tag;
   }
-  rejectProblems(problems);
+  if (id !== null) {
+    headers[JobHeader.id] = id;
+  }
   const message: Message = isBytesInput(input) ? { value: input } : input;
   // A received message has getters, which a spread does not copy.
   const fields =

@@ -1,5 +1,8 @@
+import { is } from "@dt/codec/internal";
 import { MAX_PAUSE_MS } from "../../command/work.ts";
-import { checkIntegers, rejectProblems } from "../check-options.ts";
+import { checker } from "../../errors.ts";
+
+const PAUSE = { pauseMs: is.integer(0, MAX_PAUSE_MS) };
 
 /** What a worker can do about a message while it handles it. */
 export class Job {
@@ -32,9 +35,7 @@ export class Job {
    * DT_MQ_OPTIONS.
    */
   retryIn(pauseMs: number): void {
-    const problems: string[] = [];
-    checkIntegers({ pauseMs }, { pauseMs: [0, MAX_PAUSE_MS] }, problems);
-    rejectProblems(problems);
+    checker.check({ pauseMs }, PAUSE);
     this.#pauseMs = pauseMs;
   }
 

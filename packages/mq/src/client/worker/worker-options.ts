@@ -1,11 +1,6 @@
+import { is } from "@dt/codec/internal";
 import { MAX_PAUSE_MS, MAX_TAGS } from "../../command/work.ts";
-import {
-  checkFunction,
-  checkIntegers,
-  checkTopics,
-  rejectProblems,
-  withDefaults,
-} from "../check-options.ts";
+import { resolveOptions, SHORT_STRING } from "../check-options.ts";
 import { warnOfOutage } from "../outage.ts";
 
 export interface WorkerOptions {
@@ -48,11 +43,16 @@ const DEFAULTS: Omit<ResolvedWorkerOptions, "onOutage"> = {
   onError: () => {},
 };
 
-const RANGES = {
-  leaseMs: [100, MAX_PAUSE_MS],
-  retryMs: [0, MAX_PAUSE_MS],
-  maxTries: [1, 1_000_000],
-} as const;
+const RULES = {
+  leaseMs: is.integer(100, MAX_PAUSE_MS),
+  retryMs: is.integer(0, MAX_PAUSE_MS),
+  maxTries: is.integer(1, 1_000_000),
+  tags: is.matching(
+    `up to ${MAX_TAGS} strings of up to 249 characters`,
+    (tags: unknown[]) => is.arrayOf(SHORT_STRING)(tags, "", []) && tags.length <= MAX_TAGS,
+  ),
+  onError: is.func,
+};
 
 /** Throws DT_MQ_OPTIONS with every problem. */
 export function resolveWorkerOptions(
@@ -60,26 +60,12 @@ export function resolveWorkerOptions(
   topics: readonly string[],
   input: WorkerOptions,
 ): ResolvedWorkerOptions {
-  const problems: string[] = [];
-  const options = withDefaults(input, DEFAULTS, problems);
-  if (typeof queue !== "string" || queue === "" || queue.length > 249) {
-    problems.push("queue: 1 to 249 characters");
-  }
-  checkTopics(topics, problems);
-  if (
-    !Array.isArray(options.tags) ||
-    options.tags.length > MAX_TAGS ||
-    !options.tags.every((tag) => typeof tag === "string" && tag.length <= 249)
-  ) {
-    problems.push(`tags: no list of up to ${MAX_TAGS} texts of up to 249 characters`);
-  }
-  checkIntegers(options, RANGES, problems);
-  if (options.deadLetterTopic !== null && typeof options.deadLetterTopic !== "string") {
-    problems.push("deadLetterTopic: is not a string");
-  } else if (options.deadLetterTopic !== null && topics.includes(options.deadLetterTopic)) {
-    problems.push("deadLetterTopic: is one of the topics");
-  }
-  checkFunction("onError", options.onError, problems);
-  rejectProblems(problems);
+  const deadLetterTopic = is.nullable(
+    is.matching(
+      "a topic name outside the worker's topics",
+      (topic) => typeof topic === "string" && !topics.includes(topic),
+    ),
+  );
+  const options = resolveOptions(input, DEFAULTS, { ...RULES, deadLetterTopic }, { queue, topics });
   return { ...options, tags: [...new Set(options.tags)], onOutage: input.onError ?? warnOfOutage };
 }

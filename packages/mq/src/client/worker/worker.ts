@@ -1,9 +1,10 @@
 // Hot path: per message. Bench: apps/bench mq.
+import { is } from "@dt/codec/internal";
 import type { BatchCodecs } from "../../batch/compression.ts";
 import { MAX_TAKE, type GivenBytes, type GivenJob, type SettledJob } from "../../command/work.ts";
 import { MqError } from "../../errors.ts";
 import type { MqChannel } from "../channel.ts";
-import { checkFunction, rejectProblems, withDefaults } from "../check-options.ts";
+import { resolveOptions } from "../check-options.ts";
 import { Job } from "./job.ts";
 import { JobHandler, type WorkHandler } from "./job-handler.ts";
 import { isOutage, OutageRetry } from "../outage.ts";
@@ -109,13 +110,8 @@ export class Worker {
    * keeps retrying. Any other error rejects after the running jobs have ended.
    */
   async run(handle: WorkHandler, options: { readonly concurrency?: number } = {}): Promise<void> {
-    const problems: string[] = [];
-    checkFunction("handler", handle, problems);
-    const { concurrency } = withDefaults(options, { concurrency: 1 }, problems);
-    if (!Number.isInteger(concurrency) || concurrency < 1) {
-      problems.push(`concurrency: ${String(concurrency)} is not a positive integer`);
-    }
-    rejectProblems(problems);
+    const rules = { concurrency: is.integer(1, Infinity) };
+    const { concurrency } = resolveOptions(options, { concurrency: 1 }, rules, { handler: handle });
     if (this.#running !== null || this.#closing.signal.aborted) {
       throw new MqError({ code: "DT_MQ_CLOSED" });
     }
