@@ -1,4 +1,4 @@
 // For the other packages of dt. These exports may change in any release.
-export { checkNames, OptionChecker } from "./options/option-checker.ts";
+export { checkNames, definedFields, OptionChecker } from "./options/option-checker.ts";
 export * as is from "./options/rules.ts";
 export { checkFields, describeValue, type Rule, type Rules } from "./options/rules.ts";

@@ -53,6 +53,18 @@ test("a cluster node with a broker creates a topic and stores its messages", asy
   expect([first.offset, second.offset, second.partition]).toEqual([0, 1, first.partition]);
 });
 
+test("an undefined option is the default in create, and keeps its value in alter", async () => {
+  const { topics } = await start();
+  // Programs without exactOptionalPropertyTypes may pass these.
+  const options = { retentionMs: null, maxBatchBytes: undefined } as object;
+  await topics.create({ name: "orders", partitions: 1, options });
+  await topics.alter("orders", {
+    options: { retentionMs: undefined, retentionBytes: 1 << 20 } as object,
+  });
+  const { entry } = await topics.get("orders");
+  expect(entry.options).toEqual({ retentionMs: null, retentionBytes: 1 << 20 });
+});
+
 test("a partition that was removed takes no memory", async () => {
   const { node, raft } = await start();
   const groups = new GroupAdmin(raft, { timeoutMs: TIMEOUT_MS });

@@ -1,3 +1,4 @@
+import { OptionChecker } from "@dt/codec/internal";
 /** What went wrong, with the facts that belong to it. The README lists every code with what to do about it. */
 export type LogFault =
   /** Stored bytes are damaged or missing although they had been acknowledged. */
@@ -141,3 +142,8 @@ export function errorNumber(error: unknown): string {
     ? error.code
     : "";
 }
+
+/** Throws DT_LOG_OPTIONS. */
+export const checker: OptionChecker = new OptionChecker(
+  (problems) => new LogError({ code: "DT_LOG_OPTIONS", problems }),
+);

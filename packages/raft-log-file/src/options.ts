@@ -1,4 +1,5 @@
-import { LogError } from "./log-error.ts";
+import { is } from "@dt/codec/internal";
+import { checker } from "./log-error.ts";
 import { FRAME_BYTES } from "./format/flush-frame.ts";
 import { SEGMENT_HEADER_BYTES } from "./format/segment-header.ts";
 import type { RecoveryProgress } from "./recover/recovery.ts";
@@ -46,37 +47,22 @@ export const DEFAULT_FILE_LOG_OPTIONS: ResolvedFileLogOptions = Object.freeze({
 
 export const MAX_SEGMENT_BYTES: number = 1 << 30;
 
+const RULES = {
+  segmentBytes: is.matching(
+    `a multiple of 4096 from 8192 to ${MAX_SEGMENT_BYTES}`,
+    (bytes: number) =>
+      Number.isInteger(bytes) && bytes % 4096 === 0 && bytes >= 8192 && bytes <= MAX_SEGMENT_BYTES,
+  ),
+  durability: is.oneOf("fsync", "os"),
+  readerFiles: is.integer(1, 1024),
+  retainBytes: is.atLeast(0),
+  retainMs: is.atLeast(0),
+  dropDelayMs: is.atLeast(0),
+};
+
 /** Checks and completes options. Throws DT_LOG_OPTIONS with every problem. */
 export function resolveFileLogOptions(input: FileLogOptions = {}): ResolvedFileLogOptions {
-  const problems: string[] = [];
-  for (const key of Object.keys(input)) {
-    if (!(key in DEFAULT_FILE_LOG_OPTIONS)) {
-      problems.push(`${key}: unknown option`);
-    }
-  }
-  const options = { ...DEFAULT_FILE_LOG_OPTIONS, ...input };
-  const { segmentBytes, durability, readerFiles } = options;
-  const isWhole = Number.isInteger(segmentBytes) && segmentBytes % 4096 === 0;
-  if (!isWhole || segmentBytes < 8192 || segmentBytes > MAX_SEGMENT_BYTES) {
-    problems.push(
-      `segmentBytes: ${segmentBytes} is not a multiple of 4096 from 8192 to ${MAX_SEGMENT_BYTES}`,
-    );
-  }
-  if (durability !== "fsync" && durability !== "os") {
-    problems.push(`durability: ${String(durability)} is neither "fsync" nor "os"`);
-  }
-  if (!Number.isInteger(readerFiles) || readerFiles < 1 || readerFiles > 1024) {
-    problems.push(`readerFiles: ${readerFiles} is not an integer from 1 to 1024`);
-  }
-  for (const key of ["retainBytes", "retainMs", "dropDelayMs"] as const) {
-    if (!(options[key] >= 0)) {
-      problems.push(`${key}: ${options[key]} is not a number from 0`);
-    }
-  }
-  if (problems.length > 0) {
-    throw new LogError({ code: "DT_LOG_OPTIONS", problems });
-  }
-  return Object.freeze(options);
+  return checker.resolve(input, DEFAULT_FILE_LOG_OPTIONS, RULES);
 }
 
 /** Bytes of the largest record that a segment takes, header and padding included. */

@@ -1,3 +1,4 @@
+import { OptionChecker } from "@dt/codec/internal";
 import { addressText } from "./core/membership/address-text.ts";
 import type { NodeId } from "./core/message.ts";
 
@@ -283,3 +284,8 @@ function describe(fault: RaftFault): string {
       return "this node does not vote, or has not applied a change of members yet";
   }
 }
+
+/** Throws DT_RAFT_OPTIONS. */
+export const checker: OptionChecker = new OptionChecker(
+  (problems) => new RaftError({ code: "DT_RAFT_OPTIONS", problems }),
+);

@@ -1,3 +1,4 @@
+import { definedFields } from "@dt/codec/internal";
 import type { ConfigProblem } from "@dt/cluster";
 import { FRAME_OVERHEAD_BYTES, groupOptionsOn } from "@dt/cluster/internal";
 import {
@@ -99,7 +100,7 @@ function resolveGroup(
   problems: ConfigProblem[],
 ): ResolvedGroupOptions | null {
   const options: GroupOptions = {
-    ...definedOnly(raft),
+    ...definedFields(raft),
     ...pick(limits, GROUP_LIMIT_KEYS),
     ...snapshotOptions(snapshot),
   };
@@ -125,7 +126,7 @@ function snapshotOptions({
   keep,
   tailEntries,
 }: Partial<RawConfig["snapshot"]>): GroupOptions {
-  return definedOnly({
+  return definedFields({
     snapshotEveryMs: everySeconds === undefined ? undefined : everySeconds * 1000,
     snapshotEveryBytes: everyBytes,
     snapshotEveryEntries: everyEntries,
@@ -142,7 +143,7 @@ function resolveStorage(
   storage: RawConfig["storage"],
   problems: ConfigProblem[],
 ): ResolvedFileLogOptions | null {
-  const options: FileLogOptions = definedOnly(storage);
+  const options: FileLogOptions = definedFields(storage);
   try {
     return resolveFileLogOptions(options);
   } catch (error) {
@@ -183,17 +184,11 @@ function place(found: readonly string[], section: string, problems: ConfigProble
 
 type Defined<T> = { [K in keyof T]: Exclude<T[K], undefined> };
 
-function definedOnly<T extends object>(options: T): Partial<Defined<T>> {
-  return Object.fromEntries(
-    Object.entries(options).filter(([, value]) => value !== undefined),
-  ) as Partial<Defined<T>>;
-}
-
 function pick<T extends object, K extends keyof T & string>(
   options: T,
   keys: readonly K[],
 ): Partial<Defined<Pick<T, K>>> {
-  return definedOnly(
+  return definedFields(
     Object.fromEntries(keys.map((key) => [key, options[key]])) as unknown as Pick<T, K>,
   );
 }

@@ -1,3 +1,4 @@
+import { definedFields } from "@dt/codec/internal";
 import type { GroupOptions, ResolvedGroupOptions } from "@dt/raft";
 import { DEFAULTS, type ServerOptions } from "@dt/rpc";
 
@@ -20,7 +21,7 @@ export function groupOptionsOn(
   { group, rpc }: GroupLimits,
   ...layers: readonly (GroupOptions | undefined)[]
 ): ResolvedGroupOptions {
-  const wanted: ResolvedGroupOptions = Object.assign({}, group, ...layers);
+  const wanted: ResolvedGroupOptions = Object.assign({}, group, ...layers.map(definedFields));
   const frameBytes = (rpc.maxFrameBytes ?? DEFAULTS.maxFrameBytes) - FRAME_OVERHEAD_BYTES;
   const { maxEntryBytes, maxPendingBytes, maxAppendBytes, windowBytes } = wanted;
   return Object.freeze({

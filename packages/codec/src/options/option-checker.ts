@@ -79,3 +79,12 @@ export function checkNames(
     }
   }
 }
+
+/** Drops the fields that are undefined, so that spreading the result does not override a value with undefined. */
+export function definedFields<T extends object>(
+  options: T | undefined,
+): { [K in keyof T]?: Exclude<T[K], undefined> } {
+  return Object.fromEntries(
+    Object.entries(options ?? {}).filter(([, value]) => value !== undefined),
+  ) as never;
+}

@@ -1,3 +1,4 @@
+import { definedFields } from "@dt/codec/internal";
 import { CONFIG_GROUP_ID, ServerError, ClusterAdmin, type ClusterAdminOptions } from "@dt/cluster";
 import {
   countReplicas,
@@ -167,7 +168,12 @@ export class TopicAdmin {
     const { nodes } = await this.#cluster.look();
     const wanted = replicas ?? DEFAULT_REPLICAS;
     const size = replicas ?? Math.min(wanted, nodes.length);
-    const entry = checkTopicEntry(name, { groups: [], replicas: size, options, state: "creating" });
+    const entry = checkTopicEntry(name, {
+      groups: [],
+      replicas: size,
+      options: definedFields(options),
+      state: "creating",
+    });
     checkCounts(name, partitions, size, nodes.length);
     const before = await this.#find(name);
     if (before !== null && !isRemoving(before)) {
@@ -228,7 +234,7 @@ export class TopicAdmin {
     checkTopicEntry(name, {
       ...entry,
       replicas: wantedReplicas,
-      options: { ...entry.options, ...options },
+      options: { ...entry.options, ...definedFields(options) },
     });
     checkCounts(name, partitions ?? 1, entry.replicas, Infinity);
     if (replicas !== undefined) {
@@ -260,7 +266,7 @@ export class TopicAdmin {
       const changed = checkTopicEntry(name, {
         ...before,
         replicas: replicas ?? before.replicas,
-        options: { ...before.options, ...options },
+        options: { ...before.options, ...definedFields(options) },
         groups: [...before.groups, ...added],
       });
       if ((await this.#store(name, changed, revision)) !== null) {

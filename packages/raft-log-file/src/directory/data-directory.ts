@@ -1,4 +1,5 @@
 import { dirname, join, resolve } from "node:path";
+import { definedFields, is } from "@dt/codec/internal";
 import { migrateBundles } from "../bundles/migrate-bundles.ts";
 import { DirectoryLock } from "./directory-lock.ts";
 import { DirectoryLog } from "./directory-log.ts";
@@ -19,7 +20,7 @@ import {
 } from "./identity-file.ts";
 import { HeardCommitFiles } from "./heard-commit-file.ts";
 import { ensureDirectory } from "./log-directory.ts";
-import { errorNumber, LogError } from "../log-error.ts";
+import { checker, errorNumber, LogError } from "../log-error.ts";
 import { OwnIdentity } from "./own-identity.ts";
 import { PeerRegistry } from "./peer-registry.ts";
 import { storedGroups } from "./stored-groups.ts";
@@ -99,9 +100,13 @@ export class DataDirectory {
     options: DataDirectoryOptions,
     deps: Partial<DataDirectoryDeps> = {},
   ): Promise<DataDirectory> {
-    checkOptions(options);
+    checker.check(options, RULES);
     const { clusterId, nodeId, historyId = null } = options;
-    const { fileSystem, lock: takeLock, journal: journalOptions } = { ...NODE_DEPS, ...deps };
+    const {
+      fileSystem,
+      lock: takeLock,
+      journal: journalOptions,
+    } = { ...NODE_DEPS, ...definedFields(deps) };
     const path = resolve(options.path);
     const before = await readStoredIdentity(fileSystem, path);
     if (before !== null) {
@@ -292,25 +297,15 @@ async function requireNoData(fileSystem: FileSystem, path: string): Promise<void
   }
 }
 
-function checkOptions(options: DataDirectoryOptions): void {
-  const problems: string[] = [];
-  const { path, clusterId, nodeId, historyId } = options;
-  if (path === "") {
-    problems.push("path: empty");
-  }
-  if (Buffer.byteLength(clusterId) > MAX_CLUSTER_ID_BYTES) {
-    problems.push(`clusterId: more than ${MAX_CLUSTER_ID_BYTES} bytes`);
-  }
-  if (!Number.isInteger(nodeId) || nodeId < 1 || nodeId > 0xffff_ffff) {
-    problems.push(`nodeId: ${nodeId} is not an integer from 1 to 4294967295`);
-  }
-  if (historyId !== undefined && !isHistoryId(historyId)) {
-    problems.push(`historyId: not ${HISTORY_ID_BYTES} random bytes`);
-  }
-  if (problems.length > 0) {
-    throw new LogError({ code: "DT_LOG_OPTIONS", problems });
-  }
-}
+const RULES = {
+  path: is.matching("a path", (path) => path !== ""),
+  clusterId: is.matching(
+    `a string of up to ${MAX_CLUSTER_ID_BYTES} bytes`,
+    (id: string) => Buffer.byteLength(id) <= MAX_CLUSTER_ID_BYTES,
+  ),
+  nodeId: is.integer(1, 0xffff_ffff),
+  historyId: is.optional(is.matching(`${HISTORY_ID_BYTES} random bytes`, isHistoryId)),
+};
 
 function isHistoryId(id: Buffer): boolean {
   return Buffer.isBuffer(id) && id.length === HISTORY_ID_BYTES && id.some((byte) => byte !== 0);

@@ -1,4 +1,5 @@
-import { LogError } from "../log-error.ts";
+import { is } from "@dt/codec/internal";
+import { checker } from "../log-error.ts";
 
 export interface SnapshotStoreOptions {
   /** Finished snapshots that stay when another is finished, the newest; 1 to 1000000. Default 1000000: whoever uses the store removes them. */
@@ -14,27 +15,11 @@ export const DEFAULT_SNAPSHOT_STORE_OPTIONS: ResolvedSnapshotStoreOptions = Obje
   maxWriters: 4,
 });
 
-const HIGHEST: ResolvedSnapshotStoreOptions = { retain: 1_000_000, maxWriters: 1024 };
+const RULES = { retain: is.integer(1, 1_000_000), maxWriters: is.integer(1, 1024) };
 
 /** Checks and completes options. Throws DT_LOG_OPTIONS with every problem. */
 export function resolveSnapshotStoreOptions(
   input: SnapshotStoreOptions = {},
 ): ResolvedSnapshotStoreOptions {
-  const problems: string[] = [];
-  for (const key of Object.keys(input)) {
-    if (!(key in DEFAULT_SNAPSHOT_STORE_OPTIONS)) {
-      problems.push(`${key}: unknown option`);
-    }
-  }
-  const options = { ...DEFAULT_SNAPSHOT_STORE_OPTIONS, ...input };
-  for (const key of ["retain", "maxWriters"] as const) {
-    const value = options[key];
-    if (!Number.isInteger(value) || value < 1 || value > HIGHEST[key]) {
-      problems.push(`${key}: ${value} is not an integer from 1 to ${HIGHEST[key]}`);
-    }
-  }
-  if (problems.length > 0) {
-    throw new LogError({ code: "DT_LOG_OPTIONS", problems });
-  }
-  return Object.freeze(options);
+  return checker.resolve(input, DEFAULT_SNAPSHOT_STORE_OPTIONS, RULES);
 }

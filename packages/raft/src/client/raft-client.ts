@@ -1,5 +1,6 @@
+import { is } from "@dt/codec/internal";
 import type { Channel, Decode, Encode, Responses, ServiceDefinition } from "@dt/rpc";
-import { RaftError } from "../errors.ts";
+import { checker, RaftError } from "../errors.ts";
 import type { SnapshotTaken, StatusReply } from "../gen/raft.ts";
 import {
   decodeSnapshotTaken,
@@ -76,7 +77,7 @@ export class RaftClient {
   readonly #watch: MemberWatch;
 
   constructor(options: RaftClientOptions) {
-    checkOptions(options);
+    checker.check(options, RULES);
     this.#timeoutMs = options.timeoutMs ?? 10_000;
     this.#hasLargeFrames = (options.rpc?.maxFrameBytes ?? Infinity) >= GATHERED_FRAME_BYTES;
     this.#links = new Links(options.endpoints, options.rpc ?? {});
@@ -332,27 +333,17 @@ export class RaftClient {
   }
 }
 
-function checkOptions(options: RaftClientOptions): void {
-  const { endpoints, timeoutMs = 1, refreshMs = 1, maxWaitingCalls = 1 } = options;
-  const problems: string[] = [];
-  if (!Array.isArray(endpoints)) {
-    problems.push("endpoints: no list of addresses");
-  } else if (endpoints.length === 0) {
-    problems.push("endpoints: empty");
-  }
-  if (!(timeoutMs > 0)) {
-    problems.push(`timeoutMs: ${timeoutMs} is not above 0`);
-  }
-  if (!(refreshMs >= 1 && refreshMs <= MAX_TIMER_MS)) {
-    problems.push(`refreshMs: ${refreshMs} is not within 1..${MAX_TIMER_MS}`);
-  }
-  if (!(Number.isSafeInteger(maxWaitingCalls) && maxWaitingCalls >= 1)) {
-    problems.push(`maxWaitingCalls: ${maxWaitingCalls} is not a positive integer`);
-  }
-  if (problems.length > 0) {
-    throw new RaftError({ code: "DT_RAFT_OPTIONS", problems });
-  }
-}
+const RULES = {
+  endpoints: is.matching(
+    "an array of one or more addresses",
+    (list: unknown[]) => Array.isArray(list) && list.length > 0,
+  ),
+  timeoutMs: is.optional(is.matching("a number above 0", (ms: number) => ms > 0)),
+  refreshMs: is.optional(
+    is.matching(`within 1..${MAX_TIMER_MS}`, (ms: number) => ms >= 1 && ms <= MAX_TIMER_MS),
+  ),
+  maxWaitingCalls: is.optional(is.integer(1)),
+};
 
 function timeIsNoNumber(): RaftError {
   return new RaftError({ code: "DT_RAFT_OPTIONS", problems: ["timeoutMs: not a number"] });

@@ -30,7 +30,7 @@ describe("group options", () => {
   test("every problem is reported at once, with its name and value", () => {
     const problems = problemsOf({ heartbeatMs: 0, tickMs: 1.5, preVote: "yes", colour: 1 });
     assert.equal(problems.length, 4);
-    for (const name of ["heartbeatMs: 0", "tickMs: 1.5", "preVote: yes", "colour: unknown"]) {
+    for (const name of ["heartbeatMs: 0", "tickMs: 1.5", 'preVote: "yes"', "colour: unknown"]) {
       assert.ok(
         problems.some((problem) => problem.startsWith(name)),
         name,

@@ -1,6 +1,7 @@
+import { is } from "@dt/codec/internal";
 import { KNOWN_LEVEL } from "../entry/level-payload.ts";
 import { DEFAULT_CORE_OPTIONS, type CoreOptions } from "../core/options.ts";
-import { RaftError } from "../errors.ts";
+import { checker } from "../errors.ts";
 
 /** Timing and limits of one group. All optional; unknown names are refused. */
 export interface GroupOptions extends Partial<CoreOptions> {
@@ -67,69 +68,26 @@ export const DEFAULT_GROUP_OPTIONS: ResolvedGroupOptions = Object.freeze({
   snapshotTimeoutMs: 3000,
 });
 
-const POSITIVE_INTEGERS = [
-  "electionTimeoutMinMs",
-  "electionTimeoutMaxMs",
-  "heartbeatMs",
-  "tickMs",
-  "maxAppendBytes",
-  "windowAppends",
-  "windowBytes",
-  "tailBytes",
-  "catchUpEntries",
-  "maxPendingProposals",
-  "maxPendingBytes",
-  "maxPendingReads",
-  "maxUnsyncedBytes",
-  "maxEntryBytes",
-  "noSpaceRetryMs",
-  "snapshotEveryMs",
-  "snapshotEveryBytes",
-  "snapshotEveryEntries",
-  "snapshotKeep",
-  "snapshotChunkBytes",
-  "snapshotWindowChunks",
-  "snapshotTimeoutMs",
-] as const;
+/** An option that is not listed is a positive integer. */
+const RULES = {
+  ...Object.fromEntries(Object.keys(DEFAULT_GROUP_OPTIONS).map((name) => [name, is.integer(1)])),
+  preVote: is.boolean,
+  checkQuorum: is.boolean,
+  leaseReads: is.boolean,
+  snapshotTailEntries: is.integer(0),
+  snapshotTailBytes: is.integer(0),
+  maxLevel: is.integer(0),
+  leaseDriftPercent: is.matching(
+    "a number of 0 or more and below 100",
+    (drift: number) => drift >= 0 && drift < 100,
+  ),
+};
 
 /** Fills in the defaults and checks ranges and relations; throws DT_RAFT_OPTIONS with every problem. */
 export function resolveGroupOptions(input: GroupOptions = {}): ResolvedGroupOptions {
-  const problems: string[] = [];
-  for (const name of Object.keys(input)) {
-    if (!Object.hasOwn(DEFAULT_GROUP_OPTIONS, name)) {
-      problems.push(`${name}: unknown option`);
-    }
-  }
-  const given = Object.fromEntries(
-    Object.entries(input).filter(([, value]) => value !== undefined),
-  );
-  const options: ResolvedGroupOptions = { ...DEFAULT_GROUP_OPTIONS, ...given };
-  for (const name of POSITIVE_INTEGERS) {
-    if (!Number.isSafeInteger(options[name]) || options[name] < 1) {
-      problems.push(`${name}: ${String(options[name])} is not a positive integer`);
-    }
-  }
-  for (const name of ["preVote", "checkQuorum", "leaseReads"] as const) {
-    if (typeof options[name] !== "boolean") {
-      problems.push(`${name}: ${String(options[name])} is not a boolean`);
-    }
-  }
-  for (const name of ["snapshotTailEntries", "snapshotTailBytes", "maxLevel"] as const) {
-    if (!Number.isSafeInteger(options[name]) || options[name] < 0) {
-      problems.push(`${name}: ${String(options[name])} is not an integer from 0 on`);
-    }
-  }
-  const drift = options.leaseDriftPercent;
-  if (!(drift >= 0 && drift < 100)) {
-    problems.push(`leaseDriftPercent: ${String(drift)} is not in 0..99`);
-  }
-  if (problems.length === 0) {
-    checkRelations(options, problems);
-  }
-  if (problems.length > 0) {
-    throw new RaftError({ code: "DT_RAFT_OPTIONS", problems });
-  }
-  return Object.freeze(options);
+  const options = checker.resolve(input, DEFAULT_GROUP_OPTIONS, RULES);
+  checker.reject(conflictsOf(options));
+  return options;
 }
 
 /**
@@ -144,7 +102,8 @@ export function fineTick(options: ResolvedGroupOptions): number {
   );
 }
 
-function checkRelations(options: ResolvedGroupOptions, problems: string[]): void {
+function conflictsOf(options: ResolvedGroupOptions): string[] {
+  const problems: string[] = [];
   if (options.electionTimeoutMinMs < 3 * options.heartbeatMs) {
     problems.push(
       `electionTimeoutMinMs: ${options.electionTimeoutMinMs} is below 3 x heartbeatMs (${options.heartbeatMs})`,
@@ -168,4 +127,5 @@ function checkRelations(options: ResolvedGroupOptions, problems: string[]): void
       `maxPendingBytes: ${options.maxPendingBytes} is below maxEntryBytes (${options.maxEntryBytes})`,
     );
   }
+  return problems;
 }

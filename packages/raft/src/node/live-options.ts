@@ -1,3 +1,4 @@
+import { definedFields } from "@dt/codec/internal";
 import { RaftError } from "../errors.ts";
 import {
   fineTick,
@@ -30,8 +31,7 @@ export class LiveOptions {
 
   /** Throws DT_RAFT_OPTIONS with every problem, and then nothing has changed. Options that are left out stay. */
   resolve(change: GroupOptions): ResolvedGroupOptions {
-    const given = Object.entries(change).filter(([, value]) => value !== undefined);
-    const next = resolveGroupOptions({ ...this.wanted, ...Object.fromEntries(given) });
+    const next = resolveGroupOptions({ ...this.wanted, ...definedFields(change) });
     const { electionTimeoutMinMs: before, leaseReads } = this.wanted;
     if (next.electionTimeoutMinMs !== before && (leaseReads || next.leaseReads)) {
       // A voter that starts again with a shorter one keeps no promise that it gave before.

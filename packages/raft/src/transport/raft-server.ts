@@ -1,4 +1,5 @@
 import { randomBytes, randomInt } from "node:crypto";
+import { definedFields } from "@dt/codec/internal";
 import { Dispatcher, NodeClock, type Clock } from "@dt/fiber";
 import { DEFAULTS, RpcServer, type ClientTls, type CommandTable, type ServerTls } from "@dt/rpc";
 import type { NodeId } from "../core/message.ts";
@@ -35,7 +36,6 @@ import {
   checkMemberList,
   checkParts,
   checkSnapshotLimits,
-  incarnationProblems,
 } from "./server-check.ts";
 import type {
   RaftServerConfig,
@@ -147,7 +147,7 @@ export class RaftServer {
     const capabilities = [...storeCapabilities(stores), ...BUILD_CAPABILITIES];
     const placed = members.find((member) => member.nodeId === nodeId);
     const { host, port } = config.advertise ?? placed ?? config.listen ?? { host: "", port: 0 };
-    const rpc = { ...MEMBER_LINK, ...config.rpcClient };
+    const rpc = { ...MEMBER_LINK, ...definedFields(config.rpcClient) };
     const self: Self = {
       clusterId,
       nodeId,
@@ -202,8 +202,8 @@ export class RaftServer {
       earlier = this.#hosted.get(groupId);
     }
     const isTaken = this.#hosted.get(groupId)?.isOver === false;
-    const faults = [...incarnationProblems(incarnation), ...memberProblems(this.nodeId, members)];
-    checkGroup(groupId, options, isTaken, this.#maxFrameBytes, faults);
+    const faults = memberProblems(this.nodeId, members);
+    checkGroup(groupId, options, isTaken, this.#maxFrameBytes, faults, incarnation);
     this.#assertOpen(groupId);
     const hosted = new HostedGroup<R>(served, {
       open: (_, ending, onClosed) => this.#open(served, options, ending, onClosed),

@@ -1,5 +1,6 @@
+import { is } from "@dt/codec/internal";
 import { FIRST_INCARNATION } from "../core/log/log-state.ts";
-import { RaftError } from "../errors.ts";
+import { checker } from "../errors.ts";
 import type { ResolvedGroupOptions } from "../node/group-options.ts";
 
 const MAX_GROUP_ID = 0xffff_ffff;
@@ -11,11 +12,8 @@ export function checkSnapshotLimits(limits: {
   readonly maxSnapshotSends?: number;
   readonly maxSnapshotReceives?: number;
 }): void {
-  const { maxSnapshotSends = 1, maxSnapshotReceives = 1 } = limits;
-  const problems = Object.entries({ maxSnapshotSends, maxSnapshotReceives })
-    .filter(([, count]) => !Number.isSafeInteger(count) || count < 1)
-    .map(([name, count]) => `${name}: ${count} is not a positive integer`);
-  throwAny(problems);
+  const limit = is.optional(is.integer(1));
+  checker.check(limits, { maxSnapshotSends: limit, maxSnapshotReceives: limit });
 }
 
 /** Throws DT_RAFT_OPTIONS with everything for which a server cannot take part in a group. */
@@ -25,11 +23,11 @@ export function checkGroup(
   isTaken: boolean,
   maxFrameBytes: number,
   otherProblems: readonly string[] = [],
+  incarnation: number = FIRST_INCARNATION,
 ): void {
   const problems: string[] = [...otherProblems];
-  if (!Number.isInteger(groupId) || groupId < 1 || groupId > MAX_GROUP_ID) {
-    problems.push(`groupId: ${groupId} is not within 1..2^32-1`);
-  }
+  is.integer(1, MAX_GROUP_ID)(groupId, "groupId", problems);
+  is.integer(FIRST_INCARNATION)(incarnation, "incarnation", problems);
   if (isTaken) {
     problems.push(`groupId: ${groupId} is the id of another group`);
   }
@@ -40,7 +38,7 @@ export function checkGroup(
       problems.push(`${name}: ${room} are over maxFrameBytes (${maxFrameBytes})`);
     }
   }
-  throwAny(problems);
+  checker.reject(problems);
 }
 
 /** Throws DT_RAFT_OPTIONS where a group lacks a part, as one can that a program without types describes. */
@@ -49,7 +47,7 @@ export function checkParts(served: unknown): void {
   const isThere = ([part, method]: [string, string]): boolean =>
     typeof fieldOf(fieldOf(served, part), method) === "function";
   const missing = needed.filter((each) => !isThere(each));
-  throwAny(missing.map(([part, method]) => `${part}: it has no method ${method}`));
+  checker.reject(missing.map(([part, method]) => `${part}: it has no method ${method}`));
 }
 
 /** Throws DT_RAFT_OPTIONS where there is no list of members. */
@@ -57,25 +55,14 @@ export function checkMemberList(config: unknown): void {
   const members = fieldOf(config, "members");
   const isList =
     Array.isArray(members) && members.every((each) => fieldOf(each, "nodeId") !== undefined);
-  throwAny(isList ? [] : ["members: no list of { nodeId, host, port }"]);
-}
-
-export function incarnationProblems(incarnation: number = FIRST_INCARNATION): readonly string[] {
-  const isOne = Number.isSafeInteger(incarnation) && incarnation >= FIRST_INCARNATION;
-  return isOne ? [] : [`incarnation: ${incarnation} is not within 1..2^53-1`];
+  checker.reject(isList ? [] : ["members: no list of { nodeId, host, port }"]);
 }
 
 /** Throws DT_RAFT_OPTIONS for a time that is none. */
 export function checkDrainTime(drainMs: number): void {
-  throwAny(drainMs >= 0 ? [] : [`drainMs: ${drainMs} is not a time in milliseconds`]);
+  checker.check({ drainMs }, { drainMs: is.atLeast(0) });
 }
 
 function fieldOf(value: unknown, name: string): unknown {
   return (value as Record<string, unknown> | null | undefined)?.[name];
-}
-
-function throwAny(problems: readonly string[]): void {
-  if (problems.length > 0) {
-    throw new RaftError({ code: "DT_RAFT_OPTIONS", problems });
-  }
 }

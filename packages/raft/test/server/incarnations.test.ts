@@ -81,7 +81,9 @@ test("a log of an earlier group is refused, and goes on as it was", async () => 
   await add([await begin(server, log, 5)], 3);
   await server.removeGroup(7, { keepData: true });
   await expect(begin(server, log, 6)).rejects.toMatchObject({ code: "DT_LOG_FOREIGN_FILE" });
-  await expect(begin(server, log, 0)).rejects.toThrow("incarnation: 0 is not within 1..2^53-1");
+  await expect(begin(server, log, 0)).rejects.toThrow(
+    "incarnation: 0 is not an integer within 1..2^53-1",
+  );
   const { sum } = await begin(server, log, 5);
   await until(() => sum.value === 3);
 });

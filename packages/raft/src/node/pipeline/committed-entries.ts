@@ -1,3 +1,4 @@
+import { is } from "@dt/codec/internal";
 import type { RaftCore } from "../../core/raft-core.ts";
 import type { EntryBatch } from "../../entry/entry-batch.ts";
 import {
@@ -10,7 +11,7 @@ import {
   storedBytes,
 } from "../../entry/record.ts";
 import { readSessionPrefix, SESSION_PREFIX_BYTES } from "../../entry/session-prefix.ts";
-import { RaftError } from "../../errors.ts";
+import { checker, RaftError } from "../../errors.ts";
 import { isCompacted, type RaftLog } from "../../log/raft-log.ts";
 
 /** A committed entry of the state machine. */
@@ -77,7 +78,7 @@ export async function readBatches(
   firstIndex: number,
   maxBytes: number,
 ): Promise<GroupBatches> {
-  checkRange(firstIndex, maxBytes);
+  checker.check({ firstIndex, maxBytes }, RANGE);
   const { commitIndex } = core;
   if (firstIndex > commitIndex) {
     return new ReadBatches([], firstIndex);
@@ -119,14 +120,7 @@ class ReadBatches implements GroupBatches {
   }
 }
 
-function checkRange(firstIndex: number, maxBytes: number): void {
-  const problems = Object.entries({ firstIndex, maxBytes })
-    .filter(([, value]) => !Number.isSafeInteger(value) || value < 1)
-    .map(([name, value]) => `${name}: ${value} is not a positive integer`);
-  if (problems.length > 0) {
-    throw new RaftError({ code: "DT_RAFT_OPTIONS", problems });
-  }
-}
+const RANGE = { firstIndex: is.integer(1), maxBytes: is.integer(1) };
 
 function entriesOf(batches: readonly EntryBatch[]): GroupEntry[] {
   const entries: GroupEntry[] = [];

@@ -1,7 +1,7 @@
 import { Status, type AuthIdentity, type PeerInfo, type Refusal } from "@dt/rpc";
 import { addressText } from "../../core/membership/address-text.ts";
 import type { NodeId } from "../../core/message.ts";
-import { RaftError } from "../../errors.ts";
+import { checker } from "../../errors.ts";
 import type { Member } from "../../node/group-config.ts";
 import { type OwnHistory, rejectHistory } from "./history-check.ts";
 import { rejectStart } from "./start-check.ts";
@@ -24,10 +24,7 @@ const MAX_NODE_ID = 0xffff_ffff;
 
 /** Throws DT_RAFT_OPTIONS with every problem of a member list. */
 export function checkMembers(nodeId: NodeId, members: readonly Member[]): void {
-  const problems = memberProblems(nodeId, members);
-  if (problems.length > 0) {
-    throw new RaftError({ code: "DT_RAFT_OPTIONS", problems });
-  }
+  checker.reject(memberProblems(nodeId, members));
 }
 
 /** What is wrong with a member list. An empty one is that of a node that waits to be added. */
