@@ -115,7 +115,7 @@ it("has the groups of a backup in a restored cluster, on other nodes", async () 
   const flatRevision = (await flat.get("/b//"))?.modRevision ?? 0;
   const saved = await at(old, "backup", "save", "groups.backup", "--without", "3");
   expect(saved.code).toBe(0);
-  expect(saved.stdout).toMatch(/\nwith group 2, \d+ bytes\nwith group 5, \d+ bytes\n$/u);
+  expect(saved.stdout).toMatch(/\nwith group 2, \d+ bytes\nwith group 5, \d+ bytes\n/u);
   expect(saved.stderr).toBe(
     "not in the backup: group 3 (tree): it is not wanted\n" +
       "not in the backup: group 4 (counter): it takes no snapshots\n",

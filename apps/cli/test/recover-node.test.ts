@@ -121,15 +121,23 @@ test("one command recovers every group of the only survivor, and new nodes widen
     `no survivor has a usable replica of group ${lost}, ${unreadable}:`,
   );
   expect(plan.stdout).toContain("dt backup restore");
-  const confirm = ["--confirm", "node 2, node 3 will never start again"];
+  const nodesOnly = "node 2, node 3 will never start again";
+  const confirm = [
+    "--confirm",
+    `${nodesOnly}; group ${lost}, group ${unreadable} will start empty`,
+  ];
   expect(plan.stdout).toContain(`--confirm "${confirm[1]}"`);
 
   // A directory in the place of a temporary file interrupts the command in the middle.
   const obstacle = join(dataDir, String(own), "group.json.tmp");
   mkdirSync(obstacle);
-  expect((await recover(1, [1], ...confirm)).code).not.toBe(CliExit.ok);
+  expect((await recover(1, [1], "--confirm", nodesOnly)).code).not.toBe(CliExit.ok);
   rmSync(obstacle, { recursive: true });
-  for (const _ of ["resumed", "repeated"]) {
+  const resumed = await recover(1, [1], "--confirm", nodesOnly);
+  expect(resumed).toMatchObject({ code: CliExit.ok, stderr: "" });
+  expect(resumed.stdout).toContain(`group ${lost}, ${unreadable}, which stays unavailable`);
+  expect(readFileSync(segment).equals(damaged)).toBe(true);
+  for (const _ of ["with the empty groups", "repeated"]) {
     expect(await recover(1, [1], ...confirm)).toMatchObject({ code: CliExit.ok, stderr: "" });
   }
   const [time = ""] = readdirSync(join(dataDir, "dropped"));

@@ -13,7 +13,7 @@ import {
   type RecoveryPlan,
   type RecoveryRequest,
 } from "./recovery-plan.ts";
-import { describeNextSteps, describePlan, sentenceOf } from "./recovery-text.ts";
+import { describeNextSteps, describePlan, emptiedGroups, sentenceOf } from "./recovery-text.ts";
 import { OfflineReplica } from "./offline-replica.ts";
 
 export interface RecoverOptions extends RecoveryRequest {
@@ -32,10 +32,21 @@ export async function recoverNode(
 ): Promise<void> {
   const { cwd, stdout } = context.terminal;
   const path = findDataDirectory(cwd, name);
-  const plan = await planRecovery(path, options);
+  const [nodesPart = "", groupsPart = ""] = options.confirm?.split("; ") ?? [];
+  let plan = await planRecovery(path, options);
+  const isConfirmed =
+    confirmsNodes(plan, nodesPart) &&
+    options.confirm === sentenceOf(numbersIn(nodesPart), numbersIn(groupsPart));
+  // A group starts empty only if the sentence names it.
+  const unconfirmed = emptiedGroups(plan).filter((id) => !numbersIn(groupsPart).includes(id));
+  if (isConfirmed && unconfirmed.length > 0) {
+    const except = [...(options.except ?? []), ...unconfirmed];
+    plan = await planRecovery(path, { ...options, except });
+  }
   await print(stdout, describePlan(plan));
-  if (!isConfirmed(plan, options.confirm)) {
-    await print(stdout, `nothing was changed; do it with --confirm "${sentenceOf(plan.gone)}"\n`);
+  if (!isConfirmed) {
+    const sentence = sentenceOf(plan.gone, emptiedGroups(plan));
+    await print(stdout, `nothing was changed; do it with --confirm "${sentence}"\n`);
     context.exitCode = CliExit.failed;
     return;
   }
@@ -54,6 +65,13 @@ export async function recoverNode(
     await data.close();
   }
   await print(stdout, dropped.describe() + describeNextSteps(plan, options.group !== undefined));
+  if (unconfirmed.length > 0) {
+    const sentence = sentenceOf(numbersIn(nodesPart), unconfirmed);
+    await print(
+      stdout,
+      `no survivor has a usable replica of group ${unconfirmed.join(", ")}, which stays unavailable. To start it empty, repeat the command with --confirm "${sentence}"\n`,
+    );
+  }
   const failed = plan.groups.filter(({ action }) => action.kind === "fail");
   if (failed.length === 0) {
     await print(stdout, "done: start this node first, then the others that are left\n");
@@ -65,13 +83,16 @@ export async function recoverNode(
 }
 
 /** The sentence may also name nodes that an earlier run has given up, so that the same command can be repeated. */
-function isConfirmed({ gone, removed }: RecoveryPlan, confirm = ""): boolean {
-  const named = confirm.match(/\d+/gu)?.map(Number) ?? [];
+function confirmsNodes({ gone, removed }: RecoveryPlan, text: string): boolean {
+  const named = numbersIn(text);
   return (
-    confirm === sentenceOf(named) &&
     gone.every((id) => named.includes(id)) &&
     named.every((id) => gone.includes(id) || removed.includes(id))
   );
+}
+
+function numbersIn(text: string): number[] {
+  return text.match(/\d+/gu)?.map(Number) ?? [];
 }
 
 async function recoverGroup(

@@ -2,9 +2,15 @@ import { KV_GROUP_ID } from "@dt/server";
 import { formatTable } from "../output.ts";
 import type { GroupPlan, RecoveryPlan } from "./recovery-plan.ts";
 
-/** Names the nodes that must stay away, so that nobody confirms it by habit. */
-export function sentenceOf(gone: readonly number[]): string {
-  return gone.length === 0 ? "nobody is given up" : `${nodes(gone)} will never start again`;
+/** Names the nodes that must stay away and the groups that lose all data, so that nobody confirms it by habit. */
+export function sentenceOf(gone: readonly number[], emptied: readonly number[]): string {
+  const start = gone.length === 0 ? "nobody is given up" : `${nodes(gone)} will never start again`;
+  const groups = emptied.map((id) => `group ${id}`).join(", ");
+  return emptied.length === 0 ? start : `${start}; ${groups} will start empty`;
+}
+
+export function emptiedGroups({ groups }: Pick<RecoveryPlan, "groups">): number[] {
+  return idsOf(groups, ({ action }) => action.kind === "restart");
 }
 
 /** One row for each group, and what the operator has to know before confirming. */
@@ -13,7 +19,7 @@ export function describePlan({ groups, gone }: RecoveryPlan): string {
     ["group", "kind", "plan"],
     groups.map((group) => [group.groupId, kindOf(group), describeGroup(group)]),
   );
-  const restarted = idsOf(groups, ({ action }) => action.kind === "restart");
+  const restarted = emptiedGroups({ groups });
   const shared = idsOf(
     groups,
     ({ groupId, action }) =>

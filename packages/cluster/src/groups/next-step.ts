@@ -63,7 +63,13 @@ export function nextStep(
   if (local.entry === null) {
     return entry.state === "removed"
       ? { kind: "remove" }
-      : keep(local, other(groupId, "there is data of it here, and nothing says of which life"));
+      : keep(
+          local,
+          other(
+            groupId,
+            `the file ${groupId}/group.json of its data on this node is missing or damaged`,
+          ),
+        );
   }
   // After a restart, the local metadata may be older than the record.
   if (seen.revision < local.revision) {

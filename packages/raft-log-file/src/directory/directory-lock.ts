@@ -24,7 +24,7 @@ async function writeInPlace(directory: string): Promise<void> {
 
 /** What a node makes in its data directory, and what systems put there. */
 const OWN_NAME =
-  /^(identity|peers|LOCK|journal-(0|1|life)|bundles(-life)?|[1-9]\d*|.*\.(tmp|broken)|lost\+found)$/;
+  /^(identity|peers|LOCK|dropped|journal-(0|1|life)|bundles(-life)?|[1-9]\d*|.*\.(tmp|broken)|lost\+found)$/;
 const OTHERS = 0o077;
 
 /**
