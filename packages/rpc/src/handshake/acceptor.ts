@@ -11,6 +11,7 @@ import type { AsyncOnHandshake } from "./handshake.ts";
 import type { ResolvedServerOptions } from "../options.ts";
 import type { PeerInfo, Rejection } from "./peer.ts";
 import type { ServerTls } from "../tls/tls-options.ts";
+import { ignore } from "../util/callback.ts";
 
 const FULL = refusal(
   Status.flowControl,
@@ -199,9 +200,6 @@ export class Acceptor {
 function keyOf({ remoteAddress, remotePort }: Socket): string | null {
   return remoteAddress === undefined ? null : `${remoteAddress} ${remotePort ?? 0}`;
 }
-
-/** The peer of a refused connection has no one here to tell about its errors. */
-function ignore(): void {}
 
 function refusal(status: Status, code: ConnectionRejectionCode, message: string): Rejection {
   return { status, code, message };

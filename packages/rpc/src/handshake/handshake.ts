@@ -10,6 +10,7 @@ import { Status, errorStatus } from "../wire/status.ts";
 import type { Socket } from "node:net";
 import type { ConnectionRejectionCode } from "../wire/response-code.ts";
 import type { PeerInfo, Rejection } from "./peer.ts";
+import { ignore } from "../util/callback.ts";
 
 /** All that is read of a peer before it is accepted. */
 const MAX_HANDSHAKE_BYTES = 64 * 1024;
@@ -251,9 +252,6 @@ export abstract class Handshake {
     socket.off("close", this.#onClose);
   }
 }
-
-/** After the outcome is decided, what else happens to the socket has no one to tell. */
-function ignore(): void {}
 
 /** The user's verdict on a peer as the error of this side. */
 export function rejectedError({ code: reason, message: fact }: Rejection): RpcError {

@@ -1,3 +1,5 @@
+import { ignore } from "../util/callback.ts";
+
 /** The part of a pino logger that this package uses. */
 export interface Logger {
   debug(facts: object, message: string): void;
@@ -5,7 +7,5 @@ export interface Logger {
   warn(facts: object, message: string): void;
   error(facts: object, message: string): void;
 }
-
-function ignore(): void {}
 
 export const SILENT_LOGGER: Logger = { debug: ignore, info: ignore, warn: ignore, error: ignore };

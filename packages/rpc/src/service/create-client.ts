@@ -14,6 +14,7 @@ import type {
   ResponseOf,
   ServiceDefinition,
 } from "./service-definition.ts";
+import { ignore } from "../util/callback.ts";
 
 export interface CreateClientOptions<D extends ServiceDefinition> {
   /** The group that serves it; 0 for none. Default 0. */
@@ -146,8 +147,6 @@ function failedResponses(error: unknown): MessageQueue<unknown> {
   responses.fail(error);
   return responses;
 }
-
-function ignore(): void {}
 
 /** The responses of a call that begins when there is a connection. */
 class LateResponses implements Responses<unknown> {

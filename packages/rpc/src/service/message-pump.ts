@@ -1,6 +1,7 @@
 import { TypedMessage, encodeTyped } from "./typed-message.ts";
 import type { MessageCodec } from "@dt/codec";
 import type { Stream } from "../stream/stream.ts";
+import { ignore } from "../util/callback.ts";
 
 /** What becomes of a pump that was not stopped: exactly one of the two is called. */
 export interface PumpEvents {
@@ -130,5 +131,3 @@ export function sourceOf(
     ? messages[Symbol.asyncIterator]()
     : (messages[Symbol.iterator]() as unknown as AsyncIterator<unknown>);
 }
-
-function ignore(): void {}

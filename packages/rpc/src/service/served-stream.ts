@@ -8,6 +8,7 @@ import type { Handler, IncomingRequest } from "../api.ts";
 import type { RpcError } from "../errors.ts";
 import type { AcceptedStream } from "../stream/accepted-stream.ts";
 import type { StreamConsumer, StreamWindow } from "../stream/stream.ts";
+import { ignore } from "../util/callback.ts";
 
 /** A method that streams in at least one direction, whose types are checked elsewhere. */
 export interface StreamMethod {
@@ -141,5 +142,3 @@ class ServedStream implements StreamConsumer {
     void this.#requests.return();
   }
 }
-
-function ignore(): void {}

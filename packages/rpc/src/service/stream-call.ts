@@ -8,6 +8,7 @@ import type { Connection } from "../api.ts";
 import type { Stream, StreamConsumer, StreamWindow } from "../stream/stream.ts";
 import type { MethodCallOptions } from "../outgoing/call-options.ts";
 import type { CalledMethod } from "./unary-call.ts";
+import { ignore } from "../util/callback.ts";
 
 const NO_MESSAGES: StreamWindow = { messages: 0, bytes: 0 };
 
@@ -154,5 +155,3 @@ export class StreamCall implements StreamConsumer, CallCompletion {
     this.#pump?.stop();
   }
 }
-
-function ignore(): void {}

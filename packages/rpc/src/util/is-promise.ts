@@ -1,3 +1,5 @@
+import { ignore } from "./callback.ts";
+
 /** Whether a function of the program has answered with something to wait for. */
 export function isPromise(value: unknown): value is PromiseLike<unknown> {
   return (
@@ -14,5 +16,3 @@ export function forget(value: unknown): void {
     value.then(undefined, ignore);
   }
 }
-
-function ignore(): void {}
