@@ -71,7 +71,8 @@ export type { HeldLease } from "./client/leases/held-leases.ts";
 export type { LeaseInfo } from "./command/lease.ts";
 export type { KeyRange } from "./command/selection.ts";
 export type { SortField } from "./command/read/range.ts";
-export type { CountAnswer, KvEntry, KvKey, KvPage } from "./command/read/list.ts";
+export type { CountResponse, KvEntry, KvKey, KvPage } from "./command/read/list.ts";
+/** @internal */
 export { BatchPutWalk } from "./command/write/batch-put.ts";
 export { KvError } from "./errors.ts";
 export type { KvFault } from "./errors.ts";
@@ -83,8 +84,11 @@ export type { GroupHandle } from "./server/group-handle.ts";
 export type { KvGuard, KvPermission } from "./server/guard.ts";
 export type { KvQuota } from "./quota/quota.ts";
 export { onChange } from "./watch/watch-hub.ts";
+/** @internal */
 export { watchersOf } from "./watch/watch-hub.ts";
+/** @internal */
 export { valuesIn } from "./store/query/values-in.ts";
+/** @internal */
 export type { LocalValue } from "./store/query/values-in.ts";
 export { DEFAULT_KV_SERVER_OPTIONS } from "./server/options.ts";
 export type { KvServerOptions, ResolvedKvServerOptions } from "./server/options.ts";
@@ -94,7 +98,9 @@ export { MAX_NODES } from "./store/tree.ts";
 export { MAX_BATCH_BYTES, MAX_BATCH_KEYS } from "./command/write/batch-put.ts";
 
 // For programs that speak the wire format themselves, such as benchmarks and log dumps.
-export { DIRECTORY_KINDS, directoryCommand, EntryKind, KvCommand } from "./command/numbers.ts";
+export { EntryKind, KvCommand } from "./command/numbers.ts";
+/** @internal */
+export { DIRECTORY_KINDS, directoryCommand } from "./command/numbers.ts";
 export { encodeCas } from "./command/write/cas.ts";
 export { encodeDelete } from "./command/write/delete.ts";
 export { decodeRevision, encodePut } from "./command/write/put.ts";
@@ -104,9 +110,12 @@ export type { GetRequest } from "./command/read/get.ts";
 // For operators' tools.
 export { digestNext, digestPart } from "./store/part-digest.ts";
 export type { PartDigest, TreePart } from "./store/part-digest.ts";
+/** @internal */
 export { moveRevisions, surveyTree } from "./snapshot/revisions.ts";
+/** @internal */
 export type { TreeSurvey } from "./snapshot/revisions.ts";
 // Earlier names of the types above.
 export type { CanaryRule as GrayRule, CanaryTarget as GrayTarget } from "./releases/canary-rule.ts";
 export type { RejectionCode as RefusalCode } from "./rejection.ts";
 export type { KvPermission as KvRight } from "./server/guard.ts";
+export type { CountResponse as CountAnswer } from "./command/read/list.ts";

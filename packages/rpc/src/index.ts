@@ -33,6 +33,7 @@ export { RpcServer } from "./server.ts";
 export type { ConnectionListener, ServerDeps } from "./server.ts";
 export type { Callback } from "./util/callback.ts";
 export type { NackListener } from "./api.ts";
+/** @internal */
 export { ASKS_NOTE } from "./outgoing/call-parent.ts";
 export type { CallParent } from "./outgoing/call-parent.ts";
 export type { CloseListener, CloseOptions } from "./api.ts";
@@ -63,8 +64,11 @@ export type {
   ServerMechanism,
   ServerStep,
 } from "./auth/mechanism.ts";
+/** @internal */
 export { LoginLimit } from "./auth/login-limit.ts";
+/** @internal */
 export type { LoginLimitOptions } from "./auth/login-limit.ts";
+/** @internal */
 export { saslPrep } from "./auth/sasl-prep.ts";
 export { scramCredentials } from "./auth/scram-client.ts";
 export { makeScramSecret, parseScramSecret } from "./auth/scram-secret.ts";
@@ -77,6 +81,7 @@ export type { TokenCredentialsOptions, TokenEntry } from "./auth/token.ts";
 export { RpcPool } from "./pool/rpc-pool.ts";
 export type { PoolOptions } from "./pool/rpc-pool.ts";
 export type { PoolEndpoint } from "./pool/pool-endpoint.ts";
+/** @internal */
 export { readCertificates } from "./tls/pem.ts";
 export type { ClientTls, ServerTls, TlsMaterial, TlsVersion } from "./tls/tls-options.ts";
 export type { Identity, PeerInfo, PeerLimits, Rejection } from "./handshake/peer.ts";
@@ -101,7 +106,7 @@ export type {
   ReplayDifference,
   ReplayOptions,
   ReplayResult,
-  ReplayedAnswer,
+  ReplayedResponse,
 } from "./recording/replay.ts";
 export { RecordingSwitch } from "./recording/recording-switch.ts";
 export { TopicSink } from "./recording/topic-sink.ts";
@@ -144,19 +149,29 @@ export type {
 export type { Logger } from "./logging/logger.ts";
 export { Counters } from "./counters.ts";
 // For clients that choose the connection of each call themselves.
+/** @internal */
 export { Backoff } from "./connection/backoff.ts";
+/** @internal */
 export { PING_COMMAND } from "./wire/frame.ts";
+/** @internal */
 export { MessagePump, sourceOf } from "./service/message-pump.ts";
+/** @internal */
 export type { PumpEvents } from "./service/message-pump.ts";
+/** @internal */
 export { MessageQueue } from "./service/message-queue.ts";
 export type { MethodKey, RequestOf, ResponseOf } from "./service/service-definition.ts";
 // For other implementations of the protocol and for tools.
+/** @internal */
 export { forgetAbort, listenForAbort } from "./util/abort-listeners.ts";
+/** @internal */
 export type { AbortListener } from "./util/abort-listeners.ts";
 export { FIRST_USER_COMMAND, HEADER_BYTES, Kind } from "./wire/frame.ts";
+/** @internal */
 export { openFilesLimit } from "./socket/open-files.ts";
+/** @internal */
 export { readIntoMemory } from "./socket/read-memory.ts";
 export { PROTOCOL_MAJOR, PROTOCOL_MINOR } from "./handshake/handshake-frame.ts";
 // Earlier names of the types above.
 export type { Rejection as Refusal } from "./handshake/peer.ts";
 export type { ResponseCode as AnswerCode } from "./wire/response-code.ts";
+export type { ReplayedResponse as ReplayedAnswer } from "./recording/replay.ts";

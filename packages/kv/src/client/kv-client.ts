@@ -10,7 +10,7 @@ import type { ValueInput } from "../command/key-field.ts";
 import { decodeKept, encodeKeep, type KeptHistory } from "../command/keep.ts";
 import {
   encodeList,
-  type CountAnswer,
+  type CountResponse,
   type KvEntry,
   type KvKey,
   type KvPage,
@@ -335,7 +335,7 @@ export class KvClient {
   }
 
   /** How many nodes there are. The server goes through them, unless they are right in one directory. */
-  count(range: string | KeyRange, options?: CountOptions): Promise<CountAnswer> {
+  count(range: string | KeyRange, options?: CountOptions): Promise<CountResponse> {
     if (typeof range !== "object" && !needsRange(options)) {
       return this.#list(
         listRequest(range, options, false, true),

@@ -9,7 +9,7 @@ import {
   decodeCountReply,
   decodeKeysReply,
   decodeListReply,
-  type CountAnswer,
+  type CountResponse,
   type KvEntry,
   type KvKey,
   type KvPage,
@@ -49,7 +49,7 @@ export class ResponseDecoder {
   readonly nodes: Decode<BatchGetReply> = this.#noting(decodeBatchGetReply, revisionOf);
   readonly list: Decode<KvPage<KvEntry>> = this.#noting(decodeListReply, revisionOf);
   readonly listedKeys: Decode<KvPage<KvKey>> = this.#noting(decodeKeysReply, revisionOf);
-  readonly count: Decode<CountAnswer> = this.#noting(decodeCountReply, revisionOf);
+  readonly count: Decode<CountResponse> = this.#noting(decodeCountReply, revisionOf);
   readonly entries: Decode<ReadReply<KvEntry>> = this.#noting(decodeEntries, revisionOf);
   readonly keys: Decode<ReadReply<KvKey>> = this.#noting(decodeKeys, revisionOf);
   #revision = 0;

@@ -26,7 +26,7 @@ export interface ReplayOptions {
 }
 
 /** What an answer was, for a person to compare. */
-export interface ReplayedAnswer {
+export interface ReplayedResponse {
   readonly status: string;
   readonly code: string;
   readonly bodyBytes: number;
@@ -36,8 +36,8 @@ export interface ReplayDifference {
   readonly command: number;
   readonly groupId: number;
   readonly atMicros: number;
-  readonly recorded: ReplayedAnswer;
-  readonly replayed: ReplayedAnswer;
+  readonly recorded: ReplayedResponse;
+  readonly replayed: ReplayedResponse;
 }
 
 export interface ReplayResult {
@@ -228,7 +228,7 @@ class Replay {
     this.#wake?.();
   }
 
-  #note(record: RecordedFrame, expected: Answer, replayed: ReplayedAnswer): void {
+  #note(record: RecordedFrame, expected: Answer, replayed: ReplayedResponse): void {
     if (this.#differences.length < MAX_DIFFERENCES) {
       const { command, groupId, atMicros } = record;
       this.#differences.push({
@@ -283,7 +283,7 @@ function isEqual(a: Answer, b: Answer): boolean {
   return a.status === b.status && a.code === b.code && a.digest === b.digest;
 }
 
-function describe({ status, code, bodyBytes }: Answer): ReplayedAnswer {
+function describe({ status, code, bodyBytes }: Answer): ReplayedResponse {
   return { status: statusName(status), code, bodyBytes };
 }
 

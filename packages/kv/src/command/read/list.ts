@@ -121,22 +121,22 @@ export function encodeListReply(writer: ByteWriter, answer: ListAnswer): void {
   }
 }
 
-export interface CountAnswer {
+export interface CountResponse {
   readonly revision: number;
   readonly count: number;
 }
 
 /** `u64 revision · u64 count` */
-export function encodeCountReply(writer: ByteWriter, answer: CountAnswer): void {
+export function encodeCountReply(writer: ByteWriter, answer: CountResponse): void {
   writer.u64(answer.revision);
   writer.u64(answer.count);
 }
 
-export function decodeCountReply(body: Buffer, start: number, end: number): CountAnswer {
+export function decodeCountReply(body: Buffer, start: number, end: number): CountResponse {
   return decodeReply(body, start, end, readCount);
 }
 
-function readCount(reader: ByteReader): CountAnswer {
+function readCount(reader: ByteReader): CountResponse {
   const revision = reader.u64();
   return { revision, count: reader.u64() };
 }
