@@ -178,6 +178,7 @@ export class Acceptor {
 
   /** Before TLS nothing can be said that the peer would understand. */
   #turnDown(socket: Socket, why: Rejection): void {
+    // The errors of a rejected connection have no receiver.
     socket.on("error", ignore);
     const isMute = this.#acceptor !== null && this.#isRaw(socket);
     if (isMute || this.#lingering >= MAX_LINGERING) {

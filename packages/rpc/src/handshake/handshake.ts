@@ -154,6 +154,7 @@ export abstract class Handshake {
   ): void {
     const { socket } = this.deps;
     this.#stop();
+    // The outcome is decided, so later socket errors have no receiver.
     socket.on("error", ignore);
     const { code, message } = refusal;
     const status = errorStatus(refusal.status);
