@@ -157,3 +157,14 @@ test("a member that was away finds a leader that has moved meanwhile", async () 
     back.groups.every((group, i) => lastOf(group) >= lastOf(moved.groups[i]) && lastOf(group) > 0),
   );
 });
+
+test("an undefined link option selects the default of member links", async () => {
+  const [port = 0, other = 0] = await freePorts(2);
+  const members = [port, other].map((each, i) => ({ nodeId: i + 1, host: HOST, port: each }));
+  // The default of @dt/rpc would be too long for the peer timeout of member links.
+  const rpcClient = { pingIntervalMs: undefined } as object;
+  const server = new RaftServer({ clusterId: "test", nodeId: 1, members, rpcClient });
+  onTestFinished(() => server.close(0));
+  await server.addGroup({ groupId: 1, stateMachine: new Sum(), log: new MemoryLog() });
+  await expect(server.listen()).resolves.toBeDefined();
+});
