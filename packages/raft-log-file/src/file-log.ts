@@ -13,7 +13,7 @@ import {
   resolveFileLogOptions,
   type ResolvedFileLogOptions,
 } from "./options.ts";
-import { firstIndexAtOrAfter } from "./read/time-search.ts";
+import { firstIndexAtOrAfter } from "./read/log-reader.ts";
 import { DamagedLog } from "./recover/damaged-log.ts";
 import { openLog, type RecoveryReport } from "./recover/open-log.ts";
 import { removeLog } from "./recover/remove-log.ts";

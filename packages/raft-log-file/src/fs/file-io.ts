@@ -206,3 +206,9 @@ function settled(start: (done: Done) => void): Promise<void> {
     });
   });
 }
+
+export function isZero(bytes: Buffer): boolean {
+  return (
+    bytes.length === 0 || (bytes[0] === 0 && bytes.compare(bytes, 0, bytes.length - 1, 1) === 0)
+  );
+}

@@ -1,4 +1,4 @@
-const ZEROS: Buffer = Buffer.alloc(64 << 10);
+import { isZero } from "../fs/file-io.ts";
 
 /** Bytes that were written to `[start, end)` of a file. */
 interface Patch {
@@ -87,14 +87,4 @@ function slice(patch: Patch, start: number, end: number): Patch {
     end,
     bytes: patch.bytes?.subarray(start - patch.start, end - patch.start) ?? null,
   };
-}
-
-function isZero(bytes: Buffer): boolean {
-  for (let at = 0; at < bytes.length; at += ZEROS.length) {
-    const length = Math.min(ZEROS.length, bytes.length - at);
-    if (bytes.compare(ZEROS, 0, length, at, at + length) !== 0) {
-      return false;
-    }
-  }
-  return true;
 }

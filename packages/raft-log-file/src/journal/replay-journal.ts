@@ -1,7 +1,7 @@
 import { crc32 } from "@dt/codec";
 import { basename, join } from "node:path";
 import { segmentsPath } from "../directory/log-directory.ts";
-import { readInto, readSmallFile, syncFile, writeFrom } from "../fs/file-io.ts";
+import { readInto, readSmallFile, syncFile, writeFrom, isZero } from "../fs/file-io.ts";
 import type { FileSystem, StoredFile } from "../fs/file-system.ts";
 import {
   decodeJournalHeader,
@@ -263,12 +263,6 @@ async function readJournals(
   }
   journals.sort((a, b) => a.header.epoch - b.header.epoch);
   return { journals, isThere, incomplete, unreadable };
-}
-
-function isZero(bytes: Buffer): boolean {
-  return (
-    bytes.length === 0 || (bytes[0] === 0 && bytes.compare(bytes, 0, bytes.length - 1, 1) === 0)
-  );
 }
 
 /** Some of what a journal held had been acknowledged, and it cannot be told what. */

@@ -193,3 +193,11 @@ export function sliceBatch(batch: EntryBatch, firstIndex: number, lastIndex: num
   const { bytes, memory, term } = batch;
   return cutBatch(bytes, start, end, firstIndex, lastIndex, term, prevChain, chain, memory);
 }
+
+export function byteLength(batches: readonly EntryBatch[]): number {
+  let bytes = 0;
+  for (const batch of batches) {
+    bytes += batch.bytes.length;
+  }
+  return bytes;
+}

@@ -2,9 +2,8 @@ import { crc32 } from "@dt/codec";
 import { expect, test } from "vitest";
 import { nextRandom, seedRandom } from "../core/random.ts";
 import { BatchBuilder } from "./batch-builder.ts";
-import { shiftCrc } from "./crc-shift.ts";
+import { shiftCrc, haveValidChecksums } from "./record-sums.ts";
 import { type RecordFault, scanRecords } from "./entry-batch.ts";
-import { haveValidChecksums } from "./record-sums.ts";
 import { chainAfter, EntryType, RECORD_HEADER_BYTES, storedBytes } from "./record.ts";
 
 /** Draws numbers below a bound. */

@@ -1,7 +1,6 @@
 import { type FiberGroup, toPromise } from "@dt/fiber";
 import type { ConfigRequest, MemberTarget } from "../core/membership/config-request.ts";
 import { FIRST_INCARNATION } from "../core/log/log-state.ts";
-import type { Configuration } from "../core/membership/membership.ts";
 import type { Message, NodeId } from "../core/message.ts";
 import { RaftCore } from "../core/raft-core.ts";
 import type { SessionCallId } from "../entry/session-prefix.ts";
@@ -17,7 +16,7 @@ import {
 } from "./pipeline/committed-entries.ts";
 import { serveFetch, type EntryResponse, type EntryRequest } from "./recovery/entry-fetch.ts";
 import type { ChangeOptions } from "./admin/group-admin.ts";
-import type { BaseGroupConfig, GroupDeps, Member } from "./group-config.ts";
+import type { BaseGroupConfig, GroupDeps } from "./group-config.ts";
 import { type GroupParts, makeGroupParts, reusesMemory } from "./group-parts.ts";
 import { describeStatus, type GroupStatus } from "./group-status.ts";
 import { GroupLoop } from "./group-loop.ts";
@@ -36,6 +35,7 @@ import type {
   StateMachine,
 } from "./state-machine.ts";
 import type { TransportReceiver } from "./transport.ts";
+import { nodeIdOf, type Configuration } from "../core/membership/membership.ts";
 
 export interface GroupConfig<R> extends BaseGroupConfig<R> {
   /** Called when the group has its data, before the first message or request to it can arrive. */
@@ -299,11 +299,11 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
    */
   async changeMembers(target: MemberTarget, options?: ChangeOptions): Promise<void> {
     const { voters, observers } = target;
-    const next = { voters: voters.map(idOf), observers: observers.map(idOf) };
+    const next = { voters: voters.map(nodeIdOf), observers: observers.map(nodeIdOf) };
     const members = [...voters, ...observers];
     const beganMs = this.#deps.clock.nowMs();
     const { mayReturn = false } = options ?? {};
-    await this.#newMembers.check({ next, members, mayReturn }, members.map(idOf));
+    await this.#newMembers.check({ next, members, mayReturn }, members.map(nodeIdOf));
     return this.#parts.admin.change(target, beganMs, options);
   }
 
@@ -444,10 +444,6 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     this.#ticks.close();
     this.#fibers.requestShutdown();
   }
-}
-
-function idOf({ nodeId }: Member): NodeId {
-  return nodeId;
 }
 
 /** Gives back what the group was to close, all of it. */

@@ -4,7 +4,7 @@ import {
   type SnapshotMeta,
   type SnapshotStore,
 } from "../../src/log/snapshot-store.ts";
-import type { ConformanceRunner } from "./conformance-cases.ts";
+import { rejectsWithCode, type ConformanceRunner } from "./conformance-cases.ts";
 
 /** One group's snapshots, which outlive the objects that work on them. */
 export interface SnapshotStorage {
@@ -87,14 +87,6 @@ function metaAt(index: number): Omit<SnapshotMeta, "byteLength"> {
 
 function pattern(bytes: number): Buffer {
   return Buffer.from(Array.from({ length: bytes }, (_, i) => (i * 31 + (i >> 8)) & 0xff));
-}
-
-async function rejectsWithCode(promise: Promise<unknown>, code: string): Promise<void> {
-  await assert.rejects(promise, (error: unknown) => {
-    assert.ok(error instanceof Error && "code" in error);
-    assert.equal(error.code, code);
-    return true;
-  });
 }
 
 interface Case {

@@ -1,5 +1,5 @@
 import type { MemberLists } from "../../src/core/membership/config-request.ts";
-import { isJoint } from "../../src/core/membership/membership.ts";
+import { isJoint, isSameSet } from "../../src/core/membership/membership.ts";
 import type { AdminCall } from "../sim/admin-call.ts";
 import type { NodeId } from "../../src/core/message.ts";
 import type { SimCluster } from "../sim/sim-cluster.ts";
@@ -60,9 +60,5 @@ function changeTo(cluster: SimCluster, next: MemberLists): void {
 }
 
 function areSame(a: MemberLists, b: MemberLists): boolean {
-  return areSameIds(a.voters, b.voters) && areSameIds(a.observers, b.observers);
-}
-
-function areSameIds(a: readonly number[], b: readonly number[]): boolean {
-  return a.length === b.length && a.every((id) => b.includes(id));
+  return isSameSet(a.voters, b.voters) && isSameSet(a.observers, b.observers);
 }

@@ -64,3 +64,7 @@ export function isSameSet(a: readonly NodeId[], b: readonly NodeId[]): boolean {
 export function quorumSize(voterCount: number): number {
   return (voterCount >>> 1) + 1;
 }
+
+export function nodeIdOf({ nodeId }: { readonly nodeId: NodeId }): NodeId {
+  return nodeId;
+}

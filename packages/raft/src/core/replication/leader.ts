@@ -10,7 +10,6 @@ import type { Peer } from "./progress.ts";
 import { renewLease } from "../read/lease.ts";
 import { isQuorumWith, reachedByQuorum } from "../membership/quorum.ts";
 import { isReadable } from "../read/readable.ts";
-import { appendLevel, initialLevel, raiseLevel } from "../log/raise-level.ts";
 import { confirm, grantReads } from "../read/reads.ts";
 import { replyToReadIndex, NOT_CONFIRMED, sendHeartbeat } from "../read/remote-reads.ts";
 import { onAppendReply, onPeerAlive } from "./replication.ts";
@@ -21,6 +20,7 @@ import { awaitsRelease } from "../election/succession.ts";
 import { excuseStall } from "../election/timing.ts";
 import { advanceTransfer, handOverIfDue, tickTransfer } from "../election/transfer.ts";
 import { beginWitnessing, isTakingWitness, tickWitnesses } from "../witness/witnessing.ts";
+import { encodeLevel, WITNESS_LEVEL } from "../../entry/level-payload.ts";
 
 const NO_PAYLOAD = Buffer.alloc(0);
 /** Heartbeats are no further apart, in intervals, however much else is sent. */
@@ -211,4 +211,54 @@ function hasHeardQuorum(s: CoreState): boolean {
     return true;
   }
   return false;
+}
+
+/**
+ * Leader, once a heartbeat: raises the level to the highest one that every member goes along with, observers and those
+ * to come included. All have said so in this term, and lately: one that is down may come back as an older version. Only
+ * beside a witness it may not be older than witnesses are, so the first replica that is lost can always be replaced.
+ */
+function raiseLevel(s: CoreState): void {
+  const { maxLevel = 0 } = s.options;
+  const leastLevel = s.peers.some((peer) => peer.witness !== null) ? WITNESS_LEVEL : 0;
+  let level = maxLevel;
+  for (const peer of s.peers) {
+    if (peer.witness !== null) {
+      continue;
+    }
+    const isHeard = s.nowMs - peer.heardMs < s.options.electionTimeoutMinMs;
+    level = Math.min(level, isHeard ? peer.maxLevel : leastLevel);
+  }
+  if (level <= s.levels.level || !isReadable(s) || s.transferTo !== 0) {
+    return;
+  }
+  appendLevel(s, level);
+}
+
+/**
+ * The level that the first leader of a group writes as its first entry; 0 for none. A member that responded to the election
+ * counts with the level that it reported, which is 0 for a version that reports none. The others count with `assumedLevel`.
+ */
+function initialLevel(s: CoreState): number {
+  const { assumedLevel } = s.config;
+  if (assumedLevel === undefined || s.log.lastIndex > 0) {
+    return 0;
+  }
+  let level = s.options.maxLevel ?? 0;
+  for (const peer of s.peers) {
+    if (peer.witness === null) {
+      level = Math.min(level, peer.voteLevel < 0 ? assumedLevel : peer.voteLevel);
+    }
+  }
+  return level;
+}
+
+function appendLevel(s: CoreState, level: number): void {
+  const { version = "" } = s.config;
+  const index = s.log.lastIndex + 1;
+  const payload = encodeLevel({ level, version });
+  const { lastChain } = s.log;
+  appendOwn(s, singleEntry(EntryType.level, payload, index, s.term, nextTimestamp(s), lastChain));
+  s.levels.append({ index, level });
+  s.out.hasLevelChange = true;
 }

@@ -1,5 +1,4 @@
 // Hot path: per message. No closures, no promises.
-import type { EntryBatch } from "../../entry/entry-batch.ts";
 import { advanceCommit } from "./commit.ts";
 import { nextAfterRejection } from "./conflict-hint.ts";
 import type { CoreState } from "../core-state.ts";
@@ -9,6 +8,7 @@ import { type AppendReply, MessageKind } from "../message.ts";
 import { type Peer, ProgressState } from "./progress.ts";
 import { sendHeartbeat } from "../read/remote-reads.ts";
 import { advanceTransfer } from "../election/transfer.ts";
+import { byteLength, type EntryBatch } from "../../entry/entry-batch.ts";
 
 const NO_BATCHES: readonly EntryBatch[] = Object.freeze([]);
 
@@ -231,14 +231,6 @@ function sendEntries(s: CoreState, peer: Peer, batches: readonly EntryBatch[]): 
   const lastIndex = (batches[batches.length - 1] as EntryBatch).lastIndex;
   peer.inflight.add(lastIndex, byteLength(batches));
   peer.nextIndex = lastIndex + 1;
-}
-
-function byteLength(batches: readonly EntryBatch[]): number {
-  let bytes = 0;
-  for (const batch of batches) {
-    bytes += batch.bytes.length;
-  }
-  return bytes;
 }
 
 /** False when the entry before `nextIndex` is not in the log any more. */

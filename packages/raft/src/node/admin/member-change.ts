@@ -5,7 +5,7 @@ import type {
 } from "../../core/membership/config-request.ts";
 import { problemsOf } from "../../core/membership/config-check.ts";
 import { InputKind } from "../../core/input.ts";
-import { isJoint, isSameSet } from "../../core/membership/membership.ts";
+import { isJoint, isSameSet, nodeIdOf } from "../../core/membership/membership.ts";
 import type { NodeId } from "../../core/message.ts";
 import { Role } from "../../core/output.ts";
 import type { RaftCore } from "../../core/raft-core.ts";
@@ -58,7 +58,7 @@ export class MemberChange {
       await this.#prepare(this.#lists(), membersOf(this.#target), { isTrial: true });
       await this.#addObservers();
     }
-    const ids = this.#target.voters.map(idOf);
+    const ids = this.#target.voters.map(nodeIdOf);
     if (!ids.includes(core.id) && core.role === Role.leader) {
       const successors = ids.filter((id) => core.configuration.voters.includes(id));
       if (successors.length > 0) {
@@ -200,8 +200,8 @@ export class MemberChange {
   #lists(): MemberLists {
     const { voters, observers } = this.#target;
     return {
-      voters: [...voters.map(idOf), ...this.#witnesses()],
-      observers: observers.map(idOf),
+      voters: [...voters.map(nodeIdOf), ...this.#witnesses()],
+      observers: observers.map(nodeIdOf),
     };
   }
 
@@ -218,8 +218,4 @@ export class MemberChange {
 
 function membersOf({ voters, observers }: MemberTarget): readonly Member[] {
   return [...voters, ...observers];
-}
-
-function idOf({ nodeId }: Member): NodeId {
-  return nodeId;
 }

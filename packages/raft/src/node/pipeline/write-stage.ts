@@ -3,6 +3,7 @@ import type { IoId } from "../../core/log/log-state.ts";
 import type { Write } from "../../core/output.ts";
 import { isNoSpace, type RaftLog } from "../../log/raft-log.ts";
 import { DiskLatency } from "../disk/disk-latency.ts";
+import { byteLength } from "../../entry/entry-batch.ts";
 
 export interface WriteListener {
   /** This write, and so every earlier one, is durable. */
@@ -63,7 +64,7 @@ export class WriteStage {
     if (this.#failed) {
       return;
     }
-    const bytes = bytesOf(write);
+    const bytes = byteLength(write.batches);
     this.#bytes += bytes;
     this.totalBytes += bytes;
     this.#give(write);
@@ -75,7 +76,7 @@ export class WriteStage {
       return;
     }
     this.#pace.started(this.#clock.nowMs());
-    const bytes = bytesOf(write);
+    const bytes = byteLength(write.batches);
     this.#log.write(write, (error) => this.#onDone(write, bytes, error));
   }
 
@@ -117,12 +118,4 @@ export class WriteStage {
       this.#events.onNoSpace(error);
     }
   }
-}
-
-function bytesOf({ batches }: Write): number {
-  let bytes = 0;
-  for (const batch of batches) {
-    bytes += batch.bytes.length;
-  }
-  return bytes;
 }

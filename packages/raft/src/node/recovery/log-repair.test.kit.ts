@@ -12,7 +12,7 @@ import { type EntryResponse, type EntryRequest, FetchResult } from "./entry-fetc
 import type { BaseGroupConfig, GroupDeps } from "../group-config.ts";
 import { resolveGroupOptions } from "../group-options.ts";
 import { SILENT_LOGGER } from "../logger.ts";
-import { openLog } from "./open-log.ts";
+import { openLog } from "./open-state.ts";
 
 /** One that opens with its first entry damaged. */
 export class DamagedLog extends MemoryLog {

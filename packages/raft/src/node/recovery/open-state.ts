@@ -1,10 +1,8 @@
 import type { BaseGroupConfig, GroupDeps } from "../group-config.ts";
-import { openLog } from "./open-log.ts";
 import { SessionTable } from "../sessions/session-table.ts";
 import { recoverState, type RecoveredState } from "./recover-state.ts";
 import type { RestoreTarget } from "../snapshots/restore-snapshot.ts";
 import { SnapshotCatalog } from "../snapshots/snapshot-catalog.ts";
-import type { LogState } from "../../core/log/log-state.ts";
 import { readLevel } from "../../entry/level-payload.ts";
 import {
   EntryType,
@@ -16,6 +14,10 @@ import {
 } from "../../entry/record.ts";
 import type { RaftLog } from "../../log/raft-log.ts";
 import type { SnapshotMeta } from "../../log/snapshot-store.ts";
+import { endsBefore, FIRST_INCARNATION, type LogState } from "../../core/log/log-state.ts";
+import { RaftError } from "../../errors.ts";
+import { isUnrepairable, LogRepair } from "./log-repair.ts";
+import type { LostEndLog } from "./lost-end.ts";
 
 const READ_BYTES = 4 << 20;
 
@@ -109,4 +111,62 @@ export function targetOf<R>(
         checkSessions: (bytes) => void SessionTable.decode(bytes),
         restoreSessions: (bytes) => sessions.takeOver(SessionTable.decode(bytes)),
       };
+}
+
+/**
+ * Opens a group's log and lists its snapshots, and has the log repaired when it needs to be. When that fails the log
+ * is closed: at once, or with the server when other members may need what is good in it.
+ */
+export async function openLog<R>(
+  config: BaseGroupConfig<R>,
+  deps: GroupDeps,
+  catalog: SnapshotCatalog | null,
+): Promise<LogState> {
+  const { log, groupId, incarnation = FIRST_INCARNATION } = config;
+  log.setIncarnation?.(incarnation);
+  const state = await log.open().catch(async (error: unknown) => {
+    // Another log of the group may be opened later. What was never open may refuse: why it is not open says more.
+    await log.close().catch(() => {});
+    throw error;
+  });
+  try {
+    // They know who the members are where the log has lost it.
+    await catalog?.open();
+    warnOfRemoval(state, config, deps);
+    const isDamaged = (state.damaged ?? []).length > 0;
+    const { lostEnd = null }: RaftLog & LostEndLog = log;
+    if (!isDamaged && lostEnd === null) {
+      return state;
+    }
+    if (isDamaged && log.repair === undefined) {
+      throw new RaftError({ code: "DT_RAFT_LOG_FAILED", groupId });
+    }
+    await deps.onRepair?.();
+    return await new LogRepair(config, deps, state, catalog?.all ?? []).run();
+  } catch (error) {
+    if (isUnrepairable(error) && deps.closing?.aborted === false) {
+      const onFailed = (err: unknown): void =>
+        deps.logger.error({ groupId, err }, "a damaged log failed to close");
+      const close = (): void => void log.close().catch(onFailed);
+      deps.closing.addEventListener("abort", close, { once: true });
+    } else {
+      await log.close();
+    }
+    throw error;
+  }
+}
+
+/** Who made a new group under an old id would wait for its leader forever. */
+function warnOfRemoval<R>(
+  { lastIndex: index, termRuns, prevTerm, removedEnd }: LogState,
+  { groupId }: BaseGroupConfig<R>,
+  { logger }: GroupDeps,
+): void {
+  const term = termRuns.at(-1)?.term ?? prevTerm;
+  if (removedEnd !== undefined && endsBefore({ index, term }, removedEnd)) {
+    logger.warn(
+      { groupId, removedEnd },
+      "the log of this group was removed here: until its entries are back, this node does not lead, and votes for nobody who lacks them",
+    );
+  }
 }

@@ -11,6 +11,7 @@ import {
 import { ADMIN_COMMAND } from "../wire/commands.ts";
 import { failRequest } from "./request-failure.ts";
 import { toGroupStatus } from "../wire/status-codec.ts";
+import { nodeIdOf } from "../../core/membership/membership.ts";
 
 const NOTHING: AdminReply = { index: 0, leaderId: 0, status: undefined };
 const NOBODY: MemberSet = { voters: [], observers: [] };
@@ -53,7 +54,7 @@ function begin(group: RaftGroup<never>, asked: AdminRequest): Promise<AdminReply
     const step = group.changeConfiguration({
       action: "prepare",
       old: { voters: prepare.oldVoters, observers: prepare.oldObservers },
-      next: { voters: voters.map(idOf), observers: observers.map(idOf) },
+      next: { voters: voters.map(nodeIdOf), observers: observers.map(nodeIdOf) },
       members: [...voters, ...observers],
       leavesByItself: false,
       isForced: prepare.force,
@@ -78,10 +79,6 @@ function begin(group: RaftGroup<never>, asked: AdminRequest): Promise<AdminReply
       : Promise.reject(new RaftError({ code: "DT_RAFT_NOT_LEADER", leader: group.leader() }));
   }
   return null;
-}
-
-function idOf({ nodeId }: { readonly nodeId: number }): number {
-  return nodeId;
 }
 
 function fail(request: IncomingRequest, error: unknown): void {
