@@ -10,8 +10,8 @@ export function timeOfMessage(batch: Buffer, offset: number): number {
   const cursor = new RecordCursor();
   const end = BatchField.leaderEpoch + batch.readInt32BE(BatchField.length);
   cursor.reset(batch, BATCH_HEADER_BYTES, end);
-  const place = offset - readInt64(batch, 0);
-  while (cursor.next() && cursor.offsetDelta < place) {
+  const delta = offset - readInt64(batch, 0);
+  while (cursor.next() && cursor.offsetDelta < delta) {
     // Not yet.
   }
   return firstMs + cursor.timestampDelta;

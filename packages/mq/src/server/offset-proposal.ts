@@ -21,7 +21,7 @@ export class OffsetProposal implements BatchWaiter {
     failRequest(this.#request, error);
   }
 
-  refuse(code: RejectionCode): void {
+  reject(code: RejectionCode): void {
     rejectRequest(this.#request, code);
   }
 }

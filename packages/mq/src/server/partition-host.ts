@@ -37,7 +37,7 @@ class LocalBatch implements BatchWaiter {
     this.#reject(error);
   }
 
-  refuse(code: RejectionCode): void {
+  reject(code: RejectionCode): void {
     clearTimeout(this.#timer);
     this.#reject(new MqError({ code, reason: rejectionReason(code) }));
   }

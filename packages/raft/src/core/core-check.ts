@@ -127,7 +127,7 @@ function digestConfigs(s: CoreState, parts: (number | string | boolean)[]): void
 
 function digestPeer(peer: Peer, parts: (number | string | boolean)[]): void {
   parts.push("peer", peer.id, peer.isOldVoter, peer.isNextVoter, peer.hasGranted);
-  parts.push(peer.hasRefused, ...(peer.witness?.values() ?? []));
+  parts.push(peer.hasRejected, ...(peer.witness?.values() ?? []));
   parts.push(peer.state, peer.matchIndex, peer.nextIndex);
   parts.push(peer.isCommitAwaited ? peer.toldIndex : -1);
   parts.push(peer.isProbeSent, peer.isProbeBare, peer.isProbeWanted);

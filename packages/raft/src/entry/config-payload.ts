@@ -37,7 +37,7 @@ export interface ConfigPayload {
   readonly removed: readonly number[];
   /** Ends a joint configuration by going back to its old members. */
   readonly isAbort: boolean;
-  /** Voters without a log and without an address, see `core/witness.ts`. Default none. */
+  /** Voters without a log and without an address, see `core/witness/witness.ts`. Default none. */
   readonly witnesses?: readonly number[];
 }
 

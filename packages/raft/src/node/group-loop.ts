@@ -99,7 +99,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
     }
     try {
       if (!this.#isInTurn && availability.stopped === null) {
-        if (this.#quiescence.isAsleep) {
+        if (this.#quiescence.isQuiescent) {
           this.#quiescence.wake();
         }
         if (this.#readFastPath.tryHandle(message)) {
@@ -125,7 +125,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
   }
 
   #turn(): void {
-    if (this.#quiescence.isAsleep) {
+    if (this.#quiescence.isQuiescent) {
       this.#quiescence.wake();
     }
     const { executor, core, availability, proposals, reads, adminRequests, signal } = this.#parts;

@@ -376,7 +376,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
 
   onUnreachable(peer: NodeId): void {
     // Nothing is on its way to a group that sleeps, and node heartbeats say whether the node is there.
-    if (!this.#ticks.quiescence.isAsleep) {
+    if (!this.#ticks.quiescence.isQuiescent) {
       this.#parts.onUnreachable(peer);
     }
   }

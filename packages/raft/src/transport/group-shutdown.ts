@@ -21,7 +21,7 @@ export class GroupShutdown {
   /** Has other voters lead; ends at once when every other node is gone. Never rejects. */
   async handOver(groups: readonly RaftGroup<never>[]): Promise<void> {
     const transfers = Promise.all(groups.map((group) => this.#transfer(group)));
-    await Promise.race([transfers, this.#transport.whenAlone()]);
+    await Promise.race([transfers, this.#transport.whenDisconnected()]);
   }
 
   /**

@@ -351,7 +351,12 @@ export class RaftServer {
     return groups.filter((group) => group !== null);
   }
 
-  /** How many of them sleep, because nothing is asked of them: node heartbeats between the nodes stand for their heartbeats. */
+  /** How many groups are quiescent: they are idle, and node heartbeats replace their own heartbeats. */
+  get quiescentGroups(): number {
+    return this.#quiescent.count;
+  }
+
+  /** The earlier name of `quiescentGroups`. */
   get sleepingGroups(): number {
     return this.#quiescent.count;
   }

@@ -24,7 +24,10 @@ async function sleepingGroups() {
       groups.push(group);
     }
   }
-  const areAsleep = (): boolean => servers.every((server) => server.sleepingGroups === GROUPS);
+  const areAsleep = (): boolean =>
+    servers.every(
+      (server) => server.quiescentGroups === GROUPS && server.sleepingGroups === GROUPS,
+    );
   await until(areAsleep);
   return { servers, groups, areAsleep, messages: () => messages };
 }

@@ -103,7 +103,7 @@ export class SimNode {
 
   /** It has nothing to do, and its group sleeps. */
   get isAsleep(): boolean {
-    return this.#process?.isAsleep === true;
+    return this.#process?.isQuiescent === true;
   }
 
   get leads(): boolean {

@@ -123,8 +123,8 @@ export class SimProcess<Node extends SimMachine> implements Quiescible {
     return this.#parts.options;
   }
 
-  get isAsleep(): boolean {
-    return this.#quiescence.isAsleep;
+  get isQuiescent(): boolean {
+    return this.#quiescence.isQuiescent;
   }
 
   isIdle(): boolean {
@@ -351,7 +351,7 @@ export class SimProcess<Node extends SimMachine> implements Quiescible {
 
   #tryQuiesce(): void {
     this.#quiescence.onTick(this.#node.clock.nowMs());
-    if (this.#quiescence.isAsleep) {
+    if (this.#quiescence.isQuiescent) {
       this.#node.counts.sleeps++;
       this.say("sleeps, and has the others sleep");
     }
@@ -360,7 +360,7 @@ export class SimProcess<Node extends SimMachine> implements Quiescible {
   #tickLater(localMs: number): void {
     this.#parts.queue.after(this.#node.clock.trueSpan(localMs), () => {
       if (!this.#isDead) {
-        if (!this.#isPaused && !this.#areTicksFrozen && !this.#quiescence.isAsleep) {
+        if (!this.#isPaused && !this.#areTicksFrozen && !this.#quiescence.isQuiescent) {
           this.enqueue({ kind: InputKind.tick });
         }
         this.#tickLater(this.#node.host.tickMs);

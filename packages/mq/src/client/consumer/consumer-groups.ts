@@ -86,19 +86,19 @@ export class ConsumerGroups {
       throw new MqError({ code: "DT_MQ_PARTITION_UNKNOWN", topic, partition });
     }
     const wanted = partition === undefined ? groupIds.map((_, at) => at) : [partition];
-    const places = await Promise.all(
+    const targets = await Promise.all(
       wanted.map(async (each) => ({
         partition: each,
         offset: await this.#find(topic, each, groupIds[each] as number, to),
       })),
     );
-    const positions = places.map(({ partition: each, offset }) => [
+    const positions = targets.map(({ partition: each, offset }) => [
       partitionName(topic, each),
       { offset, metadata: "", groupId: groupIds[each] },
     ]);
     const request = { group, memberId: "", positions };
     await this.#ask(MqCommand.commit, await this.#topics.coordinatorOf(group), request);
-    return places;
+    return targets;
   }
 
   /**

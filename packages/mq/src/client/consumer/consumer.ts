@@ -223,11 +223,11 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
     }
   }
 
-  async #find(groupId: number, place: SeekTarget | { readonly offset: number }): Promise<number> {
-    if (typeof place !== "string" && "offset" in place) {
-      return place.offset;
+  async #find(groupId: number, target: SeekTarget | { readonly offset: number }): Promise<number> {
+    if (typeof target !== "string" && "offset" in target) {
+      return target.offset;
     }
-    return this.#channel.call(MqCommand.find, groupId, encodeFind, place, decodeOffset, {
+    return this.#channel.call(MqCommand.find, groupId, encodeFind, target, decodeOffset, {
       idempotent: true,
       toError: toMqError,
     });

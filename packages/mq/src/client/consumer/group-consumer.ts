@@ -517,7 +517,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
       return null;
     }
     try {
-      return await this.#place(topic, partition, committed);
+      return await this.#openPartition(topic, partition, committed);
     } catch (error) {
       const isOld = error instanceof MqError && error.code === "DT_MQ_PARTITION_UNKNOWN";
       if (!isOld && !isGone(error)) {
@@ -526,12 +526,12 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
       // There are more partitions by now, or another topic of that name.
       this.#topics.forget(topic);
       const isDeleted = !this.#names.includes(topic) && (await this.#isDeleted(topic));
-      return isDeleted ? null : this.#place(topic, partition, committed);
+      return isDeleted ? null : this.#openPartition(topic, partition, committed);
     }
   }
 
   /** Rejects with DT_MQ_PARTITION_UNKNOWN. */
-  async #place(
+  async #openPartition(
     topic: string,
     partition: number,
     committed: ReadonlyMap<PartitionName, GroupPosition>,
@@ -541,12 +541,12 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     if (groupId === undefined) {
       throw new MqError({ code: "DT_MQ_PARTITION_UNKNOWN", topic, partition });
     }
-    const { place, metadata } = this.#start.resolve(topic, groupId, committed);
+    const { target, metadata } = this.#start.resolve(topic, groupId, committed);
     const position = committed.get(partitionName(topic, partition));
     if (position !== undefined && (position.groupId ?? groupId) === groupId) {
       return new AssignedPartition(topic, partition, groupId, position.offset, metadata);
     }
-    const offset = this.#startOffsets.get(groupId) ?? (await this.#find(groupId, place));
+    const offset = this.#startOffsets.get(groupId) ?? (await this.#find(groupId, target));
     const part = new AssignedPartition(topic, partition, groupId, offset, metadata);
     if (this.#start.needsCommit) {
       this.#startOffsets.set(groupId, offset);
@@ -606,8 +606,8 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     return refused;
   }
 
-  #find(groupId: number, place: SeekTarget): Promise<number> {
-    return this.#channel.call(MqCommand.find, groupId, encodeFind, place, decodeOffset, {
+  #find(groupId: number, target: SeekTarget): Promise<number> {
+    return this.#channel.call(MqCommand.find, groupId, encodeFind, target, decodeOffset, {
       idempotent: true,
       toError: toMqError,
     });

@@ -40,10 +40,10 @@ export class GroupStart {
     topic: string,
     groupId: number,
     committed: ReadonlyMap<PartitionName, GroupPosition>,
-  ): { readonly place: SeekTarget; readonly metadata: string } {
+  ): { readonly target: SeekTarget; readonly metadata: string } {
     let highestId = this.#highestId;
     if (highestId === null) {
-      return { place: this.#from, metadata: "" };
+      return { target: this.#from, metadata: "" };
     }
     // A topic that is added to the subscription by name starts now. A pattern has covered its topics since the group started.
     const isByPattern = !this.#names.includes(topic);
@@ -53,7 +53,7 @@ export class GroupStart {
       }
     }
     return {
-      place: groupId > highestId ? "earliest" : "latest",
+      target: groupId > highestId ? "earliest" : "latest",
       metadata: `dt-latest:${highestId}`,
     };
   }

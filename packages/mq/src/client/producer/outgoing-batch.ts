@@ -19,7 +19,7 @@ export class OutgoingBatch {
   readonly beganMs: number = performance.now();
   /** Sealed. Null while it takes messages. */
   bytes: Buffer | null = null;
-  stamp: ProducerSequence | null = null;
+  sequence: ProducerSequence | null = null;
   /** Of performance.now(), when it was sent last. */
   calledMs = 0;
   /** A request with it has no answer yet. */

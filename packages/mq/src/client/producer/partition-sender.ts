@@ -143,12 +143,12 @@ export class PartitionSender {
       this.#renew();
     }
     this.#lastMs = nowMs;
-    batch.stamp = options.idempotent ? this.#nextSequence(batch.writer.count) : null;
+    batch.sequence = options.idempotent ? this.#nextSequence(batch.writer.count) : null;
     // The leader does not decompress batches, and it must see a delayed job to keep it for a queue that does not exist yet.
     const { writer } = batch;
     const isPlain =
       options.codec === null || (writer.byteLength <= this.batchBytes && writer.hasDelayedJob);
-    batch.bytes = writer.seal(batch.stamp, isPlain ? null : options.codec);
+    batch.bytes = writer.seal(batch.sequence, isPlain ? null : options.codec);
   }
 
   #renew(): void {
@@ -180,7 +180,7 @@ export class PartitionSender {
 
   #onStored(batch: OutgoingBatch, offset: number): void {
     batch.isUnderWay = false;
-    this.#isKnown ||= batch.stamp?.id === this.#producerSequence.id;
+    this.#isKnown ||= batch.sequence?.id === this.#producerSequence.id;
     this.#end(batch);
     batch.succeed(this.#partition, offset);
     this.#goOn();
@@ -237,8 +237,8 @@ export class PartitionSender {
       this.#renew();
       this.#isBroken = false;
       for (const batch of this.#sent) {
-        batch.stamp = this.#nextSequence(batch.writer.count);
-        setProducerSequence(batch.bytes as Buffer, batch.stamp);
+        batch.sequence = this.#nextSequence(batch.writer.count);
+        setProducerSequence(batch.bytes as Buffer, batch.sequence);
       }
     }
     if (!this.#isBroken && this.#sent[0]?.isUnderWay === false) {

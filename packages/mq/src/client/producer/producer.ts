@@ -121,11 +121,11 @@ export class Producer {
 
   #find(topic: string, sender: TopicSender): void {
     this.#topics.find(topic).then(
-      (info) => sender.place(info),
+      (info) => sender.setPartitions(info),
       (error: Error) => {
         this.#senders.delete(topic);
         this.#last = null;
-        sender.refuse(error);
+        sender.reject(error);
       },
     );
   }
@@ -134,7 +134,7 @@ export class Producer {
     for (const [topic, sender] of this.#senders) {
       this.#topics.forget(topic);
       this.#topics.find(topic).then(
-        (info) => sender.place(info),
+        (info) => sender.setPartitions(info),
         () => {}, // What is sent there says so.
       );
     }

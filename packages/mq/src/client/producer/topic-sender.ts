@@ -52,7 +52,7 @@ export class TopicSender {
   }
 
   /** The partitions there are from now on: more than before, or those of a topic that was made anew. */
-  place({ groupIds, maxBatchBytes }: TopicInfo): void {
+  setPartitions({ groupIds, maxBatchBytes }: TopicInfo): void {
     this.#partitions = groupIds.map((id, at) => {
       const known = this.#partitions[at];
       return known?.groupId === id ? known : new PartitionSender(this.#parts, at, id, this.#onGone);
@@ -63,7 +63,7 @@ export class TopicSender {
   }
 
   /** Messages that wait fail. */
-  refuse(error: Error): void {
+  reject(error: Error): void {
     const held = this.#held;
     const first = this.#firstHeld;
     this.#held = [];

@@ -85,7 +85,7 @@ export class JobHandler {
     const id = `dead-letter/${from}/${partition}/${offset}/${groupId}/${queue}`;
     // A worker may die before it can say that the message is here. Queues know the one that comes then by its id, in the same partition.
     const { groupIds } = await this.#topics.find(topic);
-    const place = partitionOf(key ?? id, groupIds.length);
+    const target = partitionOf(key ?? id, groupIds.length);
     const all: Record<string, BytesInput | null> = {
       ...headers,
       [JobHeader.id]: headers[JobHeader.id] ?? id,
@@ -95,6 +95,6 @@ export class JobHandler {
       "dead-letter-tries": String(tries),
       "dead-letter-reason": reason.toWellFormed().slice(0, 1000),
     };
-    return this.#producer.send(topic, { key, value, headers: all, partition: place });
+    return this.#producer.send(topic, { key, value, headers: all, partition: target });
   }
 }

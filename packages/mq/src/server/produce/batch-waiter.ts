@@ -7,5 +7,5 @@ export interface BatchWaiter {
   /** `error.mayHaveExecuted` tells whether the batch can still be stored. */
   fail(error: RaftError): void;
   /** The batch, or the time, is wrong: nothing was stored. */
-  refuse(code: RejectionCode): void;
+  reject(code: RejectionCode): void;
 }

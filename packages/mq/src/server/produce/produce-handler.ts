@@ -52,7 +52,7 @@ export class ProduceHandler {
     if (rejection === null) {
       this.#admit(waiter, body, start, end);
     } else {
-      waiter.refuse(rejection);
+      waiter.reject(rejection);
     }
   }
 
@@ -63,7 +63,7 @@ export class ProduceHandler {
       if (rejection === null) {
         this.#propose(body, start, end, waiter);
       } else {
-        waiter.refuse(rejection);
+        waiter.reject(rejection);
       }
       return;
     }
@@ -80,7 +80,7 @@ export class ProduceHandler {
       recordCount(body, start),
     );
     if (typeof batch === "string") {
-      waiter.refuse(batch);
+      waiter.reject(batch);
     } else if (batch !== null) {
       this.#propose(body, start, end, batch);
     }
@@ -118,19 +118,19 @@ export class ProduceHandler {
 
 /** A batch at a node that does not lead, or has just begun to. */
 class WaitingBatch implements ReadWaiter {
-  readonly #desk: ProduceHandler;
+  readonly #handler: ProduceHandler;
   readonly #waiter: BatchWaiter;
   readonly #batch: Buffer;
 
-  constructor(desk: ProduceHandler, waiter: BatchWaiter, batch: Buffer) {
-    this.#desk = desk;
+  constructor(handler: ProduceHandler, waiter: BatchWaiter, batch: Buffer) {
+    this.#handler = handler;
     this.#waiter = waiter;
     this.#batch = batch;
   }
 
   ready(): void {
     // The desk hears after this turn that the node leads.
-    setImmediate(again, this.#desk, this.#waiter, this.#batch);
+    setImmediate(again, this.#handler, this.#waiter, this.#batch);
   }
 
   fail(error: RaftError): void {
@@ -138,6 +138,6 @@ class WaitingBatch implements ReadWaiter {
   }
 }
 
-function again(desk: ProduceHandler, waiter: BatchWaiter, batch: Buffer): void {
-  desk.produce(waiter, batch, 0, batch.length);
+function again(handler: ProduceHandler, waiter: BatchWaiter, batch: Buffer): void {
+  handler.produce(waiter, batch, 0, batch.length);
 }

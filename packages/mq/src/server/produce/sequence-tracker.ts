@@ -20,21 +20,21 @@ export class PendingBatch implements Proposal<number> {
   readonly count: number;
   /** Its proposal has failed, and it may be committed all the same. */
   isOrphan = false;
-  readonly #desk: SequenceTracker;
+  readonly #tracker: SequenceTracker;
   readonly #producer: ActiveProducer;
   readonly #waiters: BatchWaiter[];
 
   constructor(
-    desk: SequenceTracker,
+    tracker: SequenceTracker,
     producer: ActiveProducer,
     sequence: number,
     count: number,
     waiter: BatchWaiter,
   ) {
-    this.onlyInTerm = desk.term;
+    this.onlyInTerm = tracker.term;
     this.sequence = sequence;
     this.count = count;
-    this.#desk = desk;
+    this.#tracker = tracker;
     this.#producer = producer;
     this.#waiters = [waiter];
   }
@@ -45,7 +45,7 @@ export class PendingBatch implements Proposal<number> {
   }
 
   succeed(offset: number): void {
-    this.#desk.ended(this.#producer, this);
+    this.#tracker.ended(this.#producer, this);
     for (const waiter of this.#waiters) {
       waiter.succeed(offset);
     }
@@ -55,7 +55,7 @@ export class PendingBatch implements Proposal<number> {
     // A full disk: the entry is in the log, and is committed when there is space again.
     this.isOrphan = error.code === "DT_RAFT_NO_SPACE" && error.mayHaveExecuted;
     if (!this.isOrphan) {
-      this.#desk.ended(this.#producer, this);
+      this.#tracker.ended(this.#producer, this);
     }
     for (const waiter of this.#waiters.splice(0)) {
       waiter.fail(error);

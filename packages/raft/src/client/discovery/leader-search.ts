@@ -79,12 +79,12 @@ export class LeaderSearch {
         hadGroupMs = performance.now();
         this.#events.onMembers(route, members);
       } else {
-        const places = await this.#events.locate(route.groupId);
-        if (places.filter((endpoint) => this.#events.onNode(endpoint)).length > 0) {
+        const endpoints = await this.#events.locate(route.groupId);
+        if (endpoints.filter((endpoint) => this.#events.onNode(endpoint)).length > 0) {
           continue;
         }
         // Nodes that are to have it may take their time until they do.
-        hadGroupMs = places.length > 0 ? performance.now() : hadGroupMs;
+        hadGroupMs = endpoints.length > 0 ? performance.now() : hadGroupMs;
       }
       if (performance.now() - hadGroupMs >= NO_GROUP_MS) {
         for (const call of route.takeWaiting()) {

@@ -125,7 +125,7 @@ function startRound(s: CoreState, role: Role): void {
       peer.witness.hasPreVoted = hadPreVote && peer.hasGranted;
     }
     peer.hasGranted = false;
-    peer.hasRefused = false;
+    peer.hasRejected = false;
   }
   startElectionTimer(s);
 }
@@ -172,7 +172,7 @@ export function onVoteReply(s: CoreState, reply: VoteReply): void {
     return;
   }
   if (!reply.granted) {
-    peer.hasRefused = true;
+    peer.hasRejected = true;
     if (s.hasWitness && isAsking(s)) {
       askWitnesses(s);
     }

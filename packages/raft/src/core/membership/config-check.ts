@@ -112,20 +112,20 @@ function sharedAddresses(
   members: Addresses,
   wanted: ReadonlySet<NodeId>,
 ): string[] {
-  const places = new Map<NodeId, string>();
+  const memberAddresses = new Map<NodeId, string>();
   for (const member of [...active.members, ...members]) {
     if (wanted.has(member.nodeId) && member.host !== "") {
-      places.set(member.nodeId, addressText(member));
+      memberAddresses.set(member.nodeId, addressText(member));
     }
   }
   const owners = new Map<string, NodeId>();
   const problems: string[] = [];
-  for (const [nodeId, place] of places) {
-    const owner = owners.get(place);
+  for (const [nodeId, memberAddress] of memberAddresses) {
+    const owner = owners.get(memberAddress);
     if (owner !== undefined) {
-      problems.push(`node ${nodeId}: ${place} is the address of node ${owner} too`);
+      problems.push(`node ${nodeId}: ${memberAddress} is the address of node ${owner} too`);
     }
-    owners.set(place, owner ?? nodeId);
+    owners.set(memberAddress, owner ?? nodeId);
   }
   return problems;
 }

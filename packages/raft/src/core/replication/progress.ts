@@ -46,7 +46,7 @@ export class Peer {
   /** It granted the vote or pre-vote asked for in this round. */
   hasGranted = false;
   /** It answered the question of this round, and did not grant it. */
-  hasRefused = false;
+  hasRejected = false;
   /** Null for a replica. */
   witness: Witness | null = null;
   state: ProgressState = ProgressState.probe;
@@ -192,7 +192,7 @@ export class Peer {
     copy.isOldVoter = this.isOldVoter;
     copy.isNextVoter = this.isNextVoter;
     copy.hasGranted = this.hasGranted;
-    copy.hasRefused = this.hasRefused;
+    copy.hasRejected = this.hasRejected;
     copy.witness = this.witness === null ? null : this.witness.clone();
     copy.state = this.state;
     copy.matchIndex = this.matchIndex;

@@ -32,7 +32,7 @@ export class Witness {
   /** Of the round before this one: nobody else had answered it in time. */
   hasPreVoted = false;
   /** It says no to this candidate, in this round. */
-  hasRefused = false;
+  hasRejected = false;
   /** Index that it is let go with. */
   releaseIndex = 0;
   /** Of a former leader that still has to let it go: the term that it led in. */
@@ -52,7 +52,7 @@ export class Witness {
     this.isFollowing = false;
     this.isCalling = false;
     this.callNumber++;
-    this.hasRefused = false;
+    this.hasRejected = false;
     this.needlessSinceMs = -1;
   }
 
@@ -122,7 +122,7 @@ export class Witness {
   }
 
   values(): (number | string | boolean)[] {
-    const { aim, isFollowing, callNumber, isCalling, hasClaimed, hasPreVoted, hasRefused } = this;
+    const { aim, isFollowing, callNumber, isCalling, hasClaimed, hasPreVoted, hasRejected } = this;
     const {
       followingSinceMs,
       releaseIndex,
@@ -132,7 +132,7 @@ export class Witness {
       pauseMs,
       releasedMs,
     } = this;
-    const flags = [aim, isFollowing, callNumber, isCalling, hasClaimed, hasPreVoted, hasRefused];
+    const flags = [aim, isFollowing, callNumber, isCalling, hasClaimed, hasPreVoted, hasRejected];
     const times = [
       followingSinceMs,
       needlessSinceMs,

@@ -32,7 +32,7 @@ export const NO_RUN: StoreRun = { storeId: "", starts: 0 };
 export function askWitnesses(s: CoreState): void {
   for (const peer of s.peers) {
     const { witness } = peer;
-    if (witness === null || witness.isCalling || witness.hasRefused || peer.hasGranted) {
+    if (witness === null || witness.isCalling || witness.hasRejected || peer.hasGranted) {
       continue;
     }
     if ((witness.hasPreVoted || haveOthersAnswered(s)) && wouldWin(s)) {
@@ -167,7 +167,7 @@ function proceed(s: CoreState, peer: Peer, witness: Witness): void {
   const hasVotedFor = aim === WitnessAim.follow && record.term === s.term ? record.leader : null;
   const isTaken = hasVotedFor !== null && hasVotedFor.storeId !== self.storeId;
   if (isTaken || !accepts(s, witness, record)) {
-    witness.hasRefused = true;
+    witness.hasRejected = true;
     if (s.role === Role.candidate) {
       yieldElection(s);
     }
@@ -251,7 +251,7 @@ function haveOthersAnswered(s: CoreState): boolean {
       (peer) =>
         peer.witness !== null ||
         peer.hasGranted ||
-        peer.hasRefused ||
+        peer.hasRejected ||
         !(peer.isOldVoter || peer.isNextVoter),
     )
   );
@@ -261,7 +261,7 @@ function wouldWin(s: CoreState): boolean {
   const { peers, scratch } = s;
   for (let i = 0; i < peers.length; i++) {
     const { witness, hasGranted } = peers[i] as Peer;
-    scratch[i] = hasGranted || witness?.hasRefused === false ? 1 : 0;
+    scratch[i] = hasGranted || witness?.hasRejected === false ? 1 : 0;
   }
   return reachedByQuorum(s, 1) === 1;
 }

@@ -91,7 +91,7 @@ export class ReadFastPath<R> {
 
   #startRound(): void {
     const { quiescence } = this.#ticks;
-    if (quiescence.isAsleep) {
+    if (quiescence.isQuiescent) {
       quiescence.wake();
     }
     const { applies, executor, core, adminRequests, reads, signal } = this.#parts;

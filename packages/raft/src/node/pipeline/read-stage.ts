@@ -75,7 +75,7 @@ export class ReadStage {
   /** How old what a stale read sees may be. */
   freshness(): Freshness {
     const { core, applies, clock } = this.#parts;
-    if (this.quiescence?.isAsleep === true) {
+    if (this.quiescence?.isQuiescent === true) {
       this.quiescence.catchUp();
     }
     this.#compareClocks();
@@ -110,7 +110,7 @@ export class ReadStage {
     }
     this.#compareClocks();
     const isHeld = clock.nowMs() < core.leaseUntilMs();
-    return isHeld || (this.quiescence?.isAsleep === true && this.#hasSleptOn(this.quiescence));
+    return isHeld || (this.quiescence?.isQuiescent === true && this.#hasSleptOn(this.quiescence));
   }
 
   /** Node heartbeats have renewed the lease, and the core has not heard of it. */

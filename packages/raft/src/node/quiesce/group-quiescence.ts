@@ -45,7 +45,7 @@ export interface Quiescible {
 export class GroupQuiescence {
   readonly groupId: number;
   readonly incarnation: number;
-  isAsleep = false;
+  isQuiescent = false;
   readonly #quiescible: Quiescible;
   /** Null where groups do not sleep. */
   readonly #groups: QuiescenceHost | null;
@@ -118,7 +118,7 @@ export class GroupQuiescence {
     ) {
       return false;
     }
-    if (!this.isAsleep) {
+    if (!this.isQuiescent) {
       this.#quiesce([from], nowMs);
       this.#groups?.add(this, this.#peers, [], null);
     }
@@ -142,9 +142,9 @@ export class GroupQuiescence {
 
   /** Before anything else is done with the group, and when another member is awake. */
   wake(): void {
-    if (this.isAsleep) {
+    if (this.isQuiescent) {
       this.catchUp();
-      this.isAsleep = false;
+      this.isQuiescent = false;
       this.#quietAt = -1;
       this.#groups?.remove(this, this.#peers, this.#absent);
       this.#quiescible.onAwake();
@@ -171,7 +171,7 @@ export class GroupQuiescence {
   }
 
   #quiesce(peers: readonly NodeId[], nowMs: number): void {
-    this.isAsleep = true;
+    this.isQuiescent = true;
     this.#peers = peers;
     this.#absent = [];
     this.#quiescentSinceMs = nowMs;

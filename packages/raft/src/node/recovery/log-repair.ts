@@ -124,11 +124,11 @@ export class LogRepair<R> implements TransportReceiver {
   async #findEnd(): Promise<void> {
     const log: RaftLog & LostEndLog = this.#config.log;
     const { groupId, nodeId } = this.#config;
-    for (let place = log.lostEnd ?? null; place !== null; place = log.lostEnd ?? null) {
+    for (let position = log.lostEnd ?? null; position !== null; position = log.lostEnd ?? null) {
       const { lastIndex, lastChain: prevChain } = this.#state;
       const firstIndex = lastIndex + 1;
       this.#deps.logger.error(
-        { groupId, nodeId, firstIndex, ...place },
+        { groupId, nodeId, firstIndex, ...position },
         "entries may be lost, asking the others",
       );
       const voters = otherVotersOf(firstIndex, this.#knownBy(this.#state)) ?? this.#peers();
@@ -142,7 +142,7 @@ export class LogRepair<R> implements TransportReceiver {
       } else if (answers !== null) {
         const prevTerm = this.#state.hardState.term;
         const ends = { firstIndex, lastIndex: firstIndex, prevTerm, prevChain, chain: 0 };
-        throw this.#unrepairable({ ...ends, ...place, reason: "" }, answers);
+        throw this.#unrepairable({ ...ends, ...position, reason: "" }, answers);
       }
     }
   }

@@ -77,7 +77,7 @@ export class GroupTicks<R> implements Quiescible, Ticking {
 
   onTick(nowMs: number, wallMs: number): number {
     this.#isResting = false;
-    if (this.quiescence.isAsleep) {
+    if (this.quiescence.isQuiescent) {
       this.#ticker.remove(this);
       return 0;
     }
@@ -152,7 +152,7 @@ export class GroupTicks<R> implements Quiescible, Ticking {
     if (!signal.isGiven) {
       this.quiescence.onTick(nowMs);
     }
-    const isGone = this.quiescence.isAsleep || availability.stopped !== null;
+    const isGone = this.quiescence.isQuiescent || availability.stopped !== null;
     return needsTurn || hasWritten || isGone ? 0 : this.#restUntilMs(nowMs);
   }
 

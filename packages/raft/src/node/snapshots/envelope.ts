@@ -89,7 +89,7 @@ export class EnvelopeDigest {
     this.#tail = Buffer.from(all.subarray(end));
   }
 
-  get isRight(): boolean {
+  get isValid(): boolean {
     return this.#tail.length === DIGEST_BYTES && this.#tail.readUInt32BE(0) === this.#crc;
   }
 }

@@ -144,7 +144,7 @@ export class SnapshotReceiver {
   }
 
   async #finish(chunk: SnapshotChunk, incoming: Incoming, writer: SnapshotWriter): Promise<void> {
-    if (!incoming.digest.isRight) {
+    if (!incoming.digest.isValid) {
       this.#drop();
       this.#events.answer(chunk, SnapshotStatus.refused, 0);
       return;

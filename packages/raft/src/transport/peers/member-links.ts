@@ -89,8 +89,8 @@ export class MemberLinks {
   /** How the next connection is made. */
   #rpc: MemberLinksConfig["rpc"];
   #isClosed = false;
-  /** Of `whenAlone`, while somebody waits. */
-  #alone: PromiseWithResolvers<void> | null = null;
+  /** Of `whenDisconnected`, while somebody waits. */
+  #disconnected: PromiseWithResolvers<void> | null = null;
 
   constructor(config: MemberLinksConfig, logger: Logger, events: LinkEvents) {
     this.#config = config;
@@ -164,17 +164,17 @@ export class MemberLinks {
   }
 
   /** Resolves as soon as no other node is connected. */
-  whenAlone(): Promise<void> {
-    this.#alone ??= Promise.withResolvers<void>();
-    const { promise } = this.#alone;
-    this.#tellAlone();
+  whenDisconnected(): Promise<void> {
+    this.#disconnected ??= Promise.withResolvers<void>();
+    const { promise } = this.#disconnected;
+    this.#notifyDisconnected();
     return promise;
   }
 
-  #tellAlone(): void {
-    if (this.#alone !== null && !this.#links.some(({ client }) => client.isConnected)) {
-      this.#alone.resolve();
-      this.#alone = null;
+  #notifyDisconnected(): void {
+    if (this.#disconnected !== null && !this.#links.some(({ client }) => client.isConnected)) {
+      this.#disconnected.resolve();
+      this.#disconnected = null;
     }
   }
 
@@ -327,7 +327,7 @@ export class MemberLinks {
     client.onDisconnect((error) => {
       this.#logger.info({ peer, err: error }, "member disconnected");
       this.#events.onLost(peer);
-      this.#tellAlone();
+      this.#notifyDisconnected();
       if (link.isGuest && this.#links.includes(link)) {
         this.#drop(link);
       }

@@ -285,8 +285,8 @@ export class RpcTransport implements RaftTransport {
   }
 
   /** Resolves as soon as no other node is connected. */
-  whenAlone(): Promise<void> {
-    return this.#links.whenAlone();
+  whenDisconnected(): Promise<void> {
+    return this.#links.whenDisconnected();
   }
 
   /** Closes the connections to the other members. */

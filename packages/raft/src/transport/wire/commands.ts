@@ -5,7 +5,7 @@ const FIRST_MESSAGE_COMMAND = 16;
 
 /** A member tells another one where it listens; one-way, of no group. */
 export const MEMBER_ADDRESS_COMMAND = 16;
-/** A heartbeat of no group: that of a node, for its groups that sleep. One-way; see beat-codec.ts. */
+/** A heartbeat of no group: that of a node, for its groups that sleep. One-way; see node-heartbeat-codec.ts. */
 export const NODE_HEARTBEAT_COMMAND = 23;
 export const STATUS_COMMAND = 30;
 /** What administrators ask of a group. */
