@@ -7,10 +7,10 @@ describe("write ledger", () => {
     const ledger = new WriteLedger(2);
     ledger.attempt(0, 5);
     ledger.acknowledge(0, 5);
-    assert.equal(ledger.judge(0, 5), null);
-    assert.match(ledger.judge(0, 4) ?? "", /write 5 was acknowledged, found 4/);
-    assert.match(ledger.judge(0, 0) ?? "", /found nothing/);
-    assert.equal(ledger.judge(1, 0), null, "a key that was never written may be missing");
+    assert.equal(ledger.check(0, 5), null);
+    assert.match(ledger.check(0, 4) ?? "", /write 5 was acknowledged, found 4/);
+    assert.match(ledger.check(0, 0) ?? "", /found nothing/);
+    assert.equal(ledger.check(1, 0), null, "a key that was never written may be missing");
   });
 
   test("a write without an answer may be there or not, nothing beyond it may", () => {
@@ -18,8 +18,8 @@ describe("write ledger", () => {
     ledger.attempt(0, 1);
     ledger.acknowledge(0, 1);
     ledger.attempt(0, 2);
-    assert.equal(ledger.judge(0, 1), null);
-    assert.equal(ledger.judge(0, 2), null);
-    assert.match(ledger.judge(0, 3) ?? "", /last one attempted was 2/);
+    assert.equal(ledger.check(0, 1), null);
+    assert.equal(ledger.check(0, 2), null);
+    assert.match(ledger.check(0, 3) ?? "", /last one attempted was 2/);
   });
 });

@@ -30,9 +30,9 @@ export interface KeysBenchOptions {
 }
 
 const BATCH_KEYS = 500;
-const BATCHES_UNDER_WAY = 8;
+const BATCHES_IN_FLIGHT = 8;
 /** For what takes as long as there are keys. */
-const PATIENCE_MS = 600_000;
+const TIMEOUT_MS = 600_000;
 
 /** Fills a tree, writes without a snapshot and during one, and starts all nodes again. */
 export async function runKeysBench(options: KeysBenchOptions): Promise<Report> {
@@ -51,7 +51,7 @@ export async function runKeysBench(options: KeysBenchOptions): Promise<Report> {
     await Promise.all(
       target.raft
         .endpoints()
-        .map((endpoint) => target.raft.takeSnapshot(endpoint, KV_GROUP_ID, PATIENCE_MS)),
+        .map((endpoint) => target.raft.takeSnapshot(endpoint, KV_GROUP_ID, TIMEOUT_MS)),
     );
     snapshotMs = performance.now() - beganMs;
   });
@@ -96,7 +96,7 @@ async function fill(kv: KvClient, { keys, valueSize }: KeysBenchOptions): Promis
       await kv.batchPut(puts);
     }
   };
-  await Promise.all(Array.from({ length: BATCHES_UNDER_WAY }, fillSome));
+  await Promise.all(Array.from({ length: BATCHES_IN_FLIGHT }, fillSome));
 }
 
 /** Writes to keys all over the tree, for so long and as long as `meanwhile` takes. */
@@ -122,7 +122,7 @@ async function restart({ cluster, raft }: KvTarget): Promise<number> {
   const startMs = performance.now();
   await Promise.all(started.map((node) => node.start()));
   // The other client has tried in vain, and pauses.
-  const client = new RaftClient({ endpoints: raft.endpoints(), timeoutMs: PATIENCE_MS });
+  const client = new RaftClient({ endpoints: raft.endpoints(), timeoutMs: TIMEOUT_MS });
   try {
     await new KvClient(client, { groupId: KV_GROUP_ID }).get(keyName(0));
     return performance.now() - startMs;

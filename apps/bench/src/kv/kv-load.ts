@@ -68,7 +68,7 @@ export class KvLoad {
       const found = await Promise.all(keys.map((key) => this.#client.get(key)));
       found.forEach((node, i) => {
         const number = node?.kind === "value" ? writeNumber(node.value) : 0;
-        const problem = ledger.judge(from + i, number);
+        const problem = ledger.check(from + i, number);
         if (problem !== null) {
           const revision = node === null ? "none" : node.modRevision;
           problems.push(`${keys[i] ?? ""} (revision ${revision}): ${problem}`);

@@ -37,7 +37,7 @@ export class WriteLedger {
   }
 
   /** Compares a key with what was found, 0 for nothing; null when it may be so, else what is wrong. */
-  judge(key: number, found: number): string | null {
+  check(key: number, found: number): string | null {
     const acknowledged = this.#acknowledged[key] ?? 0;
     const attempted = Math.max(this.#attempted[key] ?? 0, acknowledged);
     if (found < acknowledged) {

@@ -29,8 +29,8 @@ export interface MqFailoverReport {
 
 const LIMIT_TIMEOUTS = 2;
 const HANDOVER_LIMIT_MS = 1000;
-const WELL_MS = 120_000;
-const LOOK_MS = 50;
+const HEALTHY_TIMEOUT_MS = 120_000;
+const POLL_MS = 50;
 
 /** Takes the lead of a partition from the node that has it, again and again, and times how long nobody can send. */
 export async function runMqFailover(options: MqFailoverOptions): Promise<MqFailoverReport> {
@@ -45,7 +45,7 @@ export async function runMqFailover(options: MqFailoverOptions): Promise<MqFailo
   const load = new MqLoad(target.raft, messageSize, 1);
   const pausesMs: number[] = [];
   for (let round = 0; round < rounds; round++) {
-    const leaderId = await leaderWhenWell(target, groupId);
+    const leaderId = await waitUntilHealthy(target, groupId);
     await load.send(0);
     const pauseMs = isPlanned
       ? await handOver(target, groupId, load)
@@ -93,15 +93,15 @@ async function handOver({ raft }: KvTarget, groupId: number, load: MqLoad): Prom
 }
 
 /** Waits until one more node of the group may fail. */
-function leaderWhenWell({ raft }: KvTarget, groupId: number): Promise<number> {
+function waitUntilHealthy({ raft }: KvTarget, groupId: number): Promise<number> {
   const admin = new ClusterAdmin(raft);
-  return poll<number>(WELL_MS, LOOK_MS, async () => {
+  return poll<number>(HEALTHY_TIMEOUT_MS, POLL_MS, async () => {
     const { groups } = await admin.look().catch(() => ({ groups: [] }));
     const group = groups.find((each) => each.groupId === groupId);
-    const isWell = groups.every(({ outlook }) => outlook.spare > 0);
-    return group !== undefined && isWell
+    const isHealthy = groups.every(({ outlook }) => outlook.spare > 0);
+    return group !== undefined && isHealthy
       ? group.leaderId
-      : new Error(`group ${groupId} has not enough nodes after ${WELL_MS} ms`);
+      : new Error(`group ${groupId} has not enough nodes after ${HEALTHY_TIMEOUT_MS} ms`);
   });
 }
 

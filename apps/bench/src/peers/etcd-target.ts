@@ -19,9 +19,9 @@ interface PutRequest {
   readonly value: Buffer;
 }
 
-type Answered = Readonly<Record<string, never>>;
+type PutResponse = Readonly<Record<string, never>>;
 
-const ANSWERED: Answered = Object.freeze({});
+const EMPTY_RESPONSE: PutResponse = Object.freeze({});
 
 /** A cluster of etcd with its defaults, every write synced, on loopback; asked over gRPC. */
 export class EtcdTarget extends PeerServers {
@@ -39,10 +39,10 @@ export class EtcdTarget extends PeerServers {
   put(key: string, value: Buffer): Promise<void> {
     const client = this.#clients[this.#next++ % this.#clients.length];
     return new Promise((resolve, reject) => {
-      client?.makeUnaryRequest<PutRequest, Answered>(
+      client?.makeUnaryRequest<PutRequest, PutResponse>(
         PUT_PATH,
         encodePut,
-        decodeAnswer,
+        decodeResponse,
         { key, value },
         (error) => {
           if (error === null) {
@@ -112,8 +112,8 @@ function encodePut(request: PutRequest): Buffer {
 }
 
 /** What the answer says is of no interest; null would count as no answer. */
-function decodeAnswer(): Answered {
-  return ANSWERED;
+function decodeResponse(): PutResponse {
+  return EMPTY_RESPONSE;
 }
 
 const WATCH_PATH = "/etcdserverpb.Watch/Watch";

@@ -15,7 +15,7 @@ const INBOX = "_INBOX.bench";
 /** Servers of NATS with a JetStream on files, on loopback. It acknowledges before its disk has anything: it does not sync. */
 export class NatsTarget extends PeerServers {
   #connection: NatsConnection | null = null;
-  #onAnswer: (text: string) => void = () => {};
+  #onResponse: (text: string) => void = () => {};
   readonly #waiting = new Map<string, { left: number; readonly resolve: () => void }>();
   #batch: Buffer = Buffer.alloc(0);
   #onConsumed: (reply: string) => void = () => {};
@@ -138,7 +138,7 @@ export class NatsTarget extends PeerServers {
         this.#onConsumed(reply);
       } else {
         // News about a pull is of no interest.
-        this.#onAnswer(buf.toString("utf8", start, end));
+        this.#onResponse(buf.toString("utf8", start, end));
       }
     });
     return connection;
@@ -148,7 +148,7 @@ export class NatsTarget extends PeerServers {
     const text = JSON.stringify(question);
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => reject(new Error(`no answer to ${subject}`)), 2000);
-      this.#onAnswer = (answer) => {
+      this.#onResponse = (answer) => {
         clearTimeout(timer);
         resolve(answer);
       };

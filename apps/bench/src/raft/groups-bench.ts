@@ -15,7 +15,7 @@ export interface GroupsBenchOptions extends GroupsClusterOptions, PutLoadOptions
 /** The same load on so few groups is what many are compared with. */
 const FEW_GROUPS = 10;
 /** What came with the elections is over, and groups without work sleep. */
-const CALM_MS = 15_000;
+const SETTLE_MS = 15_000;
 /** What many groups do after their load, until they sleep, must not slow down the few. */
 const AFTER_LOAD_MS = 5000;
 
@@ -24,7 +24,7 @@ export async function runGroupsBench(options: GroupsBenchOptions): Promise<Repor
   const { nodes, groups, seconds, inFlight, valueSize, rounds } = options;
   await using many = await GroupsCluster.start(options);
   await many.leaders();
-  await pause(CALM_MS);
+  await pause(SETTLE_MS);
   const share = new ProcessorShare(many.pids);
   await pause(seconds * 1000);
   const idleSeconds = share.seconds();

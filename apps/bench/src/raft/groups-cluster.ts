@@ -24,7 +24,7 @@ interface Server {
 
 /** Time for all groups to elect their first leaders. */
 const ELECTION_MS = 120_000;
-const LOOK_MS = 50;
+const POLL_MS = 50;
 
 /** Server processes that have the same groups, with their data in a directory that goes with them. */
 export class GroupsCluster {
@@ -84,7 +84,7 @@ export class GroupsCluster {
 
   /** Waits until all servers know the same living leader of every group; resolves with the leaders by group id - 1. */
   leaders(): Promise<readonly number[]> {
-    return poll<readonly number[]>(ELECTION_MS, LOOK_MS, async () => {
+    return poll<readonly number[]>(ELECTION_MS, POLL_MS, async () => {
       const views = await Promise.all(
         this.#servers.map(({ process }) => process.ask<GroupsView>("view")),
       );

@@ -140,7 +140,7 @@ class CoreGroup {
     while (isBusy) {
       isBusy = false;
       for (const core of this.#cores) {
-        isBusy = this.#carryOut(core) || isBusy;
+        isBusy = this.#executeOutput(core) || isBusy;
       }
       const messages = this.#messages;
       this.#messages = [];
@@ -153,7 +153,7 @@ class CoreGroup {
     }
   }
 
-  #carryOut(core: RaftCore): boolean {
+  #executeOutput(core: RaftCore): boolean {
     if (!core.hasOutput) {
       return false;
     }

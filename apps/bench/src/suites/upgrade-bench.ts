@@ -120,7 +120,7 @@ async function upgrade(cluster: Cluster, options: UpgradeOptions): Promise<Upgra
       await callAsBefore("at the end");
     },
   });
-  await untilAllKnow(target.kv);
+  await waitForTransactions(target.kv);
   for (const { load, ledger } of loads) {
     problems.push(...(await load.verify(ledger)));
   }
@@ -159,7 +159,7 @@ async function treesOf(target: KvTarget, cluster: Cluster, count: number): Promi
   const trees = added.map(
     ({ groupId }) => new KvClient(target.raft, { groupId, timeoutMs: SETTLE_MS }),
   );
-  await Promise.all(trees.map(untilAllKnow));
+  await Promise.all(trees.map(waitForTransactions));
   return [target.kv, ...trees];
 }
 
@@ -168,7 +168,7 @@ function useBuild({ configFile }: ClusterNode, main: string): void {
 }
 
 /** What is new, such as transactions, begins when every node knows it. */
-async function untilAllKnow(kv: KvClient): Promise<void> {
+async function waitForTransactions(kv: KvClient): Promise<void> {
   await poll(SETTLE_MS, RETRY_MS, () =>
     kv.txn({ success: [{ op: "get", key: "earlier" }] }).catch((error: Error) => error),
   );

@@ -1,4 +1,4 @@
-import { MqClient, type Consumer, type Place } from "@dt/mq";
+import { MqClient, type Consumer, type SeekTarget } from "@dt/mq";
 import { InvalidArgumentError } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { withClient, type ConnectOptions } from "../client/connect.ts";
@@ -8,7 +8,7 @@ import { failOnOutage, reportRetries } from "./report-retries.ts";
 import { StopSignal } from "../stop-signal.ts";
 import { usageError } from "../cli-error.ts";
 
-type From = Place | { readonly offset: number };
+type From = SeekTarget | { readonly offset: number };
 
 export interface ConsumeOptions extends ConnectOptions {
   readonly from: From;

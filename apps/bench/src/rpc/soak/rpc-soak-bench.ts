@@ -2,7 +2,7 @@ import { BenchChild } from "../../harness/bench-child.ts";
 import type { HostPort } from "../echo/echo-caller.ts";
 import { describeEnvironment, type Environment } from "../../harness/environment.ts";
 import type { MemorySample } from "../../harness/memory-sample.ts";
-import type { SoakTally, SoakLoadOptions } from "./soak-load.ts";
+import type { SoakCounts, SoakLoadOptions } from "./soak-load.ts";
 import { pause } from "../../harness/wait.ts";
 import { median, sum } from "../../harness/statistics.ts";
 
@@ -31,7 +31,7 @@ export interface SoakServerSample {
   readonly cuts: number;
 }
 
-export interface SoakClientSample extends SoakTally {
+export interface SoakClientSample extends SoakCounts {
   readonly memory: MemorySample;
   readonly connections: number;
 }
@@ -53,7 +53,7 @@ export interface SoakReport {
   readonly connections: number;
   readonly ratePerSec: number;
   readonly cuts: number;
-  readonly tally: SoakTally;
+  readonly tally: SoakCounts;
   readonly curve: readonly SoakPoint[];
   /** When all its connections are closed. */
   readonly clientHeapAtEndBytes: number;
@@ -94,7 +94,7 @@ export async function runSoakBench(options: SoakOptions): Promise<SoakReport> {
     connections,
     ratePerSec,
     cuts: curve.at(-1)?.cuts ?? 0,
-    tally: tallyOf(end),
+    tally: countsOf(end),
     curve,
     clientHeapAtEndBytes: end.memory.heapBytes,
     environment: describeEnvironment("none"),
@@ -144,7 +144,7 @@ async function follow(
   return curve;
 }
 
-function tallyOf(end: SoakClientSample): SoakTally {
+function countsOf(end: SoakClientSample): SoakCounts {
   const { started, replied, failed, wrong, promisesChecked, promisesBroken } = end;
   return { started, replied, failed, wrong, promisesChecked, promisesBroken };
 }

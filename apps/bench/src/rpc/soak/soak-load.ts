@@ -18,7 +18,7 @@ export interface SoakLoadOptions {
 }
 
 /** What became of the calls. */
-export interface SoakTally {
+export interface SoakCounts {
   readonly started: number;
   readonly replied: number;
   /** Failures, by code. */
@@ -71,7 +71,7 @@ export class SoakLoad {
     return this.clients.filter((client) => client.isConnected).length;
   }
 
-  tally(): SoakTally {
+  tally(): SoakCounts {
     return {
       started: this.#started,
       replied: this.#replied,
