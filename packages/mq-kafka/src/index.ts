@@ -1,5 +1,4 @@
-export { KafkaPort } from "./port/kafka-port.ts";
-export type { KafkaPortOptions } from "./port/kafka-port.ts";
+export { KafkaPort, type KafkaPortOptions } from "./port/kafka-port.ts";
 export type {
   Broker,
   KafkaAccess,

@@ -18,8 +18,7 @@ export type {
 export { ConsumerGroups } from "./client/consumer/consumer-groups.ts";
 export type { GroupOverview, GroupProgress } from "./client/consumer/consumer-groups.ts";
 export type { GroupConsumerOptions } from "./client/consumer/group-options.ts";
-export { asJob } from "./client/worker/as-job.ts";
-export type { JobOptions } from "./client/worker/as-job.ts";
+export { asJob, type JobOptions } from "./client/worker/as-job.ts";
 export type { Worker } from "./client/worker/worker.ts";
 export type { WorkerOptions } from "./client/worker/worker-options.ts";
 export type { WorkHandler } from "./client/worker/job-handler.ts";
@@ -28,20 +27,16 @@ export type { QueueSummary } from "./command/work.ts";
 export type { SeekTarget } from "./command/find.ts";
 export type { ReceivedMessage } from "./client/consumer/received-message.ts";
 export type { BatchCodec } from "./batch/compression.ts";
-export { MqError } from "./errors.ts";
-export type { MqFault } from "./errors.ts";
+export { MqError, type MqFault } from "./errors.ts";
 export type { RejectionCode } from "./rejection.ts";
 
 // For servers.
-export { PartitionHost } from "./server/partition-host.ts";
-export type { PartitionParts } from "./server/partition-host.ts";
+export { PartitionHost, type PartitionParts } from "./server/partition-host.ts";
 export type { PartitionGroup } from "./server/partition-group.ts";
 export { DEFAULT_PARTITION_OPTIONS, resolvePartitionOptions } from "./server/partition-options.ts";
 export type { PartitionOptions } from "./server/partition-options.ts";
 /** @internal */
-export { coordinatorParts } from "./group/coordinator-parts.ts";
-/** @internal */
-export type { CoordinatorParts } from "./group/coordinator-parts.ts";
+export { coordinatorParts, type CoordinatorParts } from "./group/coordinator-parts.ts";
 /** @internal */
 export type { CoordinatorGroup } from "./group/coordinator.ts";
 /** @internal */

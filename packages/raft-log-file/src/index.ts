@@ -10,31 +10,24 @@ export type { LogCounters } from "./append/log-counters.ts";
 export type { FileLogLocation } from "./file-log.ts";
 export type { LogClock } from "./segment/head-dropper.ts";
 export type { LogIdentity } from "./format/log-identity.ts";
-export { LogError } from "./log-error.ts";
-export type { LogFault } from "./log-error.ts";
+export { LogError, type LogFault } from "./log-error.ts";
 export { DEFAULT_FILE_LOG_OPTIONS, maxRecordBytes, resolveFileLogOptions } from "./options.ts";
 export type { Durability, FileLogOptions, ResolvedFileLogOptions } from "./options.ts";
 export type { RecoveryReport } from "./recover/open-log.ts";
 export type { RecoveryProgress } from "./recover/recovery.ts";
 export { FileSnapshotStore } from "./snapshot/file-snapshot-store.ts";
-export { SnapshotError } from "./snapshot/snapshot-error.ts";
-export type { SnapshotFault } from "./snapshot/snapshot-error.ts";
+export { SnapshotError, type SnapshotFault } from "./snapshot/snapshot-error.ts";
 export {
   DEFAULT_SNAPSHOT_STORE_OPTIONS,
   resolveSnapshotStoreOptions,
-} from "./snapshot/snapshot-options.ts";
-export type {
-  ResolvedSnapshotStoreOptions,
-  SnapshotStoreOptions,
+  type ResolvedSnapshotStoreOptions,
+  type SnapshotStoreOptions,
 } from "./snapshot/snapshot-options.ts";
 
 // For operators' tools.
 /** @internal */
-export { openReadOnly } from "./inspect/read-only-view.ts";
-/** @internal */
-export type { ReadOnlyView } from "./inspect/read-only-view.ts";
-export { inspectLog } from "./inspect/inspect-log.ts";
-export type { InspectedRecord } from "./inspect/inspect-log.ts";
+export { openReadOnly, type ReadOnlyView } from "./inspect/read-only-view.ts";
+export { inspectLog, type InspectedRecord } from "./inspect/inspect-log.ts";
 export { verifyLogs } from "./inspect/verify-logs.ts";
 export type {
   DifferingRecord,
@@ -53,8 +46,7 @@ export {
 } from "./inspect/inspect-snapshots.ts";
 export type { InspectedSnapshot, SnapshotInspection } from "./inspect/inspect-snapshots.ts";
 export { readIdentity } from "./directory/identity-file.ts";
-export { measureDisk } from "./fs/measure-disk.ts";
-export type { DiskMeasurement } from "./fs/measure-disk.ts";
+export { measureDisk, type DiskMeasurement } from "./fs/measure-disk.ts";
 
 // For tests and for other places to store files in.
 export type { Done, FileSystem, OpenMode, StoredFile, Transferred } from "./fs/file-system.ts";

@@ -26,8 +26,7 @@ export type { EntryCursor } from "./node/pipeline/entry-cursor.ts";
 export { DEFAULT_GROUP_OPTIONS, resolveGroupOptions } from "./node/group-options.ts";
 export type { GroupOptions, ResolvedGroupOptions } from "./node/group-options.ts";
 export type { Logger } from "./node/logger.ts";
-export { RaftError } from "./errors.ts";
-export type { LeaderHint, RaftFault } from "./errors.ts";
+export { RaftError, type LeaderHint, type RaftFault } from "./errors.ts";
 /** @internal */
 export { addLocateCommand } from "./transport/handlers/locate.ts";
 export { asServiceError, failRequest } from "./transport/handlers/request-failure.ts";
@@ -40,8 +39,7 @@ export type {
 export type { ChangeOptions } from "./node/admin/group-admin.ts";
 export type { ConfigRequest, MemberLists, MemberTarget } from "./core/membership/config-request.ts";
 export type { Configuration, Membership } from "./core/membership/membership.ts";
-export { RaftClient } from "./client/raft-client.ts";
-export type { RaftClientOptions } from "./client/raft-client.ts";
+export { RaftClient, type RaftClientOptions } from "./client/raft-client.ts";
 export type { Responder, CallOptions } from "./client/call/call-options.ts";
 export type { Endpoint } from "./client/discovery/link.ts";
 export type {
@@ -62,13 +60,9 @@ export type { ForcedMembers, ForcedPlan } from "./node/recovery/forced-members.t
 /** @internal */
 export { renewEntries } from "./node/recovery/renew-entries.ts";
 /** @internal */
-export { renewSnapshot } from "./node/recovery/renew-snapshot.ts";
+export { renewSnapshot, type RenewState } from "./node/recovery/renew-snapshot.ts";
 /** @internal */
-export type { RenewState } from "./node/recovery/renew-snapshot.ts";
-/** @internal */
-export { replayLog } from "./node/recovery/replay-log.ts";
-/** @internal */
-export type { StoredReplica } from "./node/recovery/replay-log.ts";
+export { replayLog, type StoredReplica } from "./node/recovery/replay-log.ts";
 
 export { MemoryLog } from "./log/memory-log.ts";
 export { MemorySnapshotStore } from "./log/memory-snapshot-store.ts";
@@ -94,20 +88,16 @@ export {
   isSnapshotNotFound,
   SNAPSHOT_DAMAGED_CODE,
   SNAPSHOT_NOT_FOUND_CODE,
-} from "./log/snapshot-store.ts";
-export type {
-  SnapshotMeta,
-  SnapshotReader,
-  SnapshotStore,
-  SnapshotWriter,
+  type SnapshotMeta,
+  type SnapshotReader,
+  type SnapshotStore,
+  type SnapshotWriter,
 } from "./log/snapshot-store.ts";
 export { type HeardCommit, laterEnd, type RemovedEnd } from "./core/log/log-state.ts";
 export type { RaftTransport, TransportReceiver } from "./node/transport.ts";
 export { KNOWN_LEVEL, KNOWN_LEVEL as KNOWN_FEATURE_LEVEL } from "./entry/level-payload.ts";
 /** @internal */
-export { readLevel } from "./entry/level-payload.ts";
-/** @internal */
-export type { LevelPayload } from "./entry/level-payload.ts";
+export { readLevel, type LevelPayload } from "./entry/level-payload.ts";
 export { cutBatch, scanRecords, sliceBatch, recordOffset } from "./entry/entry-batch.ts";
 export type { EntryBatch, RecordFault, RecordRun } from "./entry/entry-batch.ts";
 /** @internal */
@@ -140,16 +130,11 @@ export type { HardState } from "./core/log/log-state.ts";
 export type { IoId } from "./core/log/log-state.ts";
 
 // For hosts that drive the core themselves.
-export { RaftCore } from "./core/raft-core.ts";
-export type { CoreConfig } from "./core/raft-core.ts";
-export { DEFAULT_CORE_OPTIONS } from "./core/options.ts";
-export type { CoreOptions } from "./core/options.ts";
-export { InputKind } from "./core/input.ts";
-export type { Input } from "./core/input.ts";
-export { MessageKind } from "./core/message.ts";
-export type { Message, NodeId } from "./core/message.ts";
-export { DropReason, Role } from "./core/output.ts";
-export type { Output } from "./core/output.ts";
+export { RaftCore, type CoreConfig } from "./core/raft-core.ts";
+export { DEFAULT_CORE_OPTIONS, type CoreOptions } from "./core/options.ts";
+export { InputKind, type Input } from "./core/input.ts";
+export { MessageKind, type Message, type NodeId } from "./core/message.ts";
+export { DropReason, Role, type Output } from "./core/output.ts";
 export type { StoreRegistry } from "./transport/handshake/store-registry.ts";
 export type { StoreStart } from "./transport/handshake/store-registry.ts";
 
