@@ -231,23 +231,110 @@ describe("a member that gives up a partition", () => {
     await until(() => next.positions().length > 0);
   });
 
-  it.each(["run", "concurrent run", "loop"])(
-    "can await close() inside its handler (%s)",
+  /** The first message that the next member gets. The session of the previous member does not expire meanwhile. */
+  async function nextDelivery(): Promise<string | undefined> {
+    const seen: string[] = [];
+    void join().run((message) => void seen.push(message.text()));
+    await until(() => seen.length > 0);
+    return seen[0];
+  }
+
+  /** Calls `close()`, and lets the timers that it starts advance by `ms`. */
+  async function closeAfter(member: GroupConsumer, ms: number): Promise<void> {
+    const timers = vi.spyOn(globalThis, "setTimeout");
+    const closing = member.close();
+    await Promise.resolve();
+    const due = timers.mock.calls.filter(([, delayMs = 0]) => delayMs >= 10_000 && delayMs <= ms);
+    timers.mockRestore();
+    due.forEach(([fire]) => fire());
+    await closing;
+  }
+
+  /** A member with a long session, whose client can be closed. */
+  function joinClosable(): { member: GroupConsumer; closeClient: () => void } {
+    let isClosed = false;
+    const channel: MqChannel = {
+      call: (...args) =>
+        isClosed
+          ? Promise.reject(new RaftError({ code: "DT_RAFT_CLIENT_CLOSED" }))
+          : cluster.client.call(...args),
+    };
+    const client = new MqClient(channel, { groupId: 7 });
+    const member = client.group("billing", "orders", { sessionTimeoutMs: 50_000 });
+    return { member, closeClient: () => void (isClosed = true) };
+  }
+
+  it.each(["run", "concurrent run"])(
+    "has left when close() resolves inside its handler (%s)",
+    async (style) => {
+      await send("charge");
+      await send("refund");
+      const { member, closeClient } = joinClosable();
+      await STYLES[style]?.(member, async (message) => {
+        if (message.text() === "refund") {
+          await member.close();
+          closeClient();
+        }
+      });
+      // The handler could still have failed after close(), so its message is not committed.
+      expect(await nextDelivery()).toBe("refund");
+    },
+  );
+
+  it("waits for the other handlers when two handlers call close()", async () => {
+    await using producer = mq.producer();
+    await producer.sendBatch("orders", [{ value: "slow" }, { value: "a" }, { value: "b" }]);
+    const calls = vi.spyOn(cluster.client, "call");
+    const old = join();
+    const gate = Promise.withResolvers<void>();
+    let closers = 0;
+    const running = old.run(
+      (message) =>
+        message.text() === "slow"
+          ? gate.promise
+          : (closers++, Promise.resolve().then(() => old.close())),
+      { concurrency: 3 },
+    );
+    await until(() => closers === 2);
+    await send("later");
+    expect(calls.mock.calls.map(([command]) => command)).not.toContain(MqCommand.leave);
+    gate.resolve();
+    await running;
+    expect(await nextDelivery()).toBe("a");
+  });
+
+  it.each(["run", "loop"])(
+    "commits the message that ends with void close() (%s)",
     async (style) => {
       await send("charge");
       await send("refund");
       const old = join();
-      await STYLES[style]?.(old, async () => {
-        vi.useFakeTimers({ toFake: ["setTimeout"] });
-        const closing = old.close();
-        vi.advanceTimersByTime(style === "loop" ? 10_000 : 0);
-        vi.useRealTimers();
-        await closing;
-      });
-      const seen: string[] = [];
-      void join().run((message) => void seen.push(message.text()));
-      await until(() => seen.length > 0);
-      expect(seen).toEqual(["refund"]);
+      await STYLES[style]?.(old, async () => void old.close());
+      expect(await nextDelivery()).toBe("refund");
     },
   );
+
+  it("can await close() inside a loop, and then close its client", async () => {
+    await send("charge");
+    const { member, closeClient } = joinClosable();
+    const seen: string[] = [];
+    for await (const message of member) {
+      seen.push(message.text());
+      await closeAfter(member, 10_000);
+      closeClient();
+    }
+    expect(seen).toEqual(["charge"]);
+  });
+
+  it.each(["suspended iterator", "hung handler"])("leaves despite a %s", async (cause) => {
+    await send("charge");
+    const { member } = joinClosable();
+    await new Promise((resolve) =>
+      cause === "hung handler"
+        ? void member.run((message) => new Promise(() => resolve(message)))
+        : resolve(member[Symbol.asyncIterator]().next()),
+    );
+    await closeAfter(member, 60_000);
+    expect(await nextDelivery()).toBe("charge");
+  });
 });

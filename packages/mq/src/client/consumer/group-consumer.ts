@@ -36,9 +36,11 @@ const RETRY_MS = 200;
 const RESPONSE_MS = 10_000;
 /** How long `close()` waits for the body of a `for await` loop, which may itself be waiting for `close()`. */
 const LOOP_WAIT_MS = 10_000;
+/** How long a closed member waits for the handlers of `run`. The coordinator waits as long for a rebalance. */
+const HANDLER_WAIT_MS = 60_000;
 
-/** The member whose `run` has called the current handler. */
-const handling = new AsyncLocalStorage<GroupConsumer>();
+/** The message of the current handler of `run`. */
+const handling = new AsyncLocalStorage<ReceivedMessage>();
 
 export interface RunOptions {
   /** Messages that are dealt with at the same time; those with the same key one after the other. Default 1. */
@@ -75,9 +77,13 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   readonly #active: AssignedPartition[] = [];
   /** Calls of `run` in progress. */
   #runCalls = 0;
+  /** The messages whose handlers are running and have not called `close()`. */
+  readonly #handlers = new Set<ReceivedMessage>();
+  #isClosedByHandler = false;
   #onIdle: (() => void) | null = null;
   /** A call of `close()` may resolve before the member has left, so the loop waits for that. */
   #isLoopClosing = false;
+  #hasClosedEarly = false;
   #shares = NO_SHARES;
   #next = 0;
   #error: Error | null = null;
@@ -172,7 +178,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     const { concurrency } = resolveOptions(options, { concurrency: 1 }, rules, { handler: handle });
     this.#runCalls++;
     try {
-      await handling.run(this, () => this.#run(handle, concurrency));
+      await this.#run(handle, concurrency);
     } finally {
       this.#runCalls--;
     }
@@ -184,7 +190,11 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   ): Promise<void> {
     if (concurrency <= 1) {
       for await (const message of this) {
-        await handle(message);
+        try {
+          await this.#callHandler(handle, message);
+        } finally {
+          this.#releaseHandler(message);
+        }
       }
       return;
     }
@@ -202,8 +212,12 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
         const done = before.then(async () => {
           if (failure === null && !run.isOver) {
             part.begin();
-            await handle(message);
-            this.#finish(part, message);
+            try {
+              await this.#callHandler(handle, message);
+              this.#finish(part, message);
+            } finally {
+              this.#releaseHandler(message);
+            }
           }
         });
         lanes[at] = done.catch((error: unknown) => void (failure ??= { error }));
@@ -214,6 +228,26 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
         throw (failure as { readonly error: unknown }).error;
       }
     }
+  }
+
+  #callHandler(
+    handle: (message: ReceivedMessage) => Promise<void> | void,
+    message: ReceivedMessage,
+  ): Promise<void> | void {
+    this.#handlers.add(message);
+    return handling.run(message, handle, message);
+  }
+
+  /** A closing member no longer waits for the handler of this message. */
+  #releaseHandler(message: ReceivedMessage): void {
+    this.#handlers.delete(message);
+    if (this.#isIdle) {
+      this.#onIdle?.();
+    }
+  }
+
+  get #isIdle(): boolean {
+    return this.#active.length === 0 || (this.#isClosedByHandler && this.#handlers.size === 0);
   }
 
   /** The partitions that this member reads now, and up to where their messages were dealt with. */
@@ -264,28 +298,36 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
    * Stops delivery, waits for running handlers, commits and leaves the group, so that the others take over at once. A member with an
    * `instanceId` does not leave: it has its partitions again when it is back within `sessionTimeoutMs`. Idempotent.
    *
-   * The promise resolves earlier where it could deadlock: at once inside a handler of `run`, and after 10 seconds if the body of a
-   * `for await` loop is still busy. The member keeps its partitions in both cases, and `run` or the loop ends after it has left.
+   * It does not wait for a handler of `run` that calls it, and waits at most 60 seconds for the others. If the body of a `for await`
+   * loop is still busy after 10 seconds, the promise resolves after a commit. The member then leaves when the body ends, or after
+   * another `sessionTimeoutMs`.
    */
   close(): Promise<void> {
     this.#closed ??= this.#close();
-    const isInHandler = handling.getStore() === this;
-    if (this.#active.length === 0 || (this.#runCalls > 0 && !isInHandler)) {
+    const message = handling.getStore();
+    if (message !== undefined && this.#handlers.has(message)) {
+      this.#isClosedByHandler = true;
+      this.#releaseHandler(message);
+    } else if (this.#active.length === 0 || this.#runCalls > 0) {
       return this.#closed;
     }
     this.#isLoopClosing = true;
-    const result = this.#closeEarly(this.#closed, isInHandler ? 0 : LOOP_WAIT_MS);
+    const result = this.#isClosedByHandler ? this.#closed : this.#closeEarly(this.#closed);
     // A caller that does not wait gets the error from its loop.
     result.catch(() => {});
     return result;
   }
 
-  /** Waits at most `waitMs` for the running handlers. If they are still running then, it only commits. */
-  async #closeEarly(closed: Promise<void>, waitMs: number): Promise<void> {
+  /** The caller may be the body of the loop, so this only commits if the body is still running after `LOOP_WAIT_MS`. */
+  async #closeEarly(closed: Promise<void>): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
-    const timer = setTimeout(resolve, waitMs);
+    const timer = setTimeout(resolve, LOOP_WAIT_MS);
     await Promise.race([closed, promise]).finally(() => clearTimeout(timer));
-    await (this.#active.length > 0 ? this.commit() : closed);
+    if (this.#leaving.signal.aborted) {
+      return closed;
+    }
+    await this.commit();
+    this.#hasClosedEarly = true;
   }
 
   async #close(): Promise<void> {
@@ -295,8 +337,15 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     await Promise.resolve();
     this.#fetcher.close();
     this.#tell();
-    if (this.#active.length > 0) {
-      await new Promise<void>((resolve) => (this.#onIdle = resolve));
+    if (!this.#isIdle) {
+      // A handler may hang, and an iterator may never be advanced again.
+      const waitMs =
+        this.#runCalls > 0 ? HANDLER_WAIT_MS : LOOP_WAIT_MS + this.#options.sessionTimeoutMs;
+      const { promise, resolve } = Promise.withResolvers<void>();
+      const timer = setTimeout(resolve, waitMs).unref();
+      this.#onIdle = resolve;
+      await promise;
+      clearTimeout(timer);
     }
     this.#leaving.abort();
     this.#waiting?.abort();
@@ -341,7 +390,12 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
             this.#onIdle?.();
           }
           if (this.#isLoopClosing) {
-            await this.#closed;
+            await this.#closed?.catch((error: unknown) => {
+              // The program may close its client as soon as `close()` has resolved.
+              if (!this.#hasClosedEarly || !isClientClosed(error)) {
+                throw error;
+              }
+            });
           }
         }
       } else if (this.#error === null) {
@@ -691,7 +745,11 @@ function isFenced(error: unknown): error is MqError {
 
 /** The member cannot continue: its channel is closed, or joining again would fence whoever has its name by then. */
 function isFinal(error: unknown): error is Error {
-  return isFenced(error) || (error instanceof RaftError && error.code === "DT_RAFT_CLIENT_CLOSED");
+  return isFenced(error) || isClientClosed(error);
+}
+
+function isClientClosed(error: unknown): boolean {
+  return error instanceof RaftError && error.code === "DT_RAFT_CLIENT_CLOSED";
 }
 
 /** Messages with the same key of a partition share one; those without a key go anywhere. */
