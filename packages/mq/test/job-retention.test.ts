@@ -1,3 +1,4 @@
+import type { ByteWriter } from "@dt/codec";
 import { afterEach, expect, it, vi } from "vitest";
 import {
   decodeGiven,
@@ -103,11 +104,57 @@ it.each(["none", "gzip"])(
     await sender.send("orders", { value: "deliver-at", headers: { note: "deliver-at" } });
     expect(await mq.queues("orders")).toEqual([]);
     await sender.send("orders", asJob({ value: "x".repeat(1000) }, { delayMs: HOUR_MS }));
-    expect(await startAfter(2 * HOUR_MS)).toBe(1);
+    expect(await startAfter(HOUR_MS + 500)).toBe(1);
     expect(await mq.queues("orders")).toEqual([{ queue: "(no worker yet)", left: 1, open: 0 }]);
     expect(await drain("mail")).toEqual([1]);
     expect(await mq.queues("orders")).toEqual([{ queue: "mail", left: 0, open: 0 }]);
     expect(await startAfter(0)).toBe(2);
+  },
+);
+
+it("ignores a queue that retention has overtaken, until its next take", async () => {
+  await start(BY_SIZE);
+  await drain("abandoned");
+  await producer.sendBatch(
+    "orders",
+    Array.from({ length: 6 }, () => ({ value: LARGE })),
+  );
+  // Retention of an earlier version wrote this entry regardless of queues.
+  const encode = (out: ByteWriter, bytes: Buffer): void => out.bytes(bytes);
+  await cluster.client.call(
+    MqCommand.trim,
+    GROUP,
+    encode,
+    Buffer.of(0, 0, 0, 0, 0, 0, 0, 1),
+    () => null,
+  );
+  expect(await startAfter(0)).toBe(4);
+  await producer.send("orders", asJob({ value: LARGE }, { delayMs: HOUR_MS }));
+  await producer.sendBatch("orders", [{ value: LARGE }, { value: LARGE }, { value: LARGE }]);
+  expect(await startAfter(0)).toBe(6);
+  expect(await drain("abandoned")).toEqual([7, 8, 9]);
+  expect(await startAfter(1000 * HOUR_MS)).toBe(6);
+  expect(await drain("abandoned")).toEqual([6]);
+});
+
+it.each([HOUR_MS, null])(
+  "accepts sends without workers, and keeps each delayed job for a limited time (retentionMs %s)",
+  async (retentionMs) => {
+    await start({ ...BY_SIZE, retentionMs });
+    const holdMs = retentionMs ?? 7 * 24 * HOUR_MS;
+    const delayed = (hours: number) =>
+      producer.send("orders", asJob({ value: LARGE }, { delayMs: hours * HOUR_MS }));
+    await delayed(10);
+    // The second hold is proposed before the first is applied.
+    await Promise.all([delayed(20), delayed(30)]);
+    await producer.sendBatch("orders", [{ value: LARGE }, { value: LARGE }, { value: LARGE }]);
+    expect(await startAfter(0)).toBe(0);
+    await producer.send("orders", "accepted");
+    expect(await startAfter(holdMs + 9 * HOUR_MS)).toBe(0);
+    expect(await startAfter(4 * HOUR_MS)).toBe(1);
+    expect(await startAfter(16 * HOUR_MS)).toBeLessThanOrEqual(2);
+    expect(await startAfter(4 * HOUR_MS)).toBe(retentionMs === null ? 4 : 7);
+    expect(await mq.queues("orders")).toEqual([]);
   },
 );
 

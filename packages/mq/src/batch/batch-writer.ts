@@ -1,7 +1,7 @@
 // Hot path: per message. Bench: bench/batch.bench.ts. No closures, no promises, no views.
 import { ByteWriter, crc32c, utf8Length, writeUtf8 } from "@dt/codec";
 import type { BatchCodec } from "./compression.ts";
-import { hasDelayedJob } from "./job-headers.ts";
+import { latestDueMs } from "./job-headers.ts";
 import { BATCH_HEADER_BYTES, BatchField, MAGIC, writeInt64 } from "./layout.ts";
 
 /** Text stands for its UTF-8 form. */
@@ -52,7 +52,7 @@ export class BatchWriter {
   }
 
   get hasDelayedJob(): boolean {
-    return hasDelayedJob(this.#out.buf, 0, this.#out.pos);
+    return latestDueMs(this.#out.buf, 0, this.#out.pos) > 0;
   }
 
   reset(): void {

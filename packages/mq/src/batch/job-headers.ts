@@ -70,18 +70,16 @@ function hashOf(id: Buffer): string {
 
 const DELIVER_AT = Buffer.from(JobHeader.deliverAt);
 
-/** Whether the uncompressed batch in buf[start, end) has a job that is not due yet. */
-export function hasDelayedJob(buf: Buffer, start: number, end: number): boolean {
+/** The latest due time of the jobs in the uncompressed batch in buf[start, end); 0 if all of them are due. */
+export function latestDueMs(buf: Buffer, start: number, end: number): number {
   if (!buf.subarray(start, end).includes(DELIVER_AT)) {
-    return false;
+    return 0;
   }
-  const nowMs = Date.now();
+  let dueMs = 0;
   const cursor = new RecordCursor();
   cursor.reset(buf, start + BATCH_HEADER_BYTES, end);
   while (cursor.next()) {
-    if (readJobHeaders(cursor, 0).dueMs > nowMs) {
-      return true;
-    }
+    dueMs = Math.max(dueMs, readJobHeaders(cursor, 0).dueMs);
   }
-  return false;
+  return dueMs > Date.now() ? dueMs : 0;
 }

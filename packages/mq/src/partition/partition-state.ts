@@ -65,12 +65,13 @@ export class PartitionState implements StateMachine<number> {
   }
 
   queueSummaries(): QueueSummary[] {
+    const isObsolete = this.queues.hasObsoletePlaceholder(this.startOffset);
     return [...this.queues.all]
-      .filter(([queue]) => queue !== PLACEHOLDER_QUEUE || !this.queues.hasObsoletePlaceholder)
+      .filter(([queue]) => queue !== PLACEHOLDER_QUEUE || !isObsolete)
       .map(([queue, { nextOffset, open }]) => ({
         queue,
         left: this.nextOffset - Math.max(nextOffset, this.startOffset),
-        open: open.size,
+        open: queue === PLACEHOLDER_QUEUE ? 0 : open.size,
       }));
   }
 

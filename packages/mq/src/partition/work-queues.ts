@@ -1,7 +1,7 @@
 import { SeenIds } from "./seen-ids.ts";
 import type { OpenJob, WorkChange } from "./work-change.ts";
 
-/** Holds the delayed jobs of a partition against retention until its first queue exists. */
+/** Holds the delayed jobs of a partition against retention while it has no active queue. */
 export const PLACEHOLDER_QUEUE = "(no worker yet)";
 
 /** What the workers of one queue have done of a partition. */
@@ -25,29 +25,19 @@ export class WorkQueues {
     return this.#queues;
   }
 
-  /** True when the placeholder exists although a real queue has replaced it. */
-  get hasObsoletePlaceholder(): boolean {
-    return this.#queues.size > 1 && this.#queues.has(PLACEHOLDER_QUEUE);
+  /**
+   * The queues whose jobs retention keeps. A queue with deleted unread messages counts as abandoned until its next take: earlier
+   * versions let retention overtake a queue without workers.
+   */
+  active(startOffset: number): WorkQueue[] {
+    return [...this.#queues]
+      .filter(([name, { nextOffset }]) => name !== PLACEHOLDER_QUEUE && nextOffset >= startOffset)
+      .map(([, queue]) => queue);
   }
 
-  /** The lowest offset that some queue has not read yet; Infinity without queues. */
-  firstUnreadOffset(): number {
-    let first = Infinity;
-    for (const { nextOffset } of this.#queues.values()) {
-      first = Math.min(first, nextOffset);
-    }
-    return first;
-  }
-
-  /** The lowest offset that is unread, delayed, running or waiting for a retry in some queue; Infinity without queues. */
-  firstUnfinishedOffset(): number {
-    let first = this.firstUnreadOffset();
-    for (const { open } of this.#queues.values()) {
-      for (const offset of open.keys()) {
-        first = Math.min(first, offset);
-      }
-    }
-    return first;
+  /** An active queue replaces the placeholder: it started at the oldest message, so it keeps everything that the placeholder kept. */
+  hasObsoletePlaceholder(startOffset: number): boolean {
+    return this.#queues.has(PLACEHOLDER_QUEUE) && this.active(startOffset).length > 0;
   }
 
   restore(queues: ReadonlyMap<string, WorkQueue>): void {

@@ -16,7 +16,7 @@ import { PartitionReader } from "./fetch/partition-reader.ts";
 import { ProduceHandler } from "./produce/produce-handler.ts";
 import { rejectRequest } from "../rejection.ts";
 import { retainedOffset } from "./retention.ts";
-import { removeObsoletePlaceholder } from "./work/placeholder-queue.ts";
+import { PlaceholderQueue } from "./work/placeholder-queue.ts";
 import { WorkQueueHandler } from "./work/work-handler.ts";
 
 /** Between looks at what may go. */
@@ -32,6 +32,7 @@ export class Partition {
   readonly #reader: PartitionReader;
   readonly #producer: ProduceHandler;
   readonly #work: WorkQueueHandler;
+  readonly #placeholder: PlaceholderQueue;
   readonly #options: () => PartitionOptions;
   #isLeading = false;
   /** Null while this node does not lead. */
@@ -44,7 +45,8 @@ export class Partition {
     this.#group = group;
     this.#options = options;
     this.#reader = new PartitionReader(group, state);
-    this.#producer = new ProduceHandler(group, state, options);
+    this.#placeholder = new PlaceholderQueue(group, state, options);
+    this.#producer = new ProduceHandler(group, state, options, this.#placeholder);
     this.#work = new WorkQueueHandler(this, group, this.#reader);
     state.onChange = () => this.#wake();
   }
@@ -137,16 +139,23 @@ export class Partition {
    * this node may be wrong, and one that was ahead must not keep messages until its time has come.
    */
   readonly #retain = (): void => {
-    removeObsoletePlaceholder(this.#group, this.state);
     this.#producer.checkBacklog();
     const { startOffset, nextOffset, stampMs } = this.state;
     const nowMs = Date.now();
     const isAhead = stampMs > nowMs && nextOffset > startOffset;
-    if (isAhead || retainedOffset(this.state, this.#options(), nowMs) > startOffset) {
+    if (
+      isAhead ||
+      this.#placeholder.isExpired(nowMs) ||
+      retainedOffset(this.state, this.#options(), nowMs) > startOffset
+    ) {
       // It changes nothing, and has the stamp of now.
       this.#begin(startOffset, () => {
         const { lastStampMs } = this.#group.status();
-        const offset = retainedOffset(this.state, this.#options(), lastStampMs);
+        if (this.#placeholder.isExpired(lastStampMs)) {
+          this.#placeholder.remove();
+        }
+        const retained = retainedOffset(this.state, this.#options(), lastStampMs);
+        const offset = Math.min(retained, this.#placeholder.firstPendingOffset);
         if (offset > this.state.startOffset) {
           this.#begin(offset, () => {});
         }

@@ -1,5 +1,8 @@
 import type { PartitionState } from "../partition/partition-state.ts";
+import { PLACEHOLDER_QUEUE } from "../partition/work-queues.ts";
 import type { PartitionOptions } from "./partition-options.ts";
+
+const DEFAULT_HOLD_MS = 7 * 24 * 3_600_000;
 
 /**
  * The offset at which a partition may start: retention deletes expired messages up to the first unfinished job of a work queue.
@@ -11,18 +14,48 @@ export function retainedOffset(
   nowMs: number,
 ): number {
   const { startOffset, queues } = state;
-  const expired = expiredOffset(state, options, nowMs);
-  return expired > startOffset
-    ? Math.max(startOffset, Math.min(expired, queues.firstUnfinishedOffset()))
-    : startOffset;
+  let offset = expiredOffset(state, options, nowMs);
+  if (offset <= startOffset) {
+    return startOffset;
+  }
+  for (const { nextOffset, open } of queues.active(startOffset)) {
+    offset = Math.min(offset, nextOffset);
+    for (const unfinished of open.keys()) {
+      offset = Math.min(offset, unfinished);
+    }
+  }
+  return Math.max(startOffset, Math.min(offset, firstHeldOffset(state, options, nowMs)));
 }
 
-/** True when the messages that some work queue has not read yet exceed `retentionBytes`. */
+/** How long a delayed job waits for the first worker after it is due. */
+export function holdMs({ retentionMs }: PartitionOptions): number {
+  return retentionMs ?? DEFAULT_HOLD_MS;
+}
+
+/** The lowest offset that the placeholder queue still holds; Infinity if there is none. */
+export function firstHeldOffset(
+  { queues, startOffset }: PartitionState,
+  options: PartitionOptions,
+  nowMs: number,
+): number {
+  if (queues.hasObsoletePlaceholder(startOffset)) {
+    return Infinity;
+  }
+  let first = Infinity;
+  for (const [offset, { dueMs }] of queues.all.get(PLACEHOLDER_QUEUE)?.open ?? []) {
+    if (dueMs + holdMs(options) >= nowMs) {
+      first = Math.min(first, offset);
+    }
+  }
+  return first;
+}
+
+/** True when the messages that some active queue has not read yet exceed `retentionBytes`. */
 export function isBacklogFull(
-  { queues, marks, bytes }: PartitionState,
+  { queues, marks, bytes, startOffset }: PartitionState,
   { retentionBytes }: PartitionOptions,
 ): boolean {
-  const unread = queues.firstUnreadOffset();
+  const unread = Math.min(...queues.active(startOffset).map(({ nextOffset }) => nextOffset));
   const mark = marks.all.find(({ offset }) => offset > unread);
   return mark !== undefined && bytes - mark.bytes >= (retentionBytes ?? Infinity);
 }

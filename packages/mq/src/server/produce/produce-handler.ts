@@ -1,7 +1,7 @@
 // Hot path: per batch. Bench: apps/bench mq. No closures, no promises.
 import type { Proposal, RaftError, ReadWaiter } from "@dt/raft";
 import { checkBatch } from "../../batch/check-batch.ts";
-import { hasDelayedJob } from "../../batch/job-headers.ts";
+import { latestDueMs } from "../../batch/job-headers.ts";
 import { BatchField, maxTimestamp, readInt64, recordCount } from "../../batch/layout.ts";
 import { MAX_AHEAD_MS } from "../../batch/timestamp.ts";
 import { EntryKind } from "../../command/numbers.ts";
@@ -12,7 +12,7 @@ import type { PartitionGroup } from "../partition-group.ts";
 import type { PartitionOptions } from "../partition-options.ts";
 import { isBacklogFull } from "../retention.ts";
 import { SequenceTracker } from "./sequence-tracker.ts";
-import { addPlaceholder } from "../work/placeholder-queue.ts";
+import type { PlaceholderQueue } from "../work/placeholder-queue.ts";
 
 /** Takes the batches of producers: what is checked and in order is proposed as it is. */
 export class ProduceHandler {
@@ -20,13 +20,20 @@ export class ProduceHandler {
   readonly #state: PartitionState;
   readonly #options: () => PartitionOptions;
   readonly #sequences: SequenceTracker;
+  readonly #placeholder: PlaceholderQueue;
   /** The term in which this node leads, when its state holds all that earlier leaders have appended; else 0. */
   #term = 0;
   #isBacklogFull = false;
   /** Describes the batch that was checked last. */
   readonly #facts = { hasHeaders: false };
 
-  constructor(group: PartitionGroup, state: PartitionState, options: () => PartitionOptions) {
+  constructor(
+    group: PartitionGroup,
+    state: PartitionState,
+    options: () => PartitionOptions,
+    placeholder: PlaceholderQueue,
+  ) {
+    this.#placeholder = placeholder;
     this.#group = group;
     this.#state = state;
     this.#options = options;
@@ -58,18 +65,20 @@ export class ProduceHandler {
 
   #admit(waiter: BatchWaiter, body: Buffer, start: number, end: number): void {
     const id = readInt64(body, start + BatchField.producerId);
+    const dueMs = this.#facts.hasHeaders ? latestDueMs(body, start, end) : 0;
+    // Sequence numbers and holds both depend on the current state.
+    if (this.#term === 0 && (id >= 0 || dueMs > 0)) {
+      const copy = Buffer.from(body.subarray(start, end));
+      this.#group.read(new WaitingBatch(this, waiter, copy));
+      return;
+    }
     if (id < 0) {
       const rejection = this.#whyFull();
       if (rejection === null) {
-        this.#propose(body, start, end, waiter);
+        this.#propose(body, start, end, dueMs, waiter);
       } else {
         waiter.reject(rejection);
       }
-      return;
-    }
-    if (this.#term === 0) {
-      const copy = Buffer.from(body.subarray(start, end));
-      this.#group.read(new WaitingBatch(this, waiter, copy));
       return;
     }
     const batch = this.#sequences.admit(
@@ -82,14 +91,19 @@ export class ProduceHandler {
     if (typeof batch === "string") {
       waiter.reject(batch);
     } else if (batch !== null) {
-      this.#propose(body, start, end, batch);
+      this.#propose(body, start, end, dueMs, batch);
     }
   }
 
-  #propose(body: Buffer, start: number, end: number, proposal: Proposal<number>): void {
-    const mayNeedQueue = this.#facts.hasHeaders && this.#state.queues.all.size === 0;
-    if (mayNeedQueue && hasDelayedJob(body, start, end)) {
-      addPlaceholder(this.#group, this.#state);
+  #propose(
+    body: Buffer,
+    start: number,
+    end: number,
+    dueMs: number,
+    proposal: Proposal<number>,
+  ): void {
+    if (dueMs > 0 && this.#state.queues.active(this.#state.startOffset).length === 0) {
+      this.#placeholder.hold(dueMs);
     }
     this.#group.propose(EntryKind.batch, body, start, end, proposal);
   }

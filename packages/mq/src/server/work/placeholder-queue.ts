@@ -1,34 +1,82 @@
 import { EntryKind } from "../../command/numbers.ts";
+import { MAX_PAUSE_MS } from "../../command/work.ts";
 import type { PartitionState } from "../../partition/partition-state.ts";
 import { encodeWorkChange } from "../../partition/work-change.ts";
 import { PLACEHOLDER_QUEUE } from "../../partition/work-queues.ts";
 import type { PartitionGroup } from "../partition-group.ts";
+import type { PartitionOptions } from "../partition-options.ts";
+import { firstHeldOffset, holdMs } from "../retention.ts";
 
-/*
- * Retention keeps the jobs of existing queues. A delayed job may arrive before the first worker, so the leader then creates a queue
- * without workers. Replicas apply it like any other queue.
- */
-
-/** A failed creation also fails the batch that follows it, and a failed removal is repeated by the next retention check. */
-const UNOBSERVED = { succeed: (): void => {}, fail: (): void => {} };
-
-/** Call it right before the batch with the delayed job is proposed. It has no effect if the placeholder exists by then. */
-export function addPlaceholder(group: PartitionGroup, { nextOffset }: PartitionState): void {
-  const payload = encodeWorkChange({
-    queue: PLACEHOLDER_QUEUE,
-    tags: [],
-    version: 0,
-    nextOffset,
-    jobs: new Map(),
-    ids: new Map(),
-  });
-  group.propose(EntryKind.work, payload, 0, payload.length, UNOBSERVED);
+/** A proposed change of the placeholder, with the version and the latest due time that it results in. */
+interface PendingChange {
+  readonly version: number;
+  readonly offset: number;
+  readonly dueMs: number;
 }
 
-/** A real queue starts at the oldest message, so it holds everything that the placeholder held. */
-export function removeObsoletePlaceholder(group: PartitionGroup, { queues }: PartitionState): void {
-  if (queues.hasObsoletePlaceholder) {
-    const payload = Buffer.from(PLACEHOLDER_QUEUE);
-    group.propose(EntryKind.deleteQueue, payload, 0, payload.length, UNOBSERVED);
+/**
+ * A delayed job may arrive before the first worker, so the leader then creates a queue without workers. Replicas apply it like any
+ * other queue. Each of its open jobs is a hold: retention keeps all messages from that offset on until `holdMs` after that due time.
+ */
+export class PlaceholderQueue {
+  readonly #group: PartitionGroup;
+  readonly #state: PartitionState;
+  readonly #options: () => PartitionOptions;
+  readonly #pending = new Set<PendingChange>();
+
+  constructor(group: PartitionGroup, state: PartitionState, options: () => PartitionOptions) {
+    this.#group = group;
+    this.#state = state;
+    this.#options = options;
+  }
+
+  /** Retention must not pass a hold that is proposed but not applied yet. Infinity without one. */
+  get firstPendingOffset(): number {
+    return this.#pending.values().next().value?.offset ?? Infinity;
+  }
+
+  /** Call it right before a batch with a job that is due at `dueMs` is proposed. If the hold fails, that batch fails too. */
+  hold(dueMs: number): void {
+    const nowMs = Date.now();
+    const delayMs = Math.min(dueMs - nowMs, MAX_PAUSE_MS);
+    const stored = this.#state.queues.all.get(PLACEHOLDER_QUEUE);
+    const last = [...this.#pending].at(-1);
+    const holds = last === undefined ? [...(stored?.open.values() ?? [])] : [last];
+    if (holds.some((hold) => hold.dueMs >= nowMs + delayMs)) {
+      return;
+    }
+    // A margin of 1 % lets a steady stream of delayed jobs share about 100 holds.
+    const heldMs = nowMs + delayMs + Math.ceil((delayMs + holdMs(this.#options())) / 100);
+    const version = (last ?? stored)?.version ?? 0;
+    const offset = this.#state.nextOffset;
+    const payload = encodeWorkChange({
+      queue: PLACEHOLDER_QUEUE,
+      tags: [],
+      version,
+      nextOffset: stored?.nextOffset ?? Math.min(offset, this.firstPendingOffset),
+      jobs: new Map([[offset, { tries: 0, dueMs: heldMs }]]),
+      ids: new Map(),
+    });
+    this.#propose(EntryKind.work, payload, { version: version + 1, offset, dueMs: heldMs });
+  }
+
+  isExpired(nowMs: number): boolean {
+    return (
+      this.#pending.size === 0 &&
+      this.#state.queues.all.has(PLACEHOLDER_QUEUE) &&
+      firstHeldOffset(this.#state, this.#options(), nowMs) === Infinity
+    );
+  }
+
+  /** A failed removal is repeated by the next retention check. */
+  remove(): void {
+    const removal = { version: 0, offset: this.#state.nextOffset, dueMs: 0 };
+    this.#propose(EntryKind.deleteQueue, Buffer.from(PLACEHOLDER_QUEUE), removal);
+  }
+
+  #propose(kind: number, payload: Buffer, change: PendingChange): void {
+    const settle = (): void => void this.#pending.delete(change);
+    this.#pending.add(change);
+    this.#group.propose(kind, payload, 0, payload.length, { succeed: settle, fail: settle });
   }
 }

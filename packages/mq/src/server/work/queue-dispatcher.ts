@@ -17,7 +17,6 @@ import type { PartitionReader } from "../fetch/partition-reader.ts";
 import { rejectRequest } from "../../rejection.ts";
 import { BatchFinder, type OpenBatch } from "./open-batch.ts";
 import { DueJobs } from "./due-jobs.ts";
-import { removeObsoletePlaceholder } from "./placeholder-queue.ts";
 import { WorkPlan } from "./work-plan.ts";
 
 /** Open jobs of a queue. With so many, the next messages wait until some are done. */
@@ -210,7 +209,6 @@ export class QueueDispatcher {
       // Another leader was faster.
       throw new RaftError({ code: "DT_RAFT_NOT_READY" });
     }
-    removeObsoletePlaceholder(this.#group, this.#state);
   }
 }
 
