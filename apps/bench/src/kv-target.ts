@@ -2,7 +2,7 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import {
-  KV_GROUP_ID,
+  CONFIG_GROUP_ID,
   parseAddress,
   startCluster,
   type Cluster,
@@ -67,14 +67,14 @@ export class KvTarget {
     this.cluster = cluster;
     this.#scratch = scratch;
     this.raft = new RaftClient({ endpoints: endpoints.split(",").map(toEndpoint) });
-    this.kv = new KvClient(this.raft, { groupId: KV_GROUP_ID, joinPuts });
+    this.kv = new KvClient(this.raft, { groupId: CONFIG_GROUP_ID, joinPuts });
   }
 
   /** Calls `onEvent` with the key of each event below `prefix`, over a connection that writes nothing. */
   async watch(prefix: string, onEvent: (key: string) => void): Promise<void> {
     const raft = new RaftClient({ endpoints: this.raft.endpoints() });
     this.#watching.push(raft);
-    const kv = new KvClient(raft, { groupId: KV_GROUP_ID });
+    const kv = new KvClient(raft, { groupId: CONFIG_GROUP_ID });
     const watch = await kv.watch(prefix, { prefix: true, only: "puts" });
     watch
       .onEnd(() => {
@@ -118,7 +118,7 @@ export class KvTarget {
     for (const reply of replies) {
       const group =
         reply.status === "fulfilled"
-          ? reply.value.groups.find(({ groupId }) => groupId === KV_GROUP_ID)
+          ? reply.value.groups.find(({ groupId }) => groupId === CONFIG_GROUP_ID)
           : undefined;
       applied.push(group?.appliedIndex ?? -1);
       committed.push(group?.commitIndex ?? -1);

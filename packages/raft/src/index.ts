@@ -100,7 +100,7 @@ export { KNOWN_LEVEL, KNOWN_LEVEL as KNOWN_FEATURE_LEVEL } from "./entry/level-p
 export { readLevel, type LevelPayload } from "./entry/level-payload.ts";
 export { cutBatch, scanRecords, sliceBatch, recordOffset } from "./entry/entry-batch.ts";
 export type { EntryBatch, RecordFault, RecordRun } from "./entry/entry-batch.ts";
-/** @internal */
+/** @deprecated `@dt/raft-log-file` reads the bundles of a21dfb20 itself. */
 export { continuing, ItemCursor } from "./entry/bundle.ts";
 /** @internal */
 export type { BundleHold, BundleLog } from "./log/raft-log.ts";

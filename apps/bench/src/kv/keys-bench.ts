@@ -1,6 +1,6 @@
 import { KvClient } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
-import { KV_GROUP_ID } from "@dt/server";
+import { CONFIG_GROUP_ID } from "@dt/server";
 import { runClosedLoop, type LoopResult } from "../harness/closed-loop.ts";
 import { describeEnvironment } from "../harness/environment.ts";
 import { KvTarget } from "../kv-target.ts";
@@ -51,7 +51,7 @@ export async function runKeysBench(options: KeysBenchOptions): Promise<Report> {
     await Promise.all(
       target.raft
         .endpoints()
-        .map((endpoint) => target.raft.takeSnapshot(endpoint, KV_GROUP_ID, TIMEOUT_MS)),
+        .map((endpoint) => target.raft.takeSnapshot(endpoint, CONFIG_GROUP_ID, TIMEOUT_MS)),
     );
     snapshotMs = performance.now() - beganMs;
   });
@@ -124,7 +124,7 @@ async function restart({ cluster, raft }: KvTarget): Promise<number> {
   // The other client has tried in vain, and pauses.
   const client = new RaftClient({ endpoints: raft.endpoints(), timeoutMs: TIMEOUT_MS });
   try {
-    await new KvClient(client, { groupId: KV_GROUP_ID }).get(keyName(0));
+    await new KvClient(client, { groupId: CONFIG_GROUP_ID }).get(keyName(0));
     return performance.now() - startMs;
   } finally {
     await client.close();

@@ -1,5 +1,5 @@
 import { verifyLogs } from "@dt/raft-log-file";
-import { KV_GROUP_ID } from "@dt/server";
+import { CONFIG_GROUP_ID } from "@dt/server";
 
 export interface LogComparison {
   /** Entries that are equal, byte for byte, in all copies. */
@@ -35,7 +35,7 @@ export async function compareLogs(
     }
     if (difference !== null && (difference.kind === "content" || difference.isCommitted)) {
       problems.push(`group ${groupId}: different ${difference.kind} at index ${difference.index}`);
-    } else if (groupId === KV_GROUP_ID && equalTo < committedIndex) {
+    } else if (groupId === CONFIG_GROUP_ID && equalTo < committedIndex) {
       problems.push(`group ${groupId}: equal to ${equalTo}, committed to ${committedIndex}`);
     }
   }

@@ -1,5 +1,5 @@
 import { RaftAdmin, type Member } from "@dt/raft";
-import { KV_GROUP_ID, type Cluster, type ClusterNode } from "@dt/server";
+import { CONFIG_GROUP_ID, type Cluster, type ClusterNode } from "@dt/server";
 import type { KvTarget } from "../kv-target.ts";
 import type { Scalar } from "../harness/report.ts";
 import { pause } from "../harness/wait.ts";
@@ -21,7 +21,7 @@ export async function changeMembers(
   { transfers, replaceMembers }: MemberChangeOptions,
 ): Promise<Record<string, Scalar>> {
   const { cluster } = target;
-  const admin = new RaftAdmin(target.raft, KV_GROUP_ID);
+  const admin = new RaftAdmin(target.raft, CONFIG_GROUP_ID);
   const startMs = performance.now();
   for (let i = 0; i < transfers; i++) {
     const { leaderId, configuration } = await admin.status();

@@ -1,7 +1,7 @@
 import { tmpdir } from "node:os";
 import { KvClient, type KvChange } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
-import { KV_GROUP_ID } from "@dt/server";
+import { CONFIG_GROUP_ID } from "@dt/server";
 import { describeEnvironment } from "../harness/environment.ts";
 import { LatencyHistogram } from "../harness/histogram.ts";
 import { KvTarget } from "../kv-target.ts";
@@ -48,7 +48,7 @@ export async function runWatchBench(options: WatchBenchOptions): Promise<Report>
     () => new RaftClient({ endpoints: target.raft.endpoints() }),
   );
   try {
-    const readers = clients.map((client) => new KvClient(client, { groupId: KV_GROUP_ID }));
+    const readers = clients.map((client) => new KvClient(client, { groupId: CONFIG_GROUP_ID }));
     const readerOf = (i: number): KvClient => readers[i % connections] ?? target.kv;
     let events = new LatencyHistogram();
     const onChange = (change: KvChange): void => {

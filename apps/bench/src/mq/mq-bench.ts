@@ -1,4 +1,4 @@
-import { TopicDirectory } from "@dt/server";
+import { TopicAdmin } from "@dt/server";
 import { runClosedLoop } from "../harness/closed-loop.ts";
 import { describeEnvironment } from "../harness/environment.ts";
 import { KvTarget, type KvTargetOptions } from "../kv-target.ts";
@@ -40,7 +40,7 @@ export interface MqBenchOptions extends KvTargetOptions {
 /** Load on one topic through the public client; figures count messages. */
 export async function runMqBench(options: MqBenchOptions): Promise<Report> {
   await using target = await KvTarget.open(options);
-  const topics = new TopicDirectory(target.raft, { timeoutMs: 60_000 });
+  const topics = new TopicAdmin(target.raft, { timeoutMs: 60_000 });
   const replicas = options.replicas === 0 ? undefined : options.replicas;
   await topics.create({ name: TOPIC, partitions: options.partitions, replicas });
   const load = new MqLoad(target.raft, options.messageSize, options.batch);

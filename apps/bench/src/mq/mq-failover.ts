@@ -1,5 +1,5 @@
 import { DEFAULT_GROUP_OPTIONS, RaftAdmin } from "@dt/raft";
-import { ClusterAdmin, TopicDirectory } from "@dt/server";
+import { ClusterAdmin, TopicAdmin } from "@dt/server";
 import { describeEnvironment, type Environment } from "../harness/environment.ts";
 import { KvTarget, type KvTargetOptions } from "../kv-target.ts";
 import { median } from "../harness/statistics.ts";
@@ -39,7 +39,7 @@ export async function runMqFailover(options: MqFailoverOptions): Promise<MqFailo
     ? HANDOVER_LIMIT_MS
     : LIMIT_TIMEOUTS * DEFAULT_GROUP_OPTIONS.electionTimeoutMaxMs;
   await using target = await KvTarget.open({ ...options, endpoints: "" });
-  const topics = new TopicDirectory(target.raft, { timeoutMs: 60_000 });
+  const topics = new TopicAdmin(target.raft, { timeoutMs: 60_000 });
   const { groups } = await topics.create({ name: TOPIC, replicas });
   const [groupId = 0] = groups;
   const load = new MqLoad(target.raft, messageSize, 1);

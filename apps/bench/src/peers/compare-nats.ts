@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { TopicDirectory } from "@dt/server";
+import { TopicAdmin } from "@dt/server";
 import type { Operation } from "../harness/closed-loop.ts";
 import { compareRounds, measureLoop, type Comparison, type Run } from "./comparison.ts";
 import { KvTarget } from "../kv-target.ts";
@@ -60,7 +60,7 @@ export async function compareWithNats(options: CompareNatsOptions): Promise<Comp
 export async function measureOurs(options: CompareNatsOptions): Promise<Run> {
   const { replicas: nodes, directory, messageSize, batch, messages } = options;
   await using target = await KvTarget.open({ nodes, endpoints: "", directory, nodeFlags: [] });
-  await new TopicDirectory(target.raft, { timeoutMs: 60_000 }).create({ name: TOPIC });
+  await new TopicAdmin(target.raft, { timeoutMs: 60_000 }).create({ name: TOPIC });
   const load = new MqLoad(target.raft, messageSize, batch);
   if (options.op === "produce") {
     return await measureProduce(load.sendBatch, options, target.pids);

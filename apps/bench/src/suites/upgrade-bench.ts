@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { tmpdir } from "node:os";
 import { KvClient } from "@dt/kv";
-import { GroupDirectory, prepareCluster, type Cluster, type ClusterNode } from "@dt/server";
+import { GroupAdmin, prepareCluster, type Cluster, type ClusterNode } from "@dt/server";
 import { type Operation, runClosedLoop } from "../harness/closed-loop.ts";
 import { describeEnvironment } from "../harness/environment.ts";
 import { KvLoad } from "../kv/kv-load.ts";
@@ -152,7 +152,7 @@ async function treesOf(target: KvTarget, cluster: Cluster, count: number): Promi
     return [target.kv];
   }
   const members = cluster.nodes.map(({ nodeId }) => nodeId);
-  const directory = new GroupDirectory(target.raft, { timeoutMs: SETTLE_MS });
+  const directory = new GroupAdmin(target.raft, { timeoutMs: SETTLE_MS });
   const added = await directory.addAll(
     Array.from({ length: count - 1 }, () => ({ kind: "tree", members })),
   );

@@ -1,4 +1,4 @@
-import { ClusterRights, KV_GROUP_ID, RIGHT_NAMES, type Right, type RightsBook } from "@dt/server";
+import { ClusterAcl, CONFIG_GROUP_ID, PERMISSIONS, type Right, type AclRules } from "@dt/server";
 import { Argument, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { adminCommand, type AdminCommandOptions } from "../cluster/admin.ts";
@@ -33,7 +33,7 @@ const PREFIX = new Argument(
   "[prefix]",
   "a key, with everything below it; default: all keys",
 ).default("");
-const RIGHT = new Argument("<right>", "each has those before it").choices([...RIGHT_NAMES]);
+const RIGHT = new Argument("<right>", "each has those before it").choices([...PERMISSIONS]);
 
 /** Commands about who may read and write which keys. */
 export function registerPermissionCommands(auth: Command, context: CliContext): void {
@@ -102,7 +102,7 @@ function groupCommand(auth: Command, name: string): Command {
     "--group <id>",
     "the tree of another group",
     positiveInteger,
-    KV_GROUP_ID,
+    CONFIG_GROUP_ID,
   );
 }
 
@@ -180,7 +180,7 @@ async function canI(
     context,
     options,
     (client) =>
-      new ClusterRights(client).canI({ right, key: trimKey(key), of: spaceOf(options), user }),
+      new ClusterAcl(client).canI({ right, key: trimKey(key), of: spaceOf(options), user }),
     { isRead: true, failsOnRejection: true },
   );
   const { isAllowed, reason } = answer;
@@ -198,9 +198,9 @@ async function canI(
 async function change(
   context: CliContext,
   options: AdminCommandOptions,
-  run: (rights: ClusterRights) => Promise<number>,
+  run: (rights: ClusterAcl) => Promise<number>,
 ): Promise<void> {
-  const revision = await withClient(context, options, (client) => run(new ClusterRights(client)), {
+  const revision = await withClient(context, options, (client) => run(new ClusterAcl(client)), {
     failsOnRejection: true,
   });
   const isChanged = revision > 0;
@@ -214,8 +214,8 @@ async function change(
   );
 }
 
-function look(context: CliContext, options: AdminCommandOptions): Promise<RightsBook> {
-  return withClient(context, options, (client) => new ClusterRights(client).show(), {
+function look(context: CliContext, options: AdminCommandOptions): Promise<AclRules> {
+  return withClient(context, options, (client) => new ClusterAcl(client).show(), {
     isRead: true,
     failsOnRejection: true,
   });
@@ -224,7 +224,7 @@ function look(context: CliContext, options: AdminCommandOptions): Promise<Rights
 async function show(
   context: CliContext,
   options: AdminCommandOptions,
-  printPermissions: (permissions: RightsBook) => Promise<void>,
+  printPermissions: (permissions: AclRules) => Promise<void>,
 ): Promise<void> {
   const permissions = await look(context, options);
   await printPermissions(permissions);
@@ -236,7 +236,7 @@ async function show(
 function printUsers(
   { terminal }: CliContext,
   output: OutputFormat,
-  { users }: RightsBook,
+  { users }: AclRules,
   only: string | undefined,
 ): Promise<void> {
   const shown = users.filter(({ name }) => only === undefined || name === only);
@@ -253,7 +253,7 @@ function printUsers(
 function printRoles(
   { terminal }: CliContext,
   output: OutputFormat,
-  { roles }: RightsBook,
+  { roles }: AclRules,
   only: string | undefined,
 ): Promise<void> {
   const shown = roles.filter(({ name }) => only === undefined || name === only);

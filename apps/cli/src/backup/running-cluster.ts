@@ -1,7 +1,7 @@
 import { MqError } from "@dt/mq";
 import type { RaftClient } from "@dt/raft";
 import type { ClientOptions } from "@dt/rpc";
-import { ClusterAdmin, KV_GROUP_ID, TopicDirectory, type HostPort } from "@dt/server";
+import { ClusterAdmin, CONFIG_GROUP_ID, TopicAdmin, type HostPort } from "@dt/server";
 import type { TimeLimit } from "../client/time-limit.ts";
 import { nameCall } from "../failure.ts";
 import {
@@ -46,7 +46,7 @@ export async function saveRunning(
     }
   };
   let others: ChosenGroups<RunningGroup> = { groups: [], leftOut: [] };
-  const { head } = await copy(addresses, { groupId: KV_GROUP_ID, withLog: false }, async () => {
+  const { head } = await copy(addresses, { groupId: CONFIG_GROUP_ID, withLog: false }, async () => {
     // The snapshot has been taken, so this list has every group that its metadata names.
     others = await findGroups(client, time.leftMs(), wanted);
     return others.groups.length > 0 ? { hasOthers: true } : {};
@@ -73,7 +73,7 @@ async function findGroups(
   timeoutMs: number,
   wanted: WantedGroups,
 ): Promise<ChosenGroups<RunningGroup>> {
-  const topics = await new TopicDirectory(client, { timeoutMs }).list();
+  const topics = await new TopicAdmin(client, { timeoutMs }).list();
   const topicOf = new Map(
     topics.flatMap(({ name, entry }) =>
       entry instanceof MqError ? [] : entry.groups.map((groupId) => [groupId, name] as const),
@@ -81,7 +81,7 @@ async function findGroups(
   );
   const { nodes, groups } = await new ClusterAdmin(client, { timeoutMs }).look();
   const others = groups
-    .filter(({ groupId, state }) => groupId !== KV_GROUP_ID && state !== "removed")
+    .filter(({ groupId, state }) => groupId !== CONFIG_GROUP_ID && state !== "removed")
     .map(({ groupId, kind, state, voters, members }) => {
       const ids = voters.length > 0 ? voters : members;
       return {

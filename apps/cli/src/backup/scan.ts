@@ -2,7 +2,7 @@ import { createHash, type Hash } from "node:crypto";
 import { surveyTree, type TreeSurvey } from "@dt/kv";
 import { PartitionState } from "@dt/mq";
 import { renewSnapshot } from "@dt/raft";
-import { groupsIn, KV_GROUP_ID, PARTITION_KIND, type GroupEntry } from "@dt/server";
+import { groupsIn, CONFIG_GROUP_ID, PARTITION_KIND, type GroupEntry } from "@dt/server";
 import { CliError } from "../cli-error.ts";
 import { startProgress } from "../progress.ts";
 import { watched } from "../snapshot/save.ts";
@@ -56,7 +56,7 @@ export async function scanBackup(
   { first, others }: SnapshotFile,
   { stderr }: Terminal,
 ): Promise<BackupScan> {
-  if (first.head.groupId !== KV_GROUP_ID) {
+  if (first.head.groupId !== CONFIG_GROUP_ID) {
     throw broken(file, `it is of group ${first.head.groupId}, which holds no configuration tree`);
   }
   const hash = createHash("sha256");

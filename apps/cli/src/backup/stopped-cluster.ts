@@ -1,7 +1,7 @@
 import type { KvStateMachine } from "@dt/kv";
 import { decodeConfigPayload, type SnapshotMeta } from "@dt/raft";
 import { LogError, openReadOnly, SnapshotError, type DataDirectory } from "@dt/raft-log-file";
-import { groupsIn, KV_GROUP_ID, type GroupEntry } from "@dt/server";
+import { groupsIn, CONFIG_GROUP_ID, type GroupEntry } from "@dt/server";
 import { CliError, usageError, messageOf } from "../cli-error.ts";
 import {
   reportGroup,
@@ -90,7 +90,7 @@ class StoppedCluster {
     if (first === null) {
       const file = this.#nodes.map(({ data }) => data.path).join(", ");
       const reasons = this.#warnings.map(({ message }) => message);
-      const reason = [`group ${KV_GROUP_ID}: ${UNREADABLE_GROUP}`, ...reasons].join("; ");
+      const reason = [`group ${CONFIG_GROUP_ID}: ${UNREADABLE_GROUP}`, ...reasons].join("; ");
       throw new CliError({ code: "DT_CLI_FILE", file, reason });
     }
     const groups: ReportedGroup[] = [];
@@ -104,7 +104,7 @@ class StoppedCluster {
       }
     }
     for (const groupId of new Set(this.#nodes.flatMap(({ groupIds }) => [...groupIds]))) {
-      if (groupId !== KV_GROUP_ID && !entries.has(groupId)) {
+      if (groupId !== CONFIG_GROUP_ID && !entries.has(groupId)) {
         leftOut.push({ ...nameGroup(groupId, undefined), reason: UNKNOWN_GROUP });
       }
     }
@@ -118,7 +118,7 @@ class StoppedCluster {
       ...data.peers.knownNodes,
     ]);
     const entry = { kind: "tree", incarnation: 1, members: [...new Set(known)] };
-    return { groupId: KV_GROUP_ID, entry, withLog: false };
+    return { groupId: CONFIG_GROUP_ID, entry, withLog: false };
   }
 
   /** Null if no replica can be read. `hasOthers` gets the replica that is about to be written. */

@@ -1,5 +1,5 @@
 import { RpcError } from "@dt/rpc";
-import { formatAddress, KV_GROUP_ID, type HostPort } from "@dt/server";
+import { formatAddress, CONFIG_GROUP_ID, type HostPort } from "@dt/server";
 import type { RaftClient, RoleName, StatusReply } from "@dt/raft";
 
 /** One node as it describes itself, or why it does not. */
@@ -74,7 +74,7 @@ function reasonOf(error: unknown): string {
 }
 
 function describeNode(address: string, reply: StatusReply): NodeView {
-  const group = reply.groups.find(({ groupId }) => groupId === KV_GROUP_ID);
+  const group = reply.groups.find(({ groupId }) => groupId === CONFIG_GROUP_ID);
   if (group === undefined) {
     return { address, isReachable: false, reason: "it does not serve the configuration tree" };
   }

@@ -1,7 +1,7 @@
 import { KvClient, type ChannelCallOptions, type KvChannel } from "@dt/kv";
 import { RaftClient } from "@dt/raft";
 import type { Decode, Encode } from "@dt/rpc";
-import { KV_GROUP_ID } from "@dt/server";
+import { CONFIG_GROUP_ID } from "@dt/server";
 import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { resolveEndpoints, type Endpoints } from "./endpoints.ts";
@@ -143,7 +143,7 @@ export function withTree<T>(
     options,
     (client, _endpoints, time) => {
       const channel = new TimedChannel(client, time, style.isLong === true);
-      return use(new KvClient(channel, { groupId: KV_GROUP_ID, session }));
+      return use(new KvClient(channel, { groupId: CONFIG_GROUP_ID, session }));
     },
     { ...style, failsOnRejection: true },
   );
@@ -166,7 +166,7 @@ export function withLastingTree<T>(
   use: (tree: KvClient) => Promise<T>,
   style: CallStyle = {},
 ): Promise<T> {
-  const treeOptions = { groupId: KV_GROUP_ID, timeoutMs: options.timeout };
+  const treeOptions = { groupId: CONFIG_GROUP_ID, timeoutMs: options.timeout };
   const useClient = (client: RaftClient): Promise<T> => use(new KvClient(client, treeOptions));
   return withClient(context, options, useClient, { ...style, failsOnRejection: true });
 }

@@ -2,7 +2,7 @@ import {
   ClusterAdmin,
   type AdminStep,
   type ClusterAdminOptions,
-  type ClusterPicture,
+  type ClusterStatus,
   type Risk,
 } from "@dt/server";
 import type { Command } from "commander";
@@ -54,7 +54,7 @@ export function adminOptions(
 export async function lookAnyway(
   context: CliContext,
   options: ConnectOptions,
-): Promise<ClusterPicture> {
+): Promise<ClusterStatus> {
   const clusterStatus = await withAdmin(context, options, true, (admin) => admin.lookAnyway());
   const leaderId = clusterStatus.groups[0]?.leaderId;
   const isSilent = clusterStatus.nodes.some(

@@ -1,7 +1,7 @@
 import {
   ServerError,
   type ClusterAdmin,
-  type GroupOutlook,
+  type GroupHealth,
   type GroupRow,
   type ListedGroup,
 } from "@dt/server";
@@ -123,7 +123,7 @@ function isServing(row: GroupRow | null): boolean {
   return leaderId !== 0 && members.every((id) => running.includes(id));
 }
 
-function isUnavailable({ spare, advice }: GroupOutlook): boolean {
+function isUnavailable({ spare, advice }: GroupHealth): boolean {
   return spare < 0 && advice !== "";
 }
 

@@ -1,5 +1,11 @@
 import { RaftAdmin, type Member, type MemberTarget, type RaftClient } from "@dt/raft";
-import { askNodes, ClusterAdmin, formatAddress, KV_GROUP_ID, riskOfDeparture } from "@dt/server";
+import {
+  askNodes,
+  ClusterAdmin,
+  formatAddress,
+  CONFIG_GROUP_ID,
+  riskOfDeparture,
+} from "@dt/server";
 import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { describeFailure, isCallError } from "../failure.ts";
@@ -83,7 +89,7 @@ export function registerMemberCommands(cluster: Command, context: CliContext): v
 function groupOption(): Option {
   return new Option("--group <id>", "of which group; 1 is that of the cluster itself")
     .argParser(positiveInteger)
-    .default(KV_GROUP_ID);
+    .default(CONFIG_GROUP_ID);
 }
 
 function forceOption(): Option {
@@ -104,7 +110,7 @@ function change(
     const timeoutMs = time.leftMs();
     const force = options.force === true;
     try {
-      await new RaftAdmin(client, KV_GROUP_ID).changeMembers(target, { force, timeoutMs });
+      await new RaftAdmin(client, CONFIG_GROUP_ID).changeMembers(target, { force, timeoutMs });
     } catch (error) {
       const isUnknown = isCallError(error) && error.mayHaveExecuted;
       context.advice =
@@ -233,7 +239,7 @@ export async function viewAfterwards(
 async function viewMembers(
   client: RaftClient,
   time: TimeLimit,
-  groupId: number = KV_GROUP_ID,
+  groupId: number = CONFIG_GROUP_ID,
 ): Promise<MemberView> {
   const timeoutMs = Math.max(STATUS_TIMEOUT_MS, time.leftMs());
   return describeMembers(await new RaftAdmin(client, groupId).status({ timeoutMs }));

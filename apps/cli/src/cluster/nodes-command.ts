@@ -5,7 +5,7 @@ import {
   formatAddress,
   riskOfAbsence,
   riskOfDeparture,
-  type ClusterPicture,
+  type ClusterStatus,
   type HostPort,
   type NodeRow,
 } from "@dt/server";
@@ -150,7 +150,7 @@ const HEAD = ["node", "address", "role", "state", "groups", "leads"];
 async function printNodes(
   { terminal }: CliContext,
   { output }: AdminCommandOptions,
-  { nodes }: ClusterPicture,
+  { nodes }: ClusterStatus,
 ): Promise<void> {
   const rows = nodes.map((node) => [
     node.nodeId,

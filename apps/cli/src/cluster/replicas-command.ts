@@ -1,4 +1,4 @@
-import { ClusterAdmin, TopicDirectory } from "@dt/server";
+import { ClusterAdmin, TopicAdmin } from "@dt/server";
 import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { adminCommand, adminOptions, warn, type ConfirmOptions } from "./admin.ts";
@@ -40,7 +40,7 @@ async function setReplicas(
     options,
     async (raft) => {
       const admin = new ClusterAdmin(raft, adminOptions(context, options));
-      const topics = new TopicDirectory(raft, adminOptions(context, options));
+      const topics = new TopicAdmin(raft, adminOptions(context, options));
       const ids = topic === undefined ? (group ?? []) : (await topics.get(topic)).entry.groups;
       const look = async () =>
         (await admin.look()).groups.filter(({ groupId }) => ids.includes(groupId));

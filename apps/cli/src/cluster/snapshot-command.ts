@@ -1,4 +1,4 @@
-import { formatAddress, KV_GROUP_ID } from "@dt/server";
+import { formatAddress, CONFIG_GROUP_ID } from "@dt/server";
 import type { RaftClient } from "@dt/raft";
 import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
@@ -37,7 +37,7 @@ async function takeSnapshots(context: CliContext, options: AdminCommandOptions):
         const address = formatAddress(endpoint);
         try {
           const taken = await within(
-            client.takeSnapshot(endpoint, KV_GROUP_ID, options.timeout),
+            client.takeSnapshot(endpoint, CONFIG_GROUP_ID, options.timeout),
             options.timeout,
             null,
           );

@@ -4,7 +4,7 @@ import {
   type PartitionOptions,
   type PartitionSummary,
 } from "@dt/mq";
-import { describeUnderReplication, TopicDirectory, type ListedTopic } from "@dt/server";
+import { describeUnderReplication, TopicAdmin, type ListedTopic } from "@dt/server";
 import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { adminOptions } from "../cluster/admin.ts";
@@ -86,12 +86,12 @@ function withTopics<T>(
   context: CliContext,
   options: ConnectOptions,
   isRead: boolean,
-  use: (topics: TopicDirectory) => Promise<T>,
+  use: (topics: TopicAdmin) => Promise<T>,
 ): Promise<T> {
   return withClient(
     context,
     options,
-    (raft) => use(new TopicDirectory(raft, adminOptions(context, options))),
+    (raft) => use(new TopicAdmin(raft, adminOptions(context, options))),
     { isRead, failsOnRejection: true },
   );
 }

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { KV_GROUP_ID } from "@dt/server";
+import { CONFIG_GROUP_ID } from "@dt/server";
 import type { CliContext } from "../cli-context.ts";
 import { listSnapshots, verifySnapshots } from "./inspect.ts";
 import { restoreSnapshot } from "./restore.ts";
@@ -30,7 +30,7 @@ export function registerSnapshotCommands(program: Command, context: CliContext):
     )
     .argument("<dir>", "data directory")
     .argument("<file>", "file to make; must not exist")
-    .option("--group <id>", "raft group", positiveInteger, KV_GROUP_ID)
+    .option("--group <id>", "raft group", positiveInteger, CONFIG_GROUP_ID)
     .option("--id <id>", "which one; the newest without it")
     .addOption(outputOption())
     .action((directory, file, options) => saveSnapshot(context, directory, file, options));

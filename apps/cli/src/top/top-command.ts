@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { RaftAdmin, type Member, type RaftClient } from "@dt/raft";
 import { createClient } from "@dt/rpc";
-import { errorCode, KV_GROUP_ID, MONITOR_COMMANDS, MonitorDefinition } from "@dt/server";
+import { errorCode, CONFIG_GROUP_ID, MONITOR_COMMANDS, MonitorDefinition } from "@dt/server";
 import { Option, type Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
 import { withClient, withConnectOptions, type ConnectOptions } from "../client/connect.ts";
@@ -67,7 +67,7 @@ async function showLoad(context: CliContext, options: TopOptions): Promise<void>
 }
 
 async function findNodes(raft: RaftClient, timeoutMs: number): Promise<readonly Member[]> {
-  const { configuration } = await new RaftAdmin(raft, KV_GROUP_ID).status({ timeoutMs });
+  const { configuration } = await new RaftAdmin(raft, CONFIG_GROUP_ID).status({ timeoutMs });
   return configuration?.members ?? [];
 }
 

@@ -11,7 +11,7 @@ import {
 } from "./record.ts";
 
 /**
- * Release a21dfb20 stored new entries of many groups in bundles, and a log must still read them after an upgrade. A bundle is a
+ * Release a21dfb20 stored new entries of many groups in bundles. These exports remain for users' logs that did the same. A bundle is a
  * sequence of items. Each item has consecutive normal or session entries of one group and one term. Integers are big-endian.
  *
  * ```
