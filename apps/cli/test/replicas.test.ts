@@ -133,6 +133,21 @@ it("gives added partitions the topic's new count, and balance keeps a lowered co
   await output("cluster set-replicas 3 --group 2");
 });
 
+it("adds the witness after an interrupted resize, and not to a pair created without one", async () => {
+  const { groupId } = await admin.groups.add({ kind: "tree", members: [1, 2] });
+  // The first write of a resize to two replicas.
+  await admin.groups.change(ORDERS, { members: [1, 2], replicas: 2 });
+  await Promise.all([expectVotes(ORDERS, 2, 0), expectVotes(groupId, 2, 0)]);
+  await expect
+    .poll(async () => (await dt("cluster groups")).stdout, { timeout: PATIENCE_MS })
+    .toContain(`group ${ORDERS}: its two replicas have no witness yet`);
+  await output("cluster balance");
+  await Promise.all([expectVotes(ORDERS, 2, 1), expectVotes(groupId, 2, 0)]);
+  expect((await admin.groups.get(ORDERS))?.entry).not.toHaveProperty("wantsWitness");
+  await admin.groups.remove(groupId);
+  await output("cluster set-replicas 3 --topic orders");
+});
+
 it.each([
   ["4 --group 5", "replicas: 4 is not an integer within 1..3"],
   ["4 --topic orders", "DT_MQ_TOPIC_INVALID"],

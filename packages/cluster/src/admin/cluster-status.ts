@@ -3,7 +3,11 @@ import { ServerError } from "../errors.ts";
 import { areSameNodes } from "../groups/next-members.ts";
 import type { ListedGroup } from "../metadata/group-entry.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
-import { countReplicas, describeUnderReplication } from "../metadata/wanted-replicas.ts";
+import {
+  countReplicas,
+  describeUnderReplication,
+  REPLICAS_WITH_WITNESS,
+} from "../metadata/wanted-replicas.ts";
 import {
   followedIn,
   NO_RECORD_SPARE,
@@ -35,7 +39,9 @@ export interface GroupRow {
   readonly wantedReplicas: number;
   /** A record of the cluster has one more vote. */
   readonly hasWitness: boolean;
-  /** That record is lost: it gives no vote until there is a new one. */
+  /** Present while a resize to two replicas has not added the witness. */
+  readonly wantsWitness?: true;
+  /** The record of the witness is lost: it gives no vote until there is a new one. */
   readonly lacksRecord: boolean;
   /** 0 for none that is known. */
   readonly leaderId: number;
@@ -196,7 +202,14 @@ function rowOf(
   const replicas = countReplicas(members, voters, nodes);
   const wanted = wantedReplicas.get(groupId) ?? replicas;
   const isShort = replicas < wanted && outlook.spare >= 0;
-  const advice = outlook.advice || (isShort ? describeUnderReplication(replicas, wanted) : "");
+  const wantsWitness =
+    entry?.wantsWitness === true && !hasWitness && members.length === REPLICAS_WITH_WITNESS;
+  const advice =
+    outlook.advice ||
+    (isShort ? describeUnderReplication(replicas, wanted) : "") ||
+    (wantsWitness
+      ? "its two replicas have no witness yet, so it needs both. dt cluster balance adds the witness"
+      : "");
   return {
     groupId,
     kind: entry?.kind ?? found.find(({ kind }) => kind !== "")?.kind ?? "",
@@ -206,6 +219,7 @@ function rowOf(
     replicas,
     wantedReplicas: wanted,
     hasWitness,
+    ...(wantsWitness && { wantsWitness }),
     lacksRecord,
     leaderId,
     nodes: found.map(({ nodeId, phase }) => ({ nodeId, phase })),

@@ -19,7 +19,12 @@ import {
 } from "./group-entry.ts";
 import { CONFIG_GROUP_ID, TOPICS } from "./names.ts";
 import { checkNewGroup, hasBegun, isEnding } from "./new-group-check.ts";
-import { needsTopicCount, topicCounts, wantedReplicas } from "./wanted-replicas.ts";
+import {
+  REPLICAS_WITH_WITNESS,
+  needsTopicCount,
+  topicCounts,
+  wantedReplicas,
+} from "./wanted-replicas.ts";
 import { whenSupported } from "./when-supported.ts";
 
 export interface NewGroup {
@@ -41,7 +46,10 @@ export interface NewGroup {
 export interface GroupChange {
   /** The nodes that are to vote in it. */
   readonly members?: readonly number[];
-  /** The wanted replica count. Default: the number of `members` if that changes, otherwise the count that the group has. */
+  /**
+   * The wanted replica count. Default: the number of `members` if that changes, otherwise the count that the group has. With
+   * two `members` it also records that the group wants a witness, which `ClusterAdmin.widen` adds.
+   */
   readonly replicas?: number;
   /** All of them: those that are left out are as the kind and the servers have them. */
   readonly options?: GroupOptions;
@@ -253,7 +261,12 @@ export class GroupAdmin {
       }
       const { length } = change.members ?? entry.members;
       const resized = length === entry.members.length ? {} : { replicas: length };
-      return checkGroupEntry(groupId, { ...entry, ...resized, ...change });
+      const { wantsWitness: wasWanted = false, ...rest } = entry;
+      const isResize = change.members !== undefined && change.replicas !== undefined;
+      const wantsWitness =
+        length === REPLICAS_WITH_WITNESS && entry.witness === undefined && (isResize || wasWanted);
+      const intent = wantsWitness ? { wantsWitness } : {};
+      return checkGroupEntry(groupId, { ...rest, ...resized, ...intent, ...change });
     });
   }
 
@@ -263,18 +276,18 @@ export class GroupAdmin {
    */
   async setWitness(groupId: number, hasWitness: boolean): Promise<ListedGroup> {
     return this.#edit(groupId, async (entry) => {
-      const { witness, ...rest } = entry;
+      const { witness, wantsWitness, ...rest } = entry;
       if (entry.state === "removed") {
         throw new ServerError({ code: "DT_SERVER_GROUP_UNKNOWN", groupId });
       }
       if (hasWitness === (witness !== undefined)) {
-        return null;
+        return wantsWitness === undefined ? null : { ...rest, witness };
       }
       if (witness !== undefined) {
         // The record stays until the group is removed: the leader needs its vote to remove the witness.
         return { ...rest, retiredWitness: witness };
       }
-      const next = { ...entry, witness: (entry.retiredWitness ?? FIRST_WITNESS) - 1 };
+      const next = { ...rest, witness: (entry.retiredWitness ?? FIRST_WITNESS) - 1 };
       await this.#createWitness(groupId, next);
       return next;
     });

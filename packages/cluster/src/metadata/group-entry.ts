@@ -28,6 +28,8 @@ const ENTRY = z
     replicas: z.int().min(1).optional(),
     /** The id of the witness of a group with two members. It is not a node. */
     witness: z.int().min(1).max(MAX_ID).optional(),
+    /** A resize to two members has not added the witness yet. */
+    wantsWitness: z.boolean().optional(),
     /** The last witness that the group gave up. Its id cannot be used again. */
     retiredWitness: z.int().min(1).max(MAX_ID).optional(),
     /** Options of `@dt/raft` for this group, over those of its kind and of each server. */

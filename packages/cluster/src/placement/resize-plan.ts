@@ -13,7 +13,7 @@ export interface Resize extends Placement {
 }
 
 /**
- * Gives every under-replicated group further members, as far as there are nodes. It also finishes an interrupted widening, and
+ * Gives every under-replicated group further members, as far as there are nodes. It also finishes an interrupted resize, and
  * drops members that have left the cluster. It never removes a replica from a node of the cluster.
  */
 export function planWidening(clusterStatus: ClusterStatus, placing: PlacementStrategy): Resize[] {
@@ -22,14 +22,15 @@ export function planWidening(clusterStatus: ClusterStatus, placing: PlacementStr
     const { groupId, state, members, replicas, wantedReplicas, hasWitness } = group;
     const present = planner.presentOf(group);
     const hasSpareWitness = hasWitness && !needsWitness(present.length, wantedReplicas, true);
+    const changesWitness = hasSpareWitness || group.wantsWitness === true;
     const isComplete = replicas >= wantedReplicas && present.length === members.length;
     const isManaged = groupId !== CONFIG_GROUP_ID && state === "wanted" && present.length > 0;
-    if (!isManaged || (isComplete && !hasSpareWitness)) {
+    if (!isManaged || (isComplete && !changesWitness)) {
       return [];
     }
     const resize = planner.resize(group, wantedReplicas, Math.max(wantedReplicas, present.length));
     const isSame = areSameNodes(resize.members, members) && replicas === members.length;
-    return isSame && !hasSpareWitness ? [] : [resize];
+    return isSame && !changesWitness ? [] : [resize];
   });
 }
 
@@ -68,9 +69,10 @@ class Planner {
     );
   }
 
-  /** The members that are still nodes of the cluster. */
-  presentOf({ members }: GroupRow): readonly number[] {
-    return members.filter((id) => this.#nodes.has(id));
+  /** The members that are still nodes of the cluster. A group that was moving to lost nodes stays on its voters. */
+  presentOf({ members, voters }: GroupRow): readonly number[] {
+    const present = members.filter((id) => this.#nodes.has(id));
+    return present.length > 0 ? present : voters.filter((id) => this.#nodes.has(id));
   }
 
   resize(group: GroupRow, wantedReplicas: number, size: number): Resize {
