@@ -1,36 +1,56 @@
 import { join } from "node:path";
-import { KvStateMachine, surveyTree } from "@dt/kv";
-import { EntryType, replayLog } from "@dt/raft";
+import { KvStateMachine, surveyTree, valuesIn } from "@dt/kv";
+import { EntryType } from "@dt/raft";
 import {
   inspectLog,
   inspectSnapshots,
   readStoredSnapshot,
   type ReadOnlyView,
 } from "@dt/raft-log-file";
-import { groupEntriesIn, type GroupEntry, isMetadataEntry, KV_GROUP_ID } from "@dt/server";
+import {
+  groupEntriesIn,
+  type GroupEntry,
+  isMetadataEntry,
+  KV_GROUP_ID,
+  type TopicEntry,
+  TOPICS,
+} from "@dt/server";
 import { scanSnapshot } from "../backup/scan.ts";
+import { OfflineReplica } from "./offline-replica.ts";
 
 /** What the config group of a stopped node says about the other groups. */
 export interface ClusterMetadata {
   readonly revision: number;
   readonly entries: ReadonlyMap<number, GroupEntry>;
+  /** The number of each partition in its topic, by group id. */
+  readonly partitions: ReadonlyMap<number, number>;
 }
 
 /**
- * Replays the config group, whose log must have no damage. Null if the group has no cluster metadata, as when another program
+ * Replays the config group, without its damaged entries. Null if the group has no cluster metadata, as when another program
  * keeps its own state machine there.
  */
 export async function readMetadata(view: ReadOnlyView): Promise<ClusterMetadata | null> {
   if (!(await hasMetadata(view))) {
     return null;
   }
-  const groupId = KV_GROUP_ID;
-  const [log, snapshots] = [view.data.log(groupId), view.data.snapshots(groupId)];
-  const stateMachine = new KvStateMachine();
-  await replayLog({ groupId, log, state: await log.open(), snapshots, stateMachine });
-  const { directory } = stateMachine;
+  const { directory } = await OfflineReplica.replay(view, KV_GROUP_ID, null, new KvStateMachine());
   const { revision } = directory;
-  return revision === 0 ? null : { revision, entries: groupEntriesIn(directory) };
+  const partitions = new Map(
+    [...valuesIn(directory, TOPICS)].flatMap((topic) =>
+      groupsOfTopic(topic.copyValue()).map((groupId, partition) => [groupId, partition] as const),
+    ),
+  );
+  return revision === 0 ? null : { revision, entries: groupEntriesIn(directory), partitions };
+}
+
+function groupsOfTopic(entry: Buffer): readonly number[] {
+  try {
+    return [...(JSON.parse(entry.toString()) as TopicEntry).groups];
+  } catch {
+    // No node serves a topic with an invalid entry.
+    return [];
+  }
 }
 
 async function hasMetadata({ data, fileSystem }: ReadOnlyView): Promise<boolean> {

@@ -2,13 +2,15 @@ import { basename, dirname } from "node:path";
 import {
   isSnapshotDamaged,
   RaftError,
+  replayLog,
   type ConfigEntry,
   type EntryBatch,
   type LogState,
   type SnapshotMeta,
+  type StateMachine,
   type Write,
 } from "@dt/raft";
-import type { DataDirectory, FileLog, FileSnapshotStore } from "@dt/raft-log-file";
+import type { DataDirectory, FileLog, FileSnapshotStore, ReadOnlyView } from "@dt/raft-log-file";
 import { type GroupEntry, PARTITION_KIND } from "@dt/server";
 import type { DroppedFiles, SaveMethod } from "./dropped-files.ts";
 
@@ -61,6 +63,26 @@ export class OfflineReplica {
       await replica.#chooseBase(await snapshots.open(), entry?.kind === PARTITION_KIND);
       await replica.#findEnd();
       return await work(replica);
+    } finally {
+      await Promise.all([log.close(), snapshots.close()]);
+    }
+  }
+
+  /** Applies the entries that a recovery keeps to a new state machine, and returns it. Rejects as `use` and `replayLog`. */
+  static async replay<R, S extends StateMachine<R>>(
+    { data }: ReadOnlyView,
+    groupId: number,
+    entry: GroupEntry | null,
+    stateMachine: S,
+  ): Promise<S> {
+    await OfflineReplica.use(data, groupId, entry, (replica) => replica.dropDamage(null));
+    const [log, snapshots] = [data.log(groupId), data.snapshots(groupId)];
+    try {
+      if (entry !== null) {
+        log.setIncarnation(entry.incarnation);
+      }
+      await replayLog({ groupId, log, state: await log.open(), snapshots, stateMachine });
+      return stateMachine;
     } finally {
       await Promise.all([log.close(), snapshots.close()]);
     }

@@ -57,8 +57,10 @@ export async function recoverNode(
   const dropped = new DroppedFiles(path);
   const data = await openDataDirectory(path);
   try {
+    // Rewinds are first: after an interruption, a recovered partition no longer shows that it may have lost messages.
     // The config group is last: the node cannot serve before every other group is recovered.
-    for (const group of plan.groups.toReversed()) {
+    const rank = ({ groupId }: GroupPlan): number => (plan.offsets.commands.has(groupId) ? 0 : 1);
+    for (const group of plan.groups.toReversed().toSorted((a, b) => rank(a) - rank(b))) {
       await recoverGroup(data, plan, group, dropped);
     }
   } finally {
@@ -105,12 +107,16 @@ async function recoverGroup(
   if (isReplaced && problem !== null && (nextEntry ?? entry)?.members.includes(plan.nodeId)) {
     await dropped.move(groupId);
   }
-  if (action.kind === "force") {
-    const commands = groupId === KV_GROUP_ID ? metadataCommands(plan) : [];
+  const commands =
+    groupId === KV_GROUP_ID ? metadataCommands(plan) : plan.offsets.commands.get(groupId);
+  const appendsAlone = action.kind === "leave" && commands !== undefined;
+  const members =
+    action.kind === "force" ? action.members : appendsAlone ? action.asOnlyVoter : undefined;
+  if (members !== undefined) {
     await restoreStatus({ data, fileSystem: nodeFileSystem }, groupId, entry?.incarnation);
     await OfflineReplica.use(data, groupId, entry, async (replica) => {
       const state = await replica.dropDamage(dropped);
-      await forceMembers(replica.log, forcedPlan(state, action.members, commands));
+      await forceMembers(replica.log, forcedPlan(state, members, commands));
     });
   }
   if (!isReplaced && began !== null && nextEntry !== null && plan.metadata !== null) {

@@ -16,6 +16,7 @@ import {
   type GroupEntry,
 } from "@dt/server";
 import { type ClusterMetadata, readMetadata } from "./cluster-metadata.ts";
+import { type OffsetPlan, planOffsets } from "./consumer-offsets.ts";
 import { OfflineReplica } from "./offline-replica.ts";
 import { usageError } from "../cli-error.ts";
 
@@ -30,7 +31,12 @@ export interface RecoveryRequest {
 /** What happens to a group. */
 export type GroupAction =
   /** Its kept voters are a majority, or the operator excluded it. */
-  | { readonly kind: "leave"; readonly reason: string }
+  | {
+      readonly kind: "leave";
+      readonly reason: string;
+      /** Present if this node is the only voter, so that entries can be appended to its log offline. */
+      readonly asOnlyVoter?: Omit<ForcedMembers, "wallMs">;
+    }
   /** The kept voters become the whole group, with the log of this node. */
   | {
       readonly kind: "force";
@@ -41,7 +47,7 @@ export type GroupAction =
       /** The last entry before the damage is dropped; null for an intact log. */
       readonly foundIndex: number | null;
     }
-  /** Only other survivors have a usable replica. */
+  /** Only other survivors have a usable replica. `hasMajority` is an estimate: only their logs name the actual voters. */
   | { readonly kind: "elsewhere"; readonly nodeIds: number[]; readonly hasMajority: boolean }
   /** No survivor has a usable replica: it starts empty. */
   | { readonly kind: "restart" }
@@ -67,6 +73,9 @@ export interface RecoveryPlan {
   readonly groups: readonly GroupPlan[];
   /** Null unless the config group of a cluster is recovered. */
   readonly metadata: ClusterMetadata | null;
+  readonly offsets: OffsetPlan;
+  /** The kept nodes other than this one. */
+  readonly otherSurvivors: readonly number[];
   /** The nodes that must never start again. */
   readonly gone: readonly number[];
   /** Nodes that left these groups earlier, for example in an interrupted run. */
@@ -146,7 +155,12 @@ class Planner {
       }
     }
     const nodes = { gone: ascending(this.#gone), removed: ascending(this.#removed) };
-    return { nodeId: this.#nodeId, groups, metadata: this.#metadata, ...nodes };
+    const [nodeId, metadata] = [this.#nodeId, this.#metadata];
+    const otherSurvivors = ascending(this.#request.keep.map((each) => each.nodeId)).filter(
+      (id) => id !== nodeId,
+    );
+    const offsets = await planOffsets(this.#view, groups, metadata);
+    return { nodeId, groups, metadata, offsets, otherSurvivors, ...nodes };
   }
 
   /** The config group, and a group that the operator named, are forced even if their majority is kept. */
@@ -158,7 +172,6 @@ class Planner {
     const entry = this.#entryOf(groupId);
     const { force } = await this.#examine(groupId, entry);
     if (groupId === KV_GROUP_ID) {
-      await OfflineReplica.use(data, groupId, null, (replica) => replica.dropDamage(null));
       this.#metadata = await readMetadata(this.#view);
     }
     return { groupId, action: force, entry, nextEntry: null, began: null, problem: null };
@@ -199,7 +212,10 @@ class Planner {
     problem: string | null,
   ): GroupAction {
     const others = voters.filter((id) => id !== this.#nodeId && this.#isKept(id));
-    const hasMajority = 2 * others.length > voters.length;
+    const hasMajority =
+      local === null
+        ? 2 * others.length > voters.length + (entry?.witness === undefined ? 0 : 1)
+        : this.#hasQuorum(local.force.before, this.#nodeId);
     const elsewhere = { kind: "elsewhere", nodeIds: others, hasMajority } as const;
     const areAllKept = voters.every((id) => this.#isKept(id));
     if (local === null) {
@@ -209,7 +225,9 @@ class Planner {
       if (others.length > 0) {
         return elsewhere;
       }
-      const isNew = problem === null && areAllKept;
+      // A group that was moving to this node has its data on other nodes.
+      const isNew =
+        problem === null && areAllKept && entry.founders?.includes(this.#nodeId) === true;
       return isNew ? { kind: "leave", reason: "it has no data yet" } : { kind: "restart" };
     }
     const { force, mayLackEnd } = local;
@@ -217,7 +235,12 @@ class Planner {
     // Any peer can supply damaged entries, but every voter has to answer for a lost end.
     const isRepairable = others.length > 0 && (!mayLackEnd || areAllKept);
     if (this.#hasQuorum(force.before) && (!isDamaged || isRepairable)) {
-      return { kind: "leave", reason: "its majority is kept" };
+      const isOnlyVoter = force.before.voters.length === 1 && voters.length === 1;
+      return {
+        kind: "leave",
+        reason: "its majority is kept",
+        ...(isOnlyVoter && { asOnlyVoter: force.members }),
+      };
     }
     return isDamaged && others.length > 0 && this.#metadata !== null ? elsewhere : force;
   }
@@ -238,6 +261,7 @@ class Planner {
     const record = this.#records.get(groupId);
     const isCurrent =
       action.kind !== "force" &&
+      (action.kind !== "elsewhere" || action.hasMajority) &&
       entry === metadata.entries.get(groupId) &&
       entry.members.every((id) => this.#isKept(id)) &&
       (record === undefined || (record.entry !== null && record.revision <= metadata.revision));
@@ -288,9 +312,11 @@ class Planner {
   }
 
   /** Witnesses do not count: the recovery of the config group deletes their records. */
-  #hasQuorum({ voters, nextVoters }: Configuration): boolean {
+  #hasQuorum({ voters, nextVoters }: Configuration, withoutId: number = 0): boolean {
     return [voters, nextVoters].every(
-      (half) => half.length === 0 || 2 * half.filter((id) => this.#isKept(id)).length > half.length,
+      (half) =>
+        half.length === 0 ||
+        2 * half.filter((id) => id !== withoutId && this.#isKept(id)).length > half.length,
     );
   }
 

@@ -1,5 +1,6 @@
-import { KV_GROUP_ID } from "@dt/server";
+import { COORDINATOR_KIND, KV_GROUP_ID, PARTITION_KIND } from "@dt/server";
 import { formatTable } from "../output.ts";
+import type { RecoveredPartition } from "./consumer-offsets.ts";
 import type { GroupPlan, RecoveryPlan } from "./recovery-plan.ts";
 
 /** Names the nodes that must stay away and the groups that lose all data, so that nobody confirms it by habit. */
@@ -14,10 +15,10 @@ export function emptiedGroups({ groups }: Pick<RecoveryPlan, "groups">): number[
 }
 
 /** One row for each group, and what the operator has to know before confirming. */
-export function describePlan({ groups, gone }: RecoveryPlan): string {
+export function describePlan({ groups, gone, offsets, otherSurvivors }: RecoveryPlan): string {
   const table = formatTable(
     ["group", "kind", "plan"],
-    groups.map((group) => [group.groupId, kindOf(group), describeGroup(group)]),
+    groups.map((group) => [group.groupId, kindOf(group), describeGroup(group, otherSurvivors)]),
   );
   const restarted = emptiedGroups({ groups });
   const shared = idsOf(
@@ -35,13 +36,21 @@ export function describePlan({ groups, gone }: RecoveryPlan): string {
       shared.length > 0 &&
         `other survivors have replicas of group ${shared.join(", ")}: compare the plan there. If its log is newer, use --except here and --group there`,
       restarted.length > 0 &&
-        `no survivor has a usable replica of group ${restarted.join(", ")}: ALL ITS DATA IS LOST. Write the data again, or use dt backup restore instead of this command. --except ID leaves such a group unavailable`,
+        otherSurvivors.length > 0 &&
+        `FIRST print the plan on ${nodes(otherSurvivors)}: a group that was moving may have a replica that the cluster metadata does not name. If that node has a usable replica of group ${restarted.join(", ")}, use --except here, and --group there unless its row is "unchanged"`,
+      restarted.length > 0 &&
+        `${otherSurvivors.length > 0 ? "otherwise " : ""}no survivor has a usable replica of group ${restarted.join(", ")}: ALL ITS DATA IS LOST. Write the data again, or use dt backup restore instead of this command. --except ID leaves such a group unavailable`,
+      ...offsets.rewinds.map(
+        (each) =>
+          `consumer group ${each.group} is rewound from offset ${each.offset} to ${each.end}, the end of ${partitionOf(each)}`,
+      ),
     ])
   );
 }
 
 /** What is left to do after the recovery. */
-export function describeNextSteps({ groups, metadata }: RecoveryPlan, isPartial: boolean): string {
+export function describeNextSteps(plan: RecoveryPlan, isPartial: boolean): string {
+  const { groups, metadata } = plan;
   const entries = new Map(metadata?.entries);
   groups.forEach(({ groupId, nextEntry }) => nextEntry !== null && entries.set(groupId, nextEntry));
   const wanted = [...entries.values()].filter(({ state }) => state === "wanted");
@@ -51,11 +60,21 @@ export function describeNextSteps({ groups, metadata }: RecoveryPlan, isPartial:
       ? [{ groupId, where: nodes(action.nodeIds, " or ") }]
       : [],
   );
+  const assumed = groups.flatMap(({ groupId, action }) =>
+    action.kind === "elsewhere" && action.hasMajority
+      ? [{ groupId, where: nodes(action.nodeIds, " or ") }]
+      : [],
+  );
   return lines([
     ...[...Map.groupBy(pending, ({ where }) => where)].map(([where, some]) => {
       const flags = some.map(({ groupId }) => `--group ${groupId}`).join(" ");
       return `on ${where}, before it starts, run dt log recover with the same --keep and: ${flags}`;
     }),
+    ...[...Map.groupBy(assumed, ({ where }) => where)].map(([where, some]) => {
+      const flags = some.map(({ groupId }) => `--group ${groupId}`).join(" ");
+      return `before ${where} starts, print the plan there. Recover there each of these groups whose row is not "unchanged": ${flags}`;
+    }),
+    ...consumerSteps(plan),
     isPartial &&
       wanted.length > 0 &&
       "the other groups were not recovered: run this command without --group to recover them all",
@@ -70,7 +89,33 @@ export function describeNextSteps({ groups, metadata }: RecoveryPlan, isPartial:
   ]);
 }
 
-function describeGroup({ action, problem }: GroupPlan): string {
+/** What the operator has to do so that no consumer skips a new message. */
+function consumerSteps({ groups, offsets }: RecoveryPlan): (string | false)[] {
+  const isShortened = ({ entry, action }: GroupPlan): boolean =>
+    entry?.kind === PARTITION_KIND && action.kind !== "leave";
+  const emptied = idsOf(
+    groups,
+    ({ entry, action }) => entry?.kind === COORDINATOR_KIND && action.kind === "restart",
+  );
+  return [
+    groups.some(isShortened) &&
+      "stop all consumers before this node starts: a running consumer may hold an offset after the end of a recovered partition",
+    offsets.unchecked.length > 0 &&
+      "before producers and consumers start, run dt mq group describe GROUP for each group in dt mq group list. Where the offset is above the end, run:",
+    ...offsets.unchecked.map(
+      ({ topic, partition, end }) =>
+        `  dt mq seek GROUP ${topic} --partition ${partition ?? "N"} --to ${end ?? "latest"}`,
+    ),
+    emptied.length > 0 &&
+      `the committed offsets in group ${emptied.join(", ")} are lost. Before producers start, run for each consumer group that dt mq group list lacks: dt mq seek GROUP TOPIC --to earliest`,
+  ];
+}
+
+function partitionOf({ groupId, topic, partition }: RecoveredPartition): string {
+  return partition === null ? `group ${groupId}` : `partition ${partition} of ${topic}`;
+}
+
+function describeGroup({ action, problem }: GroupPlan, otherSurvivors: readonly number[]): string {
   const local = problem === null ? "no replica here" : `unusable here (${problem})`;
   switch (action.kind) {
     case "leave":
@@ -88,9 +133,11 @@ function describeGroup({ action, problem }: GroupPlan): string {
         : `${text}; DAMAGED: later entries may have existed`;
     }
     case "elsewhere":
-      return `${local}; ${action.hasMajority ? "continues" : "must be recovered"} on ${nodes(action.nodeIds)}`;
+      return `${local}; ${action.hasMajority ? "check the plan" : "must be recovered"} on ${nodes(action.nodeIds)}`;
     case "restart":
-      return `${local}, none on another survivor; STARTS EMPTY`;
+      return otherSurvivors.length === 0
+        ? `${local}; STARTS EMPTY`
+        : `${local}; check the plan on ${nodes(otherSurvivors)}, or it STARTS EMPTY`;
     case "fail":
       return `${local}; not recovered: use --group on a survivor that has a replica`;
   }

@@ -46,3 +46,29 @@ it("forgets a group that is old by the stamps of the log, whatever the clock of 
   expect(apply({ ...forget, usedMs: 1000 }, 9000)).toBe(true);
   expect(apply({ ...forget, usedMs: 1500 }, 2000)).toBe(false);
 });
+
+const SESSION = { memberId: "m", instanceId: "", clientId: "", sessionTimeoutMs: 1000 };
+const KAFKA = { ...SESSION, clientHost: "", rebalanceTimeoutMs: 1, protocols: [], assignment: "" };
+const GENERATION = { generation: 1, protocolType: "consumer", protocol: "range", leaderId: "m" };
+
+it.each<GroupChange>([
+  {
+    kind: "join",
+    group: "billing",
+    member: { ...SESSION, topics: ["orders"] },
+    topics: [["orders", 1]],
+  },
+  { kind: "classic", group: "billing", classic: { ...GENERATION, members: [KAFKA] } },
+])("seekEntries sets the offset of a group that has a member from a $kind entry", (join) => {
+  const state = new CoordinatorState();
+  state.applyBatch(oneEntry(GROUP_CHANGE, Buffer.from(JSON.stringify(join)), 0), []);
+  expect(state.groups.get("billing")?.hasMembers).toBe(true);
+  const positions = [["orders/0", { offset: 2, metadata: "" }]] as const;
+  for (const { bizType, payload } of state.seekEntries("billing", positions)) {
+    state.applyBatch(oneEntry(bizType, payload, 0), []);
+  }
+  expect(state.groups.get("billing")).toMatchObject({
+    hasMembers: false,
+    positions: new Map(positions),
+  });
+});

@@ -1,6 +1,7 @@
 import type { EntryCursor, SnapshotSource, StateMachine } from "@dt/raft";
 import { MqError } from "../errors.ts";
-import { ConsumerGroup, type StoredGroup } from "./consumer-group.ts";
+import type { PartitionName } from "./assign.ts";
+import { ConsumerGroup, type GroupPosition, type StoredGroup } from "./consumer-group.ts";
 import { GROUP_CHANGE, type GroupChange, type GroupOutcome } from "./group-entry.ts";
 
 const DONE: GroupOutcome = Object.freeze({ code: "", refused: [] });
@@ -25,6 +26,31 @@ export class CoordinatorState implements StateMachine<GroupOutcome> {
 
   accepts(bizType: number): boolean {
     return bizType === GROUP_CHANGE;
+  }
+
+  /**
+   * The log entries that set committed offsets of a group. They remove its members first, because only a group without
+   * members accepts such a commit.
+   */
+  seekEntries(
+    group: string,
+    positions: readonly (readonly [PartitionName, GroupPosition])[],
+  ): { readonly bizType: number; readonly payload: Buffer }[] {
+    const { members, classic } = this.groups.get(group) ?? new ConsumerGroup();
+    const changes = Array.from(members.keys(), (memberId): GroupChange => ({
+      kind: "leave",
+      group,
+      memberId,
+    }));
+    if (classic !== null && classic.members.length > 0) {
+      const empty = { ...classic, generation: classic.generation + 1, leaderId: "", members: [] };
+      changes.push({ kind: "classic", group, classic: empty });
+    }
+    changes.push({ kind: "commit", group, memberId: "", positions });
+    return changes.map((change) => ({
+      bizType: GROUP_CHANGE,
+      payload: Buffer.from(JSON.stringify(change)),
+    }));
   }
 
   takeSnapshot(): SnapshotSource {
