@@ -136,7 +136,3 @@ function lines(head: string, items: readonly string[]): string {
 export function usageError(message: string): CliError {
   return new CliError({ code: "DT_CLI_USAGE", message });
 }
-
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}

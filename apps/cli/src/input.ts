@@ -1,6 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
-import { CliError, usageError, messageOf } from "./cli-error.ts";
+import { messageOf } from "@dt/codec/internal";
+import { CliError, usageError } from "./cli-error.ts";
 import { readAll, type Terminal } from "./terminal.ts";
 
 const STDIN = "-";

@@ -1,3 +1,4 @@
+import { errorCodeOf } from "@dt/codec/internal";
 import { CommanderError, InvalidArgumentError } from "commander";
 import { CliContext } from "./cli-context.ts";
 import { CliExit } from "./exit-code.ts";
@@ -37,7 +38,7 @@ export async function main(
 
 /** Whoever read the output, such as `head`, has seen enough. */
 function isClosedPipe(error: unknown): boolean {
-  return error instanceof Error && "code" in error && error.code === "EPIPE";
+  return errorCodeOf(error) === "EPIPE";
 }
 
 function traceOf(error: Error): string {

@@ -1,3 +1,4 @@
+import { messageOf } from "@dt/codec/internal";
 import { LogError } from "@dt/raft-log-file";
 import { describeExitCode, ExitCode } from "./exit-code.ts";
 
@@ -150,7 +151,7 @@ function describe(fault: ServerFault, cause: unknown): string {
       return [`${fault.source} cannot be used:`, ...lines].join("\n  ");
     }
     case "DT_SERVER_START":
-      return `${fault.action}: ${cause instanceof Error ? cause.message : String(cause)}`;
+      return `${fault.action}: ${messageOf(cause)}`;
     case "DT_SERVER_NODE_EXITED":
       return `node ${fault.nodeId} ${describeExit(fault.exit)}, see ${fault.logFile}\n${fault.lastWords}`;
     case "DT_SERVER_NOT_SERVING":

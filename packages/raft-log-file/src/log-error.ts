@@ -1,4 +1,4 @@
-import { OptionChecker } from "@dt/codec/internal";
+import { OptionChecker, errorCodeOf } from "@dt/codec/internal";
 /** What went wrong, with the facts that belong to it. The README lists every code with what to do about it. */
 export type LogFault =
   /** Stored bytes are damaged or missing although they had been acknowledged. */
@@ -127,20 +127,13 @@ const NO_ROOM: readonly string[] = ["ENOSPC", "EDQUOT", "EMFILE", "ENFILE"];
 
 /** True for the errors that mean "no room left": nothing was done, and it may be tried again. */
 export function isOutOfSpace(error: Error): boolean {
-  return NO_ROOM.includes(errorNumber(error));
+  return NO_ROOM.includes(errorCodeOf(error));
 }
 
 /** True when no more files can be opened, by this process or by all. */
 export function isOutOfFiles(error: unknown): boolean {
-  const code = errorNumber(error);
+  const code = errorCodeOf(error);
   return code === "EMFILE" || code === "ENFILE";
-}
-
-/** The error number's name, such as ENOENT; empty for an error without one. */
-export function errorNumber(error: unknown): string {
-  return error instanceof Error && "code" in error && typeof error.code === "string"
-    ? error.code
-    : "";
 }
 
 /** Throws DT_LOG_OPTIONS. */

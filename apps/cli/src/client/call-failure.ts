@@ -1,5 +1,5 @@
+import { messageOf } from "@dt/codec/internal";
 import type { ClusterView } from "./cluster-view.ts";
-import { messageOf } from "../cli-error.ts";
 
 /** A failed call with what the cluster looked like right after it. */
 export class CallFailure extends Error {

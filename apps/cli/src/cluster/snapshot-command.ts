@@ -1,3 +1,4 @@
+import { messageOf } from "@dt/codec/internal";
 import { formatAddress, CONFIG_GROUP_ID } from "@dt/server";
 import type { RaftClient } from "@dt/raft";
 import type { Command } from "commander";
@@ -8,7 +9,6 @@ import { formatJson, formatTable, outputOption } from "../output.ts";
 import { print } from "../terminal.ts";
 import { withClient, withConnectOptions } from "../client/connect.ts";
 import { within } from "../client/time-limit.ts";
-import { messageOf } from "../cli-error.ts";
 import type { AdminCommandOptions } from "./admin.ts";
 
 /** What one node answered. */

@@ -1,10 +1,11 @@
 import { createReadStream } from "node:fs";
 import { resolve } from "node:path";
 import type { Readable } from "node:stream";
+import { messageOf } from "@dt/codec/internal";
 import { asJob, MqClient, MqError, type Message, type Producer, type StoredRun } from "@dt/mq";
 import { InvalidArgumentError } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { CliError, usageError, messageOf } from "../cli-error.ts";
+import { CliError, usageError } from "../cli-error.ts";
 import { withClient, type ConnectOptions } from "../client/connect.ts";
 import { isCallError } from "../failure.ts";
 import { fileError } from "../input.ts";

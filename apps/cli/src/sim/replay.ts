@@ -1,8 +1,9 @@
 import { writeFile } from "node:fs/promises";
 import { resolve } from "node:path";
+import { messageOf } from "@dt/codec/internal";
 import { runSeed, type SeedFocus } from "@dt/raft/testing";
 import type { CliContext } from "../cli-context.ts";
-import { CliError, messageOf } from "../cli-error.ts";
+import { CliError } from "../cli-error.ts";
 import { CliExit } from "../exit-code.ts";
 import { formatJson } from "../output.ts";
 import { print } from "../terminal.ts";

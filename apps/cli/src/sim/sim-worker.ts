@@ -1,3 +1,4 @@
+import { messageOf } from "@dt/codec/internal";
 import { isRejection, runSeed, type SeedFocus } from "@dt/raft/testing";
 
 /** Seeds to run, and what they are for. */
@@ -35,7 +36,7 @@ export async function runRange({ from, count, focus }: SeedRange): Promise<Range
       byFocus[report.focus] = (byFocus[report.focus] ?? 0) + 1;
       steps += report.steps;
     } catch (error) {
-      const text = error instanceof Error ? error.message : String(error);
+      const text = messageOf(error);
       const found = isRejection(error) ? rejected : failures;
       found.push({ seed, problem: text.split("\n", 1)[0] ?? "" });
     }

@@ -1,8 +1,8 @@
+import { messageOf } from "@dt/codec/internal";
 import stripJsonComments from "strip-json-comments";
 import { fromJsonKey, fromJsonTag } from "./json-tags.ts";
 import { typedNumber } from "./scalar-text.ts";
 import type { MapKey, Tree, TreeProblem } from "./tree.ts";
-import { messageOf } from "../cli-error.ts";
 
 /**
  * Reads JSON, also with comments and commas after the last item. Of a key that is given twice the last one counts. A

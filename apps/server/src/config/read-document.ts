@@ -1,4 +1,5 @@
 import type { ConfigProblem } from "@dt/cluster";
+import { messageOf } from "@dt/codec/internal";
 import { LineCounter, isNode, parseDocument, visit, type Document } from "yaml";
 
 /** A configuration file as it was written: the values, and where each of them stands. */
@@ -43,7 +44,7 @@ function valuesOf(document: Document, problems: ConfigProblem[]): unknown {
   try {
     return document.toJS() as unknown;
   } catch (error) {
-    problems.push({ path: "", message: error instanceof Error ? error.message : String(error) });
+    problems.push({ path: "", message: messageOf(error) });
     return null;
   }
 }

@@ -1,6 +1,7 @@
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ServerError } from "@dt/cluster";
+import { errorCodeOf } from "@dt/codec/internal";
 import * as z from "zod";
 
 const NAME = "cluster.json";
@@ -32,7 +33,7 @@ export function readClusterFile(directory: string): ClusterDescription | null {
   try {
     text = readFileSync(file, "utf8");
   } catch (error) {
-    if (error instanceof Error && "code" in error && error.code === "ENOENT") {
+    if (errorCodeOf(error) === "ENOENT") {
       return null;
     }
     throw new ServerError({ code: "DT_SERVER_CLUSTER_FILE", file }, { cause: error });

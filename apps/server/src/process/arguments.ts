@@ -1,4 +1,5 @@
 import { parseArgs } from "node:util";
+import { messageOf } from "@dt/codec/internal";
 import type { Overrides } from "../config/overrides.ts";
 
 /** What a command line of the server asks for. */
@@ -44,7 +45,7 @@ export function parseServerCommand(argv: readonly string[]): ServerCommand {
   try {
     ({ values } = parseArgs({ args: [...argv], options: OPTIONS, strict: true }));
   } catch (error) {
-    return { kind: "wrong", message: error instanceof Error ? error.message : String(error) };
+    return { kind: "wrong", message: messageOf(error) };
   }
   if (values.help === true) {
     return { kind: "help" };

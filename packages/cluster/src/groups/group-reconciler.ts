@@ -1,3 +1,4 @@
+import { asError } from "@dt/codec/internal";
 import type { Configuration, GroupStatus, Member, RaftGroup, Logger } from "@dt/raft";
 import { ServerError } from "../errors.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
@@ -290,7 +291,7 @@ export class GroupReconciler {
         await work();
         followed.failure = null;
       } catch (cause) {
-        const error = cause instanceof Error ? cause : new Error(String(cause), { cause });
+        const error = asError(cause);
         this.#failed(followed, revision, error);
       }
       this.#work.delete(running);
@@ -423,7 +424,7 @@ export class GroupReconciler {
           this.look();
           return;
         }
-        const error = cause instanceof Error ? cause : new Error(String(cause), { cause });
+        const error = asError(cause);
         if (!this.#isClosed && error.message !== followed.changeProblem?.message) {
           this.#parts.logger.warn({ groupId, error }, "the members of a group cannot be changed");
         }

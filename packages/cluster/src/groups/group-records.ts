@@ -1,4 +1,5 @@
 import { join, dirname } from "node:path";
+import { errorCodeOf } from "@dt/codec/internal";
 import type { DataDirectory, FileSystem, StoredFile } from "@dt/raft-log-file";
 import * as z from "zod";
 import { checkGroupEntry } from "../metadata/group-entry.ts";
@@ -144,7 +145,7 @@ async function removeText(fileSystem: FileSystem, path: string): Promise<void> {
 }
 
 function isMissing(error: unknown): boolean {
-  return error instanceof Error && "code" in error && error.code === "ENOENT";
+  return errorCodeOf(error) === "ENOENT";
 }
 
 function moved(start: (done: (error: Error | null, bytes: number) => void) => void) {

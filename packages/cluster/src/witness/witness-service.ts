@@ -1,5 +1,6 @@
 import { dirname } from "node:path/posix";
 import { ByteWriter } from "@dt/codec";
+import { messageOf } from "@dt/codec/internal";
 import {
   DIRECTORY_KINDS,
   encodeCas,
@@ -64,7 +65,7 @@ export function addWitnessService(
           // The cluster keeps no records yet, of any group.
           throw error;
         }
-        const failure = error instanceof Error ? error.message : String(error);
+        const failure = messageOf(error);
         return { ...NOTHING, failure };
       }
     });

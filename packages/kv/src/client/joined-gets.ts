@@ -1,10 +1,11 @@
 // Hot path: per get. No closures but the promise's own.
+import { rejectAtCaller } from "@dt/codec/internal";
 import { RaftError } from "@dt/raft";
 import type { BatchGetResult } from "../command/read/batch-get.ts";
 import type { KvNode } from "../command/node-record.ts";
 import { rejectionWithCode } from "../rejection.ts";
 import { rejection } from "./client-check.ts";
-import { ownError, rejectWith } from "./own-error.ts";
+import { ownError } from "./own-error.ts";
 
 /** Gets in one request, at most: the server works on them while the next ones come. */
 const MAX_KEYS = 128;
@@ -85,7 +86,7 @@ export class JoinedGets {
         if (hasTime) {
           this.#settle(keys, waiting, [], deadlineMs);
         } else {
-          keys.forEach((key, i) => waiting[i]?.(rejectWith(ownError(error, { keys }, key))));
+          keys.forEach((key, i) => waiting[i]?.(rejectAtCaller(ownError(error, { keys }, key))));
         }
       },
     );
@@ -113,7 +114,7 @@ export class JoinedGets {
       } else if (result.isOk) {
         waiting[i]?.(result.node);
       } else {
-        waiting[i]?.(rejectWith(rejection(rejectionWithCode(result.code), keys[i])));
+        waiting[i]?.(rejectAtCaller(rejection(rejectionWithCode(result.code), keys[i])));
       }
     }
   }

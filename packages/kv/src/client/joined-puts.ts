@@ -1,4 +1,5 @@
 // Hot path: per put. Bench: dt bench kv. No closures but the promise's own.
+import { rejectAtCaller } from "@dt/codec/internal";
 import { PutBatch } from "../command/write/batch-put.ts";
 import {
   encodeJoinedPuts,
@@ -12,7 +13,7 @@ import { KvError } from "../errors.ts";
 import { rejectionCode } from "../rejection.ts";
 import { rejectionReason } from "../rejection-reason.ts";
 import type { GroupCalls } from "./group-calls.ts";
-import { ownError, rejectWith } from "./own-error.ts";
+import { ownError } from "./own-error.ts";
 
 /** A request leaves with so many puts or bytes: the server works on them while the next ones come. */
 const FULL_PUTS = 128;
@@ -122,7 +123,9 @@ export class JoinedPuts {
     } catch (error) {
       // The yes may be out of date: the group's entries can have been made smaller.
       this.#isTaken = false;
-      keys.forEach((key, i) => waiting[i]?.(rejectWith(ownError(error as Error, request, key))));
+      keys.forEach((key, i) =>
+        waiting[i]?.(rejectAtCaller(ownError(error as Error, request, key))),
+      );
     }
     this.#openPuts -= keys.length;
     if (SPARE.length < MAX_SPARE) {
@@ -161,5 +164,5 @@ export class JoinedPuts {
 
 function refused({ rejection, reason }: RejectedPut, key: string): Promise<never> {
   const code = rejectionCode(rejection);
-  return rejectWith(new KvError({ code, reason: reason || rejectionReason(rejection), key }));
+  return rejectAtCaller(new KvError({ code, reason: reason || rejectionReason(rejection), key }));
 }

@@ -20,12 +20,3 @@ export function ownError(
   // A refusal of the group has a code of its own.
   return Object.assign(own, { code: error.code, message: `${shared} (${describeArgument(key)})` });
 }
-
-/** Rejected when the caller's `await` hangs on it: so the stack of the error leads to the line that made the call. */
-export async function rejectWith(error: Error): Promise<never> {
-  // One turn of the microtasks until the call's promise follows this one, and one until that is seen.
-  await Promise.resolve();
-  await Promise.resolve();
-  Error.captureStackTrace(error, rejectWith);
-  throw error;
-}

@@ -1,4 +1,5 @@
 import type { ByteReader, ByteWriter } from "@dt/codec";
+import { writeBigUint64 } from "@dt/codec/internal";
 import { Rejection } from "../rejection.ts";
 import type { KeyRules } from "../store/key-rules.ts";
 import { MAX_TTL_MS, MIN_TTL_MS, NO_LEASE, type Lease } from "../store/leases.ts";
@@ -30,14 +31,14 @@ export interface LeaseNote {
 /** `u8 1 · u64 id · u64 time to live in ms` */
 export function encodeGrant(writer: ByteWriter, { id, ttlMs }: LeaseGrant): void {
   writer.u8(LeaseAction.grant);
-  writeId(writer, id);
+  writeBigUint64(writer, id);
   writer.u64(ttlMs);
 }
 
 /** `u8 2 · u64 id` */
 export function encodeRevoke(writer: ByteWriter, { id }: Pick<LeaseGrant, "id">): void {
   writer.u8(LeaseAction.revoke);
-  writeId(writer, id);
+  writeBigUint64(writer, id);
 }
 
 /** `u8 3 or 4 · u64 term of the leader · u16 count`, then per lease `u64 id · u64 generation · u64 remaining ms` */
@@ -51,7 +52,7 @@ export function encodeNotes(
   writer.u64(term);
   writer.u16(notes.length);
   for (const { id, generation, remainingMs } of notes) {
-    writeId(writer, id);
+    writeBigUint64(writer, id);
     writer.u64(generation);
     writer.u64(remainingMs);
   }
@@ -70,7 +71,7 @@ export function encodeLeaseIds(
   writer.u8(action);
   writer.u16(ids.length);
   for (const id of ids) {
-    writeId(writer, id);
+    writeBigUint64(writer, id);
   }
 }
 
@@ -164,7 +165,7 @@ export interface LeaseInfo {
 export function encodeLeaseInfos(writer: ByteWriter, infos: readonly LocalLease[]): void {
   writer.u32(infos.length);
   for (const { lease, remainingMs, nodes } of infos) {
-    writeId(writer, lease.id);
+    writeBigUint64(writer, lease.id);
     writer.u64(lease.ttlMs);
     writer.u64(remainingMs);
     writer.u32(nodes.length);
@@ -199,10 +200,4 @@ function readLeaseInfo(reader: ByteReader): LeaseInfo {
     remainingMs: reader.u64(),
     keys: Array.from({ length: reader.u32() }, () => reader.utf8(reader.u16())),
   };
-}
-
-function writeId(writer: ByteWriter, id: bigint): void {
-  writer.ensure(8);
-  writer.buf.writeBigUInt64BE(id, writer.pos);
-  writer.pos += 8;
 }

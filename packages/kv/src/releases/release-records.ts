@@ -1,3 +1,4 @@
+import { isCount, isRecord } from "@dt/codec/internal";
 import type { KvNode } from "../command/node-record.ts";
 import { KvError } from "../errors.ts";
 import type { DraftEntryJson } from "./draft.ts";
@@ -26,10 +27,6 @@ function isText(value: unknown): value is string {
   return typeof value === "string";
 }
 
-function isCount(value: unknown): value is number {
-  return Number.isSafeInteger(value) && (value as number) >= 0;
-}
-
 /** Milliseconds that a date can show. */
 function isTime(value: unknown): boolean {
   return typeof value === "number" && !Number.isNaN(new Date(value).getTime());
@@ -45,10 +42,6 @@ function isLabels(value: unknown): boolean {
 
 function optional(isRight: (value: unknown) => boolean): (value: unknown) => boolean {
   return (value) => value === undefined || isRight(value);
-}
-
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 /** A complete copy of a namespace, which never changes. */

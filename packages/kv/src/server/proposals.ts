@@ -1,7 +1,7 @@
 // Hot path: per write. Bench: bench/handlers.bench.ts. No closures, no promises.
 // The global one is a getter, which would run for each write.
 import { Buffer } from "node:buffer";
-import type { ByteWriter } from "@dt/codec";
+import { encodeBytes } from "@dt/codec/internal";
 import { failRequest, type Proposal, type RaftError } from "@dt/raft";
 import type { IncomingRequest } from "@dt/rpc";
 import { encodeBatchPutReply } from "../command/write/batch-put.ts";
@@ -27,7 +27,7 @@ export class WriteProposal implements Proposal<KvResult> {
         rejectRequest(this.#request, result as Rejection);
       }
     } else if (Buffer.isBuffer(result)) {
-      this.#request.reply(writeBytes, result);
+      this.#request.reply(encodeBytes, result);
     } else if ("isSwapped" in result) {
       this.#request.reply(encodeCasReply, result);
     } else {
@@ -38,8 +38,4 @@ export class WriteProposal implements Proposal<KvResult> {
   fail(error: RaftError): void {
     failRequest(this.#request, error);
   }
-}
-
-function writeBytes(writer: ByteWriter, bytes: Buffer): void {
-  writer.bytes(bytes);
 }

@@ -1,3 +1,4 @@
+import { encodeNothing } from "@dt/codec/internal";
 import { asServiceError, RaftError, type ReadWaiter } from "@dt/raft";
 import {
   forgetAbort,
@@ -308,5 +309,3 @@ export class ServedWatches implements WatchSubscriber {
     }
   }
 }
-
-function encodeNothing(): void {}

@@ -1,5 +1,6 @@
 // Hot path: per message of a stream. Bench: bench/watch.bench.ts. No closures, no promises.
 import type { ByteWriter } from "@dt/codec";
+import { encodeBytes } from "@dt/codec/internal";
 import type { Stream } from "@dt/rpc";
 import { MESSAGE_TORN } from "../command/watch/watch-message.ts";
 import type { MessageWriter } from "./message-writer.ts";
@@ -38,7 +39,7 @@ export class WatchOutbox {
     let count = 0;
     while (
       count < this.#held.length &&
-      this.#stream.send(writeBytes, this.#held[count] as Buffer)
+      this.#stream.send(encodeBytes, this.#held[count] as Buffer)
     ) {
       count++;
     }
@@ -63,8 +64,4 @@ export class WatchOutbox {
 
 function writeMessage(writer: ByteWriter, message: MessageWriter): void {
   writer.range(message.writer.buf, 0, message.writer.pos);
-}
-
-function writeBytes(writer: ByteWriter, bytes: Buffer): void {
-  writer.bytes(bytes);
 }

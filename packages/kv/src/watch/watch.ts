@@ -1,3 +1,4 @@
+import { ignore } from "@dt/codec/internal";
 import {
   WATCH_NO_DELETES,
   WATCH_NO_PUTS,
@@ -95,5 +96,3 @@ export class Feed {
     }
   }
 }
-
-function ignore(): void {}

@@ -1,3 +1,4 @@
+import { isCount, isRecord } from "@dt/codec/internal";
 import { readJson } from "./group-request.ts";
 
 const MAX_NAME = 249;
@@ -9,7 +10,7 @@ const MAX_SESSION_MS = 3_600_000;
 type Fields = Readonly<Record<string, unknown>>;
 
 const CHECKS: Readonly<Record<string, (asked: Fields) => boolean>> = {
-  join: ({ group, member }) => isName(group) && isObject(member) && isMember(member),
+  join: ({ group, member }) => isName(group) && isRecord(member) && isMember(member),
   heartbeat: ({ group, memberId, version, released, waitMs }) =>
     isName(group) &&
     isName(memberId) &&
@@ -26,7 +27,7 @@ const CHECKS: Readonly<Record<string, (asked: Fields) => boolean>> = {
     const isOfMember = isText(memberId) && Number.isSafeInteger(generation);
     return (
       isName(group) &&
-      ((ask === "join" && isObject(member) && isClassicMember(member)) ||
+      ((ask === "join" && isRecord(member) && isClassicMember(member)) ||
         (ask === "sync" && isOfMember && isList(assignments, MAX_POSITIONS, isPair)) ||
         (ask === "heartbeat" && isOfMember) ||
         (ask === "leave" && isText(memberId) && isText(instanceId)))
@@ -48,7 +49,7 @@ export function checkRequest(
     // Any peer may send anything; it is refused.
     return null;
   }
-  return isObject(asked) && CHECKS[name]?.(asked) === true ? asked : null;
+  return isRecord(asked) && CHECKS[name]?.(asked) === true ? asked : null;
 }
 
 function isMember(member: Fields): boolean {
@@ -85,7 +86,7 @@ function isPosition(value: unknown): boolean {
   const [name, position] = Array.isArray(value) ? (value as unknown[]) : [];
   return (
     isPartition(name) &&
-    isObject(position) &&
+    isRecord(position) &&
     isCount(position["offset"]) &&
     isText(position["metadata"]) &&
     isCount(position["groupId"] ?? 0) &&
@@ -98,10 +99,6 @@ function isPartition(value: unknown): boolean {
   return typeof value === "string" && /^[^/]{1,249}\/\d{1,9}$/u.test(value);
 }
 
-function isObject(value: unknown): value is Fields {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
-}
-
 function isList(value: unknown, max: number, isItem: (item: unknown) => boolean): boolean {
   return Array.isArray(value) && value.length <= max && value.every(isItem);
 }
@@ -112,8 +109,4 @@ function isName(value: unknown): boolean {
 
 function isText(value: unknown): boolean {
   return typeof value === "string" && value.length <= MAX_NAME;
-}
-
-function isCount(value: unknown): value is number {
-  return Number.isSafeInteger(value) && (value as number) >= 0;
 }

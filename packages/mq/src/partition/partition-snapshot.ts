@@ -1,4 +1,5 @@
 import { ByteReader, ByteWriter } from "@dt/codec";
+import { messageOf } from "@dt/codec/internal";
 import { MqError } from "../errors.ts";
 import type { OffsetIndexEntry, OffsetIndex } from "./offset-index.ts";
 import type { KnownProducer, StoredBatch, ProducerTable } from "./producer-table.ts";
@@ -112,7 +113,7 @@ export function decodePartition(bytes: Buffer, state: StoredPartition): void {
     state.producers.restore(producers);
     state.queues.restore(queues);
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = messageOf(cause);
     throw new MqError({ code: "DT_MQ_BAD_SNAPSHOT", reason }, { cause });
   }
 }

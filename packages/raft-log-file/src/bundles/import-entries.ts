@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { errorCodeOf } from "@dt/codec/internal";
 import { type EntryBatch, sliceBatch } from "@dt/raft";
 import { NEXT_NAME, segmentsPath, statusPath } from "../directory/log-directory.ts";
 import { readStatus } from "../directory/status-file.ts";
@@ -8,7 +9,6 @@ import { FRAME_BYTES } from "../format/flush-frame.ts";
 import type { LogIdentity } from "../format/log-identity.ts";
 import { SEGMENT_HEADER_BYTES } from "../format/segment-header.ts";
 import type { Status } from "../format/status-slot.ts";
-import { errorNumber } from "../log-error.ts";
 import { DEFAULT_FILE_LOG_OPTIONS } from "../options.ts";
 import { openLog } from "../recover/open-log.ts";
 import { FlushWriter } from "../recover/rebuild-segment.ts";
@@ -68,7 +68,7 @@ async function requireStatus(fileSystem: FileSystem, directory: string): Promise
   try {
     return (await readStatus(fileSystem, path)).status;
   } catch (error) {
-    throw errorNumber(error) === "ENOENT"
+    throw errorCodeOf(error) === "ENOENT"
       ? corrupt(path, 0, 0, "the status of a group with bundled entries is missing")
       : error;
   }

@@ -1,11 +1,12 @@
 // Only release a21dfb20 wrote bundles. This folder reads them; FORMAT.md describes the format.
 import { join } from "node:path";
+import { errorCodeOf } from "@dt/codec/internal";
 import { noSpace } from "../append/write-failure.ts";
 import { segmentsPath } from "../directory/log-directory.ts";
 import { groupDirectories } from "../directory/stored-groups.ts";
 import { removeIfThere } from "../fs/file-io.ts";
 import type { FileSystem } from "../fs/file-system.ts";
-import { errorNumber, isOutOfSpace, LogError } from "../log-error.ts";
+import { isOutOfSpace, LogError } from "../log-error.ts";
 import { keepBrokenFile } from "../recover/broken-file.ts";
 import { markDamage } from "../journal/damage-mark.ts";
 import {
@@ -98,7 +99,7 @@ async function removeWithFiles(fileSystem: FileSystem, directory: string): Promi
     }
     await fileSystem.removeDirectory(directory);
   } catch (error) {
-    if (errorNumber(error) !== "ENOENT") {
+    if (errorCodeOf(error) !== "ENOENT") {
       throw error;
     }
   }

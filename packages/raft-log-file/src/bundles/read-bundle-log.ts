@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { crc32 } from "@dt/codec";
+import { errorCodeOf } from "@dt/codec/internal";
 import {
   chainAfter,
   RECORD_HEADER_BYTES,
@@ -14,7 +15,6 @@ import { readSmallFile } from "../fs/file-io.ts";
 import type { FileSystem } from "../fs/file-system.ts";
 import { FRAME_BYTES } from "../format/flush-frame.ts";
 import { SEGMENT_HEADER_BYTES } from "../format/segment-header.ts";
-import { errorNumber } from "../log-error.ts";
 import type { DamageSite } from "../recover/damage.ts";
 import { lostEnd } from "../recover/open-log.ts";
 import { hadSuccessor, recover } from "../recover/recovery.ts";
@@ -115,7 +115,7 @@ async function unlessLost<T>(reading: Promise<T>): Promise<T | null> {
   try {
     return await reading;
   } catch (error) {
-    if (["ENOENT", "DT_LOG_CORRUPT"].includes(errorNumber(error))) {
+    if (["ENOENT", "DT_LOG_CORRUPT"].includes(errorCodeOf(error))) {
       return null;
     }
     throw error;

@@ -1,5 +1,5 @@
 import { dirname, join, resolve } from "node:path";
-import { definedFields, is } from "@dt/codec/internal";
+import { definedFields, is, errorCodeOf } from "@dt/codec/internal";
 import { migrateBundles } from "../bundles/migrate-bundles.ts";
 import { DirectoryLock } from "./directory-lock.ts";
 import { DirectoryLog } from "./directory-log.ts";
@@ -20,7 +20,7 @@ import {
 } from "./identity-file.ts";
 import { HeardCommitFiles } from "./heard-commit-file.ts";
 import { ensureDirectory } from "./log-directory.ts";
-import { checker, errorNumber, LogError } from "../log-error.ts";
+import { checker, LogError } from "../log-error.ts";
 import { OwnIdentity } from "./own-identity.ts";
 import { PeerRegistry } from "./peer-registry.ts";
 import { storedGroups } from "./stored-groups.ts";
@@ -259,7 +259,7 @@ async function keepName(fileSystem: FileSystem, path: string): Promise<void> {
   try {
     await fileSystem.syncDirectory(dirname(path));
   } catch (error) {
-    if (errorNumber(error) !== "EACCES") {
+    if (errorCodeOf(error) !== "EACCES") {
       throw error;
     }
   }

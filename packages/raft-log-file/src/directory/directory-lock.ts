@@ -2,7 +2,8 @@ import { randomBytes } from "node:crypto";
 import { promises as fs } from "node:fs";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { join } from "node:path";
-import { errorNumber, LogError } from "../log-error.ts";
+import { messageOf, errorCodeOf } from "@dt/codec/internal";
+import { LogError } from "../log-error.ts";
 import { type ShortPath, shortPathOf } from "./short-path.ts";
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
@@ -95,7 +96,7 @@ export class DirectoryLock {
       if (error instanceof LogError) {
         throw error;
       }
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = messageOf(error);
       throw new LogError({ code: "DT_LOG_LOCK", directory, reason }, { cause: error });
     }
   }
@@ -171,7 +172,7 @@ async function makeClaim(lock: string, platform: NodeJS.Platform): Promise<Claim
     return claim;
   } catch (error) {
     await closeClaim(claim);
-    if (errorNumber(error) === "ENOENT") {
+    if (errorCodeOf(error) === "ENOENT") {
       return null;
     }
     throw error;
@@ -254,7 +255,7 @@ function ask(
     });
     socket.on("end", () => finish("gone"));
     socket.on("error", (error) => {
-      switch (errorNumber(error)) {
+      switch (errorCodeOf(error)) {
         case "ECONNREFUSED":
           finish("dead");
           return;

@@ -1,10 +1,11 @@
 import { crc32, readUint64, writeUint64 } from "@dt/codec";
+import { errorCodeOf } from "@dt/codec/internal";
 import type { HeardCommit } from "@dt/raft";
 import { join } from "node:path";
 import { readInto, readSmallFile, removeIfThere, writeFrom } from "../fs/file-io.ts";
 import type { FileSystem, StoredFile } from "../fs/file-system.ts";
 import type { LogIdentity } from "../format/log-identity.ts";
-import { errorNumber, isOutOfSpace } from "../log-error.ts";
+import { isOutOfSpace } from "../log-error.ts";
 import { FileCache } from "../read/file-cache.ts";
 
 const NAME = "heard-commit";
@@ -144,7 +145,7 @@ async function openOrCreate(fileSystem: FileSystem, path: string): Promise<Store
   try {
     return await fileSystem.open(path, "write");
   } catch (error) {
-    if (errorNumber(error) !== "ENOENT") {
+    if (errorCodeOf(error) !== "ENOENT") {
       throw error;
     }
     return fileSystem.open(path, "create");
@@ -161,7 +162,7 @@ async function read(
   try {
     file = await fileSystem.open(path, "write"); // Unlike one for reading, it does not wait until files are free.
   } catch (error) {
-    if (errorNumber(error) !== "ENOENT") {
+    if (errorCodeOf(error) !== "ENOENT") {
       throw error;
     }
     return null;

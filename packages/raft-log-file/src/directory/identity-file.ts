@@ -1,9 +1,10 @@
 import { crc32 } from "@dt/codec";
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
+import { errorCodeOf } from "@dt/codec/internal";
 import { readInto, removeIfThere, syncFile, writeFrom } from "../fs/file-io.ts";
 import type { FileSystem, StoredFile } from "../fs/file-system.ts";
-import { errorNumber, LogError } from "../log-error.ts";
+import { LogError } from "../log-error.ts";
 import { checkVersion, STORE_ID_BYTES } from "../format/log-identity.ts";
 
 const NAME = "identity";
@@ -82,7 +83,7 @@ export async function readStoredIdentity(
   try {
     file = await fileSystem.open(path, "read");
   } catch (error) {
-    if (errorNumber(error) === "ENOENT") {
+    if (errorCodeOf(error) === "ENOENT") {
       return null;
     }
     throw new LogError({ code: "DT_LOG_IO", file: path, operation: "open" }, { cause: error });

@@ -1,6 +1,6 @@
 import { dirname, join } from "node:path";
+import { errorCodeOf } from "@dt/codec/internal";
 import type { FileSystem } from "../fs/file-system.ts";
-import { errorNumber } from "../log-error.ts";
 import { isSegmentName } from "../segment/segment.ts";
 
 /** The segment that is being filled with zeros, to become the next one. */
@@ -72,7 +72,7 @@ export async function ensureDirectory(fileSystem: FileSystem, path: string): Pro
   try {
     wasMade = await fileSystem.makeDirectory(path);
   } catch (error) {
-    if (errorNumber(error) !== "ENOENT") {
+    if (errorCodeOf(error) !== "ENOENT") {
       throw error;
     }
     await ensureDirectory(fileSystem, dirname(path));

@@ -1,9 +1,10 @@
 import { crc32 } from "@dt/codec";
 import { join } from "node:path";
+import { errorCodeOf } from "@dt/codec/internal";
 import { createWhole, readInto } from "../fs/file-io.ts";
 import type { FileSystem, StoredFile } from "../fs/file-system.ts";
 import { checkVersion } from "../format/log-identity.ts";
-import { errorNumber, LogError } from "../log-error.ts";
+import { LogError } from "../log-error.ts";
 
 const FORMAT_VERSION = 1;
 const HEAD_BYTES = 16;
@@ -87,7 +88,7 @@ async function read(
   try {
     file = await fileSystem.open(path, "read");
   } catch (error) {
-    if (errorNumber(error) === "ENOENT") {
+    if (errorCodeOf(error) === "ENOENT") {
       return new Map();
     }
     throw new LogError({ code: "DT_LOG_IO", file: path, operation: "open" }, { cause: error });

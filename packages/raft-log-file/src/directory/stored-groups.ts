@@ -1,6 +1,7 @@
 import { join } from "node:path";
+import { errorCodeOf } from "@dt/codec/internal";
 import type { FileSystem } from "../fs/file-system.ts";
-import { errorNumber, LogError } from "../log-error.ts";
+import { LogError } from "../log-error.ts";
 import { listSegments, segmentsPath, statusPath } from "./log-directory.ts";
 import { readStatus } from "./status-file.ts";
 
@@ -35,7 +36,7 @@ async function hasLog(fileSystem: FileSystem, directory: string): Promise<boolea
     if (error instanceof LogError) {
       return true; // Opening it says what is wrong.
     }
-    if (errorNumber(error) !== "ENOENT") {
+    if (errorCodeOf(error) !== "ENOENT") {
       throw error;
     }
   }
@@ -43,7 +44,7 @@ async function hasLog(fileSystem: FileSystem, directory: string): Promise<boolea
   try {
     return (await listSegments(fileSystem, segmentsPath(directory))).segments.length > 0;
   } catch (error) {
-    if (errorNumber(error) === "ENOENT") {
+    if (errorCodeOf(error) === "ENOENT") {
       return false;
     }
     throw error;

@@ -1,6 +1,7 @@
 import { join } from "node:path";
+import { errorCodeOf } from "@dt/codec/internal";
 import type { Done, FileSystem, OpenMode, StoredFile } from "./file-system.ts";
-import { errorNumber, LogError } from "../log-error.ts";
+import { LogError } from "../log-error.ts";
 
 /** Writes `[start, end)` of `from`, going on after a short write until everything is taken. */
 export function writeAll(
@@ -148,7 +149,7 @@ export async function readSmallFile(fileSystem: FileSystem, path: string): Promi
       await file.close();
     }
   } catch (error) {
-    if (errorNumber(error) === "ENOENT") {
+    if (errorCodeOf(error) === "ENOENT") {
       return null;
     }
     throw error;
@@ -189,7 +190,7 @@ export async function removeIfThere(fileSystem: FileSystem, path: string): Promi
   try {
     await fileSystem.remove(path);
   } catch (error) {
-    if (errorNumber(error) !== "ENOENT") {
+    if (errorCodeOf(error) !== "ENOENT") {
       throw error;
     }
   }

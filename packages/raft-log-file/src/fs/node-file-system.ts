@@ -2,6 +2,7 @@
 import * as fs from "node:fs";
 import { constants } from "node:fs";
 import { setTimeout } from "node:timers/promises";
+import { errorCodeOf } from "@dt/codec/internal";
 import type { Done, FileSystem, OpenMode, StoredFile, Transferred } from "./file-system.ts";
 import { isOutOfFiles } from "../log-error.ts";
 
@@ -27,7 +28,7 @@ export const nodeFileSystem: FileSystem = {
       await fs.promises.mkdir(path, 0o700);
       return true;
     } catch (error) {
-      if (error instanceof Error && "code" in error && error.code === "EEXIST") {
+      if (errorCodeOf(error) === "EEXIST") {
         return false;
       }
       throw error;

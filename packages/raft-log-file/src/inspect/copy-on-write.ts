@@ -1,7 +1,7 @@
 import { basename, dirname, join, resolve } from "node:path";
+import { errorCodeOf } from "@dt/codec/internal";
 import { readInto } from "../fs/file-io.ts";
 import type { Done, FileSystem, OpenMode, StoredFile, Transferred } from "../fs/file-system.ts";
-import { errorNumber } from "../log-error.ts";
 import { PatchedContent } from "./patched-content.ts";
 
 /** Above the inode numbers that local file systems use. */
@@ -148,7 +148,7 @@ export class CopyOnWriteFileSystem implements FileSystem {
       return true;
     } catch (error) {
       // Any other error is about something that is there.
-      return errorNumber(error) !== "ENOENT";
+      return errorCodeOf(error) !== "ENOENT";
     }
   }
 }

@@ -1,7 +1,8 @@
+import { errorCodeOf } from "@dt/codec/internal";
 import { readIdentity } from "../directory/identity-file.ts";
 import type { FileLog } from "../file-log.ts";
 import type { FileSystem } from "../fs/file-system.ts";
-import { errorNumber, LogError } from "../log-error.ts";
+import { LogError } from "../log-error.ts";
 import { nodeFileSystem } from "../fs/node-file-system.ts";
 import { corrupt } from "../recover/recover-segment.ts";
 import { replayJournal } from "../journal/replay-journal.ts";
@@ -98,7 +99,7 @@ async function withLiveJournal(
     const report = await replayJournal(fileSystem, path, storeId);
     return report?.damagedGroups.length === 0 ? fileSystem : base;
   } catch (error) {
-    if (error instanceof LogError || errorNumber(error) === "ENOENT") {
+    if (error instanceof LogError || errorCodeOf(error) === "ENOENT") {
       return base;
     }
     throw error;

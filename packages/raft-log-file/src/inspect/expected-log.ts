@@ -1,9 +1,10 @@
 import { join } from "node:path";
+import { errorCodeOf } from "@dt/codec/internal";
 import { listSegments, segmentsPath, statusPath } from "../directory/log-directory.ts";
 import { readStatus } from "../directory/status-file.ts";
 import type { FileSystem } from "../fs/file-system.ts";
 import type { StatusSlot } from "../format/status-slot.ts";
-import { errorNumber, LogError, type LogFault } from "../log-error.ts";
+import { LogError, type LogFault } from "../log-error.ts";
 import { corrupt } from "../recover/recover-segment.ts";
 import { readSegmentHeader, resolve } from "../recover/recovery.ts";
 import type { Segment } from "../segment/segment.ts";
@@ -96,7 +97,7 @@ async function slotOf(fileSystem: FileSystem, directory: string): Promise<Status
   try {
     return await readStatus(fileSystem, statusPath(directory));
   } catch (error) {
-    if (errorNumber(error) === "ENOENT") {
+    if (errorCodeOf(error) === "ENOENT") {
       return null;
     }
     throw error;

@@ -2,8 +2,9 @@ import { once } from "node:events";
 import { readdir } from "node:fs/promises";
 import { connect } from "node:net";
 import { join } from "node:path";
+import { errorCodeOf } from "@dt/codec/internal";
 import { shortPathOf } from "../directory/short-path.ts";
-import { errorNumber, LogError } from "../log-error.ts";
+import { LogError } from "../log-error.ts";
 
 /** Errors of a connection to a socket that nobody listens on. */
 const NO_LISTENER: readonly string[] = ["ECONNREFUSED", "ECONNRESET", "ENOENT", "ENOTSOCK"];
@@ -21,7 +22,7 @@ export async function lockOwner(directory: string): Promise<number | null> {
       }
     }
   } catch (error) {
-    if (errorNumber(error) !== "ENOENT") {
+    if (errorCodeOf(error) !== "ENOENT") {
       throw new LogError(
         { code: "DT_LOG_LOCK", directory, reason: String(error) },
         { cause: error },
@@ -38,8 +39,8 @@ async function isListening(lock: string, name: string): Promise<boolean> {
     await once(socket, "connect");
     return true;
   } catch (error) {
-    const isBacklogFull = errorNumber(error) === "EAGAIN";
-    if (!isBacklogFull && !NO_LISTENER.includes(errorNumber(error))) {
+    const isBacklogFull = errorCodeOf(error) === "EAGAIN";
+    if (!isBacklogFull && !NO_LISTENER.includes(errorCodeOf(error))) {
       throw error;
     }
     return isBacklogFull;

@@ -1,11 +1,12 @@
 import { join } from "node:path";
+import { errorCodeOf } from "@dt/codec/internal";
 import { adoptCopy, isCopy } from "../directory/adopt-copy.ts";
 import { DataDirectory, type DataDirectoryDeps } from "../directory/data-directory.ts";
 import { type Identity, readIdentity } from "../directory/identity-file.ts";
 import { hintPath, listSegments, segmentsPath } from "../directory/log-directory.ts";
 import { removeIfThere } from "../fs/file-io.ts";
 import type { FileSystem } from "../fs/file-system.ts";
-import { errorNumber, LogError } from "../log-error.ts";
+import { LogError } from "../log-error.ts";
 import { nodeFileSystem } from "../fs/node-file-system.ts";
 import { CopyOnWriteFileSystem } from "./copy-on-write.ts";
 import { lockOwner } from "./lock-owner.ts";
@@ -60,7 +61,7 @@ export async function openInMemory(path: string, base: FileSystem): Promise<Read
 export async function removeHints(fileSystem: FileSystem, groupDirectory: string): Promise<void> {
   const path = segmentsPath(groupDirectory);
   const listing = await listSegments(fileSystem, path).catch((error: unknown) => {
-    if (errorNumber(error) !== "ENOENT") {
+    if (errorCodeOf(error) !== "ENOENT") {
       throw error;
     }
     return null;

@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { errorCodeOf } from "@dt/codec/internal";
 import { readBundled } from "../bundles/bundled-file.ts";
 import { DataDirectory } from "../directory/data-directory.ts";
 import { statusPath } from "../directory/log-directory.ts";
@@ -6,7 +7,7 @@ import { readStatus } from "../directory/status-file.ts";
 import type { FileLog } from "../file-log.ts";
 import type { FileSystem } from "../fs/file-system.ts";
 import type { Status } from "../format/status-slot.ts";
-import { errorNumber, LogError, type LogFault } from "../log-error.ts";
+import { LogError, type LogFault } from "../log-error.ts";
 import { nodeFileSystem } from "../fs/node-file-system.ts";
 import { openInMemory, removeHints, requireIdentity } from "./read-only-view.ts";
 import { type OnSegment, SegmentCounter } from "./segment-progress.ts";
@@ -103,7 +104,7 @@ async function statusOf(fileSystem: FileSystem, groupDirectory: string): Promise
   try {
     return (await readStatus(fileSystem, statusPath(groupDirectory))).status;
   } catch (error) {
-    if (errorNumber(error) === "ENOENT") {
+    if (errorCodeOf(error) === "ENOENT") {
       return null;
     }
     throw error;

@@ -1,10 +1,10 @@
 import { basename, join } from "node:path";
+import { errorCodeOf } from "@dt/codec/internal";
 import type { DataDirectory } from "../directory/data-directory.ts";
 import { listSegments, segmentsPath, statusPath } from "../directory/log-directory.ts";
 import { readStatus, StatusFile } from "../directory/status-file.ts";
 import type { FileSystem } from "../fs/file-system.ts";
 import { INITIAL_STATUS } from "../format/status-slot.ts";
-import { errorNumber } from "../log-error.ts";
 import { keepBrokenFile } from "../recover/broken-file.ts";
 import { recover } from "../recover/recovery.ts";
 import { markDamage } from "../journal/damage-mark.ts";
@@ -22,7 +22,7 @@ export async function restoreStatus(
 ): Promise<void> {
   const directory = join(data.path, String(groupId));
   const file = statusPath(directory);
-  const fault = await readStatus(fileSystem, file).then(() => "", errorNumber);
+  const fault = await readStatus(fileSystem, file).then(() => "", errorCodeOf);
   if (fault !== "ENOENT" && fault !== "DT_LOG_CORRUPT") {
     return; // Opening the log reports any other error.
   }

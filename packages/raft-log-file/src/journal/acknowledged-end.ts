@@ -1,10 +1,11 @@
 import { join } from "node:path";
+import { errorCodeOf } from "@dt/codec/internal";
 import { listSegments, segmentsPath, statusPath } from "../directory/log-directory.ts";
 import { StatusFile } from "../directory/status-file.ts";
 import type { FileSystem } from "../fs/file-system.ts";
 import type { Extent } from "../format/journal-format.ts";
 import type { LogIdentity } from "../format/log-identity.ts";
-import { errorNumber, LogError } from "../log-error.ts";
+import { LogError } from "../log-error.ts";
 import { readSegmentHeader, resolve } from "../recover/recovery.ts";
 import type { Segment } from "../segment/segment.ts";
 
@@ -27,7 +28,7 @@ export async function keepAcknowledgedEnd(
   try {
     file = await StatusFile.open(fileSystem, statusPath(groupDirectory), identity);
   } catch (error) {
-    if (errorNumber(error) === "ENOENT" || error instanceof LogError) {
+    if (errorCodeOf(error) === "ENOENT" || error instanceof LogError) {
       return false; // The log is refused for it.
     }
     throw error;

@@ -1,10 +1,11 @@
 import { join } from "node:path";
+import { errorCodeOf } from "@dt/codec/internal";
 import { statusPath } from "../directory/log-directory.ts";
 import { readStatus, StatusFile } from "../directory/status-file.ts";
 import { readSmallFile, removeIfThere, writeSmallFile } from "../fs/file-io.ts";
 import type { FileSystem } from "../fs/file-system.ts";
 import type { StatusSlot } from "../format/status-slot.ts";
-import { errorNumber, LogError } from "../log-error.ts";
+import { LogError } from "../log-error.ts";
 
 const NAME = "damaged";
 
@@ -98,7 +99,7 @@ async function slotOf(fileSystem: FileSystem, groupDirectory: string): Promise<S
   try {
     return await readStatus(fileSystem, statusPath(groupDirectory));
   } catch (error) {
-    if (error instanceof LogError || errorNumber(error) === "ENOENT") {
+    if (error instanceof LogError || errorCodeOf(error) === "ENOENT") {
       return null;
     }
     throw error;

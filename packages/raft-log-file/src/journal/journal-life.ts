@@ -1,10 +1,11 @@
 import { join } from "node:path";
+import { errorCodeOf } from "@dt/codec/internal";
 import { statusPath } from "../directory/log-directory.ts";
 import { readStatus } from "../directory/status-file.ts";
 import { groupDirectories } from "../directory/stored-groups.ts";
 import { readSmallFile, removeIfThere, writeSmallFile } from "../fs/file-io.ts";
 import type { FileSystem } from "../fs/file-system.ts";
-import { errorNumber, LogError } from "../log-error.ts";
+import { LogError } from "../log-error.ts";
 
 const NAME = "journal-life";
 /** The same file for the bundles of release a21dfb20. */
@@ -77,7 +78,7 @@ async function lifeOf(fileSystem: FileSystem, groupDirectory: string): Promise<n
   try {
     return (await readStatus(fileSystem, statusPath(groupDirectory))).status.journalLife;
   } catch (error) {
-    if (error instanceof LogError || errorNumber(error) === "ENOENT") {
+    if (error instanceof LogError || errorCodeOf(error) === "ENOENT") {
       return 0;
     }
     throw error;

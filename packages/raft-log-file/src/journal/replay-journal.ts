@@ -1,5 +1,6 @@
 import { crc32 } from "@dt/codec";
 import { basename, join } from "node:path";
+import { errorCodeOf } from "@dt/codec/internal";
 import { segmentsPath } from "../directory/log-directory.ts";
 import { readInto, readSmallFile, syncFile, writeFrom, isZero } from "../fs/file-io.ts";
 import type { FileSystem, StoredFile } from "../fs/file-system.ts";
@@ -16,7 +17,7 @@ import {
   type JournalHeader,
 } from "../format/journal-format.ts";
 import { decodeSegmentHeader, SEGMENT_HEADER_BYTES } from "../format/segment-header.ts";
-import { errorNumber, isOutOfSpace, LogError } from "../log-error.ts";
+import { isOutOfSpace, LogError } from "../log-error.ts";
 import { keepBrokenFile } from "../recover/broken-file.ts";
 import { segmentName } from "../segment/segment.ts";
 import { keepAcknowledgedEnd } from "./acknowledged-end.ts";
@@ -381,7 +382,7 @@ async function openIfThere(fileSystem: FileSystem, path: string): Promise<Stored
   try {
     return await fileSystem.open(path, "write");
   } catch (error) {
-    if (errorNumber(error) === "ENOENT") {
+    if (errorCodeOf(error) === "ENOENT") {
       return null;
     }
     throw error;

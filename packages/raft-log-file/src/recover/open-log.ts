@@ -1,4 +1,5 @@
 import { dirname } from "node:path";
+import { errorCodeOf } from "@dt/codec/internal";
 import { hasHeardCommit } from "../directory/heard-commit-file.ts";
 import {
   type DirectoryListing,
@@ -12,7 +13,7 @@ import { StatusFile } from "../directory/status-file.ts";
 import type { FileSystem } from "../fs/file-system.ts";
 import type { LogIdentity } from "../format/log-identity.ts";
 import { INITIAL_STATUS, type Status } from "../format/status-slot.ts";
-import { errorNumber, LogError } from "../log-error.ts";
+import { LogError } from "../log-error.ts";
 import type { ResolvedFileLogOptions } from "../options.ts";
 import type { Segment } from "../segment/segment.ts";
 import { hasSnapshots } from "../snapshot/snapshot-directory.ts";
@@ -160,7 +161,7 @@ export async function openStatus(
   try {
     return await StatusFile.open(fileSystem, path, identity);
   } catch (error) {
-    if (errorNumber(error) !== "ENOENT") {
+    if (errorCodeOf(error) !== "ENOENT") {
       throw error;
     }
     return null;

@@ -1,3 +1,4 @@
+import { errorCodeOf } from "@dt/codec/internal";
 import { laterEnd, type RemovedEnd } from "@dt/raft";
 import {
   ensureDirectory,
@@ -8,7 +9,6 @@ import {
 import type { FileSystem } from "../fs/file-system.ts";
 import type { LogIdentity } from "../format/log-identity.ts";
 import { INITIAL_STATUS, type Status } from "../format/status-slot.ts";
-import { errorNumber } from "../log-error.ts";
 import type { ResolvedFileLogOptions } from "../options.ts";
 import { eraseLog, removeSegments } from "./erase-log.ts";
 import { lostEnd, openStatus } from "./open-log.ts";
@@ -79,7 +79,7 @@ async function removeUnopened(
     await removeSegments(fileSystem, path);
     await fileSystem.syncDirectory(path);
   } catch (error) {
-    if (errorNumber(error) !== "ENOENT") {
+    if (errorCodeOf(error) !== "ENOENT") {
       throw error;
     }
   }

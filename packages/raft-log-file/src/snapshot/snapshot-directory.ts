@@ -1,11 +1,11 @@
 import { basename, join } from "node:path";
+import { errorCodeOf } from "@dt/codec/internal";
 import type { SnapshotMeta } from "@dt/raft";
 import { readInto } from "../fs/file-io.ts";
 import type { FileSystem } from "../fs/file-system.ts";
 import { checkIdentity, type LogIdentity } from "../format/log-identity.ts";
 import { blockSeed, dataFileBytes } from "../format/snapshot-block.ts";
 import { decodeSnapshotMeta } from "../format/snapshot-meta.ts";
-import { errorNumber } from "../log-error.ts";
 
 /** A finished snapshot, `<snapshot>/<index, 20 digits>-<generation>/`. */
 export interface StoredSnapshot {
@@ -59,7 +59,7 @@ export async function hasSnapshots(
   try {
     return (await fileSystem.list(snapshotsPath(groupDirectory))).some((name) => NAME.test(name));
   } catch (error) {
-    if (errorNumber(error) === "ENOENT") {
+    if (errorCodeOf(error) === "ENOENT") {
       return false;
     }
     throw error;
@@ -138,7 +138,7 @@ async function namesIn(fileSystem: FileSystem, path: string): Promise<string[]> 
   try {
     return await fileSystem.list(path);
   } catch (error) {
-    if (errorNumber(error) === "ENOENT") {
+    if (errorCodeOf(error) === "ENOENT") {
       return [];
     }
     throw error;
@@ -193,7 +193,7 @@ async function openIfThere(fileSystem: FileSystem, path: string) {
   try {
     return await fileSystem.open(path, "read");
   } catch (error) {
-    if (errorNumber(error) === "ENOENT" || errorNumber(error) === "ENOTDIR") {
+    if (errorCodeOf(error) === "ENOENT" || errorCodeOf(error) === "ENOTDIR") {
       return null;
     }
     throw error;

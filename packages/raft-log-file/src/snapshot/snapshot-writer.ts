@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
+import { errorCodeOf } from "@dt/codec/internal";
 import type { SnapshotMeta, SnapshotWriter } from "@dt/raft";
 import { syncFile, writeFrom } from "../fs/file-io.ts";
 import type { FileSystem, StoredFile } from "../fs/file-system.ts";
@@ -13,7 +14,7 @@ import {
   sealBlock,
 } from "../format/snapshot-block.ts";
 import { encodeSnapshotMeta } from "../format/snapshot-meta.ts";
-import { errorNumber, isOutOfSpace, LogError } from "../log-error.ts";
+import { isOutOfSpace, LogError } from "../log-error.ts";
 import {
   dataPath,
   metaPath,
@@ -202,7 +203,7 @@ export class FileSnapshotWriter implements SnapshotWriter {
 
 /** The coded error of an operation that failed in a directory; other errors as they are. */
 export function snapshotError(error: unknown, directory: string): unknown {
-  if (error instanceof SnapshotError || error instanceof LogError || errorNumber(error) === "") {
+  if (error instanceof SnapshotError || error instanceof LogError || errorCodeOf(error) === "") {
     return error;
   }
   const cause = error as Error;

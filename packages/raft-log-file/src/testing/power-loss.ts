@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { messageOf } from "@dt/codec/internal";
 import type { SnapshotMeta, SnapshotStore } from "@dt/raft";
 import { SimRandom } from "@dt/raft/testing";
 import { DataDirectory } from "../directory/data-directory.ts";
@@ -35,12 +36,9 @@ export class PowerLossFailure extends Error {
   readonly round: number;
 
   constructor(seed: number, round: number, cause: unknown) {
-    super(
-      `seed ${seed}, round ${round}: ${cause instanceof Error ? cause.message : String(cause)}`,
-      {
-        cause,
-      },
-    );
+    super(`seed ${seed}, round ${round}: ${messageOf(cause)}`, {
+      cause,
+    });
     this.seed = seed;
     this.round = round;
   }

@@ -1,4 +1,4 @@
-import { is } from "@dt/codec/internal";
+import { is, encodeNothing } from "@dt/codec/internal";
 import type { Channel, Decode, Encode, Responses, ServiceDefinition } from "@dt/rpc";
 import { checker, RaftError } from "../errors.ts";
 import type { SnapshotTaken, StatusReply } from "../gen/raft.ts";
@@ -6,7 +6,6 @@ import {
   decodeSnapshotTaken,
   decodeStatusReply,
   encodeGroupIds,
-  encodeNothing,
 } from "../transport/wire/status-codec.ts";
 import {
   LOCATE_COMMAND,

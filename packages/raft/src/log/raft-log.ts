@@ -1,3 +1,4 @@
+import { errorCodeOf } from "@dt/codec/internal";
 import type { LogState } from "../core/log/log-state.ts";
 import type { Write } from "../core/output.ts";
 import type { EntryBatch } from "../entry/entry-batch.ts";
@@ -18,14 +19,14 @@ export const NO_SPACE_CODE = "DT_LOG_NO_SPACE";
 export const COMPACTED_CODE = "DT_LOG_COMPACTED";
 
 export function isCompacted(error: unknown): boolean {
-  return error instanceof Error && "code" in error && error.code === COMPACTED_CODE;
+  return errorCodeOf(error) === COMPACTED_CODE;
 }
 
 /** The code of an error that says that stored bytes are damaged; opening the log again has them repaired. */
 export const CORRUPT_CODE = "DT_LOG_CORRUPT";
 
 export function isCorrupt(error: unknown): boolean {
-  return error instanceof Error && "code" in error && error.code === CORRUPT_CODE;
+  return errorCodeOf(error) === CORRUPT_CODE;
 }
 
 export function isNoSpace(error: Error): boolean {

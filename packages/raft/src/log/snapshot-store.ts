@@ -1,3 +1,5 @@
+import { errorCodeOf } from "@dt/codec/internal";
+
 /** What a snapshot stands for. */
 export interface SnapshotMeta {
   /** Names the bytes: two snapshots with the same id are the same bytes, on every member. */
@@ -23,11 +25,11 @@ export const SNAPSHOT_NOT_FOUND_CODE = "DT_SNAPSHOT_NOT_FOUND";
 export const SNAPSHOT_DAMAGED_CODE = "DT_SNAPSHOT_DAMAGED";
 
 export function isSnapshotNotFound(error: unknown): boolean {
-  return hasCode(error, SNAPSHOT_NOT_FOUND_CODE);
+  return errorCodeOf(error) === SNAPSHOT_NOT_FOUND_CODE;
 }
 
 export function isSnapshotDamaged(error: unknown): boolean {
-  return hasCode(error, SNAPSHOT_DAMAGED_CODE);
+  return errorCodeOf(error) === SNAPSHOT_DAMAGED_CODE;
 }
 
 /**
@@ -74,8 +76,4 @@ export interface SnapshotReader {
    */
   read(offset: number, length: number, memory?: Buffer): Promise<Buffer>;
   close(): Promise<void>;
-}
-
-function hasCode(error: unknown, code: string): boolean {
-  return error instanceof Error && "code" in error && error.code === code;
 }

@@ -1,3 +1,4 @@
+import { ignore } from "@dt/codec/internal";
 import { ServerHandshake } from "./server-handshake.ts";
 import { ServerAuth } from "../auth/server-auth.ts";
 import { RpcError } from "../errors.ts";
@@ -11,7 +12,6 @@ import type { AsyncOnHandshake } from "./handshake.ts";
 import type { ResolvedServerOptions } from "../options.ts";
 import type { PeerInfo, Rejection } from "./peer.ts";
 import type { ServerTls } from "../tls/tls-options.ts";
-import { ignore } from "../util/callback.ts";
 
 const FULL = refusal(
   Status.flowControl,

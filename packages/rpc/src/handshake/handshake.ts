@@ -1,3 +1,4 @@
+import { ignore } from "@dt/codec/internal";
 import { RpcError } from "../errors.ts";
 import { FrameCollector } from "./frame-collector.ts";
 import { encodeRejection } from "./handshake-frame.ts";
@@ -10,7 +11,6 @@ import { Status, errorStatus } from "../wire/status.ts";
 import type { Socket } from "node:net";
 import type { ConnectionRejectionCode } from "../wire/response-code.ts";
 import type { PeerInfo, Rejection } from "./peer.ts";
-import { ignore } from "../util/callback.ts";
 
 /** All that is read of a peer before it is accepted. */
 const MAX_HANDSHAKE_BYTES = 64 * 1024;

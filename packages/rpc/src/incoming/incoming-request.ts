@@ -1,4 +1,5 @@
 // Hot path: per request. Bench: bench/echo.bench.ts. No closures, no promises.
+import { encodeNothing } from "@dt/codec/internal";
 import { failRequest } from "./async-handler.ts";
 import { RpcError } from "../errors.ts";
 import { isPromise } from "../util/is-promise.ts";
@@ -14,8 +15,6 @@ import type { RequestExtension, StreamOpening } from "../wire/extension.ts";
 import type { Replies } from "./replies.ts";
 import type { ByteWriter } from "@dt/codec";
 import type * as api from "../api.ts";
-
-function encodeNothing(): void {}
 
 function encodeBytes(writer: ByteWriter, bytes: Uint8Array): void {
   if (!(bytes instanceof Uint8Array)) {

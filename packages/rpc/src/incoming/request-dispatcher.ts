@@ -1,4 +1,5 @@
 // Hot path: per request. Bench: bench/echo.bench.ts. No closures, and no promise where the program returns none.
+import { ignore } from "@dt/codec/internal";
 import { failRequest } from "./async-handler.ts";
 import { Command } from "../wire/frame.ts";
 import { OrderedQueue } from "../util/ordered-queue.ts";
@@ -260,7 +261,7 @@ export class RequestDispatcher {
     const handler = this.#handlerOf(frame, decision, nowMs);
     if (handler === null) {
       this.#forget(frame.seq, frame);
-      return nothing;
+      return ignore;
     }
     const { body } = frame;
     const request = this.#accept(frame);
@@ -348,8 +349,6 @@ export class RequestDispatcher {
     }
   }
 }
-
-function nothing(): void {}
 
 /** Tells the peer of what reaches no handler: a request is answered, a one-way is nacked. */
 class Rejections {

@@ -1,4 +1,4 @@
-import { ignore } from "../util/callback.ts";
+import { ignore } from "@dt/codec/internal";
 
 /** The part of a pino logger that this package uses. */
 export interface Logger {

@@ -1,4 +1,6 @@
 import { hash } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
+import { encodeBytes, is } from "@dt/codec/internal";
 import { Kind } from "../wire/frame.ts";
 import { CALLBACK, checkOptions } from "../util/option-check.ts";
 import { Status, statusFromWire, statusName } from "../wire/status.ts";
@@ -8,8 +10,6 @@ import type { CallCompletion } from "../outgoing/call-completion.ts";
 import type { RpcClient } from "../client.ts";
 import type { RpcError } from "../errors.ts";
 import type { RecordedFrame } from "./recorded-frame.ts";
-import type { ByteWriter } from "@dt/codec";
-import { is } from "@dt/codec/internal";
 
 export interface ReplayOptions {
   readonly file: string;
@@ -195,7 +195,7 @@ class Replay {
     if (record.kind === Kind.oneWay) {
       this.#oneWays++;
       const endMs = performance.now() + timeoutMs;
-      while (!client.oneWay(command, groupId, writeBody, body)) {
+      while (!client.oneWay(command, groupId, encodeBytes, body)) {
         if (performance.now() > endMs) {
           this.#unsent++;
           break;
@@ -208,7 +208,7 @@ class Replay {
     this.#inFlight++;
     const expected = this.#script.answers.get(keyOf(record))?.shift() ?? null;
     const completion = new ReplayedCall((answer) => this.#end(record, expected, answer));
-    client.start(command, groupId, timeoutMs, writeBody, body, completion);
+    client.start(command, groupId, timeoutMs, encodeBytes, body, completion);
   }
 
   /** `answer` is an error when the call failed at this side. */
@@ -285,14 +285,4 @@ function isEqual(a: Answer, b: Answer): boolean {
 
 function describe({ status, code, bodyBytes }: Answer): ReplayedResponse {
   return { status: statusName(status), code, bodyBytes };
-}
-
-function writeBody(writer: ByteWriter, body: Buffer): void {
-  writer.bytes(body);
-}
-
-function sleep(ms: number): Promise<void> {
-  return new Promise((resolve) => {
-    setTimeout(resolve, ms);
-  });
 }

@@ -1,3 +1,4 @@
+import { ignore } from "@dt/codec/internal";
 import { checkCreateClient } from "./check-service.ts";
 import { MessageQueue } from "./message-queue.ts";
 import { methodCommands, type MethodCommands } from "./method-command.ts";
@@ -14,7 +15,6 @@ import type {
   ResponseOf,
   ServiceDefinition,
 } from "./service-definition.ts";
-import { ignore } from "../util/callback.ts";
 
 export interface CreateClientOptions<D extends ServiceDefinition> {
   /** The group that serves it; 0 for none. Default 0. */

@@ -1,7 +1,7 @@
+import { ignore } from "@dt/codec/internal";
 import { TypedMessage, encodeTyped } from "./typed-message.ts";
 import type { MessageCodec } from "@dt/codec";
 import type { Stream } from "../stream/stream.ts";
-import { ignore } from "../util/callback.ts";
 
 /** What becomes of a pump that was not stopped: exactly one of the two is called. */
 export interface PumpEvents {

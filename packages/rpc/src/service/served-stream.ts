@@ -1,3 +1,4 @@
+import { encodeNothing, ignore } from "@dt/codec/internal";
 import { isPromise } from "../util/is-promise.ts";
 import { MessagePump, sourceOf } from "./message-pump.ts";
 import { MessageQueue } from "./message-queue.ts";
@@ -8,7 +9,6 @@ import type { Handler, IncomingRequest } from "../api.ts";
 import type { RpcError } from "../errors.ts";
 import type { AcceptedStream } from "../stream/accepted-stream.ts";
 import type { StreamConsumer, StreamWindow } from "../stream/stream.ts";
-import { ignore } from "../util/callback.ts";
 
 /** A method that streams in at least one direction, whose types are checked elsewhere. */
 export interface StreamMethod {
@@ -20,8 +20,6 @@ export interface StreamMethod {
 }
 
 const NO_MESSAGES: StreamWindow = { messages: 0, bytes: 0 };
-
-function encodeNothing(): void {}
 
 /** The handler of a method that streams in at least one direction. */
 export function streamHandler(method: StreamMethod): Handler {

@@ -1,3 +1,4 @@
+import { encodeNothing, ignore, messageOf } from "@dt/codec/internal";
 import { withoutStack, type RpcError } from "../errors.ts";
 import { CallSignals, connectionOf, type Channel } from "./channel.ts";
 import { MessagePump, sourceOf } from "./message-pump.ts";
@@ -8,11 +9,8 @@ import type { Connection } from "../api.ts";
 import type { Stream, StreamConsumer, StreamWindow } from "../stream/stream.ts";
 import type { MethodCallOptions } from "../outgoing/call-options.ts";
 import type { CalledMethod } from "./unary-call.ts";
-import { ignore } from "../util/callback.ts";
 
 const NO_MESSAGES: StreamWindow = { messages: 0, bytes: 0 };
-
-function encodeNothing(): void {}
 
 /**
  * A call of a method that streams in at least one direction: `requests` to the peer, what it sends
@@ -136,7 +134,7 @@ export class StreamCall implements StreamConsumer, CallCompletion {
   }
 
   #onSourceFailed({ id }: Stream, cause: unknown): void {
-    const source = cause instanceof Error ? cause.message : String(cause);
+    const source = messageOf(cause);
     this.#connection.streams.cancel(id, cause, source);
   }
 

@@ -1,11 +1,9 @@
+import { errorCodeOf } from "@dt/codec/internal";
 import { RpcError } from "../errors.ts";
 
 /** The operating system's name of an error, such as ECONNREFUSED. The only place that reads it. */
 function errnoOf(error: unknown): string {
-  if (error instanceof Error && "code" in error && typeof error.code === "string") {
-    return error.code;
-  }
-  return "UNKNOWN";
+  return errorCodeOf(error) || "UNKNOWN";
 }
 
 export function connectError(address: string, error: unknown): RpcError {

@@ -1,4 +1,5 @@
 import { CodecError } from "@dt/codec";
+import { messageOf } from "@dt/codec/internal";
 import { withoutStack, type RpcError } from "../errors.ts";
 import { Stream, type StreamHost, type StreamConsumer, type StreamWindow } from "./stream.ts";
 import { StreamSide } from "./stream-frames.ts";
@@ -117,7 +118,7 @@ export class AcceptedStream implements CancelTarget, DeadlineEntry {
     }
     const isMessage = cause instanceof CodecError;
     const violation: ResponseCode = isMessage ? "DT_RPC_STREAM_MESSAGE" : "DT_RPC_HANDLER_FAILED";
-    const fact = cause instanceof Error ? cause.message : String(cause);
+    const fact = messageOf(cause);
     const error = withoutStack({ code: "DT_RPC_STREAM", violation, fact }, { cause });
     if (isMessage) {
       this.fail(Status.invalid, violation, fact, error);

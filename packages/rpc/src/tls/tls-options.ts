@@ -1,8 +1,8 @@
 import { createSecureContext, type SecureContext, type SecureContextOptions } from "node:tls";
+import { messageOf, checkNames, describeValue, is } from "@dt/codec/internal";
 import { pemText, readCertificates, type Pem } from "./pem.ts";
 import { isIP } from "node:net";
 import { domainToASCII } from "node:url";
-import { checkNames, describeValue, is } from "@dt/codec/internal";
 import type { Address } from "../handshake/peer.ts";
 
 const LAST_DOT = /\.$/u;
@@ -119,7 +119,7 @@ function secureContext(tls: TlsMaterial, problems: string[]): SecureContext | nu
   try {
     return createSecureContext(contextOptions(tls));
   } catch (error) {
-    problems.push(`tls: ${error instanceof Error ? error.message : String(error)}`);
+    problems.push(`tls: ${messageOf(error)}`);
     return null;
   }
 }

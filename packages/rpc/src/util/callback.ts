@@ -5,6 +5,3 @@
 export type Callback<Event extends readonly unknown[]> =
   | ((...event: Event) => void)
   | ((...event: Event) => Promise<unknown>);
-
-/** A callback that does nothing. */
-export function ignore(): void {}

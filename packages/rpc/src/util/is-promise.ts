@@ -1,4 +1,4 @@
-import { ignore } from "./callback.ts";
+import { ignore } from "@dt/codec/internal";
 
 /** Whether a function of the program has answered with something to wait for. */
 export function isPromise(value: unknown): value is PromiseLike<unknown> {

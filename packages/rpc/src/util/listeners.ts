@@ -1,7 +1,7 @@
-import { is } from "@dt/codec/internal";
+import { is, ignore } from "@dt/codec/internal";
 import { checker } from "./option-check.ts";
 import { isPromise } from "./is-promise.ts";
-import { ignore, type Callback } from "./callback.ts";
+import type { Callback } from "./callback.ts";
 import type { Counters } from "../counters.ts";
 import type { ErrorLog } from "../logging/error-log.ts";
 

@@ -1,3 +1,4 @@
+import { asError } from "@dt/codec/internal";
 import { RaftError } from "@dt/raft";
 import { forgetAbort, listenForAbort } from "@dt/rpc";
 import { EveryChange, type ChangeQueue } from "./change-queue.ts";
@@ -225,8 +226,4 @@ export class KvWatch implements AsyncIterableIterator<KvChange, undefined> {
     clearTimeout(this.#timer);
     onBegun?.(error);
   }
-}
-
-function asError(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error), { cause: error });
 }

@@ -1,4 +1,5 @@
 // Hot path: `onEvent`, per event. Bench: bench/watch.bench.ts. No closures.
+import { asError } from "@dt/codec/internal";
 import type { Responses } from "@dt/rpc";
 import {
   MESSAGE_OPEN,
@@ -225,7 +226,7 @@ export class WatchStream implements WatchSink {
   }
 
   #failAll(cause: unknown): void {
-    const error = cause instanceof Error ? cause : new Error(String(cause), { cause });
+    const error = asError(cause);
     const watches = [...this.#watches.values()];
     this.#watches.clear();
     for (const watch of watches) {

@@ -1,4 +1,5 @@
 import type { ByteWriter } from "@dt/codec";
+import { writeBigUint64 } from "@dt/codec/internal";
 import { writeKeyField, writeValueInput, type ValueInput } from "../key-field.ts";
 import { encodeRange, type SortField } from "../read/range.ts";
 import { encodeKey, encodeKeyRange, type KeyRange } from "../selection.ts";
@@ -133,7 +134,7 @@ function encodeCompare(writer: ByteWriter, compare: TxnCompare): void {
     writer.u64(compare.modRevision);
   } else if ("lease" in compare) {
     begin(CompareWith.lease);
-    writeId(writer, compare.lease);
+    writeBigUint64(writer, compare.lease);
   } else {
     begin(CompareWith.value);
     writeValueField(writer, compare.value);
@@ -149,7 +150,7 @@ function encodeOperation(writer: ByteWriter, operation: TxnOperation): void {
     case "mkdir":
       // `u16 keyLength · key · u64 lease`
       writeKeyField(writer, operation.key);
-      writeId(writer, operation.lease ?? 0n);
+      writeBigUint64(writer, operation.lease ?? 0n);
       break;
     case "delete":
       // `u8 flags (1 recursive, 2 tell what was there) · selection`
@@ -185,7 +186,7 @@ function encodePutOperation(writer: ByteWriter, put: TxnPut): void {
       (put.previous === true ? PutFlag.previous : 0),
   );
   writeKeyField(writer, put.key);
-  writeId(writer, put.lease ?? 0n);
+  writeBigUint64(writer, put.lease ?? 0n);
   writeValueField(writer, put.value ?? "");
 }
 
@@ -195,12 +196,6 @@ function encodeTarget(writer: ByteWriter, target: TxnTarget): void {
   } else {
     encodeKeyRange(writer, target);
   }
-}
-
-function writeId(writer: ByteWriter, id: bigint): void {
-  writer.ensure(8);
-  writer.buf.writeBigUInt64BE(id, writer.pos);
-  writer.pos += 8;
 }
 
 function writeValueField(writer: ByteWriter, value: ValueInput): void {

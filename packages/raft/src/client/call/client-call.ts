@@ -1,4 +1,5 @@
 // Hot path: per call. No closures but the promise's own.
+import { rejectAtCaller } from "@dt/codec/internal";
 import { RpcError, type CallCompletion, type Decode, type Encode } from "@dt/rpc";
 import type { CallAbort } from "./call-abort.ts";
 import type { Responder, CallOptions } from "./call-options.ts";
@@ -154,7 +155,7 @@ export class ClientCall implements CallCompletion {
 
   #rejectWith(error: Error): void {
     this.#end();
-    this.#resolve(rejection(error));
+    this.#resolve(rejectAtCaller(error));
   }
 
   #end(): void {
@@ -163,18 +164,6 @@ export class ClientCall implements CallCompletion {
       this.#owner.onRoom(this.route);
     }
   }
-}
-
-/**
- * A promise that is rejected when the caller's `await` hangs on it: so the stack of the error leads to the line that
- * made the call. Answers come without any caller on the stack, and noting one at each start would cost every call.
- */
-async function rejection(error: Error): Promise<never> {
-  // One turn of the microtasks until the call's promise follows this one, and one until that is seen.
-  await Promise.resolve();
-  await Promise.resolve();
-  Error.captureStackTrace(error, rejection);
-  throw error;
 }
 
 /** A stream that waits for a node to be opened at. */

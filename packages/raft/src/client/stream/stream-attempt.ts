@@ -1,4 +1,5 @@
 // Hot path: per message of a stream. No closures, no promises.
+import { encodeNothing, messageOf } from "@dt/codec/internal";
 import {
   MessagePump,
   PING_COMMAND,
@@ -9,7 +10,6 @@ import {
   type Stream,
   type StreamConsumer,
 } from "@dt/rpc";
-import { encodeNothing } from "../../transport/wire/status-codec.ts";
 import { HANGING } from "../call/client-call.ts";
 import type { Link } from "../discovery/link.ts";
 import type { StreamMethod } from "./stream-method.ts";
@@ -128,7 +128,7 @@ export class StreamAttempt implements StreamConsumer, CallCompletion {
   }
 
   #onSourceFailed({ id }: Stream, cause: unknown): void {
-    const source = cause instanceof Error ? cause.message : String(cause);
+    const source = messageOf(cause);
     this.connection.streams.cancel(id, cause, source);
   }
 }

@@ -1,3 +1,4 @@
+import { errorCodeOf } from "@dt/codec/internal";
 import type { ConfigEntry } from "../../core/log/log-state.ts";
 import type { NodeId } from "../../core/message.ts";
 import type { EntryBatch } from "../../entry/entry-batch.ts";
@@ -177,7 +178,7 @@ export class LogRepair<R> implements TransportReceiver {
         this.#state = (await log.repair?.(batches)) ?? this.#state;
       } catch (error) {
         // It follows what is before the gap and does not lead to what is behind it: another history, in the end.
-        if (error instanceof Error && "code" in error && error.code === "DT_LOG_GAP") {
+        if (errorCodeOf(error) === "DT_LOG_GAP") {
           results.set(peer, given);
           return false;
         }

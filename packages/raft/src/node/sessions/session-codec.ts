@@ -1,4 +1,5 @@
 import { ByteReader, ByteWriter } from "@dt/codec";
+import { writeBigUint64 } from "@dt/codec/internal";
 import type { Session } from "./session.ts";
 
 /**
@@ -37,8 +38,8 @@ export function encodeSessions(
   writer.u32(sessions.size);
   for (const { id, secret, share, usedMs, answered, results } of sessions.values()) {
     writer.u64(id);
-    writeWord(writer, secret);
-    writeWord(writer, share.owner);
+    writeBigUint64(writer, secret);
+    writeBigUint64(writer, share.owner);
     writer.u64(usedMs);
     writer.u64(answered);
     writer.u32(results.size);
@@ -95,12 +96,6 @@ function readSession(reader: ByteReader): DecodedSession {
     session.results.set(sequence, Buffer.from(reader.buf.subarray(start, reader.pos)));
   }
   return session;
-}
-
-function writeWord(writer: ByteWriter, word: bigint): void {
-  writer.ensure(8);
-  writer.buf.writeBigUInt64BE(word, writer.pos);
-  writer.pos += 8;
 }
 
 function readWord(reader: ByteReader): bigint {

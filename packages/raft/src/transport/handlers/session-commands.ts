@@ -1,4 +1,5 @@
 import { readUint64, type ByteWriter } from "@dt/codec";
+import { writeBigUint64 } from "@dt/codec/internal";
 import { Status, type CommandTable, type Encode, type IncomingRequest } from "@dt/rpc";
 import {
   readSessionPrefix,
@@ -103,9 +104,7 @@ export function decodeSessionKey(body: Buffer, start: number, end: number): Sess
 
 function encodeSessionKey(writer: ByteWriter, { session, secret }: SessionKey): void {
   writer.u64(session);
-  writer.ensure(8);
-  writer.buf.writeBigUInt64BE(secret, writer.pos);
-  writer.pos += 8;
+  writeBigUint64(writer, secret);
 }
 
 function isSessionCommand(command: number): boolean {

@@ -13,10 +13,6 @@ import {
 import type { Configuration } from "../../core/membership/membership.ts";
 import type { MemberRejection } from "../peers/member-rejections.ts";
 
-export function encodeNothing(): void {
-  // A request without a body.
-}
-
 /** Of a request for the status of a node: the groups that it is to tell about, all when there is none. */
 export function encodeGroupIds(writer: ByteWriter, groupIds: ReadonlySet<number>): void {
   for (const groupId of groupIds) {

@@ -1,0 +1,28 @@
+/** The message of a thrown value, which need not be an Error. */
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
+/** The code of an error, such as ENOENT or DT_LOG_GAP; empty if it has none. */
+export function errorCodeOf(error: unknown): string {
+  return error instanceof Error && "code" in error && typeof error.code === "string"
+    ? error.code
+    : "";
+}
+
+/** Wraps a thrown value that is not an Error, and keeps it as the cause. */
+export function asError(error: unknown): Error {
+  return error instanceof Error ? error : new Error(String(error), { cause: error });
+}
+
+/**
+ * Rejects once the caller's `await` is attached, so the error's stack leads to the line that made the call.
+ * Responses arrive without a caller on the stack, and capturing one at the start would slow down every call.
+ */
+export async function rejectAtCaller(error: Error): Promise<never> {
+  // One microtask until the call's promise follows this one, and one until the caller sees that.
+  await Promise.resolve();
+  await Promise.resolve();
+  Error.captureStackTrace(error, rejectAtCaller);
+  throw error;
+}
