@@ -1,4 +1,5 @@
 import type { Readable, Writable } from "node:stream";
+import { settled } from "@dt/codec/internal";
 
 /** What the program reads and writes: the process's own, or that of a test. */
 export interface Terminal {
@@ -19,15 +20,7 @@ export function processTerminal(): Terminal {
 
 /** Resolves when the bytes are handed over, so that large output does not gather in memory. */
 export function print(stream: Writable, text: string | Uint8Array): Promise<void> {
-  return new Promise((resolve, reject) => {
-    stream.write(text, (error) => {
-      if (error) {
-        reject(error);
-      } else {
-        resolve();
-      }
-    });
-  });
+  return settled((done) => stream.write(text, done));
 }
 
 export async function readAll(stream: Readable): Promise<Buffer> {

@@ -3,5 +3,12 @@ export { checkNames, definedFields, OptionChecker } from "./options/option-check
 export * as is from "./options/rules.ts";
 export { checkFields, describeValue, type Rule, type Rules } from "./options/rules.ts";
 export { encodeBytes, encodeNothing, writeBigUint64 } from "./bytes/encoders.ts";
-export { asError, errorCodeOf, messageOf, rejectAtCaller } from "./util/thrown.ts";
+export {
+  asError,
+  errorCodeOf,
+  messageOf,
+  rejectAtCaller,
+  settled,
+  unlessMissing,
+} from "./util/thrown.ts";
 export { ignore, isCount, isRecord } from "./util/values.ts";

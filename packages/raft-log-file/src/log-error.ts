@@ -126,7 +126,7 @@ function describe(fault: LogFault): string {
 const NO_ROOM: readonly string[] = ["ENOSPC", "EDQUOT", "EMFILE", "ENFILE"];
 
 /** True for the errors that mean "no room left": nothing was done, and it may be tried again. */
-export function isOutOfSpace(error: Error): boolean {
+export function isOutOfSpace(error: unknown): boolean {
   return NO_ROOM.includes(errorCodeOf(error));
 }
 

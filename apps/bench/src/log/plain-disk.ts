@@ -1,5 +1,6 @@
 import * as fs from "node:fs";
 import { join } from "node:path";
+import { settled } from "@dt/codec/internal";
 import { LatencyHistogram } from "../harness/histogram.ts";
 
 /** What the disk did in one slice of time. */
@@ -94,14 +95,7 @@ export class PlainDisk {
   }
 
   #writeAndSync(content: Buffer): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const settle = (error: Error | null): void => {
-        if (error === null) {
-          resolve();
-        } else {
-          reject(error);
-        }
-      };
+    return settled((settle) => {
       fs.write(
         this.#descriptor,
         content,

@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
+import { settled } from "@dt/codec/internal";
 import {
   BatchBuilder,
   type EntryBatch,
@@ -144,15 +145,7 @@ async function build(log: FileLog, options: RestartBenchOptions): Promise<number
 function append(log: FileLog, batches: readonly EntryBatch[], sequence: number): Promise<void> {
   const hardState = sequence === 1 ? { term: 1, vote: 1, commitIndex: 0 } : null;
   const write = { io: { term: 1, sequence }, hardState, reset: null, truncateFrom: 0, batches };
-  return new Promise((resolve, reject) => {
-    log.write(write, (error) => {
-      if (error === null) {
-        resolve();
-      } else {
-        reject(error);
-      }
-    });
-  });
+  return settled((done) => log.write(write, done));
 }
 
 interface MeasuredOpen {

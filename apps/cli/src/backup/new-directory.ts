@@ -1,5 +1,6 @@
 import { mkdir, open, readdir, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
+import { settled } from "@dt/codec/internal";
 import type { EntryBatch, LogBase, RaftLog, SnapshotMeta, Write } from "@dt/raft";
 import { DataDirectory, type DataDirectoryOptions } from "@dt/raft-log-file";
 import { keepRestored, type GroupEntry } from "@dt/server";
@@ -101,9 +102,7 @@ async function fill(
 }
 
 function append(log: RaftLog, write: Write): Promise<void> {
-  return new Promise((resolve, reject) => {
-    log.write(write, (error) => (error === null ? resolve() : reject(error)));
-  });
+  return settled((done) => log.write(write, done));
 }
 
 /** Makes the names in a directory durable. */

@@ -1,6 +1,6 @@
 import { join, dirname } from "node:path";
-import { errorCodeOf } from "@dt/codec/internal";
-import type { DataDirectory, FileSystem, StoredFile } from "@dt/raft-log-file";
+import { settled, unlessMissing } from "@dt/codec/internal";
+import type { DataDirectory, FileSystem } from "@dt/raft-log-file";
 import * as z from "zod";
 import { checkGroupEntry } from "../metadata/group-entry.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
@@ -90,20 +90,15 @@ function parse(groupId: number, text: string): GroupRecord | null {
 
 /** A small text file; null when there is none. */
 async function readText(fileSystem: FileSystem, path: string): Promise<string | null> {
-  let file: StoredFile;
-  try {
-    file = await fileSystem.open(path, "read");
-  } catch (error) {
-    if (isMissing(error)) {
-      return null;
-    }
-    throw error;
+  const file = await unlessMissing(() => fileSystem.open(path, "read"));
+  if (file === null) {
+    return null;
   }
   try {
     const bytes = Buffer.alloc(await file.size());
     let at = 0;
     while (at < bytes.length) {
-      const read = await moved((done) => file.read(bytes, at, bytes.length, at, done));
+      const read = await settled<number>((done) => file.read(bytes, at, bytes.length, at, done));
       if (read === 0) {
         break;
       }
@@ -123,9 +118,9 @@ async function writeText(fileSystem: FileSystem, path: string, text: string): Pr
   try {
     const bytes = Buffer.from(text);
     for (let at = 0; at < bytes.length;) {
-      at += await moved((done) => file.write(bytes, at, bytes.length, at, done));
+      at += await settled<number>((done) => file.write(bytes, at, bytes.length, at, done));
     }
-    await moved((done) => file.sync((error) => done(error, 0)));
+    await settled((done) => file.sync(done));
   } finally {
     await file.close();
   }
@@ -135,21 +130,5 @@ async function writeText(fileSystem: FileSystem, path: string, text: string): Pr
 
 /** Nothing happens when it is not there. */
 async function removeText(fileSystem: FileSystem, path: string): Promise<void> {
-  try {
-    await fileSystem.remove(path);
-  } catch (error) {
-    if (!isMissing(error)) {
-      throw error;
-    }
-  }
-}
-
-function isMissing(error: unknown): boolean {
-  return errorCodeOf(error) === "ENOENT";
-}
-
-function moved(start: (done: (error: Error | null, bytes: number) => void) => void) {
-  return new Promise<number>((resolve, reject) => {
-    start((error, bytes) => (error === null ? resolve(bytes) : reject(error)));
-  });
+  await unlessMissing(() => fileSystem.remove(path));
 }

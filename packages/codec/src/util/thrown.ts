@@ -26,3 +26,24 @@ export async function rejectAtCaller(error: Error): Promise<never> {
   Error.captureStackTrace(error, rejectAtCaller);
   throw error;
 }
+
+/** The result of a file operation, or null if it fails with ENOENT. */
+export async function unlessMissing<T>(operation: () => Promise<T>): Promise<T | null> {
+  try {
+    return await operation();
+  } catch (error) {
+    if (errorCodeOf(error) === "ENOENT") {
+      return null;
+    }
+    throw error;
+  }
+}
+
+/** A promise for an operation that reports its outcome to an error-first callback. */
+export function settled<T = void>(
+  start: (done: (error?: Error | null, result?: T) => void) => void,
+): Promise<T> {
+  return new Promise((resolve, reject) => {
+    start((error, result) => (error ? reject(error) : resolve(result as T)));
+  });
+}

@@ -1,6 +1,6 @@
 // Only release a21dfb20 wrote bundles. This folder reads them; FORMAT.md describes the format.
 import { join } from "node:path";
-import { errorCodeOf } from "@dt/codec/internal";
+import { unlessMissing } from "@dt/codec/internal";
 import { noSpace } from "../append/write-failure.ts";
 import { segmentsPath } from "../directory/log-directory.ts";
 import { groupDirectories } from "../directory/stored-groups.ts";
@@ -93,14 +93,10 @@ export async function migrateBundles(
 }
 
 async function removeWithFiles(fileSystem: FileSystem, directory: string): Promise<void> {
-  try {
+  await unlessMissing(async () => {
     for (const name of await fileSystem.list(directory)) {
       await removeIfThere(fileSystem, join(directory, name));
     }
     await fileSystem.removeDirectory(directory);
-  } catch (error) {
-    if (errorCodeOf(error) !== "ENOENT") {
-      throw error;
-    }
-  }
+  });
 }

@@ -1,5 +1,5 @@
 import { crc32, readUint64, writeUint64 } from "@dt/codec";
-import { errorCodeOf } from "@dt/codec/internal";
+import { unlessMissing } from "@dt/codec/internal";
 import type { HeardCommit } from "@dt/raft";
 import { join } from "node:path";
 import { readInto, readSmallFile, removeIfThere, writeFrom } from "../fs/file-io.ts";
@@ -135,21 +135,16 @@ async function createEmpty(fileSystem: FileSystem, groupDirectory: string): Prom
     await (await fileSystem.open(join(groupDirectory, NAME), "create")).close();
     await fileSystem.syncDirectory(groupDirectory);
   } catch (error) {
-    if (!(error instanceof Error && isOutOfSpace(error))) {
+    if (!isOutOfSpace(error)) {
       throw error;
     }
   }
 }
 
 async function openOrCreate(fileSystem: FileSystem, path: string): Promise<StoredFile> {
-  try {
-    return await fileSystem.open(path, "write");
-  } catch (error) {
-    if (errorCodeOf(error) !== "ENOENT") {
-      throw error;
-    }
-    return fileSystem.open(path, "create");
-  }
+  return (
+    (await unlessMissing(() => fileSystem.open(path, "write"))) ?? fileSystem.open(path, "create")
+  );
 }
 
 /** Null if the file is missing. */
@@ -158,13 +153,9 @@ async function read(
   path: string,
   identity: LogIdentity,
 ): Promise<HeardCommit | null> {
-  let file: StoredFile;
-  try {
-    file = await fileSystem.open(path, "write"); // Unlike one for reading, it does not wait until files are free.
-  } catch (error) {
-    if (errorCodeOf(error) !== "ENOENT") {
-      throw error;
-    }
+  // Unlike an open for reading, this does not wait until file descriptors are free.
+  const file = await unlessMissing(() => fileSystem.open(path, "write"));
+  if (file === null) {
     return null;
   }
   try {

@@ -1,5 +1,5 @@
 import { dirname, join } from "node:path";
-import { errorCodeOf } from "@dt/codec/internal";
+import { unlessMissing } from "@dt/codec/internal";
 import type { FileSystem } from "../fs/file-system.ts";
 import { isSegmentName } from "../segment/segment.ts";
 
@@ -68,13 +68,8 @@ export async function listSegments(
 
 /** Makes a directory and its missing parents, each durable in its parent. */
 export async function ensureDirectory(fileSystem: FileSystem, path: string): Promise<void> {
-  let wasMade: boolean;
-  try {
-    wasMade = await fileSystem.makeDirectory(path);
-  } catch (error) {
-    if (errorCodeOf(error) !== "ENOENT") {
-      throw error;
-    }
+  let wasMade = await unlessMissing(() => fileSystem.makeDirectory(path));
+  if (wasMade === null) {
     await ensureDirectory(fileSystem, dirname(path));
     wasMade = await fileSystem.makeDirectory(path);
   }

@@ -44,7 +44,7 @@ export class OwnIdentity {
       // Where files change their inode, a program of format version 1 writes the identity anew, without the number.
       this.#start = isTraceable || this.#current.level > 0 ? { number, ids } : null;
     } catch (error) {
-      if (!(error instanceof Error && isOutOfSpace(error))) {
+      if (!isOutOfSpace(error)) {
         throw error;
       }
     }

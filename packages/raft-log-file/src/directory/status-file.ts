@@ -1,3 +1,4 @@
+import { settled, errorCodeOf } from "@dt/codec/internal";
 import { createWhole, readInto, syncFile, writeFrom } from "../fs/file-io.ts";
 import type { Done, FileSystem, StoredFile } from "../fs/file-system.ts";
 import { checkIdentity, type LogIdentity } from "../format/log-identity.ts";
@@ -11,6 +12,7 @@ import {
 } from "../format/status-slot.ts";
 import { isOutOfFiles, isOutOfSpace, LogError } from "../log-error.ts";
 import { semaphoreOf } from "../fs/semaphore.ts";
+import { statusPath } from "./log-directory.ts";
 
 interface StatusChange {
   readonly change: (status: Status) => Status;
@@ -150,9 +152,7 @@ export class StatusFile {
 
   /** As `update`, as a promise. */
   change(change: StatusChange["change"]): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.update(change, (error) => (error === null ? resolve() : reject(error)));
-    });
+    return settled((done) => this.update(change, done));
   }
 
   /** Waits for the changes in flight. */
@@ -187,4 +187,19 @@ async function readNewest(file: StoredFile, path: string): Promise<StatusSlot> {
     throw new LogError({ code: "DT_LOG_CORRUPT", file: path, offset: 0, index: 0, reason });
   }
   return slot;
+}
+
+/** Null for a status that is missing or damaged: opening the log reports that. */
+export async function readableStatus(
+  fileSystem: FileSystem,
+  groupDirectory: string,
+): Promise<StatusSlot | null> {
+  try {
+    return await readStatus(fileSystem, statusPath(groupDirectory));
+  } catch (error) {
+    if (error instanceof LogError || errorCodeOf(error) === "ENOENT") {
+      return null;
+    }
+    throw error;
+  }
 }

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { errorCodeOf } from "@dt/codec/internal";
+import { errorCodeOf, unlessMissing } from "@dt/codec/internal";
 import type { FileSystem } from "../fs/file-system.ts";
 import { LogError } from "../log-error.ts";
 import { listSegments, segmentsPath, statusPath } from "./log-directory.ts";
@@ -41,12 +41,6 @@ async function hasLog(fileSystem: FileSystem, directory: string): Promise<boolea
     }
   }
   // Without a status: one that was being made, or whose status is lost.
-  try {
-    return (await listSegments(fileSystem, segmentsPath(directory))).segments.length > 0;
-  } catch (error) {
-    if (errorCodeOf(error) === "ENOENT") {
-      return false;
-    }
-    throw error;
-  }
+  const listing = await unlessMissing(() => listSegments(fileSystem, segmentsPath(directory)));
+  return listing !== null && listing.segments.length > 0;
 }

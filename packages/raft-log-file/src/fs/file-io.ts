@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { errorCodeOf } from "@dt/codec/internal";
+import { settled, unlessMissing } from "@dt/codec/internal";
 import type { Done, FileSystem, OpenMode, StoredFile } from "./file-system.ts";
 import { LogError } from "../log-error.ts";
 
@@ -137,7 +137,7 @@ export async function writeSmallFile(
 
 /** All of it; null where there is none. */
 export async function readSmallFile(fileSystem: FileSystem, path: string): Promise<Buffer | null> {
-  try {
+  return unlessMissing(async () => {
     const file = await fileSystem.open(path, "read");
     try {
       const content = Buffer.alloc(await file.size());
@@ -148,12 +148,7 @@ export async function readSmallFile(fileSystem: FileSystem, path: string): Promi
     } finally {
       await file.close();
     }
-  } catch (error) {
-    if (errorCodeOf(error) === "ENOENT") {
-      return null;
-    }
-    throw error;
-  }
+  });
 }
 
 /** Opens a file for the duration of `use`. */
@@ -187,25 +182,7 @@ export async function closeAll(steps: readonly (() => Promise<void>)[]): Promise
 }
 
 export async function removeIfThere(fileSystem: FileSystem, path: string): Promise<void> {
-  try {
-    await fileSystem.remove(path);
-  } catch (error) {
-    if (errorCodeOf(error) !== "ENOENT") {
-      throw error;
-    }
-  }
-}
-
-function settled(start: (done: Done) => void): Promise<void> {
-  return new Promise((resolve, reject) => {
-    start((error) => {
-      if (error === null) {
-        resolve();
-      } else {
-        reject(error);
-      }
-    });
-  });
+  await unlessMissing(() => fileSystem.remove(path));
 }
 
 export function isZero(bytes: Buffer): boolean {

@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
+import { settled } from "@dt/codec/internal";
 import { syncFile, writeFrom } from "./file-io.ts";
 import type { StoredFile } from "./file-system.ts";
 import { nodeFileSystem } from "./node-file-system.ts";
@@ -69,19 +70,9 @@ async function allocate(file: StoredFile, bytes: number): Promise<void> {
 }
 
 function writeAndSync(file: StoredFile, content: Buffer, position: number): Promise<void> {
-  return new Promise((resolve, reject) => {
-    file.write(content, 0, content.length, position, (writeError) => {
-      if (writeError !== null) {
-        reject(writeError);
-        return;
-      }
-      file.sync((error) => {
-        if (error === null) {
-          resolve();
-        } else {
-          reject(error);
-        }
-      });
-    });
+  return settled((done) => {
+    file.write(content, 0, content.length, position, (error) =>
+      error === null ? file.sync(done) : done(error),
+    );
   });
 }

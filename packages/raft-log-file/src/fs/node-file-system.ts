@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import { constants } from "node:fs";
 import { setTimeout } from "node:timers/promises";
-import { errorCodeOf } from "@dt/codec/internal";
+import { errorCodeOf, settled } from "@dt/codec/internal";
 import type { Done, FileSystem, OpenMode, StoredFile, Transferred } from "./file-system.ts";
 import { isOutOfFiles } from "../log-error.ts";
 
@@ -104,32 +104,19 @@ class NodeFile implements StoredFile {
     fs.ftruncate(this.#descriptor, bytes, done);
   }
 
-  size(): Promise<number> {
-    return new Promise((resolve, reject) => {
-      fs.fstat(this.#descriptor, (error, stats) => {
-        if (error === null) {
-          resolve(stats.size);
-        } else {
-          reject(error);
-        }
-      });
-    });
+  async size(): Promise<number> {
+    return (await settled<fs.Stats>((done) => fs.fstat(this.#descriptor, done))).size;
   }
 
-  fileNumber(): Promise<bigint> {
-    return new Promise((resolve, reject) => {
-      fs.fstat(this.#descriptor, { bigint: true }, (error, stats) => {
-        if (error === null) {
-          resolve(stats.ino);
-        } else {
-          reject(error);
-        }
-      });
-    });
+  async fileNumber(): Promise<bigint> {
+    const stats = await settled<fs.BigIntStats>((done) =>
+      fs.fstat(this.#descriptor, { bigint: true }, done),
+    );
+    return stats.ino;
   }
 
   close(): Promise<void> {
-    return settle((done) => fs.close(this.#descriptor, done));
+    return settled((done) => fs.close(this.#descriptor, done));
   }
 }
 
@@ -171,25 +158,5 @@ export async function openDurable(path: string, platform: NodeJS.Platform): Prom
 }
 
 function openDescriptor(path: string, flags: number): Promise<number> {
-  return new Promise((resolve, reject) => {
-    fs.open(path, flags, 0o600, (error, descriptor) => {
-      if (error === null) {
-        resolve(descriptor);
-      } else {
-        reject(error);
-      }
-    });
-  });
-}
-
-function settle(start: (done: (error?: Error | null) => void) => void): Promise<void> {
-  return new Promise((resolve, reject) => {
-    start((error) => {
-      if (error === null || error === undefined) {
-        resolve();
-      } else {
-        reject(error);
-      }
-    });
-  });
+  return settled((done) => fs.open(path, flags, 0o600, done));
 }

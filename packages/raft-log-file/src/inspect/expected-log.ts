@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { errorCodeOf } from "@dt/codec/internal";
+import { unlessMissing } from "@dt/codec/internal";
 import { listSegments, segmentsPath, statusPath } from "../directory/log-directory.ts";
 import { readStatus } from "../directory/status-file.ts";
 import type { FileSystem } from "../fs/file-system.ts";
@@ -93,15 +93,8 @@ export class ExpectedLog {
   }
 }
 
-async function slotOf(fileSystem: FileSystem, directory: string): Promise<StatusSlot | null> {
-  try {
-    return await readStatus(fileSystem, statusPath(directory));
-  } catch (error) {
-    if (errorCodeOf(error) === "ENOENT") {
-      return null;
-    }
-    throw error;
-  }
+function slotOf(fileSystem: FileSystem, directory: string): Promise<StatusSlot | null> {
+  return unlessMissing(() => readStatus(fileSystem, statusPath(directory)));
 }
 
 async function liveSegments(

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { errorCodeOf } from "@dt/codec/internal";
+import { unlessMissing } from "@dt/codec/internal";
 import { adoptCopy, isCopy } from "../directory/adopt-copy.ts";
 import { DataDirectory, type DataDirectoryDeps } from "../directory/data-directory.ts";
 import { type Identity, readIdentity } from "../directory/identity-file.ts";
@@ -60,12 +60,7 @@ export async function openInMemory(path: string, base: FileSystem): Promise<Read
 /** Makes the next open of a log read every entry. It writes the index hints again unless it finds damage. */
 export async function removeHints(fileSystem: FileSystem, groupDirectory: string): Promise<void> {
   const path = segmentsPath(groupDirectory);
-  const listing = await listSegments(fileSystem, path).catch((error: unknown) => {
-    if (errorCodeOf(error) !== "ENOENT") {
-      throw error;
-    }
-    return null;
-  });
+  const listing = await unlessMissing(() => listSegments(fileSystem, path));
   // A hint of the last segment stays: it shows that a later segment was lost.
   for (const name of listing?.segments.slice(0, -1) ?? []) {
     await removeIfThere(fileSystem, hintPath(join(path, name)));

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { errorCodeOf } from "@dt/codec/internal";
+import { unlessMissing } from "@dt/codec/internal";
 import { readBundled } from "../bundles/bundled-file.ts";
 import { DataDirectory } from "../directory/data-directory.ts";
 import { statusPath } from "../directory/log-directory.ts";
@@ -101,14 +101,8 @@ async function repairLog(
 
 /** Null for a group that has none. */
 async function statusOf(fileSystem: FileSystem, groupDirectory: string): Promise<Status | null> {
-  try {
-    return (await readStatus(fileSystem, statusPath(groupDirectory))).status;
-  } catch (error) {
-    if (errorCodeOf(error) === "ENOENT") {
-      return null;
-    }
-    throw error;
-  }
+  const slot = await unlessMissing(() => readStatus(fileSystem, statusPath(groupDirectory)));
+  return slot?.status ?? null;
 }
 
 async function attempt(

@@ -1,10 +1,8 @@
 import { join } from "node:path";
-import { errorCodeOf } from "@dt/codec/internal";
 import { statusPath } from "../directory/log-directory.ts";
-import { readStatus, StatusFile } from "../directory/status-file.ts";
+import { StatusFile, readableStatus } from "../directory/status-file.ts";
 import { readSmallFile, removeIfThere, writeSmallFile } from "../fs/file-io.ts";
 import type { FileSystem } from "../fs/file-system.ts";
-import type { StatusSlot } from "../format/status-slot.ts";
 import { LogError } from "../log-error.ts";
 
 const NAME = "damaged";
@@ -44,7 +42,7 @@ async function setFlag(
   isEndLost: boolean,
   status?: StatusFile,
 ): Promise<void> {
-  const slot = await slotOf(fileSystem, groupDirectory);
+  const slot = await readableStatus(fileSystem, groupDirectory);
   if (slot !== null && slot.status.isEndLost !== isEndLost) {
     const path = statusPath(groupDirectory);
     const file = status ?? (await StatusFile.open(fileSystem, path, slot.identity));
@@ -90,20 +88,8 @@ export async function readMark(
   if (content !== null) {
     return parse(content.toString(), path);
   }
-  const isEndLost = (await slotOf(fileSystem, groupDirectory))?.status.isEndLost === true;
+  const isEndLost = (await readableStatus(fileSystem, groupDirectory))?.status.isEndLost === true;
   return isEndLost ? { file: path, offset: 0, index: 0, isEndLost } : null;
-}
-
-/** Null for a status that is missing or damaged: opening the log reports that. */
-async function slotOf(fileSystem: FileSystem, groupDirectory: string): Promise<StatusSlot | null> {
-  try {
-    return await readStatus(fileSystem, statusPath(groupDirectory));
-  } catch (error) {
-    if (error instanceof LogError || errorCodeOf(error) === "ENOENT") {
-      return null;
-    }
-    throw error;
-  }
 }
 
 /** The mark counts whatever is in it. */

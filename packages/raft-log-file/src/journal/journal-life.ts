@@ -1,11 +1,8 @@
 import { join } from "node:path";
-import { errorCodeOf } from "@dt/codec/internal";
-import { statusPath } from "../directory/log-directory.ts";
-import { readStatus } from "../directory/status-file.ts";
+import { readableStatus } from "../directory/status-file.ts";
 import { groupDirectories } from "../directory/stored-groups.ts";
 import { readSmallFile, removeIfThere, writeSmallFile } from "../fs/file-io.ts";
 import type { FileSystem } from "../fs/file-system.ts";
-import { LogError } from "../log-error.ts";
 
 const NAME = "journal-life";
 /** The same file for the bundles of release a21dfb20. */
@@ -75,14 +72,7 @@ export async function groupsOpenIn(
 
 /** 0 for a group without a readable status: its log reports the error. */
 async function lifeOf(fileSystem: FileSystem, groupDirectory: string): Promise<number> {
-  try {
-    return (await readStatus(fileSystem, statusPath(groupDirectory))).status.journalLife;
-  } catch (error) {
-    if (error instanceof LogError || errorCodeOf(error) === "ENOENT") {
-      return 0;
-    }
-    throw error;
-  }
+  return (await readableStatus(fileSystem, groupDirectory))?.status.journalLife ?? 0;
 }
 
 /** Before the files of the journal: without it they may be gone. */

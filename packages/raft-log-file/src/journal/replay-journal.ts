@@ -1,6 +1,6 @@
 import { crc32 } from "@dt/codec";
 import { basename, join } from "node:path";
-import { errorCodeOf } from "@dt/codec/internal";
+import { unlessMissing } from "@dt/codec/internal";
 import { segmentsPath } from "../directory/log-directory.ts";
 import { readInto, readSmallFile, syncFile, writeFrom, isZero } from "../fs/file-io.ts";
 import type { FileSystem, StoredFile } from "../fs/file-system.ts";
@@ -88,7 +88,7 @@ export async function replayJournal(
   const frames = journals.map((journal, i) => framesOf(journal, journals[i + 1]));
   const copy = (): Promise<Copied> => copyFrames(fileSystem, directory, journals, frames);
   const { copied, ends, lost, skipped } = await copy().catch(async (error: unknown) => {
-    if (!(error instanceof Error && isOutOfSpace(error))) {
+    if (!isOutOfSpace(error)) {
       throw error;
     }
     for (const [i, { path }] of journals.entries()) {
@@ -342,7 +342,7 @@ async function openSegment(
   if (known !== undefined) {
     return known;
   }
-  const file = await openIfThere(fileSystem, path);
+  const file = await unlessMissing(() => fileSystem.open(path, "write"));
   let opened: FoundSegment = "gone";
   if (file !== null) {
     const seed = await seedOf(file, path);
@@ -376,15 +376,4 @@ async function holds(file: StoredFile, { position, length, crc }: Extent): Promi
   const bytes = Buffer.alloc(length);
   const read = await readInto(file, bytes, 0, length, position);
   return read === length && crc32(bytes, 0, length) === crc;
-}
-
-async function openIfThere(fileSystem: FileSystem, path: string): Promise<StoredFile | null> {
-  try {
-    return await fileSystem.open(path, "write");
-  } catch (error) {
-    if (errorCodeOf(error) === "ENOENT") {
-      return null;
-    }
-    throw error;
-  }
 }

@@ -4,7 +4,6 @@ import { hintPath } from "../directory/log-directory.ts";
 import type { StatusFile } from "../directory/status-file.ts";
 import { removeIfThere, withFile } from "../fs/file-io.ts";
 import type { FileSystem } from "../fs/file-system.ts";
-import type { Status } from "../format/status-slot.ts";
 import { LogError } from "../log-error.ts";
 import { FileCache } from "../read/file-cache.ts";
 import { LogReader } from "../read/log-reader.ts";
@@ -159,16 +158,7 @@ export class DamagedLog {
   }
 
   #clearMark(): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const clear = (status: Status): Status => ({ ...status, markIndex: 0, markChain: 0 });
-      this.status.update(clear, (error) => {
-        if (error === null) {
-          resolve();
-        } else {
-          reject(error);
-        }
-      });
-    });
+    return this.status.change((status) => ({ ...status, markIndex: 0, markChain: 0 }));
   }
 
   #nextIndex(site: DamageSite): number {

@@ -1,5 +1,5 @@
 import { dirname } from "node:path";
-import { errorCodeOf } from "@dt/codec/internal";
+import { unlessMissing } from "@dt/codec/internal";
 import { hasHeardCommit } from "../directory/heard-commit-file.ts";
 import {
   type DirectoryListing,
@@ -153,19 +153,12 @@ async function requireNoState(fileSystem: FileSystem, directory: string): Promis
 }
 
 /** Null when there is none: of a new log, or of one whose directory was being made when the process died. */
-export async function openStatus(
+export function openStatus(
   fileSystem: FileSystem,
   path: string,
   identity: LogIdentity,
 ): Promise<StatusFile | null> {
-  try {
-    return await StatusFile.open(fileSystem, path, identity);
-  } catch (error) {
-    if (errorCodeOf(error) !== "ENOENT") {
-      throw error;
-    }
-    return null;
-  }
+  return unlessMissing(() => StatusFile.open(fileSystem, path, identity));
 }
 
 /** What the status of a group, null for none, says is missing at the end of its log. Throws DT_LOG_CORRUPT. */

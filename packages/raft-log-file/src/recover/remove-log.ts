@@ -1,4 +1,4 @@
-import { errorCodeOf } from "@dt/codec/internal";
+import { unlessMissing } from "@dt/codec/internal";
 import { laterEnd, type RemovedEnd } from "@dt/raft";
 import {
   ensureDirectory,
@@ -71,18 +71,14 @@ async function removeUnopened(
   identity: LogIdentity,
 ): Promise<void> {
   const path = segmentsPath(directory);
-  try {
+  await unlessMissing(async () => {
     const listing = await listSegments(fileSystem, path);
     const recovering = { useHints: true, headIndex: 1 };
     const recovered = await recover(fileSystem, path, listing, identity, recovering);
     await lostEnd(fileSystem, directory, null, recovered);
     await removeSegments(fileSystem, path);
     await fileSystem.syncDirectory(path);
-  } catch (error) {
-    if (errorCodeOf(error) !== "ENOENT") {
-      throw error;
-    }
-  }
+  });
 }
 
 /**

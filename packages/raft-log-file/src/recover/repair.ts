@@ -69,7 +69,7 @@ async function unlessFull(written: Promise<void>): Promise<void> {
   try {
     await written;
   } catch (error) {
-    if (!(error instanceof Error && isOutOfSpace(error))) {
+    if (!isOutOfSpace(error)) {
       throw error;
     }
   }
@@ -80,7 +80,7 @@ async function keepTornWithSpace(...tail: Parameters<typeof keepTorn>): Promise<
   try {
     return await keepTorn(...tail);
   } catch (error) {
-    if (!(error instanceof Error && isOutOfSpace(error))) {
+    if (!isOutOfSpace(error)) {
       throw error;
     }
     const [fileSystem, path] = tail;

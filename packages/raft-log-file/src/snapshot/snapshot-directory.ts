@@ -1,5 +1,5 @@
 import { basename, join } from "node:path";
-import { errorCodeOf } from "@dt/codec/internal";
+import { errorCodeOf, unlessMissing } from "@dt/codec/internal";
 import type { SnapshotMeta } from "@dt/raft";
 import { readInto } from "../fs/file-io.ts";
 import type { FileSystem } from "../fs/file-system.ts";
@@ -56,14 +56,7 @@ export async function hasSnapshots(
   fileSystem: FileSystem,
   groupDirectory: string,
 ): Promise<boolean> {
-  try {
-    return (await fileSystem.list(snapshotsPath(groupDirectory))).some((name) => NAME.test(name));
-  } catch (error) {
-    if (errorCodeOf(error) === "ENOENT") {
-      return false;
-    }
-    throw error;
-  }
+  return (await namesIn(fileSystem, snapshotsPath(groupDirectory))).some((name) => NAME.test(name));
 }
 
 /** Throws DT_LOG_FORMAT and DT_LOG_FOREIGN_FILE. Changes nothing. */
@@ -135,14 +128,7 @@ export async function removeUnfinished(fileSystem: FileSystem, path: string): Pr
 }
 
 async function namesIn(fileSystem: FileSystem, path: string): Promise<string[]> {
-  try {
-    return await fileSystem.list(path);
-  } catch (error) {
-    if (errorCodeOf(error) === "ENOENT") {
-      return [];
-    }
-    throw error;
-  }
+  return (await unlessMissing(() => fileSystem.list(path))) ?? [];
 }
 
 /** Null for a snapshot that cannot be used. */

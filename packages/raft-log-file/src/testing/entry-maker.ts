@@ -1,3 +1,4 @@
+import { settled } from "@dt/codec/internal";
 import {
   BatchBuilder,
   type EntryBatch,
@@ -102,15 +103,7 @@ export function recordsOf(batch: EntryBatch): Buffer[] {
 }
 
 export function store(log: RaftLog, write: Write): Promise<void> {
-  return new Promise((resolve, reject) => {
-    log.write(write, (error) => {
-      if (error === null) {
-        resolve();
-      } else {
-        reject(error);
-      }
-    });
-  });
+  return settled((done) => log.write(write, done));
 }
 
 /** The records that a log holds, read in steps; each read is checked by the log itself. */

@@ -1,4 +1,5 @@
 import { createHash, createHmac, pbkdf2 } from "node:crypto";
+import { settled } from "@dt/codec/internal";
 
 /** The calculations of RFC 5802 section 3 with SHA-256 (RFC 7677). */
 
@@ -6,15 +7,7 @@ export const KEY_BYTES = 32;
 
 /** Hi(): takes about a microsecond per iteration, in the thread pool. */
 export function saltPassword(password: string, salt: Buffer, iterations: number): Promise<Buffer> {
-  return new Promise((resolve, reject) => {
-    pbkdf2(password, salt, iterations, KEY_BYTES, "sha256", (error, key) => {
-      if (error === null) {
-        resolve(key);
-      } else {
-        reject(error);
-      }
-    });
-  });
+  return settled((done) => pbkdf2(password, salt, iterations, KEY_BYTES, "sha256", done));
 }
 
 export function clientKeyOf(saltedPassword: Buffer): Buffer {

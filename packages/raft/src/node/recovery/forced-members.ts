@@ -1,3 +1,4 @@
+import { settled } from "@dt/codec/internal";
 import { problemsOfAddresses } from "../../core/membership/config-check.ts";
 import type { ConfigEntry, LogState } from "../../core/log/log-state.ts";
 import {
@@ -107,9 +108,7 @@ export function planForcedMembers(state: LogState, wanted: ForcedMembers): Force
 
 /** Does what was planned, to the log it was planned for, which nobody else has open. Rejects with the log's error. */
 export function forceMembers(log: RaftLog, { write }: ForcedPlan): Promise<void> {
-  return new Promise((resolve, reject) => {
-    log.write(write, (error) => (error === null ? resolve() : reject(error)));
-  });
+  return settled((done) => log.write(write, done));
 }
 
 /** As the node itself would have it when it starts. */

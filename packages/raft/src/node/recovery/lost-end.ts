@@ -1,3 +1,4 @@
+import { settled } from "@dt/codec/internal";
 import type { ConfigEntry, LogState, TermRun } from "../../core/log/log-state.ts";
 import type { NodeId } from "../../core/message.ts";
 import type { EntryBatch } from "../../entry/entry-batch.ts";
@@ -138,13 +139,9 @@ async function readBehind(
 async function append(log: RaftLog, state: LogState, batch: EntryBatch): Promise<LogState> {
   const isNewTerm = batch.term > state.hardState.term;
   const hardState = isNewTerm ? { ...state.hardState, term: batch.term, vote: 0 } : state.hardState;
-  await new Promise<void>((resolve, reject) => {
-    const io = { term: hardState.term, sequence: 0 };
-    const change = { io, hardState: isNewTerm ? hardState : null, reset: null, truncateFrom: 0 };
-    log.write({ ...change, batches: [batch] }, (error) =>
-      error === null ? resolve() : reject(error),
-    );
-  });
+  const io = { term: hardState.term, sequence: 0 };
+  const change = { io, hardState: isNewTerm ? hardState : null, reset: null, truncateFrom: 0 };
+  await settled((done) => log.write({ ...change, batches: [batch] }, done));
   const { term, firstIndex, lastIndex, chain: lastChain } = batch;
   const runs: TermRun[] = state.termRuns.at(-1)?.term === term ? [] : [{ firstIndex, term }];
   const configs: ConfigEntry[] = [...state.configs, ...configsOf(batch)];

@@ -1,3 +1,4 @@
+import { settled } from "@dt/codec/internal";
 import type { ConfigEntry, LogState } from "../../core/log/log-state.ts";
 import { configurationOf } from "../../core/membership/membership.ts";
 import type { NodeId } from "../../core/message.ts";
@@ -130,16 +131,14 @@ async function resetLog(log: RaftLog, before: LogState, meta: SnapshotMeta): Pro
   const isNewTerm = before.hardState.term < term;
   const hardState = isNewTerm ? { term, vote: 0, commitIndex: 0 } : before.hardState;
   const io = { term: hardState.term, sequence: 0 };
-  await new Promise<void>((resolve, reject) => {
-    const write = {
-      io,
-      hardState: isNewTerm ? hardState : null,
-      reset: { index, term, chain },
-      truncateFrom: 0,
-      batches: [],
-    };
-    log.write(write, (error) => (error === null ? resolve() : reject(error)));
-  });
+  const write = {
+    io,
+    hardState: isNewTerm ? hardState : null,
+    reset: { index, term, chain },
+    truncateFrom: 0,
+    batches: [],
+  };
+  await settled((done) => log.write(write, done));
   return {
     ...before,
     hardState,
