@@ -1,3 +1,4 @@
+import { messageOf } from "@dt/codec/internal";
 import type { TreeProblem } from "./tree/tree.ts";
 
 /** What went wrong, with the facts that belong to it. The README lists every code with what to do about it. */
@@ -135,4 +136,9 @@ function lines(head: string, items: readonly string[]): string {
 
 export function usageError(message: string): CliError {
   return new CliError({ code: "DT_CLI_USAGE", message });
+}
+
+/** DT_CLI_FILE for a failed file operation. */
+export function fileError(file: string, cause: unknown): CliError {
+  return new CliError({ code: "DT_CLI_FILE", file, reason: messageOf(cause) }, { cause });
 }

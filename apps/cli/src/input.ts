@@ -1,8 +1,8 @@
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
-import { messageOf } from "@dt/codec/internal";
-import { CliError, usageError } from "./cli-error.ts";
-import { readAll, type Terminal } from "./terminal.ts";
+import { buffer } from "node:stream/consumers";
+import { usageError, fileError } from "./cli-error.ts";
+import type { Terminal } from "./terminal.ts";
 
 const STDIN = "-";
 
@@ -20,22 +20,17 @@ export async function readValue(
   if (file !== undefined) {
     return readInput(terminal, file);
   }
-  return argument === STDIN ? readAll(terminal.stdin) : (argument ?? "");
+  return argument === STDIN ? buffer(terminal.stdin) : (argument ?? "");
 }
 
 /** A file, or the standard input for `-`. */
 export async function readInput(terminal: Terminal, file: string): Promise<Buffer> {
   if (file === STDIN) {
-    return readAll(terminal.stdin);
+    return buffer(terminal.stdin);
   }
   try {
     return await readFile(resolve(terminal.cwd, file));
   } catch (error) {
     throw fileError(file, error);
   }
-}
-
-export function fileError(file: string, error: unknown): CliError {
-  const reason = messageOf(error);
-  return new CliError({ code: "DT_CLI_FILE", file, reason }, { cause: error });
 }

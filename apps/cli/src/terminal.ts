@@ -23,14 +23,6 @@ export function print(stream: Writable, text: string | Uint8Array): Promise<void
   return settled((done) => stream.write(text, done));
 }
 
-export async function readAll(stream: Readable): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of stream) {
-    chunks.push(Buffer.from(chunk as Uint8Array));
-  }
-  return Buffer.concat(chunks);
-}
-
 /** Reads up to the end of the first line, without waiting for more. */
 export async function readLine(stream: Readable): Promise<Buffer> {
   const chunks: Buffer[] = [];

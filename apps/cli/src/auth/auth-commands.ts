@@ -3,11 +3,11 @@ import { makeScramSecret, saslPrep, tokenDigest } from "@dt/rpc";
 import { passwordIn } from "@dt/server";
 import type { Command } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { fileError, readInput } from "../input.ts";
+import { readInput } from "../input.ts";
 import { askSecrets, canAsk } from "../prompt.ts";
 import { print, readLine, type Terminal } from "../terminal.ts";
 import { registerPermissionCommands } from "./permission-commands.ts";
-import { usageError } from "../cli-error.ts";
+import { usageError, fileError } from "../cli-error.ts";
 
 const TOKEN_BYTES = 32;
 /** A line of those files that begins with # is a comment. */

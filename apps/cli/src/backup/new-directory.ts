@@ -1,24 +1,18 @@
 import { mkdir, open, readdir, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
-import { settled } from "@dt/codec/internal";
+import { settled, unlessMissing } from "@dt/codec/internal";
 import type { EntryBatch, LogBase, RaftLog, SnapshotMeta, Write } from "@dt/raft";
 import { DataDirectory, type DataDirectoryOptions } from "@dt/raft-log-file";
 import { keepRestored, type GroupEntry } from "@dt/server";
-import { CliError, usageError } from "../cli-error.ts";
+import { CliError, usageError, fileError } from "../cli-error.ts";
 import { storeSnapshot } from "../snapshot/snapshot-file.ts";
 
 /** Throws DT_CLI_USAGE for a directory that holds something. */
 export async function checkNew(path: string): Promise<void> {
-  const names = await readdir(path).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === "ENOENT") {
-      return [];
-    }
-    throw new CliError(
-      { code: "DT_CLI_FILE", file: path, reason: error.message },
-      { cause: error },
-    );
+  const names = await unlessMissing(() => readdir(path)).catch((cause: unknown) => {
+    throw fileError(path, cause);
   });
-  if (names.length > 0) {
+  if (names !== null && names.length > 0) {
     const message = `${path} is not empty: a backup is restored into a new directory`;
     throw usageError(message);
   }

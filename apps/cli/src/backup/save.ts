@@ -1,7 +1,7 @@
 import { access, open, rename, rm, type FileHandle } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import type { CliContext } from "../cli-context.ts";
-import { CliError } from "../cli-error.ts";
+import { fileError } from "../cli-error.ts";
 import { CallFailure } from "../client/call-failure.ts";
 import { withClient, type ConnectOptions } from "../client/connect.ts";
 import { resolveSecurity } from "../client/security-options.ts";
@@ -39,7 +39,7 @@ export async function saveBackup(
   const path = resolve(terminal.cwd, file);
   const unfinished = `${path}.part`;
   const handle = await openNew(path, unfinished).catch((cause: Error) => {
-    throw new CliError({ code: "DT_CLI_FILE", file, reason: cause.message }, { cause });
+    throw fileError(file, cause);
   });
   try {
     const writer = new BackupWriter(handle, terminal);

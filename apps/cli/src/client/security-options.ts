@@ -11,9 +11,8 @@ import {
 } from "@dt/rpc";
 import { passwordLogin } from "@dt/server";
 import type { Command } from "commander";
-import { fileError } from "../input.ts";
 import type { Terminal } from "../terminal.ts";
-import { usageError } from "../cli-error.ts";
+import { usageError, fileError } from "../cli-error.ts";
 
 /** How a command proves who it is and whom it trusts, as flags give it. */
 export interface SecurityFlags {

@@ -1,8 +1,7 @@
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import type { StoredValues } from "@dt/kv";
-import { CliError } from "../cli-error.ts";
-import { fileError } from "../input.ts";
+import { CliError, fileError } from "../cli-error.ts";
 import { print, type Terminal } from "../terminal.ts";
 import { flattenTree } from "../tree/flatten-tree.ts";
 import { overlay } from "../tree/overlay.ts";

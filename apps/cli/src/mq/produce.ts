@@ -1,17 +1,17 @@
 import { createReadStream } from "node:fs";
 import { resolve } from "node:path";
 import type { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import { messageOf } from "@dt/codec/internal";
 import { asJob, MqClient, MqError, type Message, type Producer, type StoredRun } from "@dt/mq";
 import { InvalidArgumentError } from "commander";
 import type { CliContext } from "../cli-context.ts";
-import { CliError, usageError } from "../cli-error.ts";
+import { CliError, usageError, fileError } from "../cli-error.ts";
 import { withClient, type ConnectOptions } from "../client/connect.ts";
 import { isCallError } from "../failure.ts";
-import { fileError } from "../input.ts";
 import { formatJson } from "../output.ts";
 import { startCount, type Progress } from "../progress.ts";
-import { print, readAll, type Terminal } from "../terminal.ts";
+import { print, type Terminal } from "../terminal.ts";
 
 export const INPUT_FORMATS = ["lines", "json", "whole"] as const;
 
@@ -192,7 +192,7 @@ async function* readMessages(
   const stream: Readable = isInput ? terminal.stdin : createReadStream(resolve(terminal.cwd, file));
   try {
     if (format === "whole") {
-      yield { value: await readAll(stream) };
+      yield { value: await buffer(stream) };
       return;
     }
     let number = 0;

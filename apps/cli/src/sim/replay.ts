@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import { messageOf } from "@dt/codec/internal";
 import { runSeed, type SeedFocus } from "@dt/raft/testing";
 import type { CliContext } from "../cli-context.ts";
-import { CliError } from "../cli-error.ts";
+import { fileError } from "../cli-error.ts";
 import { CliExit } from "../exit-code.ts";
 import { formatJson } from "../output.ts";
 import { print } from "../terminal.ts";
@@ -31,8 +31,7 @@ export async function replaySeed(context: CliContext, options: ReplayOptions): P
   if (trace !== null) {
     const file = resolve(cwd, trace);
     await writeFile(file, lines.map((line) => `${line}\n`).join("")).catch((cause: unknown) => {
-      const reason = messageOf(cause);
-      throw new CliError({ code: "DT_CLI_FILE", file, reason }, { cause });
+      throw fileError(file, cause);
     });
   }
   await print(stdout, text);

@@ -10,7 +10,7 @@ import {
 import type { GroupEntry } from "@dt/server";
 import { describeOmissions, nameGroup, type LeftOut } from "../backup/omissions.ts";
 import type { CliContext } from "../cli-context.ts";
-import { CliError } from "../cli-error.ts";
+import { fileError } from "../cli-error.ts";
 import { findDataDirectory } from "../log/data-directory.ts";
 import { formatJson } from "../output.ts";
 import { type Progress, startProgress } from "../progress.ts";
@@ -46,7 +46,7 @@ export async function saveSnapshot(
   const warning = `writes after index ${meta.index} are missing: this is a copy of a stored snapshot`;
   const path = resolve(terminal.cwd, file);
   const handle = await open(path, "wx", 0o600).catch((cause: Error) => {
-    throw new CliError({ code: "DT_CLI_FILE", file, reason: cause.message }, { cause });
+    throw fileError(file, cause);
   });
   const progress = startProgress(terminal.stderr, "save", found.meta.byteLength);
   try {

@@ -2,7 +2,7 @@ import type { FileSnapshotStore } from "@dt/raft-log-file";
 import { crc32 } from "@dt/codec";
 import { type FileHandle, open } from "node:fs/promises";
 import type { SnapshotMeta } from "@dt/raft";
-import { CliError } from "../cli-error.ts";
+import { CliError, fileError } from "../cli-error.ts";
 
 /**
  * A snapshot in one file: magic, bytes of the head (4), crc of the head (4), the head in JSON, then the
@@ -194,7 +194,7 @@ export class SnapshotFile {
   /** Throws DT_CLI_FILE for a file that is none of these, or is not whole. */
   static async open(path: string): Promise<SnapshotFile> {
     const handle = await open(path, "r").catch((cause: Error) => {
-      throw new CliError({ code: "DT_CLI_FILE", file: path, reason: cause.message }, { cause });
+      throw fileError(path, cause);
     });
     try {
       const first = (await readPart(handle, path, 0)) as SavedSnapshot;

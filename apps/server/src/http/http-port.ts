@@ -103,13 +103,7 @@ export class HttpPort {
 
   /** Rejects with the system's error. */
   async listen({ host, port }: HostPort): Promise<void> {
-    await new Promise<void>((resolve, reject) => {
-      this.#server.once("error", reject);
-      this.#server.listen({ host, port }, () => {
-        this.#server.off("error", reject);
-        resolve();
-      });
-    });
+    await once(this.#server.listen({ host, port }), "listening");
     const { logger } = this.#parts;
     this.#server.on("error", (error) => logger.error({ error }, "the HTTP port failed"));
   }

@@ -39,6 +39,7 @@ import {
 } from "./acl-entry.ts";
 import { nameOf } from "./acl-guard.ts";
 import type { LocalAcl } from "./local-acl.ts";
+import { whenReadable } from "../groups/when-readable.ts";
 
 /** Who is privileged by the configuration of a node, whatever the stored ACL says. */
 export interface AdminPolicy {
@@ -138,9 +139,7 @@ async function carryOut(
   change: RightsChange,
 ): Promise<RightsChanged> {
   // This makes every acknowledged change visible, even right after an election.
-  await new Promise<void>((resolve, reject) => {
-    parts.group.read({ ready: resolve, fail: (error) => reject(asServiceError(error)) });
-  });
+  await whenReadable(parts.group);
   const write = plan(parts, identity, change);
   if (write === null) {
     return { revision: 0 };

@@ -1,8 +1,9 @@
 import { digestPart, KvStateMachine } from "@dt/kv";
-import { asServiceError, type RaftGroup, type RaftServer } from "@dt/raft";
+import type { RaftServer } from "@dt/raft";
 import { addService, type CommandTable } from "@dt/rpc";
 import { REPLICA_COMMANDS } from "../commands.ts";
 import { ReplicasDefinition, type DigestReply, type DigestRequest } from "../gen/replicas.ts";
+import { whenReadable } from "../groups/when-readable.ts";
 
 const NOTHING: DigestReply = { digest: "", isBehind: false };
 
@@ -17,7 +18,7 @@ export function addDigestService(table: CommandTable, raft: Pick<RaftServer, "gr
     }
     const tree = isDirectory ? stateMachine.directory : stateMachine.tree;
     if (tree.revision < revision) {
-      await applied(group);
+      await whenReadable(group, true);
     }
     if (tree.revision < revision) {
       return { digest: "", isBehind: true };
@@ -29,11 +30,4 @@ export function addDigestService(table: CommandTable, raft: Pick<RaftServer, "gr
     return part === null ? NOTHING : { digest: part.digest, isBehind: false };
   };
   addService(table, ReplicasDefinition, { digest }, { commands: REPLICA_COMMANDS });
-}
-
-/** Resolves when this node has applied all that is committed now. */
-function applied(group: RaftGroup<never>): Promise<void> {
-  return new Promise((resolve, reject) => {
-    group.read({ ready: resolve, fail: (error) => reject(asServiceError(error)) }, true);
-  });
 }

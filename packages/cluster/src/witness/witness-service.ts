@@ -9,7 +9,7 @@ import {
   type KvResult,
   type KvStateMachine,
 } from "@dt/kv";
-import { asServiceError, type RaftGroup, type WitnessPlace } from "@dt/raft";
+import type { RaftGroup, WitnessPlace } from "@dt/raft";
 import { addService, ServiceError, Status, type CommandTable } from "@dt/rpc";
 import {
   WitnessesDefinition,
@@ -27,6 +27,7 @@ import {
   WITNESS_COMMANDS,
   witnessKey,
 } from "./witness-entry.ts";
+import { whenReadable } from "../groups/when-readable.ts";
 
 type ConfigGroup = Pick<RaftGroup<KvResult>, "read" | "propose">;
 
@@ -72,13 +73,6 @@ export function addWitnessService(
     return { outcomes: await Promise.all(outcomes) };
   };
   addService(table, WitnessesDefinition, { ask }, { commands: WITNESS_COMMANDS });
-}
-
-/** What was acknowledged before is there then. */
-function whenReadable(group: ConfigGroup): Promise<void> {
-  return new Promise((resolve, reject) => {
-    group.read({ ready: resolve, fail: (error) => reject(asServiceError(error)) });
-  });
 }
 
 /** Resolves with whether the record replaced the one with this version. */

@@ -1,5 +1,6 @@
 // Hot path: per record. Bench: bench/crc32.bench.ts.
 import { nativeChecksums } from "./native-checksums.ts";
+import { slicingTables } from "./slicing-tables.ts";
 
 /** From this many bytes on, native code pays for the call and for the view that it needs. */
 const NATIVE_MIN_BYTES = 384;
@@ -7,7 +8,7 @@ const NATIVE_MIN_BYTES = 384;
 const native = nativeChecksums.crc32;
 
 const POLYNOMIAL = 0xedb8_8320;
-const [T0, T1, T2, T3, T4, T5, T6, T7, T8, T9, T10, T11, T12, T13, T14, T15] = slicingTables();
+const [T0, T1, T2, T3, T4, T5, T6, T7, T8, T9, T10, T11, T12, T13, T14, T15] = separateTables();
 
 /**
  * CRC-32 as zlib, gzip and Ethernet define it, over buf[start, end), as an unsigned number. To go
@@ -61,23 +62,7 @@ export function crc32(buf: Buffer, start: number, end: number, seed: number = 0)
 type T = Int32Array;
 type Sixteen = [T, T, T, T, T, T, T, T, T, T, T, T, T, T, T, T];
 
-/**
- * Table n advances a byte through n further zero bytes, so that sixteen bytes need no carry between
- * them.
- */
-function slicingTables(): Sixteen {
-  const first = new Int32Array(256);
-  for (let byte = 0; byte < 256; byte++) {
-    let crc = byte;
-    for (let bit = 0; bit < 8; bit++) {
-      crc = (crc & 1) === 0 ? crc >>> 1 : (crc >>> 1) ^ POLYNOMIAL;
-    }
-    first[byte] = crc;
-  }
-  const tables = [first];
-  for (let last = first; tables.length < 16;) {
-    last = last.map((crc) => (crc >>> 8) ^ first[crc & 255]!);
-    tables.push(last);
-  }
-  return tables as Sixteen;
+function separateTables(): Sixteen {
+  const all = slicingTables(POLYNOMIAL);
+  return Array.from({ length: 16 }, (_, n) => all.slice(n * 256, (n + 1) * 256)) as Sixteen;
 }

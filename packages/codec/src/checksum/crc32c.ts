@@ -1,9 +1,10 @@
 // Hot path: per batch of messages. Bench: bench/crc32.bench.ts.
 
 import { nativeChecksums } from "./native-checksums.ts";
+import { slicingTables } from "./slicing-tables.ts";
 
 const POLYNOMIAL = 0x82f6_3b78;
-const T = tables();
+const T = slicingTables(POLYNOMIAL);
 /** From this many bytes on, native code pays for the call and for the view that it needs. */
 const NATIVE_MIN_BYTES = 512;
 const native = nativeChecksums.crc32c;
@@ -42,21 +43,4 @@ export function crc32cByTables(buf: Buffer, start: number, end: number): number 
     crc = (T[(crc ^ (buf[pos] as number)) & 255] as number) ^ (crc >>> 8);
   }
   return ~crc >>> 0;
-}
-
-/** Sixteen tables in one; number n advances a byte through n further zero bytes, so that sixteen need no carry. */
-function tables(): Int32Array {
-  const all = new Int32Array(16 * 256);
-  for (let byte = 0; byte < 256; byte++) {
-    let crc = byte;
-    for (let bit = 0; bit < 8; bit++) {
-      crc = (crc & 1) === 0 ? crc >>> 1 : (crc >>> 1) ^ POLYNOMIAL;
-    }
-    all[byte] = crc;
-  }
-  for (let at = 256; at < all.length; at++) {
-    const before = all[at - 256] as number;
-    all[at] = (all[before & 255] as number) ^ (before >>> 8);
-  }
-  return all;
 }

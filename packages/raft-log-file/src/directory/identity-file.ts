@@ -1,8 +1,7 @@
 import { crc32 } from "@dt/codec";
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
-import { errorCodeOf } from "@dt/codec/internal";
-import { readInto, removeIfThere, syncFile, writeFrom } from "../fs/file-io.ts";
+import { readInto, removeIfThere, syncFile, writeFrom, openToRead } from "../fs/file-io.ts";
 import type { FileSystem, StoredFile } from "../fs/file-system.ts";
 import { LogError } from "../log-error.ts";
 import { checkVersion, STORE_ID_BYTES } from "../format/log-identity.ts";
@@ -79,14 +78,9 @@ export async function readStoredIdentity(
   directory: string,
 ): Promise<StoredIdentity | null> {
   const path = join(directory, NAME);
-  let file: StoredFile;
-  try {
-    file = await fileSystem.open(path, "read");
-  } catch (error) {
-    if (errorCodeOf(error) === "ENOENT") {
-      return null;
-    }
-    throw new LogError({ code: "DT_LOG_IO", file: path, operation: "open" }, { cause: error });
+  const file = await openToRead(fileSystem, path);
+  if (file === null) {
+    return null;
   }
   try {
     const bytes = Buffer.alloc(FILE_BYTES);

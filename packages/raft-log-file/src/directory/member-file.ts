@@ -1,8 +1,7 @@
 import { crc32 } from "@dt/codec";
 import { join } from "node:path";
-import { errorCodeOf } from "@dt/codec/internal";
-import { createWhole, readInto } from "../fs/file-io.ts";
-import type { FileSystem, StoredFile } from "../fs/file-system.ts";
+import { createWhole, readInto, openToRead } from "../fs/file-io.ts";
+import type { FileSystem } from "../fs/file-system.ts";
 import { checkVersion } from "../format/log-identity.ts";
 import { LogError } from "../log-error.ts";
 
@@ -84,14 +83,9 @@ async function read(
   path: string,
   kind: MemberFileKind,
 ): Promise<Map<number, string>> {
-  let file: StoredFile;
-  try {
-    file = await fileSystem.open(path, "read");
-  } catch (error) {
-    if (errorCodeOf(error) === "ENOENT") {
-      return new Map();
-    }
-    throw new LogError({ code: "DT_LOG_IO", file: path, operation: "open" }, { cause: error });
+  const file = await openToRead(fileSystem, path);
+  if (file === null) {
+    return new Map();
   }
   try {
     const bytes = Buffer.alloc(await file.size());

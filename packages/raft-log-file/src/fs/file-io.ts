@@ -190,3 +190,10 @@ export function isZero(bytes: Buffer): boolean {
     bytes.length === 0 || (bytes[0] === 0 && bytes.compare(bytes, 0, bytes.length - 1, 1) === 0)
   );
 }
+
+/** Opens a file for reading; null if it is missing. Throws DT_LOG_IO. */
+export function openToRead(fileSystem: FileSystem, path: string): Promise<StoredFile | null> {
+  return unlessMissing(() => fileSystem.open(path, "read")).catch((cause: unknown) => {
+    throw new LogError({ code: "DT_LOG_IO", file: path, operation: "open" }, { cause });
+  });
+}

@@ -1,7 +1,7 @@
 import { chmod, mkdir, rename, stat, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import type { KvClient } from "@dt/kv";
-import { CliError } from "../../cli-error.ts";
+import { CliError, fileError } from "../../cli-error.ts";
 import type { CliContext } from "../../cli-context.ts";
 import { withTreeToRead, type ConnectOptions } from "../../client/connect.ts";
 import { formatJson, type OutputFormat } from "../../output.ts";
@@ -13,7 +13,6 @@ import { countLeaves, type Tree, type TreeProblem } from "../../tree/tree.ts";
 import { writeTree, type TreeFormat } from "../../tree/write-tree.ts";
 import { listPages } from "../list-pages.ts";
 import { trimKey } from "../trim-key.ts";
-import { fileError } from "../../input.ts";
 
 interface ExportOptions extends ConnectOptions {
   readonly prefix: string;
