@@ -1,8 +1,8 @@
-import { mkdir, open, readdir, rename, rm } from "node:fs/promises";
+import { mkdir, readdir, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { settled, unlessMissing } from "@dt/codec/internal";
 import type { EntryBatch, LogBase, RaftLog, SnapshotMeta, Write } from "@dt/raft";
-import { DataDirectory, type DataDirectoryOptions } from "@dt/raft-log-file";
+import { DataDirectory, nodeFileSystem, type DataDirectoryOptions } from "@dt/raft-log-file";
 import { keepRestored, type GroupEntry } from "@dt/server";
 import { CliError, usageError, fileError } from "../cli-error.ts";
 import { storeSnapshot } from "../snapshot/snapshot-file.ts";
@@ -59,7 +59,7 @@ export async function makeDataDirectory(
       const reason = `${cause.message}; if it is a mount point, name a directory in it`;
       throw new CliError({ code: "DT_CLI_FILE", file: path, reason }, { cause });
     });
-    await syncDirectory(dirname(path));
+    await nodeFileSystem.syncDirectory(dirname(path));
   } finally {
     await rm(temporary, { recursive: true, force: true });
   }
@@ -97,14 +97,4 @@ async function fill(
 
 function append(log: RaftLog, write: Write): Promise<void> {
   return settled((done) => log.write(write, done));
-}
-
-/** Makes the names in a directory durable. */
-export async function syncDirectory(path: string): Promise<void> {
-  const handle = await open(path, "r");
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
 }

@@ -1,5 +1,6 @@
 import { access, open, rename, rm, type FileHandle } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
+import { nodeFileSystem } from "@dt/raft-log-file";
 import type { CliContext } from "../cli-context.ts";
 import { fileError } from "../cli-error.ts";
 import { CallFailure } from "../client/call-failure.ts";
@@ -12,7 +13,6 @@ import { formatJson } from "../output.ts";
 import { SnapshotFile } from "../snapshot/snapshot-file.ts";
 import { print } from "../terminal.ts";
 import { BackupWriter, type SavedCluster } from "./backup-writer.ts";
-import { syncDirectory } from "./new-directory.ts";
 import { byTopic, describeOmissions, messagesOf, type LeftOutMessages } from "./omissions.ts";
 import { saveRunning } from "./running-cluster.ts";
 import { isTransient } from "./source-node.ts";
@@ -46,7 +46,7 @@ export async function saveBackup(
     const saved = await writeGroups(context, writer, options);
     await writer.end();
     await rename(unfinished, path);
-    await syncDirectory(dirname(path));
+    await nodeFileSystem.syncDirectory(dirname(path));
     const messages = await findLeftOutMessages(path, saved);
     await print(
       terminal.stdout,

@@ -1,4 +1,4 @@
-import type { KvClient, KvEntry, KvKey, ListOptions } from "@dt/kv";
+import type { KvEntry, KvKey, ListOptions, KvPage } from "@dt/kv";
 import { nodeJson } from "@dt/server";
 import { CliError } from "../cli-error.ts";
 import type { CliContext } from "../cli-context.ts";
@@ -29,7 +29,7 @@ export async function listKeys(
     const keys = await withTreeToRead(
       context,
       options,
-      (tree) => collectKeys(tree, directory, request),
+      (tree) => listAll((page) => tree.listKeys(directory, page), request),
       { isLong: true },
     );
     count = keys.length;
@@ -38,7 +38,7 @@ export async function listKeys(
     const entries = await withTreeToRead(
       context,
       options,
-      (tree) => collectEntries(tree, directory, request),
+      (tree) => listAll((page) => tree.list(directory, page), request),
       { isLong: true },
     );
     const text =
@@ -53,25 +53,12 @@ export async function listKeys(
   }
 }
 
-async function collectKeys(
-  tree: KvClient,
-  directory: string,
+async function listAll<T extends KvKey | KvEntry>(
+  read: (page: ListOptions) => Promise<KvPage<T>>,
   request: ListOptions,
-): Promise<KvKey[]> {
-  const keys: KvKey[] = [];
-  for await (const page of listPages((options) => tree.listKeys(directory, options), request)) {
-    keys.push(...page.entries);
-  }
-  return keys;
-}
-
-async function collectEntries(
-  tree: KvClient,
-  directory: string,
-  request: ListOptions,
-): Promise<KvEntry[]> {
-  const entries: KvEntry[] = [];
-  for await (const page of listPages((options) => tree.list(directory, options), request)) {
+): Promise<T[]> {
+  const entries: T[] = [];
+  for await (const page of listPages(read, request)) {
     entries.push(...page.entries);
   }
   return entries;

@@ -1,6 +1,6 @@
 import { crc32 } from "@dt/codec";
 import { join } from "node:path";
-import { createWhole, readInto, openToRead } from "../fs/file-io.ts";
+import { createWhole, openToRead, readToEnd } from "../fs/file-io.ts";
 import type { FileSystem } from "../fs/file-system.ts";
 import { checkVersion } from "../format/log-identity.ts";
 import { LogError } from "../log-error.ts";
@@ -88,9 +88,7 @@ async function read(
     return new Map();
   }
   try {
-    const bytes = Buffer.alloc(await file.size());
-    const length = await readInto(file, bytes, 0, bytes.length, 0);
-    return decode(bytes.subarray(0, length), path, kind);
+    return decode(await readToEnd(file), path, kind);
   } finally {
     await file.close();
   }

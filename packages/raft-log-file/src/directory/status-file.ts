@@ -1,5 +1,5 @@
 import { settled, errorCodeOf } from "@dt/codec/internal";
-import { createWhole, readInto, syncFile, writeFrom } from "../fs/file-io.ts";
+import { createWhole, readInto, syncFile, writeFrom, withFile } from "../fs/file-io.ts";
 import type { Done, FileSystem, StoredFile } from "../fs/file-system.ts";
 import { checkIdentity, type LogIdentity } from "../format/log-identity.ts";
 import {
@@ -162,13 +162,8 @@ export class StatusFile {
 }
 
 /** The status in a file that is only looked at. Throws the system's error when there is none. */
-export async function readStatus(fileSystem: FileSystem, path: string): Promise<StatusSlot> {
-  const file = await fileSystem.open(path, "read");
-  try {
-    return await readNewest(file, path);
-  } finally {
-    await file.close();
-  }
+export function readStatus(fileSystem: FileSystem, path: string): Promise<StatusSlot> {
+  return withFile(fileSystem, path, (file) => readNewest(file, path));
 }
 
 function asError(error: unknown): Error {

@@ -86,6 +86,12 @@ export function readInto(
   });
 }
 
+/** The whole content of a small file. */
+export async function readToEnd(file: StoredFile): Promise<Buffer> {
+  const bytes = Buffer.alloc(await file.size());
+  return bytes.subarray(0, await readInto(file, bytes, 0, bytes.length, 0));
+}
+
 export function writeFrom(
   file: StoredFile,
   from: Buffer,

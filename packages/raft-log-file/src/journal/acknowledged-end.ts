@@ -36,7 +36,7 @@ export async function keepAcknowledgedEnd(
   try {
     const last = await lastSegment(fileSystem, groupDirectory, file.status.headIndex);
     if (last?.seed === seed && file.status.markIndex < lastIndex) {
-      await updated(file, lastIndex, lastChain);
+      await file.change((status) => ({ ...status, markIndex: lastIndex, markChain: lastChain }));
     }
     return last !== null;
   } finally {
@@ -63,13 +63,4 @@ async function lastSegment(
     throw error;
   }
   return resolve(all, headIndex).live.at(-1) ?? null;
-}
-
-function updated(file: StatusFile, markIndex: number, markChain: number): Promise<void> {
-  return new Promise((done, refused) => {
-    file.update(
-      (status) => ({ ...status, markIndex, markChain }),
-      (error) => (error === null ? done() : refused(error)),
-    );
-  });
 }

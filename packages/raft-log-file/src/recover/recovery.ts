@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { type DirectoryListing, hintPath } from "../directory/log-directory.ts";
-import { readInto, withFile } from "../fs/file-io.ts";
+import { readInto, withFile, readToEnd } from "../fs/file-io.ts";
 import type { FileSystem } from "../fs/file-system.ts";
 import { decodeHint, type IndexHint } from "../format/index-hint.ts";
 import { checkIdentity, type LogIdentity } from "../format/log-identity.ts";
@@ -137,11 +137,7 @@ export async function hadSuccessor(fileSystem: FileSystem, segment: Segment): Pr
 /** Null for one that is missing, wrong, or cannot be read: the records tell the same. */
 async function readHint(fileSystem: FileSystem, segment: Segment): Promise<IndexHint | null> {
   try {
-    return await withFile(fileSystem, hintPath(segment.path), async (file) => {
-      const bytes = Buffer.alloc(await file.size());
-      const read = await readInto(file, bytes, 0, bytes.length, 0);
-      return decodeHint(bytes.subarray(0, read), segment.seed);
-    });
+    return decodeHint(await withFile(fileSystem, hintPath(segment.path), readToEnd), segment.seed);
   } catch {
     return null;
   }

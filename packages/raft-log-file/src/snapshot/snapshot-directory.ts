@@ -1,11 +1,11 @@
 import { basename, join } from "node:path";
 import { errorCodeOf, unlessMissing } from "@dt/codec/internal";
 import type { SnapshotMeta } from "@dt/raft";
-import { readInto } from "../fs/file-io.ts";
-import type { FileSystem } from "../fs/file-system.ts";
 import { checkIdentity, type LogIdentity } from "../format/log-identity.ts";
 import { blockSeed, dataFileBytes } from "../format/snapshot-block.ts";
 import { decodeSnapshotMeta } from "../format/snapshot-meta.ts";
+import { withFile, readToEnd } from "../fs/file-io.ts";
+import type { FileSystem, StoredFile } from "../fs/file-system.ts";
 
 /** A finished snapshot, `<snapshot>/<index, 20 digits>-<generation>/`. */
 export interface StoredSnapshot {
@@ -149,35 +149,21 @@ async function readStored(
 }
 
 /** Null when there is none. */
-async function readWhole(fileSystem: FileSystem, path: string): Promise<Buffer | null> {
-  const file = await openIfThere(fileSystem, path);
-  if (file === null) {
-    return null;
-  }
-  try {
-    const bytes = Buffer.alloc(await file.size());
-    const read = await readInto(file, bytes, 0, bytes.length, 0);
-    return bytes.subarray(0, read);
-  } finally {
-    await file.close();
-  }
+function readWhole(fileSystem: FileSystem, path: string): Promise<Buffer | null> {
+  return ifThere(fileSystem, path, readToEnd);
 }
 
-async function sizeOf(fileSystem: FileSystem, path: string): Promise<number | null> {
-  const file = await openIfThere(fileSystem, path);
-  if (file === null) {
-    return null;
-  }
-  try {
-    return await file.size();
-  } finally {
-    await file.close();
-  }
+function sizeOf(fileSystem: FileSystem, path: string): Promise<number | null> {
+  return ifThere(fileSystem, path, (file) => file.size());
 }
 
-async function openIfThere(fileSystem: FileSystem, path: string) {
+async function ifThere<T>(
+  fileSystem: FileSystem,
+  path: string,
+  use: (file: StoredFile) => Promise<T>,
+): Promise<T | null> {
   try {
-    return await fileSystem.open(path, "read");
+    return await withFile(fileSystem, path, use);
   } catch (error) {
     if (errorCodeOf(error) === "ENOENT" || errorCodeOf(error) === "ENOTDIR") {
       return null;
