@@ -1,11 +1,67 @@
 import { basename, extname } from "node:path";
 import { decodeText } from "./decode-text.ts";
 import { overlay } from "./overlay.ts";
-import { readEnv, readProperties } from "./read-flat.ts";
-import { readJson } from "./read-json.ts";
 import type { Reading } from "./reading.ts";
 import { readYaml } from "./read-yaml.ts";
-import type { Tree, TreeMap } from "./tree.ts";
+import type { Tree, TreeMap, MapKey, TreeProblem, Scalar } from "./tree.ts";
+import { messageOf } from "@dt/codec/internal";
+import stripJsonComments from "strip-json-comments";
+import { fromJsonKey, fromJsonTag } from "./json-tags.ts";
+import { typedNumber } from "./scalar-text.ts";
+import { parseLines } from "dot-properties";
+import { parseEnvLines } from "./env-lines.ts";
+import { keyOfText } from "./key-segment.ts";
+import { leafOf } from "./leaf-text.ts";
+
+const LINE_BREAK = /\r\n?/gu;
+
+/** Reads `.properties` as Java does; of a key that is given twice the last one counts. */
+function readProperties(text: string, reading: Reading): TreeMap {
+  const pairs = parseLines(text.replace(LINE_BREAK, "\n")).flatMap((line): [string, string][] => {
+    // A comment is a string.
+    const [name = "", value = ""] = typeof line === "string" ? [] : line;
+    return typeof line === "string" ? [] : [[name, value]];
+  });
+  return treeOfPairs(pairs, reading);
+}
+
+/** Reads `.env` as a shell does, without expanding variables; of a name that is given twice the last one counts. */
+function readEnv(text: string, reading: Reading): TreeMap {
+  return treeOfPairs(parseEnvLines(text, reading.problems), reading);
+}
+
+/** These formats have texts alone: each is stored with its characters, as `dt kv put` does. */
+function treeOfPairs(pairs: readonly (readonly [string, string])[], reading: Reading): TreeMap {
+  const root = new Map<Scalar, Tree>();
+  for (const [name, text] of new Map(pairs)) {
+    const { keySeparator } = reading;
+    const path = keySeparator === null ? [name] : name.split(keySeparator);
+    if (!insert(root, path.map(keyOfText), leafOf(Buffer.from(text)))) {
+      const message = "a key is both a value and the beginning of another key";
+      reading.problems.push({ path: name, message });
+    }
+  }
+  return root;
+}
+
+/** False when a value stands where a map is needed, or the other way round. */
+function insert(root: Map<Scalar, Tree>, path: readonly Scalar[], value: Tree): boolean {
+  let map = root;
+  for (const segment of path.slice(0, -1)) {
+    const next = map.get(segment) ?? new Map<Scalar, Tree>();
+    if (!(next instanceof Map)) {
+      return false;
+    }
+    map.set(segment, next);
+    map = next;
+  }
+  const last = path.at(-1) ?? "";
+  if (map.has(last)) {
+    return false;
+  }
+  map.set(last, value);
+  return true;
+}
 
 export const SOURCE_FORMATS = ["yaml", "json", "properties", "env"] as const;
 export type SourceFormat = (typeof SOURCE_FORMATS)[number];
@@ -74,4 +130,53 @@ function join(documents: readonly Tree[], reading: Reading): Tree | undefined {
     );
   }
   return tree;
+}
+
+/**
+ * Reads JSON, also with comments and commas after the last item. Of a key that is given twice the last one counts. A
+ * key that reads as a number, true, false or null counts as that value, which is the same text in JSON and in the store.
+ */
+function readJson(text: string, problems: TreeProblem[]): Tree | undefined {
+  try {
+    return parse(text);
+  } catch (error) {
+    const message = messageOf(error);
+    problems.push({ path: "", message: `not JSON: ${message}` });
+    return null;
+  }
+}
+
+/** Undefined for a file of comments alone. */
+function parse(text: string): Tree | undefined {
+  try {
+    return JSON.parse(text, revive) as Tree;
+  } catch (error) {
+    // Blanks take the place of what is left out, so that a position in a message is one of the file.
+    const plain = stripJsonComments(text, { trailingCommas: true });
+    if (plain === text) {
+      throw error;
+    }
+    return plain.trim() === "" ? undefined : (JSON.parse(plain, revive) as Tree);
+  }
+}
+
+/** Makes maps of objects, and keeps the characters of numbers. */
+function revive(_key: string, value: unknown, context: { readonly source?: string } = {}): Tree {
+  if (typeof value === "number") {
+    return typedNumber(context.source ?? String(value));
+  }
+  if (
+    typeof value === "object" &&
+    value !== null &&
+    !Array.isArray(value) &&
+    !(value instanceof Map) &&
+    !Buffer.isBuffer(value)
+  ) {
+    const entries = Object.entries(value) as [string, Tree][];
+    return (
+      fromJsonTag(entries) ??
+      new Map(entries.map(([name, child]): [MapKey, Tree] => [fromJsonKey(name), child]))
+    );
+  }
+  return value as Tree;
 }

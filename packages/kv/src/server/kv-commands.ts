@@ -33,19 +33,24 @@ import { Rejection } from "../rejection.ts";
 import { checkKey, keyStart, readKey } from "../store/byte-key.ts";
 import type { KeyRules } from "../store/key-rules.ts";
 import type { Tree } from "../store/tree.ts";
-import { addWatchCommand } from "../watch/watch-commands.ts";
 import { ACCESS, guarded, type Access } from "./access.ts";
 import type { GroupHandle } from "./group-handle.ts";
 import { withSpaceCheck } from "./disk-space.ts";
 import { joinedPutsHandler } from "./joined-puts.ts";
 import { leaseHandler } from "./lease-commands.ts";
-import { resolveKvServerOptions, type KvServerOptions } from "./options.ts";
+import {
+  resolveKvServerOptions,
+  type KvServerOptions,
+  type ResolvedKvServerOptions,
+} from "./options.ts";
 import { WriteProposal } from "./proposals.ts";
 import { WaitingBatchGet, WaitingGet, WaitingList, WaitingSearch } from "./reads.ts";
 import { allowsRange, rangeHandler } from "./range-reads.ts";
 import { rejectRequest } from "./reject.ts";
 import { checker } from "../errors.ts";
 import { KvStateMachine } from "../state-machine.ts";
+import { ServedWatches } from "../watch/served-watches.ts";
+import { hubOf } from "../watch/watch-hub.ts";
 
 /** The group that each state machine serves. */
 const groups = new WeakMap<KvStateMachine, GroupHandle>();
@@ -252,4 +257,30 @@ const allowsAll: Access = (guard, request) => guard.allows(request, "write", "",
 
 function checkBatchPut(body: Buffer, start: number, end: number): Rejection | 0 {
   return new BatchPutWalk(body, start, end).check();
+}
+
+/** Adds the command that opens a stream of watches on `tree`. */
+function addWatchCommand(
+  table: CommandTable,
+  command: number,
+  group: GroupHandle,
+  tree: Tree,
+  { guard, maxWatches }: ResolvedKvServerOptions,
+): void {
+  const hub = hubOf(tree);
+  hub.group = group;
+  const parts = { hub, group, tree, guard, maxWatches };
+  table.on(command, (request) => {
+    let served: ServedWatches | null = null;
+    const { streams, streamWindow } = request.connection;
+    const accepted = streams.accept(request, streamWindow, {
+      onMessage: (body, start, end) => served?.onMessage(body, start, end),
+      onWritable: () => served?.onWritable(),
+      onEnd: () => served?.end(),
+      onAbort: () => served?.close(),
+    });
+    if (accepted !== null) {
+      served = new ServedWatches(parts, request, accepted);
+    }
+  });
 }
