@@ -1,11 +1,5 @@
 import { Backoff } from "./connection/backoff.ts";
-import { argumentError } from "./outgoing/call-arguments.ts";
-import {
-  PromiseCall,
-  type CallCompletion,
-  type Decode,
-  type Encode,
-} from "./outgoing/call-completion.ts";
+import type { CallCompletion, Encode } from "./outgoing/call-completion.ts";
 import { checkDeps } from "./util/check-deps.ts";
 import {
   ConnectWaiters,
@@ -35,7 +29,6 @@ import {
   type ResolvedClientOptions,
 } from "./options.ts";
 import { Status } from "./wire/status.ts";
-import { requestBytes } from "./service/request-bytes.ts";
 import { clientContext, type ClientTls } from "./tls/tls-options.ts";
 import { CompletionRunner } from "./outgoing/completion-runner.ts";
 import type { Socket } from "node:net";
@@ -43,10 +36,11 @@ import type { SecureContext } from "node:tls";
 import { is } from "@dt/codec/internal";
 import type { Callback } from "./util/callback.ts";
 import type { CallParent } from "./outgoing/call-parent.ts";
-import type { CloseOptions, RequestOptions } from "./api.ts";
+import type { CloseOptions } from "./api.ts";
 import type { Interceptor } from "./interceptor/interceptor.ts";
 import type { PeerInfo } from "./handshake/peer.ts";
 import type * as api from "./api.ts";
+import { Caller } from "./service/caller.ts";
 
 export interface ClientDeps {
   readonly logger?: Logger;
@@ -64,7 +58,7 @@ export interface ClientDeps {
  * Keeps one connection to one address, and connects again whenever it is lost, until `close`.
  * Handlers registered on `commands` and `groups` serve what the other side sends.
  */
-export class RpcClient {
+export class RpcClient extends Caller {
   readonly commands: api.CommandTable = new CommandTable();
   readonly groups: GroupDispatcher = new GroupDispatcher();
   readonly counters: Counters;
@@ -99,6 +93,7 @@ export class RpcClient {
   #closing: Promise<void> | null = null;
 
   constructor(options: ClientOptions, deps: ClientDeps = {}) {
+    super();
     this.#options = resolveClientOptions(options);
     checkDeps(deps, { random: CALLBACK, counters: is.nullable(is.object) });
     this.counters = deps.counters ?? new Counters();
@@ -196,38 +191,6 @@ export class RpcClient {
     }
     checker.reject(problems);
     this.#secureContext = context;
-  }
-
-  /**
-   * As `Connection.call`; rejects with DT_RPC_NOT_CONNECTED while there is no connection, and with DT_RPC_CLOSED after
-   * `close`.
-   */
-  call<A, T>(
-    command: number,
-    groupId: number,
-    timeoutMs: number,
-    encode: Encode<A>,
-    argument: A,
-    decode: Decode<T>,
-    parent: CallParent | null = null,
-  ): Promise<T> {
-    if (typeof decode !== "function") {
-      return Promise.reject(argumentError("decode", decode, "function"));
-    }
-    const completion = new PromiseCall(decode);
-    this.start(command, groupId, timeoutMs, encode, argument, completion, parent);
-    return completion.promise;
-  }
-
-  /**
-   * Sends bytes or a text and resolves with the bytes of the reply: `call` without codecs. Rejects with an RpcError.
-   */
-  request(
-    command: number,
-    body: Uint8Array | string = "",
-    options: RequestOptions = {},
-  ): Promise<Buffer> {
-    return requestBytes(this, command, body, options);
   }
 
   /** As `Connection.start`; fails with DT_RPC_NOT_CONNECTED while there is no connection. */

@@ -1,11 +1,6 @@
 // Hot path: per call. Bench: bench/echo.bench.ts.
 import { argumentError } from "../outgoing/call-arguments.ts";
-import {
-  PromiseCall,
-  type CallCompletion,
-  type Decode,
-  type Encode,
-} from "../outgoing/call-completion.ts";
+import type { CallCompletion, Encode } from "../outgoing/call-completion.ts";
 import { timeWithin, type CallParent } from "../outgoing/call-parent.ts";
 import { ConnectionState, Pipeline, type PipelineDeps } from "./pipeline.ts";
 import { readNack } from "../wire/control-frames.ts";
@@ -16,17 +11,10 @@ import { OrderedQueue } from "../util/ordered-queue.ts";
 import { isPromise } from "../util/is-promise.ts";
 import { Lifecycle } from "./lifecycle.ts";
 import { Listeners } from "../util/listeners.ts";
-import { requestBytes } from "../service/request-bytes.ts";
 import { ServiceError } from "../service/service-error.ts";
 import { SocketReader } from "./socket-reader.ts";
 import type { Callback } from "../util/callback.ts";
-import type {
-  CommandTable,
-  CloseListener,
-  CloseOptions,
-  RequestOptions,
-  NackListener,
-} from "../api.ts";
+import type { CommandTable, CloseListener, CloseOptions, NackListener } from "../api.ts";
 import type { CallChain } from "../interceptor/call-chain.ts";
 import type { PeerInfo } from "../handshake/peer.ts";
 import type { Decision } from "../incoming/permissions.ts";
@@ -35,6 +23,7 @@ import type { StreamWindow } from "../stream/stream.ts";
 import type { Streams } from "../stream/streams.ts";
 import type { Status } from "../wire/status.ts";
 import type * as api from "../api.ts";
+import { Caller } from "../service/caller.ts";
 
 export interface ConnectionDeps extends PipelineDeps {
   /** The peer takes no new calls; what is under way still ends. */
@@ -43,7 +32,7 @@ export interface ConnectionDeps extends PipelineDeps {
   readonly callChain: CallChain | null;
 }
 
-export class Connection implements api.Connection {
+export class Connection extends Caller implements api.Connection {
   readonly peer: PeerInfo;
   context: unknown = null;
   readonly #deps: ConnectionDeps;
@@ -59,6 +48,7 @@ export class Connection implements api.Connection {
 
   /** The socket is paused and has been through the handshake. */
   constructor(deps: ConnectionDeps) {
+    super();
     this.peer = deps.peer;
     this.#deps = deps;
     this.#callChain = deps.callChain;
@@ -119,31 +109,6 @@ export class Connection implements api.Connection {
     const { promise, resolve } = Promise.withResolvers<Decision>();
     this.#decisions.add(answerBy(decision, resolve));
     return promise.then(isYes);
-  }
-
-  call<A, T>(
-    command: number,
-    groupId: number,
-    timeoutMs: number,
-    encode: Encode<A>,
-    argument: A,
-    decode: Decode<T>,
-    parent: CallParent | null = null,
-  ): Promise<T> {
-    if (typeof decode !== "function") {
-      return Promise.reject(argumentError("decode", decode, "function"));
-    }
-    const completion = new PromiseCall(decode);
-    this.start(command, groupId, timeoutMs, encode, argument, completion, parent);
-    return completion.promise;
-  }
-
-  request(
-    command: number,
-    body: Uint8Array | string = "",
-    options: RequestOptions = {},
-  ): Promise<Buffer> {
-    return requestBytes(this, command, body, options);
   }
 
   start<A>(

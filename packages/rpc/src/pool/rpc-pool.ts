@@ -1,24 +1,18 @@
 import { is } from "@dt/codec/internal";
-import { argumentError } from "../outgoing/call-arguments.ts";
-import {
-  PromiseCall,
-  type CallCompletion,
-  type Decode,
-  type Encode,
-} from "../outgoing/call-completion.ts";
+import type { CallCompletion, Encode } from "../outgoing/call-completion.ts";
 import { RpcClient, type ClientDeps } from "../client.ts";
 import { drainTimeOf } from "../connection/drain-time.ts";
 import { noConnection, withoutStack, type RpcError } from "../errors.ts";
 import { checker, MAX_COUNT, MAX_MS } from "../util/option-check.ts";
 import { describeAddress, isAddress, type ClientOptions } from "../options.ts";
-import { requestBytes } from "../service/request-bytes.ts";
 import { PoolCall, type PoolRouter } from "./pool-call.ts";
 import { PoolEndpoint } from "./pool-endpoint.ts";
 import type { CallParent } from "../outgoing/call-parent.ts";
-import type { Connection, CloseOptions, RequestOptions } from "../api.ts";
+import type { Connection, CloseOptions } from "../api.ts";
 import type { Address } from "../handshake/peer.ts";
 import type { ClientTls } from "../tls/tls-options.ts";
 import type { ConnectOptions } from "../connection/connect-waiters.ts";
+import { Caller } from "../service/caller.ts";
 
 export interface PoolOptions extends Omit<ClientOptions, "address"> {
   /** Servers that serve alike; 1 to 1024, each once. */
@@ -40,7 +34,7 @@ const HEALTH = { unhealthyAfter: is.integer(1, MAX_COUNT), unhealthyMs: is.integ
  * connected and serve. A call that no server has taken goes on to the next one; one that may have been
  * executed is never repeated. It is a channel for `createClient`, too.
  */
-export class RpcPool implements PoolRouter {
+export class RpcPool extends Caller implements PoolRouter {
   readonly endpoints: readonly PoolEndpoint[];
   readonly #name: string;
   /** Where the next call starts to look. */
@@ -49,6 +43,7 @@ export class RpcPool implements PoolRouter {
 
   /** Throws DT_RPC_OPTIONS. */
   constructor(options: PoolOptions, deps: ClientDeps = {}) {
+    super();
     checker.check({ options }, { options: is.object });
     const { addresses, unhealthyAfter = 5, unhealthyMs = 1000, ...clientOptions } = options;
     const health = { unhealthyAfter, unhealthyMs };
@@ -112,35 +107,6 @@ export class RpcPool implements PoolRouter {
     for (const { client } of this.endpoints) {
       client.reloadTls(tls);
     }
-  }
-
-  /** As `RpcClient.call`; rejects with DT_RPC_NOT_CONNECTED while no endpoint is connected. */
-  call<A, T>(
-    command: number,
-    groupId: number,
-    timeoutMs: number,
-    encode: Encode<A>,
-    argument: A,
-    decode: Decode<T>,
-    parent: CallParent | null = null,
-  ): Promise<T> {
-    if (typeof decode !== "function") {
-      return Promise.reject(argumentError("decode", decode, "function"));
-    }
-    const completion = new PromiseCall(decode);
-    this.start(command, groupId, timeoutMs, encode, argument, completion, parent);
-    return completion.promise;
-  }
-
-  /**
-   * Sends bytes or a text and resolves with the bytes of the reply: `call` without codecs, and at one endpoint only. Rejects with an RpcError.
-   */
-  request(
-    command: number,
-    body: Uint8Array | string = "",
-    options: RequestOptions = {},
-  ): Promise<Buffer> {
-    return requestBytes(this, command, body, options);
   }
 
   /** As `call`, without a promise. `encode` may be called once for each endpoint that is tried. */
