@@ -1,6 +1,8 @@
 import { messageOf } from "@dt/codec/internal";
 import type { TreeProblem } from "./tree/tree.ts";
 
+export { messageOf };
+
 /** What went wrong, with the facts that belong to it. The README lists every code with what to do about it. */
 export type CliFault =
   /** Arguments that do not go together. */

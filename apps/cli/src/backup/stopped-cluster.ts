@@ -1,9 +1,8 @@
-import { messageOf } from "@dt/codec/internal";
 import type { KvStateMachine } from "@dt/kv";
 import { decodeConfigPayload, type SnapshotMeta } from "@dt/raft";
 import { LogError, openReadOnly, SnapshotError, type DataDirectory } from "@dt/raft-log-file";
 import { groupsIn, CONFIG_GROUP_ID, type GroupEntry } from "@dt/server";
-import { CliError, usageError } from "../cli-error.ts";
+import { CliError, usageError, messageOf } from "../cli-error.ts";
 import {
   reportGroup,
   type BackupWriter,

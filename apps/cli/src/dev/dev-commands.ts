@@ -1,5 +1,5 @@
 import { describeExit, formatAddress, type Cluster, type ClusterNode } from "@dt/server";
-import { type CliError, usageError } from "../cli-error.ts";
+import { usageError } from "../cli-error.ts";
 import { parseNodeId } from "../arguments.ts";
 import { formatTable } from "../output.ts";
 
@@ -116,12 +116,12 @@ export class DevCommands {
       if (name === "help") {
         return DEV_HELP;
       }
-      throw usage(`there is no command ${name}; there is ${Object.keys(COMMANDS).join(", ")}`);
+      throw usageError(`there is no command ${name}; there is ${Object.keys(COMMANDS).join(", ")}`);
     }
     const wanted = command.nodes.split(" ").filter((each) => each !== "");
     const least = wanted.filter((each) => !each.startsWith("[")).length;
     if (words.length < least || words.length > wanted.length) {
-      throw usage(`${[name, ...wanted].join(" ")}: ${command.purpose}`);
+      throw usageError(`${[name, ...wanted].join(" ")}: ${command.purpose}`);
     }
     const nodes = words.map((word) => this.#cluster.node(parseNodeId(word)));
     const isEnd = ["stop", "kill", "restart", "remove"].includes(name);
@@ -156,8 +156,4 @@ async function describeNodes(cluster: Cluster): Promise<string> {
 
 function describeEnd(exit: Awaited<ReturnType<ClusterNode["kill"]>> | undefined): string {
   return exit === null || exit === undefined ? "has never run" : describeExit(exit);
-}
-
-function usage(message: string): CliError {
-  return usageError(message);
 }

@@ -1,10 +1,9 @@
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { messageOf } from "@dt/codec/internal";
 import { EntryType, readLevel } from "@dt/raft";
 import type { InspectedRecord } from "@dt/raft-log-file";
 import protobuf from "protobufjs";
-import { CliError, usageError } from "../cli-error.ts";
+import { CliError, usageError, messageOf } from "../cli-error.ts";
 
 const RAFT_PROTO = join(
   dirname(fileURLToPath(import.meta.resolve("@dt/raft"))),

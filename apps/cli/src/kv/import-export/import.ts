@@ -1,7 +1,6 @@
-import { messageOf } from "@dt/codec/internal";
 import { KvError, MAX_BATCH_KEYS, type BatchPutResult, type KvClient } from "@dt/kv";
 import { RaftError } from "@dt/raft";
-import { CliError } from "../../cli-error.ts";
+import { CliError, messageOf } from "../../cli-error.ts";
 import { isCallError } from "../../failure.ts";
 import type { Progress } from "../../progress.ts";
 import type { StoredNode } from "../../tree/flatten-tree.ts";
