@@ -1,7 +1,7 @@
 import { crc32 } from "@dt/codec";
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
-import { readInto, removeIfThere, syncFile, writeFrom, openToRead } from "../fs/file-io.ts";
+import { readInto, removeIfThere, writeFrom, openToRead, createSynced } from "../fs/file-io.ts";
 import type { FileSystem, StoredFile } from "../fs/file-system.ts";
 import { LogError } from "../log-error.ts";
 import { checkVersion, STORE_ID_BYTES } from "../format/log-identity.ts";
@@ -139,13 +139,9 @@ async function replaceIdentity(
   const path = join(directory, NAME);
   const temporary = `${path}.tmp`;
   await removeIfThere(fileSystem, temporary);
-  const file = await fileSystem.open(temporary, "create");
-  try {
+  await createSynced(fileSystem, temporary, async (file) => {
     await writeFrom(file, encode(identity, await madeAs(file)), 0, FILE_BYTES, 0);
-    await syncFile(file);
-  } finally {
-    await file.close();
-  }
+  });
   await fileSystem.rename(temporary, path);
   await fileSystem.syncDirectory(directory);
 }

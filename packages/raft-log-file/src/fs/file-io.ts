@@ -172,6 +172,15 @@ export async function withFile<T>(
   }
 }
 
+/** Creates a file, lets `fill` write it, then syncs and closes it. */
+export function createSynced(
+  fileSystem: FileSystem,
+  path: string,
+  fill: (file: StoredFile) => Promise<unknown>,
+): Promise<void> {
+  return withFile(fileSystem, path, (file) => fill(file).then(() => syncFile(file)), "create");
+}
+
 /** Takes every step, one after the other, also behind one that fails. Throws what the first that failed has thrown. */
 export async function closeAll(steps: readonly (() => Promise<void>)[]): Promise<void> {
   const failures: unknown[] = [];

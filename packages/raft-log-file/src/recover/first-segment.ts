@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { NEXT_NAME } from "../directory/log-directory.ts";
-import { syncFile, writeFrom } from "../fs/file-io.ts";
+import { writeFrom, createSynced } from "../fs/file-io.ts";
 import type { FileSystem } from "../fs/file-system.ts";
 import type { LogIdentity } from "../format/log-identity.ts";
 import { SEGMENT_HEADER_BYTES } from "../format/segment-header.ts";
@@ -22,13 +22,7 @@ export async function firstSegment(
   const flags = { isSynced, isRecycled: false, isBase: false };
   const segment = newSegment(path, { groupId, storeId, ...start, segmentBytes, ...flags }, block);
   const temporary = join(path, NEXT_NAME);
-  const file = await fileSystem.open(temporary, "create");
-  try {
-    await writeFrom(file, block, 0, block.length, 0);
-    await syncFile(file);
-  } finally {
-    await file.close();
-  }
+  await createSynced(fileSystem, temporary, (file) => writeFrom(file, block, 0, block.length, 0));
   await fileSystem.rename(temporary, segment.path);
   await fileSystem.syncDirectory(path);
   return segment;

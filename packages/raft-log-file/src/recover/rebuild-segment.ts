@@ -1,7 +1,7 @@
 import { type EntryBatch, sliceBatch } from "@dt/raft";
 import { basename, dirname, join } from "node:path";
 import { BROKEN_SUFFIX, NEXT_NAME } from "../directory/log-directory.ts";
-import { readInto, removeIfThere, syncFile, writeFrom } from "../fs/file-io.ts";
+import { readInto, removeIfThere, syncFile, writeFrom, createSynced } from "../fs/file-io.ts";
 import type { FileSystem, StoredFile } from "../fs/file-system.ts";
 import { FRAME_BYTES, writeFrame } from "../format/flush-frame.ts";
 import { SEGMENT_HEADER_BYTES } from "../format/segment-header.ts";
@@ -88,17 +88,13 @@ export async function keepBroken(
   const name = `${basename(file)}.${String(offset).padStart(10, "0")}${BROKEN_SUFFIX}`;
   const path = join(dirname(file), name);
   await removeIfThere(fileSystem, path);
-  const to = await fileSystem.open(path, "create");
-  try {
+  await createSynced(fileSystem, path, async (to) => {
     const chunk = Buffer.allocUnsafeSlow(CHUNK_BYTES);
     for (let at = offset; at < endOffset; at += CHUNK_BYTES) {
       const bytes = await readInto(from, chunk, 0, Math.min(CHUNK_BYTES, endOffset - at), at);
       await writeFrom(to, chunk, 0, bytes, at - offset);
     }
-    await syncFile(to);
-  } finally {
-    await to.close();
-  }
+  });
 }
 
 /** Writes flushes one behind the other into a new file. */

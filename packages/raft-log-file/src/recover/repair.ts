@@ -6,7 +6,7 @@ import {
   NEXT_NAME,
   SPARE_NAME,
 } from "../directory/log-directory.ts";
-import { readInto, removeIfThere, syncFile, writeFrom } from "../fs/file-io.ts";
+import { readInto, removeIfThere, syncFile, writeFrom, createSynced } from "../fs/file-io.ts";
 import type { FileSystem, StoredFile } from "../fs/file-system.ts";
 import { SEGMENT_HEADER_BYTES } from "../format/segment-header.ts";
 import { isOutOfSpace } from "../log-error.ts";
@@ -108,13 +108,7 @@ async function keepTorn(
     await fileSystem.remove(join(path, old));
   }
   const temporary = join(path, NEXT_NAME);
-  const to = await fileSystem.open(temporary, "create");
-  try {
-    await copy(from, torn.offset, torn.endOffset, to, 0);
-    await syncFile(to);
-  } finally {
-    await to.close();
-  }
+  await createSynced(fileSystem, temporary, (to) => copy(from, torn.offset, torn.endOffset, to, 0));
   await fileSystem.rename(temporary, brokenPath);
   await fileSystem.syncDirectory(path);
   return brokenPath;

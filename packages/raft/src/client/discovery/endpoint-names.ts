@@ -1,7 +1,8 @@
 import { lookup as systemLookup } from "node:dns";
 import { isIP, type LookupFunction } from "node:net";
-import { endpointName, type Link } from "./link.ts";
+import type { Link } from "./link.ts";
 import type { Links } from "./links.ts";
+import { addressText } from "../../core/membership/address-text.ts";
 
 /** A name is not looked up more often than this. */
 const PAUSE_MS = 1000;
@@ -50,7 +51,7 @@ export class EndpointNames {
     }
     const { host, port } = link.endpoint;
     const hosts = await this.#hostsOf(host);
-    if (hosts.length > 0 && !hosts.some((each) => endpointName({ host: each, port }) === peer)) {
+    if (hosts.length > 0 && !hosts.some((each) => addressText({ host: each, port }) === peer)) {
       this.#links.replace(link);
       this.#onMoved(link);
     }

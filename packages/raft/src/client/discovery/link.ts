@@ -19,7 +19,7 @@ export class Link {
   /** `serverName` is the name that the certificate is for, where the endpoint is one of its addresses. */
   constructor(endpoint: Endpoint, options: LinkOptions, serverName: string | null = null) {
     this.endpoint = endpoint;
-    this.name = endpointName(endpoint);
+    this.name = addressText(endpoint);
     const { tls } = options;
     const named = tls === undefined || serverName === null ? {} : { tls: { serverName, ...tls } };
     this.client = new RpcClient({
@@ -28,8 +28,4 @@ export class Link {
       address: { host: endpoint.host, port: endpoint.port },
     });
   }
-}
-
-export function endpointName(endpoint: Endpoint): string {
-  return addressText(endpoint);
 }

@@ -1,4 +1,5 @@
-import { endpointName, Link, type Endpoint, type LinkOptions } from "./link.ts";
+import { Link, type Endpoint, type LinkOptions } from "./link.ts";
+import { addressText } from "../../core/membership/address-text.ts";
 
 /** Calls that are in flight with a node that is left may take so long. */
 const LEAVE_MS = 10_000;
@@ -35,7 +36,7 @@ export class Links {
   }
 
   to(endpoint: Endpoint): Link {
-    const name = endpointName(endpoint);
+    const name = addressText(endpoint);
     let link = this.#links.get(name);
     if (link === undefined) {
       link = new Link({ host: endpoint.host, port: endpoint.port }, this.#options);
@@ -61,22 +62,22 @@ export class Links {
   /** One of several addresses behind a configured name: a node of its own. */
   addAddress({ host: serverName, port }: Endpoint, host: string): void {
     const endpoint = { host, port };
-    const name = endpointName(endpoint);
+    const name = addressText(endpoint);
     if (!this.#links.has(name)) {
       this.#links.set(name, new Link(endpoint, this.#options, serverName));
       this.#configured.add(name);
-      this.#behind.set(name, endpointName({ host: serverName, port }));
+      this.#behind.set(name, addressText({ host: serverName, port }));
     }
   }
 
   /** Takes off nodes whose address a name has left, but for connected ones; closing them is left to the caller. */
   dropAddresses(named: Endpoint, hosts: readonly string[]): Link[] {
     const { port } = named;
-    const current = new Set(hosts.map((host) => endpointName({ host, port })));
+    const current = new Set(hosts.map((host) => addressText({ host, port })));
     const dropped: Link[] = [];
     for (const [name, behind] of this.#behind) {
       const link = this.#links.get(name);
-      const isLeft = behind === endpointName(named) && !current.has(name);
+      const isLeft = behind === addressText(named) && !current.has(name);
       if (isLeft && link?.client.isConnected !== true) {
         this.#behind.delete(name);
         this.#configured.delete(name);

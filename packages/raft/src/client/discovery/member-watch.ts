@@ -1,7 +1,8 @@
 import { Role } from "../../core/output.ts";
 import type { GroupStatus, StatusReply } from "../../gen/raft.ts";
 import type { GroupRoute } from "../call/client-call.ts";
-import { endpointName, type Endpoint } from "./link.ts";
+import type { Endpoint } from "./link.ts";
+import { addressText } from "../../core/membership/address-text.ts";
 
 export interface MemberWatchEvents {
   routes(): Iterable<GroupRoute>;
@@ -65,7 +66,7 @@ export class MemberWatch {
       this.#membersOf.set(groupId, {
         index: configurationIndex,
         endpoints: members,
-        names: new Set(members.map(endpointName)),
+        names: new Set(members.map(addressText)),
       });
       for (const member of members) {
         this.#events.onMember(member);
@@ -89,7 +90,7 @@ export class MemberWatch {
     for (const { groupId, leader } of routes) {
       if (leader === null || !answered.has(leader.name)) {
         for (const endpoint of this.#membersOf.get(groupId)?.endpoints ?? []) {
-          others.set(endpointName(endpoint), endpoint);
+          others.set(addressText(endpoint), endpoint);
         }
       }
     }
