@@ -37,7 +37,7 @@ const build = [
 ];
 const layers = step("layers", "node", "tools/dist/src/layers/main.js");
 const formatting = step("format", "oxfmt", "--check");
-const checks = [layers, step("lint", "oxlint"), formatting];
+const checks = [layers, step("lint", "oxlint"), step("unused", "knip"), formatting];
 // The root manifest names no workspaces, so without --skip-infer turbo sees a single package.
 const turbo = (...turboArgs) => step("turbo", "turbo", "--skip-infer", "run", ...turboArgs);
 

@@ -9,7 +9,7 @@ import { COORDINATOR_KIND, FLAT_KIND, PARTITION_KIND, TREE_KIND } from "@dt/clus
 import type { Broker } from "@dt/mq/broker";
 
 /** What the groups of one server share. */
-export type GroupNode = ClusterGroupNode & Broker;
+type GroupNode = ClusterGroupNode & Broker;
 
 /** Called whenever a replica starts. If it throws, only that replica fails to start. */
 export type GroupKind<R = unknown> = (

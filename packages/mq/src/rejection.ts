@@ -48,7 +48,7 @@ export function isRejectionCode(code: string): code is RejectionCode {
   return Object.hasOwn(REJECTIONS, code);
 }
 
-export function rejectionStatus(code: RejectionCode): Status {
+function rejectionStatus(code: RejectionCode): Status {
   return REJECTIONS[code][0];
 }
 

@@ -1,7 +1,6 @@
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
-import { DEFAULT_PARTITION_OPTIONS } from "../src/index.ts";
-import type { MqFault } from "../src/index.ts";
+import { DEFAULT_PARTITION_OPTIONS, type MqFault } from "../src/index.ts";
 
 const readme = readFileSync(new URL("../../README.md", import.meta.url), "utf8");
 

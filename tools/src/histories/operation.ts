@@ -1,5 +1,5 @@
 /** What a client asked of one key. */
-export type Request =
+type Request =
   | { readonly op: "get" }
   | { readonly op: "put"; readonly value: string }
   | { readonly op: "delete" }

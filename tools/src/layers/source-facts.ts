@@ -7,7 +7,7 @@ export interface ImportSite {
 }
 
 /** A construct whose outcome depends on more than its input, or that runs later. */
-export interface ImpureSite {
+interface ImpureSite {
   readonly construct: string;
   readonly line: number;
 }

@@ -4,7 +4,7 @@ import { join, posix } from "node:path";
 export const SCOPE = "@dt/";
 
 /** A value of a manifest and the line it stands on, for messages. */
-export interface Located {
+interface Located {
   readonly value: string;
   /** Counted from 1. */
   readonly line: number;

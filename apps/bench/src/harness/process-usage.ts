@@ -24,7 +24,7 @@ export function processorSeconds(pids: readonly number[]): number | null {
 }
 
 /** The most memory that one of the processes has had so far; null where the system does not tell. */
-export function peakMiB(pids: readonly number[]): number | null {
+function peakMiB(pids: readonly number[]): number | null {
   try {
     const peaks = pids.map((pid) =>
       /^VmHWM:\s*(\d+) kB$/mu.exec(readFileSync(`/proc/${pid}/status`, "utf8")),

@@ -27,7 +27,7 @@ const SETTINGS: NodeSettings = {
   limits: { maxEntryBytes: 256 << 10 },
 };
 
-export interface CrashRound {
+interface CrashRound {
   readonly round: number;
   readonly ranMs: number;
   readonly acknowledged: number;

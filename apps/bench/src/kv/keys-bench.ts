@@ -18,7 +18,7 @@ import { timing } from "../harness/rounds.ts";
 import { figuresOf, type Report } from "../harness/report.ts";
 import { rounded } from "../harness/statistics.ts";
 
-export interface KeysBenchOptions {
+interface KeysBenchOptions {
   readonly nodes: number;
   readonly directory: string;
   readonly nodeFlags: readonly string[];
@@ -35,7 +35,7 @@ const BATCHES_IN_FLIGHT = 8;
 const TIMEOUT_MS = 600_000;
 
 /** Fills a tree, writes without a snapshot and during one, and starts all nodes again. */
-export async function runKeysBench(options: KeysBenchOptions): Promise<Report> {
+async function runKeysBench(options: KeysBenchOptions): Promise<Report> {
   const { nodes, keys, valueSize, inFlight, seconds } = options;
   await using target = await KvTarget.open({ ...options, endpoints: "" });
   const emptyBytes = largestMemory(target.pids);

@@ -20,7 +20,7 @@ import {
 import { warmUpMs } from "../harness/rounds.ts";
 import { pause, poll } from "../harness/wait.ts";
 
-export interface WatchBenchOptions {
+interface WatchBenchOptions {
   readonly nodes: number;
   readonly directory: string;
   readonly nodeFlags: readonly string[];
@@ -40,7 +40,7 @@ const LATE_MS = 10_000;
 const KEYS = 10;
 
 /** How long it takes until those who watch have what was written at a steady rate, and what idle watches take. */
-export async function runWatchBench(options: WatchBenchOptions): Promise<Report> {
+async function runWatchBench(options: WatchBenchOptions): Promise<Report> {
   const { nodes, seconds, watches, connections, rate, valueSize, idle } = options;
   const target = await KvTarget.open({ ...options, endpoints: "" });
   const clients = Array.from(

@@ -13,7 +13,7 @@ import { createScratch } from "../harness/scratch.ts";
 import { throughputOnly } from "../harness/report.ts";
 
 export const NATS_OPERATIONS = ["produce", "consume", "work"] as const;
-export type NatsOperation = (typeof NATS_OPERATIONS)[number];
+type NatsOperation = (typeof NATS_OPERATIONS)[number];
 
 /** Jobs under way at a worker. */
 const CONCURRENCY = 1000;

@@ -31,7 +31,7 @@ export interface ScannedGroup {
 }
 
 /** What a backup holds of a partition. */
-export interface PartitionScan {
+interface PartitionScan {
   /** 0 where only the offsets were saved. */
   readonly messages: number;
   /** The next message gets it. */

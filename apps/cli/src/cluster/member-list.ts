@@ -4,7 +4,7 @@ import { formatAddress } from "@dt/server";
 type Status = Awaited<ReturnType<RaftAdmin["status"]>>;
 
 /** What a member is; while a change is under way, what it is now and what it will be. */
-export interface MemberRow {
+interface MemberRow {
   readonly nodeId: number;
   readonly address: string;
   readonly role: "voter" | "observer" | "none";

@@ -11,7 +11,7 @@ import {
   groupEntriesIn,
   type GroupEntry,
   isMetadataEntry,
-  KV_GROUP_ID,
+  CONFIG_GROUP_ID,
   type TopicEntry,
   TOPICS,
 } from "@dt/server";
@@ -34,7 +34,12 @@ export async function readMetadata(view: ReadOnlyView): Promise<ClusterMetadata 
   if (!(await hasMetadata(view))) {
     return null;
   }
-  const { directory } = await OfflineReplica.replay(view, KV_GROUP_ID, null, new KvStateMachine());
+  const { directory } = await OfflineReplica.replay(
+    view,
+    CONFIG_GROUP_ID,
+    null,
+    new KvStateMachine(),
+  );
   const { revision } = directory;
   const partitions = new Map(
     [...valuesIn(directory, TOPICS)].flatMap((topic) =>
@@ -55,12 +60,12 @@ function groupsOfTopic(entry: Buffer): readonly number[] {
 
 async function hasMetadata({ data, fileSystem }: ReadOnlyView): Promise<boolean> {
   const { snapshots } = await inspectSnapshots(data.path, fileSystem);
-  for (const { meta } of snapshots.filter(({ groupId }) => groupId === KV_GROUP_ID)) {
-    if (await hasDirectory(readStoredSnapshot(data.path, KV_GROUP_ID, meta.id, fileSystem))) {
+  for (const { meta } of snapshots.filter(({ groupId }) => groupId === CONFIG_GROUP_ID)) {
+    if (await hasDirectory(readStoredSnapshot(data.path, CONFIG_GROUP_ID, meta.id, fileSystem))) {
       return true;
     }
   }
-  for await (const entry of inspectLog(join(data.path, String(KV_GROUP_ID)), fileSystem)) {
+  for await (const entry of inspectLog(join(data.path, String(CONFIG_GROUP_ID)), fileSystem)) {
     if (entry.type === EntryType.normal && isMetadataEntry(entry.bizType, entry.payload)) {
       return true;
     }

@@ -17,7 +17,7 @@ export interface RecoveredPartition {
 }
 
 /** A committed offset after the end of its partition. The consumer group would skip new messages up to that offset. */
-export interface Rewind extends RecoveredPartition {
+interface Rewind extends RecoveredPartition {
   readonly group: string;
   readonly offset: number;
 }

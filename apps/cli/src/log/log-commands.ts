@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { KV_GROUP_ID } from "@dt/server";
+import { CONFIG_GROUP_ID } from "@dt/server";
 import type { CliContext } from "../cli-context.ts";
 import { collectMembers, positiveInteger } from "../arguments.ts";
 import { dumpLog } from "./dump.ts";
@@ -32,7 +32,7 @@ export function registerLogCommands(program: Command, context: CliContext): void
     .command("dump")
     .description("print the entries of one node")
     .argument("<dir>", "data directory")
-    .option("--group <id>", "raft group", positiveInteger, KV_GROUP_ID)
+    .option("--group <id>", "raft group", positiveInteger, CONFIG_GROUP_ID)
     .option("--from <index>", "first entry to print", positiveInteger, 1)
     .option("--to <index>", "last entry to print", positiveInteger)
     .option("--proto <file>", "decode the payloads of normal entries: the .proto file")

@@ -1,6 +1,6 @@
 import { forceMembers } from "@dt/raft";
 import { type DataDirectory, nodeFileSystem, repairLogs, restoreStatus } from "@dt/raft-log-file";
-import { forgetWitnesses, GroupRecords, KV_GROUP_ID, putGroupEntry } from "@dt/server";
+import { forgetWitnesses, GroupRecords, CONFIG_GROUP_ID, putGroupEntry } from "@dt/server";
 import type { CliContext } from "../cli-context.ts";
 import { CliExit } from "../exit-code.ts";
 import { print } from "../terminal.ts";
@@ -108,7 +108,7 @@ async function recoverGroup(
     await dropped.move(groupId);
   }
   const commands =
-    groupId === KV_GROUP_ID ? metadataCommands(plan) : plan.offsets.commands.get(groupId);
+    groupId === CONFIG_GROUP_ID ? metadataCommands(plan) : plan.offsets.commands.get(groupId);
   const appendsAlone = action.kind === "leave" && commands !== undefined;
   const members =
     action.kind === "force" ? action.members : appendsAlone ? action.asOnlyVoter : undefined;

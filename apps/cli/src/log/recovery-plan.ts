@@ -10,7 +10,7 @@ import {
 import { LogError, openReadOnly, type ReadOnlyView, restoreStatus } from "@dt/raft-log-file";
 import {
   GroupRecords,
-  KV_GROUP_ID,
+  CONFIG_GROUP_ID,
   recoveredEntry,
   restartedEntry,
   type GroupEntry,
@@ -29,7 +29,7 @@ export interface RecoveryRequest {
 }
 
 /** What happens to a group. */
-export type GroupAction =
+type GroupAction =
   /** Its kept voters are a majority, or the operator excluded it. */
   | {
       readonly kind: "leave";
@@ -133,12 +133,12 @@ class Planner {
 
   async plan(): Promise<RecoveryPlan> {
     const { group: named, except = [] } = this.#request;
-    if (except.includes(KV_GROUP_ID) || (named !== undefined && except.length > 0)) {
-      const message = `--except excludes --group, and cannot name group ${KV_GROUP_ID}`;
+    if (except.includes(CONFIG_GROUP_ID) || (named !== undefined && except.length > 0)) {
+      const message = `--except excludes --group, and cannot name group ${CONFIG_GROUP_ID}`;
       throw usageError(message);
     }
     const groups: GroupPlan[] = [];
-    for (const groupId of ascending(named ?? [KV_GROUP_ID])) {
+    for (const groupId of ascending(named ?? [CONFIG_GROUP_ID])) {
       groups.push(await this.#planForced(groupId));
     }
     if (named === undefined) {
@@ -147,7 +147,7 @@ class Planner {
       if (unknown !== undefined) {
         throw usageError(`there is no group ${unknown}`);
       }
-      for (const groupId of all.filter((id) => id !== KV_GROUP_ID)) {
+      for (const groupId of all.filter((id) => id !== CONFIG_GROUP_ID)) {
         const entry = this.#entryOf(groupId);
         if (entry?.state !== "removed" && this.#records.get(groupId)?.phase !== "removing") {
           groups.push(await this.#planGroup(groupId, entry));
@@ -171,7 +171,7 @@ class Planner {
     }
     const entry = this.#entryOf(groupId);
     const { force } = await this.#examine(groupId, entry);
-    if (groupId === KV_GROUP_ID) {
+    if (groupId === CONFIG_GROUP_ID) {
       this.#metadata = await readMetadata(this.#view);
     }
     return { groupId, action: force, entry, nextEntry: null, began: null, problem: null };
@@ -285,7 +285,7 @@ class Planner {
       const { state, config: snapshotConfig, lastKeptIndex: lastIndex } = replica;
       const known = { nodeId, start: this.#initialMembers(groupId, entry), snapshotConfig };
       // Every kept node must vote in the config group. Another group may be on some of them only.
-      const checked = keep.filter((each) => groupId === KV_GROUP_ID || each.nodeId === nodeId);
+      const checked = keep.filter((each) => groupId === CONFIG_GROUP_ID || each.nodeId === nodeId);
       const { before, gone } = forcedPlan(state, { ...known, voters: checked });
       gone.filter((id) => !this.#isKept(id)).forEach((id) => this.#gone.add(id));
       before.removed.forEach((id) => this.#removed.add(id));

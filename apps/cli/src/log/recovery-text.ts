@@ -1,4 +1,4 @@
-import { COORDINATOR_KIND, KV_GROUP_ID, PARTITION_KIND } from "@dt/server";
+import { COORDINATOR_KIND, CONFIG_GROUP_ID, PARTITION_KIND } from "@dt/server";
 import { formatTable } from "../output.ts";
 import type { RecoveredPartition } from "./consumer-offsets.ts";
 import type { GroupPlan, RecoveryPlan } from "./recovery-plan.ts";
@@ -24,7 +24,7 @@ export function describePlan({ groups, gone, offsets, otherSurvivors }: Recovery
   const shared = idsOf(
     groups,
     ({ groupId, action }) =>
-      groupId !== KV_GROUP_ID && action.kind === "force" && action.members.voters.length > 1,
+      groupId !== CONFIG_GROUP_ID && action.kind === "force" && action.members.voters.length > 1,
   );
   return (
     table +
@@ -145,7 +145,7 @@ function describeGroup({ action, problem }: GroupPlan, otherSurvivors: readonly 
 
 function kindOf({ groupId, entry }: GroupPlan): string {
   const topic = entry?.["topic"];
-  const kind = entry?.kind ?? (groupId === KV_GROUP_ID ? "config" : "");
+  const kind = entry?.kind ?? (groupId === CONFIG_GROUP_ID ? "config" : "");
   return typeof topic === "string" ? `${kind} of ${topic}` : kind;
 }
 

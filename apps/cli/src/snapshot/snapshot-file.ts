@@ -33,7 +33,7 @@ export interface SavedHead {
 }
 
 /** Whose state it is. */
-export interface SavedOrigin {
+interface SavedOrigin {
   readonly clusterId: string;
   /** 32 hexadecimal digits; empty for a cluster that no backup was restored into. */
   readonly historyId: string;

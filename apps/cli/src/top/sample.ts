@@ -9,7 +9,7 @@ export interface NodeScrape {
   readonly reason: string;
 }
 
-export interface NodeLoad {
+interface NodeLoad {
   readonly nodeId: number;
   readonly address: string;
   /** Why nothing is known; empty when it is. */
@@ -30,14 +30,14 @@ export interface NodeLoad {
 }
 
 /** Calls of one kind, on all nodes. */
-export interface KindLoad {
+interface KindLoad {
   readonly kind: string;
   readonly callsPerSecond: number;
   readonly p50Ms: number | null;
   readonly p99Ms: number | null;
 }
 
-export interface GroupLoad {
+interface GroupLoad {
   readonly groupId: number;
   /** 0 for none. */
   readonly leaderId: number;

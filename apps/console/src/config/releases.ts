@@ -8,7 +8,7 @@ import type {
 } from "../api/responses.ts";
 import { ask, keyPath } from "../api/client.ts";
 
-export type Edit =
+type Edit =
   | { readonly op: "put"; readonly key: string; readonly value: string }
   | { readonly op: "delete"; readonly key: string };
 

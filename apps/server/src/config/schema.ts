@@ -45,7 +45,7 @@ function numbers<K extends string>(keys: readonly K[]) {
   return shape as Record<K, z.ZodOptional<ReturnType<typeof integer>>>;
 }
 
-export const RAFT_KEYS = [
+const RAFT_KEYS = [
   "electionTimeoutMinMs",
   "electionTimeoutMaxMs",
   "heartbeatMs",
@@ -78,10 +78,10 @@ export const RPC_LIMIT_KEYS = [
 ] as const;
 
 export const LOG_LEVELS = ["trace", "debug", "info", "warn", "error", "fatal", "silent"] as const;
-export const DURABILITIES = ["fsync", "os"] as const;
+const DURABILITIES = ["fsync", "os"] as const;
 
-export const CLIENT_CERTIFICATES = ["ignore", "optional", "required"] as const;
-export const TLS_VERSIONS = ["TLSv1.2", "TLSv1.3"] as const;
+const CLIENT_CERTIFICATES = ["ignore", "optional", "required"] as const;
+const TLS_VERSIONS = ["TLSv1.2", "TLSv1.3"] as const;
 
 const file = z.string().min(1, "empty");
 const identity = z.string().regex(/^[a-z]+:.+$/u, "kind:name, such as scram:alice or mtls:node-1");

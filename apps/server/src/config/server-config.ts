@@ -4,7 +4,7 @@ import type { ResolvedFileLogOptions } from "@dt/raft-log-file";
 import type { SecurityConfig } from "../security/security-config.ts";
 import type { LOG_LEVELS, RPC_LIMIT_KEYS } from "./schema.ts";
 
-export type LogLevel = (typeof LOG_LEVELS)[number];
+type LogLevel = (typeof LOG_LEVELS)[number];
 
 /** Limits of the listening side; what is not given has the default of @dt/rpc. */
 export type RpcLimits = Readonly<Partial<Record<(typeof RPC_LIMIT_KEYS)[number], number>>>;

@@ -9,7 +9,7 @@ const STDOUT = 1;
  * its reader stands still, is dropped and counted. Where the output can be written, each line is written before the
  * call returns, so that the last ones before an exit are there.
  */
-export class LogOutput {
+class LogOutput {
   readonly #fd: number;
   readonly #onDropped: (lines: number) => void;
   #dropped = 0;

@@ -19,7 +19,7 @@ import {
 import type { NodeResponse } from "./node-reports.ts";
 
 /** What a node does about a group. */
-export interface GroupOnNode {
+interface GroupOnNode {
   readonly nodeId: number;
   readonly phase: string;
 }

@@ -14,7 +14,7 @@ export type DepartureStep =
   /** The leaders of these groups have not carried it out yet. */
   | { readonly kind: "wait"; readonly groupIds: readonly number[] };
 
-export interface GroupMove {
+interface GroupMove {
   readonly groupId: number;
   readonly members: readonly number[];
 }

@@ -23,7 +23,7 @@ import { serveGrpc } from "./grpc.ts";
 import { serveJson } from "./gateway.ts";
 
 /** Why a request over HTTP is not taken. */
-export interface HttpRejection {
+interface HttpRejection {
   readonly status: number;
   readonly message: string;
 }

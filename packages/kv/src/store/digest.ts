@@ -11,7 +11,7 @@ const LENGTHS_BYTES = 9;
  * SHA-256 over every node with its key and all its fields, in tree order, the revision, the leases and the limits of the history, as hexadecimal. Two
  * replicas that have applied the same entries have the same digest. Takes a walk over the whole tree.
  */
-export function digestTree(tree: Tree): string {
+function digestTree(tree: Tree): string {
   const hash = createHash("sha256");
   const lengths = Buffer.alloc(LENGTHS_BYTES);
   const left: Node[] = [tree.root];

@@ -8,11 +8,6 @@ import type { GroupMember, GroupPosition } from "./consumer-group.ts";
  * Bodies of the commands of consumer groups: JSON, since they are few. Every request may be repeated: members choose their ids.
  */
 
-export interface JoinRequest {
-  readonly group: string;
-  readonly member: GroupMember;
-}
-
 export interface HeartbeatRequest {
   readonly group: string;
   readonly memberId: string;
@@ -30,11 +25,6 @@ export interface Shares {
   readonly held: readonly PartitionName[];
   /** To be given back with the next heartbeat. */
   readonly revoked: readonly PartitionName[];
-}
-
-export interface LeaveRequest {
-  readonly group: string;
-  readonly memberId: string;
 }
 
 export interface CommitRequest {

@@ -24,7 +24,7 @@ export function topicKey(name: string): string {
   return `${TOPICS}/${name}`;
 }
 
-export function isTopicName(name: string): boolean {
+function isTopicName(name: string): boolean {
   return NAME.test(name) && name !== "." && name !== "..";
 }
 

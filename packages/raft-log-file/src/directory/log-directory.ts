@@ -9,7 +9,7 @@ export const NEXT_NAME = "next.tmp";
 /** A segment that was dropped at the head, kept to become a next one. */
 export const SPARE_NAME = "spare.tmp";
 
-export const HINT_SUFFIX = ".idx";
+const HINT_SUFFIX = ".idx";
 export const BROKEN_SUFFIX = ".broken";
 
 /** What stands in the directory of a log's segments, by kind; names in ascending order. */

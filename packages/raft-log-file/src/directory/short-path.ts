@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 
 /** What the address of a unix socket may have on every system: 104 bytes on macOS, with a zero at its end. */
-export const MAX_ADDRESS_BYTES = 103;
+const MAX_ADDRESS_BYTES = 103;
 
 /** Another path of a directory, short enough for the addresses of sockets in it. */
 export interface ShortPath {

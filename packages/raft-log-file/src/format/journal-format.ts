@@ -5,7 +5,7 @@ import { SALT_BYTES } from "./segment-header.ts";
 
 /** The header's own block, and what frames are a multiple of. */
 export const JOURNAL_BLOCK_BYTES = 4096;
-export const JOURNAL_FORMAT_VERSION = 2;
+const JOURNAL_FORMAT_VERSION = 2;
 const MAGIC = Buffer.from("DTRFTJNL", "latin1");
 const HEADER_CRC_AT = 60;
 

@@ -5,7 +5,7 @@ import { checkVersion, STORE_ID_BYTES } from "./log-identity.ts";
 /** The header's own block at the start of every segment; records begin behind it. */
 export const SEGMENT_HEADER_BYTES = 4096;
 /** Version 2 added the flags "recycled" and "base"; files of version 1 have neither. */
-export const SEGMENT_FORMAT_VERSION = 2;
+const SEGMENT_FORMAT_VERSION = 2;
 export const SALT_BYTES = 16;
 
 const MAGIC = Buffer.from("DTRFTSEG", "latin1");

@@ -4,7 +4,7 @@ import { checkVersion, type LogIdentity, STORE_ID_BYTES } from "./log-identity.t
 import { SALT_BYTES } from "./segment-header.ts";
 
 const MAGIC = Buffer.from("DTRFTSNP", "latin1");
-export const SNAPSHOT_FORMAT_VERSION = 1;
+const SNAPSHOT_FORMAT_VERSION = 1;
 const FIXED_BYTES = 112;
 
 /** What the file `meta` of a snapshot says. Layout in FORMAT.md. */

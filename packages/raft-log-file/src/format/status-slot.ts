@@ -3,7 +3,7 @@ import type { HardState, RemovedEnd } from "@dt/raft";
 import { checkVersion, type LogIdentity, STORE_ID_BYTES } from "./log-identity.ts";
 
 export const SLOT_BYTES = 4096;
-export const STATUS_FORMAT_VERSION = 1;
+const STATUS_FORMAT_VERSION = 1;
 
 const MAGIC = Buffer.from("DTRFTSTA", "latin1");
 const CRC_AT = 84;

@@ -19,7 +19,7 @@ export interface SharedJournalOptions {
   readonly fileBytes: number;
 }
 
-export const DEFAULT_JOURNAL_OPTIONS: SharedJournalOptions = {
+const DEFAULT_JOURNAL_OPTIONS: SharedJournalOptions = {
   hotFlushes: 16,
   smallWaves: 32,
   fileBytes: 32 << 20,

@@ -9,7 +9,7 @@ import type { Segment } from "./segment.ts";
 import type { SegmentList } from "./segment-list.ts";
 
 /** What stays although it may go. */
-export interface Retention {
+interface Retention {
   /** Bytes of segments that stay at least. */
   readonly retainBytes: number;
   /** Entries younger than this stay. */

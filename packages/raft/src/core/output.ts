@@ -60,7 +60,7 @@ export interface LogReadRequest {
   readonly maxBytes: number;
 }
 
-export interface RoleChange {
+interface RoleChange {
   readonly role: Role;
   readonly term: number;
   /** 0 = not known. */

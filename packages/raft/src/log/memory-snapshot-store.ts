@@ -9,12 +9,12 @@ import {
 } from "./snapshot-store.ts";
 
 /** Why a `MemorySnapshotStore` refused; the codes are those every `SnapshotStore` uses. */
-export type MemorySnapshotCode =
+type MemorySnapshotCode =
   | typeof SNAPSHOT_NOT_FOUND_CODE
   | typeof SNAPSHOT_DAMAGED_CODE
   | "DT_SNAPSHOT_CLOSED";
 
-export class MemorySnapshotError extends Error {
+class MemorySnapshotError extends Error {
   override readonly name = "MemorySnapshotError" as const;
   readonly code: MemorySnapshotCode;
 

@@ -8,7 +8,6 @@ export type {
   DamagedRange,
   LogBase,
   LogState,
-  RemovedEnd,
   TermRun,
 } from "../core/log/log-state.ts";
 
@@ -23,7 +22,7 @@ export function isCompacted(error: unknown): boolean {
 }
 
 /** The code of an error that says that stored bytes are damaged; opening the log again has them repaired. */
-export const CORRUPT_CODE = "DT_LOG_CORRUPT";
+const CORRUPT_CODE = "DT_LOG_CORRUPT";
 
 export function isCorrupt(error: unknown): boolean {
   return errorCodeOf(error) === CORRUPT_CODE;

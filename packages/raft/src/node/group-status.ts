@@ -54,7 +54,7 @@ export interface GroupStatus {
   readonly stoppedCode: string;
 }
 
-export function roleName(role: Role): RoleName {
+function roleName(role: Role): RoleName {
   switch (role) {
     case Role.follower:
       return "follower";

@@ -92,7 +92,7 @@ export function describeInput(input: Input): string {
 }
 
 /** "[t:first..last t:first..last]". */
-export function describeBatches(batches: readonly EntryBatch[]): string {
+function describeBatches(batches: readonly EntryBatch[]): string {
   return `[${batches.map((b) => `${b.term}:${b.firstIndex}..${b.lastIndex}`).join(" ")}]`;
 }
 

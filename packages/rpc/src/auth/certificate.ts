@@ -54,7 +54,7 @@ export function certificateCredentials(): ClientCredentials {
 }
 
 /** As it was written, without the escapes of `subject`. Null when the subject has none, or several. */
-export function commonName(certificate: X509Certificate): string | null {
+function commonName(certificate: X509Certificate): string | null {
   const name: unknown = certificate.toLegacyObject().subject.CN;
   return typeof name === "string" ? name : null;
 }

@@ -6,9 +6,9 @@ import { KEY_BYTES, clientKeyOf, saltPassword, serverKeyOf, storedKeyOf } from "
 import { decodeBase64 } from "./scram-message.ts";
 
 /** RFC 7677 section 4. */
-export const MIN_ITERATIONS = 4096;
+const MIN_ITERATIONS = 4096;
 /** A server may make a client work so hard and no harder: about a second. */
-export const MAX_ITERATIONS = 1_000_000;
+const MAX_ITERATIONS = 1_000_000;
 export const DEFAULT_ITERATIONS = 15_000;
 const SALT_BYTES = 16;
 

@@ -7,7 +7,7 @@ import type { RequestRejectionCode } from "../wire/response-code.ts";
  * The largest body that is compressed, before it is. Bodies are compressed and decompressed at once,
  * between two frames; this much takes less than a millisecond with zstd, a few with gzip.
  */
-export const MAX_COMPRESSED_BODY_BYTES: number = 256 * 1024;
+const MAX_COMPRESSED_BODY_BYTES: number = 256 * 1024;
 
 /** u8 algorithm, u32 size of the body before it was compressed, then the compressed bytes. */
 export const COMPRESSED_HEADER_BYTES = 5;

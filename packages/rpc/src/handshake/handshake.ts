@@ -255,7 +255,7 @@ export abstract class Handshake {
 }
 
 /** The user's verdict on a peer as the error of this side. */
-export function rejectedError({ code: reason, message: fact }: Rejection): RpcError {
+function rejectedError({ code: reason, message: fact }: Rejection): RpcError {
   return new RpcError({ code: "DT_RPC_REJECTED", reason, fact });
 }
 

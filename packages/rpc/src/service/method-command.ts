@@ -4,7 +4,7 @@ import { FIRST_USER_COMMAND, MAX_COMMAND } from "../wire/frame.ts";
 import type { MethodKey, ServiceDefinition } from "./service-definition.ts";
 
 /** The lower half of the commands is for those who choose numbers. */
-export const FIRST_METHOD_COMMAND = 0x8000;
+const FIRST_METHOD_COMMAND = 0x8000;
 const METHOD_BITS = 0x7fff;
 
 /**

@@ -1,5 +1,5 @@
 /** A MessageCodec of @dt/codec for messages of some type. */
-export interface AnyMessageCodec {
+interface AnyMessageCodec {
   encode(message: never): { finish(): Uint8Array };
   decode(bytes: Uint8Array): unknown;
 }

@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 
 const LENGTH_BYTES = 4;
 /** Header of a frame as @dt/rpc has it: the ceiling carries the same bytes. */
-export const FRAME_HEADER_BYTES = 16;
+const FRAME_HEADER_BYTES = 16;
 const SLAB_BYTES = 64 * 1024;
 const NOTHING: Buffer = Buffer.alloc(0);
 

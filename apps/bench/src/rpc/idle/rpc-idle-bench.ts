@@ -47,7 +47,7 @@ export interface IdleReport {
 }
 
 /** Heap that an idle connection may take at each end. */
-export const IDLE_HEAP_LIMIT_BYTES = 32 * 1024;
+const IDLE_HEAP_LIMIT_BYTES = 32 * 1024;
 /** Each side pings after 5 s of silence, and a ping of either is a sign of life for both. */
 const FRAMES_LIMIT_PER_SECOND = 0.8;
 const FLAGS = ["--expose-gc"];

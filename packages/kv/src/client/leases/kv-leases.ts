@@ -113,7 +113,7 @@ function badIds(ids: readonly bigint[]): KvError | null {
   return ids.reduce<KvError | null>((error, id) => error ?? badId(id), null);
 }
 
-export function badId(id: bigint): KvError | null {
+function badId(id: bigint): KvError | null {
   return typeof id === "bigint" && id > NO_LEASE && id === BigInt.asUintN(64, id)
     ? null
     : malformed(`${String(id)} is not the id of a lease, a bigint of 64 bits above 0`);

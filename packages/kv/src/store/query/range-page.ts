@@ -55,7 +55,7 @@ export function readPage(
   return { nodes, hasMore, count: isCounted ? countSelected(tree, selection) : 0 };
 }
 
-export function countSelected(tree: TreeReader, selection: Selection): number {
+function countSelected(tree: TreeReader, selection: Selection): number {
   const { scope, key } = selection;
   const directory = scope === Scope.children ? tree.find(key) : null;
   if (directory instanceof DirectoryNode) {

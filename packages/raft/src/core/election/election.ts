@@ -43,7 +43,7 @@ export function tickElection(s: CoreState, sinceLastTickMs: number): void {
  * has applied every configuration that it knows to be committed (a node that campaigns by members of
  * the past could win beside a leader of the present).
  */
-export function mayCampaign(s: CoreState): boolean {
+function mayCampaign(s: CoreState): boolean {
   const { active, list } = s.configs;
   const next = list[1];
   const isApplied =

@@ -31,7 +31,7 @@ export interface ExploredNode {
 }
 
 /** The third voter of explored worlds, where it is a witness. */
-export const WITNESS = 3;
+const WITNESS = 3;
 
 /** `starts` is for a world with a witness, else 0. */
 export function startCore(id: NodeId, disk: Disk, starts: number): RaftCore {

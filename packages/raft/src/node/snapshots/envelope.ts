@@ -16,9 +16,9 @@ const VERSION = 1;
 const VERSION_WITH_LEVEL = 2;
 const HEADER_BYTES = 8;
 const BLOCK_HEADER_BYTES = 5;
-export const DIGEST_BYTES = 4;
+const DIGEST_BYTES = 4;
 
-export const BlockKind = { end: 0, sessions: 1, stateMachine: 2 } as const;
+const BlockKind = { end: 0, sessions: 1, stateMachine: 2 } as const;
 
 /** The bytes of a snapshot: sessions first, then the state machine's. */
 export class EnvelopeSource {

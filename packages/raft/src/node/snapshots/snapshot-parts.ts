@@ -13,7 +13,7 @@ import type { SnapshotCatalog } from "./snapshot-catalog.ts";
 import type { SnapshotSlots } from "./snapshot-slots.ts";
 
 /** Where the state machine stands. */
-export interface Applied {
+interface Applied {
   readonly appliedIndex: number;
   readonly appliedTerm: number;
   readonly appliedChain: number;

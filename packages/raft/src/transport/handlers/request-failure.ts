@@ -30,7 +30,7 @@ export function asServiceError(error: RaftError): ServiceError {
 }
 
 /** `internal` stands for an outcome that is not known: a client must not repeat a write after it. */
-export function statusOf(error: RaftError): Status {
+function statusOf(error: RaftError): Status {
   if (error.mayHaveExecuted) {
     return Status.internal;
   }

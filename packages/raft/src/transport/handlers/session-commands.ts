@@ -20,7 +20,7 @@ export type { SessionCallId, SessionKey } from "../../entry/session-prefix.ts";
  * A call in a session is the call itself with its place in the session before it: 34 bytes as in the entry
  * (entry/session-prefix.ts), u16 command, then the body of that command. Big-endian.
  */
-export const SESSION_CALL_BYTES: number = SESSION_PREFIX_BYTES + 2;
+const SESSION_CALL_BYTES: number = SESSION_PREFIX_BYTES + 2;
 /** The answer to who opens a session: u64 id, u64 secret. */
 const SESSION_KEY_BYTES = 16;
 

@@ -61,7 +61,7 @@ const BODY_BYTES: Record<MessageKind, number> = {
 };
 
 /** Why a body was refused; nothing of it reaches the core. */
-export type MessageFault =
+type MessageFault =
   | { readonly reason: "length"; readonly bytes: number }
   | { readonly reason: "kind"; readonly kind: number }
   | { readonly reason: "range" }
