@@ -21,6 +21,9 @@ catalogs:
     '@node-rs/crc32':
       specifier: 1.10.8
       version: 1.10.8
+    '@platformatic/kafka':
+      specifier: 2.15.0
+      version: 2.15.0
     '@redis/client':
       specifier: 6.4.0
       version: 6.4.0
@@ -45,12 +48,18 @@ catalogs:
     dot-properties:
       specifier: 1.1.2
       version: 1.1.2
+    etcd3:
+      specifier: 1.1.2
+      version: 1.1.2
     fast-check:
       specifier: 4.10.2
       version: 4.10.2
     hdr-histogram-js:
       specifier: 3.0.1
       version: 3.0.1
+    kafkajs:
+      specifier: 2.2.4
+      version: 2.2.4
     knip:
       specifier: 6.56.0
       version: 6.56.0
@@ -419,7 +428,7 @@ importers:
         version: 4.6.7
     devDependencies:
       '@platformatic/kafka':
-        specifier: 2.15.0
+        specifier: 'catalog:'
         version: 2.15.0
       '@seriousme/openapi-schema-validator':
         specifier: 'catalog:'
@@ -428,13 +437,13 @@ importers:
         specifier: 'catalog:'
         version: 26.6.6
       etcd3:
-        specifier: 1.1.2
+        specifier: 'catalog:'
         version: 1.1.2
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
       kafkajs:
-        specifier: 2.2.4
+        specifier: 'catalog:'
         version: 2.2.4
       playwright-core:
         specifier: 'catalog:'
@@ -543,9 +552,15 @@ importers:
         specifier: 'catalog:'
         version: 8.8.1
     devDependencies:
+      '@dt/raft':
+        specifier: workspace:^
+        version: link:../raft
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.6
+      etcd3:
+        specifier: 'catalog:'
+        version: 1.1.2
       vitest:
         specifier: 'catalog:'
         version: 5.1.0(@opentelemetry/api@1.10.0)(@types/node@26.6.6)(vite@8.3.8(@types/node@26.6.6)(jiti@2.7.0)(yaml@2.9.1))
@@ -593,9 +608,18 @@ importers:
         specifier: workspace:^
         version: link:../rpc
     devDependencies:
+      '@dt/cluster':
+        specifier: workspace:^
+        version: link:../cluster
+      '@platformatic/kafka':
+        specifier: 'catalog:'
+        version: 2.15.0
       '@types/node':
         specifier: 'catalog:'
         version: 26.6.6
+      kafkajs:
+        specifier: 'catalog:'
+        version: 2.2.4
       vitest:
         specifier: 'catalog:'
         version: 5.1.0(@opentelemetry/api@1.10.0)(@types/node@26.6.6)(vite@8.3.8(@types/node@26.6.6)(jiti@2.7.0)(yaml@2.9.1))

@@ -153,7 +153,7 @@ describe.each([
       ["books", "orders"],
       ["new", "ledger"],
     ] as const) {
-      const consumer = clientOf("alice").consumer({ groupId });
+      const consumer = clientOf("alice").consumer({ groupId, maxWaitTimeInMs: 100 });
       atEnd(() => consumer.disconnect());
       const crash = new Promise<Error>((resolve) => {
         consumer.on(consumer.events.CRASH, ({ payload }) => resolve(payload.error));

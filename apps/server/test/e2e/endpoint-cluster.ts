@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { freePorts } from "@dt/raft/testing";
 import { parse, stringify } from "yaml";
 import type { Cluster } from "../../src/index.ts";
-import { scratchCluster } from "./scratch.ts";
+import { preparedCluster } from "./scratch.ts";
 
 /**
  * A cluster whose nodes also serve clients of other software. Resolves with where these find each node. With `isOneAddress`
@@ -13,7 +13,7 @@ export async function startWithEndpoint(
   nodeCount: number,
   isOneAddress: boolean = false,
 ): Promise<{ readonly cluster: Cluster; readonly addresses: string[] }> {
-  const cluster = await scratchCluster({ nodeCount });
+  const cluster = await preparedCluster({ nodeCount });
   const ports = await freePorts(nodeCount);
   for (const [at, node] of cluster.nodes.entries()) {
     const config = parse(readFileSync(node.configFile, "utf8")) as object;
@@ -22,7 +22,8 @@ export async function startWithEndpoint(
       ...(isOneAddress ? { advertise: { host: "127.0.0.1", port: ports[0] } } : {}),
     };
     writeFileSync(node.configFile, stringify({ ...config, [name]: endpoint }));
-    await node.restart();
   }
+  await cluster.start();
+  await cluster.waitUntilServing();
   return { cluster, addresses: ports.map((port) => `127.0.0.1:${port}`) };
 }

@@ -32,6 +32,9 @@ vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 const run = promisify(execFile);
 const DT = fileURLToPath(new URL("../../../../cli/bin/dt.mjs", import.meta.url));
 
+/** kafkajs disconnects only after its pending fetch returns, which takes 5 seconds by default. */
+const SHORT_POLLS = { maxWaitTimeInMs: 100 };
+
 function clientOf(brokers: string[]): Kafka {
   return new Kafka({
     clientId: "test",
@@ -80,7 +83,7 @@ test("kafkajs creates a topic, sends, and reads in a group, and others read the 
     messages: values.map((value, at) => ({ key: `key ${at}`, value, headers: { at: String(at) } })),
   });
 
-  const consumer = kafka.consumer({ groupId: "billing", sessionTimeout: 10_000 });
+  const consumer = kafka.consumer({ groupId: "billing", sessionTimeout: 10_000, ...SHORT_POLLS });
   await consumer.connect();
   onTestFinished(() => consumer.disconnect());
   await consumer.subscribe({ topics: ["orders"], fromBeginning: true });
@@ -146,37 +149,6 @@ test("kafkajs creates a topic, sends, and reads in a group, and others read the 
   expect((await admin.listGroups()).groups).toEqual([]);
   await admin.deleteTopics({ topics: ["orders"] });
   expect(await admin.listTopics()).not.toContain("orders");
-});
-
-test("@platformatic/kafka, with newer requests, reads in a group what it has sent", async () => {
-  const { addresses: bootstrapBrokers } = await startWithEndpoint("kafka", 1);
-  const producer = new Producer({
-    clientId: "test",
-    bootstrapBrokers,
-    serializers: stringSerializers,
-    autocreateTopics: true,
-  });
-  onTestFinished(() => producer.close());
-  const values = Array.from({ length: 50 }, (_, at) => `value ${at}`);
-  const messages = values.map((value) => ({ topic: "orders", key: "one", value }));
-  await producer.send({ messages });
-
-  const consumer = new Consumer({
-    clientId: "test",
-    groupId: "billing",
-    bootstrapBrokers,
-    deserializers: stringDeserializers,
-  });
-  const stream = await consumer.consume({ topics: ["orders"], mode: "earliest" });
-  const seen: string[] = [];
-  for await (const { value } of stream) {
-    seen.push(value);
-    if (seen.length === values.length) {
-      break;
-    }
-  }
-  expect(seen).toEqual(values);
-  await consumer.close(true);
 });
 
 test("a client finds all nodes by one of them, and goes on when that one is gone", async () => {
@@ -376,7 +348,7 @@ test("what one client sends with any codec all others read, whoever leads", asyn
   );
 
   const byKafkajs: string[] = [];
-  const consumer = kafka.consumer({ groupId: "kafkajs" });
+  const consumer = kafka.consumer({ groupId: "kafkajs", ...SHORT_POLLS });
   await consumer.connect();
   onTestFinished(() => consumer.disconnect());
   await consumer.subscribe({ topics: ["all"], fromBeginning: true });

@@ -1,8 +1,10 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { freePorts } from "@dt/raft/testing";
 import { expect, onTestFinished } from "vitest";
 import {
+  prepareCluster,
   startCluster,
   type Cluster,
   type ClusterOptions,
@@ -38,8 +40,21 @@ function internalErrors({ nodes }: Cluster): readonly string[] {
 }
 
 /** A cluster of real processes that are gone when the test ends, without an error that cannot happen. */
-export async function scratchCluster(options: Partial<ClusterOptions> = {}): Promise<Cluster> {
-  const cluster = await startCluster({
+export function scratchCluster(options: Partial<ClusterOptions> = {}): Promise<Cluster> {
+  return forThisTest(startCluster, options);
+}
+
+/** Like `scratchCluster`, but no node is started, so the test can edit their configuration first. */
+export async function preparedCluster(options: Partial<ClusterOptions> = {}): Promise<Cluster> {
+  const [basePort = 0] = await freePorts(options.nodeCount ?? 3);
+  return forThisTest(prepareCluster, { basePort, ...options });
+}
+
+async function forThisTest(
+  create: typeof startCluster,
+  options: Partial<ClusterOptions>,
+): Promise<Cluster> {
+  const cluster = await create({
     directory: scratchDirectory(),
     settings: QUICK,
     readyTimeoutMs: TIMEOUT_MS,

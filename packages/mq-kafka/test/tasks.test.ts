@@ -1,6 +1,5 @@
 import { execFile } from "node:child_process";
 import { inspect, promisify } from "node:util";
-import { freePorts } from "@dt/raft/testing";
 import {
   Admin,
   Consumer,
@@ -9,9 +8,9 @@ import {
   stringSerializers,
 } from "@platformatic/kafka";
 import { Kafka, logLevel } from "kafkajs";
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { TIMEOUT_MS, waitFor } from "./e2e/wait-for.ts";
-import { scratch, startNodes, type AtEnd } from "./monitored-nodes.ts";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { startBrokers, type AtEnd } from "./start-brokers.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS, hookTimeout: 3 * TIMEOUT_MS });
 
@@ -34,6 +33,9 @@ interface Client {
 const FIRST_MS = 1_700_000_000_000;
 const VALUES = Array.from({ length: 10 }, (_, at) => `value ${at}`);
 
+/** kafkajs disconnects only after its pending fetch returns, which takes 5 seconds by default. */
+const SHORT_POLLS = { maxWaitTimeInMs: 100 };
+
 let broker = "";
 
 function kafkajs(): Client {
@@ -52,7 +54,7 @@ function kafkajs(): Client {
     offset: number,
     count: number,
   ): Promise<readonly string[]> => {
-    const consumer = kafka.consumer({ groupId });
+    const consumer = kafka.consumer({ groupId, ...SHORT_POLLS });
     await consumer.connect();
     await consumer.subscribe({ topics: [topic], fromBeginning: true });
     const seen: string[] = [];
@@ -171,9 +173,7 @@ function kcat(): Client {
 }
 
 beforeAll(async () => {
-  const [port = 0] = await freePorts(1);
-  await startNodes(1, 1, { kafka: { listen: { port } } }, scratch(atEnd), atEnd);
-  broker = `127.0.0.1:${port}`;
+  [broker = ""] = (await startBrokers(1, atEnd)).addresses;
   const producer = new Producer({
     clientId: "first",
     bootstrapBrokers: [broker],
@@ -269,7 +269,8 @@ test("platformatic administers, and is told what is not kept", async () => {
   expect(await admin.listTopics()).not.toContain("managed");
 });
 
-test("a group begins anew where an administrator says, as soon as its members have left", async () => {
+// These two run together: each change of offsets by kafkajs waits for a fetch of 5 seconds.
+test.concurrent("a group begins anew where an administrator says, as soon as its members have left", async () => {
   const kafka = new Kafka({ brokers: [broker], logLevel: logLevel.NOTHING });
   const admin = kafka.admin();
   atEnd(() => admin.disconnect());
@@ -289,7 +290,7 @@ test("a group begins anew where an administrator says, as soon as its members ha
   }
 });
 
-test("a group knows nothing of a topic that had the same name before", async () => {
+test.concurrent("a group knows nothing of a topic that had the same name before", async () => {
   const kafka = new Kafka({ brokers: [broker], logLevel: logLevel.NOTHING });
   const admin = kafka.admin();
   atEnd(() => admin.disconnect());
@@ -324,4 +325,35 @@ test("a transactional producer is refused", async () => {
   await expect(producer.transaction()).rejects.toMatchObject({
     type: "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
   });
+});
+
+test("@platformatic/kafka, with newer requests, reads in a group what it has sent", async () => {
+  const bootstrapBrokers = [broker];
+  const producer = new Producer({
+    clientId: "test",
+    bootstrapBrokers,
+    serializers: stringSerializers,
+    autocreateTopics: true,
+  });
+  onTestFinished(() => producer.close());
+  const values = Array.from({ length: 50 }, (_, at) => `value ${at}`);
+  const messages = values.map((value) => ({ topic: "orders", key: "one", value }));
+  await producer.send({ messages });
+
+  const consumer = new Consumer({
+    clientId: "test",
+    groupId: "billing",
+    bootstrapBrokers,
+    deserializers: stringDeserializers,
+  });
+  const stream = await consumer.consume({ topics: ["orders"], mode: "earliest" });
+  const seen: string[] = [];
+  for await (const { value } of stream) {
+    seen.push(value);
+    if (seen.length === values.length) {
+      break;
+    }
+  }
+  expect(seen).toEqual(values);
+  await consumer.close(true);
 });

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { expect, test, vi } from "vitest";
-import { startWithEndpoint } from "./endpoint-cluster.ts";
 import { startEtcd } from "./start-etcd.ts";
+import { startStore } from "./start-store.ts";
 import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
@@ -238,7 +238,7 @@ async function watch(address: string, create: Json, count: number): Promise<read
 
 test("the gateway answers as that of etcd", async (context) => {
   const etcd = await startEtcd(context);
-  const { addresses } = await startWithEndpoint("etcd", 1);
+  const addresses = await startStore();
   const [own = ""] = addresses;
   const differences: unknown[] = [];
   const compare = (asked: unknown, mine: unknown, theirs: unknown): void => {

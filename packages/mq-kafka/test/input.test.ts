@@ -1,12 +1,9 @@
 import { crc32c } from "@dt/codec";
 import { decodeFetchReply, encodeFetch, MqClient, MqCommand } from "@dt/mq";
-import { TopicAdmin } from "@dt/mq/broker";
-import { RaftClient } from "@dt/raft";
-import { freePorts } from "@dt/raft/testing";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { TIMEOUT_MS, waitFor } from "./e2e/wait-for.ts";
-import { blob, int16, int32, openFrames, request, text, type Frames } from "./kafka-frames.ts";
-import { scratch, startNodes, type AtEnd } from "./monitored-nodes.ts";
+import { blob, int16, int32, openFrames, request, text, type Frames } from "./frames.ts";
+import { startBrokers, type AtEnd } from "./start-brokers.ts";
+import { TIMEOUT_MS } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS, hookTimeout: 3 * TIMEOUT_MS });
 
@@ -62,14 +59,9 @@ function fetchFrom(offset: bigint, maxWaitMs: number, minBytes: number): Buffer 
 }
 
 beforeAll(async () => {
-  [port = 0] = await freePorts(1);
-  const [node] = await startNodes(1, 1, { kafka: { listen: { port } } }, scratch(atEnd), atEnd);
-  const raft = new RaftClient({ endpoints: [{ host: "127.0.0.1", port: node?.port ?? 0 }] });
-  atEnd(() => raft.close());
-  const topics = new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS });
-  const { groups } = await waitFor("a topic", () =>
-    topics.create({ name: "orders", replicas: 1 }).catch(() => null),
-  );
+  const { ports, raft, topics } = await startBrokers(1, atEnd);
+  [port = 0] = ports;
+  const { groups } = await topics.create({ name: "orders", replicas: 1 });
   const producer = new MqClient(raft).producer({ idempotent: false });
   await producer.send("orders", { value: "a value" });
   await producer.send("orders", { value: Buffer.alloc(500_000) });

@@ -1,7 +1,7 @@
 import { expect, test, vi } from "vitest";
-import { startWithEndpoint } from "./endpoint-cluster.ts";
 import { findPython, runPython } from "./python.ts";
 import { startEtcd } from "./start-etcd.ts";
+import { startStore } from "./start-store.ts";
 import { TIMEOUT_MS } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
@@ -67,7 +67,7 @@ test("the client of Python gets the same as from etcd", async (context) => {
     return;
   }
   const etcd = await startEtcd(context);
-  const { addresses } = await startWithEndpoint("etcd", 1);
+  const addresses = await startStore();
   const seen: string[][] = [];
   for (const address of [addresses[0] ?? "", etcd]) {
     const lines: string[] = [];

@@ -1,8 +1,7 @@
-import { RaftAdmin, RaftClient } from "@dt/raft";
-import { expect, onTestFinished, test, vi } from "vitest";
-import { TopicAdmin } from "../../src/index.ts";
-import { startWithEndpoint } from "./endpoint-cluster.ts";
+import { RaftAdmin } from "@dt/raft";
+import { expect, test, vi } from "vitest";
 import { findPython, runPython } from "./python.ts";
+import { startBrokers } from "./start-brokers.ts";
 import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
@@ -137,10 +136,7 @@ test.for(Object.entries(PROGRAMS))(
       context.skip(`${module} of Python is not installed`);
       return;
     }
-    const { cluster, addresses } = await startWithEndpoint("kafka", 3);
-    const raft = new RaftClient({ endpoints: cluster.nodes });
-    onTestFinished(() => raft.close());
-    const topics = new TopicAdmin(raft);
+    const { addresses, raft, topics } = await startBrokers(3);
     let changes = 0;
     await runPython(python, program, [addresses.join(",")], async () => {
       const { entry } = await topics.get("orders");

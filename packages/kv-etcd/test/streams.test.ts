@@ -1,8 +1,8 @@
 import { once, type EventEmitter } from "node:events";
 import { Etcd3 } from "etcd3";
 import { expect, onTestFinished, test, vi, type TestContext } from "vitest";
-import { startWithEndpoint } from "./endpoint-cluster.ts";
 import { startEtcd } from "./start-etcd.ts";
+import { startStore } from "./start-store.ts";
 import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
@@ -40,7 +40,7 @@ async function compare(
   talk: (client: Etcd3) => Promise<unknown>,
 ): Promise<void> {
   const etcd = await startEtcd(context);
-  const { addresses } = await startWithEndpoint("etcd", 1);
+  const addresses = await startStore();
   const heard: unknown[] = [];
   for (const address of [...addresses, etcd]) {
     const client = new Etcd3({ hosts: `http://${address}` });
@@ -100,7 +100,7 @@ test("a lease that cannot be is gone, as with etcd, and others are renewed on th
 });
 
 test("progress is never told behind an event that was sent", async () => {
-  const { addresses } = await startWithEndpoint("etcd", 1);
+  const addresses = await startStore();
   const client = new Etcd3({ hosts: `http://${addresses[0]}` });
   onTestFinished(() => client.close());
   const stream = await client.watchClient.watch();

@@ -1,6 +1,6 @@
 import { connect } from "node:http2";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { startWithEndpoint } from "./endpoint-cluster.ts";
+import { startStore } from "./start-store.ts";
 import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
@@ -39,7 +39,7 @@ function observeJson(address: string): () => string {
 }
 
 test("who observes an election hears of each leader, and of what that proclaims, in gRPC and JSON", async () => {
-  const { addresses } = await startWithEndpoint("etcd", 1);
+  const addresses = await startStore();
   const [address = ""] = addresses;
   const post = async (path: string, body: object): Promise<{ readonly leader?: object }> => {
     const response = await fetch(`http://${address}/v3/${path}`, {

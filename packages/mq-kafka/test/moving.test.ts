@@ -1,16 +1,17 @@
-import { freePorts } from "@dt/raft/testing";
 import { Kafka, logLevel, type KafkaMessage } from "kafkajs";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { TIMEOUT_MS, waitFor } from "./e2e/wait-for.ts";
-import { startNodes } from "./monitored-nodes.ts";
+import { startBrokers } from "./start-brokers.ts";
+import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS });
 
+/** kafkajs disconnects only after its pending fetch returns, which takes 5 seconds by default. */
+const SHORT_POLLS = { maxWaitTimeInMs: 100 };
+
 async function startKafka(): Promise<Kafka> {
-  const [port = 0] = await freePorts(1);
-  await startNodes(1, 1, { kafka: { listen: { port } } });
+  const { addresses } = await startBrokers();
   const kafka = new Kafka({
-    brokers: [`127.0.0.1:${port}`],
+    brokers: addresses,
     logLevel: logLevel.NOTHING,
     connectionTimeout: TIMEOUT_MS,
   });
@@ -24,7 +25,7 @@ async function startKafka(): Promise<Kafka> {
 
 /** As the README has it. */
 async function copy(from: Kafka, to: Kafka): Promise<void> {
-  const consumer = from.consumer({ groupId: "move" });
+  const consumer = from.consumer({ groupId: "move", ...SHORT_POLLS });
   const producer = to.producer({ idempotent: true });
   onTestFinished(async () => {
     await consumer.disconnect();
@@ -57,7 +58,7 @@ test("kafkajs brings messages along from another Kafka, with keys, headers and t
   await producer.send({ topic: "orders", messages });
   await copy(from, to);
 
-  const consumer = to.consumer({ groupId: "reader" });
+  const consumer = to.consumer({ groupId: "reader", ...SHORT_POLLS });
   await consumer.connect();
   onTestFinished(() => consumer.disconnect());
   await consumer.subscribe({ topics: ["orders"], fromBeginning: true });

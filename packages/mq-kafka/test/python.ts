@@ -1,0 +1,45 @@
+import { execFile, spawn } from "node:child_process";
+import { createInterface } from "node:readline";
+import { promisify } from "node:util";
+
+const run = promisify(execFile);
+
+/** One that somebody works with may come first, and has not what the system's packages install. */
+const PYTHONS = ["python3", "/usr/bin/python3"];
+
+/** A Python that has a module; null where there is none. */
+export async function findPython(module: string): Promise<string | null> {
+  for (const python of PYTHONS) {
+    const isThere = await run(python, ["-c", `import ${module}`]).then(
+      () => true,
+      () => false,
+    );
+    if (isThere) {
+      return python;
+    }
+  }
+  return null;
+}
+
+/** Runs a program, which goes on when `onLine` has dealt with each of its lines. Rejects with what it says when it fails. */
+export async function runPython(
+  python: string,
+  program: string,
+  args: readonly string[],
+  onLine: (line: string) => Promise<void> = async () => {},
+): Promise<void> {
+  const child = spawn(python, ["-W", "ignore", "-u", "-c", program, ...args]);
+  const ended = new Promise<number | null>((resolve) => {
+    child.once("close", resolve);
+  });
+  let errors = "";
+  child.stderr.on("data", (chunk: Buffer) => (errors += String(chunk)));
+  for await (const line of createInterface(child.stdout)) {
+    await onLine(line);
+    child.stdin.write("\n");
+  }
+  const code = await ended;
+  if (code !== 0) {
+    throw new Error(`${python} ended with ${code}: ${errors}`);
+  }
+}
