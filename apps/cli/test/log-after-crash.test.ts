@@ -151,14 +151,14 @@ function damage(path: string, name: string, bytes: Buffer): Buffer {
 }
 
 /** Damages an entry of `GROUP` that no segment has, and that later writes follow. Returns the damaged bytes. */
-async function damageNewEntry(path: string, { place }: Crashed): Promise<Buffer> {
-  const clean = await unpack({ packed: packDirectory(path), sums: [], place });
+async function damageNewEntry(path: string, fixture: Crashed): Promise<Buffer> {
+  const clean = await unpack(fixture);
   await dt(["log", "repair", clean, "--yes"]);
   const { stdout } = await dt(["log", "dump", clean, "--group", `${GROUP}`, "-o", "json"]);
   const { file, offset } = JSON.parse(stdout.trim().split("\n").at(-3) ?? "") as Dumped;
   const record = readFileSync(file).subarray(offset, offset + 44);
   const names = filesWith(path, record);
-  expect(names).toEqual([expect.stringMatching(place)]);
+  expect(names).toEqual([expect.stringMatching(fixture.place)]);
   return damage(path, names[0] ?? "", record.subarray(16));
 }
 

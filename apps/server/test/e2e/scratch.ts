@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "@dt/raft/testing";
-import { expect, onTestFinished } from "vitest";
+import { afterAll, expect, onTestFinished } from "vitest";
 import {
   prepareCluster,
   startCluster,
@@ -24,8 +24,15 @@ export const QUICK: NodeSettings = {
 
 /** A new directory that is removed when the test ends. */
 export function scratchDirectory(): string {
+  return directoryUntil(onTestFinished);
+}
+
+/** Registers a cleanup. Cleanups run in reverse order. */
+type AtEnd = (end: () => void | Promise<void>) => void;
+
+function directoryUntil(atEnd: AtEnd): string {
   const directory = mkdtempSync(join(tmpdir(), "dt-e2e-"));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  atEnd(() => rmSync(directory, { recursive: true, force: true }));
   return directory;
 }
 
@@ -41,26 +48,32 @@ function internalErrors({ nodes }: Cluster): readonly string[] {
 
 /** A cluster of real processes that are gone when the test ends, without an error that cannot happen. */
 export function scratchCluster(options: Partial<ClusterOptions> = {}): Promise<Cluster> {
-  return forThisTest(startCluster, options);
+  return withCleanup(startCluster, options, onTestFinished);
+}
+
+/** Like `scratchCluster`, for all tests of a file. Call it at the top level. */
+export function sharedCluster(options: Partial<ClusterOptions> = {}): Promise<Cluster> {
+  return withCleanup(startCluster, options, afterAll);
 }
 
 /** Like `scratchCluster`, but no node is started, so the test can edit their configuration first. */
 export async function preparedCluster(options: Partial<ClusterOptions> = {}): Promise<Cluster> {
   const [basePort = 0] = await freePorts(options.nodeCount ?? 3);
-  return forThisTest(prepareCluster, { basePort, ...options });
+  return withCleanup(prepareCluster, { basePort, ...options }, onTestFinished);
 }
 
-async function forThisTest(
+async function withCleanup(
   create: typeof startCluster,
   options: Partial<ClusterOptions>,
+  atEnd: AtEnd,
 ): Promise<Cluster> {
   const cluster = await create({
-    directory: scratchDirectory(),
+    directory: directoryUntil(atEnd),
     settings: QUICK,
     readyTimeoutMs: TIMEOUT_MS,
     ...options,
   });
-  onTestFinished(async () => {
+  atEnd(async () => {
     await cluster.close();
     expect(internalErrors(cluster)).toEqual([]);
   });

@@ -1,29 +1,30 @@
 import { MqClient, MqError, type ReceivedMessage } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { GroupAdmin, TopicAdmin, type Cluster } from "../../src/index.ts";
-import { scratchCluster } from "./scratch.ts";
+import { GroupAdmin, TopicAdmin } from "../../src/index.ts";
+import { sharedCluster } from "./scratch.ts";
 import { TIMEOUT_MS, waitFor } from "./wait-for.ts";
 
 vi.setConfig({ testTimeout: 4 * TIMEOUT_MS });
 
-const TOPIC = "orders";
+const cluster = await sharedCluster({ nodeCount: 1 });
+let topicCount = 0;
 
-async function oneNode(): Promise<{ cluster: Cluster; raft: RaftClient; topics: TopicAdmin }> {
-  const cluster = await scratchCluster({ nodeCount: 1 });
+/** Clients for one test, and the name of a topic that no other test uses. */
+function connect(): { raft: RaftClient; topics: TopicAdmin; topic: string } {
   const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
   onTestFinished(() => raft.close());
   const topics = new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS });
-  return { cluster, raft, topics };
+  return { raft, topics, topic: `orders-${++topicCount}` };
 }
 
 test("producers and readers go on with a topic that was deleted and made again", async () => {
-  const { raft, topics } = await oneNode();
-  await topics.create({ name: TOPIC });
+  const { raft, topics, topic } = connect();
+  await topics.create({ name: topic });
   const mq = new MqClient(raft);
   await using producer = mq.producer({ timeoutMs: TIMEOUT_MS });
-  using consumer = mq.consumer(TOPIC, { from: "earliest" });
-  await using member = mq.group("billing", TOPIC, { commitEveryMs: 50 });
+  using consumer = mq.consumer(topic, { from: "earliest" });
+  await using member = mq.group("billing", topic, { commitEveryMs: 50 });
   const read = { alone: new Set<string>(), group: new Set<string>() };
   let isOver = false;
   /** Until the topic is there again they are told that it is not. */
@@ -41,7 +42,7 @@ test("producers and readers go on with a topic that was deleted and made again",
   const reading = [follow(consumer, read.alone), follow(member, read.group)];
   const send = async (name: string): Promise<string> => {
     const value = `${name} ${Math.random()}`;
-    await producer.send(TOPIC, { value });
+    await producer.send(topic, { value });
     return value;
   };
   const both = (value: string) =>
@@ -52,8 +53,8 @@ test("producers and readers go on with a topic that was deleted and made again",
     await both(await send("before"));
   }
   await member.commit();
-  await topics.delete(TOPIC);
-  await topics.create({ name: TOPIC });
+  await topics.delete(topic);
+  await topics.create({ name: topic });
   const first = await waitFor("a message in the new topic", () =>
     send("after").catch((error: unknown) => {
       expect(error).toBeInstanceOf(Error);
@@ -61,7 +62,7 @@ test("producers and readers go on with a topic that was deleted and made again",
     }),
   );
   await both(first);
-  expect(await mq.describe(TOPIC)).toMatchObject([{ startOffset: 0 }]);
+  expect(await mq.describe(topic)).toMatchObject([{ startOffset: 0 }]);
   isOver = true;
   consumer.close();
   await member.close();
@@ -71,14 +72,14 @@ test("producers and readers go on with a topic that was deleted and made again",
 });
 
 test("a worker ends when its topic is deleted while it handles a message", async () => {
-  const { raft, topics } = await oneNode();
-  await topics.create({ name: TOPIC });
+  const { raft, topics, topic } = connect();
+  await topics.create({ name: topic });
   const mq = new MqClient(raft);
   await using producer = mq.producer();
-  await producer.send(TOPIC, { value: "slow" });
+  await producer.send(topic, { value: "slow" });
   const begun = Promise.withResolvers<void>();
   const goOn = Promise.withResolvers<void>();
-  const worker = mq.worker("mail", TOPIC);
+  const worker = mq.worker("mail", topic);
   const running = worker.run(
     async () => {
       begun.resolve();
@@ -87,22 +88,22 @@ test("a worker ends when its topic is deleted while it handles a message", async
     { concurrency: 2 },
   );
   await begun.promise;
-  await topics.delete(TOPIC);
+  await topics.delete(topic);
   setTimeout(goOn.resolve, 1000);
   await expect(running).rejects.toMatchObject({ code: "DT_MQ_TOPIC_UNKNOWN" });
   await worker.close();
 });
 
 test("a member of a group finds the topic that was made anew, though its client knows the old one", async () => {
-  const { raft, topics } = await oneNode();
-  await topics.create({ name: TOPIC });
+  const { raft, topics, topic } = connect();
+  await topics.create({ name: topic });
   const mq = new MqClient(raft);
-  await mq.describe(TOPIC);
-  await topics.delete(TOPIC);
-  await topics.create({ name: TOPIC });
+  await mq.describe(topic);
+  await topics.delete(topic);
+  await topics.create({ name: topic });
   await using producer = new MqClient(raft).producer();
-  await producer.send(TOPIC, { value: "new" });
-  await using member = mq.group("billing", TOPIC);
+  await producer.send(topic, { value: "new" });
+  await using member = mq.group("billing", topic);
   for await (const message of member) {
     expect(message.text()).toBe("new");
     break;
@@ -110,7 +111,7 @@ test("a member of a group finds the topic that was made anew, though its client 
 });
 
 test("who deletes a topic slowly leaves the next one of its name alone", async () => {
-  const { cluster, raft, topics } = await oneNode();
+  const { raft, topics } = connect();
   const mq = new MqClient(raft);
   for (let callsBefore = 1; callsBefore <= 4; callsBefore++) {
     const name = `slow-${callsBefore}`;
@@ -143,7 +144,7 @@ test("who deletes a topic slowly leaves the next one of its name alone", async (
 });
 
 test("a topic that could not be made is not in the way of the next try", async () => {
-  const { cluster, topics } = await oneNode();
+  const { topics } = connect();
   let failures = 0;
   for (let callsBefore = 0; ; callsBefore++) {
     const name = `failed-${callsBefore}`;
@@ -176,12 +177,12 @@ test("a topic that could not be made is not in the way of the next try", async (
 });
 
 test("two who want more partitions at once get as many as they want", async () => {
-  const { raft, topics } = await oneNode();
-  await topics.create({ name: TOPIC });
-  await Promise.all([3, 3].map((partitions) => topics.alter(TOPIC, { partitions })));
-  const { entry } = await topics.get(TOPIC);
+  const { raft, topics, topic } = connect();
+  await topics.create({ name: topic });
+  await Promise.all([3, 3].map((partitions) => topics.alter(topic, { partitions })));
+  const { entry } = await topics.get(topic);
   expect(entry.groups).toHaveLength(3);
-  expect(await groupsOf(TOPIC, raft)).toEqual(entry.groups.toSorted((a, b) => a - b));
+  expect(await groupsOf(topic, raft)).toEqual(entry.groups.toSorted((a, b) => a - b));
 });
 
 /** All that run for a topic, whether it knows them or not. */
@@ -195,28 +196,25 @@ async function groupsOf(topic: string, raft: RaftClient): Promise<number[]> {
 test.each([false, true])(
   "a topic that is deleted while it gets more partitions leaves none behind, made anew: %s",
   async (isAnew) => {
-    const cluster = await scratchCluster({ nodeCount: 1 });
-    const raft = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
-    onTestFinished(() => raft.close());
+    const { raft, topics, topic } = connect();
     const slow = new RaftClient({ endpoints: cluster.nodes, timeoutMs: TIMEOUT_MS });
     onTestFinished(() => slow.close());
-    const topics = new TopicAdmin(raft, { timeoutMs: TIMEOUT_MS });
-    await topics.create({ name: TOPIC });
+    await topics.create({ name: topic });
     let next: readonly number[] = [];
     const call = slow.call.bind(slow) as (...args: unknown[]) => Promise<unknown>;
     let calls = 0;
     slow.call = (async (...args: unknown[]) => {
       // The first one has read the topic.
       if (++calls === 2) {
-        await topics.delete(TOPIC);
-        next = isAnew ? (await topics.create({ name: TOPIC })).groups : [];
+        await topics.delete(topic);
+        next = isAnew ? (await topics.create({ name: topic })).groups : [];
       }
       return call(...args);
     }) as typeof slow.call;
     const altering = new TopicAdmin(slow, { timeoutMs: TIMEOUT_MS });
-    await expect(altering.alter(TOPIC, { partitions: 3 })).rejects.toMatchObject({
+    await expect(altering.alter(topic, { partitions: 3 })).rejects.toMatchObject({
       code: "DT_MQ_TOPIC_UNKNOWN",
     });
-    expect(await groupsOf(TOPIC, raft)).toEqual(next);
+    expect(await groupsOf(topic, raft)).toEqual(next);
   },
 );
