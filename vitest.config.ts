@@ -1,4 +1,5 @@
 import { defineConfig } from "vitest/config";
+import { BaseSequencer, type TestSpecification } from "vitest/node";
 
 // The published packages also run on the oldest Node they support; the apps and tools do not.
 const packagesOnly = process.env["DT_TEST_SCOPE"] === "packages";
@@ -7,12 +8,28 @@ const packages = "packages/*/dist";
 const workspaces = packagesOnly ? [packages] : [packages, "apps/*/dist", "tools/dist"];
 const tests = `**/*${nightly ? ".memory" : ""}.test.js`;
 
+/**
+ * Without the times of an earlier run, vitest starts small files last, but some of those take longest. The system tests of
+ * tools and apps start processes and installs, so they run before those of the packages, and short files end the run.
+ */
+class SlowFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const order = ["tools/", "apps/", "packages/"];
+    const rank = ({ project, moduleId }: TestSpecification): number =>
+      project.name === "units"
+        ? -1
+        : order.findIndex((start) => moduleId.startsWith(start, this.ctx.config.root.length + 1));
+    return (await super.sort(files)).toSorted((a, b) => rank(a) - rank(b));
+  }
+}
+
 export default defineConfig({
   test: {
     exclude: ["**/node_modules/**", ...(nightly ? [] : ["**/*.memory.test.js"])],
     pool: "forks",
     // Most of them wait for processes, disks and elections: one worker for each core, not one less.
     maxWorkers: "100%",
+    sequence: { sequencer: SlowFirst },
     // Against a test that hangs, and nothing else: a busy machine may be ten times slower.
     testTimeout: 120_000,
     hookTimeout: 120_000,

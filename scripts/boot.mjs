@@ -89,6 +89,8 @@ async function main(commandName, commandArgs) {
 async function runTests(steps) {
   const scratch = mkdtempSync(join(tmpdir(), "dt-test-"));
   env.DT_TALLY_FILE = join(scratch, "tally");
+  // The tests start many processes that load the same modules.
+  env.NODE_COMPILE_CACHE ??= join(scratch, "compile-cache");
   try {
     const { failed, status } = await runAll(steps);
     if (failed !== null) {
