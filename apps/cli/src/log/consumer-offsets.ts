@@ -4,7 +4,7 @@ import type { ReadOnlyView } from "@dt/raft-log-file";
 import { COORDINATOR_KIND, PARTITION_KIND } from "@dt/server";
 import type { ClusterMetadata } from "./cluster-metadata.ts";
 import { OfflineReplica } from "./offline-replica.ts";
-import type { GroupPlan } from "./recovery-plan.ts";
+import type { GroupPlan } from "./group-plan.ts";
 
 /** A partition that the recovery may shorten. */
 export interface RecoveredPartition {

@@ -9,11 +9,11 @@ import { DroppedFiles } from "./dropped-files.ts";
 import {
   forcedPlan,
   planRecovery,
-  type GroupPlan,
   type RecoveryPlan,
   type RecoveryRequest,
 } from "./recovery-plan.ts";
 import { describeNextSteps, describePlan, emptiedGroups, sentenceOf } from "./recovery-text.ts";
+import type { GroupPlan } from "./group-plan.ts";
 import { OfflineReplica } from "./offline-replica.ts";
 
 export interface RecoverOptions extends RecoveryRequest {

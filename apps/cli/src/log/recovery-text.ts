@@ -1,7 +1,8 @@
 import { COORDINATOR_KIND, CONFIG_GROUP_ID, PARTITION_KIND } from "@dt/server";
 import { formatTable } from "../output.ts";
 import type { RecoveredPartition } from "./consumer-offsets.ts";
-import type { GroupPlan, RecoveryPlan } from "./recovery-plan.ts";
+import type { GroupPlan } from "./group-plan.ts";
+import type { RecoveryPlan } from "./recovery-plan.ts";
 
 /** Names the nodes that must stay away and the groups that lose all data, so that nobody confirms it by habit. */
 export function sentenceOf(gone: readonly number[], emptied: readonly number[]): string {
