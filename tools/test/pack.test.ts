@@ -143,7 +143,13 @@ describe("packed packages", () => {
         recursive: true,
         encoding: "utf8",
       });
-      for (const wanted of ["package.json", "README.md", "LICENSE", "dist/src/index.js"]) {
+      for (const wanted of [
+        "package.json",
+        "README.md",
+        "CHANGELOG.md",
+        "LICENSE",
+        "dist/src/index.js",
+      ]) {
         assert.ok(files.includes(wanted), `${name}: ${wanted}`);
       }
       const strange = files.filter(
