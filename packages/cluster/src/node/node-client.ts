@@ -66,6 +66,9 @@ export class NodeClient {
     const all = [...this.#replaced.keys(), ...(this.#raft === null ? [] : [this.#raft])];
     this.#replaced.forEach((timer) => clearTimeout(timer));
     this.#replaced.clear();
+    // Callers retry after DT_RAFT_CLIENT_CLOSED, so they must not get the closed client again.
+    this.#raft = null;
+    this.#tree = null;
     await Promise.all(all.map((raft) => raft.close()));
   }
 
