@@ -194,7 +194,7 @@ export class FileLog implements RaftLog {
   }
 
   /** An earlier log of the group was closed without entries that it has acknowledged: they come back with the directory. */
-  #isIncomplete(): boolean {
+  protected isIncomplete(): boolean {
     return this.#journal?.keeps(this.#location.groupId) === true;
   }
 
@@ -209,7 +209,7 @@ export class FileLog implements RaftLog {
     try {
       const identity = { groupId, storeId };
       const isBundled = (await readBundled(this.#fileSystem, directory)) !== null;
-      const known = { isOnly, isComplete: !isBundled && !this.#isIncomplete() };
+      const known = { isOnly, isComplete: !isBundled && !this.isIncomplete() };
       await removeLog(this.#fileSystem, directory, identity, this.#options, known);
       this.#journal?.forget(groupId);
       if (isBundled) {
@@ -223,7 +223,7 @@ export class FileLog implements RaftLog {
 
   async #open(): Promise<LogState> {
     const { directory, groupId, storeId } = this.#location;
-    if (this.#isIncomplete()) {
+    if (this.isIncomplete()) {
       throw new LogError({ code: "DT_LOG_POISONED", file: directory, operation: "sync" });
     }
     const identity: LogIdentity = { groupId, storeId };
