@@ -1,6 +1,6 @@
 import { CoordinatorState, PartitionState, partitionName } from "@dt/mq";
 import type { ForcedMembers } from "@dt/raft";
-import type { ReadOnlyView } from "@dt/raft-log-file";
+import { LogError, type ReadOnlyView } from "@dt/raft-log-file";
 import { COORDINATOR_KIND, PARTITION_KIND } from "@dt/server";
 import type { ClusterMetadata } from "./cluster-metadata.ts";
 import { OfflineReplica } from "./offline-replica.ts";
@@ -12,7 +12,7 @@ export interface RecoveredPartition {
   readonly topic: string;
   /** Null without cluster metadata. */
   readonly partition: number | null;
-  /** The offset of its next message; null if another survivor recovers it. */
+  /** The offset of its next message; null if another survivor recovers it, or if its log cannot be replayed. */
   readonly end: number | null;
 }
 
@@ -29,15 +29,32 @@ export interface OffsetPlan {
   readonly commands: ReadonlyMap<number, NonNullable<ForcedMembers["commands"]>>;
   /** The partitions whose consumer groups the operator has to check, because this node cannot rewind them all. */
   readonly unchecked: readonly RecoveredPartition[];
+  /** Why the offsets of some groups are unknown. */
+  readonly problems: readonly string[];
 }
 
-/** Plans to lower every committed offset to the recovered end of its partition. Rejects as `OfflineReplica.replay`. */
+type Replay = <S extends PartitionState | CoordinatorState>(
+  group: Pick<GroupPlan, "groupId" | "entry">,
+  state: S,
+) => Promise<S | null>;
+
+/** Plans to lower every committed offset to the recovered end of its partition. Rejects with the errors of a log. */
 export async function planOffsets(
   view: ReadOnlyView,
   groups: readonly GroupPlan[],
   metadata: ClusterMetadata | null,
 ): Promise<OffsetPlan> {
-  const partitions = await recoveredPartitions(view, groups, metadata);
+  const problems: string[] = [];
+  // An entry that one state machine cannot apply must not prevent the recovery of the other groups.
+  const replay: Replay = ({ groupId, entry }, state) =>
+    OfflineReplica.replay(view, groupId, entry, state).catch((error: unknown) => {
+      if (error instanceof LogError) {
+        throw error;
+      }
+      problems.push(`the offsets of group ${groupId} cannot be read: ${String(error)}`);
+      return null;
+    });
+  const partitions = await recoveredPartitions(replay, groups, metadata);
   const known = partitions.filter(({ end }) => end !== null);
   const rewinds: Rewind[] = [];
   const commands = new Map<number, NonNullable<ForcedMembers["commands"]>>();
@@ -46,11 +63,13 @@ export async function planOffsets(
     if (entry?.kind !== COORDINATOR_KIND || action.kind === "restart" || known.length === 0) {
       continue;
     }
-    if (action.kind !== "force" && (action.kind !== "leave" || action.asOnlyVoter === undefined)) {
+    const isWritable =
+      action.kind === "force" || (action.kind === "leave" && action.asOnlyVoter !== undefined);
+    const state = isWritable ? await replay({ groupId, entry }, new CoordinatorState()) : null;
+    if (state === null) {
       coversAllCoordinators = false;
       continue;
     }
-    const state = await OfflineReplica.replay(view, groupId, entry, new CoordinatorState());
     const entries = [...state.groups].flatMap(([group, { positions }]) => {
       const lowered = [...positions].flatMap(([name, { offset, metadata: text, groupId: id }]) => {
         const found = known.find((each) =>
@@ -71,11 +90,11 @@ export async function planOffsets(
     }
   }
   const unchecked = partitions.filter(({ end }) => end === null || !coversAllCoordinators);
-  return { rewinds, commands, unchecked };
+  return { rewinds, commands, unchecked, problems };
 }
 
 async function recoveredPartitions(
-  view: ReadOnlyView,
+  replay: Replay,
   groups: readonly GroupPlan[],
   metadata: ClusterMetadata | null,
 ): Promise<RecoveredPartition[]> {
@@ -87,8 +106,8 @@ async function recoveredPartitions(
     const partition = metadata?.partitions.get(groupId) ?? null;
     const named = { groupId, topic: String(entry["topic"]), partition };
     if (action.kind === "force") {
-      const state = await OfflineReplica.replay(view, groupId, entry, new PartitionState());
-      partitions.push({ ...named, end: state.nextOffset });
+      const state = await replay({ groupId, entry }, new PartitionState());
+      partitions.push({ ...named, end: state?.nextOffset ?? null });
     } else if (action.kind === "restart") {
       partitions.push({ ...named, end: 0 });
     } else if (action.kind === "elsewhere" && !action.hasMajority) {
