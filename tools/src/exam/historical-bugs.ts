@@ -27,7 +27,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
     what: "a node campaigns when it must not (in the original: by members of the past; here: while a lease counts on it)",
     patches: [
       {
-        file: "core/election/election.js",
+        file: "core/election/candidate.js",
         find: "const isFree = s.isLeaderLeaseless || !isLeaderAlive(s);",
         replace: "const isFree = true;",
       },
@@ -102,7 +102,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
     what: "a vote is given while its write is under way, and held though the write fails",
     patches: [
       {
-        file: "core/election/voting.js",
+        file: "core/election/voter.js",
         find: "if (s.writes.isHardStateDurable) {\n        replyToVote(",
         replace: "if (s.vote !== 0) {\n        replyToVote(",
       },
@@ -251,7 +251,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
     what: "who loses its vote by an entry that is not committed does not campaign, though only such nodes hold it",
     patches: [
       {
-        file: "core/election/election.js",
+        file: "core/election/candidate.js",
         find: "s.isVoterUntilCommit;",
         replace: "false;",
       },

@@ -49,7 +49,7 @@ export const WITNESS_BUGS: readonly HistoricalBug[] = [
   ]),
   bug("old term", "a leader that starts again goes on in its old term", [
     {
-      file: "core/election/election.js",
+      file: "core/election/candidate.js",
       find: "enterTerm(s, s.term + 1, s.id);",
       replace: "enterTerm(s, s.vote === s.id ? s.term : s.term + 1, s.id);",
     },

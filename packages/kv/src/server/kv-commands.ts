@@ -49,7 +49,7 @@ import { allowsRange, rangeHandler } from "./range-reads.ts";
 import { rejectRequest } from "./reject.ts";
 import { checker } from "../errors.ts";
 import { KvStateMachine } from "../state-machine.ts";
-import { ServedWatches } from "../watch/served-watches.ts";
+import { ServedWatches } from "../watch/served-watch-stream.ts";
 import { hubOf } from "../watch/watch-hub.ts";
 
 /** The group that each state machine serves. */

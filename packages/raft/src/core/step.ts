@@ -9,7 +9,7 @@ import {
   onVoteReply,
   recountVotes,
   tickElection,
-} from "./election/election.ts";
+} from "./election/candidate.ts";
 import { onAppend, onHeartbeat, releaseAcks } from "./replication/follower.ts";
 import { freshSinceMs, noteFreshness } from "./read/freshness.ts";
 import { type Input, InputKind } from "./input.ts";
@@ -36,7 +36,7 @@ import {
 } from "./replication/snapshotting.ts";
 import { noteLiveness } from "./quiescence.ts";
 import { advanceTransfer, onTransfer } from "./election/transfer.ts";
-import { onVoteRequest } from "./election/voting.ts";
+import { onVoteRequest } from "./election/voter.ts";
 import { onWitnessResponse } from "./witness/witnessing.ts";
 
 /** Changes the state by one input. */

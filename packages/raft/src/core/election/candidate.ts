@@ -9,7 +9,7 @@ import { dropAskedReads, tickAskedReads } from "../read/remote-reads.ts";
 import { becomeFollower, enterTerm } from "./role.ts";
 import { noteWallClock } from "../log/timestamp.ts";
 import { excuseStall, isLeaderAlive, restartElectionTimer, startElectionTimer } from "./timing.ts";
-import { replyToVote } from "./voting.ts";
+import { replyToVote } from "./voter.ts";
 import { askWitnesses, finishReleases } from "../witness/witnessing.ts";
 
 export function tickElection(s: CoreState, sinceLastTickMs: number): void {
