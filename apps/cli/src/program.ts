@@ -3,7 +3,7 @@ import { Command } from "commander";
 import { registerAuthCommands } from "./auth/auth-commands.ts";
 import { registerBackupCommands } from "./backup/backup-commands.ts";
 import type { CliContext } from "./cli-context.ts";
-import { registerClusterCommands } from "./cluster/status-command.ts";
+import { registerClusterCommands } from "./cluster/cluster-commands.ts";
 import { registerCompletionCommand } from "./completion/completion-command.ts";
 import { registerConfigCommands } from "./config/config-commands.ts";
 import { registerDevCommand } from "./dev/dev-command.ts";

@@ -11,34 +11,17 @@ import type { CliContext } from "../cli-context.ts";
 import { CliExit } from "../exit-code.ts";
 import { formatJson, formatTable, outputOption } from "../output.ts";
 import { print } from "../terminal.ts";
-import { registerTopCommand } from "../top/top-command.ts";
 import { nameGroups, type AdminCommandOptions } from "./admin.ts";
 import { viewCluster, type ClusterView, type NodeView } from "../client/cluster-view.ts";
-import { registerGroupCommands } from "./groups-command.ts";
 import { withClient, withConnectOptions } from "../client/connect.ts";
-import { registerMemberCommands } from "./members-command.ts";
-import { registerNodeCommands } from "./nodes-command.ts";
-import { registerWitnessCommands } from "./witness-commands.ts";
-import { registerReplicasCommand } from "./replicas-command.ts";
-import { registerSnapshotCommand } from "./snapshot-command.ts";
 
 const STATUS_TIMEOUT_MS = 2000;
 
-export function registerClusterCommands(program: Command, context: CliContext): void {
-  const cluster = program
-    .command("cluster")
-    .description("look at the nodes of a cluster and change them");
+export function registerStatusCommand(cluster: Command, context: CliContext): void {
   withConnectOptions(cluster.command("status"))
     .description("what every node says about itself; exits with 5 when nobody leads")
     .addOption(outputOption())
     .action((options: AdminCommandOptions) => showStatus(context, options));
-  registerSnapshotCommand(cluster, context);
-  registerNodeCommands(cluster, context);
-  registerMemberCommands(cluster, context);
-  registerGroupCommands(cluster, context);
-  registerReplicasCommand(cluster, context);
-  registerWitnessCommands(cluster, context);
-  registerTopCommand(program, context);
 }
 
 async function showStatus(context: CliContext, options: AdminCommandOptions): Promise<void> {

@@ -11,7 +11,7 @@ const ENTRY = z.looseObject({
   groups: z.array(z.int().min(2)),
   /** The replica count at the last create or alter. The entries of the groups have the current and the wanted count. */
   replicas: z.int().min(1),
-  /** Of `@dt/mq`; those that are left out have their defaults. */
+  /** The topic settings, defined in server/partition-options.ts. Omitted ones have their defaults. */
   options: z.record(z.string(), z.union([z.number(), z.null()])).default({}),
   /** A topic has no partitions while it is created or removed. The caller that does so may have been interrupted. */
   state: z.enum(["creating", "ready", "removing"]),
