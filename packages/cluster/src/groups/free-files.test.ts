@@ -1,13 +1,17 @@
 import { execFile } from "node:child_process";
+import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
 
 const run = promisify(execFile);
 
+/** Loaded with `require`, which reads one file at a time: `import` of Node 22 exceeds the limit. */
+const MODULE = fileURLToPath(new URL("free-files.js", import.meta.url));
+
 /** Opens files as long as another group might start, and then all that are left. */
 const SCRIPT = `
-  import { openSync } from "node:fs";
-  import { requireFreeFiles } from ${JSON.stringify(new URL("free-files.js", import.meta.url).href)};
+  const { openSync } = require("node:fs");
+  const { requireFreeFiles } = require(${JSON.stringify(MODULE)});
   const open = () => openSync("/dev/null", "r");
   for (let mayStart = true; mayStart; ) {
     try {
@@ -32,7 +36,7 @@ const SCRIPT = `
 test.skipIf(process.platform === "win32")(
   "groups leave more files free than a server keeps from connections",
   async () => {
-    const limited = `ulimit -n 120 && exec "$0" --input-type=module --eval "$1"`;
+    const limited = `ulimit -n 120 && exec "$0" --eval "$1"`;
     const { stdout } = await run("sh", ["-c", limited, process.execPath, SCRIPT]);
     const [code, left] = stdout.trim().split("\n");
     expect(code).toBe("DT_LOG_NO_SPACE");
