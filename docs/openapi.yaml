@@ -4,7 +4,7 @@ info:
   version: 1.0.0
   summary: The configuration tree over HTTP.
   description: |
-    Every node with `http.api: true` answers for the whole cluster. docs/http.md has examples.
+    Every node with `http.api: true` answers for the whole cluster. docs/reference/http.md has examples.
 
     A key is names separated by slashes. In a path it follows the operation, such as `/v1/kv/app/db/host`; a slash
     between names may also be written `%2F`.
@@ -542,7 +542,7 @@ components:
       required: [code, message, mayHaveExecuted]
       properties:
         code:
-          description: Such as DT_KV_IS_DIRECTORY. docs/http.md says which there are.
+          description: Such as DT_KV_IS_DIRECTORY. docs/reference/http.md says which there are.
           type: string
         message:
           description: For people.

@@ -7,7 +7,10 @@ import { dt as run } from "./run-dt.kit.ts";
 import { scratchDirectory } from "./scratch.kit.ts";
 
 const PATIENCE_MS = 60_000;
-const GUIDE = readFileSync(new URL("../../../../docs/operations.md", import.meta.url), "utf8");
+const GUIDE = readFileSync(
+  new URL("../../../../docs/operations/cluster.md", import.meta.url),
+  "utf8",
+);
 
 /** The commands of the guide, in their order. */
 function commandsIn(guide: string): string[] {

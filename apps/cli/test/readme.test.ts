@@ -8,7 +8,7 @@ import { createProgram } from "../src/program.ts";
 
 const README = readFileSync(new URL("../../README.md", import.meta.url), "utf8");
 const CONFIGURATION = readFileSync(
-  new URL("../../../../docs/configuration.md", import.meta.url),
+  new URL("../../../../docs/guides/config-center.md", import.meta.url),
   "utf8",
 );
 const SOURCE = readFileSync(new URL("../../src/cli-error.ts", import.meta.url), "utf8");

@@ -28,7 +28,7 @@ export function membersOf(cluster: Cluster): string {
   return cluster.nodes.map((node) => `${node.nodeId}=${formatAddress(node)}`).join(",");
 }
 
-/** As docs/backup.md says: the first node, then each command that it prints, on the machine of its node. */
+/** As docs/operations/backup.md says: the first node, then each command that it prints, on the machine of its node. */
 export async function restore(
   file: string,
   cluster: Cluster,

@@ -435,8 +435,8 @@ it("does everything that docs/openapi.yaml describes", () => {
   expect(starts.flatMap((start) => page.unseen(start))).toEqual([]);
 });
 
-it("has the codes that docs/http.md lists", () => {
-  const text = readFileSync(new URL("../../../../docs/http.md", import.meta.url), "utf8");
+it("has the codes that docs/reference/http.md lists", () => {
+  const text = readFileSync(new URL("../../../../docs/reference/http.md", import.meta.url), "utf8");
   const listed = Array.from(
     text.matchAll(/^\| `(DT_HTTP_\w+)` \| (\d+) /gmu),
     ([, code, status]) => [code, Number(status)],

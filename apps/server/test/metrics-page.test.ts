@@ -163,7 +163,7 @@ it("has no error that cannot happen", () => {
 });
 
 it("is what the page lists, with every label", () => {
-  const page = readFileSync(new URL("metrics.md", DOCS), "utf8");
+  const page = readFileSync(new URL("operations/monitoring.md", DOCS), "utf8");
   const listed = page.split("\n").filter((line) => /^\| `(?:dt|process)_/u.test(line));
   const shown = Array.from(readSeries(texts), ([name, { help, labels }]) => {
     const names = [...labels].filter((label) => label !== "le").map((label) => `\`${label}\``);
@@ -175,7 +175,9 @@ it("is what the page lists, with every label", () => {
 it("has every metric and label of the dashboard and of the alerts", () => {
   const metrics = readSeries(texts);
   const dashboard = readFileSync(new URL("grafana.json", DOCS), "utf8");
-  const alerts = readFileSync(new URL("metrics.md", DOCS), "utf8").matchAll(/^ +expr: (.*)$/gmu);
+  const alerts = readFileSync(new URL("operations/monitoring.md", DOCS), "utf8").matchAll(
+    /^ +expr: (.*)$/gmu,
+  );
   const queries = [
     ...queriesOf(JSON.parse(dashboard)),
     ...Array.from(alerts, ([, expr = ""]) => expr),
@@ -202,7 +204,9 @@ it.runIf(hasPromtool)(
     expect(lint("metrics", "# TYPE calls counter\ncalls 1\n")).toContain('"_total" suffix');
 
     const [, alerts = ""] =
-      /```yaml\n(groups:.*?)```/su.exec(readFileSync(new URL("metrics.md", DOCS), "utf8")) ?? [];
+      /```yaml\n(groups:.*?)```/su.exec(
+        readFileSync(new URL("operations/monitoring.md", DOCS), "utf8"),
+      ) ?? [];
     expect(lint("rules", alerts)).toBe("");
     const dashboard = queriesOf(JSON.parse(readFileSync(new URL("grafana.json", DOCS), "utf8")));
     // Grafana fills in its variables before it asks.

@@ -34,7 +34,7 @@ const SYSTEM_CLOCK: LogClock = {
   wallMs: () => Date.now(),
 };
 
-/** A group's log in segment files. FORMAT.md tells what is on the disk and in which order it gets there. */
+/** A group's log in segment files. docs/internals/log-format.md tells what is on the disk and in which order it gets there. */
 export class FileLog implements RaftLog {
   readonly keepsNoBatches = true;
   readonly #location: FileLogLocation;

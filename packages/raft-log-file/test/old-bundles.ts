@@ -1,4 +1,4 @@
-// Writes bundles in the format of release a21dfb20; see FORMAT.md.
+// Writes bundles in the format of release a21dfb20; see docs/internals/log-format.md.
 import { crc32 } from "@dt/codec";
 import type { EntryBatch } from "@dt/raft";
 import type { DataDirectory } from "../src/directory/data-directory.ts";

@@ -1,4 +1,4 @@
-// The code of GUIDE.md: replicated counters with a codec and a log of their own, in one process.
+// The code of docs/guides/raft.md: replicated counters with a codec and a log of their own, in one process.
 import type { MessageCodec } from "@dt/codec";
 import { MemoryLog, RaftClient, RaftServer, failRequest } from "@dt/raft";
 import type { EntryCursor, KeptResults, RaftLog, SnapshotSource, StateMachine } from "@dt/raft";

@@ -12,7 +12,7 @@ function lines(text: string): string {
 }
 
 test("the guide shows code that is run", () => {
-  const guide = readFileSync(new URL("GUIDE.md", PACKAGE), "utf8");
+  const guide = readFileSync(new URL("../../docs/guides/raft.md", PACKAGE), "utf8");
   const sources = [
     "examples/guide.ts",
     "test/guide.test.ts",

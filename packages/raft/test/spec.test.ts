@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
 
 const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
-const SPEC = readFileSync(join(ROOT, "packages/raft/SPEC.md"), "utf8");
+const SPEC = readFileSync(join(ROOT, "docs/internals/raft.md"), "utf8");
 
 /** Id of a scenario and what the list says about it. */
 const LISTED = new Map(
@@ -45,7 +45,7 @@ function fullPath(name: string): string {
   return `packages/raft/${isInPackage ? "" : "test/scenario/"}${name}`;
 }
 
-describe("SPEC.md", () => {
+describe("docs/internals/raft.md", () => {
   const found = filesById();
 
   test("lists every scenario that a test is named by", () => {

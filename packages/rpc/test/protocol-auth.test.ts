@@ -48,7 +48,7 @@ const CONVERSATIONS: readonly [heading: string, frames: number, auth: ClientCred
   ["Failed authentication", 2, WRONG_TOKEN],
 ];
 
-describe("PROTOCOL.md", () => {
+describe("docs/internals/rpc-protocol.md", () => {
   test.each(CONVERSATIONS)("has %s as a server answers it", async (heading, count) => {
     const frames = conversation(heading);
     expect(frames).toHaveLength(count);

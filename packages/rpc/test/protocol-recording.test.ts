@@ -28,7 +28,7 @@ function withoutTimes(record: string): string {
   return `${record.slice(0, 8)} crc ${record.slice(16, 48)} ${word} time ${record.slice(72)}`;
 }
 
-describe("PROTOCOL.md", () => {
+describe("docs/internals/rpc-protocol.md", () => {
   test("has a recording as it is read, from which the same bytes can be written", async () => {
     const file = join(directory, "page.rec");
     await writeFile(file, Buffer.from(VECTORS.map(({ hex }) => hex).join(""), "hex"));

@@ -6,7 +6,7 @@ import { startServer } from "./support/pair.ts";
 import { conversation, play } from "./support/protocol-page.ts";
 import { rawConnect } from "./support/raw-peer.ts";
 
-test("PROTOCOL.md has frames of typed services that a server answers so", async () => {
+test("docs/internals/rpc-protocol.md has frames of typed services that a server answers so", async () => {
   const { server, address } = await startServer({
     streamWindowMessages: 4,
     streamWindowBytes: 4096,
@@ -44,16 +44,19 @@ test.each([
   ["process_id", "2210ffffffffffffffffffffffffffffffff", ""],
   ["limits", "4a0d088080800810e8071880808020", ""],
   ["max_in_flight_bytes", "4a0d088080800810e8071880808020", "4a08088080800810e807"],
-])("a Hello without %s is refused, as PROTOCOL.md says", async (_name, field, instead) => {
-  const { address } = await startServer();
-  const [hello] = conversation("Handshake");
-  const body = (hello?.hex ?? "").slice(8).replace(field, instead);
-  const peer = await rawConnect(address);
-  peer.send((body.length / 2).toString(16).padStart(8, "0") + body);
-  const refusal = await peer.frame();
-  expect(refusal.slice(8, 16)).toBe("12020001");
-  await peer.closed();
-});
+])(
+  "a Hello without %s is refused, as docs/internals/rpc-protocol.md says",
+  async (_name, field, instead) => {
+    const { address } = await startServer();
+    const [hello] = conversation("Handshake");
+    const body = (hello?.hex ?? "").slice(8).replace(field, instead);
+    const peer = await rawConnect(address);
+    peer.send((body.length / 2).toString(16).padStart(8, "0") + body);
+    const refusal = await peer.frame();
+    expect(refusal.slice(8, 16)).toBe("12020001");
+    await peer.closed();
+  },
+);
 
 test("a Hello whose limits come in two parts is taken as one, as protobuf demands", async () => {
   const { address } = await startServer();

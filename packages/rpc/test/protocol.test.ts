@@ -23,7 +23,7 @@ async function playAfterHello(server: RpcServer, frames: readonly Frame[]): Prom
   await play(peer, frames);
 }
 
-describe("PROTOCOL.md", () => {
+describe("docs/internals/rpc-protocol.md", () => {
   test("has the handshake as a server answers it", async () => {
     const frames = conversation("Handshake");
     expect(frames).toHaveLength(2);

@@ -8,7 +8,7 @@ import { DEFAULTS, type AnswerCode, type RpcFault } from "../src/index.ts";
 const packageRoot = new URL("../../", import.meta.url);
 const PAGES = [
   "README.md",
-  "PROTOCOL.md",
+  "../../docs/internals/rpc-protocol.md",
   "docs/calls.md",
   "docs/errors.md",
   "docs/limits.md",

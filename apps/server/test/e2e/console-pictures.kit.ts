@@ -1,4 +1,4 @@
-// Makes the pictures of docs/console.md: node console-pictures.kit.js DIRECTORY
+// Makes the pictures of docs/operations/console.md: node console-pictures.kit.js DIRECTORY
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";

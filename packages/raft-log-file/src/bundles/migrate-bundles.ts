@@ -1,4 +1,4 @@
-// Only release a21dfb20 wrote bundles. This folder reads them; FORMAT.md describes the format.
+// Only release a21dfb20 wrote bundles. This folder reads them; docs/internals/log-format.md describes the format.
 import { join } from "node:path";
 import { unlessMissing } from "@dt/codec/internal";
 import { noSpace } from "../append/write-failure.ts";

@@ -23,7 +23,7 @@ const NOTHING: HeardCommit = Object.freeze({ index: 0, term: 0 });
 
 /**
  * The highest commit index that a leader told this node of a group. Written over in place once a second at most, less often
- * where more than a hundred groups hear of commits, and never synced: it costs the log nothing. One that is missing or torn says that nothing was heard. Layout in FORMAT.md.
+ * where more than a hundred groups hear of commits, and never synced: it costs the log nothing. One that is missing or torn says that nothing was heard. Layout in docs/internals/log-format.md.
  */
 export class HeardCommitFile {
   readonly #files: HeardCommitFiles;

@@ -16,7 +16,7 @@ export interface MemberFileKind {
   readonly valueBytes: number;
 }
 
-/** One value of a fixed length for each of some members, in a file that is replaced as a whole. Layout in FORMAT.md. */
+/** One value of a fixed length for each of some members, in a file that is replaced as a whole. Layout in docs/internals/log-format.md. */
 export class MemberFile {
   readonly #fileSystem: FileSystem;
   readonly #directory: string;

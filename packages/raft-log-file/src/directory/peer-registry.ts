@@ -10,7 +10,7 @@ const STARTS = { name: "peer-starts", magic: "DTRFTPST", valueBytes: 4 + START_I
 
 /**
  * What other members came with, so that one whose directory was wiped, swapped or put back from an old copy is
- * noticed, and what this directory says of itself. A `StoreRegistry` of `@dt/raft`. Layout in FORMAT.md.
+ * noticed, and what this directory says of itself. A `StoreRegistry` of `@dt/raft`. Layout in docs/internals/log-format.md.
  */
 export class PeerRegistry {
   /** Of the directory that the book is in: 32 hexadecimal digits. */

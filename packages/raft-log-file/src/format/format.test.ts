@@ -5,7 +5,7 @@ import { decodeHint, encodeHint, type IndexHint } from "./index-hint.ts";
 import { decodeSegmentHeader, encodeSegmentHeader, type SegmentHeader } from "./segment-header.ts";
 import { decodeSlot, encodeSlot, type StatusSlot } from "./status-slot.ts";
 
-// The bytes that FORMAT.md describes. They are on disks: a change here is a new format version.
+// The bytes that docs/internals/log-format.md describes. They are on disks: a change here is a new format version.
 
 const STORE_ID = Buffer.from("00112233445566778899aabbccddeeff", "hex");
 
@@ -46,7 +46,7 @@ const HEADER_BYTES = bytes(
 );
 
 describe("a segment header", () => {
-  test("has the bytes that FORMAT.md says", () => {
+  test("has the bytes that docs/internals/log-format.md says", () => {
     const block = Buffer.alloc(4096, 0xff);
     const crc = encodeSegmentHeader(HEADER, block, 0);
     expect(block.subarray(0, 96)).toEqual(HEADER_BYTES);
@@ -89,7 +89,7 @@ describe("a frame", () => {
     "00000130", // record bytes
   );
 
-  test("has the bytes that FORMAT.md says", () => {
+  test("has the bytes that docs/internals/log-format.md says", () => {
     const buf = Buffer.alloc(40);
     writeFrame(buf, 8, SEED, 3, 17, 0xcafebabe, 304);
     expect(buf.readUInt32BE(8)).toBe(0xf1a54d7e);
@@ -142,7 +142,7 @@ describe("a status slot", () => {
     "cafebabe", // chain at the mark
   );
 
-  test("has the bytes that FORMAT.md says", () => {
+  test("has the bytes that docs/internals/log-format.md says", () => {
     const block = Buffer.alloc(8192, 0xff);
     encodeSlot(SLOT, block, 4096);
     expect(block.subarray(4096, 4180)).toEqual(SLOT_BODY);
@@ -229,7 +229,7 @@ describe("an index hint", () => {
     "0000000000000007 0000000000000003 00000003 616263",
   );
 
-  test("has the bytes that FORMAT.md says", () => {
+  test("has the bytes that docs/internals/log-format.md says", () => {
     const encoded = encodeHint(HINT);
     expect(encoded.subarray(0, 143)).toEqual(HINT_BYTES);
     expect(encoded.readUInt32BE(143)).toBe(crc32(HINT_BYTES, 0, 143));

@@ -24,7 +24,7 @@ export interface IndexHint {
   readonly configs: readonly ConfigEntry[];
 }
 
-/** Layout in FORMAT.md. */
+/** Layout in docs/internals/log-format.md. */
 export function encodeHint(hint: IndexHint): Buffer {
   const { points, termRuns, configs } = hint;
   const bytes = Buffer.alloc(

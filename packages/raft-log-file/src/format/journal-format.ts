@@ -9,7 +9,7 @@ const JOURNAL_FORMAT_VERSION = 2;
 const MAGIC = Buffer.from("DTRFTJNL", "latin1");
 const HEADER_CRC_AT = 60;
 
-/** First block of a journal file. Layout in FORMAT.md. */
+/** First block of a journal file. Layout in docs/internals/log-format.md. */
 export interface JournalHeader {
   readonly storeId: Buffer;
   /** Grows whenever a file is begun anew: the higher one continues the lower one. */

@@ -15,7 +15,7 @@ const UNSYNCED_FLAG = 1;
 const RECYCLED_FLAG = 2;
 const BASE_FLAG = 4;
 
-/** First block of a segment. Layout in FORMAT.md. */
+/** First block of a segment. Layout in docs/internals/log-format.md. */
 export interface SegmentHeader {
   readonly groupId: number;
   /** Identity of the data directory. */

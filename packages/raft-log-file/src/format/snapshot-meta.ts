@@ -7,7 +7,7 @@ const MAGIC = Buffer.from("DTRFTSNP", "latin1");
 const SNAPSHOT_FORMAT_VERSION = 1;
 const FIXED_BYTES = 112;
 
-/** What the file `meta` of a snapshot says. Layout in FORMAT.md. */
+/** What the file `meta` of a snapshot says. Layout in docs/internals/log-format.md. */
 export interface StoredMeta extends LogIdentity {
   readonly meta: SnapshotMeta;
   /** Random; makes blocks of another snapshot invalid in this one. */

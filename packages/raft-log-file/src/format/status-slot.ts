@@ -63,7 +63,7 @@ export interface StatusSlot {
   readonly status: Status;
 }
 
-/** Writes a slot into `[at, at + SLOT_BYTES)`. Layout in FORMAT.md. */
+/** Writes a slot into `[at, at + SLOT_BYTES)`. Layout in docs/internals/log-format.md. */
 export function encodeSlot(slot: StatusSlot, into: Buffer, at: number): void {
   const { identity, sequence, status } = slot;
   into.fill(0, at, at + SLOT_BYTES);

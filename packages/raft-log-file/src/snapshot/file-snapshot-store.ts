@@ -26,7 +26,7 @@ import { FileSnapshotWriter, snapshotError } from "./snapshot-writer.ts";
 
 /**
  * A group's snapshots, each a directory of its own. It is written under a temporary name, synced with
- * everything in it, and renamed: it is there whole or not at all. FORMAT.md has the files.
+ * everything in it, and renamed: it is there whole or not at all. docs/internals/log-format.md has the files.
  */
 export class FileSnapshotStore implements SnapshotStore {
   readonly #location: FileLogLocation;

@@ -2,7 +2,7 @@ import { crc32, readUint64, readUtf8, utf8Length, type ByteWriter } from "@dt/co
 import { Kind } from "../wire/frame.ts";
 
 /*
- * A recording, all integers big-endian. PROTOCOL.md has the same as a table.
+ * A recording, all integers big-endian. docs/internals/rpc-protocol.md has the same as a table.
  *
  *   header   8  "DTRECORD"
  *            2  version, 1

@@ -1,4 +1,4 @@
-"""A client of @dt/rpc in Python, standard library only, written after PROTOCOL.md.
+"""A client of @dt/rpc in Python, standard library only, written after docs/internals/rpc-protocol.md.
 
 Run as `python3 client.py PORT`: tries the server of server.ts and prints what it has seen, a line for each step.
 """

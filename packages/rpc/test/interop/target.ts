@@ -13,7 +13,7 @@ export const COUNT = 300;
 export const GROUP = 5;
 
 /**
- * The server that PROTOCOL.md speaks to: command 256 echoes, also in group 5; 258 fails; 259 is for
+ * The server that docs/internals/rpc-protocol.md speaks to: command 256 echoes, also in group 5; 258 fails; 259 is for
  * one-ways; 300 takes a stream, sends each message back and answers with how many there were.
  */
 export function createInteropServer(options: ServerOptions = {}, deps: ServerDeps = {}): RpcServer {

@@ -2,7 +2,10 @@ import { readFile } from "node:fs/promises";
 import { expect } from "vitest";
 import type { RawPeer } from "./raw-peer.ts";
 
-const PROTOCOL = await readFile(new URL("../../../PROTOCOL.md", import.meta.url), "utf8");
+const PROTOCOL = await readFile(
+  new URL("../../../../../docs/internals/rpc-protocol.md", import.meta.url),
+  "utf8",
+);
 
 export interface Frame {
   /** ">" to the server, "<" from it. */
