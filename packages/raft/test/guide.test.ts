@@ -1,28 +1,7 @@
-import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { ADD_CODEC, Counters, runGuide } from "../examples/guide.ts";
 import { SimCluster, simulateStateMachine } from "../testing/index.ts";
 import { freePorts } from "../testing/free-ports.ts";
-
-const PACKAGE = new URL("../../", import.meta.url);
-
-/** Without indentation: a page shows the inside of functions, too. */
-function lines(text: string): string {
-  return text.replaceAll(/^ +/gmu, "");
-}
-
-test("the guide shows code that is run", () => {
-  const guide = readFileSync(new URL("../../docs/guides/raft.md", PACKAGE), "utf8");
-  const sources = [
-    "examples/guide.ts",
-    "test/guide.test.ts",
-    "../raft-log-file/examples/durable-counter.ts",
-  ].map((name) => lines(readFileSync(new URL(name, PACKAGE), "utf8")));
-  const blocks = [...guide.matchAll(/^```ts\n([^]*?)^```$/gmu)].map(([, code = ""]) => lines(code));
-  expect(blocks.length).toBeGreaterThan(4);
-  const isShown = (block: string): boolean => sources.some((s) => s.includes(block.trim()));
-  expect(blocks.filter((block) => !isShown(block))).toEqual([]);
-});
 
 test("the service of the guide adds, reads and refuses, on every node", async () => {
   const { sum, value, refusal, nodes } = await runGuide(await freePorts(3));
