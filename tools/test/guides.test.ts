@@ -1,0 +1,61 @@
+import { spawnSync } from "node:child_process";
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, test } from "vitest";
+import { follow, root } from "./guides/project.ts";
+import { missingLine, stepsOf } from "./guides/steps.ts";
+
+const read = (page: string): string => readFileSync(join(root, page), "utf8");
+const missingPrograms = ["kcat", "etcdctl", "openssl", "curl"].filter(
+  (name) => spawnSync("sh", ["-c", `command -v ${name}`]).status !== 0,
+);
+
+for (const page of globSync("docs/guides/*.md", { cwd: root })) {
+  const text = read(page);
+  const cannotRun = missingPrograms.some((name) => new RegExp(`^${name} `, "mu").test(text));
+  test.skipIf(cannotRun)(`${page} works from top to bottom`, { timeout: 300_000 }, async () => {
+    const steps = stepsOf(text);
+    expect(steps.map(({ kind }) => kind)).toContain("run");
+    await follow(steps);
+  });
+}
+
+test.each(globSync("packages/*/README.md", { cwd: root }))("%s type-checks", async (page) => {
+  const blocks = [...read(page).matchAll(/^```ts.*\n([^]*?)^```/gmu)];
+  expect(blocks).not.toEqual([]);
+  await follow(blocks.map(({ 1: text = "" }, line) => ({ line, kind: "snippet", text })));
+});
+
+describe("the check of a page", () => {
+  const block = (info: string, text: string): string => `\`\`\`${info}\n${text}\n\`\`\`\n`;
+
+  test.each([
+    ["a failing command", block("sh", "false\necho done"), "line 1"],
+    ["a command that should fail", block("sh fails", "true"), "line 1"],
+    ["other output", block("sh", "echo one") + block("text", "two"), "printed:\none"],
+    ["a type error", block("ts", 'export const a: number = "1";'), "TS2322"],
+  ])("fails for %s", async (_name, page, message) => {
+    await expect(follow(stepsOf(page))).rejects.toThrow(message);
+  });
+
+  test("stops a background command and keeps variables", async () => {
+    const program = 'console.log("ready"); setInterval(() => {}, 1000);';
+    const page = [
+      block('js title="wait.js"', program),
+      block("sh", "name=wait.js"),
+      block("sh background", "node $name") + block("text", "ready"),
+      "<!-- stop -->\n",
+      block("sh", 'test -z "$(jobs -r)"'),
+    ];
+    await expect(follow(stepsOf(page.join("")))).resolves.toBeUndefined();
+  });
+
+  test("rejects a block that nothing checks", () => {
+    expect(() => stepsOf(block("yaml", "a: 1"))).toThrow("neither run nor type-checked");
+  });
+
+  test("matches output in order", () => {
+    expect(missingLine("a   1 ms\nb", ["a ... ms", "b"])).toBeUndefined();
+    expect(missingLine("a\nb", ["b", "a"])).toBe("a");
+  });
+});
