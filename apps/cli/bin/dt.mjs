@@ -3,15 +3,15 @@ import { existsSync } from "node:fs";
 
 if (!existsSync(new URL("../dist", import.meta.url))) {
   process.stderr.write(
-    "dt is not built yet: run npm start in its directory, and wait until the cluster serves\n",
+    "dt is not built yet: run npm start in its directory and wait until the cluster is ready\n",
   );
   process.exit(1);
 }
 const [major, minor] = process.versions.node.split(".").map(Number);
 if (major < 24 || (major === 24 && minor < 11)) {
   process.stderr.write(
-    `dt needs Node 24.11 or later, and this is Node ${process.versions.node} (${process.execPath}). ` +
-      "With a newer one for this command alone: npx -p node@26 dt\n",
+    `dt needs Node 24.11 or later, but this is Node ${process.versions.node} (${process.execPath}). ` +
+      "To run one command with a newer Node: npx -p node@26 dt\n",
   );
   process.exit(1);
 }
@@ -27,5 +27,5 @@ if (process.argv[2] === "bench") {
 const { programFile } = await import("./../../server/dist/src/program-file.js");
 const { main } = await import(programFile(new URL("../dist/src/main.js", import.meta.url)));
 
-// What a bench has found wrong stands there already.
+// A failed benchmark has already set `process.exitCode`.
 process.exitCode = (await main(process.argv.slice(2))) || process.exitCode;

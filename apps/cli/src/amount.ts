@@ -16,24 +16,24 @@ const UNITS_BYTES: Readonly<Record<string, number>> = {
   TiB: 2 ** 40,
 };
 
-/** `90s`, `12h`, `7d`; `none` is null. */
+/** Parses `90s`, `12h` or `7d`. Returns null for `none`. */
 export function parseTime(text: string): number | null {
-  return parse(text, UNITS_MS, "Not a time such as 90s, 12h or 7d.");
+  return parse(text, UNITS_MS, "Expected a duration such as 90s, 12h or 7d.");
 }
 
-/** As `parseTime`, without `none`. */
+/** Like `parseTime`, but rejects `none`. */
 export function parsePause(text: string): number {
-  return given(parseTime(text), "Not a time such as 500ms or 10s.");
+  return given(parseTime(text), "Expected a duration such as 500ms or 10s.");
 }
 
-/** `1000000`, `64MiB`, `10GiB`; `none` is null. */
+/** Parses `1000000`, `64MiB` or `10GiB`. Returns null for `none`. */
 export function parseBytes(text: string): number | null {
-  return parse(text, UNITS_BYTES, "Not a size such as 1000000, 64MiB or 10GiB.");
+  return parse(text, UNITS_BYTES, "Expected a size such as 1000000, 64MiB or 10GiB.");
 }
 
-/** As `parseBytes`, without `none`. */
+/** Like `parseBytes`, but rejects `none`. */
 export function parseSize(text: string): number {
-  return given(parseBytes(text), "Not a size such as 64MiB or 10GiB.");
+  return given(parseBytes(text), "Expected a size such as 64MiB or 10GiB.");
 }
 
 export function formatTime(ms: number | null): string {
@@ -67,7 +67,7 @@ function parse(
   return value;
 }
 
-/** In the largest unit that leaves nothing over. */
+/** Uses the largest unit that divides the value evenly. */
 function format(value: number | null, units: Readonly<Record<string, number>>): string {
   if (value === null) {
     return "none";

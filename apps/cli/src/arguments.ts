@@ -2,13 +2,13 @@ import { parseAddress } from "@dt/server";
 import type { Member } from "@dt/raft";
 import { InvalidArgumentError } from "commander";
 
-/** `4=10.0.0.4:7104`: a node's id and where others reach it. */
+/** Parses a node id and its advertised address, such as `4=10.0.0.4:7104`. */
 export function parseMember(text: string): Member {
   const at = text.indexOf("=");
   const nodeId = at < 0 ? Number.NaN : Number(text.slice(0, at));
   const address = at < 0 ? null : parseAddress(text.slice(at + 1));
   if (!Number.isSafeInteger(nodeId) || nodeId < 1 || address === null) {
-    throw new InvalidArgumentError("Not id=host:port.");
+    throw new InvalidArgumentError("Expected id=host:port.");
   }
   return { nodeId, host: address.host, port: address.port };
 }
@@ -18,18 +18,17 @@ export function collectMembers(text: string, before: readonly Member[]): readonl
 }
 
 export function parseNodeId(text: string): number {
-  return parsePositive(text, "Not the id of a node.");
+  return parsePositive(text, "Expected a node id.");
 }
 
 export function positiveInteger(text: string): number {
-  return parsePositive(text, "Not a positive integer.");
+  return parsePositive(text, "Expected a positive integer.");
 }
 
-/** An integer of at least 0. */
 export function wholeNumber(text: string): number {
   const value = Number(text);
   if (!/^\d+$/u.test(text) || !Number.isSafeInteger(value)) {
-    throw new InvalidArgumentError("Not an integer from 0 on.");
+    throw new InvalidArgumentError("Expected a non-negative integer.");
   }
   return value;
 }

@@ -1,11 +1,11 @@
 import type { Terminal } from "./terminal.ts";
 
-/** What the commands of one run share. */
+/** State shared by the commands of one invocation. */
 export class CliContext {
   readonly terminal: Terminal;
-  /** What the run ends with unless it fails. */
+  /** The exit code if the command does not throw. */
   exitCode = 0;
-  /** What to do after a failure, where the command knows more than its error. */
+  /** A hint to print after a failure, if the command knows more than the error does. */
   advice: string | null = null;
 
   constructor(terminal: Terminal) {

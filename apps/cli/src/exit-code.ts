@@ -1,4 +1,4 @@
-/** Exit codes of `dt`, except for `dt server`, which has those of the server. The README explains each. */
+/** Exit codes of `dt`. `dt server` uses the server's exit codes. */
 export const CliExit = {
   ok: 0,
   failed: 1,

@@ -10,17 +10,14 @@ import { CallFailure } from "./client/call-failure.ts";
 import type { ClusterView } from "./client/cluster-view.ts";
 import { CliExit } from "./exit-code.ts";
 
-/** What a failed command tells its user. */
+/** The exit code and message of a failed command. */
 export interface Failure {
   readonly exitCode: CliExit;
-  /** The first line names the code; the last ones say what to do. */
+  /** The first line has the error code. The last lines say what to do. */
   readonly text: string;
 }
 
-/**
- * Turns an error into a message for a person: the code, who leads, and what to do next, which is `advice` where the
- * command knows more than its error.
- */
+/** Formats an error for the user: the code, the current leader, and a hint. `advice` replaces the default hint. */
 export function describeFailure(error: unknown, advice: string | null = null): Failure {
   if (error instanceof CallFailure) {
     const { cause, view, from, isRead } = error;
@@ -54,7 +51,7 @@ function isLocal(error: unknown): error is ServerError | LogError | SnapshotErro
   );
 }
 
-/** `cluster` says who led right after the call, where that is known. */
+/** `cluster` describes the leader immediately after the call, if known. */
 function describeCall(
   error: unknown,
   cluster?: string,
@@ -63,7 +60,7 @@ function describeCall(
 ): Failure {
   const { code, message } = nameCall(error);
   const exitCode = exitOfCall(error, code, isRead);
-  // What the store refuses is wrong with the command, and not with the cluster.
+  // A rejection by the store is a problem with the command, not with the cluster.
   const isRejection = error instanceof KvError && !error.mayHaveExecuted;
   const advice =
     exitCode === CliExit.outcomeUnknown
@@ -72,7 +69,7 @@ function describeCall(
   return { exitCode, text: join(message, cluster, known ?? advice) };
 }
 
-/** An error of a call to the cluster, which says whether it may have been carried out. */
+/** Whether this is the error of a cluster call. Such errors have `mayHaveExecuted`. */
 export function isCallError(error: unknown): error is KvError | MqError | RaftError | RpcError {
   return (
     error instanceof KvError ||
@@ -82,12 +79,12 @@ export function isCallError(error: unknown): error is KvError | MqError | RaftEr
   );
 }
 
-/** What to do about a call's error; null where that depends on the command. */
+/** Returns the hint for a call's error, or null if it depends on the command. */
 export function adviceOn(error: unknown): string | null {
   return ADVICE[nameCall(error).code] ?? null;
 }
 
-/** The code that the cluster gave, which for a refusal is inside of the error of the connection. */
+/** Returns the cluster's code and message, unwrapping a remote error from its RPC error. */
 export function nameCall(error: unknown): { readonly code: string; readonly message: string } {
   if (
     error instanceof RpcError &&
@@ -159,88 +156,88 @@ const UNAVAILABLE: ReadonlySet<string> = new Set([
   "DT_RPC_CERTIFICATE",
   "DT_RPC_LOGIN_LIMIT",
   "DT_RPC_CONNECTION_LOST",
-  // Of what only reads.
+  // Only reached for read-only calls.
   "DT_RAFT_OUTCOME_UNKNOWN",
 ]);
 
 const UNKNOWN_ADVICE =
-  "the write may have been carried out: read the key before you repeat it (dt kv get KEY)";
-/** The cluster itself has a leader, and the group that was asked has none. */
-const UNAVAILABLE_ADVICE = "see which groups stand still, and why: dt cluster groups";
-const ADVICE_OF_CALLS = "see the state of the cluster: dt cluster status";
+  "the write may have been applied: read the key before you retry (dt kv get KEY)";
+/** The config group has a leader, but the called group does not. */
+const UNAVAILABLE_ADVICE = "see which groups are unavailable, and why: dt cluster groups";
+const ADVICE_OF_CALLS = "check the cluster: dt cluster status";
 
-/** What to do next, by code. */
+/** Hints by error code. */
 const ADVICE: Readonly<Record<string, string>> = {
   DT_RAFT_NO_LEADER:
-    "is the cluster running? Start one with dt dev, or name its nodes with --endpoints or DT_ENDPOINTS",
+    "is the cluster running? Start one with dt dev, or set its addresses with --endpoints or DT_ENDPOINTS",
   DT_RPC_UNAUTHENTICATED:
-    "see the user and the password: --user and --password-file, or DT_USER and DT_PASSWORD_FILE; or the token: --token-file",
-  DT_RPC_LOGIN_LIMIT: "too many logins have failed: wait, and mind the password",
+    "check the credentials: --user and --password-file (or DT_USER and DT_PASSWORD_FILE), or --token-file",
+  DT_RPC_LOGIN_LIMIT: "too many failed logins: check the password, and wait before you retry",
   DT_RPC_TLS:
-    "see whose certificates are trusted (--tls-ca), and for which name (--tls-server-name); both sides need a valid one",
-  DT_RPC_CERTIFICATE: "the node wants a certificate that it trusts: --tls-cert and --tls-key",
-  DT_RAFT_NO_SPACE: "free space on the disk of the leader, then repeat the command",
-  DT_RAFT_PROPOSALS_FULL: "the leader has too much to do: repeat the command later",
-  DT_RAFT_READS_FULL: "the leader has too much to do: repeat the command later",
-  DT_KV_UNKNOWN_COMMAND: "every node has to run this version first: see dt cluster status",
-  DT_RAFT_ENTRY_UNKNOWN: "every node has to run this version first: see dt cluster status",
-  DT_KV_DENIED: "see what you may do: dt auth can-i write KEY",
-  DT_KV_QUOTA: "delete keys, or have an administrator raise the quota: dt auth quota",
-  DT_SERVER_RIGHTS_DENIED: "log in as one of auth.admins of the nodes",
-  DT_KV_RELEASE_CONFLICT: "see what there is now, and decide again: dt config diff NAMESPACE",
-  DT_KV_RELEASE_UNKNOWN: "see which there are: dt config history NAMESPACE",
-  DT_KV_COMPACTED: "see which revisions there are: dt kv history -r KEY",
-  DT_KV_FUTURE_REVISION: "see which revisions there are: dt kv history -r KEY",
+    "check the trusted CA (--tls-ca) and the expected name (--tls-server-name); both sides need a valid certificate",
+  DT_RPC_CERTIFICATE:
+    "the node requires a client certificate that it trusts: pass --tls-cert and --tls-key",
+  DT_RAFT_NO_SPACE: "free disk space on the leader, then retry",
+  DT_RAFT_PROPOSALS_FULL: "the leader is overloaded: retry later",
+  DT_RAFT_READS_FULL: "the leader is overloaded: retry later",
+  DT_KV_UNKNOWN_COMMAND: "upgrade every node to this version first: see dt cluster status",
+  DT_RAFT_ENTRY_UNKNOWN: "upgrade every node to this version first: see dt cluster status",
+  DT_KV_DENIED: "check your permissions: dt auth can-i write KEY",
+  DT_KV_QUOTA: "delete keys, or ask an administrator to raise the quota: dt auth quota",
+  DT_SERVER_RIGHTS_DENIED: "log in as one of the users in auth.admins",
+  DT_KV_RELEASE_CONFLICT: "review the current state, then retry: dt config diff NAMESPACE",
+  DT_KV_RELEASE_UNKNOWN: "list the releases: dt config history NAMESPACE",
+  DT_KV_COMPACTED: "list the available revisions: dt kv history -r KEY",
+  DT_KV_FUTURE_REVISION: "list the available revisions: dt kv history -r KEY",
   DT_KV_IS_DIRECTORY: "list it with dt kv list KEY, or choose another key",
-  DT_KV_NOT_DIRECTORY: "it is a value: dt kv get KEY",
-  DT_KV_PARENT_IS_VALUE:
-    "a key above it holds a value: delete that one first, or choose another key",
-  DT_KV_NOT_EMPTY: "delete it with everything in it: dt kv del --recursive KEY",
-  DT_KV_KEY_EMPTY_SEGMENT: "write the key without double, leading or trailing slashes",
-  DT_KV_IS_ROOT: "the root cannot be written or deleted: name a key in it",
+  DT_KV_NOT_DIRECTORY: "the key holds a value: read it with dt kv get KEY",
+  DT_KV_PARENT_IS_VALUE: "a parent key holds a value: delete it first, or choose another key",
+  DT_KV_NOT_EMPTY: "delete the directory and its contents: dt kv del --recursive KEY",
+  DT_KV_KEY_EMPTY_SEGMENT: "remove double, leading and trailing slashes from the key",
+  DT_KV_IS_ROOT: "the root cannot be written or deleted: use a key below it",
   DT_MQ_TOPIC_UNKNOWN:
-    "see which topics there are: dt mq topic list; or create it: dt mq topic create",
-  DT_MQ_TOPIC_EXISTS: "see what it is: dt mq topic describe; dt mq topic alter changes it",
-  DT_CLI_NOT_FOUND: "see which keys there are: dt kv list",
+    "list the topics with dt mq topic list, or create it with dt mq topic create",
+  DT_MQ_TOPIC_EXISTS: "inspect it with dt mq topic describe, or change it with dt mq topic alter",
+  DT_CLI_NOT_FOUND: "list the keys: dt kv list",
   DT_CLI_IS_DIRECTORY: "list it with dt kv list KEY",
-  DT_CLI_COMPARE_FAILED: "read the key, decide again, and repeat: dt kv get -o json KEY",
-  DT_CLI_ROLLBACK: "see what is left with --dry-run, and repeat the command",
+  DT_CLI_COMPARE_FAILED: "read the current value, then retry: dt kv get -o json KEY",
+  DT_CLI_ROLLBACK: "check the remaining changes with --dry-run, then rerun the command",
   DT_CLI_IMPORT_BROKEN_OFF:
-    "repeat the command, which stores the same again, when the cluster serves: dt cluster status",
+    "rerun the command when the cluster is available (dt cluster status); importing again is safe",
   DT_CLI_PRODUCE_BROKEN_OFF:
-    "send only the rest: what is stored would be there twice. See it: dt mq tail TOPIC",
-  DT_CLI_NO_DATA: "name directories that hold a file `identity`, such as .dt-data/node-1/data",
+    "send only the remaining messages, to avoid duplicates. To see what is stored: dt mq tail TOPIC",
+  DT_CLI_NO_DATA:
+    "pass a directory that contains the file `identity`, such as .dt-data/node-1/data",
   DT_CLI_OTHER_HISTORY:
-    "start the node: its leader sends it what it lacks. To go back to what the file holds, make a new cluster of it: dt backup restore",
-  DT_LOG_IN_USE: "stop the node that uses the directory, then repeat the command",
-  DT_SNAPSHOT_NOT_FOUND: "see which there are: dt snapshot list DIR",
-  DT_SNAPSHOT_DAMAGED: "use another one: dt snapshot verify DIR",
-  DT_CLI_NO_DEV: "start it: dt dev; or name its directory with --data",
-  DT_CLI_CLUSTER_ENDED: "see why in the log files above",
-  DT_SERVER_NO_NODE: "see which there are: dt dev status",
+    "start the node, and it catches up from the leader. To return to the state in the file, create a new cluster: dt backup restore",
+  DT_LOG_IN_USE: "stop the node that uses the directory, then retry",
+  DT_SNAPSHOT_NOT_FOUND: "list the snapshots: dt snapshot list DIR",
+  DT_SNAPSHOT_DAMAGED: "find an intact snapshot: dt snapshot verify DIR",
+  DT_CLI_NO_DEV: "start it with dt dev, or pass its directory with --data",
+  DT_CLI_CLUSTER_ENDED: "see the log files above for the cause",
+  DT_SERVER_NO_NODE: "list the nodes: dt dev status",
   DT_SERVER_NODE_COUNT:
-    "start it with the number of nodes that it has, or choose another directory with --data",
+    "start it with its existing number of nodes, or choose another directory with --data",
   DT_SERVER_RUNNING: "use that cluster, stop it first, or choose another directory with --data",
   DT_SERVER_CLUSTER_FILE: "repair the file, or choose another directory with --data",
-  DT_SERVER_GROUP_EXISTS:
-    "leave out --id to get a free one, or see which there are: dt cluster groups",
-  DT_SERVER_GROUP_UNKNOWN: "see which groups there are: dt cluster groups",
+  DT_SERVER_GROUP_EXISTS: "omit --id to get an unused id, or list the groups: dt cluster groups",
+  DT_SERVER_GROUP_UNKNOWN: "list the groups: dt cluster groups",
   DT_SERVER_GROUP_PENDING:
-    "see what holds them up: dt cluster groups. To repeat the command goes on where this one ended",
+    "see what delays them with dt cluster groups, then rerun the command to resume",
   DT_SERVER_NODES_AWAY:
-    "start the nodes that are down, and let drained ones lead again: dt cluster drain ID --end",
+    "start the nodes that are down, and end any drain: dt cluster drain ID --end",
   DT_SERVER_NO_PORT: "choose lower ports with --port",
 };
 
 function describeView({ nodes, leader }: ClusterView, from: string): string {
   const reachable = nodes.filter((node) => node.isReachable).length;
-  // A node that follows knows the leader, and not every node was asked.
+  // The leader may not be among the queried nodes, but a follower knows it.
   const named = nodes.map((node) => (node.isReachable ? node.leaderId : 0)).find((id) => id > 0);
   const known = named === undefined ? "none" : `node ${named}`;
   const who = leader === null ? known : `node ${leader.nodeId} at ${leader.address}`;
   const reasons = new Set(nodes.flatMap((node) => (node.isReachable ? [] : [node.reason])));
   const why = reachable === 0 ? `: ${[...reasons].join(", ")}` : "";
-  return `leader: ${who}; ${reachable} of ${nodes.length} nodes answer${why} (addresses from ${from})`;
+  return `leader: ${who}; ${reachable} of ${nodes.length} nodes respond${why} (addresses from ${from})`;
 }
 
 function join(...parts: readonly (string | undefined)[]): string {

@@ -6,16 +6,14 @@ import type { Terminal } from "./terminal.ts";
 
 const STDIN = "-";
 
-/** The bytes to store: those of the argument, of the standard input (`-`) or of a file. */
+/** Reads the value to store from the argument, stdin (`-`) or a file. */
 export async function readValue(
   terminal: Terminal,
   argument: string | undefined,
   file: string | undefined,
 ): Promise<Uint8Array | string> {
   if ((argument === undefined) === (file === undefined)) {
-    throw usageError(
-      "give the value either as an argument (- for the standard input) or with --file",
-    );
+    throw usageError("pass the value either as an argument (- for stdin) or with --file");
   }
   if (file !== undefined) {
     return readInput(terminal, file);
@@ -23,7 +21,7 @@ export async function readValue(
   return argument === STDIN ? buffer(terminal.stdin) : (argument ?? "");
 }
 
-/** A file, or the standard input for `-`. */
+/** Reads a file, or stdin for `-`. */
 export async function readInput(terminal: Terminal, file: string): Promise<Buffer> {
   if (file === STDIN) {
     return buffer(terminal.stdin);

@@ -20,7 +20,7 @@ export async function main(
     }
     return context.exitCode;
   } catch (error) {
-    // Commander has told what it refuses, but not what a command itself finds wrong with a value.
+    // Commander has already printed its own errors, but not an InvalidArgumentError thrown by an action.
     if (error instanceof CommanderError && !(error instanceof InvalidArgumentError)) {
       return error.exitCode === 0 ? CliExit.ok : CliExit.usage;
     }
@@ -36,7 +36,7 @@ export async function main(
   }
 }
 
-/** Whoever read the output, such as `head`, has seen enough. */
+/** The reader of the output, such as `head`, has exited. */
 function isClosedPipe(error: unknown): boolean {
   return errorCodeOf(error) === "EPIPE";
 }

@@ -8,10 +8,10 @@ export function outputOption(
   formats: readonly string[] = ["table", "json"],
   format: string = "table",
 ): Option {
-  return new Option("-o, --output <format>", "how to print").choices(formats).default(format);
+  return new Option("-o, --output <format>", "output format").choices(formats).default(format);
 }
 
-/** Columns of plain text under a head in capitals, without colours. */
+/** Formats plain text columns under an uppercase header. */
 export function formatTable(
   head: readonly string[],
   rows: readonly (readonly (string | number)[])[],
@@ -37,13 +37,13 @@ function linesOf(row: readonly (string | number)[]): string[][] {
 }
 
 const PLAIN = /^[ -~]*$/u;
-/** Take no place: control characters and accents of their own. */
+/** Zero-width characters: control characters and combining accents. */
 const NARROW = /[\p{Cc}\u0300-\u036F]/gu;
-/** Take two places in a terminal: emoji, and letters of East Asia. */
+/** Double-width characters: emoji and East Asian scripts. */
 const WIDE =
   /\p{RGI_Emoji}|[\u1100-\u115F\u2329\u232A\u2E80-\u303E\u3040-\uA4C6\uA960-\uA97C\uAC00-\uD7A3\uF900-\uFAFF\uFE10-\uFE19\uFE30-\uFE6B\uFF01-\uFF60\uFFE0-\uFFE6\u{1F200}-\u{1F251}\u{20000}-\u{3FFFD}]/gv;
 
-/** The places that a line takes in a terminal. */
+/** Returns the width of a line in terminal columns. */
 function widthOf(text: string): number {
   return PLAIN.test(text)
     ? text.length

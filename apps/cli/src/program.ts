@@ -14,20 +14,20 @@ import { registerRpcCommands } from "./rpc/rpc-commands.ts";
 import { registerSnapshotCommands } from "./snapshot/snapshot-commands.ts";
 import { runServer } from "@dt/server";
 
-const EXIT_CODES = `
-Exit codes: 0 done, 1 failed or refused, 2 wrong arguments or input, 3 not found, 4 compare failed,
-5 no leader or no connection, 6 the write may have been carried out.
-DT_DEBUG=1 adds stack traces to errors.`;
+const EXIT_CODES =
+  `\nExit codes: 0 success, 1 failed or rejected, 2 invalid arguments or input, 3 not found, 4 compare failed,\n` +
+  `5 no leader or no connection, 6 the write may have been applied.\n` +
+  `DT_DEBUG=1 adds stack traces to errors.`;
 
-/** The program with the commands that `argv` may mean; none of them has run. */
+/** Creates the program with the commands that `argv` may need, without running any. */
 export async function createProgram(
   argv: readonly string[],
   context: CliContext,
 ): Promise<Command> {
   const program = new Command("dt")
-    .description("configuration tree, cluster and logs of dt, from the command line")
+    .description("run and manage dt: a replicated config center and message queue on multi-raft")
     .version(versionOfPackage(), "-V, --version", "print the version")
-    .showHelpAfterError("(add --help for the arguments)")
+    .showHelpAfterError("(add --help for usage)")
     .addHelpText("after", EXIT_CODES);
   registerDevCommand(program, context);
   registerServerCommand(program, context);
@@ -58,12 +58,12 @@ function versionOfPackage(): string {
   return (JSON.parse(readFileSync(file, "utf8")) as { readonly version: string }).version;
 }
 
-/** Benchmarks and simulator bring much code: it is loaded for them and for the list of all commands. */
+/** The benchmarks and the simulator are large, so they are loaded only for their own commands, help and completion. */
 function mayMean(command: string, [first]: readonly string[]): boolean {
   return first === undefined || [command, "help", "-h", "--help", "completion"].includes(first);
 }
 
-/** Makes every command, those of other packages too, throw instead of ending the process, and use the terminal. */
+/** Makes every command, including those of other packages, use the terminal and throw instead of exiting. */
 function adopt(command: Command, context: CliContext): void {
   const { stdout, stderr } = context.terminal;
   command.exitOverride().configureOutput({

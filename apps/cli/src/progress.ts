@@ -1,7 +1,7 @@
 import { Presets, SingleBar } from "cli-progress";
 import type { Terminal } from "./terminal.ts";
 
-/** How far a long piece of work is. */
+/** Reports the progress of a long operation. */
 export interface Progress {
   advance(count: number): void;
   stop(): void;
@@ -9,7 +9,7 @@ export interface Progress {
 
 const COUNT_MS = 1000;
 
-/** On a terminal a line with the count and the rate, once a second; nothing elsewhere. */
+/** Prints the count and the rate once a second if the stream is a terminal. */
 export function startCount(stream: Terminal["stderr"], what: string): Progress {
   if (stream.isTTY !== true) {
     return SILENT;
@@ -34,7 +34,7 @@ export function startCount(stream: Terminal["stderr"], what: string): Progress {
 
 const ENDING = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
-/** A bar on a terminal; nothing where the output goes to a file or a program. */
+/** Shows a progress bar if the stream is a terminal. */
 export function startProgress(stream: Terminal["stderr"], name: string, total: number): Progress {
   if (stream.isTTY !== true) {
     return SILENT;
@@ -59,7 +59,7 @@ export function startProgress(stream: Terminal["stderr"], name: string, total: n
   };
 }
 
-/** Lets a signal end the process as it would, unless the command hears it itself, but calls `restore` before. */
+/** Calls `restore` on a signal, then lets the signal terminate the process unless the command handles it. */
 function onSignal(restore: () => void): () => void {
   const onEach = (signal: NodeJS.Signals): void => {
     release();
@@ -81,9 +81,9 @@ function onSignal(restore: () => void): () => void {
 
 const SILENT: Progress = {
   advance() {
-    // Nobody watches.
+    // Not a terminal.
   },
   stop() {
-    // Nothing was started.
+    // Not a terminal.
   },
 };

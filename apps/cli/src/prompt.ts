@@ -3,12 +3,12 @@ import { Writable } from "node:stream";
 import { CliError, usageError } from "./cli-error.ts";
 import type { Terminal } from "./terminal.ts";
 
-/** True when a person can be asked: the input is a terminal, and what is written there is seen. */
+/** Whether the user can be prompted: both stdin and stderr are terminals. */
 export function canAsk({ stdin, stderr }: Terminal): boolean {
   return stdin.isTTY === true && stderr.isTTY === true;
 }
 
-/** One line of a person; empty when there is none. */
+/** Prompts for one line. Returns an empty string at the end of the input. */
 export async function ask(terminal: Terminal, question: string): Promise<string> {
   const [answer = ""] = await converse(terminal, [question], true);
   return answer;
@@ -26,7 +26,7 @@ export async function requireConfirmation(
   }
 }
 
-/** As `ask`, for several lines that are not shown while they are typed. */
+/** Like `ask`, for several lines that are not echoed. */
 export function askSecrets(terminal: Terminal, questions: readonly string[]): Promise<string[]> {
   return converse(terminal, questions, false);
 }
@@ -37,7 +37,7 @@ async function converse(
   isShown: boolean,
 ): Promise<string[]> {
   const unseen = new Writable({ write: (_chunk, _encoding, done) => done() });
-  // From here on the terminal itself shows nothing: only then is the question asked.
+  // This disables the terminal's echo, so it must happen before the prompt is shown.
   const lines = createInterface({
     input: stdin,
     output: isShown ? stderr : unseen,

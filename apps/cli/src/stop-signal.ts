@@ -1,13 +1,13 @@
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
-/** One Ctrl-C may arrive twice, from the terminal and from the program that started this one. */
+/** One Ctrl-C may arrive twice: from the terminal and from the parent process. */
 const REPEATED_SIGNAL_MS = 1000;
 
-/** The wish to stop, from a terminal or another process. A second one, later, says that it cannot wait. */
+/** A stop request from a signal. A second signal asks for an immediate stop. */
 export class StopSignal {
-  /** Resolves with the first signal. */
+  /** Resolves on the first signal. */
   readonly requested: Promise<void>;
-  /** Resolves with the second one. */
+  /** Resolves on the second signal. */
   readonly insisted: Promise<void>;
   readonly #controller = new AbortController();
   readonly #onSignal: () => void;
@@ -36,7 +36,7 @@ export class StopSignal {
     return this.#controller.signal;
   }
 
-  /** Gives the signals back their usual meaning. */
+  /** Restores the default signal handling. */
   release(): void {
     for (const signal of SIGNALS) {
       process.off(signal, this.#onSignal);

@@ -1,7 +1,7 @@
 import type { Readable, Writable } from "node:stream";
 import { settled } from "@dt/codec/internal";
 
-/** What the program reads and writes: the process's own, or that of a test. */
+/** The environment and standard streams, either of the process or of a test. */
 export interface Terminal {
   readonly env: NodeJS.ProcessEnv;
   readonly cwd: string;
@@ -12,13 +12,13 @@ export interface Terminal {
 
 export function processTerminal(): Terminal {
   const { env, stdin, stdout, stderr } = process;
-  // A closed pipe fails the write that meets it; as an event it would end the process.
+  // A closed pipe fails the write itself. An unhandled error event would also crash the process.
   stdout.on("error", () => undefined);
   stderr.on("error", () => undefined);
   return { env, cwd: process.cwd(), stdin, stdout, stderr };
 }
 
-/** Resolves when the bytes are handed over, so that large output does not gather in memory. */
+/** Resolves when the bytes are flushed, so that large output does not accumulate in memory. */
 export function print(stream: Writable, text: string | Uint8Array): Promise<void> {
   return settled((done) => stream.write(text, done));
 }

@@ -10,33 +10,33 @@ import { registerPermissionCommands } from "./permission-commands.ts";
 import { usageError, fileError } from "../cli-error.ts";
 
 const TOKEN_BYTES = 32;
-/** A line of those files that begins with # is a comment. */
+/** In the users file and the tokens file, a line that starts with # is a comment. */
 const NAME = /^[^\s#]\S*$/u;
 const STDIN = "-";
 
-/** Commands that make lines for the files of a server's section `auth`, and those about rights. */
+/** Registers the commands that generate credentials for a server's `auth` section, and the permission commands. */
 export function registerAuthCommands(program: Command, context: CliContext): void {
-  const auth = program.command("auth").description("users, tokens, and their rights to keys");
+  const auth = program.command("auth").description("manage users, tokens and permissions");
   auth
     .command("secret")
     .description(
-      "a line of a server's usersFile; a terminal is asked for the password, else it is the first line of the input",
+      "hash a password for a server's usersFile; prompts on a terminal, otherwise reads the first line of stdin",
     )
-    .argument("<user>", "name of the user")
-    .option("--password-file <file>", "the password; - for the standard input", "-")
+    .argument("<user>", "user name")
+    .option("--password-file <file>", "file with the password; - for stdin", "-")
     .action((user: string, options: { passwordFile: string }) =>
       printSecret(context, user, options.passwordFile),
     );
   auth
     .command("token")
-    .description("a new token on the standard output, its line of a tokensFile on standard error")
-    .argument("<name>", "who the token is for")
+    .description("generate a token; prints it to stdout, and its tokensFile line to stderr")
+    .argument("<name>", "name of the token's owner")
     .action((name: string) => printToken(context, name));
   registerPermissionCommands(auth, context);
 }
 
 async function printSecret({ terminal }: CliContext, user: string, file: string): Promise<void> {
-  // Clients send the prepared name.
+  // Clients send the name after SASLprep.
   const name = saslPrep(user) ?? "";
   checkName(name);
   const password = await readPassword(terminal, name, file);
@@ -51,10 +51,10 @@ async function printSecret({ terminal }: CliContext, user: string, file: string)
 
 async function readPassword(terminal: Terminal, user: string, file: string): Promise<string> {
   if (file === STDIN && canAsk(terminal)) {
-    const questions = [`Password of ${user}: `, "The same again: "];
+    const questions = [`Password for ${user}: `, "Repeat the password: "];
     const [password = "", again] = await askSecrets(terminal, questions);
     if (again !== password) {
-      throw usageError("the two passwords are different");
+      throw usageError("the passwords do not match");
     }
     return password;
   }
@@ -71,6 +71,6 @@ async function printToken({ terminal }: CliContext, name: string): Promise<void>
 
 function checkName(name: string): void {
   if (!NAME.test(name)) {
-    throw usageError("a name has no white space or control characters and does not begin with #");
+    throw usageError("a name must not contain white space or control characters, or start with #");
   }
 }

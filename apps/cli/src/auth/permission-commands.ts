@@ -28,43 +28,47 @@ interface UserOptions extends AdminCommandOptions {
   readonly remove: readonly string[];
 }
 
-const ROLE = new Argument("<role>", "its name; a role is there as soon as it has a right");
-const PREFIX = new Argument(
-  "[prefix]",
-  "a key, with everything below it; default: all keys",
-).default("");
-const RIGHT = new Argument("<right>", "each has those before it").choices([...PERMISSIONS]);
+const ROLE = new Argument("<role>", "role name; the first grant creates the role");
+const PREFIX = new Argument("[prefix]", "a key and everything below it; default: all keys").default(
+  "",
+);
+const RIGHT = new Argument("<right>", "permission; each includes the previous ones").choices([
+  ...PERMISSIONS,
+]);
 
-/** Commands about who may read and write which keys. */
 export function registerPermissionCommands(auth: Command, context: CliContext): void {
   adminCommand(auth, "enable")
-    .description("from now on, users may do only what their roles allow")
+    .description("enforce permissions: users may do only what their roles allow")
     .action((options: AdminCommandOptions) =>
       change(context, options, (rights) => rights.turn(true)),
     );
   adminCommand(auth, "disable")
-    .description("everybody who logs in may read and write everything")
+    .description(
+      "stop enforcing permissions: every authenticated user may read and write everything",
+    )
     .action((options: AdminCommandOptions) =>
       change(context, options, (rights) => rights.turn(false)),
     );
   adminCommand(auth, "user")
-    .description("give roles to a user and take them; without a user, print all")
-    .argument("[user]", "as kind:name, such as scram:alice, token:ci or mtls:node-1")
-    .option("--add <roles>", "roles to give, separated by commas", parseNames, [])
-    .option("--remove <roles>", "roles to take, separated by commas", parseNames, [])
+    .description("add or remove a user's roles; without a user, list all users")
+    .argument("[user]", "kind:name, such as scram:alice, token:ci or mtls:node-1")
+    .option("--add <roles>", "roles to add, separated by commas", parseNames, [])
+    .option("--remove <roles>", "roles to remove, separated by commas", parseNames, [])
     .action((user: string | undefined, options: UserOptions) =>
       userCommand(context, user, options),
     );
   adminCommand(auth, "role")
-    .description("print the rights of a role, or of all")
-    .argument("[role]", "its name")
+    .description("show the permissions of one role or of all roles")
+    .argument("[role]", "role name")
     .action((role: string | undefined, options: AdminCommandOptions) =>
       show(context, options, (permissions) =>
         printRoles(context, options.output, permissions, role),
       ),
     );
   spaceCommand(auth, "grant")
-    .description("give a role a right to keys, in place of the one that it had to the same prefix")
+    .description(
+      "grant a role a permission on a prefix; replaces its previous permission on that prefix",
+    )
     .addArgument(ROLE)
     .addArgument(RIGHT)
     .addArgument(PREFIX)
@@ -74,24 +78,24 @@ export function registerPermissionCommands(auth: Command, context: CliContext): 
       ),
     );
   spaceCommand(auth, "revoke")
-    .description("take from a role its right to a prefix")
+    .description("revoke a role's permission on a prefix")
     .addArgument(ROLE)
     .addArgument(PREFIX)
     .action((role: string, prefix: string, options: SpaceOptions) =>
       change(context, options, (rights) => rights.revoke(role, trimKey(prefix), spaceOf(options))),
     );
   groupCommand(auth, "quota")
-    .description("limit what may be below a key; without limits, print all quotas")
+    .description("set a quota on a prefix; without limits, list all quotas")
     .addArgument(PREFIX)
-    .option("--keys <n>", "values below it", positiveInteger)
-    .option("--bytes <n>", "bytes of these values and of their keys", positiveInteger)
-    .option("--remove", "there is no quota any more", false)
+    .option("--keys <n>", "maximum number of values below the prefix", positiveInteger)
+    .option("--bytes <n>", "maximum total size of those keys and values", positiveInteger)
+    .option("--remove", "remove the quota", false)
     .action((prefix: string, options: QuotaOptions) => quotaCommand(context, prefix, options));
   spaceCommand(auth, "can-i")
-    .description("say whether you may do something, and why; exits with 1 when not")
+    .description("check a permission and show the reason; exits with 1 if it is denied")
     .addArgument(RIGHT)
     .addArgument(PREFIX)
-    .option("--as <user>", "ask about somebody else, as an administrator")
+    .option("--as <user>", "check for another user (administrators only)")
     .action((right: Right, key: string, options: SpaceOptions & { readonly as?: string }) =>
       canI(context, right, key, options),
     );
@@ -100,14 +104,14 @@ export function registerPermissionCommands(auth: Command, context: CliContext): 
 function groupCommand(auth: Command, name: string): Command {
   return adminCommand(auth, name).option(
     "--group <id>",
-    "the tree of another group",
+    "the group that holds the tree",
     positiveInteger,
     CONFIG_GROUP_ID,
   );
 }
 
 function spaceCommand(auth: Command, name: string): Command {
-  return groupCommand(auth, name).option("--topic", "the name of a topic instead of a key", false);
+  return groupCommand(auth, name).option("--topic", "treat the prefix as a topic name", false);
 }
 
 function spaceOf({ topic, group }: SpaceOptions): number | "topics" {
@@ -145,7 +149,7 @@ async function quotaCommand(
       }
       const { quotas } = await rights.show();
       const before = quotas.find((quota) => quota.prefix === key && quota.groupId === groupId);
-      // What is not named stays.
+      // A limit that is not given keeps its value.
       return rights.limit(key, {
         maxKeys: maxKeys ?? before?.maxKeys,
         maxBytes: maxBytes ?? before?.maxBytes,
@@ -206,11 +210,7 @@ async function change(
   const isChanged = revision > 0;
   await print(
     context.terminal.stdout,
-    options.output === "json"
-      ? formatJson({ isChanged })
-      : isChanged
-        ? "done\n"
-        : "it was like that before\n",
+    options.output === "json" ? formatJson({ isChanged }) : isChanged ? "done\n" : "no change\n",
   );
 }
 
@@ -229,7 +229,10 @@ async function show(
   const permissions = await look(context, options);
   await printPermissions(permissions);
   if (!permissions.isOn) {
-    await print(context.terminal.stderr, "dt: rights are off: dt auth enable\n");
+    await print(
+      context.terminal.stderr,
+      "dt: permissions are not enforced; enable them with dt auth enable\n",
+    );
   }
 }
 

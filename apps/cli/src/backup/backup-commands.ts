@@ -11,28 +11,25 @@ import { outputOption } from "../output.ts";
 export function registerBackupCommands(program: Command, context: CliContext): void {
   const backup = program
     .command("backup")
-    .description("save a running or stopped cluster to a file, and make a new cluster from it");
+    .description("back up a running or stopped cluster, and restore it as a new cluster");
   withConnectOptions(backup.command("save"))
-    .description("copy all groups, with every write acknowledged before, to one file")
-    .argument("<file>", "file to make; must not exist")
+    .description("save all groups to one file, including every write acknowledged so far")
+    .argument("<file>", "file to create; must not exist")
     .addOption(
-      new Option(
-        "--data <dir>",
-        "read the data directory of a stopped node; repeat it for each node",
-      )
+      new Option("--data <dir>", "read the data directory of a stopped node; repeat for each node")
         .argParser((directory, before: readonly string[]) => [...before, directory])
-        .default([], "ask the running cluster")
+        .default([], "back up the running cluster")
         .conflicts("endpoints"),
     )
     .option(
       "--without <groups>",
-      "groups to leave out, by id or kind, separated by commas",
+      "groups to exclude, by id or kind, separated by commas",
       split,
       [],
     )
     .option(
       "--messages <topics>",
-      "topics whose messages are saved, too, separated by commas, or all",
+      "also save the messages of these topics, separated by commas, or all",
       split,
       [],
     )
@@ -40,23 +37,26 @@ export function registerBackupCommands(program: Command, context: CliContext): v
     .action((file, options) => saveBackup(context, file, options));
   backup
     .command("verify")
-    .description("read a backup whole, as a restore does, and print what it holds and lacks")
-    .argument("<file>", "file that save made")
+    .description("check a backup as a restore would, and show what it contains and omits")
+    .argument("<file>", "file written by dt backup save")
     .addOption(outputOption())
     .action((file, options) => verifyBackup(context, file, options));
   backup
     .command("restore")
-    .description("make the data directory of one node of a new cluster; run it for each node")
-    .argument("<file>", "file that save made, or dt snapshot save")
-    .requiredOption("--data <dir>", "data directory to make; must not exist, or be empty")
-    .requiredOption("--cluster <name>", "cluster.id of the new cluster, which may be the old one")
+    .description("create the data directory for one node of a new cluster; run once for each node")
+    .argument("<file>", "file written by dt backup save or dt snapshot save")
+    .requiredOption("--data <dir>", "data directory to create; must be empty or not exist")
+    .requiredOption("--cluster <name>", "cluster.id of the new cluster; may be the old id")
     .requiredOption("--node <id>", "node.id of this node", parseNodeId)
     .requiredOption(
       "--members <members>",
       "id=host:port of every node of the new cluster, separated by commas",
       parseMembers,
     )
-    .option("--history <id>", "what the restore of the first node has printed; for the others")
+    .option(
+      "--history <id>",
+      "history id printed by the first node's restore; required for the other nodes",
+    )
     .addOption(outputOption())
     .action((file, options) => restoreBackup(context, file, options));
 }

@@ -12,10 +12,10 @@ import type { SentPart } from "./source-node.ts";
 import { startProgress, type Progress } from "../progress.ts";
 import { watched } from "../snapshot/save.ts";
 
-/** How far a group is saved: bytes of its snapshot, or entries where its log is saved, too. */
+/** Progress of saving one group: in snapshot bytes, or in entries if its log is saved too. */
 class PartProgress {
   readonly #progress: Progress;
-  /** Up to where the entries are saved; null where bytes count. */
+  /** The last saved index, or null when progress is counted in bytes. */
   #index: number | null;
 
   constructor({ stderr }: Terminal, groupId: number, first: SentPart) {
@@ -27,7 +27,7 @@ class PartProgress {
     this.#progress = startProgress(stderr, `group ${groupId}`, total);
   }
 
-  /** The content of a part that is written next. */
+  /** Returns the content of the next part, and counts it as progress. */
   watch(part: SentPart): AsyncIterable<Buffer> {
     if (this.#index === null) {
       return watched(part.content, this.#progress);
@@ -44,13 +44,13 @@ class PartProgress {
 }
 
 export interface WrittenGroup {
-  /** Of its newest snapshot. */
+  /** The head of the group's newest snapshot. */
   readonly head: BackupHead;
-  /** Of all its parts. */
+  /** Total size of all parts. */
   readonly bytes: number;
 }
 
-/** A group besides the config group, as `save` reports it. */
+/** A group other than the config group, as `save` reports it. */
 export interface ReportedGroup extends NamedGroup {
   readonly hasMessages: boolean;
   readonly index: number;
@@ -59,7 +59,7 @@ export interface ReportedGroup extends NamedGroup {
 
 /** The result of a save. */
 export interface SavedCluster {
-  /** Of the config group. */
+  /** The head of the config group's snapshot. */
   readonly head: BackupHead;
   readonly groups: readonly ReportedGroup[];
   readonly leftOut: readonly LeftOut[];
@@ -81,7 +81,10 @@ export class BackupWriter {
     this.#terminal = terminal;
   }
 
-  /** Writes one group. If that fails, the file is as it was before. `notes` is called when a snapshot has begun to arrive. */
+  /**
+   * Writes one group. On failure, truncates the file to its previous size. Calls `notes` when a
+   * snapshot starts to arrive.
+   */
   async write(
     groupId: number,
     parts: AsyncIterable<SentPart>,
@@ -110,7 +113,7 @@ export class BackupWriter {
         count++;
       }
       if (head === null) {
-        throw new Error(`the node has sent no snapshot of group ${groupId}`);
+        throw new Error(`the node sent no snapshot of group ${groupId}`);
       }
     } catch (error) {
       await this.#handle.truncate(size);

@@ -3,27 +3,27 @@ import type { Member } from "@dt/raft";
 import { formatMembers } from "./restored-members.ts";
 import { usageError } from "../cli-error.ts";
 
-/** What all nodes of a restored cluster must have alike. */
+/** The inputs that must be identical on all nodes of a restored cluster. */
 export interface RestoredCluster {
   /** SHA-256 of the snapshot. */
   readonly digest: Buffer;
   readonly cluster: string;
   readonly members: readonly Member[];
-  /** The other groups as they are placed on the members. Another version may place them differently. */
+  /** The placement of the other groups on the members. Another version may place them differently. */
   readonly groups?: readonly unknown[];
 }
 
-/** 6 bytes of time, 6 random ones, 4 that follow from them and from the restored cluster. */
+/** A history id has 6 bytes of time, 6 random bytes, and a 4-byte hash of those and of the restored cluster. */
 const TIME_BYTES = 6;
 const RANDOM_BYTES = 6;
 const HISTORY = /^[0-9a-f]{32}$/;
 
-/** More writes than a cluster carries out in a microsecond. */
+/** More writes than a cluster can execute in a millisecond. */
 const REVISIONS_PER_MS = 1000;
-/** Where the clock is wrong: more writes than are likely since the backup. */
+/** Guards against a wrong clock: more writes than are likely to have happened since the backup. */
 const LEAST_DISTANCE = 1_000_000_000;
 
-/** The id of a new history: 16 bytes. */
+/** Creates a 16-byte history id. */
 export function newHistory(restored: RestoredCluster, nowMs: number): Buffer {
   const start = Buffer.alloc(TIME_BYTES + RANDOM_BYTES);
   start.writeUIntBE(nowMs, 0, TIME_BYTES);
@@ -32,25 +32,25 @@ export function newHistory(restored: RestoredCluster, nowMs: number): Buffer {
 }
 
 /**
- * The history that the restore of another node began. Throws DT_CLI_USAGE unless it began with the same file, name and
- * members: nodes of one history that differ would not notice.
+ * Parses the history id from another node's restore. Throws DT_CLI_USAGE unless that restore used the same file,
+ * cluster id and members, because nodes with the same history id would not detect that their data differs.
  */
 export function readHistory(text: string, restored: RestoredCluster): Buffer {
   const history = Buffer.from(HISTORY.test(text) ? text : "", "hex");
   if (history.length === 0) {
-    const message = "--history is the id that the restore of the first node has printed";
+    const message = "--history must be the id printed by the first node's restore";
     throw usageError(message);
   }
   if (!complete(history.subarray(0, TIME_BYTES + RANDOM_BYTES), restored).equals(history)) {
-    const message = `history ${text} began with another file, --cluster or --members: give every node the same, and use one version of dt`;
+    const message = `history ${text} was created with a different file, --cluster or --members: use the same values and the same version of dt for every node`;
     throw usageError(message);
   }
   return history;
 }
 
 /**
- * The lowest revision of a restored tree whose highest was `revision`. It is above those of every earlier history, the
- * ones that were written after the backup included, and the same for each node.
+ * Returns the lowest revision of a restored tree whose highest revision was `revision`. The result is the same on
+ * every node. It exceeds the revisions of all earlier histories, including those written after the backup.
  */
 export function firstRevision(history: Buffer, revision: number): number {
   const fromTime = history.readUIntBE(0, TIME_BYTES) * REVISIONS_PER_MS;

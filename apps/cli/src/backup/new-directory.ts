@@ -7,36 +7,36 @@ import { keepRestored, type GroupEntry } from "@dt/server";
 import { CliError, usageError, fileError } from "../cli-error.ts";
 import { storeSnapshot } from "../snapshot/snapshot-file.ts";
 
-/** Throws DT_CLI_USAGE for a directory that holds something. */
+/** Throws DT_CLI_USAGE if the directory is not empty. */
 export async function checkNew(path: string): Promise<void> {
   const names = await unlessMissing(() => readdir(path)).catch((cause: unknown) => {
     throw fileError(path, cause);
   });
   if (names !== null && names.length > 0) {
-    const message = `${path} is not empty: a backup is restored into a new directory`;
+    const message = `${path} is not empty: restore the backup into a new directory`;
     throw usageError(message);
   }
 }
 
-/** A snapshot, or entries that continue what came before. */
+/** A snapshot, or entries that follow the previous part. */
 export type NewPart =
   | { readonly meta: Omit<SnapshotMeta, "byteLength">; readonly content: AsyncIterable<Buffer> }
   | { readonly batches: readonly EntryBatch[] };
 
-/** A group that a new node begins with. */
+/** The initial data of one group on a new node. */
 export interface NewGroupData {
   readonly groupId: number;
-  /** Of the group that it comes from. */
+  /** Feature level of the source group. */
   readonly level: number;
-  /** Of its newest entry. */
+  /** Term of the last entry. */
   readonly term: number;
-  /** In the order of the log. Without entries, the node has the log continue the snapshot when it starts. */
+  /** In log order. If there are no entries, the node resets its log to the snapshot at startup. */
   readonly parts: AsyncIterable<NewPart>;
-  /** Null for the configuration tree. */
+  /** Null for the config group. */
   readonly entry: GroupEntry | null;
 }
 
-/** Makes a data directory that begins with snapshots; it is there whole or not at all. */
+/** Atomically creates a data directory from the groups' snapshots and entries. */
 export async function makeDataDirectory(
   options: DataDirectoryOptions,
   groups: readonly NewGroupData[],
@@ -56,7 +56,7 @@ export async function makeDataDirectory(
       await data.close();
     }
     await rename(temporary, path).catch((cause: Error) => {
-      const reason = `${cause.message}; if it is a mount point, name a directory in it`;
+      const reason = `${cause.message}; if it is a mount point, use a subdirectory`;
       throw new CliError({ code: "DT_CLI_FILE", file: path, reason }, { cause });
     });
     await nodeFileSystem.syncDirectory(dirname(path));

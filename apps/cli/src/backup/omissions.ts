@@ -1,25 +1,25 @@
 import type { PartitionState } from "@dt/mq";
 import type { GroupEntry } from "@dt/server";
 
-/** A group, as reports name it. */
+/** Identifies a group in reports. */
 export interface NamedGroup {
   readonly groupId: number;
-  /** Empty where it is not known. */
+  /** Empty if unknown. */
   readonly kind: string;
-  /** The topic that the group is a partition of; else null. */
+  /** The topic if the group is a partition, otherwise null. */
   readonly topic: string | null;
 }
 
-/** A group that a backup does not have. */
+/** A group that is missing from a backup. */
 export interface LeftOut extends NamedGroup {
   readonly reason: string;
 }
 
-/** The messages of a topic, or of one of its partitions, that a backup does not have. */
+/** The messages of a topic or partition that are missing from a backup. */
 export interface LeftOutMessages {
   readonly topic: string;
   readonly messages: number;
-  /** Jobs are messages: those that wait, are delayed or are running are lost with them. */
+  /** Jobs are messages, so waiting, delayed and running jobs are lost with them. */
   readonly pendingJobs: readonly { readonly queue: string; readonly jobs: number }[];
 }
 
@@ -28,7 +28,7 @@ export interface GroupWarning {
   readonly message: string;
 }
 
-/** What a backup lacks. Every command that writes or reads one prints these fields in its JSON. */
+/** What a backup omits. Every command that writes or reads a backup includes these fields in its JSON output. */
 export interface Omissions {
   readonly leftOut: readonly LeftOut[];
   readonly leftOutMessages: readonly LeftOutMessages[];
@@ -50,7 +50,7 @@ export function nameGroup(groupId: number, entry: GroupEntry | undefined): Named
   return { groupId, kind: entry?.kind ?? "", topic: typeof topic === "string" ? topic : null };
 }
 
-/** What is lost when a partition is restored without its log. */
+/** Returns what is lost if a partition is restored without its log. */
 export function messagesOf(topic: string, state: PartitionState): LeftOutMessages {
   return {
     topic,

@@ -23,7 +23,7 @@ interface UnderReplicated {
   readonly wantedReplicas: number;
 }
 
-/** What `describe` needs of the result. */
+/** The part of the result that `describe` needs. */
 interface Restored extends Omissions {
   readonly history: string;
   readonly keys: number;
@@ -41,8 +41,8 @@ interface RestoreOptions {
 }
 
 /**
- * Makes the data directory of one node of a new cluster. All nodes get the same bytes: the state of the backup, without
- * sessions, with revisions that no earlier history has.
+ * Creates the data directory for one node of a new cluster. All nodes get identical data: the state
+ * in the backup, without sessions, and with revisions that no earlier history used.
  */
 export async function restoreBackup(
   { terminal }: CliContext,
@@ -92,7 +92,7 @@ export async function restoreBackup(
   }
 }
 
-/** Those that the node gets, in places that are the same whichever node is restored. */
+/** Returns this node's groups. The placement is the same whichever node is restored. */
 function groupsOf(
   { first, others }: BackupScan,
   placed: ReadonlyMap<number, GroupEntry>,
@@ -148,7 +148,7 @@ async function* renewParts(
   }
 }
 
-/** Of a partition as of the entry at `index`: what it gets next has the next offset. */
+/** Empties a partition's snapshot as of the entry at `index`. Offsets continue where they ended. */
 async function* withoutMessages(
   chunks: AsyncIterable<Buffer>,
   index: number,
@@ -166,16 +166,16 @@ function distanceOf({ highestRevision, lowestRevision }: TreeSurvey, historyId: 
   return firstRevision(historyId, highestRevision) - lowestRevision;
 }
 
-/** One node begins the history, and the others get its id: two restores cannot be mixed. */
+/** The first node creates the history id and the others must pass it, so that two restores cannot be mixed. */
 function checkNode({ cluster, history, members, node }: RestoreOptions): void {
   const [first] = members;
   let message: string | null = null;
   if (cluster === "") {
     message = "--cluster is empty";
   } else if (!members.some(({ nodeId }) => nodeId === node)) {
-    message = `node ${node} is not among --members`;
+    message = `node ${node} is not in --members`;
   } else if (history === undefined && node !== first?.nodeId) {
-    message = `restore node ${first?.nodeId} first: it prints the commands for the others, with the --history that this one lacks`;
+    message = `restore node ${first?.nodeId} first: it prints the commands for the other nodes, with the required --history`;
   }
   if (message !== null) {
     throw usageError(message);
@@ -195,16 +195,14 @@ function describe(
   }
   if (done.underReplicated.length > 0) {
     const ids = done.underReplicated.map(({ groupId }) => groupId).join(", ");
-    lines.push(
-      `groups with fewer replicas than wanted, until dt cluster add brings more nodes: ${ids}`,
-    );
+    lines.push(`under-replicated groups, until you add nodes with dt cluster add: ${ids}`);
   }
   lines.push(`${describeOmissions("not restored", done)}${NEVER_SAVED}`.trimEnd());
   const nodes = members.filter(({ nodeId }) => nodeId !== node);
   if (given === undefined && nodes.length > 0) {
     const alike = `--cluster ${quote(cluster)} --members ${formatMembers(members)} --history ${history}`;
     lines.push(
-      "before you start it, restore the others from the same file:",
+      "before you start this node, restore the other nodes from the same file:",
       ...nodes.map(
         ({ nodeId }) =>
           `  dt backup restore ${quote(file)} --data ${quote(data)} --node ${nodeId} ${alike}`,
@@ -214,7 +212,7 @@ function describe(
   return `${lines.join("\n")}\n`;
 }
 
-/** For a shell. */
+/** Quotes a shell argument. */
 function quote(text: string): string {
   return /^[\w./:=@%+-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }

@@ -3,7 +3,7 @@ import { formatAddress } from "@dt/server";
 import { InvalidArgumentError } from "commander";
 import { parseMember } from "../arguments.ts";
 
-/** `1=host:port,2=host:port`, in the order of the ids. */
+/** Parses `1=host:port,2=host:port` and sorts the members by id. */
 export function parseMembers(text: string): readonly Member[] {
   const members = text.split(",").map((each) => parseMember(each.trim()));
   const ids = new Set(members.map(({ nodeId }) => nodeId));
@@ -14,12 +14,12 @@ export function parseMembers(text: string): readonly Member[] {
   return members.toSorted((a, b) => a.nodeId - b.nodeId);
 }
 
-/** As `parseMembers` reads it. */
+/** The inverse of `parseMembers`. */
 export function formatMembers(members: readonly Member[]): string {
   return members.map((member) => `${member.nodeId}=${formatAddress(member)}`).join(",");
 }
 
-/** The configuration that a new group begins with: all vote, and nobody of the old cluster is in it. */
+/** Returns the initial configuration of a restored group: all members vote, and no old member remains. */
 export function firstConfiguration(members: readonly Member[]): Buffer {
   return encodeConfigPayload({
     members,

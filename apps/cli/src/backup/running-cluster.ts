@@ -23,11 +23,11 @@ export interface RunningCluster {
 }
 
 interface RunningGroup extends NamedGroup {
-  /** The nodes that have it. */
+  /** The nodes that host the group. */
   readonly nodes: readonly HostPort[];
 }
 
-/** Asks the nodes for every wanted group. Rejects with DT_MQ_TOPIC_UNKNOWN and with the errors of calls. */
+/** Fetches every selected group from the nodes. Rejects with DT_MQ_TOPIC_UNKNOWN or the error of a call. */
 export async function saveRunning(
   writer: BackupWriter,
   { client, addresses, rpc, time }: RunningCluster,

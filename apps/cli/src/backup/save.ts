@@ -21,15 +21,15 @@ import { readPartition } from "./scan.ts";
 import type { WantedGroups } from "./wanted-groups.ts";
 
 export interface SaveOptions extends ConnectOptions, WantedGroups {
-  /** Data directories of stopped nodes; none for a running cluster. */
+  /** Data directories of stopped nodes. Empty for a running cluster. */
   readonly data: readonly string[];
   readonly output: "table" | "json";
 }
 
 const ADVICE =
-  "see the state of the cluster: dt cluster status. If it has lost its majority, stop the nodes and save their data directories: dt backup save FILE --data DIR (dt snapshot save copies one group only)";
+  "check the cluster with dt cluster status. If it has lost its majority, stop the nodes and save their data directories: dt backup save FILE --data DIR (dt snapshot save copies one group only)";
 
-/** Copies all groups of a cluster to a file, which is there whole or not at all. Exits with 1 if a wanted group is unreadable. */
+/** Atomically saves all groups of a cluster to a file. Exits with 1 if a selected group is unreadable. */
 export async function saveBackup(
   context: CliContext,
   file: string,
@@ -92,20 +92,20 @@ function writeGroups(
   );
 }
 
-/** What an interrupted save has left is written over. */
+/** Overwrites the temporary file of an interrupted save. */
 async function openNew(path: string, unfinished: string): Promise<FileHandle> {
   const isThere = await access(path).then(
     () => true,
     () => false,
   );
   if (isThere) {
-    throw new Error("it exists already");
+    throw new Error("the file already exists");
   }
   await rm(unfinished, { force: true });
   return open(unfinished, "ax", 0o600);
 }
 
-/** Counts them in the saved snapshots, so the numbers are those that a restore reports. */
+/** Counts the omitted messages in the saved snapshots, so that the numbers match those that a restore reports. */
 async function findLeftOutMessages(
   path: string,
   { groups }: SavedCluster,
@@ -148,7 +148,7 @@ function describeMissing(saved: SavedCluster, leftOutMessages: LeftOutMessages[]
       topic === null || hasMessages ? [] : [topic],
     ),
   );
-  const advice = `messages, which are saved with --messages ${[...topics].join(",")}`;
+  const advice = `messages; to include them, pass --messages ${[...topics].join(",")}`;
   const omissions = { ...saved, leftOutMessages };
   return describeOmissions("not in the backup", omissions, topics.size === 0 ? [] : [advice]);
 }

@@ -9,39 +9,39 @@ import {
 
 const START: LogBase = { index: 0, term: 0, chain: 0 };
 
-/** The log of a group as a backup has it, read from its beginning: each part has to continue the one before. */
+/** Validates a group's log in a backup from the start: each part must follow the previous one. */
 export class SavedLog {
-  /** The last entry so far; null before the first part. */
+  /** The last entry so far, or null before the first part. */
   #end: LogBase | null = null;
 
-  /** The entries in these bytes. Throws for what does not continue the log, or is damaged. */
+  /** Decodes the entries. Throws if they are corrupt or do not follow the previous part. */
   add(bytes: Buffer): EntryBatch[] {
     const { index, term, chain } = this.#end ?? START;
     const { batches, fault } = scanRecords(bytes, 0, bytes.length, index, term, chain);
     const last = batches.at(-1);
     if (fault !== null || last === undefined) {
-      throw new Error(`entry ${fault?.index ?? index + 1} of its log is damaged`);
+      throw new Error(`log entry ${fault?.index ?? index + 1} is corrupt`);
     }
     this.#end = { index: last.lastIndex, term: last.term, chain: last.chain };
     return batches;
   }
 
-  /** A snapshot stands here. Throws for one of another place, unless it is the first part. */
+  /** Accepts a snapshot. Throws if it is not at the end of the log, unless it is the first part. */
   meet({ index, term, chain }: Pick<SnapshotMeta, "index" | "term" | "chain">): void {
     if (this.#end !== null && (this.#end.index !== index || this.#end.chain !== chain)) {
-      throw new Error(`the snapshot at entry ${index} does not belong to its log`);
+      throw new Error(`the snapshot at entry ${index} does not match the log`);
     }
     this.#end = { index, term, chain };
   }
 }
 
-/** Makes the log of a new group out of it: one that no other restore has, and with other members. */
+/** Rewrites a saved log for a restored group, with new members and a checksum chain unique to this restore. */
 export class RenewedLog {
   readonly #saved = new SavedLog();
   readonly #membership: Buffer;
   readonly #firstChain: number;
   #chain = 0;
-  /** Index of the entry with the configuration; 0 before the first part. */
+  /** Index of the configuration entry, or 0 before the first part. */
   #membershipIndex = 0;
 
   constructor(historyId: Buffer, membership: Buffer) {
@@ -49,7 +49,7 @@ export class RenewedLog {
     this.#membership = membership;
   }
 
-  /** What a snapshot stands for there. */
+  /** Returns the metadata of a snapshot in the rewritten log. */
   place(meta: SnapshotMeta): Omit<SnapshotMeta, "byteLength"> {
     const { index, term, timestampMs } = meta;
     this.#saved.meet(meta);
@@ -69,7 +69,7 @@ export class RenewedLog {
     };
   }
 
-  /** The entries in these bytes, as they are there. */
+  /** Decodes the entries and rewrites them. */
   add(bytes: Buffer): EntryBatch[] {
     return this.#saved.add(bytes).map((batch) => {
       const isFirst = this.#membershipIndex === 0;

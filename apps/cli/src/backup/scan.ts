@@ -19,30 +19,28 @@ import {
 } from "./omissions.ts";
 import { joined, SavedLog } from "./saved-log.ts";
 
-/** What a backup holds of one group. */
+/** The contents of one group in a backup. */
 export interface ScannedGroup {
   readonly saved: SavedGroup;
-  /** Of the group that it was taken from. */
+  /** Feature level of the source group. */
   readonly level: number;
-  /** Null for a group that is no store of keys. */
+  /** Null unless the group is a key-value store. */
   readonly tree: TreeSurvey | null;
-  /** Null for a group that is no partition. */
+  /** Null unless the group is a partition. */
   readonly partition: PartitionScan | null;
 }
 
-/** What a backup holds of a partition. */
 interface PartitionScan {
-  /** 0 where only the offsets were saved. */
+  /** 0 if only the offsets were saved. */
   readonly messages: number;
-  /** The next message gets it. */
   readonly nextOffset: number;
   /** Null if its messages were saved. */
   readonly leftOut: LeftOutMessages | null;
 }
 
-/** What a backup holds. */
+/** The contents of a backup. */
 export interface BackupScan {
-  /** The configuration tree, with the directory of the groups. */
+  /** The config group, which holds the cluster metadata. */
   readonly first: ScannedGroup & { readonly tree: TreeSurvey };
   readonly others: readonly ScannedGroup[];
   /** SHA-256 of all snapshots. */
@@ -50,14 +48,14 @@ export interface BackupScan {
   readonly omissions: Omissions;
 }
 
-/** Reads a backup whole and checks it as nodes do that are restored from it. Rejects with DT_CLI_FILE. */
+/** Reads a whole backup and validates it as a restored node would. Rejects with DT_CLI_FILE. */
 export async function scanBackup(
   file: string,
   { first, others }: SnapshotFile,
   { stderr }: Terminal,
 ): Promise<BackupScan> {
   if (first.head.groupId !== CONFIG_GROUP_ID) {
-    throw broken(file, `it is of group ${first.head.groupId}, which holds no configuration tree`);
+    throw broken(file, `the file contains group ${first.head.groupId}, not the config group`);
   }
   const hash = createHash("sha256");
   const parts = [first, ...others.flatMap((group) => group.parts)];
@@ -69,7 +67,7 @@ export async function scanBackup(
     const saved = { newest: first, parts: [first] };
     const { tree, ...rest } = await scanGroup(saved, { kind: "tree", topic: null }, read);
     if (tree === null) {
-      throw broken(file, "it holds no tree");
+      throw broken(file, "the file contains no tree");
     }
     const entries = groupsIn(tree.directory);
     const groups: ScannedGroup[] = [];
@@ -147,7 +145,7 @@ async function scanGroup(
   return { saved, level, tree, partition: null };
 }
 
-/** The state in the snapshot of a partition, and the level of its group. */
+/** Reads the state and the feature level from a partition's snapshot. */
 export async function readPartition(
   content: AsyncGenerator<Buffer>,
 ): Promise<{ readonly state: PartitionState; readonly level: number }> {
@@ -156,7 +154,7 @@ export async function readPartition(
   return { state, level };
 }
 
-/** Resolves with its level. `look` reads the state to its end. */
+/** Resolves with the snapshot's feature level. The callback must read the state to its end. */
 export async function scanSnapshot(
   content: AsyncGenerator<Buffer>,
   look: (chunks: AsyncIterable<Buffer>, level: number) => Promise<void>,
@@ -165,10 +163,10 @@ export async function scanSnapshot(
   const renewed = renewSnapshot(content, async function* (chunks, itsLevel) {
     level = itsLevel;
     await look(chunks, level);
-    yield* []; // Only looked at.
+    yield* []; // Read only.
   });
   await drain(renewed);
-  // The checksum of the snapshot stands behind the content.
+  // The snapshot's checksum follows its content.
   await drain(content);
   return level;
 }

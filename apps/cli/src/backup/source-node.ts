@@ -11,22 +11,22 @@ import {
 import { CliError } from "../cli-error.ts";
 import { within, type TimeLimit } from "../client/time-limit.ts";
 
-/** A snapshot, or entries of the log; the content is to be read whole before the next part. */
+/** A snapshot or log entries. Read the content to its end before the next part. */
 export type SentPart = { readonly content: AsyncIterable<Buffer> } & (
   | { readonly head: BackupHead }
   | { readonly entries: BackupEntries }
 );
 
-/** What a node sends of a group. */
+/** The stream of one group from a node. */
 export interface Sending {
   readonly parts: AsyncIterable<SentPart>;
   close(): Promise<void>;
 }
 
-/** What is wanted of a group. */
+/** A request for one group. */
 export interface Wanted {
   readonly groupId: number;
-  /** Also the log, where that is the data. */
+  /** Also send the log if the group keeps its data there. */
   readonly withLog: boolean;
 }
 
@@ -34,7 +34,7 @@ const CONNECT_TIMEOUT_MS = 2000;
 const CLOSE_TIMEOUT_MS = 250;
 const PAUSE_MS = 200;
 
-/** Any node will do; one that is down, or cannot find the leader, is passed over until the time is over. */
+/** Tries the nodes in turn until the timeout. Skips a node that is down or cannot find the leader. */
 export async function firstToSend(
   addresses: readonly HostPort[],
   wanted: Wanted,
@@ -48,7 +48,7 @@ export async function firstToSend(
         const connectTimeoutMs = Math.min(CONNECT_TIMEOUT_MS, time.leftMs());
         return await ask({ ...rpc, connectTimeoutMs, address: { host, port } }, wanted, time);
       } catch (error) {
-        // What a node says tells more than that another one is down.
+        // An error response is more informative than another node being down.
         failure = failure === null || isAnswer(error) ? error : failure;
       }
     }
@@ -111,7 +111,7 @@ async function* contentOf(
   for (let left = byteLength; left > 0;) {
     const next = await messages.next();
     if (next.done === true) {
-      throw new Error(`the node has sent ${left} bytes less than it was to send`);
+      throw new Error(`the node sent ${left} bytes fewer than it announced`);
     }
     const { content } = next.value;
     left -= content.length;
@@ -119,7 +119,7 @@ async function* contentOf(
   }
 }
 
-/** What comes: the first message within the time of the command, the others with no longer pause than that. */
+/** The first message must arrive within the command's remaining time. Each later one gets the full timeout. */
 async function* inTime<T>(messages: AsyncIterator<T>, time: TimeLimit): AsyncGenerator<T> {
   const { timeoutMs } = time;
   try {
@@ -142,7 +142,7 @@ function isAnswer(error: unknown): boolean {
   return !(error instanceof RpcError) || error.remoteCode !== null;
 }
 
-/** Another try, or another node, may do better. */
+/** Whether a retry or another node may succeed. */
 export function isTransient(error: unknown): boolean {
   const lasting: readonly (Status | null)[] = [
     Status.unauthenticated,
@@ -157,6 +157,6 @@ function explained(error: unknown): unknown {
     return error;
   }
   const message =
-    "the node runs a version that sends no backups: save a snapshot from its data directory, with dt snapshot save";
+    "the node's version does not support backups: run dt snapshot save on its data directory";
   return new CliError({ code: "DT_CLI_USAGE", message }, { cause: error });
 }

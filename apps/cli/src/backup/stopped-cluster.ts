@@ -14,7 +14,7 @@ import { nameGroup, UNKNOWN_GROUP, type GroupWarning, type LeftOut } from "./omi
 import { compare, StoppedReplica } from "./stopped-replica.ts";
 import { chooseGroups, type ChosenGroups, type WantedGroups } from "./wanted-groups.ts";
 
-/** The reason for a group that was wanted and could not be saved. */
+/** The reason reported for a selected group that could not be saved. */
 export const UNREADABLE_GROUP = "none of the directories has a replica that dt can read";
 
 interface StoppedNode {
@@ -34,8 +34,9 @@ interface Candidate {
 }
 
 /**
- * Saves each wanted group from the directory that has its most up-to-date log, and changes no directory. Rejects with
- * DT_LOG_IN_USE for a node that runs, DT_CLI_USAGE for directories that do not belong together, and DT_MQ_TOPIC_UNKNOWN.
+ * Saves each selected group from the directory with the most up-to-date log, without modifying any
+ * directory. Rejects with DT_LOG_IN_USE if a node is running, DT_CLI_USAGE if the directories do
+ * not belong together, or DT_MQ_TOPIC_UNKNOWN.
  */
 export async function saveStopped(
   writer: BackupWriter,
@@ -111,7 +112,9 @@ class StoppedCluster {
     return { head: first.head, groups, leftOut, warnings: this.#warnings };
   }
 
-  /** Its initial members are only in the nodes' configuration files. The nodes that these directories know stand for them. */
+  /**
+   * The initial members are only in the nodes' configuration files, so this uses the nodes that the directories know.
+   */
   #configGroup(): StoppedGroup {
     const known = this.#nodes.flatMap(({ data }) => [
       data.identity.nodeId,
@@ -121,7 +124,7 @@ class StoppedCluster {
     return { groupId: CONFIG_GROUP_ID, entry, withLog: false };
   }
 
-  /** Null if no replica can be read. `hasOthers` gets the replica that is about to be written. */
+  /** Returns null if no replica is readable. `hasOthers` receives the replica that is about to be written. */
   async #saveGroup(
     group: StoppedGroup,
     hasOthers: (replica: StoppedReplica) => boolean = () => false,
@@ -160,7 +163,9 @@ class StoppedCluster {
     return null;
   }
 
-  /** `usable` has the most up-to-date log first. Another replica is only replayed if damage has cut that log short. */
+  /**
+   * `usable` has the most up-to-date log first. Another replica is replayed only if corruption has shortened that log.
+   */
   async #newest(groupId: number, usable: Set<StoppedReplica>): Promise<Candidate | null> {
     let best: Candidate | null = null;
     for (const replica of usable) {
@@ -194,8 +199,9 @@ function toGroup([groupId, entry]: readonly [number, GroupEntry]) {
 }
 
 /**
- * Why a snapshot may lack acknowledged writes. It has all of them if it could win an election: a majority of the voters has no
- * more up-to-date log. A witness has no log to compare, so a group with a witness needs both replicas.
+ * Returns why a snapshot may lack acknowledged writes. It has all of them if it could win an election, that is, if a
+ * majority of the voters has no more up-to-date log. A witness has no log, so a group with a witness needs both
+ * replicas.
  */
 function possibleLoss(
   { entry }: StoppedGroup,

@@ -5,7 +5,7 @@ import type { DataDirectory, FileLog, FileSnapshotStore } from "@dt/raft-log-fil
 import { backupParts, PARTITION_KIND } from "@dt/server";
 import { partsOf, type SentPart } from "./source-node.ts";
 
-/** An entry of a log. */
+/** The position of a log entry. */
 export interface Position {
   readonly term: number;
   readonly index: number;
@@ -26,11 +26,11 @@ export function compare(a: Position, b: Position): number {
 /** One group in the read-only view of one data directory. */
 export class StoppedReplica {
   readonly nodeId: number;
-  /** The last entry that it has stored, intact or not. */
+  /** The last stored entry, intact or not. */
   readonly end: Position;
-  /** False if it has lost entries after `end` that it may have acknowledged. */
+  /** False if the replica lost entries after `end` that it may have acknowledged. */
   readonly isEndKnown: boolean;
-  /** Null for a kind that another program has registered. */
+  /** Null for a custom group kind. */
   readonly stateMachine: StateMachine<unknown> | null;
   readonly #data: DataDirectory;
   readonly #groupId: number;
@@ -80,7 +80,10 @@ export class StoppedReplica {
     this.#snapshots = data.snapshots(groupId);
   }
 
-  /** A snapshot with all intact entries; without a state machine, the newest stored one. Null if there is none. */
+  /**
+   * Returns a snapshot that covers all intact entries, or the newest stored one if there is no
+   * state machine. Null if there is none.
+   */
   async snapshot(): Promise<SnapshotMeta | null> {
     if (this.#snapshot === undefined) {
       const { stateMachine } = this;
@@ -94,7 +97,7 @@ export class StoppedReplica {
     return this.#snapshot;
   }
 
-  /** What a running node would send for a snapshot that `snapshot` has returned. */
+  /** Yields what a running node would send for a snapshot returned by `snapshot`. */
   async *parts({ id, index }: SnapshotMeta, withLog: boolean): AsyncGenerator<SentPart> {
     const snapshots = this.#snapshots;
     const group = {
@@ -120,7 +123,7 @@ export class StoppedReplica {
     await Promise.all([this.#log.close(), this.#snapshots.close()]);
   }
 
-  /** An unknown state machine may keep its data in the log, so all of the log is saved that a restore can use. */
+  /** An unknown state machine may keep its data in the log, so every entry that a restore can use is saved. */
   #firstReplayable(): number {
     const { prevIndex } = this.#state;
     const oldest = this.#snapshots.finished.findLast(({ index }) => index >= prevIndex);

@@ -11,7 +11,7 @@ interface VerifyOptions {
   readonly output: "table" | "json";
 }
 
-/** Prints what an intact backup holds, and what it lacks. */
+/** Verifies a backup, and prints what it contains and omits. */
 export async function verifyBackup(
   { terminal }: CliContext,
   file: string,

@@ -2,16 +2,16 @@ import { MqError } from "@dt/mq";
 import { PARTITION_KIND } from "@dt/server";
 import type { LeftOut, NamedGroup } from "./omissions.ts";
 
-/** What is to be saved besides the configuration tree. */
+/** Selects what to save in addition to the config group. */
 export interface WantedGroups {
-  /** Not these, by id or by kind. */
+  /** Groups to exclude, by id or kind. */
   readonly without: readonly string[];
-  /** Names of topics whose messages are wanted, or `ALL_TOPICS`. */
+  /** Topics whose messages are saved, or `ALL_TOPICS`. */
   readonly messages: readonly string[];
 }
 
 export interface ChosenGroups<G extends NamedGroup> {
-  /** In the order in which they are to be saved. `withLog` saves the log of a group that keeps its data there. */
+  /** In the order in which they must be saved. `withLog` saves the log of a group that keeps its data there. */
   readonly groups: readonly (G & { readonly withLog: boolean })[];
   readonly leftOut: readonly LeftOut[];
 }

@@ -1,14 +1,14 @@
 import { messageOf } from "@dt/codec/internal";
 import type { ClusterView } from "./cluster-view.ts";
 
-/** A failed call with what the cluster looked like right after it. */
+/** A failed call, with the cluster's status immediately after it. */
 export class CallFailure extends Error {
   override readonly name = "CallFailure" as const;
   readonly view: ClusterView;
-  /** Where the addresses came from. */
+  /** The source of the addresses. */
   readonly from: string;
 
-  /** The call only read: a lost answer leaves no write to be found out about. */
+  /** The call was read-only, so a lost response leaves no write in doubt. */
   readonly isRead: boolean;
 
   constructor(cause: unknown, view: ClusterView, from: string, isRead: boolean = false) {

@@ -2,7 +2,7 @@ import { RpcError } from "@dt/rpc";
 import { formatAddress, CONFIG_GROUP_ID, type HostPort } from "@dt/server";
 import type { RaftClient, RoleName, StatusReply } from "@dt/raft";
 
-/** One node as it describes itself, or why it does not. */
+/** A node's own status, or the reason why it is unreachable. */
 export type NodeView =
   | {
       readonly address: string;
@@ -16,23 +16,23 @@ export type NodeView =
       readonly appliedIndex: number;
       readonly lastIndex: number;
       readonly durableIndex: number;
-      /** What stopped the group on this node; empty while it runs. */
+      /** The error that stopped the group on this node. Empty while the group runs. */
       readonly stoppedCode: string;
-      /** Members that it has no connection to because one of the two refuses the other. */
+      /** Members that this node is not connected to because one side rejects the other. */
       readonly refusals: StatusReply["refusals"];
     }
   | { readonly address: string; readonly isReachable: false; readonly reason: string };
 
 export interface ClusterView {
   readonly nodes: readonly NodeView[];
-  /** The node that says it leads, in the highest term; null when none does. */
+  /** The leader with the highest term, or null if no node reports being the leader. */
   readonly leader: { readonly nodeId: number; readonly address: string } | null;
 }
 
-/** The order of the numbers that roles have on the wire. */
+/** Indexed by the role's wire value. */
 const ROLES: readonly RoleName[] = ["follower", "preCandidate", "candidate", "leader"];
 
-/** Asks every node what it knows. Nodes that do not answer within `timeoutMs` are shown as such. */
+/** Fetches every node's status. A node that does not respond within `timeoutMs` is unreachable. */
 export async function viewCluster(
   client: RaftClient,
   addresses: readonly HostPort[],
@@ -64,7 +64,7 @@ async function viewNode(
   }
 }
 
-/** The code that says most: that of the node which refused, or what TLS found. */
+/** Returns the most specific code: the remote node's, or the TLS reason. */
 function reasonOf(error: unknown): string {
   if (error instanceof RpcError) {
     const { fault, remoteCode, code } = error;

@@ -17,7 +17,7 @@ export interface ConnectOptions extends SecurityFlags {
   readonly timeout: number;
 }
 
-/** Of commands that write to the tree. */
+/** Options of commands that write to the tree. */
 export interface WriteOptions extends ConnectOptions {
   readonly exactlyOnce?: boolean;
 }
@@ -25,14 +25,14 @@ export interface WriteOptions extends ConnectOptions {
 const DEFAULT_TIMEOUT_MS = 10_000;
 const CONNECT_TIMEOUT_MS = 2000;
 const HANDSHAKE_TIMEOUT_MS = 5000;
-/** To find out why no node has answered a command that shows what each of them says. */
+/** How long a status command waits to learn why no node responded. */
 const EXPLAIN_MS = 500;
-/** A command is over before a node would mind how often it calls. */
+/** Commands are short-lived, so frequent reconnects do not burden a node. */
 const RECONNECT_MAX_MS = 250;
-/** For a look at the nodes after a failure: what is left of the time, but enough for nodes that answer. */
+/** Bounds for the status check after a failure, which otherwise gets the command's remaining time. */
 const VIEW_TIMEOUT_MS = 1000;
 const MIN_VIEW_MS = 250;
-/** Connections that are going down after this end with the process. */
+/** Connections that are still closing after this time close when the process exits. */
 const CLOSE_TIMEOUT_MS = 250;
 
 /** Adds the options of every command that talks to a cluster. */
@@ -41,7 +41,7 @@ export function withConnectOptions(command: Command): Command {
     .option("--endpoints <addresses>", "host:port of some nodes, separated by commas")
     .option(
       "--timeout <ms>",
-      "milliseconds until it gives up; of import, export and list, without an answer",
+      "timeout in milliseconds; for import, export and list, the longest wait for a response",
       positiveInteger,
       DEFAULT_TIMEOUT_MS,
     );
@@ -52,24 +52,24 @@ export function withConnectOptions(command: Command): Command {
 export function withWriteOptions(command: Command): Command {
   return withConnectOptions(command).option(
     "--exactly-once",
-    "repeat a write whose answer is lost; it is carried out once and told its first result",
+    "retry a write whose response is lost; it is applied once and returns its original result",
     false,
   );
 }
 
 /** How a command calls the cluster. */
 export interface CallStyle {
-  /** It only reads: a lost answer leaves no write to be found out about. */
+  /** The command is read-only, so a lost response leaves no write in doubt. */
   readonly isRead?: boolean;
-  /** It needs a node that lets it in: it ends at once when none does. */
+  /** Fail immediately if every node rejects the client. */
   readonly failsOnRejection?: boolean;
-  /** It takes as many calls as there is data: each of them has the whole time. */
+  /** The number of calls grows with the data, so each call gets the full timeout. */
   readonly isLong?: boolean;
 }
 
 /**
- * Runs `use` with a connection, and within the time of the command. An error of the cluster becomes a `CallFailure` that
- * says who leads; so does a refusal by every node, at once.
+ * Runs `use` with a client, within the command's timeout. A cluster error becomes a `CallFailure` that
+ * names the leader. So does a rejection by every node, without waiting for the timeout.
  */
 export async function withClient<T>(
   context: CliContext,
@@ -123,9 +123,9 @@ export async function withClient<T>(
   }
 }
 
-/** Nodes are there, but not enough of them, or they do not reach each other. */
+/** Some nodes are up, but they are too few or cannot reach each other. */
 const ADVICE_WITHOUT_LEADER =
-  "start nodes until a majority of the voters runs, and see what each says: dt cluster status";
+  "start nodes until a majority of the voters is running, and check them with dt cluster status";
 
 function isReachable(node: { readonly isReachable: boolean }): boolean {
   return node.isReachable;
@@ -149,7 +149,7 @@ export function withTree<T>(
   );
 }
 
-/** As `withTree`, for what only reads. */
+/** Like `withTree`, for read-only commands. */
 export function withTreeToRead<T>(
   context: CliContext,
   options: ConnectOptions,
@@ -159,7 +159,7 @@ export function withTreeToRead<T>(
   return withTree(context, options, use, { ...style, isRead: true });
 }
 
-/** As `withTree`, for what goes on until it is stopped: the time of the command is that of each call. */
+/** Like `withTree`, for commands that run until they are stopped. The timeout applies to each call. */
 export function withLastingTree<T>(
   context: CliContext,
   options: ConnectOptions,
@@ -171,7 +171,7 @@ export function withLastingTree<T>(
   return withClient(context, options, useClient, { ...style, failsOnRejection: true });
 }
 
-/** Gives every call what is left of the command's time. */
+/** Gives each call the command's remaining time. */
 class TimedChannel implements KvChannel {
   readonly #client: RaftClient;
   readonly #time: TimeLimit;

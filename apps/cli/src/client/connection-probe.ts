@@ -5,15 +5,15 @@ import { viewCluster, type ClusterView, type NodeView } from "./cluster-view.ts"
 import { within } from "./time-limit.ts";
 import { connect } from "node:tls";
 
-/** What a client that speaks TLS finds in the answer of a node that does not. */
+/** Errors that a TLS client gets from a node without TLS. */
 const NO_TLS: ReadonlySet<string> = new Set([
   "ERR_SSL_WRONG_VERSION_NUMBER",
   "ERR_SSL_PACKET_LENGTH_TOO_LONG",
 ]);
-/** The node took the connection and ended it without a word. */
+/** The node accepted the connection and closed it without sending anything. */
 const CUT_OFF: ReadonlySet<string> = new Set(["EOF", "ECONNRESET"]);
 
-/** What to do when only one side speaks TLS; null when that is not why a connection failed. */
+/** Returns a hint if the connection failed because only one side uses TLS, otherwise null. */
 async function adviceOnTls(
   address: HostPort,
   { fault }: RpcError,
@@ -21,14 +21,14 @@ async function adviceOnTls(
 ): Promise<string | null> {
   if (usesTls) {
     return fault.code === "DT_RPC_TLS" && NO_TLS.has(fault.reason)
-      ? "the node does not speak TLS: leave out --tls-ca and DT_TLS_CA"
+      ? "the node does not use TLS: omit --tls-ca and unset DT_TLS_CA"
       : null;
   }
   const isCutOff =
     fault.code === "DT_RPC_CONNECTION_LOST" ||
     (fault.code === "DT_RPC_CONNECT" && CUT_OFF.has(fault.errno));
   return isCutOff && (await speaksTls(address))
-    ? "the node speaks TLS: name whose certificates to trust with --tls-ca or DT_TLS_CA"
+    ? "the node requires TLS: pass the CA certificate with --tls-ca or DT_TLS_CA"
     : null;
 }
 
@@ -45,19 +45,19 @@ function speaksTls({ host, port }: HostPort): Promise<boolean> {
   });
 }
 
-/** How long other nodes may take to accept a client that one has refused. */
+/** How long to wait for another node to accept the client after one has rejected it. */
 const OTHERS_MS = 500;
 
-/** Why no node lets this client in. */
+/** Why no node accepts this client. */
 export interface Rejection {
   readonly error: RpcError;
-  /** What the user can do about it, where the error does not tell. */
+  /** A hint for the user, if the error does not imply one. */
   readonly advice: string | null;
 }
 
 /**
- * Asks each node once when a command begins. A client that is refused for its password or certificate is so until its
- * user changes something: the command need not try until its time is over.
+ * Calls each node once when a command starts. A rejected password or certificate stays rejected
+ * until the user changes something, so the command need not retry until its timeout.
  */
 export class ConnectionProbe {
   readonly #client: RaftClient;
@@ -74,7 +74,7 @@ export class ConnectionProbe {
     this.#rpc = rpc;
   }
 
-  /** Resolves when it is sure that no node lets this client in; with null when one does, or may later. */
+  /** Resolves with the rejection if no node accepts this client, or with null if one does or may do so later. */
   rejection(timeoutMs: number): Promise<Rejection | null> {
     return new Promise((resolve) => {
       const errors = new Map<HostPort, RpcError>();
@@ -109,7 +109,7 @@ export class ConnectionProbe {
     });
   }
 
-  /** Every node as it is now. The time holds for connecting, too: a node that hangs may accept a connection. */
+  /** Fetches every node's status. The timeout includes connecting, because a hung node may still accept connections. */
   async view(timeoutMs: number): Promise<ClusterView> {
     const views = await Promise.all(
       this.#addresses.map((address) =>
@@ -120,7 +120,7 @@ export class ConnectionProbe {
     return { nodes: views.flatMap(({ nodes }) => nodes), leader: leaders[0]?.leader ?? null };
   }
 
-  /** Null when a node may let the client in later. */
+  /** Returns null if a node may accept the client later. */
   async #explain(errors: ReadonlyMap<HostPort, RpcError>): Promise<Rejection | null> {
     for (const [address, error] of errors) {
       const advice = await adviceOnTls(address, error, this.#rpc.tls !== undefined);
@@ -134,14 +134,14 @@ export class ConnectionProbe {
     return null;
   }
 
-  /** Credentials may have a second form, such as a password without the blanks at its end. */
+  /** Credentials may have a fallback form, such as a password without trailing white space. */
   async #isAccepted({ host, port }: HostPort): Promise<boolean> {
     const client = new RpcClient({ ...this.#rpc, address: { host, port } });
     try {
       await client.connect();
       return true;
     } catch {
-      // Refused again, for the reason that is known.
+      // Rejected again, for the known reason.
       return false;
     } finally {
       await client.close();
@@ -158,13 +158,13 @@ function lateView(address: HostPort): ClusterView {
   return { nodes: [node], leader: null };
 }
 
-/** The term of the node that leads in this view of one node; 0 when it does not. */
+/** Returns the node's term if it is the leader, otherwise 0. The view has one node. */
 function termOf({ nodes, leader }: ClusterView): number {
   const [node] = nodes;
   return leader !== null && node?.isReachable === true ? node.term : 0;
 }
 
-/** As @dt/rpc sees it: credentials and certificates that were refused once will be again. */
+/** Matches @dt/rpc, which treats rejected credentials and certificates as permanent failures. */
 function isRejection(error: unknown): boolean {
   return (
     error instanceof RpcError &&

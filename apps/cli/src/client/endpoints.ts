@@ -7,16 +7,16 @@ export const DEFAULT_DATA_DIR = ".dt-data";
 export const DEFAULT_BASE_PORT = 7001;
 const DEFAULT_NODE_COUNT = 3;
 
-/** Where a cluster is, and who said so. */
+/** The addresses of a cluster, and their source. */
 export interface Endpoints {
   readonly addresses: readonly HostPort[];
-  /** For messages: the flag, the variable or the file that named the addresses. */
+  /** The flag, variable or file that gave the addresses. Used in messages. */
   readonly from: string;
 }
 
 /**
- * Addresses of the cluster that a command talks to: `--endpoints`, else DT_ENDPOINTS, else what `dt dev` left in
- * ./.dt-data, else the ports that `dt dev` takes first.
+ * Resolves the cluster's addresses from the first of: `--endpoints`, DT_ENDPOINTS, the file that
+ * `dt dev` wrote in ./.dt-data, and the default ports of `dt dev`.
  */
 export function resolveEndpoints(flag: string | undefined, terminal: Terminal): Endpoints {
   const variable = terminal.env["DT_ENDPOINTS"];

@@ -14,7 +14,7 @@ import type { Command } from "commander";
 import type { Terminal } from "../terminal.ts";
 import { usageError, fileError } from "../cli-error.ts";
 
-/** How a command proves who it is and whom it trusts, as flags give it. */
+/** The TLS and authentication flags. */
 export interface SecurityFlags {
   readonly tlsCa?: string;
   readonly tlsCert?: string;
@@ -37,18 +37,21 @@ const VARIABLES: Readonly<Record<keyof SecurityFlags, string>> = {
 
 export function withSecurityOptions(command: Command): Command {
   return command
-    .option("--tls-ca <file>", "connect with TLS; whose certificates are trusted (or DT_TLS_CA)")
-    .option("--tls-cert <file>", "own certificate (or DT_TLS_CERT)")
-    .option("--tls-key <file>", "its key (or DT_TLS_KEY)")
-    .option("--tls-server-name <name>", "name in the nodes' certificates (or DT_TLS_SERVER_NAME)")
-    .option("--user <name>", "log in with a password (or DT_USER)")
-    .option("--password-file <file>", "the password of --user (or DT_PASSWORD_FILE)")
-    .option("--token-file <file>", "log in with a token (or DT_TOKEN_FILE)");
+    .option("--tls-ca <file>", "connect with TLS and trust this CA certificate (or DT_TLS_CA)")
+    .option("--tls-cert <file>", "client certificate (or DT_TLS_CERT)")
+    .option("--tls-key <file>", "private key of the client certificate (or DT_TLS_KEY)")
+    .option(
+      "--tls-server-name <name>",
+      "name to expect in the nodes' certificates (or DT_TLS_SERVER_NAME)",
+    )
+    .option("--user <name>", "log in as this user, with a password (or DT_USER)")
+    .option("--password-file <file>", "file with the password for --user (or DT_PASSWORD_FILE)")
+    .option("--token-file <file>", "log in with the token in this file (or DT_TOKEN_FILE)");
 }
 
 /**
- * What a connection takes of it. A certificate without user and token is the identity, too. Throws DT_CLI_USAGE
- * for what does not go together, DT_CLI_FILE for what cannot be read or used.
+ * Converts the flags to connection options. Without a user or token, the client certificate is the identity.
+ * Throws DT_CLI_USAGE for conflicting flags, and DT_CLI_FILE for an unreadable or invalid file.
  */
 export function resolveSecurity(
   given: SecurityFlags,
@@ -60,7 +63,7 @@ export function resolveSecurity(
   return { ...(tls === null ? {} : { tls }), ...(auth === null ? {} : { auth }) };
 }
 
-/** An empty variable is one that is not set; an empty flag is a slip, and would turn TLS or the login off. */
+/** An empty variable counts as unset. An empty flag is an error, because it would silently disable TLS or the login. */
 function withVariables(flags: SecurityFlags, env: NodeJS.ProcessEnv): SecurityFlags {
   const merged: Record<string, string> = {};
   for (const [key, variable] of Object.entries(VARIABLES)) {
@@ -83,12 +86,12 @@ function resolveTls(
 ): ClientTls | null {
   if (tlsCa === undefined) {
     if (tlsCert !== undefined || tlsKey !== undefined || tlsServerName !== undefined) {
-      throw usageError("TLS needs --tls-ca: whose certificates are trusted");
+      throw usageError("TLS requires --tls-ca, the CA certificate to trust");
     }
     return null;
   }
   if ((tlsCert === undefined) !== (tlsKey === undefined)) {
-    throw usageError("--tls-cert and --tls-key belong together");
+    throw usageError("--tls-cert and --tls-key must be used together");
   }
   const tls: ClientTls = {
     ca: readText(tlsCa, terminal),
@@ -100,7 +103,7 @@ function resolveTls(
   return tls;
 }
 
-/** A client checks its options when it is made; this one never connects. */
+/** The client's constructor validates the options. This client never connects. */
 function checkTls(tls: ClientTls, files: readonly (string | undefined)[]): void {
   try {
     void new RpcClient({ address: { path: "/" }, tls });
@@ -117,17 +120,17 @@ function resolveCredentials(
   terminal: Terminal,
 ): ClientCredentials | null {
   if ((user === undefined) !== (passwordFile === undefined)) {
-    throw usageError("--user and --password-file belong together");
+    throw usageError("--user and --password-file must be used together");
   }
   if (user !== undefined && tokenFile !== undefined) {
-    throw usageError("--user and --token-file do not go together");
+    throw usageError("--user cannot be used with --token-file");
   }
   if (user !== undefined && passwordFile !== undefined) {
     return fromFile(passwordFile, terminal, (text) => passwordLogin(user, text));
   }
   if (tokenFile !== undefined) {
     if (tlsCa === undefined) {
-      throw usageError("a token needs --tls-ca: without TLS, whoever listens could use it");
+      throw usageError("a token requires --tls-ca: without TLS, an eavesdropper could reuse it");
     }
     return fromFile(tokenFile, terminal, (text) => tokenCredentials(text.trimEnd()));
   }

@@ -1,4 +1,4 @@
-/** The time that a command was given, for all of its calls together. */
+/** The time budget shared by all calls of a command. */
 export class TimeLimit {
   readonly timeoutMs: number;
   #endMs: number;
@@ -8,18 +8,18 @@ export class TimeLimit {
     this.#endMs = performance.now() + timeoutMs;
   }
 
-  /** What a call may take from here on; never 0, which stands for no limit. */
+  /** Returns the remaining time. Never 0, which would mean no limit. */
   leftMs(): number {
     return Math.max(1, Math.ceil(this.#endMs - performance.now()));
   }
 
-  /** Of a command of many steps, each may take the whole time. */
+  /** Restarts the budget, for commands in which each step gets the full timeout. */
   renew(): void {
     this.#endMs = performance.now() + this.timeoutMs;
   }
 }
 
-/** Resolves with `late` when `promise` takes longer. */
+/** Resolves with `late` if `promise` times out. */
 export async function within<T, L>(
   promise: Promise<T>,
   timeoutMs: number,

@@ -26,7 +26,7 @@ export function adminCommand(cluster: Command, name: string): Command {
   return withConnectOptions(cluster.command(name)).addOption(outputOption());
 }
 
-/** Runs `use` on the whole cluster. What it does step by step is told on the standard error. */
+/** Runs `use` with a `ClusterAdmin`, and prints its steps to stderr. */
 export function withAdmin<T>(
   context: CliContext,
   options: ConnectOptions,
@@ -50,7 +50,7 @@ export function adminOptions(
   return { timeoutMs: options.timeout, onStep };
 }
 
-/** What a command shows that is needed most while no leader of the cluster's own group answers. */
+/** Fetches the cluster's status even if the config group has no reachable leader, which is when it is needed most. */
 export async function lookAnyway(
   context: CliContext,
   options: ConnectOptions,
@@ -62,10 +62,10 @@ export async function lookAnyway(
   );
   if (leaderId === 0 || isSilent) {
     const what = isSilent
-      ? "the leader of the cluster's own group does not answer"
-      : "nobody leads the cluster's own group";
+      ? "the leader of the config group does not respond"
+      : "the config group has no leader";
     context.terminal.stderr.write(
-      `dt: ${what}: this is what the nodes know that answer, and their list of groups may be old\n`,
+      `dt: ${what}: showing what the reachable nodes report; their list of groups may be stale\n`,
     );
     context.exitCode = CliExit.unavailable;
   }
@@ -75,7 +75,7 @@ export async function lookAnyway(
 function describeStep(step: AdminStep): string {
   switch (step.kind) {
     case "members":
-      // Who has asked for it sees the members afterwards.
+      // The command prints the members afterwards.
       return "";
     case "groups":
       return step.moves
@@ -86,22 +86,21 @@ function describeStep(step: AdminStep): string {
     case "place": {
       const { groupId, members, leaderId } = step;
       const lead = leaderId === 0 ? "" : `, led by node ${leaderId}`;
-      return `group ${groupId} goes to nodes ${members.join(", ")}${lead}\n`;
+      return `group ${groupId} is placed on nodes ${members.join(", ")}${lead}\n`;
     }
   }
 }
 
-/** Says beforehand which groups a step leaves worse off. A person at a terminal may still say no. */
+/** Warns about groups that an operation makes unavailable or fragile. On a terminal, asks for confirmation. */
 export async function warn(
   { terminal }: CliContext,
   when: string,
   { stopped, fragile }: Risk,
   isConfirmed: boolean,
 ): Promise<void> {
-  const stand = stopped.length === 1 ? "stands" : "stand";
   const lines = [
-    ...(stopped.length > 0 ? [`${when}, ${nameGroups(stopped)} ${stand} still`] : []),
-    ...(fragile.length > 0 ? [`${when}, one failure stops ${nameGroups(fragile)}`] : []),
+    ...(stopped.length > 0 ? [`${when}, ${nameGroups(stopped)} will be unavailable`] : []),
+    ...(fragile.length > 0 ? [`${when}, ${nameGroups(fragile)} cannot tolerate a failure`] : []),
   ];
   if (lines.length === 0) {
     return;
@@ -110,7 +109,7 @@ export async function warn(
   if (
     !isConfirmed &&
     canAsk(terminal) &&
-    !/^y(?:es)?$/iu.test(await ask(terminal, "Go on? [y/N] "))
+    !/^y(?:es)?$/iu.test(await ask(terminal, "Continue? [y/N] "))
   ) {
     throw new CliError({ code: "DT_CLI_INTERRUPTED" });
   }

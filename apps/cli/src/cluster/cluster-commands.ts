@@ -12,7 +12,7 @@ import { registerStatusCommand } from "./status-command.ts";
 export function registerClusterCommands(program: Command, context: CliContext): void {
   const cluster = program
     .command("cluster")
-    .description("look at the nodes of a cluster and change them");
+    .description("inspect and change the nodes and groups of a cluster");
   registerStatusCommand(cluster, context);
   registerSnapshotCommand(cluster, context);
   registerNodeCommands(cluster, context);

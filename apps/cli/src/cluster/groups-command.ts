@@ -28,29 +28,32 @@ interface AddOptions extends AdminCommandOptions {
   readonly replicas: string;
 }
 
-/** Copies of the data. With two, a witness has the third vote. */
+/** With two replicas, a witness casts the third vote. */
 const REPLICAS = [2, 3] as const;
 
 export function registerGroupCommands(cluster: Command, context: CliContext): void {
   adminCommand(cluster, "groups")
     .description(
-      "all groups, and what each node does about them; exits with 1 when one has a problem, and with 5 when no leader of the cluster answers",
+      "list all groups and their state on each node; exits with 1 if a group has a problem, and with 5 if the config group has no reachable leader",
     )
     .action((options: AdminCommandOptions) => showGroups(context, options));
   adminCommand(cluster, "add-group")
-    .option("--kind <name>", "what the group is, as the nodes know it", "tree")
-    .option("--nodes <ids>", "the nodes that vote in it, separated by commas", parseNodeIds)
+    .option("--kind <name>", "a group kind that the nodes support", "tree")
+    .option("--nodes <ids>", "the voting nodes, separated by commas", parseNodeIds)
     .addOption(
-      new Option("--replicas <n>", "copies of the data; with 2, a record of the cluster has a vote")
+      new Option(
+        "--replicas <n>",
+        "number of replicas; with 2, a witness in the config group also votes",
+      )
         .choices(REPLICAS.map(String))
         .default("3"),
     )
-    .option("--id <number>", "its id; default: a new one", positiveInteger)
-    .description("add a group while everything runs; default nodes: those that have least")
+    .option("--id <number>", "group id; default: a new id", positiveInteger)
+    .description("add a group to the running cluster; by default on the least loaded nodes")
     .action((options: AddOptions) => addGroup(context, options));
   adminCommand(cluster, "remove-group")
-    .argument("<id>", "the group", positiveInteger)
-    .option("--yes", "do not ask", false)
+    .argument("<id>", "group id", positiveInteger)
+    .option("--yes", "skip the confirmation", false)
     .description("remove a group and delete its data on every node")
     .action((groupId: number, options: ConfirmOptions) => removeGroup(context, groupId, options));
 }
@@ -58,7 +61,7 @@ export function registerGroupCommands(cluster: Command, context: CliContext): vo
 function parseNodeIds(text: string): readonly number[] {
   const ids = text.split(",").map((each) => parseNodeId(each.trim()));
   if (new Set(ids).size < ids.length) {
-    throw new InvalidArgumentError("A node is named twice.");
+    throw new InvalidArgumentError("A node is listed twice.");
   }
   return ids;
 }
@@ -76,7 +79,7 @@ async function addGroup(context: CliContext, options: AddOptions): Promise<void>
   const replicas = Number(options.replicas);
   const hasWitness = replicas === 2;
   if (hasWitness && nodes !== undefined && nodes.length !== replicas) {
-    throw usageError("two replicas are on two nodes: name two in --nodes");
+    throw usageError("--replicas 2 requires exactly two nodes in --nodes");
   }
   const row = await withAdmin(context, options, false, async (admin) => {
     const there = id === undefined ? null : await findAsked(admin, id, options);
@@ -93,13 +96,16 @@ async function addGroup(context: CliContext, options: AddOptions): Promise<void>
   if (!isServing(row)) {
     await print(
       context.terminal.stderr,
-      "dt: the group is added, but does not run everywhere yet: see dt cluster groups\n",
+      "dt: the group was added, but is not yet running on all its nodes: see dt cluster groups\n",
     );
     context.exitCode = CliExit.unavailable;
   }
 }
 
-/** The group when it is there as it is asked for: an earlier call was interrupted, or its answer was lost. */
+/**
+ * Returns the group if it already exists as requested, because an earlier call was interrupted or
+ * its response was lost.
+ */
 async function findAsked(
   admin: ClusterAdmin,
   groupId: number,
@@ -148,12 +154,12 @@ async function removeGroup(
   const left = groups.find((each) => each.groupId === groupId);
   const { stdout } = context.terminal;
   const nodes = left?.nodes.map(({ nodeId }) => nodeId) ?? [];
-  const rest = nodes.length === 0 ? "" : `; still at it: node ${nodes.join(", ")}`;
+  const rest = nodes.length === 0 ? "" : `; still in progress on node ${nodes.join(", ")}`;
   await print(
     stdout,
     options.output === "json"
       ? formatJson({ groupId, state: "removed", nodes })
-      : `removed group ${groupId}${rest}. A node that is down deletes its data when it is back\n`,
+      : `removed group ${groupId}${rest}. A node that is down deletes its data when it restarts\n`,
   );
 }
 
@@ -170,8 +176,8 @@ export async function confirm(
   groupId: number,
   warning: string,
 ): Promise<void> {
-  const question = `dt: ${warning}. Type ${groupId} to do it: `;
-  const problem = `${warning}; nothing was changed. Do it with --yes`;
+  const question = `dt: ${warning}. Type ${groupId} to confirm: `;
+  const problem = `${warning}; nothing was changed. Pass --yes to confirm`;
   await requireConfirmation(terminal, question, String(groupId), problem);
 }
 
@@ -197,7 +203,7 @@ export async function printRows(
       leaderId || "-",
       outlook.term,
       outlook.lag,
-      outlook.spare < 0 ? "stands still" : outlook.spare,
+      outlook.spare < 0 ? "unavailable" : outlook.spare,
       describeNodes(nodes),
     ]),
   );

@@ -3,29 +3,29 @@ import { formatAddress } from "@dt/server";
 
 type Status = Awaited<ReturnType<RaftAdmin["status"]>>;
 
-/** What a member is; while a change is under way, what it is now and what it will be. */
+/** A member's current role and, during a membership change, its next role. */
 interface MemberRow {
   readonly nodeId: number;
   readonly address: string;
   readonly role: "voter" | "observer" | "none";
-  /** Other than `role` only in the middle of a change. */
+  /** Differs from `role` only during a membership change. */
   readonly nextRole: "voter" | "observer" | "none";
   readonly isLeader: boolean;
-  /** Up to where it has the leader's log durably; null when the leader does not know. */
+  /** The highest index that the member has stored durably, or null if the leader does not know it. */
   readonly matchIndex: number | null;
 }
 
 export interface MemberView {
   readonly members: readonly MemberRow[];
-  /** Where in the log the members begin. */
+  /** Log index of this configuration. */
   readonly index: number;
-  /** A change is under way. */
+  /** A membership change is in progress. */
   readonly isJoint: boolean;
   readonly leaderId: number;
   readonly lastIndex: number;
 }
 
-/** What the leader's status says about the members. */
+/** Extracts the members from the leader's status. */
 export function describeMembers(status: Status): MemberView {
   const { leaderId, lastIndex, progress } = status;
   const members = status.configuration?.members ?? [];

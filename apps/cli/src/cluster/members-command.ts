@@ -32,34 +32,34 @@ interface ChangeOptions extends AdminCommandOptions {
   readonly force?: boolean;
 }
 
-/** Adds the commands that look at the members of a group, and change those of the cluster. */
+/** Registers the commands that show a group's members and change the cluster's members. */
 export function registerMemberCommands(cluster: Command, context: CliContext): void {
   adminCommand(cluster, "members")
     .addOption(groupOption())
-    .description("who votes, who only follows, and how far each is")
+    .description("list the voters and observers of a group, and their replication progress")
     .action((options: GroupOptions) =>
       show(context, options, (client, time) => viewMembers(client, time, options.group)),
     );
   adminCommand(cluster, "add")
-    .argument("<id=host:port>", "the node, which runs with cluster.join", parseMember)
-    .option("--observer", "it only follows, and never counts")
+    .argument("<id=host:port>", "the new node, already running with cluster.join", parseMember)
+    .option("--observer", "add it as an observer, which does not vote")
     .addOption(forceOption())
     .description(
-      "add a node: it catches up, votes unless it is an observer, and gets missing replicas",
+      "add a node; it catches up, becomes a voter unless --observer is set, and receives missing replicas",
     )
     .action((member: Member, options: ChangeOptions & { readonly observer?: boolean }) =>
       change(context, options, (now) => withMember(now, member, options.observer === true)),
     );
   adminCommand(cluster, "remove")
-    .argument("<id>", "the node", parseNodeId)
-    .option("--yes", "do not ask", false)
-    .description("remove a node, whose groups move to others; its id never comes back")
+    .argument("<id>", "node id", parseNodeId)
+    .option("--yes", "skip the confirmation", false)
+    .description("remove a node and move its groups to other nodes; its id cannot be reused")
     .action((nodeId: number, options: ConfirmOptions) => remove(context, nodeId, options));
   adminCommand(cluster, "change")
-    .option("--voter <id=host:port>", "a member that votes; repeat for each", collectMembers, [])
-    .option("--observer <id=host:port>", "one that only follows; repeat", collectMembers, [])
+    .option("--voter <id=host:port>", "a voter; repeat for each", collectMembers, [])
+    .option("--observer <id=host:port>", "an observer; repeat for each", collectMembers, [])
     .addOption(forceOption())
-    .description("make exactly these the members, in one change")
+    .description("set the complete membership in one change")
     .action(
       (
         options: ChangeOptions & {
@@ -69,13 +69,9 @@ export function registerMemberCommands(cluster: Command, context: CliContext): v
       ) => change(context, options, () => ({ voters: options.voter, observers: options.observer })),
     );
   adminCommand(cluster, "transfer")
-    .argument(
-      "[id]",
-      "the voter that is to lead; default: the one that has most of the log",
-      parseNodeId,
-    )
+    .argument("[id]", "the voter to become leader; default: the most up-to-date voter", parseNodeId)
     .addOption(groupOption())
-    .description("move the leadership; writes wait meanwhile, none fails")
+    .description("transfer leadership; writes wait during the transfer and do not fail")
     .action((nodeId: number | undefined, options: GroupOptions) =>
       show(context, options, async (client, time) => {
         const { group } = options;
@@ -87,7 +83,7 @@ export function registerMemberCommands(cluster: Command, context: CliContext): v
 }
 
 function groupOption(): Option {
-  return new Option("--group <id>", "of which group; 1 is that of the cluster itself")
+  return new Option("--group <id>", "group id; 1 is the config group")
     .argParser(positiveInteger)
     .default(CONFIG_GROUP_ID);
 }
@@ -95,7 +91,7 @@ function groupOption(): Option {
 function forceOption(): Option {
   return new Option(
     "--force",
-    "make the change although new voters lag, or too many voters are silent",
+    "make the change even if new voters lag or too many voters are unresponsive",
   );
 }
 
@@ -142,7 +138,7 @@ async function widen(
   }
 }
 
-/** Who says that a node has moved may have mistyped where to: the cluster has lost it then. */
+/** Warns if a node does not respond at its new address. A mistyped address cuts the node off from the cluster. */
 async function warnOfAddresses(
   { stderr }: Pick<Terminal, "stderr">,
   client: RaftClient,
@@ -161,8 +157,8 @@ async function warnOfAddresses(
       const member = moved.find((each) => each.nodeId === nodeId) as Member;
       await print(
         stderr,
-        `dt: node ${nodeId} does not answer at ${formatAddress(member)} (${reason}). Start it there, or say where it is; before, it was there:
-  dt cluster add ${nodeId}=${earlier.get(nodeId)}\n`,
+        `dt: node ${nodeId} does not respond at ${formatAddress(member)} (${reason}). Start it there, or correct the address. To restore the previous address:\n` +
+          `  dt cluster add ${nodeId}=${earlier.get(nodeId)}\n`,
       );
     }
   }
@@ -172,7 +168,7 @@ async function remove(context: CliContext, nodeId: number, options: ConfirmOptio
   await withAdmin(context, options, false, async (admin) => {
     await warn(
       context,
-      "after this",
+      "after this change",
       riskOfDeparture(await admin.look(), nodeId, null),
       options.yes,
     );
@@ -201,7 +197,10 @@ async function show(
   await print(stdout, options.output === "json" ? formatJson(view) : format(view));
 }
 
-/** A node that does not catch up in time stays an observer: null when there is none, or nobody can be asked. */
+/**
+ * A node that does not catch up in time remains an observer. Returns null if there is none, or if
+ * the leader is unreachable.
+ */
 async function adviceOnHalfway(
   client: RaftClient,
   { voters }: MemberTarget,
@@ -215,13 +214,15 @@ async function adviceOnHalfway(
   return halfway === undefined ? null : adviceOnLate(halfway.nodeId, halfway.address);
 }
 
-/** Of a node that was to become a voter. */
+/** Returns the hint for a node that did not catch up in time to become a voter. */
 export function adviceOnLate(nodeId: number, address: string): string {
-  return `node ${nodeId} is an observer now, which does not vote: it has not caught up. Does it run, with cluster.join, at ${address}?
-  Then repeat the command, which goes on where this one ended; or take it out: dt cluster remove ${nodeId}`;
+  return (
+    `node ${nodeId} has not caught up and remains a non-voting observer. Check that it is running at ${address} with cluster.join.\n` +
+    `  Then rerun the command to resume, or remove the node: dt cluster remove ${nodeId}`
+  );
 }
 
-/** What was done stays done when nobody can be asked who the members are then: null, and a line that says so. */
+/** Fetches the members after a successful change. If that fails, prints a warning and returns null. */
 export async function viewAfterwards(
   { stderr }: Pick<Terminal, "stderr">,
   view: () => Promise<MemberView>,
@@ -230,12 +231,12 @@ export async function viewAfterwards(
     return await view();
   } catch (error) {
     const [reason = ""] = describeFailure(error).text.split("\n");
-    await print(stderr, `dt: it is done, but the members cannot be shown: ${reason}\n`);
+    await print(stderr, `dt: the change succeeded, but the members cannot be shown: ${reason}\n`);
     return null;
   }
 }
 
-/** As the leader sees them. */
+/** Fetches the members from the leader. */
 async function viewMembers(
   client: RaftClient,
   time: TimeLimit,
@@ -245,7 +246,7 @@ async function viewMembers(
   return describeMembers(await new RaftAdmin(client, groupId).status({ timeoutMs }));
 }
 
-/** The members as they are, or as a change that is under way will make them. */
+/** Returns the current members, or the target of the change in progress. */
 function targetNow({ members }: MemberView): MemberTarget {
   const ofRole = (role: "voter" | "observer"): Member[] =>
     members.filter(({ nextRole }) => nextRole === role).map(toMember);
@@ -269,12 +270,12 @@ function without({ voters, observers }: MemberTarget, nodeId: number): MemberTar
 }
 
 const ADVICE_ON_UNKNOWN =
-  "the change may have been made, in part or whole: see the members with dt cluster members, then repeat the command, which goes on where this one ended";
+  "the change may have been applied, partly or fully: check dt cluster members, then rerun the command to resume";
 
-/** For a look at the members after a change, when its time is over. */
+/** Minimum time for fetching the members after a change, even if the command's timeout has expired. */
 const STATUS_TIMEOUT_MS = 250;
 
-/** A node that is there answers within this time. */
+/** A running node responds within this time. */
 const RESPONSE_TIMEOUT_MS = 2000;
 
 const HEAD = ["node", "address", "role", "log", "leader"];

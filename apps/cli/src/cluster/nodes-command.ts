@@ -36,33 +36,33 @@ interface BalanceOptions extends AdminCommandOptions {
   readonly every?: number;
 }
 
-/** Adds the commands about nodes and everything that is on them. */
+/** Registers the commands that act on a node and all its groups. */
 export function registerNodeCommands(cluster: Command, context: CliContext): void {
   adminCommand(cluster, "nodes")
-    .description("all nodes: whether they answer, how many groups they have and lead")
+    .description("list all nodes, their state, and how many groups each hosts and leads")
     .action(async (options: AdminCommandOptions) => {
       await printNodes(context, options, await lookAnyway(context, options));
     });
   adminCommand(cluster, "replace")
-    .argument("<id>", "the node that goes; it may be down", parseNodeId)
-    .argument("<id=host:port>", "the one that takes its place, which runs", parseMember)
-    .option("--yes", "do not ask", false)
-    .description("give the place of a node in every group to another one; repeat it to go on")
+    .argument("<id>", "the node to replace; it may be down", parseNodeId)
+    .argument("<id=host:port>", "the replacement node, already running", parseMember)
+    .option("--yes", "skip the confirmation", false)
+    .description("replace a node in all its groups; rerun to resume")
     .action((nodeId: number, successor: Member, options: ConfirmOptions) =>
       replaceNode(context, nodeId, successor, options),
     );
   adminCommand(cluster, "drain")
-    .argument("[id]", "the node; default: the first one of --endpoints", parseNodeId)
-    .option("--end", "let it lead again", false)
-    .option("--yes", "do not ask", false)
-    .description("move the lead of every group away from a node, until it starts again")
+    .argument("[id]", "node id; default: the first node in --endpoints", parseNodeId)
+    .option("--end", "end the drain, so that the node can lead again", false)
+    .option("--yes", "skip the confirmation", false)
+    .description("transfer all leaderships away from a node until it restarts")
     .action((nodeId: number | undefined, options: DrainOptions) =>
       drainNode(context, nodeId ?? null, options),
     );
   adminCommand(cluster, "balance")
     .option("--dry-run", "only show what would move", false)
-    .option("--leaders", "move no data, only the lead of groups", false)
-    .option("--every <seconds>", "do it again after so long, until Ctrl-C", positiveInteger)
+    .option("--leaders", "transfer leaderships only, and move no data", false)
+    .option("--every <seconds>", "repeat at this interval until Ctrl-C", positiveInteger)
     .description("add missing replicas, then spread groups and their leaders evenly over the nodes")
     .action((options: BalanceOptions) =>
       options.every === undefined
@@ -79,7 +79,7 @@ async function replaceNode(
 ): Promise<void> {
   const clusterStatus = await withAdmin(context, options, false, async (admin) => {
     const risk = riskOfDeparture(await admin.look(), nodeId, successor.nodeId);
-    await warn(context, "after this", risk, options.yes);
+    await warn(context, "after this change", risk, options.yes);
     try {
       await admin.replaceNode(nodeId, successor);
     } catch (error) {
@@ -131,7 +131,7 @@ async function balance(context: CliContext, options: BalanceOptions): Promise<vo
   await print(context.terminal.stdout, output === "json" ? formatJson(moves) : text);
 }
 
-/** What stands in its way, such as a node that is down, may be over the next time. */
+/** Continues after a failure, because the cause, such as a node that is down, may be gone by the next round. */
 async function keepBalanced(
   context: CliContext,
   options: BalanceOptions,
@@ -165,7 +165,7 @@ async function printNodes(
 
 function stateOf({ reason, isDrained }: NodeRow): string {
   if (reason !== "") {
-    return `no answer: ${reason}`;
+    return `no response: ${reason}`;
   }
   return isDrained ? "drained" : "serves";
 }

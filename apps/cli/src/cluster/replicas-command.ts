@@ -14,14 +14,14 @@ interface ReplicasOptions extends ConfirmOptions {
 
 export function registerReplicasCommand(cluster: Command, context: CliContext): void {
   adminCommand(cluster, "set-replicas")
-    .argument("<count>", "the wanted number of replicas", positiveInteger)
+    .argument("<count>", "the desired number of replicas", positiveInteger)
     .addOption(
-      new Option("--group <ids>", "the groups, separated by commas")
+      new Option("--group <ids>", "group ids, separated by commas")
         .argParser((text) => text.split(",").map((id) => positiveInteger(id.trim())))
         .conflicts("topic"),
     )
     .option("--topic <name>", "all partitions of this topic")
-    .option("--yes", "do not ask", false)
+    .option("--yes", "skip the confirmation", false)
     .description("change the replica count of groups or of a topic; rerun to resume")
     .action((count: number, options: ReplicasOptions) => setReplicas(context, count, options));
 }
@@ -47,7 +47,7 @@ async function setReplicas(
       const fragile = (await look())
         .filter(({ kind, replicas }) => count === 1 && replicas > 1 && kind !== "config")
         .map(({ groupId }) => groupId);
-      await warn(context, "after this", { stopped: [], fragile }, options.yes);
+      await warn(context, "after this change", { stopped: [], fragile }, options.yes);
       await (topic === undefined
         ? admin.setReplicas(ids, count)
         : topics.alter(topic, { replicas: count }));

@@ -11,20 +11,20 @@ import { withClient, withConnectOptions } from "../client/connect.ts";
 import { within } from "../client/time-limit.ts";
 import type { AdminCommandOptions } from "./admin.ts";
 
-/** What one node answered. */
+/** The result from one node. */
 interface Taken {
   readonly address: string;
   readonly index: number;
   readonly bytes: number;
   readonly id: string;
-  /** Why there is none; empty when there is. */
+  /** Why the snapshot failed. Empty on success. */
   readonly reason: string;
 }
 
 export function registerSnapshotCommand(cluster: Command, context: CliContext): void {
   withConnectOptions(cluster.command("snapshot"))
     .description(
-      "has every given node take a snapshot of the tree now; exits with 1 when one does not",
+      "take a snapshot of the config group on each node in --endpoints; exits with 1 if any node fails",
     )
     .addOption(outputOption())
     .action((options: AdminCommandOptions) => takeSnapshots(context, options));

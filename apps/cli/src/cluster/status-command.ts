@@ -19,7 +19,7 @@ const STATUS_TIMEOUT_MS = 2000;
 
 export function registerStatusCommand(cluster: Command, context: CliContext): void {
   withConnectOptions(cluster.command("status"))
-    .description("what every node says about itself; exits with 5 when nobody leads")
+    .description("show the status of each node; exits with 5 if there is no leader")
     .addOption(outputOption())
     .action((options: AdminCommandOptions) => showStatus(context, options));
 }
@@ -41,7 +41,7 @@ async function showStatus(context: CliContext, options: AdminCommandOptions): Pr
   await print(stdout, text);
   if (drained.length > 0 && !isJson) {
     const nodes = drained.map((nodeId) => `node ${nodeId}`).join(", ");
-    await print(stdout, `drained, which leads no group until it starts again: ${nodes}\n`);
+    await print(stdout, `drained (leads no group until it restarts): ${nodes}\n`);
   }
   for (const difference of isJson ? [] : differences) {
     await print(stdout, `${describeDifference(difference)}\n`);
@@ -51,12 +51,12 @@ async function showStatus(context: CliContext, options: AdminCommandOptions): Pr
   }
   if (view.leader === null) {
     const reachable = view.nodes.filter((node) => node.isReachable).length;
-    await print(stderr, `dt: no leader; ${reachable} of ${view.nodes.length} nodes answer\n`);
+    await print(stderr, `dt: no leader; ${reachable} of ${view.nodes.length} nodes respond\n`);
     context.exitCode = CliExit.unavailable;
   }
 }
 
-/** Of the nodes that tell: some do not, to this user or at all. */
+/** Skips nodes that do not provide a report, or deny it to this user. */
 async function readReports(
   client: RaftClient,
   addresses: readonly HostPort[],
@@ -98,7 +98,7 @@ function formatStatus({ nodes }: ClusterView): string {
   return formatTable(HEAD, nodes.map(row)) + nodes.map(formatRejections).join("");
 }
 
-/** One line for each reason that keeps a node from others. */
+/** Formats one line for each reason why the node is not connected to its peers. */
 function formatRejections(node: NodeView): string {
   if (!node.isReachable) {
     return "";

@@ -5,18 +5,18 @@ import { adminCommand, withAdmin, type AdminCommandOptions, type ConfirmOptions 
 import { confirm, printRows } from "./groups-command.ts";
 import { positiveInteger } from "../arguments.ts";
 
-/** Adds what only groups with two replicas and a witness need. */
+/** Registers the commands for groups with two replicas and a witness. */
 export function registerWitnessCommands(cluster: Command, context: CliContext): void {
   adminCommand(cluster, "take-over")
-    .argument("<id>", "the group, which has two replicas and stands still", positiveInteger)
-    .option("--yes", "do not ask", false)
+    .argument("<id>", "id of the unavailable two-replica group", positiveInteger)
+    .option("--yes", "skip the confirmation", false)
     .description(
-      "give up a lost node that had the newest entries: says what is lost, then the other one leads",
+      "abandon a lost replica that had the newest entries and make the survivor the leader; shows what is lost first",
     )
     .action((groupId: number, options: ConfirmOptions) => takeOver(context, groupId, options));
   adminCommand(cluster, "renew-witnesses")
     .description(
-      "after dt log recover of the cluster's own group: new third votes for groups with two replicas",
+      "create new witnesses for two-replica groups, after dt log recover of the config group",
     )
     .action((options: AdminCommandOptions) => renewWitnesses(context, options));
 }
@@ -30,7 +30,7 @@ async function takeOver(
   context.terminal.stderr.write(describePlan(plan));
   if (!options.yes) {
     const lost = plan.givenUp.map((id) => `node ${id}`).join(", ");
-    const warning = `make sure that ${lost} is stopped and never starts again with this data`;
+    const warning = `make sure that ${lost} is stopped and never restarts with its old data`;
     await confirm(context, groupId, warning);
   }
   const clusterStatus = await withAdmin(context, options, false, (admin) => admin.takeOver(plan));
@@ -45,7 +45,7 @@ async function renewWitnesses(context: CliContext, options: AdminCommandOptions)
   const rows = await withAdmin(context, options, false, async (admin) => {
     const { groups } = await admin.look();
     const pairs = groups.filter(({ hasWitness, state }) => hasWitness && state === "wanted");
-    // One that has to wait holds up no other one.
+    // A group that has to wait does not delay the others.
     const ends = await Promise.allSettled(
       pairs.map(({ groupId }) => admin.groups.renewWitness(groupId)),
     );
@@ -58,7 +58,7 @@ async function renewWitnesses(context: CliContext, options: AdminCommandOptions)
   await printRows(context, options, rows);
 }
 
-/** Throws every other error. */
+/** Rethrows any other error. */
 function pendingOf(error: unknown): readonly { groupId: number; reason: string }[] {
   if (error instanceof ServerError && error.fault.code === "DT_SERVER_GROUP_PENDING") {
     return error.fault.groups;
@@ -71,7 +71,7 @@ function describePlan({ groupId, survivor, givenUp, last, missing }: TakeOverPla
   const least = missing > 0 ? `, at least ${missing}` : "";
   return [
     `group ${groupId}: node ${survivor.nodeId} has every entry up to ${last.index}${written}`,
-    `given up for ever: node ${givenUp.join(", ")}; what it acknowledged after that entry is LOST${least}`,
+    `permanently abandoned: node ${givenUp.join(", ")}; the entries that it acknowledged after that index are LOST${least}`,
     "",
   ].join("\n");
 }

@@ -1,6 +1,6 @@
 import type { CommandOutline } from "./command-outline.ts";
 
-/** Works without the package bash-completion, and with the bash 3.2 of macOS. */
+/** Works without the bash-completion package, and with bash 3.2 on macOS. */
 export function completeInBash(commands: readonly CommandOutline[]): string {
   const inner = commands.slice(1).map(({ path }) => quote(path));
   const values = valueCases(commands, replyWith);
@@ -61,7 +61,7 @@ export function valueCases(commands: readonly CommandOutline[], reply: typeof re
   );
 }
 
-/** For bash and zsh. */
+/** Quotes a word for bash and zsh. */
 export function quote(text: string): string {
   return `'${text.replaceAll("'", String.raw`'\''`)}'`;
 }

@@ -1,8 +1,8 @@
 import type { Command, Option } from "commander";
 
-/** What a shell has to know about one command. */
+/** The completion data of one command. */
 export interface CommandOutline {
-  /** As it is typed: `dt kv put`. */
+  /** The full command, such as `dt kv put`. */
   readonly path: string;
   readonly commands: readonly { readonly name: string; readonly description: string }[];
   readonly options: readonly OptionOutline[];
@@ -11,7 +11,7 @@ export interface CommandOutline {
 }
 
 export interface OptionOutline {
-  /** `-o` and `--output`, as far as there are both. */
+  /** The short and long flags, such as `-o` and `--output`. */
   readonly flags: readonly string[];
   readonly description: string;
   readonly value: "none" | "text" | "file" | readonly string[];
@@ -19,7 +19,7 @@ export interface OptionOutline {
 
 const FILE = /^(?:file|dir|directory)$/u;
 
-/** A command and all below it, the outer ones first. */
+/** Lists a command and all its subcommands, parents first. */
 export function outline(command: Command, path: string): CommandOutline[] {
   const help = command.createHelp();
   const children = help.visibleCommands(command);
@@ -58,7 +58,7 @@ function valueOf({ required, optional, argChoices, flags }: Option): OptionOutli
   return argChoices ?? (FILE.test(name) ? "file" : "text");
 }
 
-/** Menus have one short line for each. */
+/** Completion menus have room for one short line. */
 function firstClause(description: string): string {
   return (description.split(/[;\n]/u, 1)[0] ?? "").trim();
 }

@@ -15,8 +15,8 @@ const SHELLS: Readonly<Record<string, (commands: readonly CommandOutline[]) => s
 export function registerCompletionCommand(program: Command, context: CliContext): void {
   program
     .command("completion")
-    .description("print what a shell needs to complete commands and options")
-    .addArgument(new Argument("<shell>", "which one").choices(Object.keys(SHELLS)))
+    .description("print a shell completion script")
+    .addArgument(new Argument("<shell>", "the shell").choices(Object.keys(SHELLS)))
     .addHelpText(
       "after",
       `

@@ -11,7 +11,7 @@ interface CanaryOptions extends NoteOptions, TargetOptions {
   readonly all: boolean;
 }
 
-/** Gives all instances an earlier release; without a number, takes back what was published last. */
+/** Rolls all instances back to an earlier release. Without a release number, undoes the last publish. */
 export async function rollBackRelease(
   context: CliContext,
   namespace: string,
@@ -26,7 +26,10 @@ export async function rollBackRelease(
   await assign(context, namespace, seen, { release: before, rules: [] }, options);
 }
 
-/** While some instances try a release, that of the others; else the last one of all with a lower number. */
+/**
+ * Returns the stable release during a canary release. Otherwise returns the most recent stable
+ * release with a lower number.
+ */
 async function releaseBefore(releases: Releases, { current }: ReleaseState): Promise<number> {
   const { release = 0, rules = [] } = current ?? {};
   if (rules.length > 0) {
@@ -43,7 +46,10 @@ async function releaseBefore(releases: Releases, { current }: ReleaseState): Pro
   return earlier.release;
 }
 
-/** Says which instances try a release, or gives it to all. Without either, prints who runs what. */
+/**
+ * Selects the instances that get a canary release, or promotes it to all. Without either, prints
+ * the current assignment.
+ */
 export async function assignCanary(
   context: CliContext,
   namespace: string,
@@ -52,14 +58,14 @@ export async function assignCanary(
 ): Promise<void> {
   const only = targetOf(options);
   if (options.all && only !== undefined) {
-    throw usageError("--all goes with neither --label nor --address nor --percent");
+    throw usageError("--all cannot be used with --label, --address or --percent");
   }
   const seen = await withTreeToRead(context, options, (tree) =>
     new Releases(tree, namespace).state(),
   );
   const { current } = seen;
   if (current === null) {
-    const message = `${namespace} has no release yet: dt config publish ${namespace}`;
+    const message = `${namespace} has no release yet: run dt config publish ${namespace}`;
     throw usageError(message);
   }
   const { rules } = current;

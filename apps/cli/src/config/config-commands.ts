@@ -11,70 +11,75 @@ import { positiveInteger } from "../arguments.ts";
 
 const NAMESPACE = new Argument("<namespace>", "the settings of one application, such as app/web");
 
-/** Commands about settings that are edited first, and published together. */
+/** Registers the commands for settings that are edited as a draft and published together. */
 export function registerConfigCommands(program: Command, context: CliContext): void {
-  const config = program.command("config").description("edit, publish and take back settings");
+  const config = program
+    .command("config")
+    .description("edit, publish and roll back configuration releases");
 
   withAuthor(withConnectOptions(config.command("draft")))
-    .description("change what the next release has, or print it")
+    .description("edit or print the draft of the next release")
     .addArgument(NAMESPACE)
-    .argument("[changes...]", "as KEY=VALUE, such as db/host=10.0.0.5")
-    .option("--file <key=file>", "take a value from a file, byte for byte", appendPair, {})
-    .option("--delete <key>", "leave out a key, with everything below it", append, [])
-    .option("--discard", "forget all that was changed since the last release", false)
+    .argument("[changes...]", "KEY=VALUE, such as db/host=10.0.0.5")
+    .option("--file <key=file>", "read a value from a file, byte for byte", appendPair, {})
+    .option("--delete <key>", "delete a key and everything below it", append, [])
+    .option("--discard", "discard all changes since the last release", false)
     .addOption(outputOption())
     .action((namespace, changes, options) => changeDraft(context, namespace, changes, options));
 
   withConnectOptions(config.command("diff"))
-    .description("print how two releases differ")
+    .description("show the differences between two releases")
     .addArgument(NAMESPACE)
-    .argument("[from]", "the number of a release; default: the one that the draft changes", version)
-    .argument("[to]", "the number of a release, or draft", version, "draft")
+    .argument("[from]", "release number; default: the release that the draft is based on", version)
+    .argument("[to]", "release number, or draft", version, "draft")
     .addOption(outputOption())
     .action((namespace, from, to, options) => diffReleases(context, namespace, from, to, options));
 
   withTarget(withNote(withConnectOptions(config.command("publish"))))
-    .description("make a release of the draft, for all instances or for some")
+    .description("publish the draft as a release, to all instances or to some")
     .addArgument(NAMESPACE)
-    .option("--from <path>", "release what this document has, or all documents of a directory")
-    .option("--dry-run", "publish nothing, and show what would change", false)
+    .option("--from <path>", "publish this document, or all documents in this directory")
+    .option("--dry-run", "show what would change without publishing", false)
     .action((namespace, options) => publishRelease(context, namespace, options));
 
   withNote(withConnectOptions(config.command("rollback")))
-    .description("give all instances an earlier release")
+    .description("roll all instances back to an earlier release")
     .addArgument(NAMESPACE)
-    .argument("[release]", "its number; default: the one before", positiveInteger)
+    .argument("[release]", "release number; default: the previous release", positiveInteger)
     .action((namespace, release, options) => rollBackRelease(context, namespace, release, options));
 
   withTarget(withNote(withConnectOptions(config.command("gray"))))
-    .description("say which instances try a release, or give it to all")
+    .description("select the instances that get a canary release, or promote it to all")
     .addArgument(NAMESPACE)
-    .argument("[release]", "its number; default: the one that is tried", positiveInteger)
-    .option("--all", "all instances get it", false)
+    .argument("[release]", "release number; default: the current canary release", positiveInteger)
+    .option("--all", "promote the release to all instances", false)
     .action((namespace, release, options) => assignCanary(context, namespace, release, options));
 
   withConnectOptions(config.command("history"))
-    .description("print who has published what, the latest first")
+    .description("show who published what, newest first")
     .addArgument(NAMESPACE)
-    .option("--limit <n>", "print at most so many changes", positiveInteger, 100)
+    .option("--limit <n>", "maximum number of changes to show", positiveInteger, 100)
     .addOption(outputOption())
     .action((namespace, options) => showReleases(context, namespace, options));
 
   withConnectOptions(config.command("who"))
-    .description("print which instance runs which release")
+    .description("show which release each instance runs")
     .addArgument(NAMESPACE)
     .addOption(outputOption())
     .action((namespace, options) => showWho(context, namespace, options));
 }
 
 function withAuthor(command: Command): Command {
-  return command.option("--author <name>", "who does it (default: the login, else the user here)");
+  return command.option(
+    "--author <name>",
+    "author of the change (default: the login name, or the local user)",
+  );
 }
 
 function withNote(command: Command): Command {
   return withAuthor(command)
-    .option("-m, --comment <text>", "why, for the history", "")
-    .option("--yes", "without a question", false)
+    .option("-m, --comment <text>", "comment to record in the history", "")
+    .option("--yes", "skip the confirmation", false)
     .addOption(outputOption());
 }
 
@@ -82,7 +87,7 @@ function withTarget(command: Command): Command {
   return command
     .option("--label <name=value>", "only instances with this label", appendPair, {})
     .option("--address <address>", "only the instance with this address", append, [])
-    .option("--percent <n>", "only so many of a hundred instances", percent);
+    .option("--percent <n>", "only this percentage of the instances", percent);
 }
 
 function append(text: string, texts: readonly string[]): string[] {
@@ -95,7 +100,7 @@ function appendPair(
 ): Readonly<Record<string, string>> {
   const at = text.indexOf("=");
   if (at < 1) {
-    throw new InvalidArgumentError("There is no = between two texts.");
+    throw new InvalidArgumentError("Expected name=value.");
   }
   return Object.fromEntries([
     ...Object.entries(pairs),
@@ -106,7 +111,7 @@ function appendPair(
 function percent(text: string): number {
   const value = Number(text);
   if (!(value > 0 && value <= 100)) {
-    throw new InvalidArgumentError("Not a number above 0, up to 100.");
+    throw new InvalidArgumentError("Expected a number above 0 and at most 100.");
   }
   return value;
 }

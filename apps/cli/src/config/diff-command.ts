@@ -12,7 +12,7 @@ interface DiffOptions extends ConnectOptions {
 
 type Version = number | "draft";
 
-/** Prints how a release differs from another one, or from the draft. */
+/** Prints the differences between a release and another release or the draft. */
 export async function diffReleases(
   context: CliContext,
   namespace: string,
@@ -33,7 +33,7 @@ export async function diffReleases(
   await printChanges(context.terminal, changes, options.output);
 }
 
-/** Without a version, the release that the draft changes. */
+/** Without a version, reads the release that the draft is based on. */
 async function readVersion(
   releases: Releases,
   version: Version | undefined,

@@ -12,8 +12,8 @@ import type { Tree, TreeProblem } from "../tree/tree.ts";
 const DOCUMENT = /\.(?:ya?ml|json)$/iu;
 
 /**
- * What a document has, or all documents in a directory and below it together: later ones, by their names, lie on top. Hidden
- * files are left out. Throws DT_CLI_TREE with every problem.
+ * Reads one document, or merges all documents under a directory in name order, so that later ones
+ * win. Skips hidden files. Throws DT_CLI_TREE with all problems.
  */
 export async function readDocuments(terminal: Terminal, path: string): Promise<StoredValues> {
   const files = await listDocuments(resolve(terminal.cwd, path), path);
@@ -36,14 +36,14 @@ export async function readDocuments(terminal: Terminal, path: string): Promise<S
     }
   }
   if (joined === undefined && problems.length === 0) {
-    problems.push({ path: "", message: "there is no document in it" });
+    problems.push({ path: "", message: "no documents found" });
   }
   const nodes = joined === undefined ? [] : flattenTree(joined, "", problems);
   if (problems.length > 0) {
     throw new CliError({ code: "DT_CLI_TREE", subject: `${path} cannot be published`, problems });
   }
   if (replaced.length > 0) {
-    const text = `of what several documents have, the last one counts: ${replaced.join(", ")}`;
+    const text = `several documents define these keys, and the last one wins: ${replaced.join(", ")}`;
     await print(terminal.stderr, `dt: ${text}\n`);
   }
   return new Map(
@@ -51,7 +51,7 @@ export async function readDocuments(terminal: Terminal, path: string): Promise<S
   );
 }
 
-/** The path itself, or the documents below it, as they are to be named in messages. */
+/** Lists the path itself or the documents under it, by the names to use in messages. */
 async function listDocuments(directory: string, name: string): Promise<string[]> {
   try {
     if (!(await stat(directory)).isDirectory()) {

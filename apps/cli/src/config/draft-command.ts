@@ -15,7 +15,7 @@ interface DraftOptions extends ConnectOptions, AuthorOptions {
   readonly output: OutputFormat;
 }
 
-/** Changes the draft, and prints how it differs from the release that it changes. */
+/** Edits the draft, and prints how it differs from its base release. */
 export async function changeDraft(
   context: CliContext,
   namespace: string,
@@ -44,8 +44,8 @@ export async function changeDraft(
   if (options.output === "table") {
     const next =
       differences.length === 0
-        ? "the draft changes nothing"
-        : `nobody gets this before dt config publish ${namespace}`;
+        ? "the draft has no changes"
+        : `the changes take effect after dt config publish ${namespace}`;
     await print(terminal.stderr, `dt: ${next}\n`);
   }
 }
@@ -59,7 +59,7 @@ async function editsOf(
   for (const text of changes) {
     const at = text.indexOf("=");
     if (at < 1) {
-      const message = `a change is KEY=VALUE, and ${JSON.stringify(text)} has no key`;
+      const message = `expected KEY=VALUE, but ${JSON.stringify(text)} has no key`;
       throw usageError(message);
     }
     edits.push({ op: "put", key: text.slice(0, at), value: text.slice(at + 1) });

@@ -34,7 +34,7 @@ interface PublishOptions extends NoteOptions, TargetOptions {
   readonly dryRun: boolean;
 }
 
-/** Shows what changes, and publishes exactly that: what somebody else has done meanwhile is not overwritten. */
+/** Shows the changes and publishes exactly those. Never overwrites a concurrent change. */
 export async function publishRelease(
   context: CliContext,
   namespace: string,
@@ -56,7 +56,7 @@ export async function publishRelease(
     const json = { release, changes: changes.map(changeJson) };
     return print(terminal.stdout, isJson ? formatJson(json) : text);
   };
-  // Whoever is asked below has to see it first.
+  // Show the changes before asking for confirmation.
   await print(isJson ? terminal.stderr : terminal.stdout, describeValues(changes));
   if (changes.length === 0) {
     await say(`nothing to publish: ${describeLast(seen)}\n`, null);
@@ -74,10 +74,12 @@ export async function publishRelease(
   const { release } = await withTree(context, { ...options, exactlyOnce: true }, (tree) =>
     publish(new Releases(tree, namespace)),
   );
-  await say(`release ${release} is published for ${whom}\n`, release);
+  await say(`published release ${release} for ${whom}\n`, release);
 }
 
-/** `running` is what those have who get the release: all instances, or some that try the newest one. */
+/**
+ * `running` has the current values of the target: those of the stable release, or of the newest release for a canary.
+ */
 async function readSeen(
   releases: Releases,
   isForAll: boolean,
@@ -98,10 +100,10 @@ function describeLast({ base }: ReleaseState): string {
   const { author, comment, release, timeMs } = base;
   const why = comment === "" ? "" : `: ${comment}`;
   const when = new Date(timeMs).toISOString();
-  return printable(`release ${release} has it all, published by ${author} at ${when}${why}`);
+  return printable(`no changes since release ${release}, published by ${author} at ${when}${why}`);
 }
 
-/** Undefined for all instances. */
+/** Returns undefined if the release is for all instances. */
 export function targetOf({ address, label, percent }: TargetOptions): CanaryTarget | undefined {
   const target: CanaryTarget = {
     ...(address.length === 0 ? {} : { addresses: address }),
@@ -111,7 +113,7 @@ export function targetOf({ address, label, percent }: TargetOptions): CanaryTarg
   return Object.keys(target).length === 0 ? undefined : target;
 }
 
-/** A person is asked; a script has decided. */
+/** Asks for confirmation on a terminal. A script proceeds without it. */
 export async function confirm(
   terminal: Terminal,
   what: string,

@@ -9,7 +9,7 @@ export interface AuthorOptions {
   readonly user?: string;
 }
 
-/** As an author, whoever logs in; else whoever has started the command. */
+/** The author defaults to the login name, then to the local user. */
 export function authorOf({ author, user }: AuthorOptions, { env }: Terminal): string {
   return author ?? user ?? env["DT_USER"] ?? localUser();
 }
@@ -23,7 +23,7 @@ function localUser(): string {
   }
 }
 
-/** A line for what goes, and one for what comes. */
+/** Formats one line for each old value and one for each new value. */
 export function describeValues(changes: readonly ValueChange[]): string {
   return changes
     .flatMap(({ key, before, after }) => {
@@ -39,7 +39,7 @@ export function describeValues(changes: readonly ValueChange[]): string {
     .join("");
 }
 
-/** Who is meant, as options say it. */
+/** Describes the instances that a canary target selects. */
 export function describeTarget({ addresses = [], labels = {}, percent }: CanaryTarget): string {
   const texts = [
     ...Object.entries(labels).map((pair) => pair.join("=")),
@@ -49,7 +49,7 @@ export function describeTarget({ addresses = [], labels = {}, percent }: CanaryT
   return printable(texts.join(" and "));
 }
 
-/** Who runs what: `3 for zone=eu, 2 for all others`. */
+/** Formats an assignment, such as `3 for zone=eu, 2 for all others`. */
 export function describeAssignment({
   release,
   rules,

@@ -22,7 +22,7 @@ export async function showReleases(
   const changes = await withTreeToRead(context, options, (tree) =>
     new Releases(tree, namespace).history(options.limit),
   );
-  const head = ["time", "author", "what", "who runs what", "comment"];
+  const head = ["time", "author", "what", "assignment", "comment"];
   await print(
     context.terminal.stdout,
     options.output === "json"
@@ -31,7 +31,7 @@ export async function showReleases(
   );
 }
 
-/** A record that somebody has written by hand hides no other one. */
+/** An invalid record is reported in place, so that it does not hide the others. */
 function toJson<T>(record: T | KvError): T | { readonly problem: string } {
   return record instanceof KvError ? { problem: record.message } : record;
 }

@@ -6,19 +6,19 @@ import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { CliError } from "../cli-error.ts";
 
-/** In the directory of the cluster, for its owner alone: the port of `dt dev`, and what proves the right to use it. */
+/** File in the cluster's directory with the control port and its token. Only the owner can read it. */
 const NAME = "dev.port";
 const HOST = "127.0.0.1";
 
-/** What a command has come to. */
+/** The result of a control command. */
 export interface ControlResponse {
   readonly exitCode: number;
   readonly text: string;
 }
 
 /**
- * Takes commands for a local cluster from other terminals of the same user. A request is one line, the token and the words of
- * the command; its answer is a line with the exit code, and the text.
+ * Accepts commands for a local cluster from the same user's other terminals. A request is one line with the
+ * token and the command. The response is a line with the exit code, followed by the output.
  */
 export class ControlPort {
   readonly #file: string;
@@ -63,7 +63,9 @@ export class ControlPort {
   }
 }
 
-/** Gives a command to the `dt dev` that runs the cluster in a directory. Rejects with DT_CLI_NO_DEV when none does. */
+/**
+ * Sends a command to the `dt dev` that runs the cluster in `directory`. Rejects with DT_CLI_NO_DEV if there is none.
+ */
 export async function sendCommand(
   directory: string,
   words: readonly string[],
@@ -74,7 +76,7 @@ export async function sendCommand(
     socket.write(`${token} ${words.join(" ")}\n`);
     const [, exitCode, told = ""] = /^(\d+)\n(.*)$/su.exec(await text(socket)) ?? [];
     if (exitCode === undefined) {
-      throw new Error("it has ended without an answer");
+      throw new Error("the connection closed without a response");
     }
     return { exitCode: Number(exitCode), text: told };
   } catch (cause) {

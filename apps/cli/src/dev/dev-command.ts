@@ -15,13 +15,20 @@ const MAX_PORT = 65_535;
 export function registerDevCommand(program: Command, context: CliContext): void {
   program
     .command("dev")
-    .description("run a cluster of real server processes on this machine, until Ctrl-C")
-    .argument("[command...]", "for one that runs, such as stop 2; dt dev help lists them")
-    .option("--nodes <n>", "how many (default: as many as the data has, else 3)", nodeCount)
-    .option("--data <dir>", "where the data is kept", DEFAULT_DATA_DIR)
+    .description("run a local cluster of server processes until Ctrl-C")
+    .argument(
+      "[command...]",
+      "a command for the running cluster, such as stop 2; dt dev help lists them",
+    )
+    .option(
+      "--nodes <n>",
+      "number of nodes (default: as in the existing data, otherwise 3)",
+      nodeCount,
+    )
+    .option("--data <dir>", "data directory", DEFAULT_DATA_DIR)
     .option(
       "--port <base>",
-      `first port; taken ones are skipped (default: those of the last time, else ${DEFAULT_BASE_PORT})`,
+      `first port; ports in use are skipped (default: the previous ports, otherwise ${DEFAULT_BASE_PORT})`,
       port,
     )
     .action((words: readonly string[], options: DevOptions) =>
@@ -29,7 +36,7 @@ export function registerDevCommand(program: Command, context: CliContext): void 
     );
 }
 
-/** Has the `dt dev` of another terminal carry out a command. */
+/** Sends a command to the `dt dev` that runs in another terminal. */
 async function tellDev(
   context: CliContext,
   words: readonly string[],

@@ -4,7 +4,7 @@ import { parseNodeId } from "../arguments.ts";
 import { formatTable } from "../output.ts";
 
 interface DevCommand {
-  /** Names of its arguments, each the id of a node; those in brackets may be left out. */
+  /** Names of the arguments, which are node ids. Those in brackets are optional. */
   readonly nodes: string;
   readonly purpose: string;
   run(cluster: Cluster, nodes: readonly ClusterNode[]): Promise<string> | string;
@@ -15,62 +15,62 @@ const STOP_MS = 15_000;
 const COMMANDS: Readonly<Record<string, DevCommand>> = {
   status: {
     nodes: "",
-    purpose: "every process, and the links that are cut",
+    purpose: "list the processes and the cut links",
     run: describeNodes,
   },
   stop: {
     nodes: "ID",
-    purpose: "stop a node in good order",
+    purpose: "stop a node gracefully",
     run: async (_, [node]) => `node ${node?.nodeId} ${describeEnd(await node?.stop(STOP_MS))}`,
   },
   kill: {
     nodes: "ID",
-    purpose: "end its process at once",
+    purpose: "kill a node's process",
     run: async (_, [node]) => `node ${node?.nodeId} ${describeEnd(await node?.kill())}`,
   },
   start: {
     nodes: "ID",
-    purpose: "start it again",
+    purpose: "start a stopped node",
     run: async (_, [node]) => {
       await node?.start();
-      return `node ${node?.nodeId} listens, pid ${node?.pid}`;
+      return `node ${node?.nodeId} is listening, pid ${node?.pid}`;
     },
   },
   restart: {
     nodes: "ID",
-    purpose: "stop it, and start it again",
+    purpose: "stop a node and start it again",
     run: async (_, [node]) => {
       await node?.restart();
-      return `node ${node?.nodeId} listens, pid ${node?.pid}`;
+      return `node ${node?.nodeId} is listening, pid ${node?.pid}`;
     },
   },
   pause: {
     nodes: "ID",
-    purpose: "let its process stand still",
+    purpose: "suspend a node's process",
     run: (_, [node]) => {
       node?.pause();
-      return `node ${node?.nodeId} stands still`;
+      return `node ${node?.nodeId} is paused`;
     },
   },
   resume: {
     nodes: "ID",
-    purpose: "let it go on",
+    purpose: "resume a paused node",
     run: (_, [node]) => {
       node?.resume();
-      return `node ${node?.nodeId} goes on`;
+      return `node ${node?.nodeId} is resumed`;
     },
   },
   add: {
     nodes: "",
-    purpose: "start one more node and add it to the cluster",
+    purpose: "start a new node and add it to the cluster",
     run: async (cluster) => {
       const node = await cluster.addNode();
-      return `node ${node.nodeId} is added, at ${formatAddress(node)}`;
+      return `node ${node.nodeId} is added at ${formatAddress(node)}`;
     },
   },
   remove: {
     nodes: "ID",
-    purpose: "have the others take over from a node, and end it for good",
+    purpose: "move a node's groups to the other nodes and remove it permanently",
     run: async (cluster, [node]) => {
       await cluster.removeNode(node?.nodeId ?? 0);
       return `node ${node?.nodeId} is removed`;
@@ -78,7 +78,7 @@ const COMMANDS: Readonly<Record<string, DevCommand>> = {
   },
   cut: {
     nodes: "ID ID",
-    purpose: "let nothing through between two nodes",
+    purpose: "block all traffic between two nodes",
     run: (cluster, [one, other]) => {
       cluster.cut(one?.nodeId ?? 0, other?.nodeId ?? 0);
       return `nodes ${one?.nodeId} and ${other?.nodeId} are cut off from each other`;
@@ -86,7 +86,7 @@ const COMMANDS: Readonly<Record<string, DevCommand>> = {
   },
   heal: {
     nodes: "[ID] [ID]",
-    purpose: "end that; without ids everywhere",
+    purpose: "restore cut links; without ids, all of them",
     run: (cluster, [one, other]) => {
       cluster.heal(one?.nodeId, other?.nodeId);
       const left = cluster.cuts.map((pair) => pair.join("-")).join(", ");
@@ -95,10 +95,10 @@ const COMMANDS: Readonly<Record<string, DevCommand>> = {
   },
 };
 
-/** What can be done with a local cluster while it runs, line by line. */
+/** Runs the interactive commands of a local cluster. */
 export class DevCommands {
   readonly #cluster: Cluster;
-  /** Their processes end because somebody wants it. */
+  /** Nodes that a command is stopping on purpose. */
   readonly #ending = new Set<ClusterNode>();
 
   constructor(cluster: Cluster) {
@@ -109,14 +109,16 @@ export class DevCommands {
     return this.#ending.has(node);
   }
 
-  /** Resolves with what to tell. Rejects with DT_CLI_USAGE, DT_SERVER_NO_NODE, and with what goes wrong. */
+  /** Resolves with the output. Rejects with DT_CLI_USAGE, DT_SERVER_NO_NODE or the command's error. */
   async run([name = "help", ...words]: readonly string[]): Promise<string> {
     const command = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
     if (command === undefined) {
       if (name === "help") {
         return DEV_HELP;
       }
-      throw usageError(`there is no command ${name}; there is ${Object.keys(COMMANDS).join(", ")}`);
+      throw usageError(
+        `unknown command ${name}; the commands are ${Object.keys(COMMANDS).join(", ")}`,
+      );
     }
     const wanted = command.nodes.split(" ").filter((each) => each !== "");
     const least = wanted.filter((each) => !each.startsWith("[")).length;
@@ -130,7 +132,7 @@ export class DevCommands {
     try {
       return `${await command.run(this.#cluster, nodes)}\n`;
     } finally {
-      // The end of the process has been reported by then.
+      // The process's exit has been reported by then.
       setImmediate(() => ending.forEach((node) => this.#ending.delete(node)));
     }
   }
@@ -155,5 +157,5 @@ async function describeNodes(cluster: Cluster): Promise<string> {
 }
 
 function describeEnd(exit: Awaited<ReturnType<ClusterNode["kill"]>> | undefined): string {
-  return exit === null || exit === undefined ? "has never run" : describeExit(exit);
+  return exit === null || exit === undefined ? "was never started" : describeExit(exit);
 }

@@ -26,7 +26,7 @@ export interface DevOptions {
   readonly port?: number;
 }
 
-/** Runs a local cluster until a signal comes or all of its processes have ended. */
+/** Runs a local cluster until a signal arrives or all its processes have exited. */
 export async function runDev({ terminal }: CliContext, options: DevOptions): Promise<void> {
   const directory = resolve(terminal.cwd, options.data);
   const stop = new StopSignal();
@@ -63,7 +63,7 @@ export async function runDev({ terminal }: CliContext, options: DevOptions): Pro
     }
     await print(terminal.stdout, "stopping\n");
   } catch (error) {
-    // A start that was interrupted has failed as it was told to.
+    // An interrupted start is expected to fail.
     if (!stop.signal.aborted) {
       throw error;
     }
@@ -77,7 +77,7 @@ export async function runDev({ terminal }: CliContext, options: DevOptions): Pro
   }
 }
 
-/** One way for both: the standard input, and other terminals. */
+/** Handles commands from both stdin and other terminals. */
 function respondWith(
   commands: DevCommands,
 ): (words: readonly string[]) => Promise<ControlResponse> {
@@ -92,8 +92,8 @@ function respondWith(
 }
 
 /**
- * Commands that are typed, until the function that it returns is called. A process in the background would be stopped when it
- * reads from its terminal.
+ * Runs typed commands until the returned function is called. Does nothing in a background process,
+ * which would be stopped by reading from its terminal.
  */
 function obeyInput(
   { stdin, stdout, stderr }: Terminal,
@@ -126,7 +126,7 @@ async function stopCluster(cluster: Cluster, stop: StopSignal): Promise<void> {
   await isStopped;
 }
 
-/** The ports of the last time, so that clients find the cluster again; else the usual ones. */
+/** Reuses the previous ports, so that clients find the cluster again. A new cluster gets the default ports. */
 function nodesAndPorts(
   directory: string,
   { nodes, port }: DevOptions,
@@ -148,13 +148,13 @@ function describeCluster(terminal: Terminal, cluster: Cluster, options: DevOptio
   const [first] = cluster.nodes;
   return `${nodes.join("")}
 The console is at http://127.0.0.1:${first?.httpPort}/
-The cluster serves. Its data is in ${relative(terminal.cwd, cluster.directory) || "."}; Ctrl-C stops it. Try from another terminal:
+The cluster serves. Its data is in ${relative(terminal.cwd, cluster.directory) || "."}. Press Ctrl-C to stop it. Try this in another terminal:
 
   npx dt kv put app/db/host 10.0.0.5${where}
   npx dt kv get app/db/host${where}
   npx dt cluster status${where}
 
-Here, or as dt dev COMMAND from another terminal: stop 2, start 2, cut 1 3, add ... and help for all.
+Type a command here, or run dt dev COMMAND in another terminal: stop 2, start 2, cut 1 3, add. Type help for the full list.
 
 `;
 }
@@ -162,12 +162,12 @@ Here, or as dt dev COMMAND from another terminal: stop 2, start 2, cut 1 3, add 
 function describeEnd(terminal: Terminal, node: ClusterNode, exit: NodeExit): string {
   const logFile = relative(terminal.cwd, node.logFile);
   return (
-    `dt: node ${node.nodeId} ${describeExit(exit)}; the other nodes go on. See ${logFile}.\n` +
-    `  To start it again: npx dt dev start ${node.nodeId}\n`
+    `dt: node ${node.nodeId} ${describeExit(exit)}; the other nodes keep running. See ${logFile}.\n` +
+    `  To restart it: npx dt dev start ${node.nodeId}\n`
   );
 }
 
-/** Whether what is typed at the terminal of this process is for it: not when a shell runs it in the background. */
+/** Whether this process is in the foreground process group of its terminal. */
 function isInForeground(): boolean {
   try {
     const groups = execFileSync("ps", ["-o", "pgid=,tpgid=", "-p", String(process.pid)], {
@@ -177,7 +177,7 @@ function isInForeground(): boolean {
     const [own, ofTerminal] = groups.trim().split(/\s+/u);
     return own !== undefined && own === ofTerminal;
   } catch {
-    // Without ps nobody can tell: commands of other terminals are taken all the same.
+    // Without ps, assume the background. Commands from other terminals still work.
     return false;
   }
 }

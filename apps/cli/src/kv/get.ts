@@ -32,7 +32,7 @@ export async function getKey(context: CliContext, key: string, options: GetOptio
     throw new CliError({ code: "DT_CLI_IS_DIRECTORY", key });
   } else {
     await print(stdout, node.value);
-    // The bytes alone for a program, a line of its own for a person.
+    // A pipe gets the exact bytes. A terminal also gets a newline.
     if (stdout.isTTY === true) {
       await print(stdout, "\n");
     }

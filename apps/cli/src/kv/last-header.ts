@@ -1,8 +1,8 @@
 import type { KvHeader } from "@dt/kv";
 
-/** Remembers who has given the last answer, for JSON. Goes along with a call as its options. */
+/** Records the header of the last response, for JSON output. Pass it as a call's options. */
 export class LastHeader {
-  /** Null before the first answer. */
+  /** Null before the first response. */
   header: KvHeader | null = null;
 
   readonly onHeader = (header: KvHeader): void => {

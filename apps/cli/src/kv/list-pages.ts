@@ -1,8 +1,8 @@
 import type { KvPage, ListOptions } from "@dt/kv";
 
 /**
- * All pages of one list, of one revision: that of the first page, unless the history forgets it meanwhile. `read` reads one
- * page.
+ * Yields all pages of a list at the first page's revision, unless that revision is compacted in the
+ * meantime. `read` reads one page.
  */
 export async function* listPages<T extends { readonly key: string }>(
   read: (options: ListOptions) => Promise<KvPage<T>>,
@@ -24,7 +24,7 @@ export async function* listPages<T extends { readonly key: string }>(
   }
 }
 
-/** What only this module has asked for is left out where the cluster does not have it: a history that goes back so far. */
+/** Falls back to the caller's options if the cluster cannot serve the revision that `listPages` pinned. */
 async function readPage<T>(
   read: (options: ListOptions) => Promise<KvPage<T>>,
   next: ListOptions,

@@ -24,7 +24,7 @@ export async function listKeys(
   const { stdout } = context.terminal;
   const request: ListOptions = { recursive, ...(limit === undefined ? {} : { limit }) };
   let count = 0;
-  // Raw output is keys alone.
+  // Raw output has only the keys.
   if (options.keysOnly || output === "raw") {
     const keys = await withTreeToRead(
       context,

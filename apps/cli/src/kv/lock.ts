@@ -18,12 +18,12 @@ import { shortText } from "./node-text.ts";
 import { spawn } from "node:child_process";
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
-/** Milliseconds that a command may take to end when its lock is lost. */
+/** Time that a command gets to exit after its lock is lost. */
 const GRACE_MS = 5000;
 
 /**
- * Runs a command with this process's own input and output, and with more variables. Ends it when `lost` is aborted. Resolves
- * with its exit code, which is 128 and more for a signal. Rejects when it cannot be started.
+ * Runs a command with inherited stdio and additional environment variables, and terminates it when `lost` is
+ * aborted. Resolves with its exit code, or 128 plus the signal number. Rejects if it cannot be started.
  */
 async function runGuarded(
   [file = "", ...argv]: readonly string[],
@@ -33,12 +33,12 @@ async function runGuarded(
 ): Promise<number> {
   const env = { ...process.env, ...terminal.env, ...variables };
   const pass = (signal: NodeJS.Signals): void => {
-    // A terminal gives Ctrl-C to both.
+    // A terminal sends Ctrl-C to both processes.
     if (signal !== "SIGINT" || terminal.stdin.isTTY !== true) {
       child.kill(signal);
     }
   };
-  // First: a signal that ended this process right after the start would leave the command running without its lock.
+  // Before the spawn: a signal that killed this process just after it would leave the command running without the lock.
   SIGNALS.forEach((signal) => process.on(signal, pass));
   const child = spawn(file, argv, { stdio: "inherit", env });
   let timer: NodeJS.Timeout | undefined;
@@ -50,7 +50,7 @@ async function runGuarded(
   try {
     return await new Promise((resolve, reject) => {
       child.once("error", (cause: NodeJS.ErrnoException) => {
-        const reason = `it cannot be started: ${cause.code}`;
+        const reason = `cannot start the command: ${cause.code}`;
         reject(new CliError({ code: "DT_CLI_FILE", file, reason }, { cause }));
       });
       child.once("exit", (code, signal) => {
@@ -74,7 +74,7 @@ interface LockCommandOptions extends ConnectOptions {
   readonly value?: string;
 }
 
-/** Runs a command while nobody else has the lock, and ends with its exit code. */
+/** Runs a command while holding the lock, and exits with the command's exit code. */
 export async function runLocked(
   context: CliContext,
   name: string,
@@ -82,12 +82,12 @@ export async function runLocked(
   options: LockCommandOptions,
 ): Promise<void> {
   if (command.length === 0) {
-    throw usageError("name a command: dt kv lock NAME -- CMD");
+    throw usageError("a command is required: dt kv lock NAME -- CMD");
   }
   await withLastingTree(context, options, async (tree) => {
     const lock = await takeLock(tree, name, options);
     if (lock === null) {
-      context.terminal.stderr.write(`dt: somebody else has the lock ${name}\n`);
+      context.terminal.stderr.write(`dt: another client holds the lock ${name}\n`);
       context.exitCode = CliExit.compareFailed;
       return;
     }
@@ -115,7 +115,7 @@ interface ElectOptions extends LockCommandOptions {
   readonly output: OutputFormat;
 }
 
-/** With a command, runs it while this process leads. Without, prints who leads, until it is stopped. */
+/** Runs the command while this process is the leader. Without a command, prints each leader until it is stopped. */
 export async function elect(
   context: CliContext,
   name: string,

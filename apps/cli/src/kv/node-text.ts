@@ -3,21 +3,21 @@ import type { KvEntry, KvNode } from "@dt/kv";
 
 export const NODE_HEAD: readonly string[] = ["key", "value", "revision", "version", "updated"];
 
-/** A node as a row under `NODE_HEAD`. */
+/** Formats a node as a row for `NODE_HEAD`. */
 export function nodeRow({ key, node }: KvEntry): (string | number)[] {
   const { modRevision, version, updatedMs } = node;
   const value = node.kind === "value" ? shortText(node.value) : "";
   return [keyName(key, node.kind), value, modRevision, version, new Date(updatedMs).toISOString()];
 }
 
-/** A directory is shown with a slash. */
+/** Appends a slash to a directory. */
 export function keyName(key: string, kind: KvNode["kind"]): string {
   return printable(kind === "directory" ? `${key}/` : key);
 }
 
 const SHOWN_CHARACTERS = 60;
 
-/** One line for a person: long values are cut, and nothing of it reaches the terminal as a command. */
+/** Formats a value as one line: truncates long values and escapes control characters. */
 export function shortText(value: Buffer): string {
   if (!isUtf8(value)) {
     return `(${value.length} bytes)`;

@@ -1,7 +1,4 @@
-/**
- * A key as the store names it: without the leading slash that it ignores. One with two is left to the store, which
- * refuses it.
- */
+/** Removes the leading slash, which the store ignores. Leaves a double slash for the store to reject. */
 export function trimKey(key: string): string {
   return key.startsWith("/") && !key.startsWith("//") ? key.slice(1) : key;
 }

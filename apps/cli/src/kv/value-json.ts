@@ -1,6 +1,8 @@
 import { isUtf8 } from "node:buffer";
 
-/** What a key holds, as programs read it: null for nothing. `value` is null for a directory, undefined for nothing. */
+/**
+ * Converts a value for JSON output. `value` is null for a directory and undefined for a missing key, which yields null.
+ */
 export function valueJson(value: Buffer | null | undefined): object | null {
   if (value === undefined) {
     return null;

@@ -12,7 +12,7 @@ interface WatchCommandOptions extends ConnectOptions, Omit<WatchOptions, "signal
   readonly output: OutputFormat;
 }
 
-/** Prints changes until it is stopped, or has printed as many as were asked for. */
+/** Prints changes until it is stopped or reaches the limit. */
 export async function watchKey(
   context: CliContext,
   key: string,
@@ -54,7 +54,7 @@ export async function watchKey(
   );
 }
 
-/** A line for each event; as JSON one for each change, since its events belong together. */
+/** Formats one line for each event. JSON has one line for each change, because its events belong together. */
 function textOf({ events, kind, revision }: KvChange, output: OutputFormat): string | Buffer {
   if (output === "json") {
     return `${JSON.stringify({ kind, revision, events: events.map(eventJson) })}\n`;

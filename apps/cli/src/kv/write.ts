@@ -47,7 +47,7 @@ function expectationOf(options: CasOptions): CasExpectation {
   }
   const [only] = expectations;
   if (only === undefined || expectations.length > 1) {
-    throw usageError("give one of --expect-value, --expect-revision and --expect-absent");
+    throw usageError("pass exactly one of --expect-value, --expect-revision and --expect-absent");
   }
   return only;
 }
@@ -91,7 +91,7 @@ export async function putKey(
   await printWrite(context, options.output, key, revision, last.header);
 }
 
-/** Says that a write is done, by its revision. */
+/** Prints the revision of a completed write. */
 function printWrite(
   { terminal }: CliContext,
   output: OutputFormat,
@@ -109,7 +109,7 @@ function printWrite(
   }
 }
 
-/** Carries out the transaction in a file of JSON. */
+/** Runs the transaction in a JSON file. */
 export async function runTxn(
   context: CliContext,
   file: string,

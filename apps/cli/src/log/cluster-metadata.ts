@@ -18,7 +18,7 @@ import {
 import { scanSnapshot } from "../backup/scan.ts";
 import { OfflineReplica } from "./offline-replica.ts";
 
-/** What the config group of a stopped node says about the other groups. */
+/** The cluster metadata in a stopped node's config group. */
 export interface ClusterMetadata {
   readonly revision: number;
   readonly entries: ReadonlyMap<number, GroupEntry>;
@@ -27,8 +27,8 @@ export interface ClusterMetadata {
 }
 
 /**
- * Replays the config group, without its damaged entries. Null if the group has no cluster metadata, as when another program
- * keeps its own state machine there.
+ * Replays the config group without its corrupt entries. Returns null if the group has no cluster
+ * metadata, for example because an application uses its own state machine there.
  */
 export async function readMetadata(view: ReadOnlyView): Promise<ClusterMetadata | null> {
   if (!(await hasMetadata(view))) {
@@ -73,7 +73,7 @@ async function hasMetadata({ data, fileSystem }: ReadOnlyView): Promise<boolean>
   return false;
 }
 
-/** Whether a snapshot is of a tree with something in its directory. */
+/** Whether the snapshot is of a tree that has cluster metadata. */
 async function hasDirectory(content: AsyncGenerator<Buffer>): Promise<boolean> {
   let revision = 0;
   try {
@@ -81,7 +81,7 @@ async function hasDirectory(content: AsyncGenerator<Buffer>): Promise<boolean> {
       revision = (await surveyTree(chunks, level)).directory.revision;
     });
   } catch {
-    // It is of another state machine, or it is damaged and the node starts from another one.
+    // The snapshot belongs to another state machine, or it is corrupt and the node starts from another one.
     return false;
   } finally {
     await content.return(undefined);

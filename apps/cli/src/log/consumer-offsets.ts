@@ -22,7 +22,7 @@ interface Rewind extends RecoveredPartition {
   readonly offset: number;
 }
 
-/** What keeps consumer groups from skipping the messages that are produced after a recovery. */
+/** The changes that keep consumer groups from skipping messages produced after a recovery. */
 export interface OffsetPlan {
   readonly rewinds: readonly Rewind[];
   /** The log entries that make the rewinds, by the group id of the coordinator. */

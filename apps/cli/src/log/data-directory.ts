@@ -5,10 +5,7 @@ import { CliError } from "../cli-error.ts";
 
 const MARK = "identity";
 
-/**
- * The data directory that a user means: the one named, or `data` in it, which is how `dt dev` lays out the
- * directory of a node.
- */
+/** Resolves a data directory: the given one, or its `data` subdirectory, which is the layout of `dt dev`. */
 export function findDataDirectory(cwd: string, name: string): string {
   const candidates = [resolve(cwd, name), resolve(cwd, name, "data")];
   const found = candidates.find((directory) => existsSync(join(directory, MARK)));

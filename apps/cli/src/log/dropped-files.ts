@@ -43,7 +43,7 @@ export class DroppedFiles {
     await sync(this.#dataDirectory);
   }
 
-  /** A line for the operator; empty if nothing was saved. */
+  /** Returns a line for the operator, or an empty string if nothing was saved. */
   describe(): string {
     return this.#isUsed ? `the dropped files are saved in ${this.#path}\n` : "";
   }

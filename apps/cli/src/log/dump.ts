@@ -9,7 +9,7 @@ import { findDataDirectory } from "./data-directory.ts";
 import { payloadDecoder } from "./payload-decoder.ts";
 
 export interface DumpOptions {
-  /** Decodes normal entries as messages of this type of the file. */
+  /** Decode normal entries as `message` from this .proto file. */
   readonly proto?: string;
   readonly message?: string;
   readonly group: number;
@@ -28,7 +28,7 @@ const KIND_NAMES = new Map(
 );
 const KEY_LENGTH_BYTES = 2;
 
-/** Prints entries one by one, each on a line: a log may be larger than the memory. */
+/** Streams the entries, one on each line, because a log may not fit in memory. */
 export async function dumpLog(
   { terminal }: CliContext,
   name: string,
@@ -67,7 +67,7 @@ function describeRecord(record: InspectedRecord, decoded: object | null): string
   return `${index}  term ${term}  ${time}  ${what}  ${payload.length} bytes  ${text}\n`;
 }
 
-/** For each put its key and value; else the bytes as far as they are text. */
+/** Shows the key and value of each put. Shows other payloads as text where possible. */
 function describePayload({ type, bizType, payload }: InspectedRecord): string {
   const isPut = bizType === EntryKind.put || bizType === DIRECTORY_KINDS + EntryKind.put;
   if (type === EntryType.normal && isPut) {
@@ -82,7 +82,7 @@ function describePayload({ type, bizType, payload }: InspectedRecord): string {
   );
 }
 
-/** Null for bytes that are no batch: the group may not be a tree. */
+/** Returns null if the payload is not a batch, because the group may not be a tree. */
 function describeBatch(payload: Buffer): string | null {
   const walk = new BatchPutWalk(payload, 0, payload.length);
   if (walk.check() !== 0) {

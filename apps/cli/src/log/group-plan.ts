@@ -1,7 +1,7 @@
 import type { Configuration, ForcedMembers, Member } from "@dt/raft";
 import type { GroupEntry } from "@dt/server";
 
-/** What happens to a group. */
+/** What the recovery does with a group. */
 export type GroupAction =
   /** Its kept voters are a majority, or the operator excluded it. */
   | {
@@ -17,7 +17,7 @@ export type GroupAction =
       readonly before: Configuration;
       readonly lastIndex: number;
       readonly term: number;
-      /** The last entry before the damage is dropped; null for an intact log. */
+      /** The last index before corrupt entries are dropped. Null for an intact log. */
       readonly foundIndex: number | null;
     }
   /** Only other survivors have a usable replica. `hasMajority` is an estimate: only their logs name the actual voters. */
@@ -36,6 +36,6 @@ export interface GroupPlan {
   readonly nextEntry: GroupEntry | null;
   /** The initial members in the record of the local replica; null without a usable replica. */
   readonly began: readonly Member[] | null;
-  /** Why the local replica is of no use; null if it is usable, or if there is none. */
+  /** Why the local replica is unusable. Null if it is usable or does not exist. */
   readonly problem: string | null;
 }

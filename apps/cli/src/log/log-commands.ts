@@ -16,13 +16,13 @@ export function registerLogCommands(program: Command, context: CliContext): void
   const log = program
     .command("log")
     .description(
-      "look into data directories, also those of running nodes; only repair, adopt and recover change something, and only with --yes or --confirm",
+      "inspect and repair raft logs; only repair, adopt and recover write, and only with --yes or --confirm; the others also work on a running node",
     );
 
   log
     .command("verify")
     .description(
-      "check every entry, and that copies of several nodes are equal; exits with 1 if not",
+      "check every entry, and compare the logs of several nodes; exits with 1 on a problem",
     )
     .argument("<dir...>", "data directories, such as .dt-data/node-*")
     .addOption(outputOption())
@@ -30,40 +30,40 @@ export function registerLogCommands(program: Command, context: CliContext): void
 
   log
     .command("dump")
-    .description("print the entries of one node")
+    .description("print the log entries of one node")
     .argument("<dir>", "data directory")
-    .option("--group <id>", "raft group", positiveInteger, CONFIG_GROUP_ID)
+    .option("--group <id>", "group id", positiveInteger, CONFIG_GROUP_ID)
     .option("--from <index>", "first entry to print", positiveInteger, 1)
     .option("--to <index>", "last entry to print", positiveInteger)
-    .option("--proto <file>", "decode the payloads of normal entries: the .proto file")
-    .option("--message <type>", "with --proto: the type of the payloads")
+    .option("--proto <file>", "decode the payloads of normal entries with this .proto file")
+    .option("--message <type>", "message type of the payloads, for --proto")
     .addOption(outputOption())
     .action((directory, options) => dumpLog(context, directory, options));
 
   log
     .command("repair")
     .description(
-      "bring a data directory that nobody uses in order: torn ends, leftovers, the journal; without --yes only say what would be done",
+      "repair a stopped node's logs: torn writes, leftover files and the journal; without --yes, only print the plan",
     )
     .argument("<dir>", "data directory")
-    .option("--dry-run", "change nothing, which is the default", false)
-    .option("--yes", "do it", false)
+    .option("--dry-run", "change nothing (the default)", false)
+    .option("--yes", "apply the repair", false)
     .option(
       "--keep-whole",
-      "give up damaged entries that no other member has, with all behind them; only says which without --confirm",
+      "drop corrupt entries that no other member has, and all later entries; without --confirm, only list them",
       false,
     )
-    .option("--confirm <sentence>", "with --keep-whole: the sentence that is asked for without")
+    .option("--confirm <sentence>", "confirm --keep-whole with the sentence that it prints")
     .addOption(outputOption())
     .action((directory, options) => repairDirectory(context, directory, options));
 
   log
     .command("adopt")
     .description(
-      "take over a copy of a node's data directory, such as one from a backup, whose original is gone for good; without --yes only say whether it is one",
+      "let a node start from a copy of its data directory, once the original is permanently lost; without --yes, only check whether it is a copy",
     )
     .argument("<dir>", "data directory")
-    .option("--yes", "do it", false)
+    .option("--yes", "adopt the copy", false)
     .action((directory, options) => adoptDirectory(context, directory, options));
 
   log
@@ -71,16 +71,16 @@ export function registerLogCommands(program: Command, context: CliContext): void
     .description(
       "continue every group on the survivors after the permanent loss of a majority; without --confirm, only print the plan",
     )
-    .argument("<dir>", "data directory of a survivor, of a node that is stopped")
+    .argument("<dir>", "data directory of a stopped survivor")
     .option(
       "--group <id>",
-      "recover only this group, and leave the cluster metadata as it is; repeatable",
+      "recover only this group, and leave the cluster metadata unchanged; repeatable",
       collectGroups,
     )
-    .option("--except <id>", "leave this group's log as it is; repeatable", collectGroups)
+    .option("--except <id>", "leave this group's log unchanged; repeatable", collectGroups)
     .requiredOption(
       "--keep <id=host:port>",
-      "a voter that is left, this node among them; repeat it",
+      "a surviving voter, including this node; repeatable",
       collectMembers,
       [],
     )
@@ -90,7 +90,7 @@ export function registerLogCommands(program: Command, context: CliContext): void
       collectMembers,
       [],
     )
-    .option("--confirm <sentence>", "do it: the sentence that is asked for without")
+    .option("--confirm <sentence>", "apply the plan; pass the sentence that the plan prints")
     .action((directory, options) => recoverNode(context, directory, options));
 }
 
@@ -98,7 +98,7 @@ function collectGroups(text: string, before: readonly number[] = []): readonly n
   return [...before, positiveInteger(text)];
 }
 
-/** Makes a copy of a node's data directory the node's own. Ends with 1 when it is one and nothing was done. */
+/** Adopts a copied data directory. Exits with 1 if it is a copy and `--yes` is missing. */
 async function adoptDirectory(
   context: CliContext,
   name: string,
@@ -107,15 +107,15 @@ async function adoptDirectory(
   const { cwd, stdout } = context.terminal;
   const directory = findDataDirectory(cwd, name);
   if (!(await isCopy(directory))) {
-    await print(stdout, "no copy: there is nothing to do\n");
+    await print(stdout, "not a copy: nothing to do\n");
   } else if (yes) {
     await adoptCopy(directory);
-    await print(stdout, "adopted: a node may start with it\n");
+    await print(stdout, "adopted: a node can now start from this directory\n");
   } else {
     context.exitCode = CliExit.failed;
     await print(
       stdout,
-      "a copy, which has forgotten what its node promised since; when the original is gone for good, take it over with --yes\n",
+      "this is a copy, and lacks the votes and entries that its node has acknowledged since; if the original is permanently lost, adopt it with --yes\n",
     );
   }
 }

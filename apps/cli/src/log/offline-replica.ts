@@ -19,15 +19,15 @@ const READ_BYTES = 4 << 20;
 /** The log and the snapshots of one group on a stopped node, and what remains of them without help from a peer. */
 export class OfflineReplica {
   readonly log: FileLog;
-  /** As the log was found. */
+  /** The state in which the log was found. */
   readonly state: LogState;
-  /** Entries are damaged, or may be missing at the end. */
+  /** Entries are corrupt, or may be missing at the end. */
   readonly isDamaged: boolean;
   readonly #groupId: number;
   readonly #snapshots: FileSnapshotStore;
   /** The snapshot that the state machine starts from. */
   #base: SnapshotMeta | null = null;
-  /** The log has to begin anew after `#base`. */
+  /** The log must be reset to start after `#base`. */
   #needsReset = false;
   #lastKeptIndex = 0;
 
@@ -147,7 +147,7 @@ export class OfflineReplica {
     }
   }
 
-  /** Damage that the snapshot covers costs none of the entries after the snapshot. */
+  /** Corruption that the snapshot covers does not affect the entries after the snapshot. */
   async #findEnd(): Promise<void> {
     const base = this.#base;
     const { index = 0 } = base ?? {};
@@ -159,7 +159,7 @@ export class OfflineReplica {
     this.#lastKeptIndex = !this.#needsReset || next?.prevChain === base?.chain ? end : index;
   }
 
-  /** The end of the undamaged entries that follow `index`. */
+  /** Returns the last index of the intact entries that follow `index`. */
   #lastIntactAfter(index: number): number {
     const range = this.state.damaged?.find(({ lastIndex }) => lastIndex > index);
     return range === undefined ? this.state.lastIndex : range.firstIndex - 1;

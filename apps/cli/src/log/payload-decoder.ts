@@ -11,16 +11,16 @@ const RAFT_PROTO = join(
 );
 const CONFIG_TYPE = "dt.raft.ConfigPayload";
 
-/** What a payload says, as a plain object; null where it is no message that is known, or a damaged one. */
+/** Decodes a payload to a plain object. Returns null for an unknown or corrupt message. */
 export type PayloadDecoder = (record: InspectedRecord) => object | null;
 
-/** Decodes entries of configurations and levels, and normal ones as `message` of the file `proto` where that is given. */
+/** Decodes configuration and feature level entries. With `proto`, also decodes normal entries as `message`. */
 export async function payloadDecoder(
   cwd: string,
   { proto, message }: { readonly proto?: string; readonly message?: string },
 ): Promise<PayloadDecoder> {
   if ((proto === undefined) !== (message === undefined)) {
-    throw usageError("--proto and --message go together");
+    throw usageError("--proto and --message must be used together");
   }
   const config = await typeIn(RAFT_PROTO, CONFIG_TYPE);
   const normal =
@@ -49,7 +49,7 @@ function decode(type: protobuf.Type, payload: Buffer): object | null {
   try {
     return type.toObject(type.decode(payload), { longs: Number, bytes: String, enums: String });
   } catch {
-    // The payload is printed as it is.
+    // The caller prints the raw payload.
     return null;
   }
 }

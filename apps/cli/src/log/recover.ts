@@ -17,7 +17,7 @@ import type { GroupPlan } from "./group-plan.ts";
 import { OfflineReplica } from "./offline-replica.ts";
 
 export interface RecoverOptions extends RecoveryRequest {
-  /** The sentence that the plan asks for, word by word. */
+  /** The exact sentence that the plan prints. */
   readonly confirm?: string;
 }
 
@@ -46,7 +46,7 @@ export async function recoverNode(
   await print(stdout, describePlan(plan));
   if (!isConfirmed) {
     const sentence = sentenceOf(plan.gone, emptiedGroups(plan));
-    await print(stdout, `nothing was changed; do it with --confirm "${sentence}"\n`);
+    await print(stdout, `nothing was changed; to apply the plan, pass --confirm "${sentence}"\n`);
     context.exitCode = CliExit.failed;
     return;
   }
@@ -71,12 +71,12 @@ export async function recoverNode(
     const sentence = sentenceOf(numbersIn(nodesPart), unconfirmed);
     await print(
       stdout,
-      `no survivor has a usable replica of group ${unconfirmed.join(", ")}, which stays unavailable. To start it empty, repeat the command with --confirm "${sentence}"\n`,
+      `no survivor has a usable replica of group ${unconfirmed.join(", ")}, which stays unavailable. To start it empty, rerun the command with --confirm "${sentence}"\n`,
     );
   }
   const failed = plan.groups.filter(({ action }) => action.kind === "fail");
   if (failed.length === 0) {
-    await print(stdout, "done: start this node first, then the others that are left\n");
+    await print(stdout, "done: start this node first, then the other survivors\n");
   } else {
     const ids = failed.map(({ groupId }) => groupId).join(", ");
     await print(stdout, `incomplete: every group except ${ids} was recovered\n`);
@@ -84,7 +84,7 @@ export async function recoverNode(
   }
 }
 
-/** The sentence may also name nodes that an earlier run has given up, so that the same command can be repeated. */
+/** The sentence may also name nodes that an earlier run removed, so that the same command can be rerun. */
 function confirmsNodes({ gone, removed }: RecoveryPlan, text: string): boolean {
   const named = numbersIn(text);
   return (

@@ -22,7 +22,7 @@ import { OfflineReplica } from "./offline-replica.ts";
 import { usageError } from "../cli-error.ts";
 
 export interface RecoveryRequest {
-  /** Only these groups; the cluster metadata stays as it is. Default: all groups. */
+  /** Recover only these groups, and leave the cluster metadata unchanged. Default: all groups. */
   readonly group?: readonly number[];
   readonly except?: readonly number[];
   readonly keep: readonly Member[];
@@ -96,7 +96,7 @@ class Planner {
   async plan(): Promise<RecoveryPlan> {
     const { group: named, except = [] } = this.#request;
     if (except.includes(CONFIG_GROUP_ID) || (named !== undefined && except.length > 0)) {
-      const message = `--except excludes --group, and cannot name group ${CONFIG_GROUP_ID}`;
+      const message = `--except cannot be used with --group, and cannot name group ${CONFIG_GROUP_ID}`;
       throw usageError(message);
     }
     const groups: GroupPlan[] = [];
@@ -129,7 +129,7 @@ class Planner {
   async #planForced(groupId: number): Promise<GroupPlan> {
     const { data } = this.#view;
     if (!this.#stored.has(groupId)) {
-      throw usageError(`${data.path} holds nothing of group ${groupId}`);
+      throw usageError(`${data.path} has no data for group ${groupId}`);
     }
     const entry = this.#entryOf(groupId);
     const { force } = await this.#examine(groupId, entry);
@@ -159,7 +159,7 @@ class Planner {
       ? { kind: "leave", reason: "excluded" }
       : this.#actionFor(local, voters, entry, problem);
     if (action.kind === "elsewhere" && local !== null) {
-      problem = "its log is damaged";
+      problem = "its log is corrupt";
     }
     const kept = (action.kind === "force" ? voters : members).filter((id) => this.#isKept(id));
     const nextEntry = this.#nextEntry(groupId, entry, action, kept);
@@ -194,7 +194,7 @@ class Planner {
     }
     const { force, mayLackEnd } = local;
     const isDamaged = force.foundIndex !== null;
-    // Any peer can supply damaged entries, but every voter has to answer for a lost end.
+    // Any peer can supply corrupt entries, but a lost log end needs a response from every voter.
     const isRepairable = others.length > 0 && (!mayLackEnd || areAllKept);
     if (this.#hasQuorum(force.before) && (!isDamaged || isRepairable)) {
       const isOnlyVoter = force.before.voters.length === 1 && voters.length === 1;
@@ -240,7 +240,7 @@ class Planner {
   async #examine(groupId: number, entry: GroupEntry | null): Promise<LocalReplica> {
     const { keep } = this.#request;
     const nodeId = this.#nodeId;
-    // The local record says which incarnation the data is of.
+    // The local record has the incarnation of the data.
     const { incarnation } = this.#records.get(groupId)?.entry ?? entry ?? {};
     await restoreStatus(this.#view, groupId, incarnation);
     return OfflineReplica.use(this.#view.data, groupId, entry, (replica) => {
@@ -262,7 +262,7 @@ class Planner {
     });
   }
 
-  /** They count only for a log without a configuration entry, and only their ids do. */
+  /** The initial members matter only for a log without a configuration entry, and only their ids are used. */
   #initialMembers(groupId: number, entry: GroupEntry | null): readonly Member[] {
     const record = this.#records.get(groupId);
     if (entry === null) {
@@ -287,7 +287,7 @@ class Planner {
   }
 }
 
-/** Why a replica cannot be used. Rethrows an error that says nothing about its data. */
+/** Returns why a replica is unusable. Rethrows an error that is unrelated to its data. */
 function problemOf(error: unknown): string {
   const isUnreadable =
     error instanceof LogError
@@ -297,7 +297,7 @@ function problemOf(error: unknown): string {
     return (error as Error).message;
   }
   if (error instanceof RaftError && error.code === "DT_RAFT_MEMBERS_INVALID") {
-    return "this node does not vote in it";
+    return "this node is not a voter of the group";
   }
   throw error;
 }

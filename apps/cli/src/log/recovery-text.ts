@@ -4,7 +4,10 @@ import type { RecoveredPartition } from "./consumer-offsets.ts";
 import type { GroupPlan } from "./group-plan.ts";
 import type { RecoveryPlan } from "./recovery-plan.ts";
 
-/** Names the nodes that must stay away and the groups that lose all data, so that nobody confirms it by habit. */
+/**
+ * Builds the confirmation sentence. It names the abandoned nodes and the emptied groups, so that it
+ * cannot be typed from habit.
+ */
 export function sentenceOf(gone: readonly number[], emptied: readonly number[]): string {
   const start = gone.length === 0 ? "nobody is given up" : `${nodes(gone)} will never start again`;
   const groups = emptied.map((id) => `group ${id}`).join(", ");
@@ -31,8 +34,8 @@ export function describePlan({ groups, gone, offsets, otherSurvivors }: Recovery
     table +
     lines([
       gone.length === 0
-        ? "nobody is given up"
-        : `given up permanently: ${nodes(gone)}. Data that only they had is lost, ACKNOWLEDGED WRITES INCLUDED`,
+        ? "no node is abandoned"
+        : `permanently abandoned: ${nodes(gone)}. Data that only they had is lost, ACKNOWLEDGED WRITES INCLUDED`,
       "every entry of a recovered log counts as committed: recover a group on the survivor with the newest log, and on no other",
       shared.length > 0 &&
         `other survivors have replicas of group ${shared.join(", ")}: compare the plan there. If its log is newer, use --except here and --group there`,
@@ -50,7 +53,7 @@ export function describePlan({ groups, gone, offsets, otherSurvivors }: Recovery
   );
 }
 
-/** What is left to do after the recovery. */
+/** Describes the operator's next steps after the recovery. */
 export function describeNextSteps(plan: RecoveryPlan, isPartial: boolean): string {
   const { groups, metadata } = plan;
   const entries = new Map(metadata?.entries);
@@ -91,7 +94,7 @@ export function describeNextSteps(plan: RecoveryPlan, isPartial: boolean): strin
   ]);
 }
 
-/** What the operator has to do so that no consumer skips a new message. */
+/** Returns the steps that keep consumers from skipping new messages. */
 function consumerSteps({ groups, offsets }: RecoveryPlan): (string | false)[] {
   const isShortened = ({ entry, action }: GroupPlan): boolean =>
     entry?.kind === PARTITION_KIND && action.kind !== "leave";

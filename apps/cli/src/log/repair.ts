@@ -20,19 +20,19 @@ interface RepairOptions {
   readonly dryRun: boolean;
   readonly yes: boolean;
   readonly keepWhole: boolean;
-  /** The sentence that `keepWhole` asks for, word by word. */
+  /** The exact sentence that `keepWhole` prints. */
   readonly confirm?: string;
   readonly output: "table" | "json";
 }
 
-/** Ends with 1 when something is wrong that was not, or cannot be, put in order here. */
+/** Exits with 1 if a problem remains, because it was not or cannot be repaired here. */
 export async function repairDirectory(
   context: CliContext,
   name: string,
   options: RepairOptions,
 ): Promise<void> {
   if (options.dryRun && (options.yes || options.confirm !== undefined)) {
-    throw usageError("--dry-run excludes --yes and --confirm");
+    throw usageError("--dry-run cannot be used with --yes or --confirm");
   }
   const { cwd, stdout, stderr } = context.terminal;
   const directory = findDataDirectory(cwd, name);
@@ -59,14 +59,14 @@ export async function repairDirectory(
   } else {
     await print(stdout, describe(report.groups, report.hasJournal, options.yes));
     if (isUntouched) {
-      await print(stdout, "nothing was changed; do it with --yes\n");
+      await print(stdout, "nothing was changed; pass --yes to repair\n");
     }
     if (isCut) {
       await print(stdout, `${dropped.describe()}done: ${loss}\n`);
     } else if (loss !== "") {
       await print(
         stdout,
-        `no entry was dropped; only where no other member has them, ACKNOWLEDGED WRITES INCLUDED, do it with --confirm "${loss}"\n`,
+        `no entry was dropped. Only if no other member has these entries, drop them, ACKNOWLEDGED WRITES INCLUDED, with --confirm "${loss}"\n`,
       );
     }
   }
@@ -91,7 +91,7 @@ function describe(groups: readonly LogRepair[], hasJournal: boolean, isDone: boo
   );
   const journal = isDone
     ? "the journal was copied to the segments"
-    : "the journal holds flushes that belong into the segments";
+    : "the journal has writes that are not in the segments yet";
   return hasJournal ? `${table}${journal}\n` : table;
 }
 
@@ -105,15 +105,18 @@ function stateOf(group: LogRepair, isDone: boolean): string {
   if (damaged.length > 0) {
     const ranges = damaged.map(({ firstIndex, lastIndex }) =>
       lastIndex === Number.MAX_SAFE_INTEGER
-        ? `${firstIndex} and any behind it`
+        ? `${firstIndex} and later`
         : `${firstIndex}-${lastIndex}`,
     );
-    return `entries ${ranges.join(", ")} are damaged: the node gets them from others when it starts; where no other member has them, see --keep-whole`;
+    return `entries ${ranges.join(", ")} are corrupt: the node fetches them from its peers at startup; if no other member has them, see --keep-whole`;
   }
-  return needsWork(group) ? (isDone ? "repaired" : "to be repaired") : "good";
+  return needsWork(group) ? (isDone ? "repaired" : "needs repair") : "good";
 }
 
-/** What is given up when the damaged entries of these groups are dropped; names them, so that it is not confirmed by habit. */
+/**
+ * Builds the confirmation sentence for dropping corrupt entries. It names the loss, so that it
+ * cannot be typed from habit.
+ */
 function lossOf(groups: readonly LogRepair[]): string {
   return groups
     .filter(({ damaged }) => damaged.length > 0)
@@ -124,7 +127,7 @@ function lossOf(groups: readonly LogRepair[]): string {
     .join(", ");
 }
 
-/** Drops the damaged entries of each group, and the entries that depend on them: no other member has them. */
+/** Drops each group's corrupt entries and the entries that depend on them, for when no other member has them. */
 async function keepWhole(
   path: string,
   groups: readonly LogRepair[],

@@ -2,7 +2,7 @@ import { nodeFileSystem, type OnSegment } from "@dt/raft-log-file";
 import { type Progress, startProgress } from "../progress.ts";
 import type { Terminal } from "../terminal.ts";
 
-/** Does a piece of work on segments with a bar that shows how many of them are done. */
+/** Runs `work` with a progress bar that counts segments. */
 export async function withSegmentBar<T>(
   stream: Terminal["stderr"],
   name: string,

@@ -31,7 +31,7 @@ export async function verifyDirectories(
   }
 }
 
-/** Ends that differ in what was never committed are how a cluster looks after a crash. */
+/** After a crash, it is normal for logs to differ in their uncommitted tails. */
 function isSound({ copies, difference }: LogVerification): boolean {
   return (
     copies.every(({ damage }) => damage === null) &&
@@ -54,16 +54,17 @@ function describeGroup(group: LogVerification, wanted: number, cwd: string): str
   );
   const notes: string[] = [];
   if (copies.length < wanted) {
-    notes.push(`${wanted - copies.length} of the directories have no copy of group ${groupId}`);
+    notes.push(`${wanted - copies.length} of the directories have no replica of group ${groupId}`);
   }
   if (copies.length > 1) {
     notes.push(`equal up to index ${equalTo}`);
   }
   if (difference !== null) {
     const { index, kind, isCommitted } = difference;
-    const what = kind === "content" ? "have different bytes in one term" : "are of different terms";
+    const what =
+      kind === "content" ? "have the same term but different content" : "have different terms";
     notes.push(
-      `entries ${index} ${what}, ${isCommitted ? "and the index is committed" : "not known to be committed"}`,
+      `the entries at index ${index} ${what}, ${isCommitted ? "and the index is committed" : "and are not known to be committed"}`,
     );
   }
   return `${table}${notes.map((note) => `${note}\n`).join("")}`;

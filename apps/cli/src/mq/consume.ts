@@ -24,7 +24,7 @@ export interface TailOptions extends ConnectOptions {
   readonly output: "raw" | "json";
 }
 
-/** Date.parse takes more than that for a time, such as latest-10 for a day in 2001. */
+/** Date.parse is too lenient: it reads latest-10 as a day in 2001. */
 const ISO_TIME =
   /^(\d{4}-\d\d(?:-\d\d)?)(?:[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:?\d\d)?)?$/u;
 
@@ -37,11 +37,11 @@ export function parseFrom(text: string): From {
   }
   const [, day = ""] = ISO_TIME.exec(text) ?? [];
   const dayMs = Date.parse(day);
-  // 31 February would be a day in March.
+  // Date.parse would turn 31 February into a day in March.
   const isDay = dayMs >= 0 && new Date(dayMs).toISOString().startsWith(day);
   const timestampMs = isDay ? Date.parse(text) : -1;
   if (Number.isNaN(timestampMs) || timestampMs < 0) {
-    throw new InvalidArgumentError("Neither earliest, latest, an offset nor a time.");
+    throw new InvalidArgumentError("Expected earliest, latest, an offset or a time.");
   }
   return { timestampMs };
 }
@@ -65,7 +65,7 @@ export function consume(
       const onError = follow ? reportRetries(context.terminal.stderr) : failOnOutage;
       using consumer = mq.consumer(topic, { from, onError, ...partitions });
       await consumer.open();
-      // Messages that come meanwhile are for the next call.
+      // Stop at the current end, and ignore messages that arrive later.
       const ends = follow ? [] : (await mq.describe(topic)).map(({ nextOffset }) => nextOffset);
       await printMessages(context, consumer, ends, count, output);
     },
@@ -93,7 +93,7 @@ export function tail(context: CliContext, topic: string, options: TailOptions): 
   );
 }
 
-/** Up to the offsets `ends`, by partition, or for ever. */
+/** Prints up to each partition's offset in `ends`, or indefinitely if `ends` is empty. */
 async function printMessages(
   { terminal }: CliContext,
   consumer: Consumer,
@@ -121,7 +121,7 @@ async function printMessages(
   }
 }
 
-/** Prints messages as a member of a consumer group, which remembers them, until it is stopped. */
+/** Prints messages as a member of a consumer group, which commits the offsets, until it is stopped. */
 async function consumeAsMember(
   { stdout, stderr }: Terminal,
   mq: MqClient,
@@ -131,7 +131,7 @@ async function consumeAsMember(
 ): Promise<void> {
   if (partition !== undefined || (typeof from !== "string" && "offset" in from)) {
     const message =
-      "a consumer group shares the partitions out, and begins at no offset; dt mq seek moves it";
+      "--group cannot be used with --partition or with an offset in --from; use dt mq seek to move a consumer group";
     throw usageError(message);
   }
   const member = mq.group(group, topic, { from, onError: reportRetries(stderr) });

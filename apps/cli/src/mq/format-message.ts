@@ -12,12 +12,12 @@ interface MessageJson {
   headersBase64?: Record<string, string>;
 }
 
-/** A line. */
+/** Formats a message as one line. */
 export function formatMessage(message: ReceivedMessage, output: "raw" | "json"): Buffer[] {
   return output === "json" ? toJson(message) : [message.value ?? Buffer.alloc(0), NEWLINE];
 }
 
-/** Bytes that are no text are given as base64, in fields of their own. */
+/** Bytes that are not UTF-8 go into separate base64 fields. */
 function toJson(message: ReceivedMessage): Buffer[] {
   const json: MessageJson = message.toJSON();
   const { key, value, headers } = message;

@@ -18,32 +18,30 @@ interface SeekOptions extends GroupCommandOptions {
 
 /** Adds `group` and `seek`. */
 export function registerConsumerGroupCommands(mq: Command, context: CliContext): void {
-  const group = mq
-    .command("group")
-    .description("consumer groups, and what they have still to read");
+  const group = mq.command("group").description("inspect and delete consumer groups");
   const command = (parent: Command, name: string): Command =>
     withConnectOptions(parent.command(name)).addOption(outputOption());
   command(group, "list")
-    .description("all consumer groups")
+    .description("list consumer groups")
     .action((options: GroupCommandOptions) => listGroups(context, options));
   command(group, "describe")
-    .argument("<group>", "its name")
-    .description("where a consumer group stands, partition by partition, and who reads")
+    .argument("<group>", "consumer group name")
+    .description("show a consumer group's offset, lag and member for each partition")
     .action((name: string, options: GroupCommandOptions) => describeGroup(context, name, options));
   command(group, "delete")
-    .argument("<group>", "its name; it must have no members now")
-    .description("have the cluster forget where a consumer group stands")
+    .argument("<group>", "consumer group name; the group must have no members")
+    .description("delete a consumer group and its committed offsets")
     .action((name: string, options: GroupCommandOptions) => deleteGroup(context, name, options));
   command(mq, "seek")
-    .argument("<group>", "the consumer group; it must have no members now")
-    .argument("<topic>", "in which topic")
+    .argument("<group>", "consumer group name; the group must have no members")
+    .argument("<topic>", "topic name")
     .requiredOption(
       "--to <place>",
       "earliest, latest, an offset, or a time such as 2030-01-31T12:00Z",
       parseFrom,
     )
     .option("--partition <n>", "only this partition", wholeNumber)
-    .description("have a consumer group go on at another place")
+    .description("set the committed offsets of a consumer group")
     .action((name: string, topic: string, options: SeekOptions) =>
       seek(context, name, topic, options),
     );
@@ -128,7 +126,7 @@ async function seek(
   );
 }
 
-/** Of the partitions that it has read. */
+/** Sums the lag of the partitions that the group has read. */
 function lagOf(partitions: GroupOverview["partitions"]): number {
   return partitions.reduce((sum, { lag }) => sum + (lag ?? 0), 0);
 }

@@ -11,29 +11,31 @@ import { outputOption } from "../output.ts";
 import { positiveInteger, wholeNumber } from "../arguments.ts";
 
 export function registerMqCommands(program: Command, context: CliContext): void {
-  const mq = program.command("mq").description("send and read messages, and manage their topics");
+  const mq = program
+    .command("mq")
+    .description("use the message queue: topics, consumer groups and work queues");
   registerTopicCommands(mq, context);
   registerConsumerGroupCommands(mq, context);
   registerQueueCommands(mq, context);
   withConnectOptions(mq.command("produce"))
-    .description("send messages: the arguments, or what a file or the standard input holds")
-    .argument("<topic>", "where to")
-    .argument("[values...]", "a message each; without any, the standard input is read")
-    .option("--file <file>", "read this file instead")
+    .description("send messages from the arguments, a file or stdin")
+    .argument("<topic>", "topic name")
+    .argument("[values...]", "one message each; default: read stdin")
+    .option("--file <file>", "read the messages from this file")
     .addOption(
       new Option(
         "--format <format>",
-        "what the input is: a message a line, as text or as JSON, or all one message",
+        "input format: one message on each line, as text or JSON, or the whole input as one message",
       )
         .choices([...INPUT_FORMATS])
         .default("lines"),
     )
-    .option("--key <text>", "the key of every message")
-    .option("--header <name=value>", "a header of every message; may be repeated", collectHeader)
+    .option("--key <text>", "key for every message")
+    .option("--header <name=value>", "header for every message; repeatable", collectHeader)
     .option("--partition <n>", "send to this partition", wholeNumber)
-    .option("--delay <time>", "no worker of a queue gets it before, such as 10m", parsePause)
-    .option("--tag <text>", "for queues that take some tags alone")
-    .option("--id <text>", "queues take a message with the same id once within an hour")
+    .option("--delay <time>", "delay delivery to work queues by this long, such as 10m", parsePause)
+    .option("--tag <text>", "tag that work queues can filter on")
+    .option("--id <text>", "deduplication id; work queues accept each id once within an hour")
     .option("--compression <name>", "none, gzip or zstd", "none")
     .addOption(outputOption(["table", "json"], "table"))
     .action((topic: string, values: string[], options: ProduceOptions) =>
@@ -41,7 +43,7 @@ export function registerMqCommands(program: Command, context: CliContext): void 
     );
   withConnectOptions(mq.command("consume"))
     .description("print the messages of a topic")
-    .argument("<topic>", "which one")
+    .argument("<topic>", "topic name")
     .option(
       "--from <place>",
       "earliest, latest, an offset, or a time such as 2030-01-31T12:00Z",
@@ -49,18 +51,23 @@ export function registerMqCommands(program: Command, context: CliContext): void 
       "earliest",
     )
     .option("--partition <n>", "only this partition", wholeNumber)
-    .option("--count <n>", "end after so many messages", positiveInteger)
+    .option("--count <n>", "exit after n messages", positiveInteger)
     .option(
       "--group <name>",
-      "read as a member of this consumer group, which remembers where it is, until you stop it",
+      "consume as a member of this consumer group and commit offsets, until Ctrl-C",
     )
-    .option("-f, --follow", "wait for further messages at the end", false)
+    .option("-f, --follow", "keep waiting for new messages", false)
     .addOption(outputOption(["raw", "json"], "raw"))
     .action((topic: string, options: ConsumeOptions) => consume(context, topic, options));
   withConnectOptions(mq.command("tail"))
-    .description("print the last messages of a topic, and those to come")
-    .argument("<topic>", "which one")
-    .option("-n, --lines <n>", "how many of each partition come first", wholeNumber, 10)
+    .description("print the last messages of a topic and follow new ones")
+    .argument("<topic>", "topic name")
+    .option(
+      "-n, --lines <n>",
+      "number of existing messages to print from each partition",
+      wholeNumber,
+      10,
+    )
     .addOption(outputOption(["raw", "json"], "raw"))
     .action((topic: string, options: TailOptions) => tail(context, topic, options));
 }

@@ -27,10 +27,10 @@ export interface ProduceOptions extends ConnectOptions {
   readonly output: "table" | "json";
 }
 
-/** Messages that are sent with one promise, and such promises at a time. */
+/** Messages in one `sendBatch` call, and the number of such calls in flight. */
 const CHUNK = 1000;
 const CHUNKS = 4;
-/** A slow input is sent as it comes. */
+/** Sends a partial chunk after this time, so that slow input is not held back. */
 const LINGER_MS = 20;
 const NEWLINE = 0x0a;
 
@@ -40,7 +40,7 @@ export function collectHeader(
 ): Readonly<Record<string, string>> {
   const at = text.indexOf("=");
   if (at < 1) {
-    throw new InvalidArgumentError("Not name=value.");
+    throw new InvalidArgumentError("Expected name=value.");
   }
   return { ...before, [text.slice(0, at)]: text.slice(at + 1) };
 }
@@ -52,7 +52,7 @@ export async function produce(
   options: ProduceOptions,
 ): Promise<void> {
   if (values.length > 0 && options.file !== undefined) {
-    throw usageError("give the messages either as arguments or with --file");
+    throw usageError("pass the messages either as arguments or with --file");
   }
   const { key, header, partition, compression, timeout: timeoutMs } = options;
   const given = {
@@ -102,8 +102,8 @@ function describe(runs: readonly StoredRun[], count: number): string {
 }
 
 /**
- * Some chunks at a time, so that a long input takes little memory. A failure ends it when everything that was sent has its
- * outcome: with DT_CLI_PRODUCE_BROKEN_OFF when something is stored, otherwise as it is.
+ * Keeps only a few chunks in flight, to bound memory. After a failure, waits for the chunks in flight, then
+ * rejects with DT_CLI_PRODUCE_BROKEN_OFF if anything was stored, otherwise with the original error.
  */
 export async function sendAll(
   producer: Producer,
@@ -133,7 +133,7 @@ export async function sendAll(
     clearTimeout(lingering ?? undefined);
     lingering = null;
     const sent = producer.sendBatch(topic, chunk);
-    // Looked at in turn.
+    // `settleOne` handles the error.
     sent.catch(() => {});
     sending.push(sent);
     chunk = [];
@@ -156,7 +156,7 @@ export async function sendAll(
       send();
     }
   } catch (error) {
-    // With a part of the input on its way, all lines before the bad one go: their number says where to go on.
+    // If part of the input was already sent, send all lines before the bad one, so that the count says where to resume.
     if (failures.length === 0 && sending.length + runs.length > 0) {
       send();
     }
@@ -168,14 +168,14 @@ export async function sendAll(
   }
   const stored = runs.reduce((sum, { count }) => sum + count, 0);
   if (failures.length > 0) {
-    // That messages may be there all the same is not to be missed: to repeat the command would double them.
+    // Report an unknown outcome first, because rerunning the command could duplicate messages.
     const unknown = failures.find((error) => isCallError(error) && error.mayHaveExecuted);
     const cause = unknown ?? failures[0];
     if (stored === 0) {
       throw cause;
     }
     const reason = messageOf(cause);
-    // Where only the input is bad, all lines before are stored.
+    // If only the input was invalid, all earlier lines are stored.
     const areFirst = failures.every((error) => error instanceof CliError);
     const fault = { stored, areFirst, mayBeMore: unknown !== undefined, reason };
     throw new CliError({ code: "DT_CLI_PRODUCE_BROKEN_OFF", ...fault }, { cause });
@@ -204,7 +204,7 @@ async function* readMessages(
   }
 }
 
-/** Byte for byte, without the newline; the last line may lack one. */
+/** Yields the raw lines without their newline. The last line may have none. */
 async function* linesOf(stream: Readable): AsyncGenerator<Buffer> {
   let rest = Buffer.alloc(0);
   for await (const chunk of stream) {
@@ -222,7 +222,7 @@ async function* linesOf(stream: Readable): AsyncGenerator<Buffer> {
 
 const FIELDS = ["key", "headers", "partition", "timestampMs"];
 
-/** As `dt mq consume -o json` prints it; what only the log knows is passed over. */
+/** Parses the format of `dt mq consume -o json`, and ignores the fields that the log assigns. */
 function parseMessage(line: Buffer, number: number): Message {
   try {
     const parsed = JSON.parse(line.toString()) as Record<string, unknown>;
@@ -230,7 +230,7 @@ function parseMessage(line: Buffer, number: number): Message {
     const bytes = typeof valueBase64 === "string" ? fromBase64(valueBase64) : value;
     const isValue = bytes === null || typeof bytes === "string" || Buffer.isBuffer(bytes);
     if (!isValue) {
-      throw new TypeError('no "value" that is text or null');
+      throw new TypeError('"value" must be a string or null');
     }
     const known: Partial<Message> = Object.fromEntries(
       Object.entries(parsed).filter(([name]) => FIELDS.includes(name)),
@@ -247,7 +247,7 @@ function parseMessage(line: Buffer, number: number): Message {
     };
   } catch (cause) {
     const reason = messageOf(cause);
-    const message = `line ${number} of the input is no message: ${reason}`;
+    const message = `line ${number} of the input is not a valid message: ${reason}`;
     throw new CliError({ code: "DT_CLI_USAGE", message }, { cause });
   }
 }

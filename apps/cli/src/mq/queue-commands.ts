@@ -14,29 +14,37 @@ interface QueueOptions extends ConnectOptions {
 
 export function registerQueueCommands(mq: Command, context: CliContext): void {
   withConnectOptions(mq.command("work"))
-    .description("run a command for each message, and again when it fails")
-    .argument("<topic>", "whose messages")
-    .argument("[command...]", "behind --: the command, which reads the message; default: print it")
-    .requiredOption("--queue <name>", "those who work for the same queue share the messages")
-    .option("--tag <text>", "only messages with this tag; may be repeated", collect)
-    .option("--concurrency <n>", "messages at a time", positiveInteger, 1)
-    .option("--retry <time>", "pause after the first failure; it doubles", parsePause, 1000)
-    .option("--dead-letters <topic>", "gets the messages that fail too often")
-    .option("--tries <n>", "how often is too often", positiveInteger, 5)
+    .description("run a command for each message of a work queue, and retry on failure")
+    .argument("<topic>", "topic name")
+    .argument(
+      "[command...]",
+      "the command, after --; it reads the message from stdin; default: print the message",
+    )
+    .requiredOption("--queue <name>", "queue name; workers of the same queue share the messages")
+    .option("--tag <text>", "only messages with this tag; repeatable", collect)
+    .option("--concurrency <n>", "number of messages to process concurrently", positiveInteger, 1)
+    .option(
+      "--retry <time>",
+      "delay before the first retry; doubles with each failure",
+      parsePause,
+      1000,
+    )
+    .option("--dead-letters <topic>", "topic for messages that fail all attempts")
+    .option("--tries <n>", "maximum number of attempts", positiveInteger, 5)
     .action((topic: string, command: string[], options: WorkOptions) =>
       work(context, topic, command, options),
     );
-  const queue = mq.command("queue").description("what the work queues of a topic have done");
+  const queue = mq.command("queue").description("inspect and delete the work queues of a topic");
   const command = (name: string): Command =>
     withConnectOptions(queue.command(name))
-      .argument("<topic>", "its topic")
+      .argument("<topic>", "topic name")
       .addOption(outputOption());
   command("list")
-    .description("how many messages each queue has left")
+    .description("list the work queues and their pending messages")
     .action((topic: string, options: QueueOptions) => listQueues(context, topic, options));
   command("delete")
-    .argument("<queue>", "its name")
-    .description("forget what a queue has done: its workers would begin with the oldest message")
+    .argument("<queue>", "queue name")
+    .description("delete a queue's progress; its workers then start from the oldest message")
     .action((topic: string, name: string, options: QueueOptions) =>
       deleteQueue(context, topic, name, options),
     );
@@ -59,7 +67,7 @@ async function listQueues(
     context.terminal.stdout,
     options.output === "json"
       ? formatJson(queues)
-      : formatTable(["queue", "never given out", "not done"], rows),
+      : formatTable(["queue", "undelivered", "unfinished"], rows),
   );
 }
 
@@ -76,6 +84,6 @@ async function deleteQueue(
     context.terminal.stdout,
     options.output === "json"
       ? formatJson({ topic, queue, isDeleted })
-      : `${isDeleted ? "deleted" : "there was no"} ${queue}\n`,
+      : `${isDeleted ? "deleted" : "no such queue:"} ${queue}\n`,
   );
 }

@@ -6,7 +6,7 @@ export function reportRetries(stderr: Terminal["stderr"]): (error: unknown) => v
   return (error) => void stderr.write(`${nameCall(error).message}; retrying\n`);
 }
 
-/** The `onError` of a command that has an end: it fails instead of waiting for the cluster. */
+/** The `onError` of a command that terminates: it fails instead of waiting for the cluster. */
 export function failOnOutage(error: unknown): never {
   throw error;
 }

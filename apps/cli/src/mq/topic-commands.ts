@@ -33,38 +33,38 @@ export function registerTopicCommands(mq: Command, context: CliContext): void {
   const command = (name: string): Command =>
     withConnectOptions(topic.command(name)).addOption(outputOption());
   withSettings(command("create"))
-    .argument("<topic>", "its name")
+    .argument("<topic>", "topic name")
     .option(
       "--replicas <n>",
-      "nodes that have each message; default 3, as the cluster grows",
+      "replication factor; default: 3, reached as the cluster grows",
       positiveInteger,
     )
     .description("create a topic")
     .action((name: string, options: SettingFlags) => createTopic(context, name, options));
   command("list")
-    .description("all topics")
+    .description("list topics")
     .action((options: TopicCommandOptions) => listTopics(context, options));
   command("describe")
-    .argument("<topic>", "its name")
-    .description("what a topic holds, partition by partition")
+    .argument("<topic>", "topic name")
+    .description("show the offsets and size of each partition")
     .action((name: string, options: TopicCommandOptions) => describeTopic(context, name, options));
   withSettings(command("alter"))
-    .argument("<topic>", "its name")
-    .option("--replicas <n>", "nodes that have each message; more or fewer", positiveInteger)
-    .description("change the retention or the replicas of a topic, or add partitions")
+    .argument("<topic>", "topic name")
+    .option("--replicas <n>", "new replication factor, higher or lower", positiveInteger)
+    .description("change a topic's retention or replication factor, or add partitions")
     .action((name: string, options: SettingFlags) => alterTopic(context, name, options));
   command("trim")
-    .argument("<topic>", "its name")
-    .requiredOption("--partition <n>", "the partition", wholeNumber)
-    .requiredOption("--before <offset>", "the first message that stays", wholeNumber)
+    .argument("<topic>", "topic name")
+    .requiredOption("--partition <n>", "partition number", wholeNumber)
+    .requiredOption("--before <offset>", "offset of the first message to keep", wholeNumber)
     .description("delete the oldest messages of a partition")
     .action((name: string, options: TopicCommandOptions & { partition: number; before: number }) =>
       trimTopic(context, name, options),
     );
   command("delete")
-    .argument("<topic>", "its name")
-    .option("--yes", "do not ask", false)
-    .description("delete a topic with all of its messages")
+    .argument("<topic>", "topic name")
+    .option("--yes", "skip the confirmation", false)
+    .description("delete a topic and all its messages")
     .action((name: string, options: TopicCommandOptions & { yes: boolean }) =>
       deleteTopic(context, name, options),
     );
@@ -72,14 +72,22 @@ export function registerTopicCommands(mq: Command, context: CliContext): void {
 
 function withSettings(command: Command): Command {
   return command
-    .option("--partitions <n>", "how many; messages are in order within one", positiveInteger)
+    .option(
+      "--partitions <n>",
+      "number of partitions; messages are ordered within a partition",
+      positiveInteger,
+    )
     .option(
       "--retention <time>",
-      "keep messages for so long, such as 12h; none: for ever",
+      "how long to keep messages, such as 12h; none keeps them forever",
       parseTime,
     )
-    .option("--retention-bytes <size>", "keep so much of each partition, such as 10GiB", parseBytes)
-    .option("--max-batch-bytes <size>", "largest batch that it takes", parseBytes);
+    .option(
+      "--retention-bytes <size>",
+      "how much to keep in each partition, such as 10GiB",
+      parseBytes,
+    )
+    .option("--max-batch-bytes <size>", "maximum size of a batch", parseBytes);
 }
 
 function withTopics<T>(
@@ -96,7 +104,7 @@ function withTopics<T>(
   );
 }
 
-/** Those that were named. */
+/** Returns only the settings that were given. */
 function settingsOf(flags: SettingFlags): Partial<PartitionOptions> {
   const { retention, retentionBytes, maxBatchBytes } = flags;
   return {
@@ -215,7 +223,7 @@ async function trimTopic(
     context.terminal.stdout,
     output === "json"
       ? formatJson({ topic: name, partition, startOffset })
-      : `partition ${partition} begins at ${startOffset}\n`,
+      : `partition ${partition} starts at offset ${startOffset}\n`,
   );
 }
 
@@ -238,10 +246,10 @@ async function deleteTopic(
 async function confirm({ terminal }: CliContext, name: string): Promise<void> {
   const warning = `this deletes all messages of ${name}`;
   if (canAsk(terminal)) {
-    const answer = await ask(terminal, `dt: ${warning}. Type its name to do it: `);
+    const answer = await ask(terminal, `dt: ${warning}. Type the topic name to confirm: `);
     if (answer.trim() === name) {
       return;
     }
   }
-  throw usageError(`${warning}; nothing was changed. Do it with --yes`);
+  throw usageError(`${warning}; nothing was changed. Pass --yes to confirm`);
 }

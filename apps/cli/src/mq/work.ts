@@ -20,7 +20,7 @@ export interface WorkOptions extends ConnectOptions {
   readonly tag?: readonly string[];
 }
 
-/** Gives each message to a command, or prints it, until it is stopped. */
+/** Passes each message to a command, or prints it, until it is stopped. */
 export async function work(
   context: CliContext,
   topic: string,
@@ -45,7 +45,7 @@ export async function work(
         onError: (error) => {
           // Without a command, only the output can fail.
           if (error instanceof CliError || (file === undefined && !isCallError(error))) {
-            // The message has not failed: it stays in the queue, and others get it.
+            // The message itself has not failed. It stays in the queue for other workers.
             throw error;
           }
           stderr.write(`${String(error)}\n`);
@@ -71,7 +71,10 @@ export async function work(
   );
 }
 
-/** Rejects with DT_CLI_FILE when there is no such command. Found out with a message, it would cost that one a try. */
+/**
+ * Rejects with DT_CLI_FILE if the command does not exist. Finding that out on a message would use
+ * up one of its attempts.
+ */
 async function checkCommand(file: string): Promise<void> {
   const { PATH = "/usr/bin:/bin" } = process.env;
   const isPath = file === "" || file.includes("/");
@@ -86,13 +89,13 @@ async function checkCommand(file: string): Promise<void> {
 }
 
 function notStarted(file: string, cause: NodeJS.ErrnoException): CliError {
-  const reason = `it cannot be started: ${cause.code}`;
+  const reason = `cannot start the command: ${cause.code}`;
   return new CliError({ code: "DT_CLI_FILE", file, reason }, { cause });
 }
 
 /**
- * Resolves when the command has dealt with the message. Rejects when it ends with another code than 0, and with DT_CLI_FILE
- * when no message would get further.
+ * Resolves when the command has processed the message. Rejects if it exits with a nonzero code, and
+ * with DT_CLI_FILE if it would fail for every message.
  */
 async function runCommand(
   [file = "", ...argv]: readonly string[],
@@ -108,26 +111,25 @@ async function runCommand(
       DT_MQ_PLACE: `${topic}/${partition}/${offset}`,
       DT_MQ_TRIES: String(tries),
     },
-    // Others have the message by then.
+    // Aborted when the message has been reassigned to another worker.
     signal,
   });
   await once(child, "spawn").catch((cause: NodeJS.ErrnoException) => {
-    // Anything else passes, such as too many processes.
+    // Other errors, such as too many processes, are transient.
     throw cause.code === "ENOENT" || cause.code === "EACCES" ? notStarted(file, cause) : cause;
   });
-  // A command may end without a look at its input.
+  // A command may exit without reading its input.
   child.stdin.on("error", () => {});
   child.stdin.end(message.value ?? "");
   const [code, killedBy] = (await once(child, "exit")) as [number | null, string | null];
-  // It may also have been a connection of its own. Only a write would tell, so a message ends one worker at most.
+  // The SIGPIPE may have come from the command's own connection, and only a write could tell.
+  // Checking `tries` ensures that a message stops at most one worker.
   if (killedBy === "SIGPIPE" && tries === 1 && [1, 2].some(isPipe)) {
-    const reason = "nobody reads its output any more";
+    const reason = "its output pipe was closed";
     throw new CliError({ code: "DT_CLI_FILE", file, reason });
   }
   if (code !== 0) {
-    throw new Error(
-      `${file} has ended with ${code ?? killedBy} at ${topic}/${partition}/${offset}`,
-    );
+    throw new Error(`${file} exited with ${code ?? killedBy} at ${topic}/${partition}/${offset}`);
   }
 }
 

@@ -38,7 +38,7 @@ export async function replay(
     return;
   }
   if (topic === undefined || file !== undefined) {
-    const message = "name either a file, or a --topic and perhaps its --recording";
+    const message = "pass either a file, or --topic with an optional --recording";
     throw usageError(message);
   }
   const directory = await mkdtemp(join(tmpdir(), "dt-replay-"));
@@ -56,7 +56,7 @@ export async function replay(
   }
 }
 
-/** `file` is what the user calls the file at `path`. */
+/** `file` is the name to use in messages. */
 async function replayFile(
   context: CliContext,
   path: string,
@@ -100,7 +100,7 @@ async function replayFile(
       context.exitCode = CliExit.failed;
     }
     if (result.unreadBytes > 0 && (await isDamaged(path))) {
-      const reason = `it is damaged: its last ${result.unreadBytes} bytes cannot be read, and were not replayed`;
+      const reason = `the recording is corrupt: its last ${result.unreadBytes} bytes cannot be read and were not replayed`;
       throw new CliError({ code: "DT_CLI_FILE", file, reason });
     }
   } catch (error) {
@@ -111,12 +111,12 @@ async function replayFile(
   }
 }
 
-/** A recording whose last record is torn is as good as one that ends before it. */
+/** A torn last record does not count as corruption. */
 async function isDamaged(path: string): Promise<boolean> {
   const reader = await RecordingReader.open(path);
   try {
     while ((await reader.next()) !== null) {
-      // Only its end tells.
+      // Read to the end.
     }
     return reader.isDamaged;
   } finally {

@@ -6,24 +6,24 @@ import { outputOption } from "../output.ts";
 import { positiveInteger } from "../arguments.ts";
 
 export function registerRpcCommands(program: Command, context: CliContext): void {
-  const rpc = program.command("rpc").description("recorded traffic of rpc servers");
+  const rpc = program.command("rpc").description("replay recorded RPC traffic");
 
   withSecurityOptions(rpc.command("replay"))
     .description(
-      "send the requests of a recording to a server and compare the answers; exits with 1 if they differ, with 2 if the recording is damaged",
+      "send recorded requests to a server and compare the responses; exits with 1 if they differ, and with 2 if the recording is corrupt",
     )
-    .argument("[file]", "recording, as a TrafficRecorder of @dt/rpc writes it")
-    .option("--topic <name>", "take the recording from this topic of a cluster instead")
-    .option("--recording <name>", "which one of the topic; default: the newest")
-    .option("--endpoints <addresses>", "host:port of some nodes of that cluster")
-    .requiredOption("--endpoint <address>", "server to ask, host:port")
+    .argument("[file]", "recording written by a TrafficRecorder of @dt/rpc")
+    .option("--topic <name>", "read the recording from this topic instead of a file")
+    .option("--recording <name>", "name of the recording in the topic; default: the newest")
+    .option("--endpoints <addresses>", "host:port of some nodes of the topic's cluster")
+    .requiredOption("--endpoint <address>", "host:port of the server to send the requests to")
     .addOption(
-      new Option("--speed <pace>", "at the pace of the recording, or as fast as possible")
+      new Option("--speed <pace>", "replay at the recorded pace or as fast as possible")
         .choices(["recorded", "max"])
         .default("max"),
     )
-    .option("--in-flight <n>", "calls under way at a time", positiveInteger, 1000)
-    .option("--timeout <ms>", "of each call, milliseconds", positiveInteger, 10_000)
+    .option("--in-flight <n>", "maximum number of calls in flight", positiveInteger, 1000)
+    .option("--timeout <ms>", "timeout of each call in milliseconds", positiveInteger, 10_000)
     .addOption(outputOption())
     .action((file: string | undefined, options: ReplayFlags) => replay(context, file, options));
 }

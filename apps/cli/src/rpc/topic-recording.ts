@@ -3,10 +3,7 @@ import type { MqClient, ReceivedMessage } from "@dt/mq";
 import { CliError } from "../cli-error.ts";
 import { failOnOutage } from "../mq/report-retries.ts";
 
-/**
- * Writes a recording to a file that stands in a topic: by its name, or the newest one there. Rejects with DT_CLI_FILE when there
- * is none.
- */
+/** Copies the named or the newest recording from a topic to a file. Rejects with DT_CLI_FILE if there is none. */
 export async function copyRecording(
   mq: MqClient,
   topic: string,
@@ -26,12 +23,12 @@ export async function copyRecording(
     await handle.close();
   }
   if (!isFound) {
-    const reason = wanted === null ? "it has no recording" : `it has no recording ${wanted}`;
+    const reason = wanted === null ? "no recording found" : `recording ${wanted} not found`;
     throw new CliError({ code: "DT_CLI_FILE", file: `topic ${topic}`, reason });
   }
 }
 
-/** Null in an empty topic. */
+/** Returns null for an empty topic. */
 async function findNewest(mq: MqClient, topic: string): Promise<string | null> {
   const startedMs = new Map<string, number>();
   for await (const messages of messagesIn(mq, topic)) {
@@ -44,7 +41,7 @@ async function findNewest(mq: MqClient, topic: string): Promise<string | null> {
   return newest?.[0] ?? null;
 }
 
-/** All that the topic has by now, always messages of one partition together. */
+/** Yields all current messages of the topic. Each batch comes from one partition. */
 async function* messagesIn(
   mq: MqClient,
   topic: string,

@@ -1,10 +1,10 @@
 import { formatTable } from "../output.ts";
 import type { RangeReport, SeedFailure } from "./sim-worker.ts";
 
-/** A search that proves less than it says has failed: more runs than this did without the fault that they were for. */
+/** A search fails if a larger share of its runs never hit their target fault, because it then proves too little. */
 const MAX_REJECTED_SHARE = 0.01;
 
-/** What the ranges of a search added up to. */
+/** Accumulates the results of a search. */
 export class SearchTotals {
   readonly #byFocus = new Map<string, number>();
   readonly #failures: SeedFailure[] = [];
@@ -16,7 +16,7 @@ export class SearchTotals {
     return this.#failures.length;
   }
 
-  /** A rule was broken, or too many runs did without their fault; a short search may have one such run. */
+  /** An invariant was violated, or too many runs missed their target fault. A short search may have one such run. */
   get hasFailed(): boolean {
     return this.failures > 0 || this.#rejected.length > 1 + this.#done * MAX_REJECTED_SHARE;
   }
@@ -31,7 +31,7 @@ export class SearchTotals {
     }
   }
 
-  /** Runs by what they were for, the totals, and each failed or rejected seed with the command that replays it. */
+  /** Formats the runs by focus, the totals, and each failed or rejected seed with the command that replays it. */
   text(from: number, focus: string | null, elapsedMs: number): string {
     const seconds = elapsedMs / 1000;
     const rows = [...this.#byFocus].toSorted(([a], [b]) => (a < b ? -1 : 1));

@@ -12,22 +12,22 @@ import type { RangeReport, SeedRange } from "./sim-worker.ts";
 
 export interface SearchOptions {
   readonly from: number;
-  /** Infinity: as many as fit into the time. */
+  /** Infinity runs as many seeds as the time allows. */
   readonly count: number;
   readonly focus: SeedFocus | null;
   readonly limitMs: number;
   readonly workers: number;
 }
 
-/** Seeds that a worker gets at a time: about a second of work. */
+/** Seeds in one work item, which takes about a second. */
 const RANGE = 20;
 
-/** After so many failed seeds the rest would only say the same. */
+/** Stop after this many failed seeds, because more would likely repeat the same failure. */
 const MAX_FAILURES = 20;
 
 const WORKER = fileURLToPath(new URL("sim-worker.js", import.meta.url));
 
-/** Runs seeds in worker processes and prints what they did; the exit code tells whether all kept the rules. */
+/** Runs seeds in worker processes and prints a summary. Sets the exit code if the search fails. */
 export async function searchSeeds(context: CliContext, options: SearchOptions): Promise<void> {
   const stop = new StopSignal();
   const search = new Search(context, options, stop.signal);
@@ -74,7 +74,7 @@ class Search {
     return this.totals.text(this.#options.from, this.#options.focus, this.#elapsedMs);
   }
 
-  /** One worker process from its start to its end. */
+  /** Runs one worker process until no seeds are left. */
   async #work(): Promise<void> {
     const worker = fork(WORKER, ["sim-worker"], { stdio: ["ignore", "inherit", "inherit", "ipc"] });
     const ended = once(worker, "exit");
@@ -106,12 +106,12 @@ class Search {
   }
 }
 
-/** The next answer; rejects when the worker ends without one. */
+/** Resolves with the worker's next report. Rejects if the worker exits first. */
 async function answerOf(worker: ChildProcess): Promise<RangeReport> {
   const answered = new AbortController();
   const { signal } = answered;
   const death = once(worker, "exit", { signal }).then(([code, reason]: unknown[]) => {
-    throw new Error(`a worker of the search ended by itself with ${String(code ?? reason)}`);
+    throw new Error(`a search worker exited unexpectedly with ${String(code ?? reason)}`);
   });
   try {
     const [report] = (await Promise.race([once(worker, "message", { signal }), death])) as [

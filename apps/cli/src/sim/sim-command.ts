@@ -14,11 +14,11 @@ import { print } from "../terminal.ts";
 interface ReplayOptions {
   readonly seed: number;
   readonly focus: SeedFocus | null;
-  /** File for every line of the trace, or null. */
+  /** File to write the trace to, or null. */
   readonly trace: string | null;
 }
 
-/** Runs one seed again: prints what it did, or how it failed. */
+/** Replays one seed, and prints its report or its failure. */
 async function replaySeed(context: CliContext, options: ReplayOptions): Promise<void> {
   const { seed, focus, trace } = options;
   const { stdout, cwd } = context.terminal;
@@ -55,23 +55,23 @@ interface SimOptions {
 export function registerSimCommand(program: Command, context: CliContext): void {
   program
     .command("sim")
-    .description("run simulated clusters under random faults, one for each seed, and check them")
+    .description("run and check simulated clusters under random faults, one for each seed")
     .option(
       "--seeds <n>",
-      `how many (default: ${DEFAULT_SEEDS}, or as many as fit)`,
+      `number of seeds (default: ${DEFAULT_SEEDS}, or as many as --seconds allows)`,
       positiveInteger,
     )
     .option("--from <seed>", "the first seed", positiveInteger, 1)
     .addOption(
       new Option(
         "--focus <fault>",
-        "what every run is for: a fault, or a mix of changes, snapshots and sessions",
+        "focus every run on one fault, or on a mix of membership changes, snapshots and sessions",
       ).choices([...SEED_FOCUSES]),
     )
     .option("--seconds <s>", "stop after this time", positiveInteger)
     .option("--workers <n>", "processes", positiveInteger, availableParallelism())
     .option("--seed <seed>", "replay one run", positiveInteger)
-    .option("--trace <file>", "where the replay writes what happened, line by line")
+    .option("--trace <file>", "write a trace of the replayed run to this file")
     .action((options: SimOptions) => runSim(context, options));
 }
 

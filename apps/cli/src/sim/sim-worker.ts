@@ -1,7 +1,7 @@
 import { messageOf } from "@dt/codec/internal";
 import { isRejection, runSeed, type SeedFocus } from "@dt/raft/testing";
 
-/** Seeds to run, and what they are for. */
+/** A range of seeds and its focus. */
 export interface SeedRange {
   readonly from: number;
   readonly count: number;
@@ -10,18 +10,18 @@ export interface SeedRange {
 
 export interface SeedFailure {
   readonly seed: number;
-  /** First line: the rule that was broken and how. */
+  /** The first line of the error, which names the violated invariant. */
   readonly problem: string;
 }
 
-/** What a worker answers to a range. */
+/** A worker's result for one range. */
 export interface RangeReport {
   readonly done: number;
-  /** Runs by the fault that they were for. */
+  /** Number of runs for each focus. */
   readonly byFocus: Readonly<Record<string, number>>;
   readonly steps: number;
   readonly failures: readonly SeedFailure[];
-  /** Runs that did without the fault that they were for: no failures, and no proof either. */
+  /** Runs that never hit their target fault. They are not failures, but prove nothing. */
   readonly rejected: readonly SeedFailure[];
 }
 
@@ -44,12 +44,12 @@ export async function runRange({ from, count, focus }: SeedRange): Promise<Range
   return { done: count, byFocus, steps, failures, rejected };
 }
 
-// A worker lives as long as the process that gives it work; the terminal's Ctrl-C is for that one.
+// A worker lives as long as its parent, which handles Ctrl-C.
 if (process.send !== undefined && process.argv[2] === "sim-worker") {
   process.on("SIGINT", () => undefined);
   process.on("message", (range: SeedRange) => {
     void runRange(range).then((report) => process.send?.(report));
   });
-  // Not process.exit: it joins the threads that compile, and one of them may wait for this one to collect garbage.
+  // Not process.exit: it joins the compiler threads, and one of them may be waiting for this thread to collect garbage.
   process.on("disconnect", () => process.kill(process.pid, "SIGKILL"));
 }

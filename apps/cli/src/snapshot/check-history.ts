@@ -3,7 +3,7 @@ import type { Identity } from "@dt/raft-log-file";
 import { CliError } from "../cli-error.ts";
 import type { SavedHead } from "./snapshot-file.ts";
 
-/** What the snapshot is to be added to. */
+/** The node that receives the snapshot. */
 export interface SnapshotTarget {
   readonly identity: Identity;
   readonly log: RaftLog;
@@ -11,9 +11,9 @@ export interface SnapshotTarget {
 }
 
 /**
- * A node that takes the state of another cluster, or of another past of its own, answers with it while the others do not.
- * So the log must have the very entry that the snapshot ends with. A log that never had any takes what was saved from its own
- * cluster. Throws DT_CLI_OTHER_HISTORY.
+ * Throws DT_CLI_OTHER_HISTORY unless the node's log has the exact entry that the snapshot ends
+ * with. Otherwise the node would serve the state of another cluster or history, and diverge from
+ * its peers. A new, empty log accepts any snapshot of its own cluster.
  */
 export async function checkHistory(
   file: string,
@@ -24,15 +24,19 @@ export async function checkHistory(
     new CliError({ code: "DT_CLI_OTHER_HISTORY", file, reason });
   if (isReplayed === true) {
     throw reject(
-      "it was saved from a stopped cluster, and may include entries that were not committed",
+      "the snapshot was saved from a stopped cluster, and may include uncommitted entries",
     );
   }
   const history = identity.historyId?.toString("hex") ?? "";
   if (origin !== undefined && origin.clusterId !== identity.clusterId) {
-    throw reject(`it is of cluster ${origin.clusterId}, the node of ${identity.clusterId}`);
+    throw reject(
+      `the snapshot belongs to cluster ${origin.clusterId}, but the node belongs to ${identity.clusterId}`,
+    );
   }
   if (origin !== undefined && origin.historyId !== history) {
-    throw reject("a backup was restored between the snapshot and the data of the node");
+    throw reject(
+      "the snapshot and the node have different histories: a backup was restored in between",
+    );
   }
   const isNew = state.hardState.term === 0 && state.lastIndex === 0;
   if (isNew && origin !== undefined) {
@@ -44,15 +48,17 @@ export async function checkHistory(
     const { firstIndex, lastIndex } = state;
     const held = lastIndex < firstIndex ? "is empty" : `has entries ${firstIndex} to ${lastIndex}`;
     throw reject(
-      `it ends with entry ${index}, and the node's log, which ${held}, cannot show that it is of the same history`,
+      `the snapshot ends at entry ${index}, but the node's log ${held}, so the histories cannot be compared`,
     );
   }
   if (chain !== meta.chain) {
-    throw reject(`it ends with entry ${index}, and the node's log has another one there`);
+    throw reject(
+      `the snapshot ends at entry ${index}, but the node's log has a different entry there`,
+    );
   }
 }
 
-/** Null where the log has nothing. */
+/** Returns null if the log does not have the entry. */
 async function chainAt(log: RaftLog, state: LogState, index: number): Promise<number | null> {
   const { firstIndex, lastIndex, prevIndex, prevChain } = state;
   if (index === prevIndex) {

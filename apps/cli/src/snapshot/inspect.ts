@@ -21,7 +21,7 @@ interface Row {
   readonly state: string;
 }
 
-/** Ends with 1 when a directory cannot be used. */
+/** Exits with 1 if a snapshot directory is unusable. */
 export async function listSnapshots(
   context: CliContext,
   name: string,
@@ -30,7 +30,7 @@ export async function listSnapshots(
   await show(context, name, options, () => Promise.resolve("finished"));
 }
 
-/** Ends with 1 when a snapshot is damaged. */
+/** Exits with 1 if a snapshot is corrupt. */
 export async function verifySnapshots(
   context: CliContext,
   name: string,
@@ -89,8 +89,8 @@ function describe(
     rows.map((row) => [row.groupId, row.index, row.term, row.bytes, row.time, row.id, row.state]),
   );
   const notes = [
-    ...damaged.map((path) => `damaged: ${path}\n`),
-    ...leftovers.map((path) => `not finished: ${path}\n`),
+    ...damaged.map((path) => `corrupt: ${path}\n`),
+    ...leftovers.map((path) => `incomplete: ${path}\n`),
   ];
   return `${table}${notes.join("")}`;
 }

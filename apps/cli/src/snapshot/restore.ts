@@ -18,8 +18,8 @@ interface RestoreOptions {
 }
 
 /**
- * Adds a saved snapshot to those of a stopped node. Refused while the node runs (DT_LOG_IN_USE), and when it is not of the
- * history of the node (DT_CLI_OTHER_HISTORY). Without `--yes` the file is checked and nothing is changed.
+ * Adds a saved snapshot to a stopped node. Rejects with DT_LOG_IN_USE if the node is running, and with
+ * DT_CLI_OTHER_HISTORY if the snapshot is from another history. Without `--yes`, only checks the file.
  */
 export async function restoreSnapshot(
   context: CliContext,
@@ -54,7 +54,7 @@ export async function restoreSnapshot(
   const what = `snapshot ${id} of group ${groupId}, index ${index}, ${bytes} bytes`;
   const done = yes
     ? `restored ${what}\n`
-    : `${what} is good; nothing was changed, do it with --yes\n`;
+    : `${what} is intact; nothing was changed. Pass --yes to restore it\n`;
   await print(
     stdout,
     output === "json"
@@ -76,7 +76,7 @@ async function store(
   const { clusterId, nodeId } = identity;
   const data = await DataDirectory.open({ path: directory, clusterId, nodeId });
   try {
-    // A snapshot without a log is refused: in a directory that has none yet, it is made first.
+    // A snapshot without a log is rejected, so create the log first if there is none.
     const log = data.log(saved.head.groupId);
     const state = await log.open();
     await checkHistory(file, saved.head, { identity, log, state });

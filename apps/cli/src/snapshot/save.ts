@@ -26,7 +26,7 @@ interface SaveOptions {
   readonly output: "table" | "json";
 }
 
-/** Copies a snapshot to a file, each block checked; the file is gone when that fails. */
+/** Copies a snapshot to a file and verifies each block. Removes the file on failure. */
 export async function saveSnapshot(
   { terminal }: CliContext,
   name: string,
@@ -98,7 +98,9 @@ async function otherGroups(
     .map((groupId) => ({ ...nameGroup(groupId, entries.get(groupId)), reason }));
 }
 
-/** The groups that a server has recorded in its directory. A record that cannot be read only costs the group its description. */
+/**
+ * Reads the group records in a server's data directory. A group with an unreadable record is listed without its entry.
+ */
 async function storedEntries(directory: string): Promise<Map<number, GroupEntry | undefined>> {
   const entries = new Map<number, GroupEntry | undefined>();
   for await (const path of glob("[1-9]*/group.json", { cwd: directory })) {
@@ -110,7 +112,7 @@ async function storedEntries(directory: string): Promise<Map<number, GroupEntry 
   return entries;
 }
 
-/** Tells how far the content is. */
+/** Passes the content through and reports its progress. */
 export async function* watched(
   content: AsyncIterable<Buffer>,
   progress: Progress,

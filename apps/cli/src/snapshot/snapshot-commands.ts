@@ -10,36 +10,34 @@ import { positiveInteger } from "../arguments.ts";
 export function registerSnapshotCommands(program: Command, context: CliContext): void {
   const snapshot = program
     .command("snapshot")
-    .description("look into the snapshots of data directories, save them to files and back");
+    .description("inspect, save and restore the snapshots in a data directory");
   snapshot
     .command("list")
-    .description("print the snapshots of a node, also of a running one")
+    .description("list a node's snapshots; the node may be running")
     .argument("<dir>", "data directory")
     .addOption(outputOption())
     .action((directory, options) => listSnapshots(context, directory, options));
   snapshot
     .command("verify")
-    .description("read every block of every snapshot; exits with 1 when one is damaged")
+    .description("check every block of every snapshot; exits with 1 if one is corrupt")
     .argument("<dir>", "data directory")
     .addOption(outputOption())
     .action((directory, options) => verifySnapshots(context, directory, options));
   snapshot
     .command("save")
-    .description(
-      "copy one snapshot of one group, checked, to a file; dt backup save takes all groups",
-    )
+    .description("verify and copy one group's snapshot to a file; dt backup save copies all groups")
     .argument("<dir>", "data directory")
-    .argument("<file>", "file to make; must not exist")
-    .option("--group <id>", "raft group", positiveInteger, CONFIG_GROUP_ID)
-    .option("--id <id>", "which one; the newest without it")
+    .argument("<file>", "file to create; must not exist")
+    .option("--group <id>", "group id", positiveInteger, CONFIG_GROUP_ID)
+    .option("--id <id>", "snapshot id; default: the newest")
     .addOption(outputOption())
     .action((directory, file, options) => saveSnapshot(context, directory, file, options));
   snapshot
     .command("restore")
-    .description("add the snapshot of a file to a data directory that nobody uses; needs --yes")
+    .description("add a saved snapshot to a stopped node's data directory; requires --yes")
     .argument("<dir>", "data directory")
-    .argument("<file>", "file that save made")
-    .option("--yes", "do it", false)
+    .argument("<file>", "file written by dt snapshot save")
+    .option("--yes", "apply the restore", false)
     .addOption(outputOption())
     .action((directory, file, options) => restoreSnapshot(context, directory, file, options));
 }

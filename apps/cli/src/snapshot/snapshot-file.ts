@@ -5,12 +5,14 @@ import type { SnapshotMeta } from "@dt/raft";
 import { CliError, fileError } from "../cli-error.ts";
 
 /**
- * A snapshot in one file: magic, bytes of the head (4), crc of the head (4), the head in JSON, then the
- * content, then its crc (4). Numbers are big-endian. A backup of several groups has one behind the other; the head of
- * the first one says so, and behind the last one stand the magic of the end, their number (4) and the crc of both (4).
+ * File format. A snapshot part has: magic, head length (4), head CRC (4), JSON head, content,
+ * content CRC (4). Integers are big-endian.
  *
- * Of a group that keeps its data in its log, several snapshots are there, and between them the records of the log, in parts that
- * have another magic. The newest snapshot is the last part of each group.
+ * A backup of several groups concatenates their parts, and the first head sets `hasOthers`. The
+ * file then ends with the end magic, the number of parts (4) and the CRC of both (4).
+ *
+ * A group that keeps its data in its log has several snapshots, with log records between them in
+ * parts that have a different magic. The last part of each group is its newest snapshot.
  */
 const MAGIC = Buffer.from("DTSNAPF1", "latin1");
 const ENTRIES_MAGIC = Buffer.from("DTSNAPL1", "latin1");
@@ -22,24 +24,24 @@ const CHUNK_BYTES = 1 << 20;
 export interface SavedHead {
   readonly groupId: number;
   readonly meta: SnapshotMeta;
-  /** Files of earlier programs do not say it. */
+  /** Absent in files written by older versions. */
   readonly origin?: SavedOrigin | undefined;
   /** Snapshots of other groups follow. */
   readonly hasOthers?: boolean | undefined;
   /** Why the group may lack acknowledged writes. */
   readonly warning?: string | undefined;
-  /** The snapshot was made from the log of a stopped node, and may include entries that were not committed. */
+  /** The snapshot was built from a stopped node's log, and may include uncommitted entries. */
   readonly isReplayed?: boolean | undefined;
 }
 
-/** Whose state it is. */
+/** The cluster and history that a snapshot comes from. */
 interface SavedOrigin {
   readonly clusterId: string;
-  /** 32 hexadecimal digits; empty for a cluster that no backup was restored into. */
+  /** 32 hexadecimal digits. Empty if the cluster was not restored from a backup. */
   readonly historyId: string;
 }
 
-/** Records of the log of a group, which continue what stands before them. */
+/** Log records of a group that follow the previous part. */
 export interface SavedEntries {
   readonly groupId: number;
   readonly firstIndex: number;
@@ -47,7 +49,7 @@ export interface SavedEntries {
   readonly byteLength: number;
 }
 
-/** Writes a snapshot where the file ends; it is synced when the promise resolves. */
+/** Appends a snapshot to the file. Resolves when it is synced. */
 export async function writeSnapshotFile(
   handle: FileHandle,
   { groupId, meta, ...notes }: SavedHead,
@@ -57,7 +59,7 @@ export async function writeSnapshotFile(
   await writePart(handle, MAGIC, { groupId, ...meta, membership, ...notes }, content);
 }
 
-/** As `writeSnapshotFile`, for records of the log. */
+/** Like `writeSnapshotFile`, for log records. */
 export async function writeEntries(
   handle: FileHandle,
   entries: SavedEntries,
@@ -89,7 +91,7 @@ async function writePart(
   await handle.sync();
 }
 
-/** Ends a file whose first snapshot has said that others follow. */
+/** Writes the end marker of a file whose first head has `hasOthers`. */
 export async function writeEnd(handle: FileHandle, count: number): Promise<void> {
   await handle.writeFile(endOf(count));
   await handle.sync();
@@ -103,7 +105,7 @@ function endOf(count: number): Buffer {
   return end;
 }
 
-/** One part of a file, its head checked. */
+/** One part of a file, with a verified head. */
 export class SavedPart<H extends SavedHead | SavedEntries = SavedHead | SavedEntries> {
   readonly head: H;
   readonly byteLength: number;
@@ -123,12 +125,12 @@ export class SavedPart<H extends SavedHead | SavedEntries = SavedHead | SavedEnt
     return "meta" in this.head;
   }
 
-  /** Where the next one begins. */
+  /** The file position of the next part. */
   get endsAt(): number {
     return this.#contentAt + this.byteLength + 4;
   }
 
-  /** The content; throws DT_CLI_FILE at its end when it fails its checksum. */
+  /** Yields the content. Throws DT_CLI_FILE at the end if the checksum does not match. */
   async *content(): AsyncGenerator<Buffer, void> {
     const { byteLength } = this;
     let crc = 0;
@@ -140,7 +142,7 @@ export class SavedPart<H extends SavedHead | SavedEntries = SavedHead | SavedEnt
     }
     const end = await readAt(this.#handle, this.#contentAt + byteLength, 4);
     if (end.length !== 4 || end.readUInt32BE(0) !== crc) {
-      throw broken(this.#path, "its content fails its checksum");
+      throw broken(this.#path, "content checksum mismatch");
     }
   }
 }
@@ -153,11 +155,11 @@ async function readPart(handle: FileHandle, path: string, at: number): Promise<S
   const isSnapshot = magic.equals(MAGIC);
   const headBytes = start.length === HEAD_AT ? start.readUInt32BE(8) : MAX_HEAD_BYTES + 1;
   if ((!isSnapshot && (at === 0 || !magic.equals(ENTRIES_MAGIC))) || headBytes > MAX_HEAD_BYTES) {
-    throw broken(path, at === 0 ? "it is not a saved snapshot" : "it is not whole");
+    throw broken(path, at === 0 ? "not a snapshot or backup file" : "the file is incomplete");
   }
   const bytes = await readAt(handle, at + HEAD_AT, headBytes);
   if (bytes.length !== headBytes || crc32(bytes, 0, headBytes) !== start.readUInt32BE(12)) {
-    throw broken(path, "its head fails its checksum");
+    throw broken(path, "header checksum mismatch");
   }
   const head = isSnapshot ? toHead(bytes) : (JSON.parse(bytes.toString()) as SavedEntries);
   return new SavedPart(handle, path, head, at + HEAD_AT + headBytes);
@@ -171,16 +173,18 @@ function toHead(bytes: Buffer): SavedHead {
   return { groupId, meta, origin, hasOthers, warning, isReplayed };
 }
 
-/** What a file has of one group. */
+/** The parts of one group in a file. */
 export interface SavedGroup {
   readonly newest: SavedSnapshot;
-  /** In the order of the log; the newest snapshot is the last one, and the only one unless the log is the data. */
+  /**
+   * In log order. The newest snapshot is the last part, and the only one unless the group keeps its data in the log.
+   */
   readonly parts: readonly SavedPart[];
 }
 
-/** A file that was saved, its heads checked. */
+/** A snapshot or backup file, with verified heads. */
 export class SnapshotFile {
-  /** In a backup the first one is that of the configuration tree. */
+  /** In a backup, the snapshot of the config group. */
   readonly first: SavedSnapshot;
   readonly others: readonly SavedGroup[];
   readonly #handle: FileHandle;
@@ -191,7 +195,7 @@ export class SnapshotFile {
     this.others = others;
   }
 
-  /** Throws DT_CLI_FILE for a file that is none of these, or is not whole. */
+  /** Throws DT_CLI_FILE if the file has another format or is incomplete. */
   static async open(path: string): Promise<SnapshotFile> {
     const handle = await open(path, "r").catch((cause: Error) => {
       throw fileError(path, cause);
@@ -212,7 +216,7 @@ export class SnapshotFile {
         at = end.equals(endOf(1 + others.length)) ? at + endBytes : -1;
       }
       if (size !== at) {
-        throw broken(path, "it is not whole");
+        throw broken(path, "the file is incomplete");
       }
       return new SnapshotFile(handle, first, groupsOf(path, others));
     } catch (error) {

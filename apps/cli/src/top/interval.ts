@@ -1,6 +1,6 @@
 import type { Metrics, Sample } from "./parse-metrics.ts";
 
-/** What one node has counted, at one moment. */
+/** One node's metrics at one point in time. */
 export interface Scrape {
   readonly atMs: number;
   readonly metrics: Metrics;
@@ -9,7 +9,7 @@ export interface Scrape {
 type Match = (labels: Sample["labels"]) => boolean;
 const ALL: Match = () => true;
 
-/** What a node did between two looks at its metrics. */
+/** The difference between two scrapes of a node. */
 export class Interval {
   readonly seconds: number;
   readonly #before: Metrics;
@@ -17,18 +17,18 @@ export class Interval {
 
   constructor(before: Scrape, after: Scrape) {
     this.seconds = (after.atMs - before.atMs) / 1000;
-    // Counters of a process that was started again begin with 0.
+    // Counters start at 0 after a process restart.
     const startOf = ({ metrics }: Scrape) => metrics.get("process_start_time_seconds")?.[0]?.value;
     this.#before = startOf(before) === startOf(after) ? before.metrics : new Map();
     this.#after = after.metrics;
   }
 
-  /** The values now. */
+  /** Returns the current values. */
   samples(name: string): readonly Sample[] {
     return this.#after.get(name) ?? [];
   }
 
-  /** How much a counter has grown, over all samples that match. */
+  /** Returns a counter's increase, summed over the matching samples. */
   growth(name: string, match: Match = ALL): number {
     return sum(this.#after.get(name), match) - sum(this.#before.get(name), match);
   }
@@ -37,7 +37,7 @@ export class Interval {
     return this.seconds > 0 ? this.growth(name, match) / this.seconds : 0;
   }
 
-  /** How much the buckets of a histogram have grown, by their upper bound. */
+  /** Returns the increase of each histogram bucket, by upper bound. */
   buckets(name: string, match: Match): Map<number, number> {
     const grown = new Map<number, number>();
     const add = (metrics: Metrics, sign: number): void => {
@@ -55,8 +55,8 @@ export class Interval {
 }
 
 /**
- * Of a histogram in seconds that several nodes have: below this many milliseconds is that part of all that they have measured.
- * Null when that is nothing.
+ * Returns a quantile in milliseconds of a histogram in seconds, merged over several nodes. Returns
+ * null without observations.
  */
 export function quantileMs(
   intervals: readonly Interval[],
@@ -75,7 +75,7 @@ export function quantileMs(
   let [lower, below] = [0, 0];
   for (const [bound, count] of bounds) {
     if (wanted > 0 && count >= wanted) {
-      // Of what lies above the last bound nobody knows more.
+      // The last bucket has no upper bound to interpolate to.
       const upper = bound === Infinity ? lower : bound;
       const seconds = lower + ((upper - lower) * (wanted - below)) / (count - below);
       return Math.round(seconds * 1e6) / 1000;

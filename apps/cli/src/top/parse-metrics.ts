@@ -4,13 +4,13 @@ export interface Sample {
   readonly value: number;
 }
 
-/** The samples of each metric, by its name. */
+/** Samples by metric name. */
 export type Metrics = ReadonlyMap<string, readonly Sample[]>;
 
 const LINE = /^(?<name>[a-z_]\w*)(?:\{(?<labels>.*)\})? (?<value>\S+)$/iu;
 const LABEL = /(?<name>\w+)="(?<text>(?:[^"\\]|\\.)*)"/gu;
 
-/** Reads the text format of Prometheus, as nodes write it. */
+/** Parses the Prometheus text format as the nodes write it. */
 export function parseMetrics(text: string): Metrics {
   const metrics = new Map<string, Sample[]>();
   for (const line of text.split("\n")) {

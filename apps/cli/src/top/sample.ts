@@ -2,7 +2,7 @@ import { formatAddress } from "@dt/server";
 import type { Member } from "@dt/raft";
 import { Interval, quantileMs, type Scrape } from "./interval.ts";
 
-/** One node at one moment, or why it says nothing. */
+/** One node's scrape, or the reason why it failed. */
 export interface NodeScrape {
   readonly node: Member;
   readonly scrape: Scrape | null;
@@ -12,19 +12,19 @@ export interface NodeScrape {
 interface NodeLoad {
   readonly nodeId: number;
   readonly address: string;
-  /** Why nothing is known; empty when it is. */
+  /** Why there is no data. Empty if there is. */
   readonly reason: string;
   readonly callsPerSecond: number;
-  /** Of the answers to clients, the sync of the disk, and how late the process is at everything. */
+  /** Latencies of client requests, disk syncs and the event loop. */
   readonly p50Ms: number | null;
   readonly p99Ms: number | null;
   readonly diskP99Ms: number | null;
   readonly loopP99Ms: number | null;
-  /** Entries that it lacks, of the group in which that is most. */
+  /** The node's largest lag in any group, in entries. */
   readonly lag: number;
-  /** Leaders that it has seen take over. */
+  /** Leader changes that the node has seen. */
   readonly elections: number;
-  /** Of one processor. */
+  /** Percentage of one CPU core. */
   readonly processorPercent: number;
   readonly memoryBytes: number;
 }
@@ -39,18 +39,18 @@ interface KindLoad {
 
 interface GroupLoad {
   readonly groupId: number;
-  /** 0 for none. */
+  /** 0 if there is no leader. */
   readonly leaderId: number;
   readonly entriesPerSecond: number;
-  /** An entry of a tree may hold many writes. */
+  /** One entry of a tree may contain many writes. */
   readonly writesPerSecond: number;
-  /** Writes and reads that wait. */
+  /** Pending writes and reads. */
   readonly waiting: number;
   readonly lag: number;
   readonly elections: number;
 }
 
-/** What a cluster did between two looks at it. */
+/** The load of a cluster between two scrapes. */
 export interface LoadSample {
   readonly seconds: number;
   readonly nodes: readonly NodeLoad[];

@@ -20,24 +20,24 @@ interface TopOptions extends ConnectOptions {
 const DEFAULT_INTERVAL_MS = 2000;
 const RESPONSE_TIMEOUT_MS = 2000;
 const MEASURES_NOTHING = "it measures nothing: http.listen is not set";
-/** To the upper left corner; clears the rest of a line; clears the rest of the screen. */
+/** Escape sequences: move to the top left, clear the rest of the line, clear the rest of the screen. */
 const HOME = "\u001B[H";
 const CLEAR_LINE = "\u001B[K";
 const CLEAR = "\u001B[J";
 
 export function registerTopCommand(program: Command, context: CliContext): void {
   withConnectOptions(program.command("top"))
-    .description("what nodes and groups have to do right now, until Ctrl-C")
-    .option("--interval <ms>", "time between two looks", positiveInteger, DEFAULT_INTERVAL_MS)
+    .description("show the live load of nodes and groups until Ctrl-C")
+    .option("--interval <ms>", "refresh interval", positiveInteger, DEFAULT_INTERVAL_MS)
     .addOption(
-      new Option("-o, --output <format>", "json: one look, then it ends")
+      new Option("-o, --output <format>", "output format; json prints one sample and exits")
         .choices(["table", "json"])
         .default("table"),
     )
     .action((options: TopOptions) => showLoad(context, options));
 }
 
-/** Where nobody watches, one sample is all. */
+/** Prints a single sample if stdout is not a terminal. */
 async function showLoad(context: CliContext, options: TopOptions): Promise<void> {
   const { stdout } = context.terminal;
   const { interval, output } = options;
@@ -58,7 +58,7 @@ async function showLoad(context: CliContext, options: TopOptions): Promise<void>
         const lines = formatSample(sample).replaceAll("\n", `${CLEAR_LINE}\n`);
         await print(stdout, `${HOME}${lines}${CLEAR}`);
         before = after;
-        // Without a leader it goes on with the nodes that it knows.
+        // Without a leader, continue with the known nodes.
         nodes = await findNodes(raft, RESPONSE_TIMEOUT_MS).catch(() => nodes);
       }
     },

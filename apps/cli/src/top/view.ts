@@ -1,12 +1,12 @@
 import { formatTable } from "../output.ts";
 import type { LoadSample } from "./sample.ts";
 
-/** More would not be seen. */
+/** Row limits that fit one screen. */
 const KINDS = 8;
 const GROUPS = 15;
 const MIB = 1 << 20;
 
-/** Tables for one screen: nodes, the most frequent calls, and the groups with most writes. */
+/** Formats one screen: the nodes, the most frequent calls, and the groups with the most writes. */
 export function formatSample({ nodes, kinds, groups, seconds }: LoadSample): string {
   const nodeRows = nodes.map((node) =>
     node.reason === ""

@@ -3,19 +3,19 @@ import { exactKey, readSegment } from "./key-segment.ts";
 import { tooDeep } from "./too-deep.ts";
 import type { MapKey, Scalar, Tree, TreeProblem } from "./tree.ts";
 
-/** One node of the store below the directory that is exported. */
+/** One stored node below the exported directory. */
 export interface ListedNode {
   readonly key: string;
   /** Null for a directory. */
   readonly value: Buffer | null;
 }
 
-/** A directory while its nodes arrive: values and further directories by segment. */
+/** A directory under construction: values and subdirectories by segment. */
 type Branch = Map<string, Buffer | Branch>;
 
 /**
- * The document that nodes below `prefix` stand for: what `flattenTree` made them of. Keys that were written by
- * hand may stand for no document; what cannot be written goes to `problems`.
+ * Builds the document for the nodes below `prefix`. The inverse of `flattenTree`. Keys that were
+ * written by hand may not form a document, which is reported in `problems`.
  */
 export function buildTree(
   nodes: Iterable<ListedNode>,
@@ -35,7 +35,7 @@ export function buildTree(
   }
 }
 
-/** Directories come before what is in them, but a page may begin anywhere: make what is missing. */
+/** Directories precede their contents, but a page may start anywhere, so missing parents are created. */
 function insert(root: Branch, segments: readonly string[], value: Buffer | null): void {
   let branch = root;
   const last = segments.length - 1;
@@ -71,7 +71,7 @@ function treeOf(node: Buffer | Branch, path: string, problems: TreeProblem[]): T
   if (items.length > 0) {
     problems.push({
       path,
-      message: "holds both items of a list (@0, @1 ...) and keys of a map",
+      message: "has both list items (@0, @1 ...) and map keys",
     });
   }
   const map = new Map<MapKey, Tree>();
@@ -79,7 +79,7 @@ function treeOf(node: Buffer | Branch, path: string, problems: TreeProblem[]): T
   for (const { segment, step, tree } of children) {
     const key = step.kind === "key" ? step.key : segment;
     if (names.has(key)) {
-      problems.push({ path, message: `holds the key ${JSON.stringify(key)} in two spellings` });
+      problems.push({ path, message: `has the key ${JSON.stringify(key)} in two spellings` });
     }
     names.add(key);
     map.set(exactKey(segment) ?? key, tree);

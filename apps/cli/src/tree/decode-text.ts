@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import type { Reading } from "./reading.ts";
 
-/** How the files begin that each encoding makes: with a byte order mark, or with a character of ASCII. */
+/** Detects the encoding from the byte order mark, or from the zero bytes of a leading ASCII character. */
 function encodingOf(bytes: Uint8Array): string {
   const [first, second, third, fourth] = bytes;
   if (
@@ -20,8 +20,8 @@ function encodingOf(bytes: Uint8Array): string {
 }
 
 /**
- * The text of a file in UTF-8 or UTF-16, without its byte order mark. With `isLatin1` a file that is none of these is in
- * Latin-1, unless parts of it are UTF-8. Null, with a problem, for anything else.
+ * Decodes UTF-8 or UTF-16 and removes the byte order mark. With `isLatin1`, falls back to Latin-1
+ * unless parts of the file are UTF-8. Otherwise reports a problem and returns null.
  */
 export function decodeText(bytes: Uint8Array, reading: Reading, isLatin1: boolean): string | null {
   const encoding = encodingOf(bytes);
@@ -44,11 +44,11 @@ export function decodeText(bytes: Uint8Array, reading: Reading, isLatin1: boolea
   }
 }
 
-/** Characters that were decoded, beside ASCII and the sign for what could not be. */
+/** Matches a decoded character that is neither ASCII nor the replacement character. */
 const IS_PARTLY_UTF8 = /[^\p{ASCII}\uFFFD]/u;
 
 function firstBadByte(bytes: Uint8Array): { readonly line: number; readonly byte: string } {
-  // What cannot be decoded becomes U+FFFD: the first place where the text, encoded again, differs.
+  // Invalid bytes decode to U+FFFD, so the first one is where the re-encoded text differs.
   const again = Buffer.from(Buffer.from(bytes).toString("utf8"));
   const at = bytes.findIndex((byte, index) => byte !== again[index]);
   const line = bytes.subarray(0, at).reduce((count, byte) => count + (byte === 0x0a ? 1 : 0), 1);

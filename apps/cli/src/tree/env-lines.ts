@@ -2,9 +2,9 @@ import type { TreeProblem } from "./tree.ts";
 
 const NAME = /^[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*=/u;
 const BLANK = /^[ \t]*(?:#.*)?$/u;
-/** A comment begins behind a blank, as in a shell: `#` within a word belongs to it. */
+/** As in a shell, a comment starts after white space, and `#` inside a word is part of the word. */
 const COMMENT = /[ \t]#.*$/u;
-/** What may stand in quotes, over several lines too. */
+/** Quoted values, which may span lines. */
 const QUOTED: Readonly<Record<string, RegExp>> = {
   '"': /^"((?:[^"\\]|\\[^])*)"/u,
   "'": /^'([^']*)'/u,
@@ -13,10 +13,7 @@ const QUOTED: Readonly<Record<string, RegExp>> = {
 const ESCAPE = /\\([^])/gu;
 const ESCAPED: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", "\n": "" };
 
-/**
- * The names and values of a `.env` file, in their order. Unlike readers that skip what they do not understand, it
- * reports every such line.
- */
+/** Parses a `.env` file into names and values, in order. Reports every invalid line instead of skipping it. */
 export function parseEnvLines(text: string, problems: TreeProblem[]): [string, string][] {
   const pairs: [string, string][] = [];
   let rest = text.replace(/\r\n?/gu, "\n");
@@ -42,15 +39,15 @@ export function parseEnvLines(text: string, problems: TreeProblem[]): [string, s
 interface Pair {
   readonly name: string;
   readonly value: string;
-  /** Characters up to the end of its last line. */
+  /** Characters up to the end of the pair's last line. */
   readonly length: number;
 }
 
-/** The pair at the beginning of `rest`, or why there is none. */
+/** Returns the pair at the start of `rest`, or an error message. */
 function readPair(rest: string, first: string): Pair | string {
   const [start, name = ""] = NAME.exec(first) ?? [];
   if (start === undefined) {
-    return "not NAME=VALUE";
+    return "expected NAME=VALUE";
   }
   const given = first.slice(start.length);
   const valueAt = start.length + given.length - given.trimStart().length;
@@ -66,13 +63,13 @@ function readPair(rest: string, first: string): Pair | string {
   const end = valueAt + whole.length;
   const after = firstLine(rest.slice(end));
   if (!BLANK.test(after)) {
-    return `something follows the closing ${quote} of ${name}`;
+    return `unexpected text after the closing ${quote} of ${name}`;
   }
   const value = quote === '"' ? inner.replace(ESCAPE, unescape) : inner;
   return { name, value, length: end + after.length };
 }
 
-/** Other characters stand for themselves behind a backslash; `\d` of a pattern keeps it. */
+/** An unknown escape keeps its backslash, so that `\d` in a pattern survives. */
 function unescape(whole: string, character: string): string {
   return ESCAPED[character] ?? (/["\\$`]/u.test(character) ? character : whole);
 }

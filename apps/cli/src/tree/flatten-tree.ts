@@ -10,17 +10,17 @@ import {
   type TreeProblem,
 } from "./tree.ts";
 
-/** One thing to store: a value, or a directory where the document has a map without keys. */
+/** A node to store: a value, or a directory for an empty map. */
 export type StoredNode =
   | { readonly kind: "value"; readonly key: string; readonly value: string | Exact }
   | { readonly kind: "directory"; readonly key: string };
 
-/** Nodes of one document, at most; aliases can make a small file stand for any number. */
+/** Maximum number of nodes in a document. Aliases can expand a small file without bound. */
 const MAX_NODES = 1_000_000;
 
 /**
- * What to store for a document, each leaf under its path below `prefix` (empty for the root). Whatever cannot be
- * stored goes to `problems`.
+ * Converts a document to nodes, with each leaf under its path below `prefix` (empty for the root).
+ * Reports anything that cannot be stored in `problems`.
  */
 export function flattenTree(tree: Tree, prefix: string, problems: TreeProblem[]): StoredNode[] {
   const nodes: StoredNode[] = [];
@@ -31,7 +31,7 @@ export function flattenTree(tree: Tree, prefix: string, problems: TreeProblem[])
   return nodes;
 }
 
-/** False when there are too many nodes. */
+/** Returns false if there are too many nodes. */
 function visit(tree: Tree, key: string, nodes: StoredNode[], problems: TreeProblem[]): boolean {
   if (nodes.length + problems.length >= MAX_NODES) {
     return false;
@@ -74,7 +74,7 @@ function visitMap(
     } else if (segments.has(segment)) {
       problems.push({
         path: join(key, segment),
-        message: "two keys of the document are stored here",
+        message: "two keys of the document map to this key",
       });
     } else if (!visit(child, join(key, segment), nodes, problems)) {
       return false;
@@ -90,10 +90,10 @@ function storedAs(leaf: Leaf | Exact): string | Exact {
 
 function checkLeaf(leaf: Leaf | Exact, key: string): string | null {
   if (key === "") {
-    return "the document is a single value, which needs a key: use --prefix";
+    return "the document is a single value and needs a key: use --prefix";
   }
   if (typeof leaf === "string" && !leaf.isWellFormed()) {
-    return "the text is not valid Unicode";
+    return "the string is not valid Unicode";
   }
   return Buffer.byteLength(storedAs(leaf)) > MAX_VALUE_BYTES
     ? `the value is larger than ${MAX_VALUE_BYTES} bytes`

@@ -3,9 +3,9 @@ import { exactKey, keyOfText, keyText } from "./key-segment.ts";
 import type { Exact, MapKey, Tree } from "./tree.ts";
 
 /*
- * JSON has no tags. An object with one of these as its only key stands for the bytes that YAML writes as
- * `!!binary` or `!!str`, and a key that begins with `!!str ` for one with that tag. Whatever else looks like these has an
- * exclamation mark more.
+ * JSON has no tags. An object whose only key is one of these represents the bytes that YAML tags
+ * `!!binary` or `!!str`. A key that starts with `!!str ` represents a key with that tag. Other
+ * names of this form are escaped with one more exclamation mark.
  */
 const BINARY = "!!binary";
 const TEXT = "!!str";
@@ -13,7 +13,7 @@ const KEY_TAG = "!!str ";
 const LOOKS_LIKE_KEY_TAG = /^!!+str /u;
 const LOOKS_TAGGED = /^!!+(?:binary|str)$/u;
 
-/** The object that stands for exact bytes. */
+/** Encodes exact bytes as a tagged object. */
 export function toJsonTag(value: Exact): string {
   return isUtf8(value)
     ? `{"${TEXT}": ${JSON.stringify(value.toString("utf8"))}}`
@@ -35,7 +35,7 @@ export function fromJsonKey(name: string): MapKey {
   return name.startsWith(KEY_TAG) ? (exactKey(name.slice(KEY_TAG.length)) ?? name) : name.slice(1);
 }
 
-/** What an object of one key stands for; null for one that is a map as it is. */
+/** Decodes a tagged object. Returns null for an ordinary map. */
 export function fromJsonTag(entries: readonly (readonly [string, Tree])[]): Tree | null {
   const [[name, value] = ["", null]] = entries;
   if (entries.length !== 1 || !LOOKS_TAGGED.test(name)) {

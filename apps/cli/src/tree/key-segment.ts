@@ -1,7 +1,7 @@
 import { parsePlain, plainText } from "./scalar-text.ts";
 import type { MapKey, Scalar } from "./tree.ts";
 
-/** What a segment of a key stands for: the key of a map, or the place in a list. */
+/** The meaning of a key segment: a map key or a list index. */
 export type Step =
   | { readonly kind: "key"; readonly key: Scalar }
   | { readonly kind: "item"; readonly index: number };
@@ -18,8 +18,8 @@ export function itemSegment(index: number): string {
 }
 
 /**
- * The segment for a key of a map. A key that is not a string is its own text. A string is itself with special
- * characters as `%` and two digits; one that would be read as something else has its first character escaped.
+ * Encodes a map key as a segment. A non-string key becomes its text. In a string, special characters become `%`
+ * and two hex digits. A string that would decode as another type has its first character escaped.
  */
 export function keySegment(key: MapKey): string {
   if (Buffer.isBuffer(key)) {
@@ -37,10 +37,7 @@ export function keySegment(key: MapKey): string {
     : segment;
 }
 
-/**
- * What a segment stands for. A segment that `keySegment` never makes, because somebody wrote that key by hand,
- * stands for itself.
- */
+/** Decodes a segment. A hand-written segment that `keySegment` never produces decodes to itself. */
 export function readSegment(segment: string): Step {
   const item = ITEM.exec(segment)?.[1];
   if (item !== undefined && Number.isSafeInteger(Number(item))) {
@@ -49,7 +46,7 @@ export function readSegment(segment: string): Step {
   return { kind: "key", key: readKey(segment) };
 }
 
-/** The segment itself where `keySegment` makes it of no other key, else null. */
+/** Returns the segment's bytes if `keySegment` produces it from no other key, otherwise null. */
 export function exactKey(segment: string): Buffer | null {
   const step = readSegment(segment);
   return step.kind === "item" || keySegment(step.key) === segment ? null : Buffer.from(segment);
@@ -60,7 +57,7 @@ export function keyText(key: MapKey): string {
   return typeof key === "string" || Buffer.isBuffer(key) ? key.toString() : plainText(key);
 }
 
-/** The key that a text stands for in a document that has only strings as keys, such as JSON. */
+/** Decodes a key of a format that only has string keys, such as JSON. */
 export function keyOfText(text: string): Scalar {
   return isPlainKey(text) ? (parsePlain(text) ?? null) : text;
 }
@@ -78,12 +75,12 @@ function readKey(segment: string): Scalar {
   return keySegment(key) === segment ? key : segment;
 }
 
-/** A `Map` does not tell -0 from 0, so -0 is left to be a string. */
+/** A `Map` does not distinguish -0 from 0, so -0 remains a string. */
 function isPlainKey(text: string): boolean {
   return text !== "-0" && parsePlain(text) !== undefined;
 }
 
-/** The first character, which is one byte of UTF-8, as an escape. */
+/** Escapes the first character, which must be ASCII. */
 function escapeCharacter(text: string): string {
   const digits = text.charCodeAt(0).toString(16).toUpperCase();
   return `%${digits.padStart(2, "0")}`;

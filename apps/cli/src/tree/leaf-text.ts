@@ -2,7 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { parsePlain, plainText } from "./scalar-text.ts";
 import type { Exact, Scalar } from "./tree.ts";
 
-/** A list without items is a leaf: there is nothing below it that could show it. */
+/** An empty list is a leaf, because it has no children that could represent it. */
 export type Leaf = Scalar | readonly [];
 
 export const EMPTY_LIST: readonly [] = [];
@@ -11,8 +11,8 @@ const EMPTY_LIST_TEXT = "[]";
 const QUOTE = '"';
 
 /**
- * What is stored for a leaf. A string is stored as it is, so that `dt kv get` and `dt kv put` need no quotes;
- * only a string that would be read as something else is stored in JSON's quotes.
+ * Encodes a leaf for the store. A string is stored unchanged, so that `dt kv get` and `dt kv put` need no
+ * quotes. Only a string that would decode as something else is stored as a JSON string.
  */
 export function encodeLeaf(leaf: Leaf): string {
   if (typeof leaf === "object" && leaf !== null) {
@@ -24,7 +24,7 @@ export function encodeLeaf(leaf: Leaf): string {
   return decodeLeaf(leaf) === leaf ? leaf : JSON.stringify(leaf);
 }
 
-/** The leaf that a stored text stands for. Every text stands for one. */
+/** Decodes a stored string. Every string is a valid leaf. */
 export function decodeLeaf(text: string): Leaf {
   if (text === EMPTY_LIST_TEXT) {
     return EMPTY_LIST;
@@ -36,7 +36,7 @@ export function decodeLeaf(text: string): Leaf {
   return plain === undefined ? text : plain;
 }
 
-/** The leaf that is stored as exactly these bytes; the bytes themselves where no other one is. */
+/** Returns the leaf that encodes to exactly these bytes, or the bytes themselves if there is none. */
 export function leafOf(value: Buffer): Leaf | Exact {
   if (!isUtf8(value)) {
     return value;
@@ -46,7 +46,7 @@ export function leafOf(value: Buffer): Leaf | Exact {
   return encodeLeaf(leaf) === text ? leaf : value;
 }
 
-/** Null for what only looks like a quoted string. */
+/** Returns null unless the text is a canonical JSON string. */
 function unquote(text: string): string | null {
   try {
     const value: unknown = JSON.parse(text);

@@ -1,8 +1,8 @@
 import { isTreeMap, type MapKey, type Tree } from "./tree.ts";
 
 /**
- * One document laid over another: maps are joined, and of anything else the upper one counts. `onReplaced` hears each path
- * that both have.
+ * Merges two documents. Maps are merged recursively, and otherwise `upper` wins. `onReplaced`
+ * receives each overridden path.
  */
 export function overlay(
   lower: Tree,

@@ -15,7 +15,7 @@ import { leafOf } from "./leaf-text.ts";
 
 const LINE_BREAK = /\r\n?/gu;
 
-/** Reads `.properties` as Java does; of a key that is given twice the last one counts. */
+/** Reads `.properties` as Java does. For a duplicate key, the last value wins. */
 function readProperties(text: string, reading: Reading): TreeMap {
   const pairs = parseLines(text.replace(LINE_BREAK, "\n")).flatMap((line): [string, string][] => {
     // A comment is a string.
@@ -25,26 +25,26 @@ function readProperties(text: string, reading: Reading): TreeMap {
   return treeOfPairs(pairs, reading);
 }
 
-/** Reads `.env` as a shell does, without expanding variables; of a name that is given twice the last one counts. */
+/** Reads `.env` as a shell does, without expanding variables. For a duplicate name, the last value wins. */
 function readEnv(text: string, reading: Reading): TreeMap {
   return treeOfPairs(parseEnvLines(text, reading.problems), reading);
 }
 
-/** These formats have texts alone: each is stored with its characters, as `dt kv put` does. */
+/** These formats only have strings, and each is stored verbatim, as by `dt kv put`. */
 function treeOfPairs(pairs: readonly (readonly [string, string])[], reading: Reading): TreeMap {
   const root = new Map<Scalar, Tree>();
   for (const [name, text] of new Map(pairs)) {
     const { keySeparator } = reading;
     const path = keySeparator === null ? [name] : name.split(keySeparator);
     if (!insert(root, path.map(keyOfText), leafOf(Buffer.from(text)))) {
-      const message = "a key is both a value and the beginning of another key";
+      const message = "the key is both a value and the parent of another key";
       reading.problems.push({ path: name, message });
     }
   }
   return root;
 }
 
-/** False when a value stands where a map is needed, or the other way round. */
+/** Returns false if a value conflicts with a map. */
 function insert(root: Map<Scalar, Tree>, path: readonly Scalar[], value: Tree): boolean {
   let map = root;
   for (const segment of path.slice(0, -1)) {
@@ -73,7 +73,7 @@ const BY_EXTENSION: Readonly<Record<string, SourceFormat>> = {
   ".env": "env",
 };
 
-/** What a file is written in, by its name; YAML where that does not tell. */
+/** Infers the format from the file name. Defaults to YAML. */
 export function formatOfFile(file: string): SourceFormat {
   const name = basename(file).toLowerCase();
   return name === ".env" || name.startsWith(".env.")
@@ -82,15 +82,15 @@ export function formatOfFile(file: string): SourceFormat {
 }
 
 /**
- * Reads a file. Several documents of YAML are laid over each other, the last on top. Undefined when the file holds none.
- * Whatever is wrong with it goes to the problems.
+ * Parses a file, and merges several YAML documents so that the last one wins. Returns undefined if
+ * there is no document. Reports errors in `reading.problems`.
  */
 export function readTree(
   bytes: Uint8Array,
   format: SourceFormat,
   reading: Reading,
 ): Tree | undefined {
-  // Before UTF-8, files of properties were in Latin-1, and many are still.
+  // Properties files were Latin-1 before UTF-8, and many still are.
   const text = decodeText(bytes, reading, format === "properties");
   if (text === null || text.trim() === "") {
     return undefined;
@@ -107,7 +107,7 @@ export function readTree(
   }
 }
 
-/** A file of comments alone. */
+/** A file with only comments has no document. */
 function orNothing(tree: TreeMap): Tree | undefined {
   return tree.size === 0 ? undefined : tree;
 }
@@ -124,17 +124,15 @@ function join(documents: readonly Tree[], reading: Reading): Tree | undefined {
   if (first !== undefined) {
     const what = first === "" ? "a whole document" : first;
     reading.notes.push(
-      `${replaced.length} values stand in several documents, and the last one counts: ${what}${
-        replaced.length > 1 ? " ..." : ""
-      }`,
+      `${replaced.length} values are defined in several documents, and the last one wins: ${what}${replaced.length > 1 ? " ..." : ""}`,
     );
   }
   return tree;
 }
 
 /**
- * Reads JSON, also with comments and commas after the last item. Of a key that is given twice the last one counts. A
- * key that reads as a number, true, false or null counts as that value, which is the same text in JSON and in the store.
+ * Reads JSON, allowing comments and trailing commas. For a duplicate key, the last value wins. A key that parses as a
+ * number, true, false or null becomes that value, which has the same text in JSON and in the store.
  */
 function readJson(text: string, problems: TreeProblem[]): Tree | undefined {
   try {
@@ -146,12 +144,12 @@ function readJson(text: string, problems: TreeProblem[]): Tree | undefined {
   }
 }
 
-/** Undefined for a file of comments alone. */
+/** Returns undefined for a file with only comments. */
 function parse(text: string): Tree | undefined {
   try {
     return JSON.parse(text, revive) as Tree;
   } catch (error) {
-    // Blanks take the place of what is left out, so that a position in a message is one of the file.
+    // Stripped text is replaced by spaces, so that error positions match the file.
     const plain = stripJsonComments(text, { trailingCommas: true });
     if (plain === text) {
       throw error;
@@ -160,7 +158,7 @@ function parse(text: string): Tree | undefined {
   }
 }
 
-/** Makes maps of objects, and keeps the characters of numbers. */
+/** Converts objects to maps, and preserves the source text of numbers. */
 function revive(_key: string, value: unknown, context: { readonly source?: string } = {}): Tree {
   if (typeof value === "number") {
     return typedNumber(context.source ?? String(value));

@@ -18,19 +18,18 @@ import { typedNumber } from "./scalar-text.ts";
 import { isTreeList, isTreeMap, type MapKey, type Tree } from "./tree.ts";
 
 const STRING_TAG = "tag:yaml.org,2002:str";
-/** Words of YAML 1.2 that stand for a value; `yes` is text in YAML 1.1, too. */
+/** The special words of YAML 1.2. `yes` stays a string even in a YAML 1.1 document. */
 const INFINITE = /^[-+]?\.(?:inf|nan)$/iu;
 const TRUTH = /^(?:true|false)$/iu;
 const MERGE_KEY = "<<";
 const LINE_BREAK = /\r\n?/gu;
 
 /**
- * Reads the documents of a YAML 1.2 file, without those that are empty. Aliases stand for copies; comments, anchors and
- * the order of keys are not kept.
+ * Reads the non-empty documents of a YAML 1.2 file. Aliases are expanded. Comments, anchors and key order are not kept.
  */
 export function readYaml(text: string, reading: Reading): Tree[] {
   const lines = new LineCounter();
-  // The parser would compare each key of a map with all others; the reader asks its own map instead.
+  // The parser's duplicate key check is quadratic, so the reader checks its own map instead.
   const documents: readonly Document[] = parseAllDocuments(text.replace(LINE_BREAK, "\n"), {
     lineCounter: lines,
     prettyErrors: false,
@@ -50,7 +49,7 @@ export function readYaml(text: string, reading: Reading): Tree[] {
         .map((document) => new YamlReader(document, lines, reading).read(document.contents));
 }
 
-/** A document of blanks and comments alone; `null` and `~` are values. */
+/** Whether a document has only white space and comments. `null` and `~` are values. */
 function isNothing(contents: unknown): boolean {
   return (
     contents === null ||
@@ -71,9 +70,9 @@ class YamlReader {
   readonly #lines: LineCounter;
   readonly #reading: Reading;
   readonly #merges: boolean;
-  /** Collections that are being read, to find aliases of what they stand in. */
+  /** Collections that are being read, to detect circular aliases. */
   readonly #open = new Set<Node>();
-  /** What aliases stand for. */
+  /** Cache of resolved aliases. */
   readonly #copies = new Map<Node, Tree>();
 
   constructor(document: Document, lines: LineCounter, reading: Reading) {
@@ -97,7 +96,7 @@ class YamlReader {
       return this.#reject(node, "this kind of node is not supported");
     }
     if (this.#open.has(node)) {
-      return this.#reject(node, "an alias stands inside of what it is an alias of");
+      return this.#reject(node, "circular alias");
     }
     this.#open.add(node);
     const tree = isMap(node)
@@ -107,11 +106,11 @@ class YamlReader {
     return tree;
   }
 
-  /** What several aliases stand for is read once: a small document may stand for any number of copies. */
+  /** Reads each anchor once, because a small document may expand to any number of copies. */
   #readAlias(alias: Alias): Tree {
     const node = alias.resolve(this.#document);
     if (node === undefined) {
-      return this.#reject(alias, `the alias *${alias.source} stands for nothing`);
+      return this.#reject(alias, `the alias *${alias.source} is not defined`);
     }
     const known = this.#copies.get(node);
     if (known !== undefined) {
@@ -136,17 +135,17 @@ class YamlReader {
       } else if (Buffer.isBuffer(name) && !isUtf8(name)) {
         this.#reject(key, "binary data cannot be a key");
       } else if (map.has(name)) {
-        this.#reject(key, `the key ${String(name)} is given twice`);
+        this.#reject(key, `duplicate key ${String(name)}`);
       } else {
         this.#hintAtMergeKey(key, value);
         map.set(name, this.read(value));
       }
     }
-    // Whatever the map itself gives counts, wherever the merge key stands.
+    // The map's own keys win, wherever the merge key is.
     return merged.size === 0 ? map : new Map([...merged, ...map]);
   }
 
-  /** Of several maps, the first one that has a key gives its value. */
+  /** If several maps define a key, the first one wins. */
   #merge(value: unknown, into: Map<MapKey, Tree>): void {
     const source = this.read(value);
     for (const each of isTreeList(source) ? source : [source]) {
@@ -168,7 +167,7 @@ class YamlReader {
       (isAlias(value) || (isSeq(value) && value.items.some(isAlias)))
     ) {
       hints.push(
-        `line ${this.#lineOf(key)}: << is stored as a key like others; --merge-keys merges it`,
+        `line ${this.#lineOf(key)}: << is stored as an ordinary key; pass --merge-keys to merge it`,
       );
     }
   }
@@ -199,7 +198,7 @@ class YamlReader {
     ) {
       return value;
     }
-    return this.#reject(node, "this type of value is not supported; write it as text in quotes");
+    return this.#reject(node, "this type of value is not supported; write it as a quoted string");
   }
 
   #readBinary(node: YamlScalar, bytes: Buffer, source: string): Tree {
@@ -222,7 +221,7 @@ class YamlReader {
   }
 }
 
-/** A key that export has marked, so that it is stored as it was. */
+/** Decodes a key that export has tagged, so that it is stored unchanged. */
 function exactKeyOf(key: unknown): Buffer | null {
   return isScalar(key) && key.tag === STRING_TAG && typeof key.value === "string"
     ? exactKey(key.value)

@@ -1,16 +1,16 @@
 import type { TreeProblem } from "./tree.ts";
 
-/** How a document is to be read, and what is found on the way. */
+/** The options for reading a document, and the diagnostics collected while reading it. */
 export interface Reading {
-  /** YAML's `<<` brings in the keys of other maps, instead of being a key like others. */
+  /** Treat YAML's `<<` as a merge key instead of an ordinary key. */
   readonly mergeKeys: boolean;
   /** Separates the segments of a key in `.properties` and `.env`; null when a key is one segment. */
   readonly keySeparator: string | null;
-  /** What makes the document unusable. */
+  /** Errors that make the document unusable. */
   readonly problems: TreeProblem[];
-  /** What its author has to know. */
+  /** Warnings for the document's author. */
   readonly notes: string[];
-  /** What a person at a terminal may want to know. */
+  /** Hints that are only shown on a terminal. */
   readonly hints: string[];
 }
 

@@ -1,6 +1,6 @@
 import type { Scalar } from "./tree.ts";
 
-/** Text of a value that is not a string, as both YAML and a reader of the store see it. */
+/** Returns the text of a non-string value, which is the same in YAML and in the store. */
 export function plainText(value: Exclude<Scalar, string>): string {
   if (typeof value !== "number" || Number.isFinite(value)) {
     return Object.is(value, -0) ? "-0" : String(value);
@@ -24,8 +24,8 @@ const INTEGER = /^-?(?:0|[1-9]\d*)$/u;
 const NUMBER_START = /^-?\d/u;
 
 /**
- * The value that is not a string and has exactly this text; undefined when there is none. `1.10` and `007` are
- * texts of no number, because their numbers are written differently: they are strings.
+ * Returns the non-string value that has exactly this text, or undefined. `1.10` and `007` are not
+ * canonical numbers, so they remain strings.
  */
 export function parsePlain(text: string): Exclude<Scalar, string> | undefined {
   if (WORDS.has(text)) {
@@ -42,8 +42,8 @@ export function parsePlain(text: string): Exclude<Scalar, string> | undefined {
 }
 
 /**
- * The value of a number that was typed as `text`: the number, where its usual text has the same characters, else the
- * characters themselves. So `007`, `1.10` and `1e3` are stored as they were typed.
+ * Returns the number if `text` is its canonical form, otherwise the text. `007`, `1.10` and `1e3`
+ * are thus stored as typed.
  */
 export function typedNumber(text: string): Scalar {
   return parsePlain(text) ?? text;

@@ -1,9 +1,9 @@
 import type { TreeProblem } from "./tree.ts";
 
-/** The problem of a document that is nested more deeply than the stack is, or longer than a string; any other error is thrown on. */
+/** Converts a stack overflow or an oversized string to a problem. Rethrows any other error. */
 export function tooDeep(error: unknown): TreeProblem {
   if (error instanceof RangeError) {
-    return { path: "", message: "nested too deeply, or too long, for a document" };
+    return { path: "", message: "the document is nested too deeply or is too long" };
   }
   throw error;
 }

@@ -1,14 +1,14 @@
 /**
- * What a document holds. Maps are `Map`s: keys keep their type, and none of them means anything to
- * the language. A `bigint` stands for an integer that a number cannot hold exactly, and for nothing else.
+ * The contents of a document. Maps are `Map`s, so that keys keep their type and none is special to
+ * JavaScript. A `bigint` is only used for an integer that a number cannot represent exactly.
  */
 export type Tree = Scalar | Exact | readonly Tree[] | TreeMap;
 
 export type Scalar = string | number | bigint | boolean | null;
 
 /**
- * Bytes that are stored as they are: a value that is not text, or text that would be read as another value; of a key, a
- * segment that no other key is stored as.
+ * Bytes that are stored verbatim: a binary value, a string that would decode as another value, or a
+ * key segment that no other key encodes to.
  */
 export type Exact = Buffer;
 
@@ -16,7 +16,7 @@ export type MapKey = Scalar | Exact;
 
 export type TreeMap = ReadonlyMap<MapKey, Tree>;
 
-/** A place in a document that cannot be stored, or a place in the store that cannot be written to a document. */
+/** A part of a document that cannot be stored, or a stored key that cannot be exported. */
 export interface TreeProblem {
   readonly path: string;
   readonly message: string;
@@ -30,7 +30,7 @@ export function isTreeList(tree: Tree): tree is readonly Tree[] {
   return Array.isArray(tree);
 }
 
-/** Scalars, and collections without anything in them. */
+/** Counts scalars and empty collections. */
 export function countLeaves(tree: Tree): number {
   if (!isTreeMap(tree) && !isTreeList(tree)) {
     return 1;

@@ -8,8 +8,8 @@ import { isTreeList, isTreeMap, type Tree, type TreeProblem, type TreeMap } from
 const INDENT = "  ";
 
 /**
- * JSON with every digit of large integers and the sign of -0, which `JSON.stringify` would lose. Keys that are
- * not strings become strings. What JSON has no word for goes to `problems`.
+ * Writes JSON, preserving large integers and -0, which `JSON.stringify` would lose. Non-string keys
+ * become strings. Reports values that JSON cannot represent in `problems`.
  */
 function writeJson(tree: Tree, problems: TreeProblem[], path = "", margin = ""): string {
   if (isTreeMap(tree)) {
@@ -28,7 +28,7 @@ function writeJson(tree: Tree, problems: TreeProblem[], path = "", margin = ""):
     return toJsonTag(tree);
   }
   if (typeof tree === "number" && !Number.isFinite(tree)) {
-    problems.push({ path, message: `JSON has no ${plainText(tree)}` });
+    problems.push({ path, message: `JSON cannot represent ${plainText(tree)}` });
   }
   return plainText(tree);
 }
@@ -40,7 +40,10 @@ function writeObject(map: TreeMap, problems: TreeProblem[], path: string, margin
     const name = keyText(key);
     const childPath = path === "" ? name : `${path}.${name}`;
     if (names.has(name)) {
-      problems.push({ path: childPath, message: `JSON has no two keys ${JSON.stringify(name)}` });
+      problems.push({
+        path: childPath,
+        message: `JSON cannot represent two keys named ${JSON.stringify(name)}`,
+      });
     }
     names.add(name);
     const written = JSON.stringify(toJsonKey(key, map.size === 1));
@@ -60,13 +63,12 @@ function enclose(open: string, parts: readonly string[], close: string, margin: 
 export const TREE_FORMATS = ["yaml", "json"] as const;
 export type TreeFormat = (typeof TREE_FORMATS)[number];
 
-/** Printable or not, these reach no terminal and no line-based tool as they are. */
+/** Characters that terminals and line-based tools do not pass through unchanged. */
 const UNSEEN = /[\u007F-\u009F\u2028\u2029\uFEFF\uFFFE\uFFFF]/gu;
 
 /**
- * The text of a document. What the format cannot express goes to `problems`, and that the tree is nested more deeply
- * than can be written. A document that is a string alone stands in quotes: the library writes some of those as blocks
- * that it cannot read.
+ * Serializes a document. Reports unrepresentable values and excessive nesting in `problems`. A document that is a
+ * single string is quoted, because the YAML library writes some strings as blocks that it cannot read back.
  */
 export function writeTree(tree: Tree, format: TreeFormat, problems: TreeProblem[]): string {
   try {
@@ -74,7 +76,7 @@ export function writeTree(tree: Tree, format: TreeFormat, problems: TreeProblem[
       format === "json" || typeof tree === "string"
         ? `${writeJson(tree, problems)}\n`
         : writeYaml(tree);
-    // They stand in double quotes in both formats, which have the same escapes for them.
+    // Both formats put these characters in double quotes and use the same escapes.
     return text.replace(UNSEEN, escape);
   } catch (error) {
     problems.push(tooDeep(error));

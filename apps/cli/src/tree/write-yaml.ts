@@ -2,31 +2,29 @@ import { isUtf8 } from "node:buffer";
 import { Document, Scalar, visit, type ScalarTag } from "yaml";
 import type { Tree } from "./tree.ts";
 
-/*
- * Texts that some version of YAML, or one of its common readers, takes for something other than a string.
- */
+/* The following patterns match strings that some YAML version or common parser reads as another type. */
 
-/** Truth values, nothing, the merge key and the default key, in YAML 1.1. */
+/** Booleans, null, the merge key and the default key of YAML 1.1. */
 const WORD = /^(?:y|yes|n|no|true|false|on|off|null|~|<<|=)$/iu;
 
-/** Numbers of all versions: octal ones, those with underscores and those in base 60, such as 12:30:45. */
+/** Numbers in any version, including octal, underscores, and base 60 such as 12:30:45. */
 const NUMBER =
   /^[-+]?(?:0b[01_]+|0o[0-7_]+|0x[\da-f_]+|\.(?:inf|nan)|(?=[.\de])(?:\d[\d_]*)?(?:\.[\d_]*)?(?:e[-+]?\d+)?|\d[\d_]*(?::[0-5]?\d)+(?:\.[\d_]*)?)$/iu;
 
-/** Days and times. */
+/** Dates and times. */
 const TIMESTAMP =
   /^\d{4}-\d{1,2}-\d{1,2}(?:(?:t|[ \t]+)\d{1,2}:\d{1,2}(?::\d{1,2}(?:\.\d*)?)?[ \t]*(?:z|[-+]\d{1,2}(?::?\d{2})?)?)?$/iu;
 
-/** Some readers stop at a tab. */
+/** Some parsers stop at a tab. */
 const TAB = /\t/u;
 
-/** For the library that writes YAML: texts that need quotes to be strings everywhere. */
+/** Strings that must be quoted to remain strings in every parser. */
 const AMBIGUOUS = new RegExp(
   [WORD, NUMBER, TIMESTAMP, TAB].map(({ source }) => source).join("|"),
   "iu",
 );
 
-/** Strings of these texts are quoted, so that they are strings for every reader. */
+/** Makes the YAML library quote ambiguous strings. */
 const AMBIGUOUS_TAG: ScalarTag = {
   tag: "tag:yaml.org,2002:ambiguous",
   default: true,
@@ -35,11 +33,13 @@ const AMBIGUOUS_TAG: ScalarTag = {
   resolve: (text) => text,
 };
 
-/** What YAML has in double quotes alone, as an escape; a line break may stand in a block. */
+/** Characters that YAML only allows as escapes in double quotes. A line break may appear in a block. */
 // oxlint-disable-next-line no-control-regex -- control characters are what is looked for
 const NEEDS_ESCAPE = /[\u0000-\u0008\u000B-\u001F\u007F-\u009F\u2028\u2029\uFEFF\uFFFE\uFFFF]/u;
 
-/** Blocks whose first line, or a line of blanks, the library does not read back as it wrote it. */
+/**
+ * Blocks that the library does not read back correctly: those with leading white space or a line of only white space.
+ */
 const NO_BLOCK = /^\s+[^]*\n|\n[ \t]+(?:\n|$)/u;
 
 export function writeYaml(tree: Tree): string {

@@ -13,7 +13,7 @@ interface DiffOptions extends ConnectOptions {
   readonly output: OutputFormat;
 }
 
-/** Prints what has changed after a revision. */
+/** Prints the changes since a revision. */
 export async function diffTree(
   context: CliContext,
   revision: number,
@@ -46,7 +46,7 @@ export function changeJson({ key, before, after }: NodeChange): object {
   };
 }
 
-/** A line for what a key held, and one for what it holds now. */
+/** Formats one line for a key's old value and one for its new value. */
 export function describeChanges(changes: readonly NodeChange[]): string {
   return changes
     .flatMap(({ key, before, after }) => {

@@ -22,7 +22,7 @@ interface KeepOptions extends WriteOptions {
   readonly output: OutputFormat;
 }
 
-/** Changes how much of its history the tree keeps, and says what that is now. */
+/** Changes the tree's history retention, and prints the result. */
 async function keepHistory(
   context: CliContext,
   { revisions, age, bytes, ...options }: KeepOptions,
@@ -37,56 +37,60 @@ async function keepHistory(
   const text =
     options.output === "json"
       ? formatJson(kept)
-      : `the last ${kept.revisions} revisions and those of ${time} are kept, up to ${size}\n` +
-        `the oldest one is ${kept.oldestRevision}\n`;
+      : `history retention: the last ${kept.revisions} revisions and the last ${time}, up to ${size}\n` +
+        `oldest revision: ${kept.oldestRevision}\n`;
   await print(context.terminal.stdout, text);
 }
 
-const REVISION = new Argument("<revision>", "a write of the past, see dt kv history").argParser(
+const REVISION = new Argument("<revision>", "a past revision; see dt kv history").argParser(
   positiveInteger,
 );
-const KEY = new Argument("[key]", "a key, with everything below it; default: the root").default("");
+const KEY = new Argument("[key]", "a key and everything below it; default: the root").default("");
 
-/** Commands about the whole tree, and about what it was. */
+/** Registers the commands for the whole tree and its history. */
 export function registerHistoryCommands(kv: Command, context: CliContext): void {
   withConnectOptions(kv.command("tree"))
-    .description("draw what is in a directory")
+    .description("show a directory as a tree")
     .argument("[directory]", "default: the root", "")
-    .option("--depth <n>", "directories below each other, at most", positiveInteger)
-    .option("--rev <n>", "as it was after this revision", positiveInteger)
+    .option("--depth <n>", "maximum depth", positiveInteger)
+    .option("--rev <n>", "show the tree as of this revision", positiveInteger)
     .addOption(outputOption())
     .action((directory, options) => drawTree(context, directory, options));
 
   withConnectOptions(kv.command("history"))
-    .description("print what was written to a key, the newest first")
-    .argument("<key>", "a key, or with -r a directory")
-    .option("-r, --recursive", "the directory, with everything below it", false)
-    .option("--limit <n>", "print at most so many", positiveInteger)
+    .description("show the changes to a key, newest first")
+    .argument("<key>", "a key, or a directory with -r")
+    .option("-r, --recursive", "include everything below the directory", false)
+    .option("--limit <n>", "maximum number of changes to show", positiveInteger)
     .addOption(outputOption())
     .action((key, options) => showHistory(context, key, options));
 
   withWriteOptions(kv.command("keep"))
-    .description("print how much history all nodes keep, and change what is given")
-    .option("--revisions <n>", "the last writes; at first 10000", positiveInteger)
-    .option("--age <time>", "and those of so long, such as 24h; at first 5m", parsePause)
-    .option("--bytes <size>", "but no more than this, in memory; at first 64MiB", parseSize)
+    .description("show or change how much history the nodes keep")
+    .option("--revisions <n>", "keep the last n revisions; initially 10000", positiveInteger)
+    .option(
+      "--age <time>",
+      "also keep revisions younger than this, such as 24h; initially 5m",
+      parsePause,
+    )
+    .option("--bytes <size>", "memory limit for the history; initially 64MiB", parseSize)
     .addOption(outputOption())
     .action((options) => keepHistory(context, options));
 
   withConnectOptions(kv.command("diff"))
-    .description("print what has changed after a revision")
+    .description("show the changes since a revision")
     .addArgument(REVISION)
     .addArgument(KEY)
-    .option("--to <n>", "up to this revision; default: now", positiveInteger)
+    .option("--to <n>", "compare with this revision; default: the current one", positiveInteger)
     .addOption(outputOption())
     .action((revision, key, options) => diffTree(context, revision, key, options));
 
   withWriteOptions(kv.command("rollback"))
-    .description("store again what was there after a revision")
+    .description("restore keys to their values at a revision")
     .addArgument(REVISION)
     .addArgument(KEY)
-    .option("--dry-run", "store nothing, and show what would change", false)
-    .option("--yes", "without a question, however many keys change", false)
+    .option("--dry-run", "show what would change without writing", false)
+    .option("--yes", "skip the confirmation for a large rollback", false)
     .addOption(outputOption())
     .action((revision, key, options) => rollBack(context, revision, key, options));
 }

@@ -17,7 +17,7 @@ interface PastEvent extends KvEvent {
   readonly revision: number;
 }
 
-/** Prints what was written to a key, or in a directory, as far as the history goes back; the newest first. */
+/** Prints the retained history of a key or directory, newest first. */
 export async function showHistory(
   context: CliContext,
   key: string,
@@ -46,10 +46,10 @@ async function readHistory(tree: KvClient, key: string, recursive: boolean): Pro
   try {
     for await (const { revision, events: written } of watch) {
       if (revision <= last) {
-        // One by one: a deleted directory may have had more keys than a call takes arguments.
+        // No spread: a deleted directory may have more keys than a call accepts arguments.
         written.forEach((event) => events.push({ ...event, revision }));
       }
-      // A bookmark comes when there is nothing more.
+      // A bookmark arrives once the watch has caught up.
       if (revision >= last) {
         break;
       }

@@ -1,19 +1,19 @@
 import type { TxnCompare, TxnOperation } from "@dt/kv";
 import type { NodeChange } from "./tree-changes.ts";
 
-/** A transaction has room for so many operations, and for so many bytes of values. */
+/** Limits of one transaction: operations, and bytes of values. */
 const MAX_OPERATIONS = 128;
 const MAX_BYTES = 1 << 20;
 
-/** What one write does. Nobody may have written to its keys since they were read. */
+/** One transaction. It fails if its keys were modified after they were read. */
 export interface RollbackStep {
   readonly compare: TxnCompare[];
   readonly success: TxnOperation[];
 }
 
 /**
- * The writes that carry out changes, one if it has room for all. What is to go goes first, the deepest keys before the
- * directories that they are in; then what is to come, the directories first.
+ * Plans the transactions for the changes, using a single one if they fit. Deletes come first,
+ * children before parents. Writes follow, parents before children.
  */
 export function planRollback(changes: readonly NodeChange[]): RollbackStep[] {
   const plan = new Plan();
@@ -34,7 +34,7 @@ export function planRollback(changes: readonly NodeChange[]): RollbackStep[] {
   return plan.steps;
 }
 
-/** What is stored in a directory makes it. */
+/** Writing a key creates its parent directories. */
 function comesWithNext(key: string, next: NodeChange | undefined): boolean {
   return next !== undefined && next.after !== null && next.key.startsWith(`${key}/`);
 }
@@ -68,7 +68,7 @@ class Plan {
     this.#bytes += bytes;
   }
 
-  /** A transaction writes a key once: a value that goes cannot become a directory in it. */
+  /** A transaction may write a key only once, so a deleted value cannot become a directory in the same one. */
   #hasWrittenAbove(key: string): boolean {
     for (let end = key.length; end > 0; end = key.lastIndexOf("/", end - 1)) {
       if (this.#written.has(key.slice(0, end))) {

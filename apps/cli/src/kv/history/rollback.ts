@@ -11,7 +11,7 @@ import { readState } from "./tree-state.ts";
 import { trimKey } from "../trim-key.ts";
 import { requireConfirmation } from "../../prompt.ts";
 
-/** So many keys change without a question. */
+/** Up to this many keys change without confirmation. */
 const FEW_KEYS = 10;
 
 interface RollbackOptions extends WriteOptions {
@@ -20,7 +20,7 @@ interface RollbackOptions extends WriteOptions {
   readonly output: OutputFormat;
 }
 
-/** Stores again what a key, and everything below it, held after a revision. */
+/** Restores a key and everything below it to its state at a revision. */
 export async function rollBack(
   context: CliContext,
   revision: number,
@@ -37,7 +37,7 @@ export async function rollBack(
     return print(terminal.stdout, options.output === "json" ? formatJson(json) : text);
   };
   if (changes.length === 0) {
-    await say("everything is as it was then\n", 0, null);
+    await say("nothing to roll back\n", 0, null);
     return;
   }
   if (options.dryRun) {
@@ -49,7 +49,7 @@ export async function rollBack(
   const last = await withTree(context, options, (tree) => execute(tree, steps), { isLong: true });
   const writes = steps.length === 1 ? "one write" : `${steps.length} writes`;
   await say(
-    `${changes.length} keys are as after revision ${revision}: ${writes}, revision ${last}\n`,
+    `rolled back ${changes.length} keys to revision ${revision}: ${writes}, revision ${last}\n`,
     steps.length,
     last,
   );
@@ -81,12 +81,7 @@ async function confirm(
   if (isConfirmed || changes.length <= FEW_KEYS) {
     return;
   }
-  const what = `${changes.length} keys are not as after revision ${revision}`;
-  const problem = `${what}; nothing was changed. See them with --dry-run, go on with --yes`;
-  await requireConfirmation(
-    terminal,
-    `dt: ${what}. Roll them back? Only yes does it: `,
-    "yes",
-    problem,
-  );
+  const what = `${changes.length} keys differ from revision ${revision}`;
+  const problem = `${what}; nothing was changed. List them with --dry-run, or confirm with --yes`;
+  await requireConfirmation(terminal, `dt: ${what}. Type yes to roll them back: `, "yes", problem);
 }

@@ -1,14 +1,14 @@
 import type { KvNode } from "@dt/kv";
 import type { TreeState } from "./tree-state.ts";
 
-/** What became of a key from one state to another; null where it holds nothing. */
+/** The change of a key between two states. Null means that the key does not exist. */
 export interface NodeChange {
   readonly key: string;
   readonly before: KvNode | null;
   readonly after: KvNode | null;
 }
 
-/** Where two states differ, by their keys; a directory before what is in it. */
+/** Returns the differences between two states in key order, with each directory before its contents. */
 export function changesBetween(
   { nodes: before }: Pick<TreeState, "nodes">,
   { nodes: after }: Pick<TreeState, "nodes">,
@@ -29,7 +29,7 @@ function isSame({ before, after }: NodeChange): boolean {
     : before?.kind === after?.kind;
 }
 
-/** Names end before every character that they can have. */
+/** Makes the separator sort before every character of a name. */
 function pathOf({ key }: NodeChange): string {
   return key.replaceAll("/", "\u0000");
 }

@@ -1,13 +1,13 @@
 import type { KvClient, KvNode } from "@dt/kv";
 import { listPages } from "../list-pages.ts";
 
-/** What is at a key and below it, in tree order, after one revision. */
+/** A key and its descendants at one revision, in tree order. */
 export interface TreeState {
   readonly revision: number;
   readonly nodes: ReadonlyMap<string, KvNode>;
 }
 
-/** Default for `revision`: what is there now. */
+/** `revision` defaults to the current revision. */
 export async function readState(
   tree: KvClient,
   key: string,

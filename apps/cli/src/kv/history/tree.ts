@@ -15,7 +15,7 @@ interface TreeOptions extends ConnectOptions {
   readonly output: OutputFormat;
 }
 
-/** Draws what is in a directory, or prints it as a list in the same order. */
+/** Draws a directory as a tree, or prints it as a JSON list in the same order. */
 export async function drawTree(
   context: CliContext,
   directory: string,

@@ -21,7 +21,7 @@ interface ExportOptions extends ConnectOptions {
 }
 
 const STDOUT = "-";
-/** Tries to read all pages of one revision. */
+/** Attempts to read all pages at one revision. */
 const ATTEMPTS = 5;
 
 export async function exportTree(
@@ -51,7 +51,7 @@ export async function exportTree(
   if (!isOneRevision) {
     await print(
       terminal.stderr,
-      "dt: the tree was written to meanwhile: the document mixes revisions\n",
+      "dt: the tree was modified during the export, so the document mixes revisions\n",
     );
   }
   if (directory === STDOUT) {
@@ -66,11 +66,11 @@ export async function exportTree(
 
 interface ReadTree {
   readonly tree: Tree;
-  /** False when the history forgot the first page during every attempt. */
+  /** False if, in every attempt, the first page's revision was compacted before the last page was read. */
   readonly isOneRevision: boolean;
 }
 
-/** Rejects with DT_CLI_NOT_FOUND when nothing is there, also when it goes before it is listed. */
+/** Rejects with DT_CLI_NOT_FOUND if the prefix does not exist, or is deleted before it is listed. */
 export async function readStore(
   store: KvClient,
   prefix: string,
@@ -119,7 +119,7 @@ async function listAll(
   return { nodes, isOneRevision: revisions.size <= 1 };
 }
 
-/** Writes the whole file or none of it. Who may read the file that was there may read the new one, and nobody else. */
+/** Writes the file atomically, and keeps the permissions of the file that it replaces. */
 async function save(directory: string, name: string, text: string): Promise<string> {
   const file = join(directory, name);
   const temporary = `${file}.tmp`;

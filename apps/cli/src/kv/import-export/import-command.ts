@@ -59,7 +59,7 @@ export async function importTree(
   await execute(context, source, plan, options);
 }
 
-/** An empty file is more often an accident than the wish to remove everything. */
+/** An empty file is more likely an accident than a request to delete everything. */
 async function storeNothing(
   { terminal }: CliContext,
   file: string,
@@ -88,7 +88,7 @@ async function showPlan(
     const [first = ""] = plan.inTheWay;
     await print(
       stderr,
-      `dt: ${plan.inTheWay.length} keys of the store are in the way, such as ${first}: --prune removes them\n`,
+      `dt: ${plan.inTheWay.length} stored keys conflict with the document, such as ${first}: --prune removes them\n`,
     );
     context.exitCode = CliExit.failed;
   }
@@ -128,7 +128,7 @@ async function execute(
   await print(terminal.stdout, options.output === "json" ? formatJson({ stored, removed }) : text);
 }
 
-/** Readers find each key of the document before those that it does not have go; only what is in the way goes first. */
+/** Stores the document's keys before it deletes the other keys. Only conflicting keys are deleted first. */
 async function replace(
   store: KvClient,
   nodes: readonly StoredNode[],

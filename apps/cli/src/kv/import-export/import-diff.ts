@@ -4,10 +4,10 @@ import { keyName, printable } from "../node-text.ts";
 import { valueJson } from "../value-json.ts";
 
 const SHOWN_CHARACTERS = 100;
-/** What is shown of two long values before the place where they differ. */
+/** Characters to show before the first difference between two long values. */
 const CONTEXT_CHARACTERS = 20;
 
-/** What an import would do, a line for each value that comes or goes, and how many there are. */
+/** Describes an import: one line for each added or removed value, and the totals. */
 export function describePlan(plan: ImportPlan, prunes: boolean): string {
   const { changes, missing, unchanged } = plan;
   const removed = prunes ? missing : [];
@@ -22,11 +22,11 @@ export function describePlan(plan: ImportPlan, prunes: boolean): string {
   return `${lines.map((line) => `${line}\n`).join("")}${counts.join(", ")}; nothing was stored\n`;
 }
 
-/** The same for programs. */
+/** The JSON form of `describePlan`. */
 export function planJson({ changes, missing, unchanged }: ImportPlan, prunes: boolean): object {
   const written = changes.map(({ key, before, after }) => ({
     key,
-    // What stands in the way of a value or a directory is missing in the document, and goes by itself.
+    // A conflicting key is not in the document, so it is listed as a separate removal.
     before: valueJson(before ?? undefined),
     after: valueJson(after),
   }));
@@ -38,7 +38,7 @@ export function planJson({ changes, missing, unchanged }: ImportPlan, prunes: bo
   return { changes: prunes ? [...written, ...removed] : written, unchanged };
 }
 
-/** One line for what is new, two for what changes. */
+/** Formats one line for a new key, and two for a changed one. */
 export function describeChange({ key, before, after }: Change): string[] {
   if (after === null) {
     return [`+ ${keyName(key, "directory")}`];
@@ -64,7 +64,7 @@ function textOf(value: Buffer): string {
     : `(${value.length} bytes) ${value.toString("base64")}`;
 }
 
-/** At most so many characters; where they are not all from the beginning, dots show it. */
+/** Truncates a long text, and marks the omitted parts with dots. */
 function cut(text: string, from: number): string {
   const start = text.length > SHOWN_CHARACTERS ? Math.max(0, from) : 0;
   const end = start + SHOWN_CHARACTERS;

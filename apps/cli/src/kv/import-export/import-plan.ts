@@ -2,7 +2,7 @@ import type { KvClient } from "@dt/kv";
 import type { StoredNode } from "../../tree/flatten-tree.ts";
 import { listPages } from "../list-pages.ts";
 
-/** What the store holds below the prefix of an import: null for a directory. */
+/** The stored values below the prefix of an import. Null marks a directory. */
 export type Held = ReadonlyMap<string, Buffer | null>;
 
 export interface Change {
@@ -11,20 +11,20 @@ export interface Change {
   readonly after: Buffer | null;
 }
 
-/** What an import does to the store. */
+/** The changes that an import makes to the store. */
 export interface ImportPlan {
-  /** New and other values and new directories, in the order of the document. `before` is null for a new one. */
+  /** New and changed values and new directories, in document order. `before` is null for a new key. */
   readonly changes: readonly Change[];
   readonly unchanged: number;
-  /** Keys of the store that the document does not have: values, and directories that hold none of them. */
+  /** Stored keys that are not in the document: values, and directories that contain none of those values. */
   readonly missing: readonly Change[];
-  /** Of all that is missing, what stands where the document has a value or a directory. The deepest come first. */
+  /** Missing keys that conflict with a value or directory of the document, deepest first. */
   readonly inTheWay: readonly string[];
-  /** Everything else that is missing, emptied directories too. The deepest come first. */
+  /** All other missing keys, including emptied directories, deepest first. */
   readonly leftOver: readonly string[];
 }
 
-/** Reads what is stored at `prefix` and below it. */
+/** Reads the stored keys at and below `prefix`. */
 export async function readHeld(store: KvClient, prefix: string): Promise<Held> {
   const held = new Map<string, Buffer | null>();
   const root = await store.get(prefix);

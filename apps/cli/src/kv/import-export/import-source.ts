@@ -4,7 +4,7 @@ import { formatOfFile, readTree, type SourceFormat } from "../../tree/read-tree.
 import { startReading } from "../../tree/reading.ts";
 
 export interface SourceOptions {
-  /** What the file is written in; by its name without it. */
+  /** The file's format. Default: inferred from its name. */
   readonly format?: SourceFormat;
   readonly mergeKeys?: boolean;
   readonly keySeparator?: string;
@@ -12,17 +12,19 @@ export interface SourceOptions {
 
 export interface ImportSource {
   readonly nodes: readonly StoredNode[];
-  /** The file holds no document: nothing but blanks and comments. */
+  /** The file contains only white space and comments. */
   readonly isEmpty: boolean;
-  /** What its author has to know. */
+  /** Warnings for the file's author. */
   readonly notes: readonly string[];
-  /** What a person at a terminal may want to know. */
+  /** Hints that are only shown on a terminal. */
   readonly hints: readonly string[];
 }
 
 const SPREADSHEET = /\.(?:csv|tsv|xlsx?|ods)$/iu;
 
-/** What to store below `prefix` for a file. Everything is checked: throws DT_CLI_TREE with every problem. */
+/**
+ * Converts a file to the nodes to store below `prefix`. Validates all of it, and throws DT_CLI_TREE with all problems.
+ */
 export function readSource(
   file: string,
   bytes: Buffer,
@@ -35,7 +37,7 @@ export function readSource(
   const isEmpty = tree === undefined;
   const nodes = isEmpty || problems.length > 0 ? [] : flattenTree(tree, prefix, problems);
   if (problems.length > 0 && SPREADSHEET.test(file)) {
-    const message = "a spreadsheet holds no tree of keys: save it as YAML, JSON or .properties";
+    const message = "spreadsheets are not supported: save the file as YAML, JSON or .properties";
     problems.splice(0, problems.length, { path: "", message });
   }
   if (problems.length > 0) {

@@ -5,12 +5,12 @@ import { isCallError } from "../../failure.ts";
 import type { Progress } from "../../progress.ts";
 import type { StoredNode } from "../../tree/flatten-tree.ts";
 
-/** Keys and bytes of one batch: a small part of what one may have, so that progress is seen. */
+/** Size of one batch. Well below the store's limits, so that the progress bar moves. */
 const BATCH_KEYS = MAX_BATCH_KEYS / 4;
 const BATCH_BYTES = 256 * 1024;
 const BATCHES_IN_FLIGHT = 4;
 const ATTEMPTS = 5;
-/** How long answers are waited for after the wish to stop. */
+/** How long to wait for responses after a stop request. */
 const STOP_GRACE_MS = 1000;
 
 type StoredValue = StoredNode & { readonly kind: "value" };
@@ -21,8 +21,9 @@ export interface RejectedKey {
 }
 
 /**
- * Resolves with what was refused. A failure ends it when every batch under way is answered: with DT_CLI_IMPORT_BROKEN_OFF
- * when something is stored, otherwise as it is. So does the wish to stop, which waits for those answers a moment only.
+ * Resolves with the rejected keys. After a failure, waits for the batches in flight, then rejects
+ * with DT_CLI_IMPORT_BROKEN_OFF if anything was stored, otherwise with the original error. A stop
+ * request does the same, but waits only briefly.
  */
 export async function storeNodes(
   tree: KvClient,
@@ -67,7 +68,7 @@ export async function storeNodes(
   return refused;
 }
 
-/** Resolves with the work; after the wish to stop only for a moment more. */
+/** Waits for the work, but at most `STOP_GRACE_MS` after a stop request. */
 export async function untilStopped(work: Promise<unknown>, stop?: AbortSignal): Promise<void> {
   if (stop === undefined) {
     await work;
@@ -116,7 +117,7 @@ interface Job {
   readonly run: () => Promise<RejectedKey[]>;
 }
 
-/** Workers take from one generator, so each job runs once. */
+/** The workers share one generator, so each job runs once. */
 function* jobsOf(tree: KvClient, nodes: readonly StoredNode[]): Generator<Job> {
   for (const node of nodes) {
     if (node.kind === "directory") {
@@ -169,8 +170,8 @@ async function makeDirectory(tree: KvClient, key: string): Promise<RejectedKey[]
 }
 
 /**
- * To store the same again does no harm: what may have been carried out is carried out once more. A later attempt that
- * failed does not tell what became of the first.
+ * Retries a call whose outcome is unknown, which is safe because the writes are idempotent. If a retry
+ * fails, the outcome of the first attempt is still unknown, so that error is thrown.
  */
 export async function repeat<T>(run: () => Promise<T>, stop?: AbortSignal): Promise<T> {
   let unknown: RaftError | null = null;

@@ -5,11 +5,11 @@ import type { ImportPlan } from "./import-plan.ts";
 import { interrupted, repeat, untilStopped } from "./import.ts";
 import { requireConfirmation } from "../../prompt.ts";
 
-/** So many keys go without a question. */
+/** Up to this many keys are removed without confirmation. */
 const FEW_KEYS = 10;
 const DELETES_IN_FLIGHT = 64;
 
-/** Asks, or wants --yes, before many keys are removed: the prefix or the file may be the wrong one. */
+/** Requires confirmation before many keys are removed, because the prefix or the file may be wrong. */
 export async function confirmRemoval(
   terminal: Terminal,
   { missing }: ImportPlan,
@@ -21,23 +21,18 @@ export async function confirmRemoval(
   }
   const where = prefix === "" ? "the whole tree" : prefix;
   const what = `${missing.length} keys of ${where} are not in the file`;
-  const problem = `${what}; nothing was changed. See them with --dry-run, remove them with --yes`;
-  await requireConfirmation(
-    terminal,
-    `dt: ${what}. Remove them? Only yes does it: `,
-    "yes",
-    problem,
-  );
+  const problem = `${what}; nothing was changed. List them with --dry-run, or remove them with --yes`;
+  await requireConfirmation(terminal, `dt: ${what}. Type yes to remove them: `, "yes", problem);
 }
 
 interface Removal {
   readonly stop: AbortSignal;
-  /** Leaves that are stored so far, of how many. */
+  /** Leaves stored so far, out of `total`. */
   readonly stored: number;
   readonly total: number;
 }
 
-/** Removes keys, the deepest first. A directory that another writer has put something into stays. */
+/** Removes keys, deepest first. Keeps a directory to which another client has added a key. */
 export async function removeKeys(
   store: KvClient,
   keys: readonly string[],
