@@ -1,3 +1,4 @@
+/** A TCP address. */
 export interface HostPort {
   readonly host: string;
   readonly port: number;
@@ -6,7 +7,7 @@ export interface HostPort {
 const ADDRESS = /^(?:\[(?<v6>[^\]\s]+)\]|(?<plain>[^\s:[\]]+)):(?<port>\d{1,5})$/u;
 const MAX_PORT = 0xffff;
 
-/** Reads `host:port` or `[v6 address]:port`; null for anything else. */
+/** Parses `host:port` or `[IPv6 address]:port`. Returns null for anything else. */
 export function parseAddress(text: string): HostPort | null {
   const groups = ADDRESS.exec(text.trim())?.groups;
   const host = groups?.["v6"] ?? groups?.["plain"];
@@ -14,6 +15,7 @@ export function parseAddress(text: string): HostPort | null {
   return host === undefined || port < 1 || port > MAX_PORT ? null : { host, port };
 }
 
+/** Formats an address as `host:port`, with brackets around an IPv6 host. */
 export function formatAddress({ host, port }: HostPort): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }

@@ -1,4 +1,5 @@
-// Numbers from 64 to 95 are for administration. `mayUse` decides who may send them. 72 to 79 and 84 to 87 are those of the cluster metadata.
+// Commands 64 to 95 are for administration, and `mayUse` decides who may send them. The cluster
+// metadata uses 72 to 79 and 84 to 87.
 
 export const REPORT_COMMANDS = { report: 88, drain: 89, takeOver: 95 } as const;
 export const REPLICA_COMMANDS = { digest: 83 } as const;

@@ -2,59 +2,59 @@ import { messageOf } from "@dt/codec/internal";
 import { LogError } from "@dt/raft-log-file";
 import { describeExitCode, ExitCode } from "./exit-code.ts";
 
-/** One mistake in a configuration. */
+/** One error in a configuration. */
 export interface ConfigProblem {
-  /** Where, such as `cluster.members[1].port`; empty for the whole document. */
+  /** The location, such as `cluster.members[1].port`. Empty for the whole document. */
   readonly path: string;
   readonly message: string;
 }
 
-/** How a process ended: `code` is null when a signal ended it. */
+/** How a process exited. `code` is null if a signal terminated it. */
 export interface NodeExit {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
 }
 
-/** What went wrong, with the facts that belong to it. The README lists every code with what to do about it. */
+/** The code and details of a `ServerError`. The error reference lists every code and how to handle it. */
 export type ServerFault =
-  /** A configuration cannot be used; every mistake that was found in it. */
+  /** The configuration is invalid. `problems` lists every error found. */
   | {
       readonly code: "DT_SERVER_CONFIG";
       readonly source: string;
       readonly problems: readonly ConfigProblem[];
     }
-  /** A node cannot start. `exitCode` is what its process ends with; the cause says why. */
+  /** A node cannot start. Its process exits with `exitCode`, and the `cause` gives the reason. */
   | { readonly code: "DT_SERVER_START"; readonly exitCode: ExitCode; readonly action: string }
-  /** A node that was launched ended instead of serving. */
+  /** A launched node exited before it was ready. */
   | {
       readonly code: "DT_SERVER_NODE_EXITED";
       readonly nodeId: number;
       readonly exit: NodeExit;
       readonly logFile: string;
-      /** The last lines that it wrote. */
+      /** The last lines of its output. */
       readonly lastWords: string;
     }
-  /** Nodes that were launched do not serve in time. */
+  /** Launched nodes did not become ready in time. */
   | {
       readonly code: "DT_SERVER_NOT_SERVING";
       readonly timeoutMs: number;
       readonly addresses: readonly string[];
     }
-  /** An option is no integer from 1 to `max`. */
+  /** An option is not an integer from 1 to `max`. */
   | {
       readonly code: "DT_SERVER_OPTION";
       readonly option: string;
       readonly value: number;
       readonly max: number;
     }
-  /** The directory holds a cluster of another size, and membership is fixed. */
+  /** The directory holds a local cluster with a different number of nodes. */
   | {
       readonly code: "DT_SERVER_NODE_COUNT";
       readonly directory: string;
       readonly found: number;
       readonly wanted: number;
     }
-  /** The cluster in the directory runs already. */
+  /** The cluster in the directory is already running. */
   | { readonly code: "DT_SERVER_RUNNING"; readonly directory: string; readonly address: string }
   /** A local cluster has no such node. */
   | {
@@ -68,17 +68,17 @@ export type ServerFault =
   | { readonly code: "DT_SERVER_NO_PORT"; readonly host: string; readonly from: number }
   /** The node cannot call the cluster, because it is stopping or is not a member yet. Nothing was sent. */
   | { readonly code: "DT_SERVER_NOT_READY"; readonly reason: string }
-  /** A group that cannot be as it is described. Nothing was changed. */
+  /** The group definition is invalid. Nothing was changed. */
   | {
       readonly code: "DT_SERVER_GROUP_INVALID";
       readonly groupId: number;
       readonly problems: readonly string[];
     }
-  /** Another group has the id. */
+  /** The group id is already in use. */
   | { readonly code: "DT_SERVER_GROUP_EXISTS"; readonly groupId: number }
   /** The cluster metadata has no such group. */
   | { readonly code: "DT_SERVER_GROUP_UNKNOWN"; readonly groupId: number }
-  /** Groups have not reached the members that the cluster metadata names. Their leaders continue the change. */
+  /** Groups do not yet have the members that the cluster metadata specifies. Their leaders continue the change. */
   | {
       readonly code: "DT_SERVER_GROUP_PENDING";
       readonly groups: readonly { readonly groupId: number; readonly reason: string }[];
@@ -88,7 +88,7 @@ export type ServerFault =
       readonly code: "DT_SERVER_NODES_AWAY";
       readonly nodes: readonly { readonly nodeId: number; readonly reason: string }[];
     }
-  /** A kind of groups that is not registered in this process, or is twice. */
+  /** A group kind is not registered in this process, or is registered twice. */
   | {
       readonly code: "DT_SERVER_GROUP_KIND";
       readonly kind: string;
@@ -98,14 +98,14 @@ export type ServerFault =
   | { readonly code: "DT_SERVER_RIGHTS_DENIED"; readonly reason: string }
   /** The change to the ACL is invalid. Nothing was changed. */
   | { readonly code: "DT_SERVER_RIGHTS_INVALID"; readonly reason: string }
-  /** A replica on disk is unreadable, or of another incarnation than the cluster metadata names. Its data is kept. */
+  /** A replica on disk is unreadable, or its incarnation differs from the cluster metadata. Its data is kept. */
   | {
       readonly code: "DT_SERVER_GROUP_OTHER";
       readonly groupId: number;
       readonly reason: string;
     };
 
-/** Every error of this package. Match on `code`. */
+/** The error type of this package. Match on `code`. */
 export class ServerError extends Error {
   override readonly name = "ServerError" as const;
   readonly code: ServerFault["code"];
@@ -118,7 +118,7 @@ export class ServerError extends Error {
   }
 }
 
-/** Runs one step of the start of a node. Rejects with DT_SERVER_START, whose cause is the error of the step. */
+/** Runs one step of node startup. Rejects with DT_SERVER_START, whose cause is the error of the step. */
 export async function startStep<T>(
   exitCode: ExitCode,
   action: string,
@@ -138,8 +138,8 @@ export async function startStep<T>(
 
 export function describeExit({ code, signal }: NodeExit): string {
   return code === null
-    ? `was ended by ${String(signal)}`
-    : `ended with code ${code} (${describeExitCode(code)})`;
+    ? `was terminated by ${String(signal)}`
+    : `exited with code ${code} (${describeExitCode(code)})`;
 }
 
 function describe(fault: ServerFault, cause: unknown): string {
@@ -148,32 +148,32 @@ function describe(fault: ServerFault, cause: unknown): string {
       const lines = fault.problems.map(({ path, message }) =>
         path === "" ? message : `${path}: ${message}`,
       );
-      return [`${fault.source} cannot be used:`, ...lines].join("\n  ");
+      return [`${fault.source} is invalid:`, ...lines].join("\n  ");
     }
     case "DT_SERVER_START":
       return `${fault.action}: ${messageOf(cause)}`;
     case "DT_SERVER_NODE_EXITED":
       return `node ${fault.nodeId} ${describeExit(fault.exit)}, see ${fault.logFile}\n${fault.lastWords}`;
     case "DT_SERVER_NOT_SERVING":
-      return `${fault.addresses.join(", ")} do not serve after ${fault.timeoutMs} ms`;
+      return `${fault.addresses.join(", ")} not ready after ${fault.timeoutMs} ms`;
     case "DT_SERVER_OPTION":
       return `${fault.option}: ${fault.value} is not an integer from 1 to ${fault.max}`;
     case "DT_SERVER_NODE_COUNT":
-      return `${fault.directory} holds a cluster of ${fault.found} nodes, not of ${fault.wanted}`;
+      return `${fault.directory} holds a cluster of ${fault.found} nodes, not ${fault.wanted}`;
     case "DT_SERVER_RUNNING":
-      return `the cluster in ${fault.directory} runs already, a node of it answers at ${fault.address}`;
+      return `the cluster in ${fault.directory} is already running: a node responds at ${fault.address}`;
     case "DT_SERVER_NO_NODE":
-      return `there is no node ${fault.nodeId}, only ${fault.known.join(", ")}`;
+      return `node ${fault.nodeId} does not exist; the nodes are ${fault.known.join(", ")}`;
     case "DT_SERVER_CLUSTER_FILE":
-      return `${fault.file} does not describe a cluster`;
+      return `${fault.file} is not a valid cluster file`;
     case "DT_SERVER_NO_PORT":
-      return `no free port on ${fault.host} from ${fault.from} on`;
+      return `no free port on ${fault.host} at or above ${fault.from}`;
     case "DT_SERVER_GROUP_INVALID":
       return `group ${fault.groupId}: ${fault.problems.join("; ")}`;
     case "DT_SERVER_GROUP_EXISTS":
-      return `there is a group ${fault.groupId} already`;
+      return `group ${fault.groupId} already exists`;
     case "DT_SERVER_GROUP_UNKNOWN":
-      return `the directory has no group ${fault.groupId}`;
+      return `group ${fault.groupId} does not exist in the cluster metadata`;
     case "DT_SERVER_GROUP_PENDING":
       return `these groups do not have their new members yet: ${fault.groups
         .map(({ groupId, reason }) => `${groupId} (${reason})`)
@@ -182,8 +182,8 @@ function describe(fault: ServerFault, cause: unknown): string {
       return fault.nodes.map(({ nodeId, reason }) => `node ${nodeId}: ${reason}`).join("; ");
     case "DT_SERVER_GROUP_KIND":
       return fault.known.includes(fault.kind)
-        ? `the kind ${fault.kind} is registered already`
-        : `no kind ${fault.kind} is registered; there is ${fault.known.join(", ")}`;
+        ? `group kind ${fault.kind} is already registered`
+        : `group kind ${fault.kind} is not registered; the known kinds are ${fault.known.join(", ")}`;
     case "DT_SERVER_NOT_READY":
     case "DT_SERVER_RIGHTS_DENIED":
     case "DT_SERVER_RIGHTS_INVALID":

@@ -1,4 +1,4 @@
-/** Exit codes of the server process. They are part of its interface and never change; the README explains each. */
+/** Exit codes of the server process. They are part of its interface and never change. */
 export const ExitCode = {
   ok: 0,
   unexpected: 1,
@@ -9,19 +9,20 @@ export const ExitCode = {
   stopTimeout: 6,
 } as const;
 
+/** One of the values of `ExitCode`. */
 export type ExitCode = (typeof ExitCode)[keyof typeof ExitCode];
 
 const MEANINGS: Readonly<Record<number, string>> = {
   [ExitCode.ok]: "stopped cleanly",
-  [ExitCode.unexpected]: "an unexpected error",
-  [ExitCode.config]: "wrong arguments or configuration",
-  [ExitCode.dataDirectory]: "the data directory was refused",
-  [ExitCode.group]: "a group cannot be served",
-  [ExitCode.listen]: "the address cannot be listened on",
-  [ExitCode.stopTimeout]: "stopping took too long",
+  [ExitCode.unexpected]: "unexpected error",
+  [ExitCode.config]: "invalid arguments or configuration",
+  [ExitCode.dataDirectory]: "the data directory cannot be used",
+  [ExitCode.group]: "a group failed",
+  [ExitCode.listen]: "cannot listen on the address",
+  [ExitCode.stopTimeout]: "shutdown timed out",
 };
 
-/** What an exit code of the server says, for a person. */
+/** Describes an exit code of the server. */
 export function describeExitCode(code: number): string {
   return MEANINGS[code] ?? "unknown exit code";
 }

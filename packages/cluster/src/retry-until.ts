@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 interface RetryOptions<T> {
   readonly timeoutMs: number;
-  /** Between two attempts. Default 100. */
+  /** The pause between attempts. Default: 100. */
   readonly pauseMs?: number;
   /** Whether a result is final. Default: every result is. */
   readonly isDone?: (result: T) => boolean;
@@ -10,7 +10,7 @@ interface RetryOptions<T> {
   readonly isRetryable?: (error: unknown) => boolean;
 }
 
-/** Repeats `attempt` until its result or error is final, or the time is over. Settles as the last attempt did. */
+/** Retries `attempt` until its result or error is final, or the timeout expires. Settles like the last attempt. */
 export async function retryUntil<T>(
   attempt: () => T | Promise<T>,
   { timeoutMs, pauseMs = 100, isDone, isRetryable }: RetryOptions<T>,

@@ -31,6 +31,6 @@ test("of records that are asked for together, one that is refused holds up no ot
   await whenSupported(TIMEOUT_MS, () => store.create(place));
   const wrong = store.swap({ ...place, groupId: 8 }, 0, { ...NEW_WITNESS, term: 3 });
   const read = store.read(place);
-  await expect(wrong).rejects.toThrow("a witness begins with");
+  await expect(wrong).rejects.toThrow("a new witness record must not contain a vote");
   expect(await read).toMatchObject({ record: NEW_WITNESS });
 });

@@ -1,4 +1,4 @@
-// What does a deadline cost that is added and removed again, as that of nearly every call is?
+// Measures adding and removing a deadline, which nearly every call does.
 //
 //   node dist/bench/deadline-wheel.bench.js
 import { DeadlineWheel, type DeadlineEntry } from "../src/util/deadline-wheel.ts";
@@ -12,11 +12,11 @@ class Entry implements DeadlineEntry {
   nextEntry: DeadlineEntry | null = null;
 
   onDeadline(): void {
-    throw new Error("a deadline of the bench fell due");
+    throw new Error("a deadline expired during the benchmark");
   }
 }
 
-/** Nanoseconds for each of the entries, in the best of all rounds. */
+/** Nanoseconds per entry in the fastest round. */
 function best(round: () => void): string {
   let bestMs = Infinity;
   for (let count = 0; count < ROUNDS; count++) {

@@ -1,5 +1,4 @@
-// The other process of echo.bench.ts: answers each call with its own body and prints the port it
-// listens on.
+// The server process of echo.bench.ts. It prints its address and echoes the body of each call.
 import { RpcServer, type IncomingRequest } from "../src/index.ts";
 import type { ByteWriter } from "@dt/codec";
 
@@ -35,7 +34,7 @@ process.stdin.on("end", () => {
     const cpu = process.cpuUsage();
     const [user, system] = [cpu.user, cpu.system].map((micros) => (micros / framesOut).toFixed(2));
     process.stderr.write(
-      `server: ${(framesOut / writes).toFixed(1)} frames a write, cpu a call ${user} + ${system} us\n`,
+      `server: ${(framesOut / writes).toFixed(1)} frames per write, CPU per call ${user} + ${system} us\n`,
     );
   });
 });

@@ -1,5 +1,4 @@
-// How many echo calls a second go over one connection between two processes, and how long does one
-// take?
+// Measures the throughput and latency of echo calls over one connection between two processes.
 //
 //   node dist/bench/echo.bench.js [--depth 1000] [--seconds 3] [--runs 3] [--payload 128]
 //     [--timeout 5000] [--style call|start] [--unix] [--server-flag FLAG]
@@ -14,7 +13,7 @@ import { Histogram } from "./histogram.ts";
 import type { ByteWriter } from "@dt/codec";
 
 const ECHO = 256;
-/** One call of so many is timed: reading the clock costs a good part of what a call costs. */
+/** Only one call in this many is timed, because reading the clock is a large part of a call's cost. */
 const CALLS_PER_SAMPLE = 8;
 
 const { values } = parseArgs({
@@ -35,7 +34,7 @@ const payload = Buffer.alloc(Number(values.payload), 7);
 const latencies = new Histogram();
 let completed = 0;
 let endMs = 0;
-/** CPU time of this process per call of the last run. */
+/** CPU time of this process per call in the last run. */
 let userMicros = 0;
 let systemMicros = 0;
 
@@ -49,11 +48,11 @@ function lengthOf(_body: Buffer, start: number, end: number): number {
 
 function check(length: number): void {
   if (length !== payload.length) {
-    throw new Error(`a reply of ${length} bytes`);
+    throw new Error(`unexpected reply of ${length} bytes`);
   }
 }
 
-/** One caller that makes a call, waits for its reply and starts again. */
+/** One caller that makes sequential calls. */
 async function callInTurn(client: RpcClient): Promise<void> {
   let count = 0;
   while (performance.now() < endMs) {
@@ -68,7 +67,7 @@ async function callInTurn(client: RpcClient): Promise<void> {
   completed += count;
 }
 
-/** The same without promises. */
+/** Like `callInTurn`, without promises. */
 class StartInTurn implements CallCompletion {
   readonly #client: RpcClient;
   readonly #onEnd: () => void;
@@ -146,10 +145,10 @@ for (let round = 0; round < Number(values.runs); round++) {
   process.stdout.write(
     `depth ${depth}, ${payload.length} B, ${values.style}: ${Math.round(rate)} calls/s, ` +
       `p50 ${micros(0.5)} us, p99 ${micros(0.99)} us, p99.9 ${micros(0.999)} us, ` +
-      `client cpu a call ${userMicros.toFixed(2)} + ${systemMicros.toFixed(2)} us\n`,
+      `client CPU per call ${userMicros.toFixed(2)} + ${systemMicros.toFixed(2)} us\n`,
   );
 }
 const { framesOut, writes } = client.counters;
-process.stdout.write(`client: ${(framesOut / writes).toFixed(1)} frames a write\n`);
+process.stdout.write(`client: ${(framesOut / writes).toFixed(1)} frames per write\n`);
 await client.close();
 server.stdin.end();

@@ -1,7 +1,7 @@
 const BUCKETS_PER_DOUBLING = 32;
 const DOUBLINGS = 40;
 
-/** Latencies in nanoseconds, each in a bucket about 2 % wide. */
+/** Latencies in nanoseconds, in buckets about 2% wide. */
 export class Histogram {
   readonly #counts = new Float64Array(BUCKETS_PER_DOUBLING * DOUBLINGS);
   #total = 0;

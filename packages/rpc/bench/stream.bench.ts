@@ -1,5 +1,5 @@
-// How many messages of a stream go over one loopback connection a second, by callbacks and by typed
-// methods, and how many typed unary calls? Client and server share this process.
+// Measures the throughput of callback streams, typed streams and typed unary calls over one
+// loopback connection. Client and server run in this process.
 //
 //   node dist/bench/stream.bench.js [--seconds 1] [--runs 3] [--payload 128]
 import { parseArgs } from "node:util";
@@ -34,7 +34,7 @@ function writeBytes(writer: ByteWriter, bytes: Buffer): void {
 
 function writeNothing(): void {}
 
-/** Sends as fast as it is allowed to. */
+/** Sends as fast as flow control allows. */
 class Sender implements StreamConsumer {
   stream: Stream | null = null;
   messages = 0;
@@ -50,7 +50,7 @@ class Sender implements StreamConsumer {
   onAbort(): void {}
 }
 
-/** Counts what it is sent, until the time is over. */
+/** Counts the messages that it receives. */
 class Reader implements StreamConsumer {
   stream: Stream | null = null;
   messages = 0;
@@ -142,7 +142,7 @@ async function measure(what: string, work: () => Promise<number>): Promise<void>
   endMs = startMs + Number(values.seconds) * 1000;
   const count = await work();
   const rate = count / ((performance.now() - startMs) / 1000);
-  process.stdout.write(`${what}, ${payload.length} B: ${Math.round(rate)} a second\n`);
+  process.stdout.write(`${what}, ${payload.length} B: ${Math.round(rate)} per second\n`);
 }
 
 for (let run = 0; run < Number(values.runs); run++) {

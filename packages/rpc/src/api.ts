@@ -1,5 +1,5 @@
-// The public types that refer to each other: a connection has handlers, a handler gets a request, and a request has a
-// connection. The classes that implement them depend on this file and not on each other.
+// The public types that refer to each other: a connection has handlers, a handler receives a request, and a
+// request has a connection. The implementing classes depend on this file and not on each other.
 import type { Encode, CallCompletion, Decode } from "./outgoing/call-completion.ts";
 import type { MethodCallOptions } from "./outgoing/call-options.ts";
 import type { CallParent } from "./outgoing/call-parent.ts";
@@ -12,43 +12,43 @@ import type { StreamWindow } from "./stream/stream.ts";
 import type { Streams } from "./stream/streams.ts";
 
 /**
- * One connection after its handshake. Both sides are alike: each may call, send one-ways and
- * answer. Connections are made by RpcServer and RpcClient.
+ * An established connection, created by RpcServer or RpcClient. It is symmetric: both sides can
+ * make calls, send one-way messages and respond.
  */
 export interface Connection {
   readonly peer: PeerInfo;
-  /** For the user: whatever belongs to this connection. */
+  /** Application data attached to this connection. */
   context: unknown;
-  /** The handlers of this side for what the peer sends without a group. */
+  /** The local handlers for requests that have no group id. */
   readonly commands: CommandTable;
-  /** Whether new calls are taken. */
+  /** Whether the connection accepts new calls. */
   readonly isOpen: boolean;
-  /** What one side of a stream takes ahead, by the options. */
+  /** The default receive window of a stream, from the options. */
   readonly streamWindow: StreamWindow;
   /** The streams of this connection. */
   readonly streams: Streams;
-  /** Bytes that this process holds for the peer to read. */
+  /** Buffered bytes that the peer has not read yet. */
   readonly bufferedBytes: number;
-  /** Calls of this side that have not ended. */
+  /** The number of outgoing calls that have not completed. */
   readonly pendingCalls: number;
-  /** Requests of the peer that have no answer yet. */
+  /** The number of incoming requests that have no response yet. */
   readonly inFlightRequests: number;
   /**
-   * Whether the peer may send this command to this group, 0 for none. Every request was asked about before
-   * it reached its handler: this is for a handler that carries out another command in its name. False where
-   * `authorize` is async: ask `allowsLater`.
+   * Whether the peer may send this command to this group (0 for no group). Requests are authorized
+   * before they reach their handler, so only a handler that runs another command on the caller's
+   * behalf needs this. Returns false if `authorize` is async; use `allowsLater` then.
    */
   allows(command: number, groupId: number): boolean;
   /**
-   * As `allows`; a promise where `authorize` is async. Answers come in the order of the questions. A ServiceError that
-   * `authorize` has thrown is thrown here, too: a handler that does not catch it answers with it.
+   * Like `allows`, but returns a promise if `authorize` is async. Promises settle in call order. A ServiceError
+   * thrown by `authorize` is rethrown, and becomes the response unless the handler catches it.
    */
   allowsLater(command: number, groupId: number): boolean | Promise<boolean>;
   /**
-   * Calls the peer. `groupId` 0 is no group; `timeoutMs` 0 is no deadline. The argument is encoded
-   * before it returns, or later when the call has to wait for a permit: leave it unchanged until
-   * the promise settles. With a `parent`, which an IncomingRequest is, the call has at most the time
-   * that is left of it and carries its trace on. Rejects with an RpcError.
+   * Calls the peer. `groupId` 0 means no group, and `timeoutMs` 0 means no deadline. Rejects with an RpcError.
+   *
+   * Do not modify `argument` until the promise settles, because a call that waits for flow control encodes it later.
+   * With a `parent`, such as an IncomingRequest, the call inherits the parent's remaining time and trace context.
    */
   call<A, T>(
     command: number,
@@ -60,12 +60,13 @@ export interface Connection {
     parent?: CallParent | null,
   ): Promise<T>;
   /**
-   * Sends bytes or a text and resolves with the bytes of the reply: `call` without codecs. Rejects with an RpcError.
+   * Like `call`, without codecs: sends bytes or a string and resolves with the response bytes.
+   * Rejects with an RpcError.
    */
   request(command: number, body?: Uint8Array | string, options?: RequestOptions): Promise<Buffer>;
   /**
-   * As `call`, without a promise. `completion` may be called before it returns. Returns what
-   * `cancel` takes, 0 when the call has ended already.
+   * Like `call`, without a promise. `completion` may be called synchronously. Returns an id for
+   * `cancel`, or 0 if the call has already completed.
    */
   start<A>(
     command: number,
@@ -76,7 +77,7 @@ export interface Connection {
     completion: CallCompletion,
     parent?: CallParent | null,
   ): number;
-  /** As `start`; with an `opening` the request opens a stream. For `Streams`. */
+  /** Like `start`. With an `opening`, the request opens a stream. Used by `Streams`. */
   startExtended<A>(
     command: number,
     groupId: number,
@@ -88,95 +89,100 @@ export interface Connection {
     opening: StreamOpening | null,
   ): number;
   /**
-   * Gives up a call that `start` has returned: it fails with DT_RPC_CANCELLED, `reason` as its cause,
-   * and the peer is told. Nothing happens when it has ended.
+   * Cancels a call by the id that `start` returned, and notifies the peer. The call fails with
+   * DT_RPC_CANCELLED and `reason` as the cause. Does nothing if the call has completed.
    */
   cancel(call: number, reason: unknown): void;
   /**
-   * As `cancel`, for every call whose completion `isMeant` picks. For calls of a program without interceptors, which
-   * have completions of their own.
+   * Cancels every call whose completion matches `isMeant`. Works only without call interceptors,
+   * because they wrap the completion.
    */
   cancelEach(isMeant: (completion: CallCompletion) => boolean, reason: unknown): void;
   /**
-   * Sends a message that has no answer. Returns false, and sends nothing, when the connection is
-   * not open, too many bytes wait to be read by the peer, or it knows no groups and this is for
-   * one. Throws what `encode` throws, DT_RPC_TOO_LARGE, and a RangeError for what is no command or group.
+   * Sends a message that has no response. Returns false and sends nothing if the connection is not open, if the
+   * send buffer is full, or if the message has a group id and the peer does not support groups. Throws the error
+   * of `encode`, DT_RPC_TOO_LARGE, or a RangeError for an invalid command or group id.
    */
   oneWay<A>(command: number, groupId: number, encode: Encode<A>, argument: A): boolean;
   /**
-   * Aborted when this side begins to close the connection, as an RpcServer does with all of its own: a stream that
-   * would go on for ever ends then, within `drainMs`.
+   * Aborted when this side starts to close the connection, for example when its RpcServer closes.
+   * Long-lived streams should then end within `drainMs`.
    */
   readonly stopping: AbortSignal;
-  /** Called when one-ways are taken again after `oneWay` has returned false because too many bytes waited. */
+  /** Adds a listener that is called when the send buffer has room again after `oneWay` returned false. */
   onWritable(listener: Callback<[]>): void;
+  /** Adds a listener that is called once the connection has closed. */
   onClose(listener: Callback<Parameters<CloseListener>>): void;
-  /** One that fails ends the connection: DT_RPC_LISTENER. */
+  /**
+   * Adds a listener for one-way messages that reached no handler. If it throws, the connection
+   * closes with DT_RPC_LISTENER.
+   */
   onNack(listener: Callback<Parameters<NackListener>>): void;
   /**
-   * Closes in good order: takes nothing new, tells the peer, waits up to `drainMs` for the calls
-   * and requests under way and for the peer to leave, sends what is buffered. Calls that are left
-   * fail with DT_RPC_CLOSED.
+   * Closes gracefully: rejects new calls and requests, notifies the peer, waits up to `drainMs` for those in flight
+   * and for the peer to leave, and flushes the send buffer. Remaining calls fail with DT_RPC_CLOSED.
    */
   close(options?: CloseOptions): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
-  /** A function of the program has failed to take what this connection told it. */
+  /** Closes the connection with DT_RPC_LISTENER after an application listener has failed. */
   readonly onListenerFailed: (cause: unknown) => void;
-  /** Closes at once. Calls fail with DT_RPC_CONNECTION_LOST and this error as its cause. */
+  /** Closes immediately. Calls fail with DT_RPC_CONNECTION_LOST and `error` as the cause. */
   destroy(error: RpcError): void;
 }
 
-/** Of one call of `request`. */
+/** Options of one `request` call. */
 export interface RequestOptions extends MethodCallOptions {
-  /** The group that serves it; 0 for none. Default 0. */
+  /** The target group, or 0 for none. Default: 0. */
   readonly groupId?: number;
 }
 
+/** Options of `close` on a connection, client, pool or server. */
 export interface CloseOptions {
   /**
-   * How long to wait for what is under way, in milliseconds; Infinity is 24 days, NaN a RangeError.
-   * Default 0.
+   * Milliseconds to wait for calls and requests in flight. Infinity means 24 days, and NaN is a RangeError. Default: 0.
    */
   readonly drainMs?: number;
 }
 
-/** Null when one of the sides closed the connection and nothing was under way at the other. */
+/** Called when a connection has closed. `error` is null after a graceful close by either side. */
 export type CloseListener = (error: RpcError | null) => void;
 
-/** A one-way of this side reached no handler. */
+/** Called when the peer reports that a one-way message reached no handler. */
 export type NackListener = (groupId: number, status: Status, command: number) => void;
 
-/** Handlers by command number. May be changed while traffic flows. */
+/** Handlers by command number. The table may be changed while it serves requests. */
 export interface CommandTable {
   /**
-   * Writes what goes with the good answers of this table to whoever asks for it (`ASKS_NOTE`), such as where they come from;
-   * null for nothing.
+   * Encodes a note, such as the responding node, that is attached to successful responses if the
+   * caller asks for it (`ASKS_NOTE`). Null for no note.
    */
   note: Encode<IncomingRequest> | null;
   /**
-   * `command` is 16 to 65535 and has no handler yet. `name` is what logs, metrics and spans call it, besides its
-   * number.
+   * Registers a handler. `command` must be 16 to 65535 and not yet registered. `name` labels the
+   * command in logs, metrics and spans.
    */
   on(command: number, handler: Handler | AsyncHandler, name?: string | null): this;
+  /** Removes the handler of a command, if it has one. */
   off(command: number): void;
+  /** The handler of a command, or null. */
   find(command: number): Handler | null;
-  /** The name that `on` was given, such as "examples.chat.Chat/Join"; null without one. */
+  /** The name passed to `on`, such as "examples.chat.Chat/Join", or null. */
   nameOf(command: number): string | null;
-  /** The names alone, for requests that were taken before. */
+  /** Returns a table with only the names, for requests that are already in flight. */
   withoutHandlers(): CommandTable;
 }
 
 /**
- * Handles one request or one-way. body[start, end) is a view into the receive buffer, valid until
- * the handler returns: copy what is kept. The answer may be given then or later through `request`;
- * when the handler throws before that, the caller gets what a ServiceError says, INVALID for a CodecError, and
- * else INTERNAL.
+ * Handles one request or one-way message. body[start, end) is a view of the receive buffer and is
+ * valid only until the handler returns, so copy any bytes that you keep.
+ *
+ * Respond through `request`, immediately or later. If the handler throws before it responds, the caller
+ * receives the status of a ServiceError, INVALID for a CodecError, and INTERNAL for any other error.
  */
 export type Handler = (request: IncomingRequest, body: Buffer, start: number, end: number) => void;
 
 /**
- * As Handler, and it takes its time: the body is valid until the promise settles, and what it rejects with
- * counts as what it throws.
+ * An asynchronous Handler. The body is valid until the promise settles, and a rejection is treated like a thrown error.
  */
 export type AsyncHandler = (
   request: IncomingRequest,
@@ -186,50 +192,48 @@ export type AsyncHandler = (
 ) => Promise<void>;
 
 /**
- * A request or one-way from the peer. It is answered once, during the handler or later; a second
- * answer is an error of the program and throws. An answer that can no longer arrive, because the
- * connection has closed or the caller's time is over, is dropped and counted, and so is every
- * answer to a one-way.
+ * A request or one-way message from the peer. Respond exactly once, in the handler or later; a second response throws.
+ * A response is dropped and counted if the connection has closed, the deadline has passed, or the message is one-way.
  */
 export interface IncomingRequest {
   readonly connection: Connection;
   readonly command: number;
-  /** 0 for none. */
+  /** 0 for no group. */
   readonly groupId: number;
   readonly seq: number;
   readonly isOneWay: boolean;
-  /** When the caller stops waiting, as performance.now() of this process; 0 for never. */
+  /** The caller's deadline on this process's performance.now() clock, or 0 for none. */
   readonly deadlineMs: number;
-  /** Size of the frame, which is what the receiver's byte limit counts. */
+  /** The size of the frame, as counted against `maxInFlightBytes`. */
   readonly frameBytes: number;
   /**
-   * The W3C traceparent that the request carries, or that of the span an interceptor has started
-   * for it. Calls that are made with this request as their parent carry it on.
+   * The W3C traceparent of the request, or of the span that an interceptor started for it. Calls
+   * that have this request as their parent propagate it.
    */
   traceparent: string | null;
-  /** What the peer said it takes at first, when the request opens a stream. */
+  /** The peer's initial receive window if the request opens a stream, otherwise null. */
   readonly stream: StreamOpening | null;
-  /** Writes what the caller wants to have with a good answer; null for nothing. */
+  /** Encodes the note for a successful response. Null if the caller asked for none. */
   readonly note: Encode<IncomingRequest> | null;
-  /** Where the answer is reported to; null without interceptors. */
+  /** The interceptor context that the response is reported to. Null without interceptors. */
   context: RequestContext | null;
-  /** Where the answer is counted, with the time at which the request was read; null when nobody counts. */
+  /** Counts the response, with the latency since `startedMs`. Null if responses are not counted. */
   tally: ResponseCounter | null;
   startedMs: number;
-  /** The name that the command was registered with, as a typed method is; null without one. */
+  /** The registered name of the command, such as that of a typed method, or null. */
   readonly commandName: string | null;
-  /** Aborted when the group that is called retires; null for a request to none. */
+  /** Aborted when the target group is retired. Null for a request without a group. */
   readonly groupStopping: AbortSignal | null;
   readonly isAnswered: boolean;
+  /** Responds with the body that `encode` writes for `argument`. */
   reply<A>(encode: Encode<A>, argument: A): void;
+  /** Responds with an empty body. */
   replyEmpty(): void;
-  /** The bytes are copied before it returns. */
+  /** Responds with bytes, which are copied before the call returns. */
   replyBytes(bytes: Uint8Array): void;
-  /** `status` is not ok. `code` is what callers match on, `message` is for people. */
+  /** Responds with an error. `status` must not be ok. Callers match on `code`, and `message` is human-readable. */
   fail(status: Status, code: string, message: string): void;
-  /**
-   * As `fail`, with a typed detail of at most 64 KiB that the caller finds in `RpcError.detail`.
-   */
+  /** Like `fail`, with a typed detail of at most 64 KiB that the caller receives in `RpcError.detail`. */
   failWith<A>(
     status: Status,
     code: string,
@@ -238,48 +242,45 @@ export interface IncomingRequest {
     argument: A,
   ): void;
   /**
-   * Answers with what has gone wrong. A ServiceError is answered as it says. Of everything else the caller reads no
-   * more than INTERNAL, and it is logged and counted here. After the answer nothing is sent.
+   * Responds with a thrown error. A ServiceError is sent with its status, code and message. Any other error is logged
+   * and counted, and the caller sees only INTERNAL. Nothing is sent if the request already has a response.
    */
   reject(given: unknown): void;
-  /**
-   * Lets another handler answer it: one that fails, also later, fails the request. For a handler that carries out
-   * another command in the name of its own.
-   */
+  /** Delegates the request to another handler. If that handler throws or rejects, the request fails. */
   handleBy(handler: Handler, body: Buffer, start: number, end: number): void;
-  /** Logs and counts what a handler has thrown. */
+  /** Logs and counts an error thrown by a handler. */
   report(error: unknown): void;
-  /** Gives the request up without an answer: its caller waits no more. */
+  /** Drops the request without a response, because its caller is no longer waiting. */
   drop(): void;
 }
 
-/** One request on its way through the interceptors. It is theirs to keep; its bytes are not. */
+/** The state of one request, as interceptors see it. They may keep the context, but not its `body`. */
 export interface RequestContext {
   readonly request: IncomingRequest;
-  /** The name that the command was registered with, as a typed method is; null without one. */
+  /** The registered name of the command, such as that of a typed method, or null. */
   readonly commandName: string | null;
-  /** Of performance.now(), when the request was read from the socket, or later if it had to wait. */
+  /** The performance.now() time at which the request was read from the socket, or later if it was queued. */
   readonly startedMs: number;
-  /** The same when it was answered; 0 before that. */
+  /** The performance.now() time of the response, or 0 before it. */
   endedMs: number;
   /**
-   * body[start, end) is the body of the request in `onRequest`, of the reply in `onReply`; a view
-   * that is valid until the interceptor returns. Empty for an error answer.
+   * body[start, end) is the request body in `onRequest`, and the response body in `onReply`. It is
+   * valid only until the interceptor returns, and is empty for an error response.
    */
   body: Buffer;
   start: number;
   end: number;
-  /** Of the answer. */
+  /** The status of the response. */
   status: Status;
-  /** The string code of an error answer. */
+  /** The error code of the response, or null. */
   code: string | null;
-  /** Whether the answer went to the peer; false when its connection or its time had ended. */
+  /** Whether the response was sent. False if the connection had closed or the deadline had passed. */
   isSent: boolean;
-  /** The request has passed `onRequest`. */
+  /** Releases the request body after `onRequest`. */
   forget(): void;
-  /** The request was answered with body[start, end). */
+  /** Reports a successful response with the body body[start, end). */
   replied(body: Buffer, start: number, end: number): void;
-  /** The request was answered with an error, or its answer was dropped. */
+  /** Reports an error response, or a response that was dropped. */
   ended(status: Status, code: string | null, isSent: boolean): void;
 }
 

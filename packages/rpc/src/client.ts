@@ -42,24 +42,27 @@ import type { PeerInfo } from "./handshake/peer.ts";
 import type * as api from "./api.ts";
 import { Caller } from "./service/caller.ts";
 
+/** The optional second argument of `RpcClient` and `RpcPool`: logging, interceptors and hooks. */
 export interface ClientDeps {
   readonly logger?: Logger;
-  /** What sees the requests and calls of every connection. Default: nothing. */
+  /** Interceptors for the requests and calls of every connection. Default: none. */
   readonly interceptors?: readonly Interceptor[];
-  /** Judges the peer after it has introduced itself. Default: it is accepted. */
+  /** Accepts or rejects the server during the handshake. Default: accept. */
   readonly onHandshake?: AsyncOnHandshake;
-  /** A number within [0, 1), for the jitter of the pauses between attempts. Default Math.random. */
+  /** Returns a number within [0, 1) for the reconnect jitter. Default: Math.random. */
   readonly random?: () => number;
-  /** Where this client counts. Several clients may share them. Default: its own. */
+  /** The counters to update. Several clients may share them. Default: new counters. */
   readonly counters?: Counters;
 }
 
 /**
- * Keeps one connection to one address, and connects again whenever it is lost, until `close`.
- * Handlers registered on `commands` and `groups` serve what the other side sends.
+ * Maintains one connection to one address, and reconnects whenever it is lost, until `close`.
+ * Handlers registered on `commands` and `groups` serve requests from the server.
  */
 export class RpcClient extends Caller {
+  /** The handlers for server requests that have no group id. */
   readonly commands: api.CommandTable = new CommandTable();
+  /** The handlers for server requests to groups. */
   readonly groups: GroupDispatcher = new GroupDispatcher();
   readonly counters: Counters;
   readonly #options: ResolvedClientOptions;
@@ -74,7 +77,7 @@ export class RpcClient extends Caller {
   readonly #connectListeners: Listeners<[connection: api.Connection]>;
   readonly #disconnectListeners: Listeners<[error: RpcError | null]>;
   readonly #failureListeners: Listeners<[error: RpcError]>;
-  /** The connection in use and those whose peer has said goodbye. */
+  /** The current connection, and those that are draining after a goaway. */
   readonly #connections = new Set<api.Connection>();
   #connection: api.Connection | null = null;
   /** Null without TLS. */
@@ -82,10 +85,10 @@ export class RpcClient extends Caller {
   #dial: Dial | null = null;
   #retryTimer: NodeJS.Timeout | null = null;
   readonly #waiters: ConnectWaiters;
-  /** Of performance.now(), when the connection in use was made. */
+  /** The performance.now() time at which the current connection was established. */
   #connectedMs = 0;
   #onDialEnded: (() => void) | null = null;
-  /** Why it makes no sense to try again soon; null when it does. */
+  /** The last error if an early retry would fail again, otherwise null. */
   #refusal: RpcError | null = null;
   #isStarted = false;
   #isClosed = false;
@@ -121,19 +124,22 @@ export class RpcClient extends Caller {
     return this.#isClosed;
   }
 
+  /** Whether there is a connection that accepts calls. */
   get isConnected(): boolean {
     return this.#connection !== null && this.#connection.isOpen;
   }
 
-  /** The connection in use; null while there is none. */
+  /** The current connection, or null. */
   get connection(): api.Connection | null {
     return this.#connection;
   }
 
   /**
-   * Resolves when connected. Rejects with the error of the next attempt that fails; with a `timeoutMs` it goes on
-   * through those, and rejects with DT_RPC_CONNECT_TIMEOUT. Attempts go on all the same until `close`. After
-   * credentials or certificates were refused it rejects with that at once, until the next attempt.
+   * Resolves when connected. Without `timeoutMs`, it rejects with the error of the next failed
+   * attempt. With `timeoutMs`, it waits through failed attempts and then rejects with
+   * DT_RPC_CONNECT_TIMEOUT. Either way, the client keeps reconnecting until `close`.
+   *
+   * After credentials or certificates were rejected, it rejects with that error immediately, until the next attempt.
    */
   connect(options: ConnectOptions = {}): Promise<void> {
     let wanted: ConnectOptions;
@@ -160,40 +166,40 @@ export class RpcClient extends Caller {
   }
 
   /**
-   * Called for each new connection, before anything the peer sends on it is handled. One that fails ends the
-   * connection: DT_RPC_LISTENER.
+   * Adds a listener for each new connection. It runs before any frame from the peer is handled. If
+   * it throws, the connection closes with DT_RPC_LISTENER.
    */
   onConnect(listener: Callback<[connection: api.Connection]>): void {
     this.#connectListeners.add(listener);
   }
 
   /**
-   * Called when the connection takes no new calls any more; null when one side left in good order.
+   * Adds a listener that is called when the connection stops accepting calls. `error` is null after a graceful close.
    */
   onDisconnect(listener: Callback<[error: RpcError | null]>): void {
     this.#disconnectListeners.add(listener);
   }
 
-  /** Called for each attempt to connect that fails; the next one follows by itself. */
+  /** Adds a listener for each failed connection attempt. The client retries automatically. */
   onAttemptFailed(listener: Callback<[error: RpcError]>): void {
     this.#failureListeners.add(listener);
   }
 
   /**
-   * The next connection is made with these keys and certificates; `serverName` stays as it was. Throws
-   * DT_RPC_OPTIONS, and then all stays as it was.
+   * Replaces the keys and certificates for future connections. `serverName` is not changed. Throws
+   * DT_RPC_OPTIONS, in which case nothing has changed.
    */
   reloadTls(tls: ClientTls): void {
     const problems: string[] = [];
     const context = is.object(tls, "tls", problems) ? clientContext(tls, problems) : null;
     if (this.#secureContext === null) {
-      problems.push("tls: this client has none");
+      problems.push("tls: this client was created without TLS");
     }
     checker.reject(problems);
     this.#secureContext = context;
   }
 
-  /** As `Connection.start`; fails with DT_RPC_NOT_CONNECTED while there is no connection. */
+  /** Like `Connection.start`. Fails with DT_RPC_NOT_CONNECTED while there is no connection. */
   start<A>(
     command: number,
     groupId: number,
@@ -211,12 +217,15 @@ export class RpcClient extends Caller {
     connection.start(command, groupId, timeoutMs, encode, argument, completion, parent);
   }
 
-  /** As `Connection.oneWay`; false while there is no connection. */
+  /** Like `Connection.oneWay`. Returns false while there is no connection. */
   oneWay<A>(command: number, groupId: number, encode: Encode<A>, argument: A): boolean {
     return this.#connection !== null && this.#connection.oneWay(command, groupId, encode, argument);
   }
 
-  /** Closes for good. Calls that are under way after `drainMs` fail with DT_RPC_CLOSED. Throws a RangeError for NaN. */
+  /**
+   * Closes the client permanently. Calls still in flight after `drainMs` fail with DT_RPC_CLOSED.
+   * Throws a RangeError if `drainMs` is NaN.
+   */
   close(options: CloseOptions = {}): Promise<void> {
     if (this.#closing === null) {
       const drainMs = drainTimeOf(options);
@@ -259,7 +268,7 @@ export class RpcClient extends Caller {
   #onPeer(socket: Socket, peer: PeerInfo): void {
     this.#dial = null;
     if (this.#isClosed) {
-      // By the judge of the handshake, who has let the peer in.
+      // `onHandshake` closed the client and then accepted the peer.
       socket.destroy();
       this.#onDialEnded?.();
       return;
@@ -292,10 +301,7 @@ export class RpcClient extends Caller {
     this.#connectListeners.tellOr(connection.onListenerFailed, connection);
   }
 
-  /**
-   * The peer says goodbye, or the connection is gone; whichever comes first starts the next
-   * attempt.
-   */
+  /** Called on a goaway and on close. Whichever comes first starts the next attempt. */
   #onLost(connection: api.Connection, error: RpcError | null): void {
     if (this.#connection !== connection) {
       return;
@@ -311,11 +317,7 @@ export class RpcClient extends Caller {
     this.counters.attemptsFailed++;
     if (isFaultOfProgram(error)) {
       this.counters.callbackErrors++;
-      this.#errorLog.report(
-        error.cause,
-        { code: error.code },
-        "a function of the handshake failed",
-      );
+      this.#errorLog.report(error.cause, { code: error.code }, "handshake callback failed");
     } else {
       this.#logger.debug({ err: error, address: this.#address }, "cannot connect");
     }
@@ -339,7 +341,7 @@ export class RpcClient extends Caller {
   }
 }
 
-/** Credentials and certificates that were refused once will be again, until somebody mends them. */
+/** Rejected credentials and certificates are rejected again until an operator fixes them. */
 function isHopeless(error: RpcError): boolean {
   return (
     error.status === Status.unauthenticated ||

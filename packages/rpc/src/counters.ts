@@ -1,53 +1,50 @@
-/**
- * What happened on all connections of one server or client. Plain numbers: read them whenever you
- * like.
- */
+/** Event counts over all connections of one server or client. They are plain numbers and can be read at any time. */
 export class Counters {
   connectionsOpened = 0;
   connectionsClosed = 0;
-  /** Of a server: connections that ended before the handshake was through. */
+  /** Server only: connections that closed before the handshake completed. */
   handshakesFailed = 0;
-  /** Of a client: attempts to connect that failed, by the handshake or before it. */
+  /** Client only: connection attempts that failed during or before the handshake. */
   attemptsFailed = 0;
   framesIn = 0;
   framesOut = 0;
   bytesIn = 0;
   bytesOut = 0;
-  /** Frames whose bodies this side has compressed. */
+  /** Frames sent with a compressed body. */
   compressedFramesOut = 0;
-  /** Frames whose bodies the peer has compressed. */
+  /** Frames received with a compressed body. */
   compressedFramesIn = 0;
-  /** Compressed bodies that cannot be read, or are larger than they may be. */
+  /** Compressed bodies that were invalid or too large. */
   badCompressedBodies = 0;
-  /** Writes to the socket; framesOut / writes is how well frames are coalesced. */
+  /** Socket writes. `framesOut / writes` shows how well frames are coalesced. */
   writes = 0;
   callsTimedOut = 0;
-  /** Answers to calls that had already ended, by timeout as a rule. */
+  /** Responses to calls that had already completed, usually by timeout. */
   lateResponses = 0;
-  /** Requests that were dropped because their time was over before the handler could run. */
+  /** Requests dropped because their deadline passed before the handler ran. */
   expiredBeforeHandling = 0;
-  /** Requests that were put aside and dropped because their callers gave up meanwhile. */
+  /** Queued requests dropped because the caller cancelled them. */
   cancelledBeforeHandling = 0;
-  /** Replies that were dropped because the caller's time was over. */
+  /** Responses dropped because the deadline had passed. */
   expiredBeforeReply = 0;
-  /** Replies that were dropped because the connection had closed, or the request was a one-way. */
+  /** Responses dropped because the connection had closed or the message was one-way. */
   droppedReplies = 0;
-  /** Requests answered with FLOW_CONTROL because a limit of this side was reached. */
+  /** Requests rejected with FLOW_CONTROL because a local limit was reached. */
   flowControlRefusals = 0;
-  /** Requests and one-ways for a group that is unknown or stopped, or for an unknown command. */
+  /** Requests and one-way messages for an unknown or stopped group, or for an unknown command. */
   unroutable = 0;
-  /** Streams that ended because the peer broke their rules. */
+  /** Streams aborted because the peer violated the stream protocol. */
   streamViolations = 0;
-  /** Frames of streams that this side does not have, or has no more. */
+  /** Frames for unknown or closed streams. */
   lateStreamFrames = 0;
-  /** Handlers, methods of services and `authorize` that failed, or gave what cannot be sent. */
+  /** Handlers, service methods and `authorize` calls that failed or returned a value that cannot be sent. */
   handlerErrors = 0;
-  /** Interceptors that threw when they were told of an answer, a call or its outcome. */
+  /** Errors thrown by interceptors when notified of a response, a call or its outcome. */
   interceptorErrors = 0;
-  /** Completions of calls that threw. */
+  /** Errors thrown by call completions. */
   completionErrors = 0;
-  /** Other functions of the program that failed: listeners, `onHandshake`, credentials, loggers. */
+  /** Failures of other application callbacks: listeners, `onHandshake`, credentials and loggers. */
   callbackErrors = 0;
-  /** Frames that cannot be read, and frames that no correct peer sends. */
+  /** Frames that were unreadable or violated the protocol. */
   malformedFrames = 0;
 }

@@ -1,7 +1,7 @@
 import { Status, statusName } from "./wire/status.ts";
 import type { ResponseCode } from "./wire/response-code.ts";
 
-/** What went wrong, with its facts. docs/errors.md lists each code with what to do about it. */
+/** The code and details of an RpcError. docs/reference/rpc.md lists each code and how to handle it. */
 export type RpcFault =
   | {
       readonly code: "DT_RPC_REMOTE";
@@ -17,7 +17,7 @@ export type RpcFault =
   | {
       readonly code: "DT_RPC_CANCELLED";
       readonly wasSent: boolean;
-      /** What was wrong with the messages to send, when they are why the call was given up. */
+      /** The error of the outgoing message source, if that caused the cancellation. */
       readonly source?: string | null;
     }
   | { readonly code: "DT_RPC_NO_STREAMS" }
@@ -57,33 +57,33 @@ export type RpcFault =
       readonly code: "DT_RPC_SLOW_PEER";
       readonly bufferedBytes: number;
       readonly limitBytes: number;
-      /** How long it has read nothing at all; 0 when it was too many bytes. */
+      /** How long the peer has read nothing. 0 if the byte limit was exceeded instead. */
       readonly stuckMs: number;
     }
   | { readonly code: "DT_RPC_UNAUTHENTICATED"; readonly address: string; readonly reason: string }
   | {
       readonly code: "DT_RPC_TLS";
       readonly address: string;
-      /** The code of TLS or of the certificate check, such as CERT_HAS_EXPIRED. */
+      /** The TLS or certificate error code, such as CERT_HAS_EXPIRED. */
       readonly reason: string;
     }
   | { readonly code: "DT_RPC_OPTIONS"; readonly problems: readonly string[] };
 
 /**
- * Thrown, or handed to a call's completion. Match on `code`; on `status` and `remoteCode` for
- * DT_RPC_REMOTE.
+ * The error type of this package, thrown or passed to a call's completion. Match on `code`, and for
+ * DT_RPC_REMOTE on `status` and `remoteCode`.
  */
 export class RpcError extends Error {
   override readonly name = "RpcError" as const;
   readonly code: RpcFault["code"];
   readonly fault: RpcFault;
-  /** The status the peer answered with, null when the failure is local. */
+  /** The status of the peer's response. Null for a local failure. */
   readonly status: Status | null;
-  /** Whether the peer may have acted on the request. False is a promise, true is not. */
+  /** Whether the peer may have executed the request. False guarantees that it did not. */
   readonly mayHaveExecuted: boolean;
-  /** The string code of the peer's answer. */
+  /** The error code of the peer's response. */
   readonly remoteCode: string | null;
-  /** The typed detail of the peer's answer: a copy, free to keep. */
+  /** The typed detail of the peer's response. It is a copy and may be kept. */
   readonly detail: Buffer | null;
 
   constructor(fault: RpcFault, options?: ErrorOptions) {
@@ -100,8 +100,8 @@ export class RpcError extends Error {
 }
 
 /**
- * An error of a frame or a timer. There is no caller on the stack then, so none is captured, which
- * is most of what an error costs.
+ * Creates an error without a stack trace, for errors raised by a frame or a timer. No caller is on
+ * the stack then, and capturing it is most of an error's cost.
  */
 export function withoutStack(fault: RpcFault, options?: ErrorOptions): RpcError {
   const limit = Error.stackTraceLimit;
@@ -113,7 +113,7 @@ export function withoutStack(fault: RpcFault, options?: ErrorOptions): RpcError 
   }
 }
 
-/** Why a call finds no connection. */
+/** The fault for a call that has no connection. */
 export function noConnection(isClosed: boolean, address: string): RpcFault {
   return isClosed
     ? { code: "DT_RPC_CLOSED", wasSent: false }
@@ -136,7 +136,7 @@ function mayHaveExecuted(fault: RpcFault): boolean {
   return code === "DT_RPC_BAD_REPLY" || code === "DT_RPC_STREAM";
 }
 
-/** Refusals of a stream that was under way. */
+/** Error codes that abort a stream that was already running. */
 const ENDS_OF_STREAMS: ReadonlySet<string> = new Set<ResponseCode>([
   "DT_RPC_STREAM_CREDIT",
   "DT_RPC_STREAM_DUPLICATE",
@@ -147,7 +147,7 @@ const ENDS_OF_STREAMS: ReadonlySet<string> = new Set<ResponseCode>([
 
 function remoteMayHaveExecuted(status: Status, remoteCode: string | null): boolean {
   if (status === Status.tooLarge || status === Status.flowControl) {
-    // With these codes the handler has run and only its reply did not fit.
+    // With these codes the handler has run, and only its response did not fit.
     return remoteCode === "DT_RPC_REPLY_TOO_LARGE" || remoteCode === "DT_RPC_REPLY_DROPPED";
   }
   return (
@@ -162,33 +162,33 @@ function describe(fault: RpcFault): string {
     case "DT_RPC_REMOTE":
       return `${statusName(fault.status)} ${fault.remoteCode ?? ""}: ${fault.remoteMessage}`;
     case "DT_RPC_TIMEOUT":
-      return `no answer within ${fault.timeoutMs} ms, the request was ${fault.wasSent ? "" : "not "}sent`;
+      return `no response within ${fault.timeoutMs} ms; the request was ${fault.wasSent ? "" : "not "}sent`;
     case "DT_RPC_CONNECTION_LOST":
-      return `the connection broke, the request was ${fault.wasSent ? "" : "not "}sent`;
+      return `the connection was lost; the request was ${fault.wasSent ? "" : "not "}sent`;
     case "DT_RPC_CLOSED":
-      return `the connection was closed here, the request was ${fault.wasSent ? "" : "not "}sent`;
+      return `the connection was closed locally; the request was ${fault.wasSent ? "" : "not "}sent`;
     case "DT_RPC_STOPPING":
-      return "the peer is stopping and takes no new requests";
+      return "the peer is stopping and accepts no new requests";
     case "DT_RPC_NOT_CONNECTED":
       return `no connection to ${fault.address}`;
     case "DT_RPC_CANCELLED":
       return (fault.source ?? null) === null
-        ? `cancelled by the caller, the request was ${fault.wasSent ? "" : "not "}sent`
-        : `the messages to send have failed: ${fault.source}`;
+        ? `cancelled by the caller; the request was ${fault.wasSent ? "" : "not "}sent`
+        : `the source of the outgoing messages failed: ${fault.source}`;
     case "DT_RPC_NO_STREAMS":
-      return "the peer knows no streams";
+      return "the peer does not support streams";
     case "DT_RPC_STREAM":
       return `${fault.violation}: ${fault.fact}`;
     case "DT_RPC_NO_GROUPS":
-      return `the peer knows no groups, so nothing can be sent to group ${fault.groupId}`;
+      return `cannot send to group ${fault.groupId}: the peer does not support groups`;
     case "DT_RPC_FLOW_CONTROL":
-      return `${fault.waitingCalls} calls wait already, the limit is ${fault.limit}`;
+      return `${fault.waitingCalls} calls are already waiting, and the limit is ${fault.limit}`;
     case "DT_RPC_TOO_LARGE":
-      return `a frame of ${fault.frameBytes} bytes, the peer takes at most ${fault.maxFrameBytes}`;
+      return `the frame has ${fault.frameBytes} bytes, but the peer accepts at most ${fault.maxFrameBytes}`;
     case "DT_RPC_ENCODE":
       return "the argument could not be encoded";
     case "DT_RPC_BAD_REPLY":
-      return "the reply could not be decoded";
+      return "the response could not be decoded";
     case "DT_RPC_CONNECT":
       return `cannot connect to ${fault.address}: ${fault.errno}`;
     case "DT_RPC_CONNECT_TIMEOUT":
@@ -200,25 +200,25 @@ function describe(fault: RpcFault): string {
     case "DT_RPC_HANDSHAKE_TIMEOUT":
       return `no handshake within ${fault.timeoutMs} ms`;
     case "DT_RPC_REFUSED":
-      return `refused, ${statusName(fault.status)} ${fault.remoteCode ?? ""}: ${fault.remoteMessage}`;
+      return `rejected by the peer, ${statusName(fault.status)} ${fault.remoteCode ?? ""}: ${fault.remoteMessage}`;
     case "DT_RPC_RECORDING":
       return `the recording cannot be used: ${fault.problem}`;
     case "DT_RPC_REJECTED":
-      return `this side turned the peer down, ${fault.reason}: ${fault.fact}`;
+      return `the peer was rejected locally, ${fault.reason}: ${fault.fact}`;
     case "DT_RPC_PROTOCOL":
       return `${fault.violation}: ${fault.fact}`;
     case "DT_RPC_LISTENER":
-      return "a listener of this process has thrown";
+      return "a local listener threw an error";
     case "DT_RPC_PEER_SILENT":
       return `nothing was received for ${fault.silentMs} ms`;
     case "DT_RPC_SLOW_PEER":
       return fault.stuckMs > 0
-        ? `the peer has read nothing for ${fault.stuckMs} ms, ${fault.bufferedBytes} bytes wait`
-        : `${fault.bufferedBytes} bytes wait to be read by the peer, the limit is ${fault.limitBytes}`;
+        ? `the peer has read nothing for ${fault.stuckMs} ms, and ${fault.bufferedBytes} bytes are buffered`
+        : `the peer has not read ${fault.bufferedBytes} buffered bytes, and the limit is ${fault.limitBytes}`;
     case "DT_RPC_UNAUTHENTICATED":
-      return `${fault.address} has not proved who it is: ${fault.reason}`;
+      return `cannot authenticate ${fault.address}: ${fault.reason}`;
     case "DT_RPC_TLS":
-      return `no TLS connection with ${fault.address}: ${fault.reason}`;
+      return `TLS connection to ${fault.address} failed: ${fault.reason}`;
     case "DT_RPC_OPTIONS":
     case "DT_RPC_SERVICE":
       return fault.problems.join("; ");

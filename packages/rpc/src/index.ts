@@ -41,7 +41,7 @@ export type { AsyncHandler, Handler } from "./api.ts";
 export { GroupDispatcher } from "./incoming/group-dispatcher.ts";
 export { asyncHandler } from "./incoming/async-handler.ts";
 export type { CallCompletion, Decode, Encode } from "./outgoing/call-completion.ts";
-// Of @dt/codec, so that users of this package alone can name the types of its functions.
+// Re-exported from @dt/codec, so that users need no direct dependency on it to name these types.
 export type { ByteWriter, MessageCodec } from "@dt/codec";
 export { RpcError } from "./errors.ts";
 export type { RpcFault } from "./errors.ts";
@@ -160,7 +160,7 @@ export type { PumpEvents } from "./service/message-pump.ts";
 /** @internal */
 export { MessageQueue } from "./service/message-queue.ts";
 export type { MethodKey, RequestOf, ResponseOf } from "./service/service-definition.ts";
-// For other implementations of the protocol and for tools.
+// For tools and other implementations of the protocol.
 /** @internal */
 export { forgetAbort, listenForAbort } from "./util/abort-listeners.ts";
 /** @internal */
@@ -171,7 +171,7 @@ export { openFilesLimit } from "./socket/open-files.ts";
 /** @internal */
 export { readIntoMemory } from "./socket/read-memory.ts";
 export { PROTOCOL_MAJOR, PROTOCOL_MINOR } from "./handshake/handshake-frame.ts";
-// Earlier names of the types above.
+// Aliases for the earlier names of the types above.
 export type { Rejection as Refusal } from "./handshake/peer.ts";
 export type { ResponseCode as AnswerCode } from "./wire/response-code.ts";
 export type { ReplayedResponse as ReplayedAnswer } from "./recording/replay.ts";

@@ -79,13 +79,13 @@ describe("options", () => {
 
   test("are checked against each other", () => {
     expect(problems(() => resolveServerOptions({ peerTimeoutMs: 9999 }))).toEqual([
-      "peerTimeoutMs: less than twice pingIntervalMs",
+      "peerTimeoutMs: must be at least twice pingIntervalMs",
     ]);
     expect(problems(() => resolveServerOptions({ maxReplyBacklogBytes: 1024 }))).toEqual([
-      "maxReplyBacklogBytes: less than maxSendBufferBytes",
+      "maxReplyBacklogBytes: must not be less than maxSendBufferBytes",
     ]);
     expect(problems(() => resolveClientOptions({ address, reconnectMaxMs: 49 }))).toEqual([
-      "reconnectMaxMs: less than reconnectMinMs",
+      "reconnectMaxMs: must not be less than reconnectMinMs",
     ]);
   });
 

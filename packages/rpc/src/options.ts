@@ -16,107 +16,95 @@ import type { AsyncAuthorize } from "./auth/authorize.ts";
 import type { ClientCredentials } from "./auth/mechanism.ts";
 import type { Identity, Address } from "./handshake/peer.ts";
 
-/** Settings of each connection of a server or client. */
+/** Options for each connection of a server or client. */
 export interface ConnectionOptions {
-  /** What this process tells its peers. A missing processId is made once per process. */
+  /** The description that this process sends to its peers. By default, `processId` is generated once per process. */
   identity?: Partial<Identity>;
-  /** Largest frame that is received, in bytes; 1 KiB to 1 GiB. Default 16 MiB. */
+  /** The largest frame accepted, in bytes. 1 KiB to 1 GiB. Default: 16 MiB. */
   maxFrameBytes?: number;
   /**
-   * Requests of one peer that are handled at a time; 1 to 2^20. More are answered FLOW_CONTROL,
-   * which a peer that keeps to it never sees. It also limits the calls that this side has under
-   * way. Default 32 768.
+   * The most concurrent requests from one peer, and the most outgoing calls in flight. Further requests get
+   * FLOW_CONTROL, which a peer that respects the limit never sees. 1 to 2^20. Default: 32,768.
    */
   maxInFlightRequests?: number;
   /**
-   * The same for the bytes of these requests; at least 1 KiB. One request may exceed it. Default 64
-   * MiB.
+   * The same limit for the total bytes of these requests. One request may exceed it. At least 1 KiB. Default: 64 MiB.
    */
   maxInFlightBytes?: number;
   /**
-   * Calls that may wait for a permit or for room in the send buffer; more fail with
-   * DT_RPC_FLOW_CONTROL. 0 lets every call fail at once that cannot be sent at once. Default 32
-   * 768.
+   * The most calls that wait for an in-flight slot or for room in the send buffer. Further calls fail with
+   * DT_RPC_FLOW_CONTROL. With 0, a call fails unless it can be sent immediately. Default: 32,768.
    */
   maxWaitingCalls?: number;
   /**
-   * Bytes that wait to be read by the peer before calls wait, one-ways are refused and requests of
-   * the peer are put aside; at least 1 KiB. One frame may exceed it. Default 16 MiB.
+   * The unread outgoing bytes at which calls wait, one-way messages are rejected and incoming
+   * requests are queued. One frame may exceed it. At least 1 KiB. Default: 16 MiB.
    */
   maxSendBufferBytes?: number;
   /**
-   * Bytes that wait to be read by the peer before replies are dropped, their callers getting
-   * FLOW_CONTROL; at least maxSendBufferBytes. At the double, and a frame more, the connection is
-   * closed. Default 64 MiB.
+   * The unread outgoing bytes above which responses are replaced by FLOW_CONTROL errors. At twice this value
+   * plus one frame, the connection is closed. At least `maxSendBufferBytes`. Default: 64 MiB.
    */
   maxReplyBacklogBytes?: number;
   /**
-   * Streams that a peer may have open here and in which it sends messages; 0 to 2^20. More are answered FLOW_CONTROL. Those
-   * in which it only reads take three quarters of `maxInFlightRequests` at most, and none with 0. Default 256.
-   */
-  maxStreams?: number;
-  /**
-   * Messages of one stream that the peer may send ahead of what was dealt with; 2 or more. Default
+   * The most open streams in which one peer sends messages. Further ones get FLOW_CONTROL. Streams in which the peer
+   * only receives may use up to three quarters of `maxInFlightRequests`. 0 disables both kinds. 0 to 2^20. Default:
    * 256.
    */
+  maxStreams?: number;
+  /** The receive window of a stream, in unconsumed messages. At least 2. Default: 256. */
   streamWindowMessages?: number;
   /**
-   * The same in bytes; 1 KiB to 1 GiB. A message has at most half of it. What a peer can make this
-   * side hold for its streams is this times maxStreams. Default 1 MiB.
+   * The receive window of a stream, in bytes. One message may use at most half of it. A peer can make
+   * this side buffer this value times `maxStreams`. 1 KiB to 1 GiB. Default: 1 MiB.
    */
   streamWindowBytes?: number;
   /**
-   * Bodies of more bytes are sent compressed, to a peer that has it on too; up to 1 GiB. Those over
-   * 256 KiB never are. 0 turns compression off for both directions of this side. Default 0.
+   * Larger bodies are compressed if the peer has also enabled compression. Bodies over 256 KiB are
+   * never compressed. 0 disables compression in both directions. At most 1 GiB. Default: 0.
    */
   compressAboveBytes?: number;
-  /** Time for the handshake, in milliseconds; 1 or more. Default 5000. */
+  /** The handshake timeout in milliseconds. At least 1. Default: 5000. */
   handshakeTimeoutMs?: number;
-  /**
-   * A peer from which nothing came for so long is asked for a sign of life; 10 or more. Default
-   * 5000.
-   */
+  /** A peer that is silent for this many milliseconds is pinged. At least 10. Default: 5000. */
   pingIntervalMs?: number;
   /**
-   * A peer from which nothing came for so long is given up; at least twice pingIntervalMs. Default
-   * 15 000.
+   * A peer that is silent for this many milliseconds is disconnected. At least twice `pingIntervalMs`. Default: 15,000.
    */
   peerTimeoutMs?: number;
 }
 
+/** Options of an `RpcServer`. */
 export interface ServerOptions extends ConnectionOptions {
-  /** Connections at a time; more are closed at once. 1 to 2^20. Default 65 536. */
+  /** The most concurrent connections. Further ones are closed immediately. 1 to 2^20. Default: 65,536. */
   maxConnections?: number;
   /**
-   * Handshakes under way at a time; one more, and the one that has taken longest is given up, so
-   * that peers which finish theirs at once get through a flood of such that never do. 1 to 2^20.
-   * Default 1024.
+   * The most concurrent handshakes. At the limit the oldest is aborted, so that prompt clients get
+   * through a flood of stalled ones. 1 to 2^20. Default: 1024.
    */
   maxHandshakes?: number;
-  /** How clients prove who they are. Default: they need not, and are anonymous. */
+  /** Client authentication. Default: none, and all clients are anonymous. */
   auth?: ServerAuthOptions;
-  /** Speaks TLS and nothing else. Default: no TLS. */
+  /** Accepts only TLS connections. Default: no TLS. */
   tls?: ServerTls;
-  /** What a client may do. Default: everything. */
+  /** Authorizes each request. Default: allow all. */
   authorize?: AsyncAuthorize;
 }
 
+/** Options of an `RpcClient`. */
 export interface ClientOptions extends ConnectionOptions {
   address: Address;
-  /** Time for connecting and the handshake together, in milliseconds; 1 or more. Default 5000. */
+  /** The timeout for connecting and the handshake together, in milliseconds. At least 1. Default: 5000. */
   connectTimeoutMs?: number;
-  /** First pause before connecting again, in milliseconds; 1 or more. Default 50. */
+  /** The initial reconnect delay in milliseconds. At least 1. Default: 50. */
   reconnectMinMs?: number;
-  /** The pause doubles up to this many milliseconds; at least reconnectMinMs. Default 5000. */
+  /** The reconnect delay doubles up to this many milliseconds. At least `reconnectMinMs`. Default: 5000. */
   reconnectMaxMs?: number;
-  /**
-   * Finds the addresses of a host name, as `dns.lookup` does; asked anew for each attempt to connect. Default: that of
-   * the system.
-   */
+  /** Resolves the host name for each connection attempt, like `dns.lookup`. Default: the system resolver. */
   lookup?: LookupFunction;
-  /** How this client proves who it is: it talks to no server that does not want to know. */
+  /** The client's credentials. With these, the client rejects a server that does not authenticate it. */
   auth?: ClientCredentials;
-  /** Speaks TLS and nothing else. Default: no TLS. */
+  /** Connects with TLS. Default: no TLS. */
   tls?: ClientTls;
 }
 
@@ -157,7 +145,7 @@ const CONNECTION_DEFAULTS = {
   peerTimeoutMs: 15_000,
 } as const;
 
-/** Every default, by option. */
+/** The default value of each numeric option. */
 export const DEFAULTS = {
   ...CONNECTION_DEFAULTS,
   maxConnections: 65_536,
@@ -250,7 +238,7 @@ export function resolveClientOptions(input: ClientOptions): ResolvedClientOption
   };
   const options = fill<ResolvedClientOptions>(input, { ...COMMON_DEFAULTS, ...own }, problems);
   if (options.reconnectMaxMs < options.reconnectMinMs) {
-    problems.push("reconnectMaxMs: less than reconnectMinMs");
+    problems.push("reconnectMaxMs: must not be less than reconnectMinMs");
   }
   const address = ADDRESS(input.address, "address", problems)
     ? Object.freeze({ ...input.address })
@@ -263,7 +251,7 @@ export function resolveClientOptions(input: ClientOptions): ResolvedClientOption
   if (options.auth !== null) {
     CREDENTIALS(options.auth, "auth", problems);
     if (options.auth.isReplayable && (input.tls ?? null) === null && "host" in address) {
-      problems.push("auth: whoever listens could use these credentials; take tls with them");
+      problems.push("auth: an eavesdropper could reuse these credentials; use them with tls");
     }
   }
   checker.reject(problems);
@@ -279,10 +267,10 @@ function fill<T extends ResolvedConnectionOptions>(
   checker.check({ options: input }, { options: is.object });
   const options = checker.fill(input, defaults, RULES, problems);
   if (options.peerTimeoutMs < 2 * options.pingIntervalMs) {
-    problems.push("peerTimeoutMs: less than twice pingIntervalMs");
+    problems.push("peerTimeoutMs: must be at least twice pingIntervalMs");
   }
   if (options.maxReplyBacklogBytes < options.maxSendBufferBytes) {
-    problems.push("maxReplyBacklogBytes: less than maxSendBufferBytes");
+    problems.push("maxReplyBacklogBytes: must not be less than maxSendBufferBytes");
   }
   const given = checker.fill(
     options.identity,
@@ -299,7 +287,7 @@ function fill<T extends ResolvedConnectionOptions>(
   };
 }
 
-/** Whether a client can connect to it. */
+/** Whether the value is a valid address to connect to. */
 export function isAddress(address: unknown): boolean {
   if (typeof address !== "object" || address === null) {
     return false;

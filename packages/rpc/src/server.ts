@@ -29,20 +29,23 @@ import type { RpcError } from "./errors.ts";
 import type { ServerTls } from "./tls/tls-options.ts";
 import type * as api from "./api.ts";
 
+/** The optional second argument of `RpcServer`: logging, interceptors and hooks. */
 export interface ServerDeps {
   readonly logger?: Logger;
-  /** What sees the requests and calls of every connection. Default: nothing. */
+  /** Interceptors for the requests and calls of every connection. Default: none. */
   readonly interceptors?: readonly Interceptor[];
-  /** Judges each peer after it has introduced itself. Default: all are accepted. */
+  /** Accepts or rejects each client during the handshake. Default: accept all. */
   readonly onHandshake?: AsyncOnHandshake;
 }
 
+/** A listener for `RpcServer.onConnection`. */
 export type ConnectionListener = (connection: api.Connection) => void;
 
 /** Accepts connections and serves the commands and groups registered on it. */
 export class RpcServer {
-  /** Handlers of group 0. */
+  /** The handlers for requests that have no group id. */
   readonly commands: api.CommandTable = new CommandTable();
+  /** The handlers for requests to groups. */
   readonly groups: GroupDispatcher = new GroupDispatcher();
   readonly counters: Counters = new Counters();
   readonly #options: ResolvedServerOptions;
@@ -79,19 +82,20 @@ export class RpcServer {
     this.#listener = new Listener(take, refuseForFiles, this.#logger);
   }
 
+  /** The established connections. */
   get connections(): ReadonlySet<api.Connection> {
     return this.#connections;
   }
 
   /**
-   * Called for each connection when its handshake is through, before any of its requests. One that fails ends the
-   * connection: DT_RPC_LISTENER.
+   * Adds a listener for each connection that completes its handshake. It runs before any request is
+   * handled. If it throws, the connection closes with DT_RPC_LISTENER.
    */
   onConnection(listener: Callback<Parameters<ConnectionListener>>): void {
     this.#listeners.add(listener);
   }
 
-  /** Serves a typed service in group 0; `addService` does it in other tables. */
+  /** Serves a typed service without a group. Use the `addService` function for other command tables. */
   addService<D extends ServiceDefinition>(
     definition: D,
     implementation: ServiceImplementation<D>,
@@ -100,32 +104,31 @@ export class RpcServer {
     addService(this.commands, definition, implementation, options);
   }
 
-  /** Called when a connection ends before its handshake is through, with the reason. */
+  /** Adds a listener for connections that close before their handshake completes. */
   onRefused(listener: Callback<[error: RpcError]>): void {
     this.#refusalListeners.add(listener);
   }
 
   /**
-   * Starts to accept. Port 0 lets the system choose. A unix socket whose file nobody listens on is
-   * taken over. Resolves with the address in use; rejects with DT_RPC_LISTEN, also
-   * when it was closed meanwhile. A server listens once.
+   * Starts listening, and resolves with the bound address. Port 0 picks a free port. A stale Unix socket file is
+   * replaced. Rejects with DT_RPC_LISTEN, also if the server is closed in the meantime. A server can listen only once.
    */
   listen(address: Address): Promise<Address> {
     return this.#listener.listen(address);
   }
 
   /**
-   * Serves a connection that something else has accepted, such as a listener shared with HTTP: a
-   * socket that will give the bytes of the peer from the first one on, and that nothing else listens
-   * to. With TLS nothing may have been read of it. `listen` is not needed for it.
+   * Serves a socket that was accepted elsewhere, such as by a listener shared with HTTP. The socket
+   * must deliver the peer's bytes from the first one, and have no other readers. With TLS, nothing
+   * may have been read from it. This does not require `listen`.
    */
   accept(socket: Socket): void {
     this.#acceptor.take(socket);
   }
 
   /**
-   * New connections get these keys and certificates; those there are keep theirs. Throws
-   * DT_RPC_OPTIONS, and then all stays as it was.
+   * Replaces the keys and certificates for new connections. Existing ones are not affected. Throws
+   * DT_RPC_OPTIONS, in which case nothing has changed.
    */
   reloadTls(tls: ServerTls): void {
     checker.check({ tls }, { tls: is.object });
@@ -133,8 +136,8 @@ export class RpcServer {
   }
 
   /**
-   * Stops accepting, tells the peers, waits up to `drainMs` for what is under way and closes all
-   * connections. Default 0: calls under way fail. Throws a RangeError for NaN.
+   * Stops accepting connections, notifies the peers, waits up to `drainMs` for requests and calls in flight, and closes
+   * all connections. With the default of 0, calls in flight fail. Throws a RangeError if `drainMs` is NaN.
    */
   close(options: CloseOptions = {}): Promise<void> {
     this.#closing ??= this.#close({ drainMs: drainTimeOf(options) });
@@ -157,13 +160,9 @@ export class RpcServer {
     this.counters.handshakesFailed++;
     if (isFaultOfProgram(error)) {
       this.counters.callbackErrors++;
-      this.#errorLog.report(
-        error.cause,
-        { code: error.code },
-        "a function of the handshake failed",
-      );
+      this.#errorLog.report(error.cause, { code: error.code }, "handshake callback failed");
     } else {
-      this.#logger.warn({ err: error }, "a handshake failed");
+      this.#logger.warn({ err: error }, "handshake failed");
     }
     this.#refusalListeners.tell(error);
   }

@@ -307,7 +307,9 @@ test("bad options of an authentication are all listed", async () => {
   expect(() => new RpcServer({ auth })).toThrow(
     /"TOKEN" is there twice.*auth\.what: unknown.*auth\.maxLoginFailures/u,
   );
-  expect(() => new RpcServer({ auth: { mechanisms: [] } })).toThrow(/auth\.mechanisms: empty/u);
+  expect(() => new RpcServer({ auth: { mechanisms: [] } })).toThrow(
+    /auth\.mechanisms: must not be empty/u,
+  );
   expect(() => tokenAuth([{ name: "x", sha256: "t0ken" }])).toThrow(RangeError);
   expect(() => scramCredentials("", "x")).toThrow(RangeError);
 });

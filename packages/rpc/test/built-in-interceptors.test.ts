@@ -134,10 +134,10 @@ describe("logging", () => {
     await client.call(ECHO, 0, 5000, writeText, "x", readText);
     await failureOf(client.call(300, 0, 5000, writeText, "x", readText));
     expect(lines).toMatchObject([
-      ["debug", "request answered", { command: ECHO, status: "ok", code: null }],
-      ["warn", "call ended", { command: ECHO, outcome: "ok" }],
-      ["warn", "request answered", { command: 300, status: "internal", code: "BROKEN" }],
-      ["warn", "call ended", { command: 300, outcome: "DT_RPC_REMOTE", code: "BROKEN" }],
+      ["debug", "request completed", { command: ECHO, status: "ok", code: null }],
+      ["warn", "call completed", { command: ECHO, outcome: "ok" }],
+      ["warn", "request completed", { command: 300, status: "internal", code: "BROKEN" }],
+      ["warn", "call completed", { command: 300, outcome: "DT_RPC_REMOTE", code: "BROKEN" }],
     ]);
   });
 });

@@ -235,7 +235,7 @@ describe("an answer", () => {
       }
     });
     await client.call(FAIL, 0, 5000, writeText, "", readText);
-    expect(String(thrown[0])).toContain("answered twice");
+    expect(String(thrown[0])).toContain("already has a response");
   });
 
   test("that cannot be encoded becomes INTERNAL", async () => {

@@ -26,7 +26,7 @@ describe("a logger", () => {
       expect(server.counters.callbackErrors + client.counters.callbackErrors).toBe(0);
       expect(server.counters.interceptorErrors).toBe(0);
     }
-    expect(messages).toEqual(["a handler failed", "a handler failed"]);
+    expect(messages).toEqual(["handler failed", "handler failed"]);
   });
 });
 

@@ -45,7 +45,5 @@ test("a logger that fails stops nothing, is counted, and is a warning of the pro
     await until(() => server.counters.callbackErrors > 0, "the count");
   }
   await until(() => warnings.length >= 2, "the warnings");
-  expect(warnings.map(({ message }) => message)).toContain(
-    "the logger given to @dt/rpc has failed",
-  );
+  expect(warnings.map(({ message }) => message)).toContain("the logger passed to @dt/rpc failed");
 });

@@ -224,8 +224,8 @@ describe("a pool", () => {
   });
 
   test.each([
-    [{ addresses: [] }, /addresses: not a list/u],
-    [{ addresses: [{ path: "/a" }, { path: "/a" }] }, /there twice/u],
+    [{ addresses: [] }, /addresses: must be a list/u],
+    [{ addresses: [{ path: "/a" }, { path: "/a" }] }, /contains a duplicate/u],
     [{ addresses: [{ path: "/a" }], unhealthyAfter: 0, unhealthyMs: 0 }, /After: 0.*Ms: 0/u],
     [{ addresses: [{ path: "/a" }], maxFrameBytes: 1 }, /maxFrameBytes/u],
   ])("refuses options %#", (options, message) => {

@@ -316,7 +316,7 @@ test("a server that runs is recorded while that is switched on, each time anew",
   ] as const) {
     const sink = new MemorySink();
     recording.start(sink);
-    expect(() => recording.start(new MemorySink())).toThrow("records already");
+    expect(() => recording.start(new MemorySink())).toThrow("already in progress");
     held.splice(0).forEach((request) => request.replyEmpty());
     expect(await early).toBe("early");
     await Promise.all([call(first), call(second)]);

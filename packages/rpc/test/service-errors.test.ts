@@ -116,7 +116,9 @@ describe("an error of a method", () => {
         code: "DT_RPC_CANCELLED",
         cause: { message: "the source broke" },
       });
-      expect(error.message).toContain("the messages to send have failed: the source broke");
+      expect(error.message).toContain(
+        "the source of the outgoing messages failed: the source broke",
+      );
       expect(error.message).not.toContain("cancelled by the caller");
     }
   });

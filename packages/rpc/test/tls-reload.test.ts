@@ -63,7 +63,7 @@ describe("certificates change without a restart", () => {
     await startClient({ address, tls: clientTls });
     server.reloadTls(tls);
     expect((await refusalOf(address, clientTls)).remoteCode).toBe("DT_RPC_CERTIFICATE");
-    expect(() => server.reloadTls(server1)).toThrow(/takes a new server/u);
+    expect(() => server.reloadTls(server1)).toThrow(/requires a new server/u);
   });
 
   test("of a client: the next connection has the new one", async () => {
@@ -87,8 +87,10 @@ describe("certificates change without a restart", () => {
   });
 
   test("only where there are any", () => {
-    expect(() => new RpcServer().reloadTls(server1)).toThrow(/this server has none/u);
+    expect(() => new RpcServer().reloadTls(server1)).toThrow(
+      /this server was created without TLS/u,
+    );
     const client = new RpcClient({ address: { host: "127.0.0.1", port: 1 } });
-    expect(() => client.reloadTls(CA)).toThrow(/this client has none/u);
+    expect(() => client.reloadTls(CA)).toThrow(/this client was created without TLS/u);
   });
 });

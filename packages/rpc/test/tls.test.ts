@@ -230,7 +230,7 @@ describe("one side with TLS, the other without", () => {
     const facts: string[] = [];
     server.onRefused(({ message }) => facts.push(message));
     expect(["DT_RPC_TLS", "DT_RPC_CONNECT"]).toContain((await refusalOf(address, CA)).code);
-    expect(facts.join()).toContain("the peer speaks TLS");
+    expect(facts.join()).toContain("the peer uses TLS");
   });
 
   test.each(["TLSv1", "TLSv1.1"] as const)("of %s is refused", async (maxVersion) => {
@@ -308,10 +308,10 @@ describe("life of connections with TLS", () => {
 test("bad options of TLS are all listed", () => {
   const bad: [ServerOptions, RegExp][] = [
     [{ tls: {} }, /tls\.cert: a server needs/u],
-    [{ tls: { cert: server1.cert } }, /cert and key belong together/u],
+    [{ tls: { cert: server1.cert } }, /cert and key must be set together/u],
     [{ tls: { cert: "x", key: "y" } }, /tls\.cert: no certificate/u],
     [{ tls: { ...server1, key: alice.key } }, /tls: .*(mismatch|key)/iu],
-    [{ tls: { ...server1, clientCertificate: "optional" } }, /tls\.ca: say whose/u],
+    [{ tls: { ...server1, clientCertificate: "optional" } }, /tls\.ca: required to verify/u],
     [{ tls: { ...server1, minVersion: "TLSv1.1" as "TLSv1.2" } }, /tls\.minVersion: /u],
     [{ tls: { ...server1, what: 1 } as object }, /tls\.what: unknown/u],
   ];
@@ -333,7 +333,7 @@ describe("what holds no certificate is refused, and never stands for the authori
       `${ours.cert}\n${damaged}`,
       "certificate 2 of 2 cannot be read",
     ],
-    ["null", null, "neither text nor a Buffer"],
+    ["null", null, "must be a string or a Buffer"],
   ])("%s as ca", async (_name, given, problem) => {
     const ca = given as string;
     const address = { host: "127.0.0.1", port: 1 };

@@ -59,13 +59,13 @@ test.each<[string, Any, Any, RegExp]>([
     { interceptors: [{ onReply: 5 }] },
     /^interceptors\[0\].onReply: 5 is not a function/,
   ],
-  ["the name of a hook", {}, { interceptors: [{ onRequests() {} }] }, /onRequest is meant/],
+  ["the name of a hook", {}, { interceptors: [{ onRequests() {} }] }, /did you mean onRequest\?/],
   ["onHandshake", {}, { onHandshake: true }, /^onHandshake: true is not a function/],
   [
     "a misspelt name",
     {},
     { onHandShake() {} },
-    /^onHandShake: unknown option, onHandshake is meant/,
+    /^onHandShake: unknown option, did you mean onHandshake\?/,
   ],
   ["an identity", { identity: "me" }, {}, /^identity: "me" is not an object/],
   ["a cluster id", { identity: { clusterId: 5 } }, {}, /^identity.clusterId: 5 is not a string/],
@@ -118,7 +118,7 @@ test.each<[string, () => unknown, RegExp]>([
     /^random: 0.5 is not a function/,
   ],
   ["a pool's options", () => new RpcPool(undefined as Any), /^options: undefined is not an object/],
-  ["a pool's address", () => new RpcPool({ addresses: [null] as Any }), /^addresses: one of them/],
+  ["a pool's address", () => new RpcPool({ addresses: [null] as Any }), /^addresses: each must be/],
   ["a handler", () => new CommandTable().on(300, null as Any), /^handler: null is not a function/],
   [
     "a listener",
@@ -141,7 +141,11 @@ test.each<[string, () => unknown, RegExp]>([
     () => new RpcClient({ address }).close({ drainMs: "5" as Any }),
     /^drainMs: "5"/,
   ],
-  ["its name", () => new RpcClient({ address }).close({ drain: 5 } as Any), /drainMs is meant/],
+  [
+    "its name",
+    () => new RpcClient({ address }).close({ drain: 5 } as Any),
+    /did you mean drainMs\?/,
+  ],
   [
     "arguments of addService in another order",
     () => addService(ChatDefinition as Any, new CommandTable() as Any, plain as Any),
@@ -155,7 +159,7 @@ test.each<[string, () => unknown, RegExp]>([
   [
     "an option of createClient",
     () => createClient(ChatDefinition, new RpcClient({ address }), { timeout: 5 } as Any),
-    /^options.timeout: unknown option, timeoutMs is meant/,
+    /^options.timeout: unknown option, did you mean timeoutMs\?/,
   ],
 ])("%s of a wrong type is refused at once", (_name, run, problem) => {
   expect(problemsOf(run)).toMatch(problem);

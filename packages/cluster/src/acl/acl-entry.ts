@@ -12,7 +12,7 @@ export const QUOTAS_KEY = "rights/quotas";
 /** Used instead of a group id for permissions on topics, which share one namespace. */
 export const TOPIC_SPACE = 0;
 
-/** Which keys are meant, by what a request says. */
+/** The group id, or TOPIC_SPACE, that a request refers to. */
 export function spaceOf({
   groupId,
   isTopic,
@@ -23,30 +23,31 @@ export function spaceOf({
   return isTopic ? TOPIC_SPACE : groupId === 0 ? CONFIG_GROUP_ID : groupId;
 }
 
-/** Each includes the earlier ones. `admin` may also change the permissions below the prefix. */
+/** Each permission includes the earlier ones. `admin` may also change the permissions below the prefix. */
 export const PERMISSIONS = ["read", "write", "admin"] as const;
+/** One of `PERMISSIONS`. */
 export type Permission = (typeof PERMISSIONS)[number];
 
 const MAX_NAME = 1000;
-/** One slash between names, none around them. */
+/** Names separated by single slashes, without a leading or trailing slash. */
 const PREFIX = /^(?:[^/]+(?:\/[^/]+)*)?$/u;
 
 const roleName = z
   .string()
   .regex(
     /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/u,
-    "not 1 to 63 letters, digits, dots, dashes, underscores",
+    "must be 1 to 63 letters, digits, dots, dashes or underscores",
   );
 
 const GRANT = z.object({
   right: z.enum(PERMISSIONS),
   /** The permission applies to this key and everything below it. */
-  prefix: z.string().regex(PREFIX, "not names separated by single slashes"),
-  /** TOPIC_SPACE for those. */
+  prefix: z.string().regex(PREFIX, "must be names separated by single slashes"),
+  /** TOPIC_SPACE for a permission on topics. */
   groupId: z.int().min(0).max(0xffff_ffff).default(CONFIG_GROUP_ID),
 });
 
-/** Fields that this version does not know are kept. */
+/** Unknown fields are preserved. */
 const ROLE = z.looseObject({ grants: z.array(GRANT) });
 const USER = z.looseObject({ roles: z.array(roleName) });
 const SWITCH = z.looseObject({ isOn: z.boolean() });
@@ -64,7 +65,7 @@ export type Grant = Readonly<z.output<typeof GRANT>>;
 export type RoleEntry = Readonly<z.output<typeof ROLE>>;
 export type UserEntry = Readonly<z.output<typeof USER>>;
 
-/** Decoders for the stored values. They return null for an invalid one. */
+/** Decoders for the stored values. They return null for an invalid value. */
 export const decodeRole = decoder(ROLE);
 export const decodeUser = decoder(USER);
 export const decodeSwitch = decoder(SWITCH);
@@ -84,7 +85,7 @@ export function roleKey(name: string): string {
   return `${ROLES}/${name}`;
 }
 
-/** The names of users may have slashes. */
+/** Escapes slashes, which user names may contain. */
 export function userKey(identity: string): string {
   return `${USERS}/${identity.replaceAll(/[%/]/gu, encodeURIComponent)}`;
 }
@@ -94,7 +95,7 @@ export function nameIn(key: string): string {
   return written.replaceAll(/%(?:2F|25)/gu, decodeURIComponent);
 }
 
-/** What is wrong with the parts of a change; nothing when it can be stored. */
+/** Validates the parts of a change. An empty result means that the change can be stored. */
 export function problemsOfGrant(role: string, grant: unknown): string[] {
   return [...problemsOf("role", roleName, role), ...problemsOf("grant", GRANT, grant)];
 }
@@ -114,7 +115,7 @@ function problemsOf(name: string, schema: z.ZodType, value: unknown): string[] {
 
 const IDENTITY = /^[a-z]+:.*$/su;
 
-/** An identity as clients prove it, from how people write it; null for what is none. */
+/** Normalizes `kind:name` to the identity that a client authenticates as. Returns null if the text is invalid. */
 export function identityOf(text: string): string | null {
   const isOne = IDENTITY.test(text) && text.length <= MAX_NAME && text.isWellFormed();
   return isOne ? ([...identitySet([text])].at(-1) ?? null) : null;

@@ -8,7 +8,7 @@ import type { Principal } from "./principal.ts";
 
 const NO_QUOTAS: readonly KvQuota[] = [];
 
-/** Who asks, and from where. */
+/** The identity and remote address of a client. */
 export interface Caller {
   readonly identity: AuthIdentity;
   readonly address: string;
@@ -17,7 +17,7 @@ export interface Caller {
 /** Checks permissions against this node's replica of the ACL. */
 export class AclGuard implements KvGuard {
   readonly onChange: Set<() => void> = new Set();
-  /** Tells members and administrators from others. */
+  /** Whether the identity is a node or an administrator, and so exempt from the ACL. */
   readonly hasAll: (identity: AuthIdentity) => boolean;
   readonly #denials: DenialLog;
   #acl: LocalAcl | null = null;
@@ -30,7 +30,7 @@ export class AclGuard implements KvGuard {
     this.#denials = denials;
   }
 
-  /** Before it is called, everything is open, and nothing is served. */
+  /** Until this is called, the guard allows everything. The node serves no requests during that time. */
   follow(acl: LocalAcl): void {
     this.#acl = acl;
   }
@@ -48,8 +48,8 @@ export class AclGuard implements KvGuard {
   }
 
   /**
-   * Whether a caller has a permission on a topic. A pattern needs it on all topics that begin with the text before its
-   * first star.
+   * Whether a caller has a permission on a topic. A pattern requires it on every topic that starts
+   * with the text before the first `*`.
    */
   allowsTopic(caller: Caller, right: Permission, topic: string): boolean {
     if (!this.isOn) {
@@ -60,7 +60,7 @@ export class AclGuard implements KvGuard {
     return this.allowsCaller(caller, right, TOPIC_SPACE, start, star >= 0);
   }
 
-  /** As `allows`, for callers that come another way. What is denied is written down. */
+  /** Like `allows`, for callers that do not use an RPC connection. Denials are logged. */
   allowsCaller(
     { identity, address }: Caller,
     right: Permission,
@@ -69,7 +69,7 @@ export class AclGuard implements KvGuard {
     isPrefix: boolean,
   ): boolean {
     const principal = this.#principalOf(identity);
-    // Where keys are any text, they may begin with a slash; prefixes never do.
+    // Keys of a flat store may start with a slash. Prefixes never do.
     const path = key.startsWith("/") ? key.slice(1) : key;
     if (principal === null || principal.find(right, groupId, path, isPrefix) !== null) {
       return true;
@@ -78,7 +78,7 @@ export class AclGuard implements KvGuard {
     return false;
   }
 
-  /** Call it after the ACL has changed. Long-running requests, such as watches, are checked again. */
+  /** Must be called after the ACL changes, so that long-running requests such as watches are checked again. */
   renew(): void {
     this.onChange.forEach((listener) => listener());
   }

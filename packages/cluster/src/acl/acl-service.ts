@@ -41,9 +41,9 @@ import { nameOf } from "./acl-guard.ts";
 import type { LocalAcl } from "./local-acl.ts";
 import { whenReadable } from "../groups/when-readable.ts";
 
-/** Who is privileged by the configuration of a node, whatever the stored ACL says. */
+/** The identities that the node's configuration makes privileged, regardless of the stored ACL. */
 export interface AdminPolicy {
-  /** Whether the ACL does not apply to an identity. True for nodes and administrators. */
+  /** Whether an identity is exempt from the ACL. True for nodes and administrators. */
   hasAllPermissions(identity: AuthIdentity): boolean;
   /** Whether an identity may read and change the whole ACL. */
   isAdmin(identity: AuthIdentity): boolean;
@@ -58,7 +58,7 @@ export interface AclParts {
   readonly logger: Logger;
 }
 
-/** An entry as it is to be; null for none. */
+/** The new value of a key. A null entry deletes the key. */
 interface Write {
   readonly key: string;
   readonly entry: object | null;
@@ -98,7 +98,7 @@ export function addAclService(table: CommandTable, parts: AclParts): void {
     },
     change: (change: RightsChange, { connection }: ServiceContext): Promise<RightsChanged> => {
       const changed = last.then(() => carryOut(parts, connection.peer.identity, change));
-      last = changed.catch(() => {}); // Its caller hears of it.
+      last = changed.catch(() => {}); // The caller receives the error.
       return changed;
     },
   };
@@ -112,24 +112,28 @@ function answer(
 ): CanIReply {
   const right = PERMISSIONS.find((name) => name === wanted);
   if (right === undefined) {
-    throw invalid([`right: not one of ${PERMISSIONS.join(", ")}`]);
+    throw invalid([`right: must be one of ${PERMISSIONS.join(", ")}`]);
   }
   const [kind = "", ...name] = user.split(":");
   if (security.hasAllPermissions({ kind, name: name.join(":") })) {
-    return { isAllowed: true, user, reason: "members and administrators may do everything" };
+    return { isAllowed: true, user, reason: "nodes and administrators have all permissions" };
   }
   if (!acl.isOn) {
     const isAllowed = right !== "admin";
-    return { isAllowed, user, reason: "rights are off: everybody may read and write" };
+    return {
+      isAllowed,
+      user,
+      reason: "access control is disabled, so every user may read and write",
+    };
   }
   const group = spaceOf({ groupId, isTopic });
   const grant = acl.principal(user).find(right, group, key.replace(/^\//u, ""), false);
   return grant === null
-    ? { isAllowed: false, user, reason: "no role of this user has the right" }
+    ? { isAllowed: false, user, reason: "no role of this user grants the permission" }
     : {
         isAllowed: true,
         user,
-        reason: `the role ${grant.role} may ${grant.right} ${grant.prefix || "everything"}`,
+        reason: `role ${grant.role} grants ${grant.right} on ${grant.prefix || "all keys"}`,
       };
 }
 
@@ -145,7 +149,7 @@ async function carryOut(
     return { revision: 0 };
   }
   const revision = await store(parts.group, write);
-  parts.logger.info({ by: nameOf(identity), ...write, revision }, "rights changed");
+  parts.logger.info({ by: nameOf(identity), ...write, revision }, "permissions changed");
   return { revision };
 }
 
@@ -174,11 +178,11 @@ function plan(
     return planQuota(acl, quota);
   }
   if (turn === undefined) {
-    throw invalid(["a change of nothing that this node knows"]);
+    throw invalid(["the change is empty, or this node does not support it"]);
   }
   if (turn.isOn && !security.namesAdmins) {
     throw invalid([
-      "auth.admins is not in the configuration of this node: nobody could administrate any more",
+      "auth.admins is not configured on this node, so nobody could administer the cluster with access control enabled",
     ]);
   }
   return turn.isOn === acl.isOn ? null : { key: SWITCH_KEY, entry: { isOn: turn.isOn } };
@@ -190,7 +194,7 @@ function planRole(
   { name, grant: given }: RoleChange,
   check: (right: Permission, groupId: number, prefix: string) => void,
 ): Write | null {
-  // Without a permission, the change only creates the role.
+  // Without a grant, the change only creates the role.
   const { right, prefix: written, ...space } = given ?? { ...WHOLE, right: "" };
   const groupId = spaceOf(space);
   const prefix = written.replace(/^\//u, "");
@@ -272,7 +276,7 @@ function store(
           resolve(result);
         } else {
           const message =
-            "every node has to run this version first, which is known a moment after a start";
+            "all nodes must run this version first; if they have just started, retry in a moment";
           reject(new ServiceError(Status.notSupported, "DT_KV_UNKNOWN_COMMAND", message));
         }
       },
@@ -283,7 +287,7 @@ function store(
 
 function requireAdmin(security: AdminPolicy, identity: AuthIdentity): void {
   if (!security.isAdmin(identity)) {
-    const message = `${nameOf(identity)} is no administrator, and has no right to change this`;
+    const message = `${nameOf(identity)} is not an administrator and lacks the permission for this operation`;
     throw new ServiceError(Status.denied, "DT_SERVER_RIGHTS_DENIED", message);
   }
 }
@@ -291,7 +295,7 @@ function requireAdmin(security: AdminPolicy, identity: AuthIdentity): void {
 function checkedIdentity(text: string): string {
   const identity = identityOf(text);
   if (identity === null) {
-    throw invalid([`${JSON.stringify(text)}: not kind:name, such as scram:alice or token:ci`]);
+    throw invalid([`${JSON.stringify(text)}: expected kind:name, such as scram:alice or token:ci`]);
   }
   return identity;
 }

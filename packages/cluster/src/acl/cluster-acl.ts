@@ -14,15 +14,16 @@ import {
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import type { Permission } from "./acl-entry.ts";
 
-/** The group of a tree, or all topics. */
+/** The scope of a permission: the group id of a tree, or `topics`. */
 export type Space = number | "topics";
 
+/** The permission that `ClusterAcl.canI` checks. */
 export interface Question {
   readonly right: Permission;
   readonly key: string;
-  /** The tree that the key is in, or `topics` for the name of a topic. Default: the configuration tree. */
+  /** The tree that contains the key, or `topics` if `key` is a topic name. Default: the configuration tree. */
   readonly of?: Space | undefined;
-  /** As `kind:name`. Default: the caller. Administrators may ask about other users. */
+  /** The user, as `kind:name`. Default: the caller. Only administrators may query other users. */
   readonly user?: string | undefined;
 }
 
@@ -36,9 +37,11 @@ export interface QuotaLimits {
 type Method = keyof typeof ACL_COMMANDS;
 
 /**
- * Manages the ACL of a cluster. Users log in as each node is configured. The ACL gives them roles, and gives roles
- * permissions on key prefixes. Changes apply without a restart. Rejects with DT_SERVER_RIGHTS_DENIED, with
- * DT_SERVER_RIGHTS_INVALID, and as calls of `RaftClient` do.
+ * Manages the ACL of a cluster. The ACL assigns roles to users, and permissions on key prefixes to
+ * roles. Authentication is configured on each node. Changes apply without a restart.
+ *
+ * Methods reject with DT_SERVER_RIGHTS_DENIED, DT_SERVER_RIGHTS_INVALID or the errors of `RaftClient`.
+ * A change resolves with the revision of the cluster metadata, or 0 if nothing changed.
  */
 export class ClusterAcl {
   readonly #raft: RaftClient;
@@ -47,12 +50,14 @@ export class ClusterAcl {
     this.#raft = raft;
   }
 
-  /** Before it is on, everybody who logs in may read and write everything. */
+  /**
+   * Enables or disables access control. While it is disabled, every authenticated user may read and write everything.
+   */
   turn(isOn: boolean): Promise<number> {
     return this.#change({ turn: { isOn } });
   }
 
-  /** Gives a role a permission on a key and everything below it. It replaces the role's permission on the same key. */
+  /** Grants a role a permission on a key and everything below it. Replaces the role's permission on the same key. */
   grant(
     role: string,
     right: Permission,
@@ -76,11 +81,12 @@ export class ClusterAcl {
     return this.#changeRole({ name, grant: undefined, isRemoved: true });
   }
 
+  /** Removes a role's permission on exactly this prefix. */
   revoke(role: string, prefix: string, of: Space = CONFIG_GROUP_ID): Promise<number> {
     return this.#changeRole({ name: role, grant: { right: "", prefix, ...requestOf(of) } });
   }
 
-  /** Gives roles to a user, or takes them. */
+  /** Adds roles to a user and removes roles from it. */
   assign(
     user: string,
     addedRoles: readonly string[],
@@ -91,8 +97,8 @@ export class ClusterAcl {
   }
 
   /**
-   * Limits the number of values below a key, and the bytes of these values and their keys. Without limits, the quota is
-   * removed. Stored data stays, and writes that add nothing are still accepted.
+   * Sets a quota on the number of values below a key, and on the total bytes of these values and their keys. Passing
+   * no limits removes the quota. Existing data is kept, and writes that add nothing are still accepted.
    */
   limit(
     prefix: string,
@@ -101,11 +107,12 @@ export class ClusterAcl {
     return this.#change({ quota: { prefix, groupId, maxKeys, maxBytes } });
   }
 
-  /** Everything there is. */
+  /** Returns the whole ACL: whether it is enabled, and all roles, users and quotas. */
   show(): Promise<RightsBook> {
     return this.#call<RightsBook>("show", {}, true);
   }
 
+  /** Checks whether a user has a permission, and explains the result. */
   canI({ right, key, of = CONFIG_GROUP_ID, user = "" }: Question): Promise<CanIReply> {
     return this.#call<CanIReply>("canI", { right, key, user, ...requestOf(of) }, true);
   }

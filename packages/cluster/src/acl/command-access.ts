@@ -12,7 +12,7 @@ const CLIENT_COMMANDS: ReadonlySet<number> = new Set([
 ]);
 const RAFT_COMMANDS = { first: 16, last: 31 } as const;
 const ADMINISTRATION = { first: 64, last: 95 } as const;
-/** The commands of the cluster metadata. Its reads are get, list, batchGet, watch and range. */
+/** The commands of the cluster metadata. The reads are get, list, batchGet, watch and range. */
 const DIRECTORY = [
   { first: 72, last: 79 },
   { first: 84, last: 87 },

@@ -1,13 +1,12 @@
 import type { Logger } from "@dt/raft";
 
-/** Repeats are counted for so long, and then logged as one. */
+/** Repeated denials are counted for this long, and then logged as one line. */
 const WINDOW_MS = 10_000;
-/** Different ones that are logged in that time. */
+/** The maximum number of distinct denials logged per window. */
 const MAX_LOGGED = 100;
 
-/** A request that was denied. */
 export interface Denial {
-  /** As kind:name. */
+  /** In the form `kind:name`. */
   readonly user: string;
   readonly right: string;
   readonly key?: string;
@@ -16,8 +15,8 @@ export interface Denial {
 }
 
 /**
- * Logs denied requests. The first one is logged at once and its repetitions are counted, so that a client cannot fill the
- * disk.
+ * Logs denied requests. The first denial is logged immediately and repetitions are counted, so that
+ * a client cannot fill the disk.
  */
 export class DenialLog {
   readonly #logger: Logger;
@@ -52,11 +51,11 @@ export class DenialLog {
     this.#others = 0;
     for (const { denial, repeats } of counts.values()) {
       if (repeats > 0) {
-        this.#logger.warn({ ...denial, repeats }, "denied again");
+        this.#logger.warn({ ...denial, repeats }, "denied repeatedly");
       }
     }
     if (others > 0) {
-      this.#logger.warn({ calls: others }, "many others denied");
+      this.#logger.warn({ calls: others }, "further denials were not logged");
     }
   }
 }

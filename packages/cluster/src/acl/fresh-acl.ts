@@ -4,9 +4,9 @@ import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { retryUntil } from "../retry-until.ts";
 import type { Caller, AclGuard } from "./acl-guard.ts";
 
-/** After so long without a leader, a node may have missed that the ACL was enabled. */
+/** After this long without a leader, a node may have missed that the ACL was enabled. */
 const MAX_AGE_MS = 5000;
-/** Elections take less. Clients of the cluster wait for them, too. */
+/** Longer than an election. Cluster clients also wait for elections. */
 const LEADERLESS_MS = 5000;
 const RETRY_MS = 50;
 
@@ -20,7 +20,7 @@ export class FreshAcl {
     this.#group = group;
   }
 
-  /** Resolves when nothing counts any more that was revoked before the call. Rejects as a read of the group does. */
+  /** Resolves once every revocation before the call is in effect on this node. Rejects like a read of the group. */
   async renew(): Promise<void> {
     const confirm = (): Promise<void> | undefined =>
       this.guard.isOn || this.#group.freshness().ageMs > MAX_AGE_MS
@@ -34,8 +34,8 @@ export class FreshAcl {
   }
 
   /**
-   * Call it before a stale read. A node starts with the ACL of its last snapshot, which may be older than the data that
-   * other nodes return. Rejects as `renew`.
+   * Must be called before a stale read. A node starts with the ACL of its last snapshot, which may
+   * be older than the data that other nodes return. Rejects like `renew`.
    */
   async catchUp({ identity }: Caller): Promise<void> {
     if (this.#group.freshness().ageMs === Infinity && !this.guard.hasAll(identity)) {
@@ -46,12 +46,12 @@ export class FreshAcl {
   /** Throws DT_KV_DENIED. */
   check(caller: Caller, right: KvRight, key: string, isPrefix: boolean = false): void {
     if (!this.allows(caller, right, key, isPrefix)) {
-      const reason = "whoever sends this has no right to do it with this key";
+      const reason = "the caller lacks the permission for this key";
       throw new KvError({ code: "DT_KV_DENIED", reason, key });
     }
   }
 
-  /** As this node knows it. */
+  /** Uses this node's replica of the ACL, which may be stale. */
   allows(caller: Caller, right: KvRight, key: string, isPrefix: boolean): boolean {
     return (
       !this.guard.isOn || this.guard.allowsCaller(caller, right, CONFIG_GROUP_ID, key, isPrefix)

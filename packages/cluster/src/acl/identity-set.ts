@@ -1,12 +1,12 @@
 import { saslPrep } from "@dt/rpc";
 
 const ENTRY = /^(?<kind>[a-z]+):(?<name>.*)$/su;
-/** RFC 4514 section 2.4, as OpenSSL writes it. */
+/** Escapes of RFC 4514 section 2.4, as OpenSSL prints them. */
 const ESCAPED = /\\(?:(?<hex>[0-9A-F]{2})|(?<character>.))/gsu;
 
 /**
- * The identities that a list of `kind:name` stands for. The name of a user counts in its SASLprep form; that of a
- * certificate may also be written with backslashes, as tools print it.
+ * Expands a list of `kind:name` entries to the identities that they match. User names are normalized
+ * with SASLprep. Certificate names may contain backslash escapes, as tools print them.
  */
 export function identitySet(entries: Iterable<string>): ReadonlySet<string> {
   const identities = new Set<string>();

@@ -41,7 +41,7 @@ export class LocalAcl {
     this.#tree = stateMachine.directory;
   }
 
-  /** Of the cluster metadata. */
+  /** The revision of the cluster metadata. */
   get revision(): number {
     this.#follow();
     return this.#revision;
@@ -117,7 +117,7 @@ export class LocalAcl {
     this.#readQuotas(others.get(QUOTAS_KEY));
   }
 
-  /** The objects keep their identity until a quota changes, because usage is counted again for a new object. */
+  /** Quota objects are reused until a quota changes, because a new object causes usage to be recounted. */
   #readQuotas(value: LocalValue | undefined): void {
     const { modRevision = 0 } = value ?? {};
     if (modRevision === this.#quotasRevision) {

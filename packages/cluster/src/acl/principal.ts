@@ -1,7 +1,7 @@
 // Hot path while the ACL is enabled: `find`, per key of a request.
 import { TOPIC_SPACE, type Grant, type Permission } from "./acl-entry.ts";
 
-/** A grant, and the role that has it. */
+/** A grant and the role that it belongs to. */
 export interface RoleGrant extends Grant {
   readonly role: string;
 }
@@ -21,15 +21,15 @@ export class Principal {
   }
 
   /**
-   * The grant that gives a permission on `key` and everything below it, or null. With `isPrefix`, it must cover every key
-   * that begins with this text.
+   * Returns the grant that gives a permission on `key` and everything below it, or null. With
+   * `isPrefix`, the grant must cover every key that starts with `key`.
    */
   find(right: Permission, groupId: number, key: string, isPrefix: boolean): RoleGrant | null {
     const prefixes = this.#groups.get(groupId);
     if (prefixes === undefined) {
       return null;
     }
-    // The names of topics are divided by dots.
+    // Topic names are separated by dots.
     const separator = groupId === TOPIC_SPACE ? "." : "/";
     let end = isPrefix ? key.lastIndexOf(separator) : key.length;
     for (; end > 0; end = key.lastIndexOf(separator, end - 1)) {

@@ -3,14 +3,17 @@ import { toPlaced } from "../placement/placed-groups.ts";
 import { placeTogether } from "../placement/placement.ts";
 import type { ClusterAdmin } from "./cluster-admin.ts";
 
-/** What the entries of new groups say, besides where they are. */
+/** The fields of new group entries, except their placement. */
 export interface PlacedKind {
   readonly kind: string;
-  /** Of the partitions of a topic. */
+  /** Set for the partitions of a topic. */
   readonly topic?: string;
 }
 
-/** Adds groups that want `size` replicas, on the nodes that respond, spread together with their existing `siblings`. Resolves with their ids. */
+/**
+ * Adds groups that want `size` replicas. They are placed on reachable nodes, and spread evenly
+ * together with their existing `siblings`. Resolves with their ids.
+ */
 export async function addPlacedGroups(
   cluster: ClusterAdmin,
   { kind, topic }: PlacedKind,
@@ -21,13 +24,13 @@ export async function addPlacedGroups(
   const clusterStatus = await cluster.look();
   const ids = clusterStatus.nodes.filter(({ reason }) => reason === "").map(({ nodeId }) => nodeId);
   const places = placeTogether(count, size, siblings, toPlaced(clusterStatus.groups), ids);
-  // Of two copies neither is a majority.
+  // Two replicas need a witness, because neither is a majority.
   const wanted = places.map((members) => ({
     kind,
     members,
     replicas: size,
     topic,
-    // Also where a third node is down.
+    // This includes a group that got two replicas because a third node is down.
     hasWitness: members.length === REPLICAS_WITH_WITNESS,
   }));
   const added = await cluster.groups.addAll(wanted);

@@ -10,7 +10,7 @@ export function isKnown({ nodes }: ClusterStatus, nodeId: number): boolean {
   return nodes.some((each) => each.nodeId === nodeId);
 }
 
-/** Nothing is left of the node: fine for one that has been replaced, and a slip otherwise. */
+/** Checks a node that is in no group. That is expected after a replacement, and otherwise means a wrong node id. */
 export function assertReplaced(
   clusterStatus: ClusterStatus,
   nodeId: number,
@@ -31,7 +31,7 @@ export function idsOfPresent({ nodes }: ClusterStatus): number[] {
   if (away.length > 0) {
     throw new ServerError({
       code: "DT_SERVER_NODES_AWAY",
-      nodes: away.map(({ nodeId, reason }) => ({ nodeId, reason: reason || "it is drained" })),
+      nodes: away.map(({ nodeId, reason }) => ({ nodeId, reason: reason || "drained" })),
     });
   }
   return nodes.map(({ nodeId }) => nodeId);
@@ -43,7 +43,7 @@ export function pending({ groups }: ClusterStatus, groupIds: readonly number[]):
     code: "DT_SERVER_GROUP_PENDING",
     groups: waiting.map(({ groupId, problems, leaderId }) => {
       const [problem] = problems;
-      const reason = leaderId === 0 ? "nobody leads it" : "its leader is at it";
+      const reason = leaderId === 0 ? "no leader" : "membership change in progress";
       return { groupId, reason: problem?.reason ?? reason };
     }),
   });

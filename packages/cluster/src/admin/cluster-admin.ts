@@ -31,31 +31,33 @@ import { planTakeOver, takeOver, type TakeOverPlan } from "./forced-takeover.ts"
 import { followedIn } from "./group-health.ts";
 import { askNodes, nodeService } from "./node-reports.ts";
 
-/** A step of a longer piece of work. */
+/** A step of a long-running administrative operation, as passed to `onStep`. */
 export type AdminStep = DepartureStep | ({ readonly kind: "place" } & Placement);
 
+/** Options of a `ClusterAdmin`. */
 export interface ClusterAdminOptions extends AdminOptions {
-  /** Says where groups should be. Default: `placeEvenly`. */
+  /** Decides where groups are placed. Default: `placeEvenly`. */
   readonly placing?: PlacementStrategy;
-  /** Hears of each step before it begins. */
+  /** Called before each step starts. */
   readonly onStep?: (step: AdminStep) => void;
 }
 
+/** Options of `ClusterAdmin.balance`. */
 export interface BalanceOptions {
-  /** Only the lead of groups moves, no data. Default false. */
+  /** Transfers leadership only and moves no data. Default: false. */
   readonly leadersOnly?: boolean;
-  /** Only say what would move. Default false. */
+  /** Dry run: returns the moves without making them. Default: false. */
   readonly isTrial?: boolean;
 }
 
 const RESPONSE_MS = 2000;
 const PAUSE_MS = 100;
-/** A node that was started again is found within this time. */
+/** A restarted node becomes reachable within this time. */
 const RETURN_MS = 6000;
-/** The response of versions that have only the config group. */
+/** The error code from versions that have only the config group. */
 const NO_METADATA = "DT_RPC_UNKNOWN_COMMAND";
 const NOTHING_LISTED: Listed = { groups: [], withoutWitness: new Set(), wantedReplicas: new Map() };
-/** The errors of `look` while the config group has no leader. */
+/** The errors of `status` while the config group has no leader. */
 const NO_LEADER: ReadonlySet<string> = new Set([
   "DT_RAFT_NO_LEADER",
   "DT_RAFT_NOT_LEADER",
@@ -63,8 +65,8 @@ const NO_LEADER: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Administers the nodes of a cluster together with their groups. After an error, any administrator may repeat a call to
- * resume it.
+ * Administers the nodes of a cluster and their groups. After an error, any administrator can resume
+ * an operation by calling it again.
  */
 export class ClusterAdmin {
   readonly groups: GroupAdmin;
@@ -84,6 +86,7 @@ export class ClusterAdmin {
     this.#onStep = onStep;
   }
 
+  /** The earlier name of `status`. */
   async look(timeoutMs: number = this.#timeoutMs): Promise<ClusterStatus> {
     const [first, metadata] = await Promise.all([
       this.#cluster.status({ timeoutMs }),
@@ -94,14 +97,14 @@ export class ClusterAdmin {
     return buildClusterStatus(first, metadata, responses);
   }
 
-  /** The standard name of `look`. */
+  /** Returns the status of all nodes and groups. Requires the config group to have a leader. */
   status(timeoutMs?: number): Promise<ClusterStatus> {
     return this.look(timeoutMs);
   }
 
   /**
-   * As `look`, but also works while the config group has no leader. The result then comes from the nodes that respond and
-   * may be stale. The leader is 0 if they know none. It waits half of the timeout for a leader.
+   * Like `status`, but also works while the config group has no leader. It waits half of the timeout for a leader.
+   * After that, the result comes from the reachable nodes and may be stale, and the leader is 0 if they know none.
    */
   async lookAnyway(): Promise<ClusterStatus> {
     try {
@@ -119,7 +122,7 @@ export class ClusterAdmin {
     }
   }
 
-  /** Polls the status until `isOver` accepts it or the time is over. Resolves with the last status. */
+  /** Polls the status until `isOver` returns true or the timeout expires. Resolves with the last status. */
   async until(
     isOver: (clusterStatus: ClusterStatus) => boolean,
     timeoutMs: number = this.#timeoutMs,
@@ -127,7 +130,10 @@ export class ClusterAdmin {
     return retryUntil(() => this.look(), { timeoutMs, isDone: isOver });
   }
 
-  /** Adds a node to the cluster, which runs with `cluster.join`: it follows, catches up and votes. Call `widen` afterwards. */
+  /**
+   * Adds a node that was started with `cluster.join`. The node catches up and then becomes a voter.
+   * Call `widen` afterwards.
+   */
   async addNode(node: Member): Promise<void> {
     const { nodes } = await this.look();
     const { voters, observers } = targetWith(nodes.filter(({ nodeId }) => nodeId !== node.nodeId));
@@ -136,8 +142,8 @@ export class ClusterAdmin {
   }
 
   /**
-   * Adds replicas to the groups that have fewer than they want, on the nodes that respond. Resolves with the groups that changed.
-   * Rejects with DT_SERVER_GROUP_PENDING for groups without a leader, and after `timeoutMs` without progress.
+   * Adds replicas on reachable nodes to under-replicated groups. Resolves with the groups that changed. Rejects
+   * with DT_SERVER_GROUP_PENDING for groups without a leader, and after `timeoutMs` without progress.
    */
   async widen(): Promise<Placement[]> {
     const clusterStatus = await this.look();
@@ -147,8 +153,9 @@ export class ClusterAdmin {
   }
 
   /**
-   * Sets the wanted replica count of groups, and adds or removes replicas to match. A group stays under-replicated if too few
-   * nodes respond. Rejects with DT_SERVER_GROUP_UNKNOWN and DT_SERVER_GROUP_INVALID before any change, and as `widen`.
+   * Sets the wanted replica count of groups, and adds or removes replicas to match. A group stays
+   * under-replicated if too few nodes are reachable. Rejects with DT_SERVER_GROUP_UNKNOWN or
+   * DT_SERVER_GROUP_INVALID before any change, and otherwise like `widen`.
    */
   async setReplicas(groupIds: readonly number[], count: number): Promise<ClusterStatus> {
     const clusterStatus = await this.look();
@@ -160,7 +167,7 @@ export class ClusterAdmin {
       }
       const problem =
         groupId === CONFIG_GROUP_ID
-          ? "its replicas are the nodes of the cluster: use dt cluster add or dt cluster remove"
+          ? "every node has a replica of the config group: use dt cluster add or dt cluster remove"
           : problemOfReplicas(count, clusterStatus.nodes.length);
       if (problem !== null) {
         throw new ServerError({ code: "DT_SERVER_GROUP_INVALID", groupId, problems: [problem] });
@@ -171,22 +178,22 @@ export class ClusterAdmin {
     return this.look();
   }
 
-  /** The nodes that a new group should have: those that have least. */
+  /** Chooses the least loaded nodes for a new group. */
   async choose(size: number): Promise<readonly number[]> {
     const { nodes, groups } = await this.look();
     const heard = nodes.filter(isReachable);
     // A node that is down does not reduce the size of a group. Adding the group reports that node.
     const ids = (heard.length < size ? nodes : heard).map(({ nodeId }) => nodeId);
     const wanted = { groupId: 0, members: [], leaderId: 0, size };
-    // What is uneven elsewhere stays so.
+    // Existing groups are not rebalanced.
     const others = toPlaced(groups).map((group) => ({ ...group, isFixed: true }));
     return this.#placing([wanted, ...others], ids, new Map())?.members ?? [];
   }
 
   /**
-   * Removes a node from the cluster and from all groups. `successor`, a new or an existing node, replaces it in each group.
-   * With null, the other nodes do. `timeoutMs` limits the time without progress. Rejects with DT_RAFT_MEMBERS_INVALID and
-   * DT_SERVER_GROUP_PENDING.
+   * Removes a node from the cluster and from all groups. `successor`, a new or an existing node, replaces it in
+   * each group. If `successor` is null, the remaining nodes take over its replicas. `timeoutMs` limits the time
+   * without progress. Rejects with DT_RAFT_MEMBERS_INVALID or DT_SERVER_GROUP_PENDING.
    */
   async replaceNode(nodeId: number, successor: Member | null): Promise<void> {
     let last = "";
@@ -222,8 +229,8 @@ export class ClusterAdmin {
   }
 
   /**
-   * Makes a node replace the permanently lost nodes that had its address, in the cluster and in all groups. Idempotent. A
-   * new node also gets the missing replicas of groups. Rejects as `replaceNode`.
+   * Makes `node` replace the permanently lost nodes that had its address, in the cluster and in all groups. A new node
+   * also receives the missing replicas of under-replicated groups. Idempotent. Rejects like `replaceNode`.
    */
   async takePlaces(node: Member, earlier: readonly number[]): Promise<void> {
     for (;;) {
@@ -232,7 +239,7 @@ export class ClusterAdmin {
       if (before === undefined) {
         break;
       }
-      // Two of one address cannot be members at a time.
+      // Two members cannot have the same address.
       const target = targetWith(nodes.filter((each) => each !== before));
       await this.#cluster.changeMembers(target, { timeoutMs: this.#timeoutMs });
     }
@@ -249,9 +256,9 @@ export class ClusterAdmin {
   }
 
   /**
-   * Widens under-replicated groups, and then moves replicas and leaders one at a time until `placing` finds nothing to
-   * move. Resolves with the moves. Rejects with DT_SERVER_NODES_AWAY while a node is unreachable or drained, and with
-   * DT_SERVER_GROUP_PENDING.
+   * Adds replicas to under-replicated groups, and then moves replicas and leaders one at a time
+   * until `placing` finds nothing to move. Resolves with the moves. Rejects with
+   * DT_SERVER_NODES_AWAY while a node is unreachable or drained, and with DT_SERVER_GROUP_PENDING.
    */
   async balance({ leadersOnly = false, isTrial = false }: BalanceOptions = {}): Promise<
     Placement[]
@@ -261,7 +268,7 @@ export class ClusterAdmin {
       ({ nodes }) => nodes.some(({ isDrained }) => isDrained) || nodes.every(isReachable),
       Math.min(this.#timeoutMs, RETURN_MS),
     );
-    // Check the usual reason for a rejection before anything is changed.
+    // Fail early, before anything is changed.
     idsOfPresent(clusterStatus);
     const widened = leadersOnly ? [] : planWidening(clusterStatus, this.#placing);
     if (widened.length > 0 && !isTrial) {
@@ -280,7 +287,7 @@ export class ClusterAdmin {
       const groups = placed.map((group) => (leadersOnly ? { ...group, isFixed: true } : group));
       const next = this.#placing(groups, ids, new Map());
       const text = JSON.stringify(next);
-      // A group that does not stay where it was moved is not moved again.
+      // A move that did not last is not repeated.
       if (next === null || done.has(text)) {
         return [...widened.map(toPlacement), ...done.values()];
       }
@@ -297,8 +304,8 @@ export class ClusterAdmin {
   }
 
   /**
-   * Keeps the lead of every group away from a node until its process starts again, or with `ends` lets it lead again. Resolves
-   * when it leads no group that another voter can lead, or after `timeoutMs`.
+   * Drains a node: it transfers the leadership of its groups to other nodes until it restarts. With `ends`, the node
+   * may lead again. Resolves when the node leads no group that has another voter, or after `timeoutMs`.
    */
   async drain(nodeId: number, ends: boolean = false): Promise<ClusterStatus> {
     const { nodes } = await this.look();
@@ -314,14 +321,18 @@ export class ClusterAdmin {
     );
   }
 
-  /** What a takeover by force would give up. Nothing changes. Rejects as `planTakeOver` does. */
+  /**
+   * Reports what a forced takeover would lose, and changes nothing. Rejects with
+   * DT_SERVER_GROUP_UNKNOWN, or with DT_SERVER_GROUP_INVALID if the group needs no takeover or has no
+   * witness.
+   */
   planTakeOver(groupId: number): Promise<TakeOverPlan> {
     return planTakeOver(this.#raft, this, groupId, this.#timeoutMs);
   }
 
   /**
-   * Abandons the node that had the newest entries of a group with two replicas. The other replica leads with the entries
-   * that it has, and a third node replaces the lost one. May be repeated with the same plan.
+   * Abandons the node that had the newest entries of a group with two replicas. The other replica becomes leader with
+   * the entries that it has, and a third node replaces the lost one. Can be retried with the same plan.
    */
   takeOver(plan: TakeOverPlan): Promise<ClusterStatus> {
     return takeOver(this.#raft, this, plan, this.#timeoutMs);
@@ -342,7 +353,7 @@ export class ClusterAdmin {
   async #list(stale: boolean = false): Promise<Listed> {
     try {
       const groups = await this.groups.list({ stale });
-      // A record is there before its group is, so it is looked for afterwards.
+      // A witness record is created before its group, so it must be read after the groups.
       const [withoutWitness, wantedReplicas] = await Promise.all([
         this.groups.withoutWitness(groups, { stale }),
         this.groups.wantedReplicas(groups, { stale }),
@@ -356,7 +367,10 @@ export class ClusterAdmin {
     }
   }
 
-  /** Moves the lead of a group. A node that has just started may need some tries until it has everything and takes over. */
+  /**
+   * Transfers the leadership of a group. Retries until `timeoutMs`, because a node that has just
+   * started must catch up first.
+   */
   async transfer(groupId: number, leaderId: number): Promise<void> {
     const admin = new RaftAdmin(this.#raft, groupId);
     const timeoutMs = this.#timeoutMs;
@@ -379,7 +393,7 @@ export class ClusterAdmin {
     );
   }
 
-  /** Resizes a few groups at a time. A group without a leader waits, and does not hold up the others. */
+  /** Resizes a few groups at a time. A group without a leader waits, and does not block the others. */
   async #resize(first: ClusterStatus, plan: readonly Resize[]): Promise<void> {
     const waiting = new Set(plan);
     const running = new Set<Resize>();
@@ -460,7 +474,7 @@ function toPlacement({ groupId, members, leaderId }: Placement): Placement {
   return { groupId, members, leaderId };
 }
 
-/** The members of a cluster that consists of these nodes. */
+/** The membership of a cluster that consists of these nodes. */
 function targetWith(nodes: readonly NodeRow[]): MemberTarget {
   const ofRole = (wanted: NodeRow["role"]): Member[] =>
     nodes

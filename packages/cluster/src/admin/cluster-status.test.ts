@@ -29,7 +29,7 @@ test("a group whose nodes are all silent names them, and one that has not begun 
   ).groups;
   expect(silent?.outlook).toMatchObject({
     spare: -1,
-    advice: "none of its nodes answers: start node 2, 3",
+    advice: "no node of the group responds: start node 2, 3",
   });
   expect(begins?.outlook.advice).toBe("");
 });

@@ -18,34 +18,39 @@ import {
 } from "./group-health.ts";
 import type { NodeResponse } from "./node-reports.ts";
 
-/** What a node does about a group. */
+/** The phase of a group's replica on one node. */
 interface GroupOnNode {
   readonly nodeId: number;
   readonly phase: string;
 }
 
+/** The status of one group. */
 export interface GroupRow {
   readonly groupId: number;
   readonly kind: string;
-  /** `wanted`, `removed` while a node still has its data, or `unknown` if the cluster metadata lacks it. */
+  /**
+   * `wanted`; `removed` while a node still has the group's data; or `unknown` if the group is not
+   * in the cluster metadata.
+   */
   readonly state: "wanted" | "removed" | "unknown";
-  /** The wanted voters. For a group that the cluster metadata lacks, the current ones. */
+  /** The wanted voters. For a group that is not in the cluster metadata, the current voters. */
   readonly members: readonly number[];
-  /** Those that do, as the leader says, or another node when none is known. */
+  /** The current voters as reported by the leader, or by another node if there is no leader. */
   readonly voters: readonly number[];
   /** How many nodes of the cluster have a replica, whether they are up or down. */
   readonly replicas: number;
   /** The group is under-replicated while `replicas` is lower. */
   readonly wantedReplicas: number;
-  /** A record of the cluster has one more vote. */
+  /** Whether a witness record in the config group provides an extra vote. */
   readonly hasWitness: boolean;
   /** Present while a resize to two replicas has not added the witness. */
   readonly wantsWitness?: true;
-  /** The record of the witness is lost: it gives no vote until there is a new one. */
+  /** The witness record is lost. The witness cannot vote until it is renewed. */
   readonly lacksRecord: boolean;
-  /** 0 for none that is known. */
+  /** 0 if no leader is known. */
   readonly leaderId: number;
   readonly nodes: readonly GroupOnNode[];
+  /** The health of the group. */
   readonly outlook: GroupHealth;
   readonly problems: readonly {
     readonly nodeId: number;
@@ -54,29 +59,30 @@ export interface GroupRow {
   }[];
 }
 
+/** The status of one node. */
 export interface NodeRow {
   readonly nodeId: number;
   readonly host: string;
   readonly port: number;
-  /** In the config group. */
+  /** The node's role in the config group. */
   readonly role: "voter" | "observer";
-  /** Why the node does not respond; empty if it does. */
+  /** Why the node is unreachable. Empty if it responds. */
   readonly reason: string;
-  /** It gives away the lead of its groups. */
+  /** Whether the node is drained, and so transfers the leadership of its groups to other nodes. */
   readonly isDrained: boolean;
-  /** How many groups it has, and how many of them it leads. */
+  /** The number of groups that the node votes in. `leads` is the number that it leads. */
   readonly groups: number;
   readonly leads: number;
 }
 
-/** A cluster at one moment: what is wanted, and what its nodes say. */
+/** The status of a cluster at one moment: the wanted state, and the state that the nodes report. */
 export interface ClusterStatus {
   readonly nodes: readonly NodeRow[];
   /** The config group comes first. */
   readonly groups: readonly GroupRow[];
 }
 
-/** Whether exactly these nodes vote in a group; undefined for one that is not there. */
+/** Whether exactly these nodes vote in a group. An undefined group has no voters. */
 export function hasVoters(group: GroupRow | undefined, members: readonly number[]): boolean {
   const { voters = [] } = group ?? {};
   return areSameNodes(voters, members);
@@ -92,7 +98,7 @@ export interface ConfigGroupStatus {
   readonly progress: readonly { readonly nodeId: number; readonly matchIndex: number }[];
 }
 
-/** What the cluster metadata says. */
+/** The groups as listed in the cluster metadata. */
 export interface Listed {
   readonly groups: readonly ListedGroup[];
   /** See `GroupAdmin.withoutWitness`. */
@@ -164,7 +170,7 @@ function otherRows(
 
 type Found = NonNullable<NodeResponse["report"]>["groups"][number] & { readonly nodeId: number };
 
-/** What a group depends on besides its own nodes. */
+/** The cluster-wide inputs to the status of a group. */
 interface Around extends Omit<Listed, "groups"> {
   readonly config: GroupRow;
   readonly nodes: ReadonlySet<number>;
@@ -178,7 +184,7 @@ function rowOf(
   { config, nodes, heard, withoutWitness, wantedReplicas }: Around,
 ): GroupRow {
   const entry = listed === undefined || listed.entry instanceof ServerError ? null : listed.entry;
-  // One that stood still may not know yet that another one leads.
+  // A stalled leader may not know yet that it was replaced.
   const [leads] = found
     .filter(({ nodeId, leaderId }) => leaderId === nodeId)
     .toSorted((a, b) => b.term - a.term);
@@ -208,7 +214,7 @@ function rowOf(
     outlook.advice ||
     (isShort ? describeUnderReplication(replicas, wanted) : "") ||
     (wantsWitness
-      ? "its two replicas have no witness yet, so it needs both. dt cluster balance adds the witness"
+      ? "the group has two replicas and no witness yet, so it needs both. dt cluster balance adds the witness"
       : "");
   return {
     groupId,
@@ -249,4 +255,4 @@ function nodeRow(
   };
 }
 
-const SILENT = { report: null, reason: "it was not asked" };
+const SILENT = { report: null, reason: "not queried" };

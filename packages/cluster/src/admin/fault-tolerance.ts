@@ -2,26 +2,29 @@ import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import type { ClusterStatus, GroupRow } from "./cluster-status.ts";
 import { NO_RECORD_SPARE, recordSpareOf, spareOf } from "./group-health.ts";
 
-/** Groups that a step leaves worse off. */
+/** The groups whose fault tolerance an operation reduces. */
 export interface Risk {
-  /** These become unavailable. */
+  /** Groups that become unavailable. */
   readonly stopped: readonly number[];
-  /** These become unavailable if one more node fails. */
+  /** Groups that become unavailable if one more node fails. */
   readonly fragile: readonly number[];
 }
 
-/** How many more voters each group can lose. Below 0 it is already unavailable. */
+/** How many more voters each group can lose. A negative value means that the group is already unavailable. */
 export function sparesOf(clusterStatus: ClusterStatus): ReadonlyMap<number, number> {
   return sparesWith(clusterStatus.groups, idsUp(clusterStatus));
 }
 
-/** What it means when a node stops for a while. */
+/** Returns the groups that are at risk while a node is stopped. */
 export function riskOfAbsence(clusterStatus: ClusterStatus, nodeId: number): Risk {
   const upThen = new Set([...idsUp(clusterStatus)].filter((id) => id !== nodeId));
   return compare(sparesOf(clusterStatus), sparesWith(clusterStatus.groups, upThen));
 }
 
-/** What it means when a node leaves its cluster: groups that no other node can take get smaller. */
+/**
+ * Returns the groups that are at risk if a node leaves the cluster. A group shrinks if no other
+ * node can take its replica.
+ */
 export function riskOfDeparture(
   clusterStatus: ClusterStatus,
   nodeId: number,
@@ -39,7 +42,7 @@ export function riskOfDeparture(
   return compare(sparesOf(clusterStatus), sparesWith(groupsThen, up));
 }
 
-/** By group: how many of its voters may fail, before a step and after it. */
+/** The arguments give the fault tolerance of each group before and after an operation. */
 function compare(before: ReadonlyMap<number, number>, after: ReadonlyMap<number, number>): Risk {
   const worse = [...after].filter(([groupId, spare]) => spare < (before.get(groupId) ?? 0));
   const idsOf = (some: typeof worse): number[] => some.map(([groupId]) => groupId);
@@ -61,7 +64,7 @@ function sparesWith(
   );
   const spare = ({ voters, hasWitness, lacksRecord, leaderId, outlook }: GroupRow): number => {
     if (outlook.aloneMs > 0) {
-      // Only that node has the newest entries, whichever others are up.
+      // Only the leader has the newest entries, so other nodes do not help.
       return up.has(leaderId) ? 0 : -1;
     }
     const there = present(voters);

@@ -13,16 +13,18 @@ interface Admin {
   until(isOver: (clusterStatus: ClusterStatus) => boolean): Promise<ClusterStatus>;
 }
 
-/** What is lost when an operator gives up the node that had the newest entries of a group. */
+/** What a forced takeover loses by abandoning the node that had the newest entries of a group. */
 export interface TakeOverPlan {
   readonly groupId: number;
-  /** Leads afterwards, with what it has. */
+  /** The node that becomes leader, with the entries that it has. */
   readonly survivor: Member;
-  /** Never start again with the data that they have. */
+  /** The abandoned nodes. They must never be restarted with their old data. */
   readonly givenUp: readonly number[];
-  /** The newest entry that stays; `stampMs` is when it was written, 0 = not known. */
+  /** The newest entry that is kept. `stampMs` is its timestamp, or 0 if unknown. */
   readonly last: { readonly index: number; readonly stampMs: number };
-  /** So many acknowledged entries are lost at least: the survivor has heard of them. */
+  /**
+   * The minimum number of acknowledged entries that are lost, based on the highest commit index that the survivor saw.
+   */
   readonly missing: number;
 }
 
@@ -43,30 +45,32 @@ export async function planTakeOver(
   }
   const reject = (problem: string): ServerError => rejection(groupId, problem);
   if (!group.hasWitness) {
-    throw reject("it has no witness: dt log recover is for groups with three replicas");
+    throw reject("the group has no witness; for a group with three replicas, use dt log recover");
   }
   if (group.leaderId !== 0) {
-    throw reject(`node ${group.leaderId} leads it: replace the other one with dt cluster replace`);
+    throw reject(
+      `node ${group.leaderId} is the leader; replace the other node with dt cluster replace`,
+    );
   }
   const running = nodes.filter(
     ({ nodeId }) => group.voters.includes(nodeId) && group.nodes.some(runs(nodeId)),
   );
   const [survivor] = running;
   if (survivor === undefined) {
-    throw reject("none of its nodes answers: start one");
+    throw reject("no node of the group responds; start one");
   }
   if (running.length > 1) {
     const ids = running.map(({ nodeId }) => nodeId).join(" and ");
-    throw reject(`nodes ${ids} run: stop the one that is to be given up`);
+    throw reject(`nodes ${ids} are running; stop the node that you want to abandon`);
   }
   const [response] = await askNodes(raft, [survivor], timeoutMs);
   const own = response?.report?.groups.find((each) => each.groupId === groupId);
   if (own === undefined) {
-    throw reject(`node ${survivor.nodeId} does not answer any more`);
+    throw reject(`node ${survivor.nodeId} no longer responds`);
   }
   const { leaderId, lastIndex, lastStampMs, heardCommitIndex } = own;
   if (leaderId !== 0) {
-    throw reject(`node ${leaderId} leads it, which only does not answer here`);
+    throw reject(`node ${leaderId} is the leader, and is only unreachable from this machine`);
   }
   return {
     groupId,
@@ -77,7 +81,9 @@ export async function planTakeOver(
   };
 }
 
-/** Rejects with DT_SERVER_GROUP_INVALID when a node is back that was to be given up: what it has need not be lost. */
+/**
+ * Rejects with DT_SERVER_GROUP_INVALID if a node to be abandoned has returned, because its entries need not be lost.
+ */
 export async function takeOver(
   raft: RaftClient,
   admin: Admin,
@@ -92,7 +98,7 @@ export async function takeOver(
   const isBack = (id: number): boolean => (leaderId === 0 ? nodes.some(runs(id)) : leaderId === id);
   const back = givenUp.find(isBack);
   if (back !== undefined) {
-    throw rejection(groupId, `node ${back} is back: nothing was changed`);
+    throw rejection(groupId, `node ${back} is running again; nothing was changed`);
   }
   if (leaderId === 0) {
     const service = await nodeService(raft, survivor, timeoutMs);

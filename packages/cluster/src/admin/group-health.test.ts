@@ -19,7 +19,7 @@ test("a pair may lose one node, and none while one of them is alone", () => {
   const { spare, advice } = healthOf(pair(1, [alone]));
   expect(spare).toBe(0);
   expect(advice).toContain("node 1 has had the only copy of new entries for 3 min");
-  expect(advice).toContain("start node 2, or give its place to another node");
+  expect(advice).toContain("start node 2, or replace it with dt cluster replace");
   const back = healthOf(pair(1, [alone, { nodeId: 2, ...WELL }]));
   expect(back).toMatchObject({
     spare: 0,
@@ -28,14 +28,17 @@ test("a pair may lose one node, and none while one of them is alone", () => {
 });
 
 test.each([
-  ["behind", "node 2 may lack acknowledged entries. Start node 1. If it is gone for good"],
-  ["silent", "the cluster's own group, which has a vote in it, does not answer. Start node 1"],
-  ["absent", "dt cluster renew-witnesses makes one. Start node 1. If it is gone for good"],
+  ["behind", "node 2 may lack acknowledged entries. Start node 1. If it is permanently lost"],
+  ["silent", "the config group, which stores the witness, does not respond. Start node 1"],
+  [
+    "absent",
+    "dt cluster renew-witnesses creates a new one. Start node 1. If it is permanently lost",
+  ],
 ])("a pair that stands still says why: %s", (witnessFault, text) => {
   const left = { nodeId: 2, ...WELL, leaderlessMs: 90_000, witnessFault };
   const { spare, advice, leaderlessMs } = healthOf(pair(0, [left]));
   expect([spare, leaderlessMs]).toEqual([-1, 90_000]);
-  expect(advice).toContain("it has stood still for 90 s");
+  expect(advice).toContain("unavailable for 90 s");
   expect(advice).toContain(text);
 });
 
@@ -44,7 +47,7 @@ test("a group with three replicas names the nodes that it needs, and an election
   const left = { nodeId: 2, ...WELL, leaderlessMs: 5000 };
   const still = healthOf({ ...three, running: [left] });
   expect(still.advice).toBe(
-    "it has stood still for 5 s: too few of its nodes run. Start node 1, 3",
+    "unavailable for 5 s: too few nodes of the group are running. Start node 1, 3",
   );
   const electing = healthOf({ ...three, running: [left, { nodeId: 3, ...WELL }] });
   expect(electing).toMatchObject({ spare: -1, advice: "" });

@@ -1,15 +1,17 @@
 import type { ReportedGroup } from "../gen/groups.ts";
 
-/** How a group stands at one moment. */
+/** The health of a group at one moment. */
 export interface GroupHealth {
   readonly term: number;
-  /** Entries that the last of its nodes does not have on its disk. */
+  /** The number of entries that the slowest replica has not written to disk. */
   readonly lag: number;
-  /** How many more nodes the group can lose. Below 0 it is already unavailable. */
+  /** How many more nodes the group can lose. A negative value means that it is already unavailable. */
   readonly spare: number;
-  /** With a witness: for how long one node has had the only copy of what is new; 0 = both have it. */
+  /**
+   * For a group with a witness: how long one node has had the only copy of new entries. 0 if both replicas have them.
+   */
   readonly aloneMs: number;
-  /** For how long its nodes have known no leader; 0 = one leads. */
+  /** How long the group has had no leader. 0 if it has one. */
   readonly leaderlessMs: number;
   /** The problem and how to fix it; empty if no action is needed. */
   readonly advice: string;
@@ -21,9 +23,9 @@ export interface GroupFacts {
   readonly hasWitness: boolean;
   /** See `spareOf`. */
   readonly recordSpare: number;
-  /** Also one that only its followers can reach; 0 for none. */
+  /** 0 if there is no leader. The leader may be reachable only by its followers. */
   readonly leaderId: number;
-  /** What the nodes say that run it. */
+  /** The reports of the nodes that run the group. */
   readonly running: readonly NodeFacts[];
 }
 
@@ -39,7 +41,7 @@ export function healthOf(facts: GroupFacts): GroupHealth {
   const { aloneMs = 0, lag = 0 } = leader ?? {};
   const term = Math.max(0, ...running.map((each) => each.term));
   if (leader === null && leaderId !== 0) {
-    const advice = `its leader does not answer: other nodes reach node ${leaderId}, and this machine does not`;
+    const advice = `the leader does not respond: other nodes can reach node ${leaderId}, but this machine cannot`;
     const spare = Math.max(0, spareOf(facts, up));
     return { term, lag, spare, aloneMs, leaderlessMs: 0, advice };
   }
@@ -53,7 +55,7 @@ export function healthOf(facts: GroupFacts): GroupHealth {
   };
 }
 
-/** The leader that the nodes of a group name, by the newest term that one of them knows; 0 for none. */
+/** The leader that the nodes of a group report for the highest term, or 0. */
 export function followedIn(
   said: readonly { readonly term: number; readonly leaderId: number }[],
 ): number {
@@ -70,11 +72,11 @@ export function spareOf(
 ): number {
   const majority = Math.floor((voters.length + (hasWitness ? 1 : 0)) / 2) + 1;
   const alone = up - majority;
-  // One of them has to have the data.
+  // At least one replica with the data must remain.
   return Math.min(up - 1, hasWitness && alone < recordSpare ? alone + 1 : alone);
 }
 
-/** The `recordSpare` of a group whose witness has no record any more. */
+/** The `recordSpare` of a group whose witness record is lost. */
 export const NO_RECORD_SPARE = -1;
 
 /** How many failures among `members` the config group tolerates, if it can lose `spare` of its own voters. */
@@ -94,31 +96,31 @@ function adviceOnDegraded({ voters, leaderId, running }: GroupFacts, aloneMs: nu
   const missing = others.filter((id) => !running.some(({ nodeId }) => nodeId === id));
   const help =
     missing.length > 0
-      ? `start ${nodes(missing)}, or give its place to another node: dt cluster replace`
+      ? `start ${nodes(missing)}, or replace it with dt cluster replace`
       : others.length > 0
         ? `${nodes(others)} is catching up`
-        : "dt cluster balance gives it a second one";
-  return `node ${leaderId} has had the only copy of new entries for ${span(aloneMs)}. If it fails, the group stands still until it is back: ${help}`;
+        : "dt cluster balance adds a second replica";
+  return `node ${leaderId} has had the only copy of new entries for ${span(aloneMs)}. If it fails, the group is unavailable until it returns: ${help}`;
 }
 
 function adviceOnOutage(facts: GroupFacts, up: number): string {
   const { groupId, voters, running, hasWitness } = facts;
   const missing = voters.filter((id) => !running.some(({ nodeId }) => nodeId === id));
   const sinceMs = Math.max(0, ...running.map(({ leaderlessMs }) => leaderlessMs));
-  const still = sinceMs === 0 ? "it stands still" : `it has stood still for ${span(sinceMs)}`;
+  const still = sinceMs === 0 ? "unavailable" : `unavailable for ${span(sinceMs)}`;
   if (up === 0) {
-    return voters.length === 0 ? "" : `none of its nodes answers: start ${nodes(missing)}`;
+    return voters.length === 0 ? "" : `no node of the group responds: start ${nodes(missing)}`;
   }
   const faults = running.map(({ witnessFault }) => witnessFault);
   if (hasWitness && faults.includes("silent")) {
     const start = missing.length === 0 ? "" : `. Start ${nodes(missing)}`;
-    return `${still}: the cluster's own group, which has a vote in it, does not answer${start}`;
+    return `${still}: the config group, which stores the witness, does not respond${start}`;
   }
-  const giveUp = `dt cluster take-over ${groupId} says what would be lost`;
-  const help = missing.length === 0 ? "" : `Start ${nodes(missing)}. If it is gone for good, `;
+  const giveUp = `dt cluster take-over ${groupId} shows what would be lost`;
+  const help = missing.length === 0 ? "" : `Start ${nodes(missing)}. If it is permanently lost, `;
   if (hasWitness && faults.includes("absent")) {
     const cause =
-      "the record of its third vote is gone: once both nodes run, dt cluster renew-witnesses makes one";
+      "the witness record is lost; once both nodes are running, dt cluster renew-witnesses creates a new one";
     return `${still}: ${cause}. ${help}${giveUp}`;
   }
   if (hasWitness && faults.includes("behind")) {
@@ -126,16 +128,16 @@ function adviceOnOutage(facts: GroupFacts, up: number): string {
     return `${still}: ${cause}. ${help}${giveUp}`;
   }
   return spareOf(facts, up) < 0
-    ? `${still}: too few of its nodes run. Start ${nodes(missing)}`
+    ? `${still}: too few nodes of the group are running. Start ${nodes(missing)}`
     : "";
 }
 
-/** `node 1, 2` */
+/** Formats ids as `node 1, 2`. */
 function nodes(ids: readonly number[]): string {
   return `node ${ids.join(", ")}`;
 }
 
-/** For people: `40 s`, `3 min`, `5 h`, `2 days`. */
+/** Formats a duration, such as `40 s`, `3 min`, `5 h` or `2 days`. */
 function span(ms: number): string {
   const seconds = Math.round(ms / 1000);
   if (seconds < 120) {

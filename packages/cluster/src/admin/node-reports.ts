@@ -13,7 +13,7 @@ export interface NodeResponse {
   readonly reason: string;
 }
 
-/** What one node can be asked. Rejects as soon as it cannot be reached, and with DT_RPC_TIMEOUT. */
+/** Connects to the groups service of one node. Rejects as soon as the connection fails, or with DT_RPC_TIMEOUT. */
 export async function nodeService(
   raft: RaftClient,
   { host, port }: Member,
@@ -39,7 +39,7 @@ async function connectWithin(
   }
 }
 
-/** Asks each node at the same time. Never rejects. */
+/** Requests the reports of all nodes in parallel. Never rejects. */
 export function askNodes(
   raft: RaftClient,
   nodes: readonly Member[],

@@ -15,11 +15,11 @@ import { BackupDefinition, type BackupPart, type SaveRequest } from "../gen/back
 /** Administration commands: only nodes and administrators may send them. */
 export const BACKUP_COMMANDS = { save: 68 } as const;
 
-/** Read from the log at a time. */
+/** The bytes read from the log at a time. */
 const ENTRIES_BYTES = 1 << 20;
-/** Well below what a stream takes in one message. */
+/** Well below the maximum message size of a stream. */
 const PART_BYTES = 128 << 10;
-/** How often the caller hears that the snapshot is still being taken. */
+/** The interval of keepalive messages while the snapshot is being taken. */
 const KEEPALIVE_MS = 1000;
 const NOTHING: Buffer = Buffer.alloc(0);
 const KEEPALIVE: BackupPart = { head: undefined, entries: undefined, content: NOTHING };
@@ -33,7 +33,7 @@ interface BackupSource {
     ): Promise<{ readonly batches: readonly EntryBatch[] }>;
     readonly stateMachine: Pick<StateMachine, "firstRetainedIndex">;
   };
-  /** Open. */
+  /** Must be open. */
   readonly snapshots: Pick<FileSnapshotStore, "finished" | "read">;
   readonly identity: () => Identity;
 }
@@ -42,7 +42,7 @@ export interface BackupParts extends BackupSource {
   readonly group: BackupSource["group"] & Pick<RaftGroup, "read" | "takeSnapshot">;
 }
 
-/** Lets administrators copy the state of a group while it runs. */
+/** Adds the command with which administrators back up a running group. */
 export function addBackupService(table: CommandTable, parts: BackupParts): void {
   const save = (request: SaveRequest): AsyncGenerator<BackupPart> => send(parts, request);
   addService(table, BackupDefinition, { save }, { commands: BACKUP_COMMANDS });
@@ -50,7 +50,7 @@ export function addBackupService(table: CommandTable, parts: BackupParts): void 
 
 async function* send(parts: BackupParts, { withLog }: SaveRequest): AsyncGenerator<BackupPart> {
   const opening = open(parts);
-  // It is waited for below; a caller that leaves before does not.
+  // Awaited below. This avoids an unhandled rejection if the caller cancels first.
   opening.catch(() => {});
   let reader: SnapshotReader | null = null;
   try {
@@ -85,8 +85,8 @@ export async function* backupParts(
 }
 
 /**
- * What a group that keeps its data in its log has besides the newest snapshot: the one that the log begins with, unless it
- * has its first entry, then the entries, and the snapshots in between, by which space is given back later.
+ * Yields the log of a group that keeps its data there: the snapshot that the log starts at (unless the log starts
+ * at index 1), the entries, and the snapshots in between. Later compaction needs those snapshots.
  */
 async function* logBefore(parts: BackupSource, endIndex: number): AsyncGenerator<BackupPart> {
   const { group, identity, snapshots } = parts;
@@ -105,7 +105,7 @@ async function* logBefore(parts: BackupSource, endIndex: number): AsyncGenerator
       if (index === start?.index || !isSnapshotNotFound(error)) {
         throw error;
       }
-      return null; // Its messages have gone meanwhile.
+      return null; // The snapshot was deleted in the meantime.
     });
     try {
       if (index !== start?.index) {
@@ -161,14 +161,14 @@ async function* contentOf(
   }
 }
 
-/** A snapshot of a state that has every write acknowledged before the call, on whichever node. */
+/** Opens a snapshot that includes every write acknowledged before the call. Works on any replica. */
 async function open({ group, snapshots }: BackupParts): Promise<SnapshotReader> {
   await new Promise<void>((ready, fail) => group.read({ ready, fail }, true));
   const { id } = await group.takeSnapshot();
   return snapshots.read(id);
 }
 
-/** Another try later does not help a group without snapshots. */
+/** Converts a raft error to a service error. A group without snapshots gets a status that is not retried. */
 function explained(error: unknown): unknown {
   if (!(error instanceof RaftError)) {
     return error;

@@ -12,7 +12,7 @@ import {
 import { REPLICAS_WITH_WITNESS, wantedReplicasIn } from "../metadata/wanted-replicas.ts";
 import { isWitnessEntry } from "../witness/witness-entry.ts";
 
-/** Where the key is in what `encodeCas` writes. */
+/** The offset of the key in the output of `encodeCas`. */
 const CAS_KEY_AT = 3;
 
 /** Whether a log entry stores a group or a witness record. Only the config group of a cluster has such entries. */
@@ -37,7 +37,10 @@ export function groupEntriesIn(directory: KvStateMachine["directory"]): Map<numb
   return entries;
 }
 
-/** The entry of a group that continues on `members`. Its wanted replica count stays, so that it is widened again later. */
+/**
+ * The entry of a group that continues on `members`. Its wanted replica count is kept, so that
+ * replicas are added again later.
+ */
 export function recoveredEntry(entry: GroupEntry, members: readonly number[]): GroupEntry {
   const { founders: _founders, witness, ...rest } = entry;
   const { replicas = entry.members.length } = entry;

@@ -53,7 +53,7 @@ export function placeRestored(
       replicas,
       ...(witness === undefined ? {} : { retiredWitness: witness }),
     };
-    // A node that has lost its part of the data waits for the others instead of beginning without it.
+    // Without `founders`, a node that has lost its restored data waits for the others instead of starting empty.
     placed.set(groupId, { ...rest, members, ...(saved.has(groupId) ? {} : { founders: members }) });
   }
   return placed;

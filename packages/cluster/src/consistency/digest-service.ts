@@ -7,7 +7,7 @@ import { whenReadable } from "../groups/when-readable.ts";
 
 const NOTHING: DigestReply = { digest: "", isBehind: false };
 
-/** Tells the leaders of groups what the replicas of this node hold. */
+/** Adds the command that returns digests of this node's replicas to their leaders. */
 export function addDigestService(table: CommandTable, raft: Pick<RaftServer, "group">): void {
   const digest = async (request: DigestRequest): Promise<DigestReply> => {
     const { groupId, isDirectory, revision, count } = request;

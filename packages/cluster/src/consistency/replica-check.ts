@@ -5,21 +5,21 @@ import { REPLICA_COMMANDS } from "../commands.ts";
 import { ReplicasDefinition } from "../gen/replicas.ts";
 import type { NodeClient } from "../node/node-client.ts";
 
-/** Of a tree that is looked at in one go: well under a millisecond, here and at the others. */
+/** The bytes of a tree that are hashed in one step. This takes well under a millisecond on each replica. */
 const PART_BYTES = 64 << 10;
-/** Between two parts. A million keys of 256 bytes take ten minutes, and a hundredth of a processor. */
+/** The pause between two parts. A million keys of 256 bytes take ten minutes and 1% of a CPU. */
 const PAUSE_MS = 100;
 const RESPONSE_MS = 5000;
-/** A busy tree may have forgotten a revision before it is asked about. */
+/** A busy tree may discard a revision before the digest request arrives. */
 const MAX_RETRIES = 3;
 
-/** A replica that does not hold what the leader's does. */
+/** A replica whose state differs from the leader's. */
 export interface ReplicaDifference {
   readonly groupId: number;
   readonly nodeId: number;
-  /** The leader, with whose state it was compared. */
+  /** The leader that the replica was compared with. */
   readonly leaderId: number;
-  /** Of the tree, when they differed. */
+  /** The revision of the tree at which they differed. */
   readonly revision: number;
   /** The first key that may differ is after this one and not after `to`. Empty values mean the start and the end. */
   readonly after: string;
@@ -56,7 +56,7 @@ export class ReplicaCheck {
     this.#schedule();
   }
 
-  /** In the groups that this node leads, as of the last comparison. */
+  /** The differences that the last comparison found in the groups that this node leads. */
   get differences(): readonly ReplicaDifference[] {
     return this.#differences.filter(({ groupId }) => {
       const group = this.#raft.group(groupId);
@@ -84,7 +84,7 @@ export class ReplicaCheck {
         }
       }
     } catch (error) {
-      this.#logger.warn({ reason: String(error) }, "replicas could not be compared");
+      this.#logger.warn({ reason: String(error) }, "replica comparison failed");
     }
     this.#schedule();
   }
@@ -109,7 +109,7 @@ export class ReplicaCheck {
     for (const isDirectory of [false, true]) {
       found.push(...(await this.#walk(group, stateMachine, isDirectory, replicas)));
     }
-    // Of who could not be asked to the end, the last word counts.
+    // A replica that could not be compared completely keeps its previous result.
     const { groupId } = group;
     const isSettled = ({ nodeId }: ReplicaDifference): boolean =>
       replicas.has(nodeId) ||
@@ -121,11 +121,11 @@ export class ReplicaCheck {
       ...found,
     ];
     for (const difference of found) {
-      this.#logger.error(difference, "a replica differs from its leader's");
+      this.#logger.error(difference, "replica differs from the leader");
     }
     for (const { nodeId } of before.filter((each) => each.groupId === groupId)) {
       if (replicas.has(nodeId)) {
-        this.#logger.info({ groupId, nodeId }, "a replica is equal to its leader's again");
+        this.#logger.info({ groupId, nodeId }, "replica matches the leader again");
       }
     }
   }
@@ -214,11 +214,11 @@ function keyText(key: string): string {
   return Buffer.from(key, "latin1").toString("utf8");
 }
 
-/** For people. */
+/** Formats a difference for operators. */
 export function describeDifference(difference: ReplicaDifference): string {
   const { groupId, nodeId, leaderId, revision, after, to } = difference;
-  const from = after === "" ? "from the first key" : `behind ${JSON.stringify(after)}`;
-  const until = to === "" ? "the last one" : JSON.stringify(to);
+  const from = after === "" ? "from the first key" : `after ${JSON.stringify(after)}`;
+  const until = to === "" ? "the last key" : JSON.stringify(to);
   const where = `${from} up to ${until}, at revision ${revision}`;
-  return `node ${nodeId} does not hold what node ${leaderId} does, which leads group ${groupId}: ${where}`;
+  return `node ${nodeId} differs from node ${leaderId}, the leader of group ${groupId}: ${where}`;
 }

@@ -3,25 +3,30 @@ import { LogError } from "@dt/raft-log-file";
 import { openFilesLimit } from "@dt/rpc";
 
 /**
- * File descriptors that stay free when a group starts. Connections need them, also those of an operator, and so do the
- * running groups.
+ * File descriptors that must remain free after a group starts. Running groups and connections,
+ * including an operator's, need them.
  */
 const RESERVED_FILES = 256;
-/** Of a small limit, this part: more than a server keeps from connections. */
+/**
+ * The fraction that is reserved if the limit is small. It exceeds the fraction that a server
+ * withholds from connections.
+ */
 const RESERVED_PART = 0.3;
 
-/** Throws DT_LOG_NO_SPACE where one more group than those that run, and those that start now, would take some of them. */
+/**
+ * Throws DT_LOG_NO_SPACE if one more group, on top of the running and starting ones, would use reserved descriptors.
+ */
 export function requireFreeFiles(directory: string, starting: number): void {
   const limit = openFilesLimit();
   const most = limit - Math.min(RESERVED_FILES, limit * RESERVED_PART);
-  // What a group keeps open, and what it hears of commits: see the limits of @dt/raft-log-file.
+  // The files that each group keeps open, and those for its commit index. See the limits of @dt/raft-log-file.
   const soon = 2 * starting + Math.min(1024, starting);
   if (limit !== Infinity && openFiles(directory) + soon >= most) {
     throw new LogError({ code: "DT_LOG_NO_SPACE", file: directory, lacks: "files" });
   }
 }
 
-/** The system gives each file the lowest number that is free. 0 where it cannot be known. */
+/** Estimates the number of open files from the lowest free descriptor, which `open` returns. 0 if unknown. */
 function openFiles(directory: string): number {
   try {
     const number = openSync(directory, "r");

@@ -6,11 +6,11 @@ import { ServerError } from "../errors.ts";
 import type { GroupEntry } from "../metadata/group-entry.ts";
 import { FLAT_KIND, TREE_KIND } from "../metadata/names.ts";
 
-/** What the groups of one node share. */
+/** The services that all groups on one node share. */
 export interface GroupNode {
-  /** Checks permissions. */
+  /** Checks permissions. Null if the node has no access control. */
   readonly guard: AclGuard | null;
-  /** False while the disk is nearly full. Reject writes that add data then. */
+  /** Returns false while the disk is nearly full. The group should then reject writes that add data. */
   readonly hasSpace: () => boolean;
   /** The witness records of the groups with two replicas. */
   readonly witnesses: WitnessStore;
@@ -20,9 +20,9 @@ export interface GroupNode {
 export interface GroupParts<R = unknown> {
   /** A new state machine that no other group uses. */
   readonly stateMachine: StateMachine<R>;
-  /** Adds the commands for clients, before the first request arrives. Numbers from 256 are free. */
+  /** Adds the commands for clients. Called before the first request arrives. Command numbers from 256 up are free. */
   commands?(table: CommandTable, group: RaftGroup<R>): void;
-  /** As `onLeading` of `addGroup` of `@dt/raft`. */
+  /** Same as the `onLeading` option of `addGroup` in `@dt/raft`. */
   onLeading?(term: number | null): void;
   /** Called after a running node has stopped this replica, because the group has moved or was removed. */
   onStopped?(): void;
@@ -30,14 +30,14 @@ export interface GroupParts<R = unknown> {
   readonly options?: GroupOptions;
 }
 
-/** Called whenever a replica starts. If it throws, only that replica fails to start. */
+/** Creates the parts of a replica whenever one starts. If it throws, only that replica fails to start. */
 export type GroupKind<R = unknown> = (
   groupId: number,
   entry: GroupEntry,
   node: GroupNode,
 ) => GroupParts<R>;
 
-/** Kinds by name, such as a `Map`. It is read whenever a replica starts. */
+/** Group kinds by name, such as a `Map`. It is read whenever a replica starts. */
 export interface KindSource {
   keys(): Iterable<string>;
   get(name: string): GroupKind | undefined;

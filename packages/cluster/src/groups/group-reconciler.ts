@@ -8,32 +8,32 @@ import type { HostedGroups } from "./hosted-groups.ts";
 import { areSameNodes, nextMembers, nextWitness } from "./next-members.ts";
 import { nextStep, type SeenEntry, type Step, type GroupRecord } from "./next-step.ts";
 
-/** What a group is doing on a node. */
+/** The phase of a replica on a node. */
 type GroupPhase = "starting" | "running" | "failed" | "removing" | "left" | "resting";
 
-/** What could not be done. It is tried again when the entry has changed, or after some time. */
+/** A failed step. It is retried when the entry changes, or after a backoff. */
 interface Failure {
-  /** Of the entry. */
+  /** The revision of the entry. */
   readonly revision: number;
   readonly error: Error;
   readonly retryAtMs: number;
   readonly count: number;
 }
 
-/** Between tries, at most. */
+/** The maximum backoff. */
 const MAX_PAUSE_MS = 60_000;
 
 /** The state of one group on this node. The group is in the cluster metadata, on disk, or both. */
 class ReconciledGroup {
   readonly groupId: number;
-  /** Null while there is nothing of it on the disk. */
+  /** Null while the group has no data on disk. */
   record: GroupRecord | null;
-  /** Null while it does not run. */
+  /** Null while the replica is not running. */
   group: RaftGroup<never> | null = null;
   isLeading = false;
-  /** A step is in flight. There is one at a time. */
+  /** A step is in flight. Only one runs at a time. */
   isBusy = false;
-  /** Its members are being changed to these on the way to `wanted`. */
+  /** The membership change in progress. `wanted` is the final membership. */
   change: { readonly wanted: readonly number[]; readonly abort: AbortController } | null = null;
   /** Why the replica does not match the cluster metadata. */
   problem: Error | null = null;
@@ -46,14 +46,14 @@ class ReconciledGroup {
     this.record = record;
   }
 
-  /** The first try follows after `retryMs`, each further one after twice the time. */
+  /** The backoff starts at `retryMs` and doubles with each failure. */
   fail(revision: number, error: Error, retryMs: number): void {
     const count = this.failure?.revision === revision ? this.failure.count + 1 : 1;
     const pauseMs = Math.min(MAX_PAUSE_MS, retryMs * 2 ** (count - 1));
     this.failure = { revision, error, count, retryAtMs: performance.now() + pauseMs };
   }
 
-  /** It failed with this entry, and it is too early to try it again. */
+  /** Whether a step failed at this revision and its backoff has not expired. */
   isPausing(revision: number): boolean {
     return this.failure?.revision === revision && performance.now() < this.failure.retryAtMs;
   }
@@ -78,11 +78,11 @@ export interface ReconcilerParts {
   readonly records: Pick<GroupRecords, "read" | "write" | "remove">;
   readonly hosted: Pick<HostedGroups, "open" | "update" | "stop" | "remove">;
   readonly logger: Logger;
-  /** Milliseconds until something is tried again that failed or has to wait. Default 1000. */
+  /** Milliseconds before a failed or postponed step is retried. Default: 1000. */
   readonly retryMs?: number;
 }
 
-/** What a node says about a group. */
+/** A node's report on one group. */
 export interface GroupReport {
   readonly groupId: number;
   readonly kind: string;
@@ -90,16 +90,16 @@ export interface GroupReport {
   readonly phase: GroupPhase;
   /** Why the replica does not match the cluster metadata; null if it does. */
   readonly problem: Error | null;
-  /** By its own log; empty where it does not run. */
+  /** The voters according to the group's log. Empty if the replica is not running. */
   readonly voters: readonly number[];
-  /** 0 for none that is known. */
+  /** 0 if no leader is known. */
   readonly leaderId: number;
-  /** Null where it does not run. */
+  /** Null if the replica is not running. */
   readonly status: GroupStatus | null;
 }
 
 const RETRY_MS = 1000;
-/** As the witness of a membership change, it removes the one that the group has. */
+/** Passed as the witness of a membership change, this removes the current witness. */
 const NO_WITNESS = 0;
 
 /**
@@ -122,7 +122,7 @@ export class GroupReconciler {
     this.#parts = parts;
   }
 
-  /** Reads what is here, and begins to run it. Rejects when the disk cannot be read. */
+  /** Reads the records on disk and starts their groups. Rejects if the disk cannot be read. */
   async start(): Promise<void> {
     for (const [groupId, record] of await this.#parts.records.read()) {
       this.#groups.set(groupId, new ReconciledGroup(groupId, record));
@@ -130,7 +130,7 @@ export class GroupReconciler {
     this.#pass(false);
   }
 
-  /** Call it when something may have changed, such as the groups in the cluster metadata. */
+  /** Schedules a reconciliation. Must be called whenever the cluster metadata or a replica may have changed. */
   look(): void {
     this.#nextPass ??= setImmediate(() => {
       this.#nextPass = null;
@@ -143,7 +143,7 @@ export class GroupReconciler {
     return this.#parts.source.revision;
   }
 
-  /** The groups that are here, or should be. */
+  /** Reports the groups that are on this node, or should be. */
   reports(): GroupReport[] {
     const entries = this.#parts.source.entries();
     return [...this.#groups.values()].map((followed) => {
@@ -155,7 +155,7 @@ export class GroupReconciler {
         kind: entry?.kind ?? "",
         incarnation: entry?.incarnation ?? 0,
         phase: followed.phase(this.#stepOf(followed, entries.get(groupId) ?? null).kind),
-        // Another node leads now, and says how its own change goes.
+        // Only the current leader reports on the membership change.
         problem: failure?.error ?? problem ?? (followed.isLeading ? followed.changeProblem : null),
         voters: followed.group === null ? [] : replicasOf(followed.group.configuration),
         leaderId: followed.group?.leader()?.nodeId ?? 0,
@@ -164,7 +164,7 @@ export class GroupReconciler {
     });
   }
 
-  /** Null for a group that does not run here. */
+  /** Null for a group that is not running on this node. */
   running(groupId: number): RaftGroup<never> | null {
     return this.#groups.get(groupId)?.group ?? null;
   }
@@ -176,7 +176,7 @@ export class GroupReconciler {
     clearImmediate(this.#nextPass ?? undefined);
   }
 
-  /** Resolves when the steps that are in flight have ended. */
+  /** Resolves when the steps in flight have completed. */
   async settled(): Promise<void> {
     await Promise.all(this.#work);
   }
@@ -227,7 +227,10 @@ export class GroupReconciler {
     const problem = "problem" in step ? step.problem : null;
     if (problem !== null && problem.message !== followed.problem?.message) {
       const { groupId } = followed;
-      this.#parts.logger.warn({ groupId, error: problem }, "a group does not follow the directory");
+      this.#parts.logger.warn(
+        { groupId, error: problem },
+        "replica does not match the cluster metadata",
+      );
     }
     followed.problem = problem;
   }
@@ -251,7 +254,7 @@ export class GroupReconciler {
     }
   }
 
-  /** Begins what there is to do about a group. */
+  /** Starts the next step for a group. */
   #follow(followed: ReconciledGroup, step: Step, revision: number): void {
     const { record, group, groupId } = followed;
     switch (step.kind) {
@@ -283,7 +286,7 @@ export class GroupReconciler {
     }
   }
 
-  /** One piece of work on a group. It never rejects. */
+  /** Runs one step for a group. Never rejects. */
   #begin(followed: ReconciledGroup, revision: number, work: () => Promise<void>): void {
     followed.isBusy = true;
     const run = async (): Promise<void> => {
@@ -305,26 +308,29 @@ export class GroupReconciler {
   #failed(followed: ReconciledGroup, revision: number, error: Error): void {
     const { groupId, failure } = followed;
     if (!this.#isClosed && failure?.error.message !== error.message) {
-      this.#parts.logger.error({ groupId, error }, "a group cannot follow the directory");
+      this.#parts.logger.error(
+        { groupId, error },
+        "failed to reconcile replica with the cluster metadata",
+      );
     }
     followed.fail(revision, error, this.#parts.retryMs ?? RETRY_MS);
   }
 
   async #join(followed: ReconciledGroup, entry: GroupEntry, revision: number): Promise<void> {
     const { groupId } = followed;
-    // Where the members have changed since, the others add this node.
+    // If the members have changed since the group was created, the leader adds this node.
     const { founders = [], members } = entry;
     const isBootstrapping = areSameNodes(founders, members);
     const began = isBootstrapping ? founders.map((nodeId) => this.#memberOf(groupId, nodeId)) : [];
     const record = { entry, revision, phase: "here", began } as const;
     await this.#parts.records.write(groupId, record);
     followed.record = record;
-    // The members agree on it without a word, and each leads as many of the partitions of a topic.
+    // All members compute the same first leader, and the partitions of a topic get evenly spread leaders.
     const firstLeader = began[groupId % began.length]?.nodeId ?? null;
     await this.#open(followed, firstLeader);
   }
 
-  /** `firstLeader`: as in `GroupStart`. */
+  /** See `GroupStart` for `firstLeader`. */
   async #open(followed: ReconciledGroup, firstLeader: number | null = null): Promise<void> {
     const { groupId, record } = followed;
     if (record === null || record.entry === null) {
@@ -343,7 +349,7 @@ export class GroupReconciler {
       },
     });
     const { kind, incarnation } = record.entry;
-    this.#parts.logger.info({ groupId, kind, incarnation }, "a group runs");
+    this.#parts.logger.info({ groupId, kind, incarnation }, "group started");
   }
 
   async #update(followed: ReconciledGroup, entry: GroupEntry, revision: number): Promise<void> {
@@ -357,7 +363,7 @@ export class GroupReconciler {
   async #remove(followed: ReconciledGroup): Promise<void> {
     const { groupId, record } = followed;
     const removing = { entry: null, revision: 0, began: [], ...record, phase: "removing" } as const;
-    // From here on the replica never runs again, whatever the metadata says after a restart.
+    // After this write the replica never runs again, regardless of the metadata after a restart.
     await this.#parts.records.write(groupId, removing);
     followed.record = removing;
     await this.#parts.hosted.remove(groupId);
@@ -365,10 +371,10 @@ export class GroupReconciler {
     followed.record = null;
     followed.group = null;
     followed.isLeading = false;
-    this.#parts.logger.info({ groupId }, "a group was removed with its data");
+    this.#parts.logger.info({ groupId }, "group removed and its data deleted");
   }
 
-  /** Ends a group here when a voter has said that this node is no member any more, or when it never was one. */
+  /** Stops a replica once a voter has confirmed that this node was removed, or if it never was a member. */
   #leave(followed: ReconciledGroup, revision: number): void {
     const { group, groupId, record } = followed;
     const isMember =
@@ -383,7 +389,7 @@ export class GroupReconciler {
       followed.record = left;
       await this.#parts.hosted.stop(groupId);
       followed.group = null;
-      this.#parts.logger.info({ groupId }, "this node has left a group; its data stays");
+      this.#parts.logger.info({ groupId }, "node left the group; its data is kept");
     });
   }
 
@@ -395,7 +401,7 @@ export class GroupReconciler {
     const witness = nextWitness(group?.configuration ?? {}, wanted);
     const next = group === null ? null : this.#nextReplicas(group.configuration, members, witness);
     if (followed.change !== null && !areSameNodes(followed.change.wanted, members)) {
-      // One that is to come no more would never catch up.
+      // A node that is no longer wanted might never catch up.
       followed.change.abort.abort();
     }
     if (group === null || next === null || followed.change !== null) {
@@ -408,16 +414,18 @@ export class GroupReconciler {
       try {
         const known = group.configuration.members;
         const all = next.map((id) => this.#placeIn(known, id) ?? this.#memberOf(groupId, id));
-        // One that has the address of another comes when that is gone: its disk was lost.
+        // A node that replaces a lost disk has the address of the old member, and is added after
+        // that member is removed.
         const voters = all.filter((one) => !known.some((other) => sharesAddress(one, other)));
         // One change at a time: the witness is replaced after the replicas.
         const isThere = areSameNodes(replicasOf(group.configuration), members);
         const target = { voters, observers: [], ...(isThere ? { witness } : {}) };
-        // An idle witness looks silent, so raft would reject leaving one replica with it. The leader calls on it when needed.
+        // An idle witness appears unresponsive, so raft would reject leaving one replica with it.
+        // The leader contacts it when needed.
         const force = !isThere && next.length === 1 && isPair(group.configuration);
         await group.changeMembers(target, { force, mayReturn: true, signal: abort.signal });
         const ids = voters.map(({ nodeId }) => nodeId);
-        this.#parts.logger.info({ groupId, voters: ids }, "the members of a group have changed");
+        this.#parts.logger.info({ groupId, voters: ids }, "group membership changed");
         this.look();
       } catch (cause) {
         if (abort.signal.aborted) {
@@ -426,7 +434,7 @@ export class GroupReconciler {
         }
         const error = asError(cause);
         if (!this.#isClosed && error.message !== followed.changeProblem?.message) {
-          this.#parts.logger.warn({ groupId, error }, "the members of a group cannot be changed");
+          this.#parts.logger.warn({ groupId, error }, "group membership change failed");
         }
         followed.changeProblem = error;
         this.#later();
@@ -438,8 +446,8 @@ export class GroupReconciler {
   }
 
   /**
-   * Also those that it has, when one of them has moved, or when a node follows that was to vote and is not wanted any more. Null
-   * when there is nothing to change.
+   * The next replicas, or null if nothing has to change. Returns the current replicas if one has a
+   * new address, or if an observer that was to become a voter is no longer wanted.
    */
   #nextReplicas(
     configuration: Configuration,
@@ -455,8 +463,8 @@ export class GroupReconciler {
   }
 
   /**
-   * Where the cluster says that a member of a group is. One that is on its way out may have left the cluster, and where one has
-   * moved to may still be the address of another member: then it is where the group has it. Null for no member.
+   * The address of a group member according to the cluster. Falls back to the address in the group if the node
+   * has left the cluster, or if another member still has its new address. Null for a non-member.
    */
   #placeIn(members: readonly Member[], id: number): Member | null {
     const known = members.find(({ nodeId }) => nodeId === id) ?? null;
@@ -469,11 +477,11 @@ export class GroupReconciler {
     return hasMoved ? place : known;
   }
 
-  /** Throws DT_SERVER_GROUP_INVALID for a node that is not of this cluster. */
+  /** Throws DT_SERVER_GROUP_INVALID for a node that is not in this cluster. */
   #memberOf(groupId: number, nodeId: number): Member {
     const member = this.#parts.source.member(nodeId);
     if (member === null) {
-      const problems = [`node ${nodeId} is no member of the cluster`];
+      const problems = [`node ${nodeId} is not a member of the cluster`];
       throw new ServerError({ code: "DT_SERVER_GROUP_INVALID", groupId, problems });
     }
     return member;
@@ -490,7 +498,7 @@ export class GroupReconciler {
   }
 }
 
-/** The replicas that it gets next: also those that it has, when only the witness is another one. */
+/** The next replicas of a group. Returns the current replicas if only the witness has to change. */
 function nextStepOf(
   configuration: Configuration,
   members: readonly number[],
@@ -511,12 +519,12 @@ function isPair(configuration: Configuration): boolean {
   return replicasOf(configuration).length === 2 && configuration.voters.length === 3;
 }
 
-/** Who votes and has the log. */
+/** The voters that store the log. */
 function replicasOf({ voters, witnesses = [] }: Configuration): readonly number[] {
   return voters.filter((id) => !witnesses.includes(id));
 }
 
-/** Two nodes of one address. */
+/** Whether two different nodes have the same address. */
 function sharesAddress(one: Member, other: Member): boolean {
   return one.nodeId !== other.nodeId && isSameAddress(one, other);
 }

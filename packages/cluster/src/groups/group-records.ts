@@ -6,7 +6,7 @@ import { checkGroupEntry } from "../metadata/group-entry.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import type { GroupRecord } from "./next-step.ts";
 
-/** Beside the log and the snapshots of the group. */
+/** Stored next to the log and the snapshots of the group. */
 const NAME = "group.json";
 
 const RECORD = z.object({
@@ -16,12 +16,12 @@ const RECORD = z.object({
   began: z.array(z.object({ nodeId: z.int(), host: z.string(), port: z.int() })),
 });
 
-/** Read together: a data directory may have many thousands. */
+/** The number of records read in parallel. A data directory may have many thousands. */
 const WIDTH = 32;
 
 /**
- * What a node knows of the groups whose data it has, on its disk: so that it runs them again without asking anybody. A record
- * is there before the data is, and until the data is gone.
+ * Stores a record for each group that has data on this node, so that the node can restart its groups
+ * without the cluster metadata. A record is written before the data and removed after it.
  */
 export class GroupRecords {
   readonly #data: DataDirectory;
@@ -32,7 +32,9 @@ export class GroupRecords {
     this.#fileSystem = fileSystem;
   }
 
-  /** All groups except the config group. Data whose record is lost or damaged gets a record without an entry. */
+  /**
+   * Reads all groups except the config group. Data whose record is missing or corrupt gets a record without an entry.
+   */
   async read(): Promise<Map<number, GroupRecord>> {
     const names = await this.#fileSystem.list(this.#data.path);
     const ids = names.filter((name) => /^[1-9]\d{0,9}$/u.test(name)).map(Number);
@@ -47,7 +49,7 @@ export class GroupRecords {
         }
       });
     }
-    // A removed group leaves its directory, with term and vote.
+    // A removed group leaves a directory with its term and vote, so a directory alone does not imply data.
     if (records.size < others.length) {
       const stored = await this.#data.groups();
       for (const id of stored.filter((each) => each !== CONFIG_GROUP_ID && !records.has(each))) {
@@ -88,7 +90,7 @@ function parse(groupId: number, text: string): GroupRecord | null {
   }
 }
 
-/** A small text file; null when there is none. */
+/** Reads a small text file. Returns null if it does not exist. */
 async function readText(fileSystem: FileSystem, path: string): Promise<string | null> {
   const file = await unlessMissing(() => fileSystem.open(path, "read"));
   if (file === null) {
@@ -110,7 +112,7 @@ async function readText(fileSystem: FileSystem, path: string): Promise<string | 
   }
 }
 
-/** Replaces a text file: after a crash it is as before, or has the new text. Durable when the promise resolves. */
+/** Replaces a text file atomically. The new text is durable when the promise resolves. */
 async function writeText(fileSystem: FileSystem, path: string, text: string): Promise<void> {
   const temporary = `${path}.tmp`;
   await removeText(fileSystem, temporary);
@@ -128,7 +130,7 @@ async function writeText(fileSystem: FileSystem, path: string, text: string): Pr
   await fileSystem.syncDirectory(dirname(path));
 }
 
-/** Nothing happens when it is not there. */
+/** Does nothing if the file does not exist. */
 async function removeText(fileSystem: FileSystem, path: string): Promise<void> {
   await unlessMissing(() => fileSystem.remove(path));
 }

@@ -19,11 +19,11 @@ interface HostOptions extends GroupLimits {
   readonly storage: FileLogOptions;
 }
 
-/** What a group starts with. */
+/** The initial state of a replica. */
 export interface GroupStart {
   /** Empty for a node that waits to be added. */
   readonly members: readonly Member[];
-  /** Of a group that begins now; null for one that was here before, and where others add this node. */
+  /** The first leader of a new group. Null if the replica existed before, or waits to be added. */
   readonly firstLeader: number | null;
 }
 
@@ -32,7 +32,7 @@ export interface GroupEvents {
   readonly onFailed: (error: RaftError) => void;
 }
 
-/** Starts, changes and ends groups on this node, with the options that each layer of them has. */
+/** Starts, updates and stops groups on this node. Merges the options of the node, the kind and the entry. */
 export class HostedGroups {
   readonly #raft: RaftServer;
   readonly #data: DataDirectory;
@@ -40,9 +40,9 @@ export class HostedGroups {
   readonly #logger: Logger;
   readonly #node: GroupNode;
   readonly #kinds: GroupKinds;
-  /** Of each group that was opened. */
+  /** The parts of each opened group. */
   readonly #opened = new Map<number, Pick<GroupParts, "options" | "onStopped">>();
-  /** Groups that start now. */
+  /** The number of groups that are starting. */
   #starting = 0;
 
   constructor(
@@ -61,7 +61,7 @@ export class HostedGroups {
     this.#logger = logger;
   }
 
-  /** Rejects with DT_SERVER_GROUP_KIND, with what the kind throws, and as `addGroup` of @dt/raft does. */
+  /** Rejects with DT_SERVER_GROUP_KIND, with an error thrown by the kind, or like `addGroup` of @dt/raft. */
   async open(
     groupId: number,
     entry: GroupEntry,
@@ -71,7 +71,7 @@ export class HostedGroups {
     const made = this.#kinds.get(entry.kind)(groupId, entry, this.#node) as GroupParts<never>;
     this.#opened.set(groupId, made);
     const { storage } = this.#config;
-    // One that could not start may hold the log for the others.
+    // A replica that failed to start may still hold the log open.
     await this.#raft.removeGroup(groupId, { keepData: true });
     requireFreeFiles(this.#data.path, this.#starting);
     const onRecovery = logRecovery(this.#logger, groupId);
@@ -83,7 +83,7 @@ export class HostedGroups {
         groupId,
         incarnation: entry.incarnation,
         members,
-        // Which one it has since stands in the group's own log.
+        // The first witness only. The group's log records later ones.
         witness: {
           store: this.#node.witnesses,
           nodeId: entry.witness === undefined ? undefined : FIRST_WITNESS,
@@ -97,7 +97,8 @@ export class HostedGroups {
         snapshots,
         options: this.#optionsOf(groupId, entry),
         firstLeader: firstLeader ?? undefined,
-        // Every node supports the config group's level. A higher one would lock out a slow node during a rolling upgrade.
+        // Every node supports the config group's feature level. A higher one would lock out a slow
+        // node during a rolling upgrade.
         assumedLevel: this.#raft.group(CONFIG_GROUP_ID)?.status().level ?? 0,
         ...events,
         onLeading: (term) => {
@@ -106,7 +107,7 @@ export class HostedGroups {
         },
       });
     } catch (error) {
-      // A server that rejects a group leaves them open. A retry or a removal opens new ones.
+      // `addGroup` leaves both open when it rejects. A retry or a removal opens them again.
       if (!(error instanceof RaftError && error.code === "DT_RAFT_LOG_DAMAGED")) {
         await Promise.all([log.close(), snapshots.close()]);
       }
@@ -116,18 +117,18 @@ export class HostedGroups {
     }
   }
 
-  /** Rejects with DT_RAFT_OPTIONS, and then nothing has changed. */
+  /** Rejects with DT_RAFT_OPTIONS, in which case nothing has changed. */
   async update(groupId: number, entry: GroupEntry): Promise<void> {
     await this.#raft.updateGroup(groupId, this.#optionsOf(groupId, entry));
   }
 
-  /** Ends a group and keeps its data. */
+  /** Stops a group and keeps its data. */
   async stop(groupId: number): Promise<void> {
     await this.#raft.removeGroup(groupId, { keepData: true });
     this.#forget(groupId);
   }
 
-  /** Ends a group and deletes its data, also where it does not run. Safe to repeat. */
+  /** Stops a group if it is running, and deletes its data. Idempotent. */
   async remove(groupId: number): Promise<void> {
     await this.#raft.removeGroup(groupId);
     this.#forget(groupId);

@@ -31,7 +31,7 @@ export function nextWitness(
   return wanted === undefined ? undefined : Math.min(wanted, ...witnesses);
 }
 
-/** In any order. */
+/** Ignores the order. */
 export function areSameNodes(some: readonly number[], others: readonly number[]): boolean {
   return some.length === others.length && some.every((id) => others.includes(id));
 }

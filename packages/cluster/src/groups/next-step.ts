@@ -4,13 +4,15 @@ import type { GroupEntry } from "../metadata/group-entry.ts";
 
 /** What a node has stored about one incarnation of a group. */
 export interface GroupRecord {
-  /** The last entry seen in the cluster metadata; null for data whose record is lost. */
+  /** The last entry seen in the cluster metadata. Null for data whose record is lost. */
   readonly entry: GroupEntry | null;
-  /** Of the entry in the cluster metadata. */
+  /** The revision of the entry in the cluster metadata. */
   readonly revision: number;
-  /** `here`: it takes part. `left`: it does so no more, and its data stays. `removing`: its data is being deleted. */
+  /**
+   * `here`: the node is a member. `left`: the node has left and keeps the data. `removing`: the data is being deleted.
+   */
   readonly phase: "here" | "left" | "removing";
-  /** The voters that it began with here; empty for a node that the others added. */
+  /** The initial voters of this replica. Empty for a node that was added later. */
   readonly began: readonly Member[];
 }
 
@@ -20,9 +22,9 @@ export interface SeenEntry {
   readonly revision: number;
 }
 
-/** What a node has to do about a group. */
+/** The action that a node must take for a group. */
 export type Step =
-  /** Nothing of it is here, and nothing has to be. */
+  /** The node has no replica and needs none. */
   | { readonly kind: "none" }
   /** The node joins the group. This requires metadata that is confirmed as current. */
   | { readonly kind: "join"; readonly entry: GroupEntry }
@@ -30,15 +32,15 @@ export type Step =
   | { readonly kind: "run"; readonly entry: GroupEntry; readonly problem: ServerError | null }
   /** The replica keeps running until the group has removed it. */
   | { readonly kind: "leave"; readonly entry: GroupEntry }
-  /** Data that is not run. */
+  /** The data is kept, but the replica does not run. */
   | { readonly kind: "rest"; readonly problem: ServerError | null }
   | { readonly kind: "remove" };
 
 const NONE: Step = { kind: "none" };
 
 /**
- * Compares a local replica with the cluster metadata. Data is deleted only because an entry of this or a later
- * incarnation says so. An entry that is missing, unreadable or of an earlier incarnation never deletes data.
+ * Compares a local replica with the cluster metadata. Data is deleted only on the basis of an entry of the same or a
+ * later incarnation. An entry that is missing, unreadable or of an earlier incarnation never deletes data.
  */
 export function nextStep(
   groupId: number,
@@ -50,7 +52,7 @@ export function nextStep(
     return { kind: "remove" };
   }
   if (seen === null) {
-    return keep(local, other(groupId, "the directory does not know it"));
+    return keep(local, other(groupId, "not in the cluster metadata"));
   }
   const { entry } = seen;
   if (entry instanceof ServerError) {
@@ -67,7 +69,7 @@ export function nextStep(
           local,
           other(
             groupId,
-            `the file ${groupId}/group.json of its data on this node is missing or damaged`,
+            `the file ${groupId}/group.json in this node's data directory is missing or corrupt`,
           ),
         );
   }
@@ -81,11 +83,17 @@ export function nextStep(
     return { kind: "remove" };
   }
   if (incarnation !== entry.incarnation) {
-    const reason = `life ${incarnation} of it is here, and the directory has life ${entry.incarnation}`;
+    const reason = `this node has incarnation ${incarnation}, but the cluster metadata has incarnation ${entry.incarnation}`;
     return keep(local, other(groupId, reason));
   }
   if (entry.kind !== local.entry.kind) {
-    return keep(local, other(groupId, `it is of kind ${local.entry.kind}, not ${entry.kind}`));
+    return keep(
+      local,
+      other(
+        groupId,
+        `the replica has kind ${local.entry.kind}, but the cluster metadata has kind ${entry.kind}`,
+      ),
+    );
   }
   if (!entry.members.includes(nodeId)) {
     return local.phase === "left" ? { kind: "rest", problem: null } : { kind: "leave", entry };
@@ -93,7 +101,7 @@ export function nextStep(
   return { kind: "run", entry, problem: null };
 }
 
-/** As before. */
+/** Leaves the replica in its current state. */
 function keep(local: GroupRecord | null, problem: ServerError | null): Step {
   if (local === null) {
     return NONE;

@@ -27,36 +27,38 @@ import {
 } from "./wanted-replicas.ts";
 import { whenSupported } from "./when-supported.ts";
 
+/** The definition of a group for `GroupAdmin.add`. */
 export interface NewGroup {
-  /** Default: the one after the highest that was ever used. */
+  /** Default: one above the highest id ever used. */
   readonly groupId?: number | undefined;
   readonly kind: string;
-  /** The nodes that vote in it. */
+  /** The ids of the voting nodes. */
   readonly members: readonly number[];
   /** The wanted replica count. `ClusterAdmin.widen` adds the replicas that are missing. Default: the number of `members`. */
   readonly replicas?: number | undefined;
   readonly options?: GroupOptions | undefined;
-  /** The topic of `@dt/mq` that it is a part of. */
+  /** The `@dt/mq` topic that the group belongs to. */
   readonly topic?: string | undefined;
-  /** Two members and a witness instead of three members, see "Two replicas" of @dt/raft. Default false. */
+  /** Use two members and a witness instead of three members. Default: false. */
   readonly hasWitness?: boolean | undefined;
 }
 
-/** What of a group can be changed while it runs. */
+/** The properties of a group that can be changed while it runs. */
 export interface GroupChange {
-  /** The nodes that are to vote in it. */
+  /** The ids of the nodes that should vote in the group. */
   readonly members?: readonly number[];
   /**
-   * The wanted replica count. Default: the number of `members` if that changes, otherwise the count that the group has. With
+   * The wanted replica count. Default: the number of `members` if that changes, otherwise the current count. With
    * two `members` it also records that the group wants a witness, which `ClusterAdmin.widen` adds.
    */
   readonly replicas?: number;
-  /** All of them: those that are left out are as the kind and the servers have them. */
+  /** Replaces all options of the entry. Omitted options fall back to those of the kind and the node. */
   readonly options?: GroupOptions;
 }
 
+/** Options of `GroupAdmin` and `ClusterAdmin`. */
 export interface AdminOptions {
-  /** Milliseconds that a call may take, or a step of several. Default 10 000. */
+  /** The timeout in milliseconds for a call, or for each step of a multi-step operation. Default: 10,000. */
   readonly timeoutMs?: number;
 }
 
@@ -68,9 +70,9 @@ interface StoredValue {
 
 export const ADMIN_TIMEOUT_MS = 10_000;
 const PAUSE_MS = 100;
-/** For one node to say what it has. */
+/** The timeout for the report of one node. */
 const RESPONSE_MS = 2000;
-/** For a group to say that it has a leader, before its nodes are asked one by one. */
+/** The time to wait for a group's leader before its nodes are queried individually. */
 const LEADER_MS = 500;
 
 /**
@@ -81,7 +83,7 @@ export class GroupAdmin {
   readonly #raft: RaftClient;
   readonly #tree: KvClient;
   readonly #timeoutMs: number;
-  /** The entries of the last list, and the bytes that they were. */
+  /** The decoded entries of the last `list`, with their stored bytes. */
   readonly #decoded = new Map<number, { value: Buffer; entry: ListedGroup["entry"] }>();
 
   constructor(raft: RaftClient, { timeoutMs = ADMIN_TIMEOUT_MS }: AdminOptions = {}) {
@@ -90,7 +92,10 @@ export class GroupAdmin {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** All groups by id, including removed ones. With `stale`, any node responds, even while the config group has no leader. */
+  /**
+   * Lists all groups in id order, including removed ones. With `stale`, any node responds, even
+   * while the config group has no leader.
+   */
   async list({ stale = false }: Pick<ReadOptions, "stale"> = {}): Promise<ListedGroup[]> {
     const groups: ListedGroup[] = [];
     for (const { key, value, revision } of await this.#valuesIn(GROUPS, stale)) {
@@ -103,7 +108,7 @@ export class GroupAdmin {
     return groups.toSorted((a, b) => a.groupId - b.groupId);
   }
 
-  /** The wanted replica count of each group that `list` returned, by id. `stale` as for `list`. */
+  /** Returns the wanted replica count of each group that `list` returned, by id. See `list` for `stale`. */
   async wantedReplicas(
     listed: readonly ListedGroup[],
     { stale = false }: Pick<ReadOptions, "stale"> = {},
@@ -129,8 +134,8 @@ export class GroupAdmin {
   }
 
   /**
-   * Those of the listed groups whose witness gives no vote, because the cluster has lost its record: until `renewWitness`.
-   * `stale` as for `list`.
+   * Returns the listed groups whose witness record is lost. Their witness cannot vote until
+   * `renewWitness` is called. See `list` for `stale`.
    */
   async withoutWitness(
     listed: readonly ListedGroup[],
@@ -180,7 +185,7 @@ export class GroupAdmin {
     }
   }
 
-  /** Null for a group that never existed. */
+  /** Returns the entry of a group, or null if the group never existed. */
   async get(groupId: number): Promise<ListedGroup | null> {
     return toListed(groupId, await this.#tree.get(groupKey(groupId)));
   }
@@ -227,7 +232,10 @@ export class GroupAdmin {
     }
   }
 
-  /** As `add`, for many groups that get ids of their own, and with few requests. When it rejects, some may have been added. */
+  /**
+   * Like `add`, but assigns the ids and needs few requests for many groups. If it rejects, some
+   * groups may have been added.
+   */
   async addAll(groups: readonly NewGroup[]): Promise<ListedGroup[]> {
     const responses = await this.#askNodes();
     const firstId = await this.#freeId();
@@ -247,9 +255,9 @@ export class GroupAdmin {
   }
 
   /**
-   * Has the leader of a group give it other members, one after the other, or has every node give it other options. Resolves
-   * with the entry from then on. Rejects with DT_SERVER_GROUP_UNKNOWN, also for a removed group, and DT_SERVER_GROUP_INVALID.
-   * A group that was just added gets other members when it has begun with its first ones.
+   * Changes the members or the options of a group, and resolves with the new entry. The leader then changes one member
+   * at a time, and every node applies the options. A member change waits until a new group has started with its initial
+   * members. Rejects with DT_SERVER_GROUP_UNKNOWN, also for a removed group, or with DT_SERVER_GROUP_INVALID.
    */
   async change(groupId: number, change: GroupChange): Promise<ListedGroup> {
     if (change.members !== undefined) {
@@ -271,8 +279,8 @@ export class GroupAdmin {
   }
 
   /**
-   * Gives a group a witness, or has it give up its witness. Call it only after the group has got the members that go with that: a
-   * node takes the witness for one of the initial members until the group's log has a membership change. Rejects as `change`.
+   * Adds or removes the witness of a group. Call it only after the group has the matching members, because a node
+   * treats the witness as an initial member until the group's log has a membership change. Rejects like `change`.
    */
   async setWitness(groupId: number, hasWitness: boolean): Promise<ListedGroup> {
     return this.#edit(groupId, async (entry) => {
@@ -326,7 +334,7 @@ export class GroupAdmin {
     const endMs = performance.now() + this.#timeoutMs;
     const voting = await this.#witnesses(groupId, Infinity, endMs);
     if (Math.max(...voting) > last) {
-      // The leader is on its way to the last new one, and needs that first.
+      // The leader is still switching to the previous new witness, and must complete that first.
       await this.#leaveWitnesses({ groupId, incarnation, witness: last }, endMs);
       return listed;
     }
@@ -341,8 +349,8 @@ export class GroupAdmin {
   }
 
   /**
-   * Deletes the records of the witnesses before this one when the group has left them: until then its leader may need their votes.
-   * Afterwards a replica that has not heard of the new one could still win with one of them.
+   * Deletes the records of earlier witnesses once the group has removed them. Until then the leader may need
+   * their votes. Afterwards, a replica that has missed the change could use one to win an election.
    */
   async #leaveWitnesses(place: WitnessPlace, endMs: number): Promise<void> {
     await this.#witnesses(place.groupId, place.witness, endMs);
@@ -354,7 +362,7 @@ export class GroupAdmin {
     }
   }
 
-  /** Those that vote in a group, by what is decided there; waits until none has an id above `highest`. */
+  /** Returns the witnesses in the committed membership of a group. Waits until none has an id above `highest`. */
   async #witnesses(groupId: number, highest: number, endMs: number): Promise<readonly number[]> {
     const admin = new RaftAdmin(this.#raft, groupId);
     const attempt = async (): Promise<readonly number[]> => {
@@ -365,7 +373,7 @@ export class GroupAdmin {
       if (isDecided && witnesses.every((id) => id <= highest)) {
         return witnesses;
       }
-      const reason = status === null ? "nobody leads it" : "its leader is at it";
+      const reason = status === null ? "no leader" : "membership change in progress";
       const groups = [{ groupId, reason }];
       throw new ServerError({ code: "DT_SERVER_GROUP_PENDING", groups });
     };
@@ -385,14 +393,16 @@ export class GroupAdmin {
       }
       if (performance.now() > endMs) {
         const nodes = entry.members.join(", ");
-        const problems = [`nothing shows that it has begun: most of its nodes ${nodes} must run`];
+        const problems = [
+          `the group has not started yet: a majority of nodes ${nodes} must be running`,
+        ];
         throw new ServerError({ code: "DT_SERVER_GROUP_INVALID", groupId, problems });
       }
       await sleep(PAUSE_MS);
     }
   }
 
-  /** False also when it cannot be asked: then its nodes are. */
+  /** Also false if the request fails. The caller then queries the nodes. */
   async #isLed(groupId: number): Promise<boolean> {
     try {
       await new RaftAdmin(this.#raft, groupId).status({ timeoutMs: LEADER_MS });
@@ -402,7 +412,7 @@ export class GroupAdmin {
     }
   }
 
-  /** Its record is there before the group is. */
+  /** The witness record must exist before the group does. */
   async #createWitness(groupId: number, { incarnation, witness }: GroupEntry): Promise<void> {
     if (witness !== undefined) {
       const store = new ClusterWitnessStore(() => this.#raft);
@@ -410,7 +420,7 @@ export class GroupAdmin {
     }
   }
 
-  /** `edit` returns null for an entry that stays as it is. */
+  /** `edit` returns null to leave the entry unchanged. */
   async #edit(
     groupId: number,
     edit: (entry: GroupEntry) => GroupEntry | null | Promise<GroupEntry | null>,
@@ -443,7 +453,7 @@ export class GroupAdmin {
     return askNodes(this.#raft, nodes, Math.min(timeoutMs, RESPONSE_MS));
   }
 
-  /** Null when the entry has changed since `revision`; 0 = there was none. */
+  /** Returns null if the entry has changed since `revision`. Revision 0 means that there was no entry. */
   async #store(groupId: number, entry: GroupEntry, revision: number): Promise<number | null> {
     const text = encodeGroupEntry(groupId, entry);
     const result = await whenSupported(this.#timeoutMs, () =>
@@ -458,7 +468,7 @@ export class GroupAdmin {
   }
 }
 
-/** `previous` is the incarnation that was removed before, or null. */
+/** `previous` is the removed incarnation that had this id, or null. */
 function newEntry(
   groupId: number,
   { kind, members, replicas = members.length, options = {}, topic, hasWitness = false }: NewGroup,
@@ -471,7 +481,7 @@ function newEntry(
     replicas,
     options,
     state: "wanted",
-    // The time keeps it distinct from incarnations that restored metadata has forgotten.
+    // A timestamp keeps it distinct from incarnations that are missing from restored metadata.
     incarnation: Math.max(Date.now(), (previous ?? 0) + 1),
     ...(previous === null ? {} : { previous }),
     ...(topic === undefined ? {} : { topic }),
@@ -479,7 +489,7 @@ function newEntry(
   });
 }
 
-/** The incarnation of a group that was removed; null for one that was not. */
+/** The incarnation of a removed group. Null for any other group. */
 function removedIncarnation(listed: ListedGroup | null): number | null {
   const entry = listed?.entry;
   return entry === undefined || entry instanceof ServerError || entry.state !== "removed"

@@ -23,13 +23,13 @@ describe("an entry of a group", () => {
   it("is refused with everything that is wrong with it", () => {
     expect(problemsOf(2, ENTRY)).toBe("");
     for (const id of [0, 1, 2 ** 32, 1.5, Number.NaN]) {
-      expect(problemsOf(id, ENTRY)).toContain("the id is not within 2..4294967295");
+      expect(problemsOf(id, ENTRY)).toContain("the id must be within 2..4294967295");
     }
     const wrong = { ...ENTRY, kind: "A tree", members: [1, 1], incarnation: 0 };
     expect(problemsOf(2, wrong)).toMatch(/kind: .*; members: names a node twice; incarnation: /u);
     expect(problemsOf(2, { ...ENTRY, members: [] })).toContain("members");
     expect(problemsOf(2, { ...ENTRY, previous: 1 })).toContain(
-      "previous: is not below incarnation",
+      "previous: must be less than incarnation",
     );
     const options = { heartbeatMs: 10_000, nothing: 1 };
     expect(problemsOf(2, { ...ENTRY, options })).toContain("options.nothing: unknown option");

@@ -7,22 +7,24 @@ import { CONFIG_GROUP_ID } from "./names.ts";
 export const GROUPS = "groups";
 
 const MAX_ID = 0xffff_ffff;
-/** That every group with two replicas begins with. Each later one has the id before; nodes count from 1 on. */
+/** The id of a group's first witness. Later witnesses count down from it, while node ids count up from 1. */
 export const FIRST_WITNESS = MAX_ID;
 const KEY = /^groups\/([1-9]\d{0,9})$/u;
 
 const nodeIds = z
   .array(z.int().min(1).max(MAX_ID))
   .min(1)
-  .refine((ids) => new Set(ids).size === ids.length, "names a node twice");
+  .refine((ids) => new Set(ids).size === ids.length, "contains a node twice");
 
 const ENTRY = z
   .looseObject({
-    /** What the group is, as registered by `registerGroupKind`. */
-    kind: z.string().regex(/^[a-z][a-z0-9-]{0,62}$/u, "lower case letters, digits, dashes"),
-    /** The nodes that are to vote in it. Who does stands in the group's own log. */
+    /** The kind of the group, as registered by `registerGroupKind`. */
+    kind: z
+      .string()
+      .regex(/^[a-z][a-z0-9-]{0,62}$/u, "must be lower-case letters, digits and dashes"),
+    /** The wanted voters. The group's log has the current ones. */
     members: nodeIds,
-    /** The nodes that the group began with; never changed. Where it is missing, all of them wait to be added. */
+    /** The initial members, which never change. If this is absent, all members wait to be added. */
     founders: nodeIds.optional(),
     /** The wanted replica count, which may exceed `members`. Earlier versions store none: see `wantedReplicas`. */
     replicas: z.int().min(1).optional(),
@@ -30,11 +32,11 @@ const ENTRY = z
     witness: z.int().min(1).max(MAX_ID).optional(),
     /** A resize to two members has not added the witness yet. */
     wantsWitness: z.boolean().optional(),
-    /** The last witness that the group gave up. Its id cannot be used again. */
+    /** The last witness that the group removed. Its id cannot be reused. */
     retiredWitness: z.int().min(1).max(MAX_ID).optional(),
-    /** Options of `@dt/raft` for this group, over those of its kind and of each server. */
+    /** Options of `@dt/raft` for this group. They override those of the kind and the node. */
     options: z.record(z.string(), z.union([z.number(), z.boolean()])).default({}),
-    /** `removed`: its data is deleted. */
+    /** `removed` makes the nodes delete the group's data. */
     state: z.enum(["wanted", "removed"]),
     /** Distinguishes groups that had the same id. A later one has a higher number. */
     incarnation: z.int().min(1),
@@ -43,10 +45,10 @@ const ENTRY = z
   })
   .refine(({ previous = 0, incarnation }) => previous < incarnation, {
     path: ["previous"],
-    message: "is not below incarnation",
+    message: "must be less than incarnation",
   });
 
-/** The entry of a group in the cluster metadata. Fields that this version does not know are kept. */
+/** The entry of a group in the cluster metadata. Unknown fields are preserved. */
 export type GroupEntry = Readonly<z.output<typeof ENTRY>>;
 
 /** A group in the cluster metadata. */
@@ -54,7 +56,7 @@ export interface ListedGroup {
   readonly groupId: number;
   /** An error if the entry is invalid. */
   readonly entry: GroupEntry | ServerError;
-  /** Of the last write to the entry. */
+  /** The revision of the last write to the entry. */
   readonly revision: number;
 }
 
@@ -62,7 +64,7 @@ export function groupKey(groupId: number): string {
   return `${GROUPS}/${groupId}`;
 }
 
-/** Null for a key that is of no group that may stand there. */
+/** Null if the key does not contain a valid group id. */
 export function groupIdOf(key: string): number | null {
   const id = Number(KEY.exec(key)?.[1] ?? 0);
   return id > CONFIG_GROUP_ID && id <= MAX_ID ? id : null;
@@ -72,7 +74,7 @@ export function groupIdOf(key: string): number | null {
 export function checkGroupEntry(groupId: number, value: unknown): GroupEntry {
   const problems: string[] = [];
   if (groupIdOf(groupKey(groupId)) === null) {
-    problems.push(`the id is not within ${CONFIG_GROUP_ID + 1}..${MAX_ID}`);
+    problems.push(`the id must be within ${CONFIG_GROUP_ID + 1}..${MAX_ID}`);
   }
   const result = ENTRY.safeParse(value);
   if (result.success) {
@@ -101,7 +103,7 @@ export function decodeGroupEntry(groupId: number, bytes: Buffer): GroupEntry | S
     if (cause instanceof ServerError) {
       return cause;
     }
-    const problems = ["the entry is no JSON"];
+    const problems = ["the entry is not valid JSON"];
     return new ServerError({ code: "DT_SERVER_GROUP_INVALID", groupId, problems }, { cause });
   }
 }

@@ -9,13 +9,15 @@ import { countReplicas, wantedReplicasIn } from "./wanted-replicas.ts";
 
 /** The cluster metadata as the reconciler needs it. */
 export interface MetadataSource {
-  /** Of the last write. Asked often. */
+  /** The revision of the last write. Read frequently. */
   readonly revision: number;
-  /** The groups that it has, by id. */
+  /** All groups, by id. */
   entries(): ReadonlyMap<number, SeenEntry>;
-  /** Calls `ready` when `entries` has everything that was acknowledged before; true until the end of that call. */
+  /**
+   * Calls `ready` once `entries` includes every write acknowledged before the call. That holds until `ready` returns.
+   */
   confirm(ready: () => void, fail: (error: RaftError) => void): void;
-  /** Where a node of the cluster is; null for one that is no member. */
+  /** The address of a cluster node, or null for a non-member. */
   member(nodeId: number): Member | null;
 }
 
@@ -55,7 +57,7 @@ export class LocalMetadata implements MetadataSource {
     return this.#group.configuration.members.find((each) => each.nodeId === nodeId) ?? null;
   }
 
-  /** Nodes have come, gone or moved since the last call. */
+  /** Whether nodes have joined, left or changed their address since the last call. */
   hasOtherNodes(): boolean {
     const { configuration } = this.#group;
     const isOther = configuration !== this.#seenConfiguration;
@@ -63,7 +65,7 @@ export class LocalMetadata implements MetadataSource {
     return isOther;
   }
 
-  /** Where a group is, for clients that ask a node which does not have it; none for one that is not known. */
+  /** The nodes of a group, for clients that contact a node without a replica. Empty for an unknown group. */
   locate(groupId: number): readonly Member[] {
     const { members, voters } = this.#group.configuration;
     if (groupId === CONFIG_GROUP_ID) {
@@ -75,7 +77,7 @@ export class LocalMetadata implements MetadataSource {
       : members.filter(({ nodeId }) => entry.members.includes(nodeId));
   }
 
-  /** All groups of the cluster that have fewer replicas than they want. `votersOf` is empty for a group that does not run here. */
+  /** All under-replicated groups of the cluster. `votersOf` is empty for a group that does not run on this node. */
   underReplicated(votersOf: (groupId: number) => readonly number[]): UnderReplicatedGroup[] {
     const groups = Array.from(this.entries(), ([groupId, { entry }]) => ({ groupId, entry }));
     const wanted = (this.#wanted ??= wantedReplicasIn(this.#stateMachine.directory, groups));

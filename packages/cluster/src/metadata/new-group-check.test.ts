@@ -37,9 +37,9 @@ it("lets a group begin whose members answer and know its kind", () => {
   expect(
     problemsOf({ ...WANTED, kind: "counter", members: [1, 2, 9] }, null, [response(1), silent(2)]),
   ).toEqual([
-    "node 2 does not answer (DT_RPC_CONNECT)",
-    "node 9 is no member of the cluster",
-    "node 1 knows no kind counter, only tree",
+    "node 2 does not respond (DT_RPC_CONNECT)",
+    "node 9 is not a member of the cluster",
+    "node 1 does not support kind counter, only tree",
   ]);
   expect(problemsOf({ ...WANTED, kind: "counter" }, null, [response(1), response(2)])).toEqual([
     "nodes 1, 2 know no kind counter, only tree",
@@ -53,7 +53,7 @@ it("gives an id again only when those that may have the earlier group cannot lea
   for (const third of [response(3), ...late]) {
     expect(problemsOf(WANTED, three, [...others, third])).toEqual([]);
   }
-  const mayHave = ["node 3 may still have the earlier group 2: take another id"];
+  const mayHave = ["node 3 may still have the earlier group 2; use another id"];
   for (const third of late) {
     expect(problemsOf(WANTED, removed([1, 3]), [...others, third])).toEqual(mayHave);
     expect(problemsOf(WANTED, three, [...others, third, silent(4)])).toHaveLength(2);

@@ -3,7 +3,7 @@ import { ServerError } from "../errors.ts";
 import { areSameNodes } from "../groups/next-members.ts";
 import type { GroupEntry, ListedGroup } from "./group-entry.ts";
 
-/** A group that is to be added. */
+/** A group to be added. */
 export interface WantedGroup {
   readonly groupId: number;
   readonly kind: string;
@@ -11,9 +11,9 @@ export interface WantedGroup {
 }
 
 /**
- * The reasons against adding a group. Its members must respond and know its kind. If an earlier group had its id, enough
- * nodes must have seen the removal that the rest cannot elect a leader, which clients would find. A node that returns
- * later deletes its old data before it joins the new group.
+ * The reasons why a group cannot be added. Its members must respond and support its kind. If an earlier group
+ * had its id, enough nodes must have seen the removal that the rest cannot elect a leader, which clients would
+ * find. A node that returns later deletes its old data before it joins the new group.
  */
 export function problemsOf(
   { groupId, kind, members }: WantedGroup,
@@ -21,27 +21,27 @@ export function problemsOf(
   responses: readonly NodeResponse[],
 ): string[] {
   const problems: string[] = [];
-  /** Of the members that lack this one: by the kinds that they know. */
+  /** The members that lack this kind, keyed by the kinds that they support. */
   const lacking = new Map<string, number[]>();
   for (const nodeId of members) {
     const response = responses.find((each) => each.nodeId === nodeId);
     if (response === undefined) {
-      problems.push(`node ${nodeId} is no member of the cluster`);
+      problems.push(`node ${nodeId} is not a member of the cluster`);
     } else if (response.report === null) {
-      problems.push(`node ${nodeId} does not answer (${response.reason})`);
+      problems.push(`node ${nodeId} does not respond (${response.reason})`);
     } else if (!response.report.kinds.includes(kind)) {
       const known = response.report.kinds.join(", ");
       lacking.set(known, [...(lacking.get(known) ?? []), nodeId]);
     }
   }
   for (const [known, ids] of lacking) {
-    const who = ids.length === 1 ? `node ${ids[0]} knows` : `nodes ${ids.join(", ")} know`;
-    problems.push(`${who} no kind ${kind}, only ${known}`);
+    const who = ids.length === 1 ? `node ${ids[0]} does` : `nodes ${ids.join(", ")} do`;
+    problems.push(`${who} not support kind ${kind}, only ${known}`);
   }
   const late = lateNodes(groupId, before, responses);
   if (late.length > maxLate(before)) {
     for (const { nodeId } of late) {
-      problems.push(`node ${nodeId} may still have the earlier group ${groupId}: take another id`);
+      problems.push(`node ${nodeId} may still have the earlier group ${groupId}; use another id`);
     }
   }
   return problems;
@@ -75,7 +75,7 @@ function mayHave(groupId: number, report: NodeResponse["report"], revision: numb
     : report.revision < revision || report.groups.some((each) => each.groupId === groupId);
 }
 
-/** A minority of the voters that the group had, whichever those were. Zero for a group that the cluster metadata lacks. */
+/** The largest minority of any membership that the group had. Zero for a group that is not in the cluster metadata. */
 function maxLate(before: ListedGroup | null): number {
   const entry = before?.entry;
   if (entry === undefined || entry instanceof ServerError) {

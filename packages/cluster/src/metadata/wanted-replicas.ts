@@ -111,8 +111,8 @@ function decodeGroups(metadata: Metadata): StoredGroup[] {
 }
 
 /**
- * The replicas of a group on nodes of the cluster. A new member counts once it votes, and a member that leaves does not count
- * once the cluster metadata says so. `voters` is empty if it is not known.
+ * Counts the replicas of a group on nodes of the cluster. A new member counts once it votes. A leaving
+ * member stops counting once the cluster metadata drops it. `voters` is empty if unknown.
  */
 export function countReplicas(
   members: readonly number[],

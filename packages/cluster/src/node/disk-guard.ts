@@ -9,14 +9,14 @@ import type { NodeClient } from "./node-client.ts";
 
 const LOOK_MS = 500;
 const ASK_MS = 2000;
-/** Between tries to give the lead to a node that has space. */
+/** The interval between attempts to transfer leadership to a node with free space. */
 const HAND_OVER_MS = 10_000;
-/** Of the file system, but no more than the bytes. */
+/** The reserve and its file are each this fraction of the file system, up to the limits below. */
 const SHARE = 0.01;
 const MAX_LEFT_BYTES = 64 << 20;
 const MAX_HELD_BYTES = 4 << 20;
 const RANDOM_BYTES = 1 << 20;
-/** In the data directory. */
+/** The name of the reserve file in the data directory. */
 export const RESERVE_FILE = "reserve";
 
 /**
@@ -24,7 +24,7 @@ export const RESERVE_FILE = "reserve";
  * other programs, and is deleted when they fill the disk.
  */
 export class DiskGuard {
-  /** Whether trees may get larger. */
+  /** Whether trees may grow. */
   hasSpace = true;
   readonly #raft: Pick<RaftServer, "groups" | "nodeId">;
   readonly #client: Pick<NodeClient, "raft">;
@@ -32,7 +32,7 @@ export class DiskGuard {
   readonly #disk: DiskSpace;
   readonly #file: string;
   readonly #timer: NodeJS.Timeout;
-  /** Of the file; 0 when there is none. */
+  /** The size of the reserve file, or 0 if there is none. */
   #heldBytes = -1;
   #isLow = false;
   #looking: Promise<void> | null = null;
@@ -57,7 +57,7 @@ export class DiskGuard {
     }, LOOK_MS).unref();
   }
 
-  /** What other nodes are told: this one should not lead. */
+  /** Reported to other nodes, so that they do not transfer leadership to this one. */
   get isLow(): boolean {
     return this.#isLow;
   }
@@ -75,7 +75,10 @@ export class DiskGuard {
         await this.#judge(space);
       }
     } catch (error) {
-      this.#logger.debug({ reason: String(error) }, "the reserve stays as it is");
+      this.#logger.debug(
+        { reason: String(error) },
+        "disk space check failed; the reserve is unchanged",
+      );
     }
   }
 
@@ -92,7 +95,7 @@ export class DiskGuard {
       this.#heldBytes = 0;
       await rm(this.#file, { force: true });
     } else if (!isHeld && freeBytes > left + 2 * held) {
-      // Bytes that no file system makes smaller.
+      // Random bytes, so that the file system cannot compress the file.
       await writeFile(this.#file, Buffer.alloc(held, randomBytes(RANDOM_BYTES)));
       this.#heldBytes = held;
     }
@@ -103,12 +106,14 @@ export class DiskGuard {
       this.hasSpace = !this.#isLow;
       this.#logger.warn(
         { freeBytes },
-        this.#isLow ? "the disk is nearly full: puts are refused" : "puts are taken again",
+        this.#isLow
+          ? "the disk is nearly full; rejecting puts"
+          : "disk space is available again; accepting puts",
       );
     }
   }
 
-  /** Gives trees to nodes that have space, as far as there are any. */
+  /** Transfers the leadership of trees to nodes with free space, if there are any. */
   async #handOver(): Promise<void> {
     const nowMs = performance.now();
     const led = this.#raft.groups().filter((group) => this.#leadsTree(group));
@@ -116,7 +121,7 @@ export class DiskGuard {
       return;
     }
     this.#triedMs = nowMs;
-    // Puts are accepted until this ends, so an unreachable node is waited for once and not for each tree.
+    // Puts are accepted until this completes, so an unreachable node is waited for once and not for each tree.
     const others = new Map(
       led.flatMap((group) => this.#othersOf(group)).map((member) => [member.nodeId, member]),
     );
@@ -127,13 +132,13 @@ export class DiskGuard {
         const ids = this.#othersOf(group).map(({ nodeId }) => nodeId);
         const successor = free.find(({ nodeId }) => ids.includes(nodeId));
         if (successor !== undefined) {
-          await group.transferLeadership(successor.nodeId).catch(() => {}); // Tried again later.
+          await group.transferLeadership(successor.nodeId).catch(() => {}); // Retried later.
         }
       }),
     );
   }
 
-  /** Who else can lead it. */
+  /** The other nodes that can lead the group. */
   #othersOf({ configuration }: RaftGroup<never>): Member[] {
     const { members, voters, witnesses = [] } = configuration;
     return members.filter(

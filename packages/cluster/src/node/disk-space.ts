@@ -8,17 +8,17 @@ export interface Space {
 
 const TIMEOUT_MS = 1000;
 
-/** Space of the file system that a directory is on. */
+/** Reads the free and total space of the file system that contains a directory. */
 export class DiskSpace {
   readonly #path: string;
-  /** One at a time: each that hangs holds a thread that the logs need. */
+  /** One read at a time, because a read that hangs occupies a thread that the logs need. */
   #reading: Promise<Space | null> | null = null;
 
   constructor(path: string) {
     this.#path = path;
   }
 
-  /** Null when the file system does not say, or takes longer than a second. Never rejects. */
+  /** Returns null if the call fails or takes longer than a second. Never rejects. */
   async read(): Promise<Space | null> {
     this.#reading ??= this.#read().finally(() => {
       this.#reading = null;
@@ -37,7 +37,7 @@ export class DiskSpace {
       const { bsize, bavail, blocks } = await statfs(this.#path);
       return { freeBytes: bavail * bsize, sizeBytes: blocks * bsize };
     } catch {
-      // A value that is missing is what there is to say: the logs report what is wrong with the disk.
+      // A missing value is enough here, because the raft logs report disk errors.
       return null;
     }
   }

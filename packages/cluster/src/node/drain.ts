@@ -1,14 +1,14 @@
 import type { RaftGroup, RaftServer } from "@dt/raft";
 
-/** Between two checks of the groups that the node leads. It may have been elected again. */
+/** The interval between checks. The node may be elected again at any time. */
 const LOOK_MS = 1000;
 
-/** Keeps the lead of every group away from a node that is about to be worked on. It ends with the process. */
+/** Transfers the leadership of all groups away from a node before maintenance. A restart ends the drain. */
 export class Drain {
   readonly #raft: Pick<RaftServer, "groups" | "nodeId">;
   readonly #leaving = new Set<number>();
   #timer: NodeJS.Timeout | null = null;
-  /** Whose turn it is to get a group, by its id: it may come back from a node that is drained, too. */
+  /** The round-robin position of each group. Leadership may come back from a node that is also drained. */
   readonly #turns = new Map<number, number>();
 
   constructor(raft: Pick<RaftServer, "groups" | "nodeId">) {
@@ -38,7 +38,7 @@ export class Drain {
     }
   }
 
-  /** The others take turns, as far as they have everything: a single one would have the work of this node, too. */
+  /** Picks an up-to-date voter round-robin, so that no single node inherits all the load. */
   #successor(group: RaftGroup<never>): number {
     const { progress, lastIndex } = group.status();
     const { voters, witnesses = [] } = group.configuration;

@@ -2,12 +2,12 @@ import { definedFields } from "@dt/codec/internal";
 import type { GroupOptions, ResolvedGroupOptions } from "@dt/raft";
 import { DEFAULTS, type ServerOptions } from "@dt/rpc";
 
-/** Headers of a frame and of the append message in it, with room to spare. */
+/** An upper bound for the headers of a frame and of the append message in it. */
 export const FRAME_OVERHEAD_BYTES = 4096;
-/** The largest segment of a log, less the headers of the segment, the flush and the record. */
+/** The largest log segment, minus the segment, flush and record headers. */
 const MAX_STORED_BYTES = (1 << 30) - 8192;
 
-/** The default options of the groups of a node, and the limits of its port. */
+/** The default group options of a node, and the frame limit of its RPC server. */
 export interface GroupLimits {
   readonly group: ResolvedGroupOptions;
   readonly rpc: Pick<ServerOptions, "maxFrameBytes">;

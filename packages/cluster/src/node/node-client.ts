@@ -5,25 +5,25 @@ import { ServerError } from "../errors.ts";
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 
 const CALL_MS = 10_000;
-/** What connections for clients of other protocols call themselves. */
+/** The role announced by connections that serve clients of other protocols. */
 export const ENDPOINTS_ROLE = "endpoints";
 
-/** How the node connects to members, itself included. */
+/** The credentials with which the node connects to members, including itself. */
 export type NodeCredentials = Pick<ClientOptions, "tls" | "auth">;
 
-/** The cluster as this node knows it, whether anybody leads or not. */
+/** The cluster membership as this node knows it, even without a leader. */
 export type KnownMembers = Pick<Configuration, "members" | "voters">;
 
 /**
- * Calls the cluster in the name of this node, whichever node leads, for those who have no client of their own. Connects when
- * it is needed for the first time.
+ * Calls the cluster with this node's credentials, on behalf of callers that have no client of their
+ * own. Connects on first use.
  */
 export class NodeClient {
   readonly #known: () => KnownMembers;
   readonly #credentials: () => NodeCredentials;
   #raft: RaftClient | null = null;
   #tree: KvClient | null = null;
-  /** With earlier credentials, until their calls are over. */
+  /** Clients with old credentials, kept until their calls complete. */
   readonly #replaced = new Map<RaftClient, NodeJS.Timeout>();
   #isClosed = false;
 
@@ -46,7 +46,7 @@ export class NodeClient {
     return (this.#raft ??= this.#connect());
   }
 
-  /** The credentials have changed. */
+  /** Must be called after the credentials change. */
   reload(): void {
     const raft = this.#raft;
     this.#raft = null;
@@ -60,7 +60,7 @@ export class NodeClient {
     }
   }
 
-  /** Ends its calls, and takes no more. */
+  /** Fails the calls in flight and rejects new ones. */
   async close(): Promise<void> {
     this.#isClosed = true;
     const all = [...this.#replaced.keys(), ...(this.#raft === null ? [] : [this.#raft])];
@@ -78,13 +78,13 @@ export class NodeClient {
 
   #connect(): RaftClient {
     if (this.#isClosed) {
-      throw new ServerError({ code: "DT_SERVER_NOT_READY", reason: "this node stops" });
+      throw new ServerError({ code: "DT_SERVER_NOT_READY", reason: "this node is stopping" });
     }
     const endpoints = this.known.members;
     if (endpoints.length === 0) {
       throw new ServerError({
         code: "DT_SERVER_NOT_READY",
-        reason: "this node is no member of the cluster yet",
+        reason: "this node is not a member of the cluster yet",
       });
     }
     const rpc = { ...this.#credentials(), identity: { role: ENDPOINTS_ROLE } };

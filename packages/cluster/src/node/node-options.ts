@@ -20,21 +20,22 @@ import type { UnderReplicatedGroup } from "../gen/groups.ts";
 import type { GroupKind, KindSource } from "../groups/group-kinds.ts";
 import type { NodeClient, NodeCredentials } from "./node-client.ts";
 
-/** TLS, logins and privileged identities of a node. */
+/** The TLS settings, authentication and privileged identities of a node. */
 export interface ClusterSecurity extends AdminPolicy {
-  /** For the port of the node. `authorize` should call `mayUse`, which protects the administration commands. */
+  /** Options of the node's RPC server. `authorize` should call `mayUse`, which protects the administration commands. */
   readonly serverOptions: Pick<ServerOptions, "tls" | "auth" | "authorize">;
-  /** For connections to other nodes. */
+  /** Options for connections to other nodes. */
   readonly clientOptions: NodeCredentials;
   /** Whether an identity may take part in replication. Undefined allows all. */
   readonly isMember: ((identity: AuthIdentity) => boolean) | undefined;
 }
 
-/** A pino logger fits. With `child`, each line names its `component`. */
+/** A logger such as pino. If it has `child`, each line includes its `component`. */
 export interface NodeLogger extends Logger {
   child?(bindings: { readonly component: string }): Logger;
 }
 
+/** Options of `startNode`. `S` is the result of `setup`. */
 export interface NodeOptions<S = undefined> {
   /** Nodes and data directories of another cluster are rejected. */
   readonly clusterId: string;
@@ -44,18 +45,18 @@ export interface NodeOptions<S = undefined> {
   readonly dataDir: string;
   /** Default: the address of this node in `members`. */
   readonly listen?: HostPort | undefined;
-  /** Where others reach this node. Default: its address in `members`, else `listen`. */
+  /** The address at which other nodes reach this one. Default: its address in `members`, or else `listen`. */
   readonly advertise?: HostPort | undefined;
-  /** The kinds of groups that this node can host besides `tree` and `flat`, by name. */
+  /** The group kinds that this node can host besides `tree` and `flat`, by name. */
   readonly kinds?: Readonly<Record<string, GroupKind>> | undefined;
   /** The default options of all groups. */
   readonly group?: GroupOptions | undefined;
   readonly storage?: FileLogOptions | undefined;
-  /** The limits of the port. */
+  /** Options of the node's RPC server. */
   readonly rpc?: Omit<ServerOptions, "tls" | "auth" | "authorize"> | undefined;
-  /** Milliseconds between two comparisons of the key-value replicas; 0 disables them. Default 600 000. */
+  /** Milliseconds between two comparisons of the key-value replicas. 0 disables them. Default: 600,000. */
   readonly compareEveryMs?: number | undefined;
-  /** Default: no TLS and no logins, so every client may do everything. */
+  /** Default: no TLS and no authentication, so every client may do everything. */
   readonly security?: ClusterSecurity | undefined;
   /** Default: nothing is logged. */
   readonly logger?: NodeLogger | undefined;
@@ -67,14 +68,14 @@ export interface NodeOptions<S = undefined> {
   readonly setup?: ((node: OpenNode) => S) | undefined;
 }
 
-/** What tests and instrumentation may replace. */
+/** Dependencies of a node that tests and instrumentation may replace. */
 export interface NodeDeps {
-  /** Default: the file system of this machine. */
+  /** Default: the local file system. */
   readonly fileSystem?: FileSystem;
   readonly raft?: Pick<RaftServerDeps, "interceptors" | "meter"> | undefined;
 }
 
-/** A node that holds its data directory and has no group open yet. */
+/** A node that has locked its data directory and has not opened any group yet. */
 export interface StartingNode {
   readonly raft: RaftServer;
   readonly directory: DataDirectory;
@@ -84,12 +85,12 @@ export interface StartingNode {
   readonly guard: AclGuard;
   /** The audit log of denied requests. */
   readonly denials: DenialLog;
-  /** Reports the replicas that differ from their leader on this node. */
+  /** Reports the replicas that differ from this node in the groups that it leads. */
   readonly check: ReplicaCheck;
   loggerFor(component: string): Logger;
-  /** The options that a group gets on this node if its kind has `options`. */
+  /** Returns the effective options of a group on this node, given the `options` of its kind. */
   groupOptions(options?: GroupOptions): ResolvedGroupOptions;
-  /** Throws DT_SERVER_GROUP_KIND if a name is taken. */
+  /** Registers more group kinds. Throws DT_SERVER_GROUP_KIND if a name is taken. */
   addKinds(kinds: KindSource): void;
 }
 
@@ -98,11 +99,11 @@ export interface OpenNode extends StartingNode {
   readonly configGroup: RaftGroup;
   /** The local replica of the config group. It may be stale. */
   readonly configState: KvStateMachine;
-  /** All groups of the cluster that have fewer replicas than they want. */
+  /** Returns all under-replicated groups of the cluster. */
   readonly underReplicated: () => UnderReplicatedGroup[];
 }
 
-/** A node that listens. */
+/** A node that is accepting connections. */
 export interface RunningNode<S = undefined> extends OpenNode, AsyncDisposable {
   readonly port: number;
   /** The result of `setup`. */

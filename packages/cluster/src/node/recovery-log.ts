@@ -1,7 +1,7 @@
 import type { Logger } from "@dt/raft";
 import type { DataDirectory, RecoveryProgress } from "@dt/raft-log-file";
 
-/** A recovery that takes longer than this says how far it is, and again each time as much has passed. */
+/** The interval of progress messages during recovery. */
 const PAUSE_MS = 2000;
 
 /** Logs the groups that lack entries after a crash, and the copies of files that recovery could not read. */
@@ -12,7 +12,7 @@ export function logRecoveredDamage(logger: Logger, recovered: DataDirectory["rec
   }
 }
 
-/** Logs a long recovery; a short one says nothing. */
+/** Logs the progress of a long recovery. A short one logs nothing. */
 export function logRecovery(
   logger: Logger,
   groupId: number,

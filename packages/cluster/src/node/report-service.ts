@@ -24,7 +24,7 @@ interface ReportSources {
   readonly underReplicated: () => NodeReport["underReplicated"];
 }
 
-/** Lets administrators get the report of a node about its groups, and drain it. */
+/** Adds the commands with which administrators get a node's report, drain the node and force a takeover. */
 export function addReportService(
   table: CommandTable,
   { nodeId, reconciler, kinds, drain, check, space, underReplicated }: ReportSources,
@@ -60,7 +60,7 @@ export function addReportService(
 async function takeOver(reconciler: GroupReconciler, groupId: number): Promise<void> {
   const group = reconciler.running(groupId);
   if (group === null) {
-    const message = `group ${groupId} does not run on this node`;
+    const message = `group ${groupId} is not running on this node`;
     throw new ServiceError(Status.notReady, "DT_SERVER_GROUP_UNKNOWN", message);
   }
   try {

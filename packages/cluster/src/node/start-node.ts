@@ -46,7 +46,7 @@ import type {
 import { logRecoveredDamage, logRecovery } from "./recovery-log.ts";
 import { addReportService } from "./report-service.ts";
 
-/** How long a start waits for the groups before it listens. */
+/** How long startup waits for the groups to open before the node listens. */
 const OPENING_MS = 5000;
 const COMPARE_EVERY_MS = 600_000;
 
@@ -62,8 +62,9 @@ const NO_SECURITY: ClusterSecurity = {
 };
 
 /**
- * Starts one node of a cluster: data directory, config group, the groups that the cluster metadata assigns to the node, and last
- * the port. Rejects with DT_SERVER_START and leaves nothing open. An error of `beforeOpen` or `setup` is passed on unchanged.
+ * Starts one node of a cluster. It opens the data directory, the config group and the groups that the
+ * cluster metadata assigns to the node, and then listens. On failure it closes everything and rejects
+ * with DT_SERVER_START. An error from `beforeOpen` or `setup` is passed on unchanged.
  */
 export async function startNode<S = undefined>(
   options: NodeOptions<S>,
@@ -84,10 +85,8 @@ export async function startNode<S = undefined>(
     );
     host = created;
     await options.beforeOpen?.(host.node);
-    const node = await startStep(
-      ExitCode.group,
-      "cannot open the group of the configuration tree",
-      () => created.openConfigGroup(),
+    const node = await startStep(ExitCode.group, "cannot open the config group", () =>
+      created.openConfigGroup(),
     );
     const services = options.setup?.(node) as S;
     const port = await host.serve();
@@ -97,12 +96,14 @@ export async function startNode<S = undefined>(
     // The caller needs the reason for the failed start, even if closing fails too.
     await (host ?? directory)
       .close()
-      .catch((failure: unknown) => settings.logger.error({ error: failure }, "closing failed"));
+      .catch((failure: unknown) =>
+        settings.logger.error({ error: failure }, "failed to close the node"),
+      );
     throw error;
   }
 }
 
-const INVALID_OPTIONS = "cannot use the options";
+const INVALID_OPTIONS = "invalid options";
 
 type Settings = ReturnType<typeof resolve>;
 
@@ -131,7 +132,7 @@ function resolve(options: NodeOptions<unknown>) {
   };
 }
 
-/** Connects the parts of a node, and stops them in reverse order. */
+/** Wires up the parts of a node, and stops them in reverse order. */
 class NodeHost {
   readonly node: StartingNode;
   readonly #settings: Settings;
@@ -250,7 +251,7 @@ class NodeHost {
   /** Starts the other groups and listens. Resolves with the port. */
   async serve(): Promise<number> {
     const reconciler = this.#reconciler;
-    await startStep(ExitCode.dataDirectory, "cannot read which groups there are", () =>
+    await startStep(ExitCode.dataDirectory, "cannot list the groups in the data directory", () =>
       reconciler?.start(),
     );
     // A group that waits for other members to repair its log may take longer.

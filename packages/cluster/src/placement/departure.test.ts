@@ -76,7 +76,7 @@ it("spreads the groups of a node without a successor, and leaves none without me
   ];
   expect(next({ nodes, groups }, null)).toEqual({ kind: "groups", moves });
   const alone = { nodes: [node(2, { role: "observer" })], groups: [group(7, [2])] };
-  expect(() => next(alone, null)).toThrow("group 7: node 2 is its last member");
+  expect(() => next(alone, null)).toThrow("group 7: node 2 is the last member");
 });
 
 it("replaces the node that leaves, not one that does not answer at the time", () => {

@@ -5,13 +5,13 @@ import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { toPlaced } from "./placed-groups.ts";
 import type { PlacementStrategy } from "./placement.ts";
 
-/** One step on the way of a node out of its cluster. */
+/** One step in removing a node from its cluster. */
 export type DepartureStep =
-  /** The config group gets these members. */
+  /** Changes the members of the config group. */
   | { readonly kind: "members"; readonly target: MemberTarget }
-  /** Groups get other members. */
+  /** Changes the members of other groups. */
   | { readonly kind: "groups"; readonly moves: readonly GroupMove[] }
-  /** The leaders of these groups have not carried it out yet. */
+  /** Waits for the leaders of these groups to complete the change. */
   | { readonly kind: "wait"; readonly groupIds: readonly number[] };
 
 interface GroupMove {
@@ -19,7 +19,7 @@ interface GroupMove {
   readonly members: readonly number[];
 }
 
-/** So many groups move at a time: each may send a snapshot. */
+/** The number of groups that move at a time. Each may send a snapshot. */
 export const MOVES = 16;
 
 /**
@@ -56,7 +56,7 @@ function isOn({ groupId, state, members, voters }: GroupRow, nodeId: number): bo
   return isListed && (members.includes(nodeId) || voters.includes(nodeId));
 }
 
-/** The successor gets the role that the node has. A node that is to follow for a while observes. */
+/** The successor gets the role of the leaving node. That node stays as an observer while `isFollowing`. */
 function targetOf(
   { nodes }: ClusterStatus,
   nodeId: number,
@@ -102,12 +102,12 @@ function movesOf(
       const others = placed.filter((group) => group.groupId !== groupId);
       // An unreachable member stays. Otherwise it would be replaced instead of the node that leaves.
       const place = placing([own, ...others], [...new Set([...ids, ...rest])], new Map());
-      // With no node left for it, the group gets smaller.
+      // If no node is available, the group shrinks.
       const isPlace = place?.groupId === groupId && !place.members.includes(nodeId);
       next = isPlace ? place.members : rest;
     }
     if (next.length === 0) {
-      const problems = [`node ${nodeId} is its last member: remove the group, or add a node`];
+      const problems = [`node ${nodeId} is the last member: remove the group, or add a node`];
       throw new ServerError({ code: "DT_SERVER_GROUP_INVALID", groupId, problems });
     }
     placed = placed.map((group) =>

@@ -1,26 +1,27 @@
-/** A group and the nodes that it has. */
+/** A group and its current nodes, as input to a `PlacementStrategy`. */
 export interface PlacedGroup {
   readonly groupId: number;
   readonly members: readonly number[];
-  /** The node that leads it; 0 for none. */
+  /** 0 if the group has no leader. */
   readonly leaderId: number;
-  /** How many members it is to have. */
+  /** The wanted number of members. */
   readonly size: number;
-  /** Its members stay where they are: only the lead may move. */
+  /** The members must not change. Only leadership may move. */
   readonly isFixed?: boolean;
 }
 
-/** Where a group is to be instead. */
+/** The new placement of a group. */
 export interface Placement {
   readonly groupId: number;
   readonly members: readonly number[];
-  /** The node that should lead; 0 where it does not matter. */
+  /** The node that should lead, or 0 for any. */
   readonly leaderId: number;
 }
 
 /**
- * Chooses the next move: the first members of a group, one member of a group, or its leader. Null if nothing should move.
- * `loads` has the cost of each group for a node, by default 1. It is never called automatically.
+ * Chooses the next move: the first members of a group, one member of a group, or its leader.
+ * Returns null if nothing should move. `loads` has the cost of each group for a node, by default 1.
+ * Only administrative operations call it; groups never move automatically.
  */
 export type PlacementStrategy = (
   groups: readonly PlacedGroup[],
@@ -28,7 +29,9 @@ export type PlacementStrategy = (
   loads: ReadonlyMap<number, number>,
 ) => Placement | null;
 
-/** Spreads groups evenly over the nodes, then their leaders. Each step brings nodes closer together, so it comes to an end. */
+/**
+ * Spreads replicas evenly over the nodes, and then leaders. Each move reduces the imbalance, so the process terminates.
+ */
 export const placeEvenly: PlacementStrategy = (groups, nodes, loads) => {
   const loadOf = ({ groupId }: PlacedGroup): number => loads.get(groupId) ?? 1;
   const stored = new Tally(nodes);
@@ -45,8 +48,9 @@ export const placeEvenly: PlacementStrategy = (groups, nodes, loads) => {
 };
 
 /**
- * The members of new groups that share work, as the partitions of a topic do; `siblings` are those that are there already. They are
- * spread over all nodes, and where that leaves a choice, go where there is least: else a node that is new would get all of them.
+ * Chooses the members of new groups that share a workload, such as the partitions of a topic.
+ * `siblings` are the existing ones. They are spread over all nodes, and the total load only breaks
+ * ties. Otherwise a new node would get all of them.
  */
 export function placeTogether(
   count: number,
@@ -56,7 +60,7 @@ export function placeTogether(
   nodes: readonly number[],
 ): readonly (readonly number[])[] {
   const others = groups.filter(({ groupId }) => !siblings.includes(groupId));
-  // All of them together weigh less than one sibling.
+  // All other groups together weigh less than one sibling.
   const loads = new Map(others.map(({ groupId }) => [groupId, 1 / (others.length + 1)]));
   const placed = groups.map((group) => ({ ...group, isFixed: true }));
   return Array.from({ length: count }, () => {
@@ -67,7 +71,7 @@ export function placeTogether(
   });
 }
 
-/** What each node carries. */
+/** The load of each node. */
 class Tally {
   readonly #loads: Map<number, number>;
 
@@ -75,7 +79,7 @@ class Tally {
     this.#loads = new Map(nodes.map((id) => [id, 0]));
   }
 
-  /** Nodes that are not there any more count for nothing. */
+  /** Unknown nodes are ignored. */
   add(nodeId: number, load: number): void {
     const before = this.#loads.get(nodeId);
     if (before !== undefined) {
@@ -91,13 +95,16 @@ class Tally {
     return this.#loads.get(nodeId) ?? 0;
   }
 
-  /** Those that carry least come first. */
+  /** Least loaded first. */
   get nodes(): number[] {
     return [...this.#loads.keys()].toSorted((a, b) => this.of(a) - this.of(b) || a - b);
   }
 }
 
-/** A group that has members on nodes that are gone, or too few. A new one gets all of them at once, another one node. */
+/**
+ * Finds a group with too few members, or with members on removed nodes. A new group gets all its
+ * members, any other gets one.
+ */
 function fill(groups: readonly PlacedGroup[], stored: Tally, led: Tally): Placement | null {
   for (const { groupId, members, leaderId, size, isFixed = false } of groups) {
     if (isFixed) {
@@ -108,7 +115,7 @@ function fill(groups: readonly PlacedGroup[], stored: Tally, led: Tally): Placem
     const missing = Math.min(size - staying.length, free.length);
     if (missing > 0) {
       const coming = free.slice(0, members.length === 0 ? missing : 1);
-      // The others follow step by step: until then the group needs those that it has.
+      // Replace one member at a time, because the group still needs the others.
       const gone = members.find((id) => !stored.has(id));
       const next = [...members.filter((id) => id !== gone), ...coming].toSorted((a, b) => a - b);
       const leader = led.nodes.find((id) => next.includes(id)) ?? 0;
@@ -118,7 +125,7 @@ function fill(groups: readonly PlacedGroup[], stored: Tally, led: Tally): Placem
   return null;
 }
 
-/** The move from one node to another that brings the two closest together. A leader stays where another group can go. */
+/** The replica move that most reduces the imbalance. Prefers to move a follower. */
 function moveMember(
   groups: readonly PlacedGroup[],
   stored: Tally,

@@ -13,8 +13,8 @@ export interface Resize extends Placement {
 }
 
 /**
- * Gives every under-replicated group further members, as far as there are nodes. It also finishes an interrupted resize, and
- * drops members that have left the cluster. It never removes a replica from a node of the cluster.
+ * Adds members to every under-replicated group, as far as nodes are available. It also finishes an interrupted resize,
+ * and drops members that have left the cluster. It never removes a replica from a node of the cluster.
  */
 export function planWidening(clusterStatus: ClusterStatus, placing: PlacementStrategy): Resize[] {
   const planner = new Planner(clusterStatus, placing);
@@ -34,7 +34,7 @@ export function planWidening(clusterStatus: ClusterStatus, placing: PlacementStr
   });
 }
 
-/** Gives each of `groups` exactly `count` members, as far as there are nodes. */
+/** Gives each of `groups` exactly `count` members, as far as nodes are available. */
 export function planReplicas(
   clusterStatus: ClusterStatus,
   groups: readonly GroupRow[],

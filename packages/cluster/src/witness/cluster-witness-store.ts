@@ -17,7 +17,7 @@ import {
 import { CONFIG_GROUP_ID } from "../metadata/names.ts";
 import { toRecord, toWord, WITNESS_COMMANDS } from "./witness-entry.ts";
 
-/** Questions in one call: those of groups that lose a host together do not hold each other up for long. */
+/** The most requests in one call. It limits how long groups that lose the same host delay each other. */
 const MAX_QUESTIONS = 500;
 
 interface Waiting {
@@ -26,12 +26,15 @@ interface Waiting {
   readonly reject: (error: unknown) => void;
 }
 
-/** The witness records in the cluster metadata, for all groups of a node. The requests of one turn are sent together. */
+/**
+ * Accesses the witness records in the cluster metadata for all groups of a node. Requests of one
+ * event loop turn are batched.
+ */
 export class ClusterWitnessStore implements WitnessStore {
   readonly #client: () => RaftClient;
   #waiting: Waiting[] = [];
 
-  /** `client` is called when one is needed. */
+  /** `client` is called on demand. */
   constructor(client: () => RaftClient) {
     this.#client = client;
   }
@@ -85,7 +88,7 @@ export class ClusterWitnessStore implements WitnessStore {
 
 function settle({ resolve, reject }: Waiting, outcome: WitnessOutcome | undefined): void {
   if (outcome === undefined || outcome.failure !== "") {
-    reject(new Error(outcome?.failure ?? "the config group gave no answer"));
+    reject(new Error(outcome?.failure ?? "the config group returned no result"));
   } else {
     resolve(outcome);
   }

@@ -5,10 +5,10 @@ import type { WitnessWord } from "../gen/witness.ts";
 
 /** The parent key of the records in the cluster metadata: `witnesses/<group>/<incarnation>/<witness>`. */
 export const WITNESSES = "witnesses";
-/** Where the key is in what `encodeCas` writes. */
+/** The offset of the key in the output of `encodeCas`. */
 const CAS_KEY_AT = 3;
 
-/** Of the numbers for administration: members of the cluster may send it, too. */
+/** An administration command that nodes may also send. */
 export const WITNESS_COMMANDS = { ask: 90 } as const;
 
 export function witnessKey({ witness, ...group }: WitnessPlace): string {
@@ -70,7 +70,7 @@ export function decodeRecord(bytes: Buffer): WitnessRecord {
   return toRecord(JSON.parse(bytes.toString()) as WitnessWord);
 }
 
-/** A record may begin only with the word of a witness that has not voted. */
+/** Whether this is the record of a witness that has not voted. Only such a record can be created. */
 export function isNew({ term, leader, index }: WitnessRecord): boolean {
   return term === NEW_WITNESS.term && leader === null && index === NEW_WITNESS.index;
 }

@@ -34,8 +34,8 @@ type ConfigGroup = Pick<RaftGroup<KvResult>, "read" | "propose">;
 const NOTHING = { isSwapped: false, version: 0, record: undefined, failure: "" } as const;
 
 /**
- * Lets the leader of the config group read and swap records of witnesses. The swaps of one request are proposed together, so
- * that those of many groups share one write.
+ * Adds the command that reads and swaps witness records on the leader of the config group. The
+ * swaps of one request are proposed together, so that many groups share one write.
  */
 export function addWitnessService(
   table: CommandTable,
@@ -63,7 +63,7 @@ export function addWitnessService(
         return { ...stateOf(place), isSwapped };
       } catch (error) {
         if (error instanceof ServiceError) {
-          // The cluster keeps no records yet, of any group.
+          // The cluster does not support witness records yet, so the whole request fails.
           throw error;
         }
         const failure = messageOf(error);
@@ -84,7 +84,7 @@ async function exchange(
 ): Promise<boolean> {
   const record = word === undefined ? null : toRecord(word);
   if (record === null || (version === 0 && !isNew(record))) {
-    throw new Error("a witness begins with the word of one that has not voted");
+    throw new Error("a new witness record must not contain a vote");
   }
   const writer = new ByteWriter();
   encodeCas(writer, { key, expected: { revision: version }, value: encodeRecord(record) });
@@ -94,7 +94,7 @@ async function exchange(
         if (typeof result === "object" && "isSwapped" in result) {
           resolve(result.isSwapped);
         } else {
-          const message = "every node has to run this version first: see dt cluster status";
+          const message = "all nodes must run this version first; see dt cluster status";
           reject(new ServiceError(Status.notSupported, "DT_KV_UNKNOWN_COMMAND", message));
         }
       },

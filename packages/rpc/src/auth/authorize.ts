@@ -1,13 +1,15 @@
 import type { AuthIdentity } from "./mechanism.ts";
 
 /**
- * Whether `identity` may send this command to this group, 0 for none. Asked for every request and
- * one-way of a client, so it has to be quick. Only `true` is a yes; what it throws counts as no. A request that may
- * not be sent is answered DENIED, or with the ServiceError that was thrown; a one-way is nacked.
+ * Decides whether `identity` may send this command to this group (0 for no group). It is called for
+ * every request and one-way message of a client, so it must be fast.
+ *
+ * Only `true` allows the request; a thrown error denies it. A denied request gets the status
+ * DENIED, or the ServiceError that was thrown. A denied one-way message gets a nack.
  */
 export type Authorize = (identity: AuthIdentity, command: number, groupId: number) => boolean;
 
-/** As Authorize. What a client sends waits, in its order, for answers that take their time. */
+/** An Authorize that may return a promise. A client's requests wait for pending decisions, and keep their order. */
 export type AsyncAuthorize = (
   identity: AuthIdentity,
   command: number,

@@ -9,18 +9,19 @@ import type {
   ServerStep,
 } from "./mechanism.ts";
 
-/** The mechanism of RFC 4422, appendix A: who the peer is was settled outside, by TLS. */
+/** The mechanism of RFC 4422, appendix A: TLS has already established the identity. */
 const MECHANISM = "EXTERNAL";
 const NOTHING = Buffer.alloc(0);
 
+/** Options of `certificateAuth`. */
 export interface CertificateAuthOptions {
-  /** The name of the holder; null turns the certificate down. Default: the subject's only common name. */
+  /** Maps a certificate to an identity name, or to null to reject it. Default: the subject's only common name. */
   readonly nameOf?: (certificate: X509Certificate) => string | null | Promise<string | null>;
 }
 
 /**
- * Takes the client's certificate, which TLS has checked against the server's CA. The server's `tls`
- * has to ask for it: `clientCertificate` "optional" or "required".
+ * Authenticates clients by their certificate, which TLS has verified against the server's CA. The
+ * server's `tls.clientCertificate` must be "optional" or "required".
  */
 export function certificateAuth(options: CertificateAuthOptions = {}): ServerMechanism {
   checkOptions(options, { nameOf: CALLBACK });
@@ -31,7 +32,7 @@ export function certificateAuth(options: CertificateAuthOptions = {}): ServerMec
     start: ({ socket }) => ({
       step(): ServerStep | Promise<ServerStep> {
         if (!(socket instanceof TLSSocket) || !socket.authorized) {
-          return { kind: "reject", reason: "no certificate, or one that is not trusted" };
+          return { kind: "reject", reason: "the client certificate is missing or not trusted" };
         }
         const certificate = socket.getPeerX509Certificate();
         const name = certificate === undefined ? null : nameOf(certificate);
@@ -47,13 +48,13 @@ function stepOf(name: string | null): ServerStep {
     : { kind: "accept", identity: { kind: "mtls", name }, data: NOTHING };
 }
 
-/** Says that the certificate of the client's `tls` is to be its identity. */
+/** Credentials that use the certificate in the client's `tls` options as its identity. */
 export function certificateCredentials(): ClientCredentials {
   const exchange: ClientExchange = { first: () => NOTHING, step: () => NOTHING, finish() {} };
   return { name: MECHANISM, isReplayable: false, start: () => exchange };
 }
 
-/** As it was written, without the escapes of `subject`. Null when the subject has none, or several. */
+/** The common name without the escapes of `subject`. Null if the subject has none, or several. */
 function commonName(certificate: X509Certificate): string | null {
   const name: unknown = certificate.toLegacyObject().subject.CN;
   return typeof name === "string" ? name : null;

@@ -1,46 +1,46 @@
 import { isIPv6 } from "node:net";
 
 export interface LoginLimitOptions {
-  /** Failures of a user at one address before the next login has to wait; 0 for no limit. */
+  /** The failures allowed per user and address before logins are delayed. 0 disables the limit. */
   readonly maxLoginFailures: number;
-  /** After so many milliseconds one failure is forgotten. */
+  /** One failure expires after this many milliseconds. */
   readonly loginFailureMs: number;
-  /** Pairs of address and user that are remembered; beyond it the one that failed least recently is forgotten. */
+  /** The most address and user pairs that are tracked. The pair with the oldest last failure is evicted first. */
   readonly maxLoginAddresses: number;
 }
 
-/** Failures are worked off one by one, as water leaves a bucket. */
+/** A leaky bucket of failures. */
 interface Bucket {
   failures: number;
-  /** When the oldest failure that counts began to be worked off, in milliseconds. */
+  /** When the oldest remaining failure started to expire, in milliseconds. */
   sinceMs: number;
 }
 
-/** A user that fails on and on waits no longer than for so many times `maxLoginFailures`. */
+/** A bucket holds at most this multiple of `maxLoginFailures`, which bounds the delay. */
 const MAX_DEBT = 4;
-/** A peer sends the name, which may be long. */
+/** The name comes from the peer and may be long. */
 const MAX_USER_CHARACTERS = 128;
 
 /**
- * Slows down guessing: after too many failures of a user at an address, that user is turned away there, until
- * enough of them are forgotten. Others behind the same address log in meanwhile. All connections of one process
- * share the verdict, and all of one IPv6 network of 64 bits do.
+ * Slows down password guessing. After too many failures, a user is rejected at that address until
+ * enough failures expire. Other users at the address are not affected. The limit spans all
+ * connections of a process, and an IPv6 /64 network counts as one address.
  */
 export class LoginLimit {
   readonly #options: LoginLimitOptions;
-  /** In the order of the last failure. */
+  /** Ordered by the time of the last failure. */
   readonly #buckets = new Map<string, Bucket>();
 
   constructor(options: LoginLimitOptions) {
     this.#options = options;
   }
 
-  /** Pairs that are remembered. */
+  /** The number of tracked pairs. */
   get size(): number {
     return this.#buckets.size;
   }
 
-  /** Milliseconds until the user may try again from this address; 0 when there is nothing to wait for. */
+  /** Milliseconds until the user may try again from this address, or 0. */
   waitMs(address: string, user: string, nowMs: number): number {
     const key = keyOf(address, user);
     const bucket = this.#buckets.get(key);
@@ -91,7 +91,7 @@ function keyOf(address: string, user: string): string {
   return `${networkOf(address)} ${user.slice(0, MAX_USER_CHARACTERS)}`;
 }
 
-/** What one party is likely to own: an IPv4 address, or the upper half of an IPv6 one. */
+/** The addresses that one party is likely to control: an IPv4 address, or an IPv6 /64 network. */
 function networkOf(address: string): string {
   if (!isIPv6(address)) {
     return address;

@@ -1,8 +1,8 @@
 import type { Socket } from "node:net";
 
-/** Who the other side of a connection has proved to be. */
+/** The authenticated identity of a peer. */
 export interface AuthIdentity {
-  /** "anonymous", "token", "scram" or "mtls"; a mechanism of one's own may have another. */
+  /** "anonymous", "token", "scram" or "mtls". A custom mechanism may use another value. */
   readonly kind: string;
   /** Empty for "anonymous". */
   readonly name: string;
@@ -10,67 +10,64 @@ export interface AuthIdentity {
 
 export const ANONYMOUS: AuthIdentity = Object.freeze({ kind: "anonymous", name: "" });
 
-/** What a mechanism may know about the connection it authenticates. */
+/** The connection that a mechanism authenticates. */
 export interface AuthContext {
-  /** A net.Socket, or a tls.TLSSocket whose handshake is through. */
+  /** A net.Socket, or a tls.TLSSocket that has completed its handshake. */
   readonly socket: Socket;
 }
 
-/** What the accepting side does with a message of the peer. */
+/** The server's result for one authentication message from the client. */
 export type ServerStep =
-  /** The peer has to answer this. */
+  /** The client must respond to `data`. */
   | { readonly kind: "challenge"; readonly data: Uint8Array }
-  /** The peer is who it says. `data` is the last message to it, by which this side may prove itself. */
+  /** The client is authenticated. `data` is the final message, which may authenticate the server. */
   | { readonly kind: "accept"; readonly identity: AuthIdentity; readonly data: Uint8Array }
-  /** `reason` goes to the log of this side only: the peer is told no more than that it failed. */
+  /** `reason` is only logged locally. The client learns only that authentication failed. */
   | { readonly kind: "reject"; readonly reason: string };
 
-/** One authentication on the accepting side. */
+/** The server side of one authentication. */
 export interface ServerExchange {
   /**
-   * Whom the peer says it is, null before it has said so: failures of one user do not slow down another.
-   * Undefined where that is never known; then all at one address count together.
+   * The user name that the client claims, or null until it is known. Login failures are limited per
+   * user. If this is undefined, all failures at one address count together.
    */
   readonly user?: string | null;
-  /**
-   * Takes a message of the peer, which is valid during the call only. What it throws or rejects with
-   * counts as a rejection.
-   */
+  /** Processes a message from the client. `data` is valid only during the call. An error rejects the client. */
   step(data: Buffer): ServerStep | Promise<ServerStep>;
 }
 
-/** How a server can authenticate its clients. */
+/** A mechanism with which a server authenticates its clients. */
 export interface ServerMechanism {
-  /** On the wire: a SASL name of 1 to 20 capitals, digits, dashes and underscores. */
+  /** The SASL name on the wire: 1 to 20 upper-case letters, digits, dashes and underscores. */
   readonly name: string;
   /**
-   * False where nobody can guess the credentials, such as random tokens and certificates: their failures are not
-   * counted, and good ones always pass. Default true.
+   * False for credentials that cannot be guessed, such as random tokens and certificates. They are
+   * exempt from the login limit. Default: true.
    */
   readonly isGuessable?: boolean;
   start(context: AuthContext): ServerExchange;
 }
 
-/** One authentication on the connecting side. */
+/** The client side of one authentication. */
 export interface ClientExchange {
-  /** The message that goes with the first frame. */
+  /** Returns the initial message, which is sent with the first frame. */
   first(): Uint8Array;
-  /** Answers a challenge, which is valid during the call only. Throws an AuthFailure to give up. */
+  /** Responds to a challenge, which is valid only during the call. Throws an AuthFailure to abort. */
   step(challenge: Buffer): Uint8Array | Promise<Uint8Array>;
-  /** Takes the last message of the server. Throws an AuthFailure when it proves nothing. */
+  /** Verifies the server's final message. Throws an AuthFailure if it is invalid. */
   finish(data: Buffer): void;
 }
 
-/** How a client proves who it is. A client that has credentials talks to no server that skips them. */
+/** The credentials of a client. A client with credentials rejects a server that skips authentication. */
 export interface ClientCredentials {
-  /** On the wire, as the server's mechanism. */
+  /** The name of the server's mechanism. */
   readonly name: string;
-  /** Whoever reads the bytes on the wire could use them: they are for TLS and unix sockets only. */
+  /** Whether an eavesdropper could reuse the credentials. If so, they are sent only over TLS and Unix sockets. */
   readonly isReplayable: boolean;
   start(): ClientExchange;
 }
 
-/** Thrown by an exchange that gives up. `reason` is short and stable, for people and logs. */
+/** Thrown by an exchange to abort authentication. `reason` is a short text for logs. */
 export class AuthFailure extends Error {
   override readonly name = "AuthFailure" as const;
   readonly reason: string;

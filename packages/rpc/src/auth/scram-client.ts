@@ -22,19 +22,18 @@ import {
 import { isIterationCount } from "./scram-secret.ts";
 import { SCRAM_MECHANISM } from "./scram-server.ts";
 
-/** No channel is bound, and none could be. */
+/** The client does not support channel binding. */
 const GS2_HEADER = "n,,";
 const NONCE_BYTES = 18;
 
 export interface ScramCredentialsOptions {
-  /** A nonce, for test vectors. */
+  /** Generates the nonce. For test vectors. */
   readonly random?: () => string;
 }
 
 /**
- * User and password. The server has to prove that it knows the password, too, and must not ask for
- * fewer than 4096 iterations or more than a million. Throws a RangeError for a name or password that
- * is empty or has control characters.
+ * SCRAM-SHA-256 credentials. The server must also prove that it knows the password, and must ask for 4096 to
+ * 1,000,000 iterations. Throws a RangeError if the user or password is empty or contains control characters.
  */
 export function scramCredentials(
   user: string,
@@ -45,7 +44,7 @@ export function scramCredentials(
   const name = saslPrep(user);
   const prepared = saslPrep(password);
   if (name === null || prepared === null) {
-    throw new RangeError("user or password is empty or has control characters");
+    throw new RangeError("the user or password is empty or contains control characters");
   }
   const keys = new KeyCache(prepared);
   const random = options.random ?? (() => randomBytes(NONCE_BYTES).toString("base64"));
@@ -56,7 +55,7 @@ export function scramCredentials(
   };
 }
 
-/** Salting takes milliseconds on purpose: the result is kept for the next connection. */
+/** Caches the salted password for the next connection, because deriving it is deliberately slow. */
 class KeyCache {
   readonly #password: string;
   #label = "";
@@ -83,7 +82,7 @@ class ScramClientExchange implements ClientExchange {
   readonly #nonce: string;
   readonly #keys: KeyCache;
   #isChallenged = false;
-  /** What the server has to sign the conversation with; null until it can be known. */
+  /** The expected server signature. Null until the challenge has arrived. */
   #expected: Buffer | null = null;
 
   constructor(user: string, keys: KeyCache, nonce: string) {
@@ -100,14 +99,14 @@ class ScramClientExchange implements ClientExchange {
     const text = challenge.toString("utf8", 0, MAX_MESSAGE_BYTES);
     const server = parseServerFirst(text);
     if (this.#isChallenged || server === null || challenge.length > MAX_MESSAGE_BYTES) {
-      throw new AuthFailure("a malformed challenge, or a second one");
+      throw new AuthFailure("malformed or repeated challenge");
     }
     this.#isChallenged = true;
     if (!server.nonce.startsWith(this.#nonce) || server.nonce.length === this.#nonce.length) {
-      throw new AuthFailure("a challenge of another conversation");
+      throw new AuthFailure("the challenge has the wrong nonce");
     }
     if (!isIterationCount(server.iterations)) {
-      throw new AuthFailure(`${server.iterations} iterations`);
+      throw new AuthFailure(`unsupported count of ${server.iterations} iterations`);
     }
     const salted = await this.#keys.salted(server.salt, server.iterations);
     const withoutProof = formatClientFinalBare(GS2_HEADER, server.nonce);

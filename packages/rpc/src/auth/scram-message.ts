@@ -1,6 +1,6 @@
-/** The messages of RFC 5802 section 7 without channel binding. Readers give null for anything else. */
+/** The messages of RFC 5802 section 7 without channel binding. The parsers return null for anything else. */
 
-/** A server refuses messages that are longer: a name, two nonces and a proof are far from it. */
+/** Longer messages are rejected. A name, two nonces and a proof need far less. */
 export const MAX_MESSAGE_BYTES = 4096;
 
 const NONCE = /^[\x21-\x2b\x2d-\x7e]+$/u;
@@ -13,7 +13,7 @@ const CLIENT_FINAL =
 const SERVER_FINAL = /^v=(?<signature>[^,]+)(?:,.*)?$/u;
 
 export interface ClientFirst {
-  /** The part that says that no channel is bound, as `c=` of the next message repeats it. */
+  /** The GS2 header, which `c=` of the final message repeats. */
   readonly gs2Header: string;
   readonly bare: string;
   readonly name: string;
@@ -42,7 +42,7 @@ export function parseClientFirst(text: string): ClientFirst | null {
   const gs2Header = groups?.["gs2"];
   const nonce = groups?.["nonce"] ?? "";
   const name = unescapeName(groups?.["name"] ?? "");
-  // To act in the name of another user is not offered.
+  // Authorization identities are not supported.
   if (gs2Header === undefined || groups?.["authzid"] !== undefined || name === null) {
     return null;
   }
@@ -83,7 +83,7 @@ export function parseServerFinal(text: string): Buffer | null {
   return decodeBase64(SERVER_FINAL.exec(text)?.groups?.["signature"] ?? "");
 }
 
-/** Null for an empty text and for one that is not canonical base64. */
+/** Returns null for an empty string, or for non-canonical base64. */
 export function decodeBase64(text: string): Buffer | null {
   if (text === "" || !BASE64.test(text)) {
     return null;
@@ -92,7 +92,7 @@ export function decodeBase64(text: string): Buffer | null {
   return bytes.toString("base64") === text ? bytes : null;
 }
 
-/** Null when "=" stands for anything but a comma or itself. */
+/** Returns null for an escape other than `=2C` and `=3D`. */
 function unescapeName(escaped: string): string | null {
   if (escaped === "" || /=(?!2C|3D)/u.test(escaped)) {
     return null;

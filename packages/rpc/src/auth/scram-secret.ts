@@ -7,12 +7,12 @@ import { decodeBase64 } from "./scram-message.ts";
 
 /** RFC 7677 section 4. */
 const MIN_ITERATIONS = 4096;
-/** A server may make a client work so hard and no harder: about a second. */
+/** Limits the work that a server can demand from a client to about a second. */
 const MAX_ITERATIONS = 1_000_000;
 export const DEFAULT_ITERATIONS = 15_000;
 const SALT_BYTES = 16;
 
-/** What a server keeps of a password: enough to check it, not enough to use it. */
+/** The stored form of a password. It can verify the password, but cannot be used to log in. */
 export interface ScramSecret {
   readonly iterations: number;
   readonly salt: Buffer;
@@ -20,8 +20,9 @@ export interface ScramSecret {
   readonly serverKey: Buffer;
 }
 
+/** Options of `makeScramSecret`. */
 export interface ScramSecretOptions {
-  /** 4096 to 1 000 000. Default 15 000. */
+  /** 4096 to 1,000,000. Default: 15,000. */
   readonly iterations?: number;
   /** Default: 16 random bytes. */
   readonly salt?: Buffer;
@@ -31,8 +32,8 @@ const PATTERN =
   /^SCRAM-SHA-256\$(?<iterations>\d{4,7}):(?<salt>[^$:]+)\$(?<stored>[^$:]+):(?<server>[^$:]+)$/u;
 
 /**
- * The stored form of a password: `SCRAM-SHA-256$<iterations>:<salt>$<StoredKey>:<ServerKey>` with
- * base64 values. Rejects with a RangeError when the password has forbidden characters or is empty.
+ * Derives the stored form of a password: `SCRAM-SHA-256$<iterations>:<salt>$<StoredKey>:<ServerKey>`, with base64
+ * values. Rejects with a RangeError if the password is empty or contains prohibited characters.
  */
 export async function makeScramSecret(
   password: string,
@@ -42,10 +43,10 @@ export async function makeScramSecret(
   const { iterations = DEFAULT_ITERATIONS, salt = randomBytes(SALT_BYTES) } = options;
   const prepared = saslPrep(password);
   if (prepared === null) {
-    throw new RangeError("the password is empty or has control characters");
+    throw new RangeError("the password is empty or contains control characters");
   }
   if (!isIterationCount(iterations)) {
-    throw new RangeError(`iterations: not within ${MIN_ITERATIONS}..${MAX_ITERATIONS}`);
+    throw new RangeError(`iterations: must be within ${MIN_ITERATIONS}..${MAX_ITERATIONS}`);
   }
   const salted = await saltPassword(prepared, salt, iterations);
   const stored = storedKeyOf(clientKeyOf(salted)).toString("base64");
@@ -53,7 +54,7 @@ export async function makeScramSecret(
   return `SCRAM-SHA-256$${iterations}:${salt.toString("base64")}$${stored}:${server}`;
 }
 
-/** Null when the text is not what `makeScramSecret` makes. */
+/** Parses the result of `makeScramSecret`. Returns null for any other string. */
 export function parseScramSecret(text: string): ScramSecret | null {
   const groups = PATTERN.exec(text)?.groups;
   if (groups === undefined) {

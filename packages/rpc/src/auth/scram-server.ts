@@ -19,24 +19,25 @@ export const SCRAM_MECHANISM = "SCRAM-SHA-256";
 const NONCE_BYTES = 18;
 const SALT_BYTES = 16;
 
-/** Finds the secret of a user, by the name in its SASLprep form; null when there is no such user. */
+/** Looks up the secret of a user by its SASLprep-normalized name. Returns null for an unknown user. */
 export type ScramUsers = (name: string) => ScramSecret | null | Promise<ScramSecret | null>;
 
+/** Options of `scramAuth`. */
 export interface ScramAuthOptions {
   /**
-   * Makes up the salts that unknown users are shown. Servers of one cluster that share it, and keep it
-   * over restarts, show the same one each time, as for users that exist. Default: random per mechanism.
+   * The key for the fake salts of unknown users. Share it across servers and restarts, so that
+   * these salts are as stable as real ones. Default: random for each mechanism.
    */
   readonly decoyKey?: Buffer;
-  /** The iteration count that unknown users are shown: the one most users have. Default 15 000. */
+  /** The iteration count sent for unknown users. Use the count that most users have. Default: 15,000. */
   readonly decoyIterations?: number;
-  /** Bytes of a nonce, for test vectors. */
+  /** Generates the nonce. For test vectors. */
   readonly random?: () => string;
 }
 
 /**
- * SCRAM-SHA-256 (RFC 5802, RFC 7677) without channel binding: the password never travels, and what
- * does is of no use a second time. An unknown user costs what a wrong password costs.
+ * Authenticates clients with SCRAM-SHA-256 (RFC 5802, RFC 7677), without channel binding. The password is never sent,
+ * and the messages cannot be replayed. An unknown user takes as long to reject as a wrong password.
  */
 export function scramAuth(users: ScramUsers, options: ScramAuthOptions = {}): ServerMechanism {
   const known = openOptions({ decoyKey: ANY, decoyIterations: ANY, random: ANY });
@@ -49,7 +50,7 @@ export function scramAuth(users: ScramUsers, options: ScramAuthOptions = {}): Se
   return { name: SCRAM_MECHANISM, start: () => new ScramServerExchange(users, decoys, random) };
 }
 
-/** Stands in for the secrets of users that do not exist; no password fits it. */
+/** Creates fake secrets for unknown users. No password matches them. */
 class Decoys {
   readonly #key: Buffer;
   readonly #iterations: number;
@@ -66,7 +67,7 @@ class Decoys {
   }
 }
 
-/** What is known after the client's first message. */
+/** The state after the client's first message. */
 interface Challenged {
   readonly first: ClientFirst;
   readonly name: string;
@@ -95,7 +96,7 @@ class ScramServerExchange implements ServerExchange {
 
   step(data: Buffer): ServerStep | Promise<ServerStep> {
     if (this.#isOver || data.length > MAX_MESSAGE_BYTES) {
-      return reject("a message that is too long or too late");
+      return reject("the message is too long, or the exchange has completed");
     }
     const text = data.toString("utf8");
     return this.#challenged === null ? this.#first(text) : this.#final(text, this.#challenged);
@@ -105,7 +106,7 @@ class ScramServerExchange implements ServerExchange {
     const first = parseClientFirst(text);
     const name = first === null ? null : saslPrep(first.name);
     if (first === null || name === null) {
-      return reject("a malformed first message");
+      return reject("malformed first message");
     }
     this.#user = name;
     const found = this.#users(name);
@@ -134,20 +135,20 @@ class ScramServerExchange implements ServerExchange {
       final.binding.toString("utf8") !== first.gs2Header ||
       final.proof.length !== KEY_BYTES
     ) {
-      return reject("a malformed last message, or one of another conversation");
+      return reject("the final message is malformed or has the wrong nonce");
     }
     const authMessage = `${first.bare},${serverFirst},${final.withoutProof}`;
     const clientKey = xor(final.proof, sign(secret.storedKey, authMessage));
     const signature = sign(secret.serverKey, authMessage);
     if (!timingSafeEqual(storedKeyOf(clientKey), secret.storedKey)) {
-      return reject(`wrong password of "${name}", or no such user`);
+      return reject(`unknown user "${name}" or wrong password`);
     }
     const data = Buffer.from(`v=${signature.toString("base64")}`);
     return { kind: "accept", identity: { kind: "scram", name }, data };
   }
 }
 
-/** Librdkafka before 2.6.1 puts its own part before the nonce once more. The proof is about what it sends. */
+/** librdkafka before 2.6.1 prepends the client nonce a second time. The proof covers the nonce as sent. */
 function isSameNonce(given: string, nonce: string, clientNonce: string): boolean {
   return given === nonce || given === clientNonce + nonce;
 }

@@ -4,18 +4,20 @@ import { LoginLimit, type LoginLimitOptions } from "./login-limit.ts";
 import type { ServerMechanism } from "./mechanism.ts";
 import { checker, MAX_COUNT, MAX_MS } from "../util/option-check.ts";
 
-/** How a server authenticates its clients. */
+/** The authentication options of a server. */
 export interface ServerAuthOptions {
-  /** A client chooses one of them. Without `anonymousAuth()` among them, every client has to. */
+  /**
+   * The mechanisms that a client can choose from. Unless `anonymousAuth()` is listed, every client must authenticate.
+   */
   readonly mechanisms: readonly ServerMechanism[];
   /**
-   * Failed logins of a user at one address before the next one has to wait; up to 2^20, 0 for no limit. Default
-   * 10. Certificates and tokens are not limited: they cannot be guessed.
+   * The failed logins allowed per user and address before logins are delayed. At most 2^20, and 0
+   * disables the limit. Certificates and tokens cannot be guessed and are exempt. Default: 10.
    */
   readonly maxLoginFailures?: number;
-  /** One failed login is forgotten after so long, in milliseconds; 1 or more. Default 1000. */
+  /** One failed login expires after this many milliseconds. At least 1. Default: 1000. */
   readonly loginFailureMs?: number;
-  /** Pairs of address and user with failed logins that are remembered; 1 to 2^20. Default 4096. */
+  /** The most address and user pairs whose failed logins are tracked. 1 to 2^20. Default: 4096. */
   readonly maxLoginAddresses?: number;
 }
 
@@ -33,12 +35,12 @@ const LIMITS = {
 const MECHANISMS = is.arrayOf(is.shape({ name: is.string, start: is.func }));
 const NAME = /^[A-Z0-9_-]{1,20}$/u;
 
-/** The mechanisms of one server and what its peers have failed at. */
+/** The mechanisms and the login limit of one server. */
 export class ServerAuth {
   readonly limit: LoginLimit;
   readonly #mechanisms: ReadonlyMap<string, ServerMechanism>;
 
-  /** The options have been checked. */
+  /** The options must already be validated. */
   constructor(options: ServerAuthOptions) {
     this.#mechanisms = new Map(options.mechanisms.map((mechanism) => [mechanism.name, mechanism]));
     this.limit = new LoginLimit(limitsOf(options, []));
@@ -54,11 +56,11 @@ export class ServerAuth {
   }
 }
 
-/** Adds everything that is wrong to `problems`. */
+/** Validates the options, and appends every error to `problems`. */
 export function checkServerAuth(options: ServerAuthOptions, problems: string[]): void {
   const { mechanisms } = options;
   if (!Array.isArray(mechanisms) || mechanisms.length === 0) {
-    problems.push("auth.mechanisms: empty; leave auth out to let everybody in");
+    problems.push("auth.mechanisms: must not be empty; omit auth to accept all clients");
     return;
   }
   if (!MECHANISMS(mechanisms, "auth.mechanisms", problems)) {
@@ -67,7 +69,7 @@ export function checkServerAuth(options: ServerAuthOptions, problems: string[]):
   const names = new Set<string>();
   for (const { name } of options.mechanisms) {
     if (!NAME.test(name) || names.has(name)) {
-      problems.push(`auth.mechanisms: "${name}" is there twice, or is no mechanism's name`);
+      problems.push(`auth.mechanisms: "${name}" is a duplicate, or not a valid mechanism name`);
     }
     names.add(name);
   }

@@ -13,26 +13,26 @@ const MECHANISM = "TOKEN";
 const DIGEST_PATTERN = /^[0-9a-f]{64}$/;
 const NOTHING = Buffer.alloc(0);
 
-/** A token that a server takes, and whose it is. */
+/** A token that a server accepts, and the name of its owner. */
 export interface TokenEntry {
   readonly name: string;
-  /** The SHA-256 of the token, 64 lower-case hexadecimal digits: see `tokenDigest`. */
+  /** The SHA-256 of the token, as 64 lower-case hexadecimal digits. See `tokenDigest`. */
   readonly sha256: string;
 }
 
-/** The stored form of a token, which has to be random and long (128 bits or more) to be safe in it. */
+/** Returns the stored form of a token. This is safe only for a random token of at least 128 bits. */
 export function tokenDigest(token: string): string {
   return digestOf(Buffer.from(token)).toString("hex");
 }
 
 /**
- * Takes bearer tokens. Every entry is compared, in constant time, whichever fits. Throws a RangeError
- * for an entry without a name or without a digest.
+ * Authenticates clients by bearer token. Every entry is compared in constant time, even after a
+ * match. Throws a RangeError for an entry without a name or a valid digest.
  */
 export function tokenAuth(entries: Iterable<TokenEntry>): ServerMechanism {
   const known = Array.from(listOf(entries), ({ name, sha256 }) => {
     if (name === "" || !DIGEST_PATTERN.test(sha256)) {
-      throw new RangeError(`token "${name}": no name, or no SHA-256 as 64 hexadecimal digits`);
+      throw new RangeError(`token "${name}": needs a name and a SHA-256 of 64 hexadecimal digits`);
     }
     return { name, digest: Buffer.from(sha256, "hex") };
   });
@@ -45,7 +45,7 @@ export function tokenAuth(entries: Iterable<TokenEntry>): ServerMechanism {
           name = entry.name;
         }
       }
-      // An entry may have the digest of nothing, as of an empty file.
+      // An entry may hold the digest of an empty string, for example from an empty token file.
       return name === null || data.length === 0
         ? { kind: "reject", reason: "unknown token" }
         : { kind: "accept", identity: { kind: "token", name }, data: NOTHING };
@@ -54,12 +54,13 @@ export function tokenAuth(entries: Iterable<TokenEntry>): ServerMechanism {
   return { name: MECHANISM, isGuessable: false, start: () => exchange };
 }
 
+/** Options of `tokenCredentials`. */
 export interface TokenCredentialsOptions {
-  /** Also over TCP without TLS, where whoever listens has the token. Default false. */
+  /** Also send the token over TCP without TLS, where an eavesdropper can read it. Default: false. */
   readonly allowPlaintext?: boolean;
 }
 
-/** Throws a RangeError for an empty token. */
+/** Bearer token credentials. Throws a RangeError for an empty token. */
 export function tokenCredentials(
   token: string,
   options: TokenCredentialsOptions = {},

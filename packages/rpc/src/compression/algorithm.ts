@@ -1,19 +1,19 @@
 import * as zlib from "node:zlib";
 import { Capability } from "../wire/capabilities.ts";
 
-/** How a body is compressed: the first byte of a compressed body. */
+/** The compression algorithm, stored in the first byte of a compressed body. */
 export const Algorithm = { gzip: 1, zstd: 2 } as const;
 export type Algorithm = (typeof Algorithm)[keyof typeof Algorithm];
 
-/** Node has zstd from 22.15 and 23.8 on. */
+/** Node has zstd since 22.15 and 23.8. */
 export const HAS_ZSTD: boolean = typeof zlib.zstdCompressSync === "function";
 
-/** What this process can decompress, the better one first. */
+/** The algorithms that this process can decompress, best first. */
 export const COMPRESSION_CAPABILITIES: readonly string[] = HAS_ZSTD
   ? [Capability.zstd, Capability.gzip]
   : [Capability.gzip];
 
-/** The best algorithm that both sides know; null when there is none. */
+/** The best algorithm that both sides support, or null. */
 export function agreedAlgorithm(peerCapabilities: readonly string[]): Algorithm | null {
   if (HAS_ZSTD && peerCapabilities.includes(Capability.zstd)) {
     return Algorithm.zstd;
@@ -23,12 +23,12 @@ export function agreedAlgorithm(peerCapabilities: readonly string[]): Algorithm 
 
 const LEVEL = 1;
 /**
- * The memory that a peer can make this side use for one body: 2^23 bytes, which every decoder should allow (RFC
- * 8878, 3.1.1.1.2). Encoders choose windows of that size at their higher levels, however short the body is.
+ * Limits the decoder's memory for one body to 2^23 bytes, which every decoder should allow (RFC 8878,
+ * 3.1.1.1.2). At higher levels, encoders choose windows of that size even for short bodies.
  */
 const MAX_WINDOW_LOG = 23;
 
-/** At the fastest level. */
+/** Uses the fastest level. */
 export function compress(algorithm: Algorithm, body: Buffer): Buffer {
   if (algorithm === Algorithm.gzip) {
     return zlib.gzipSync(body, { level: LEVEL });
@@ -37,7 +37,7 @@ export function compress(algorithm: Algorithm, body: Buffer): Buffer {
   return zlib.zstdCompressSync(body, { params, pledgedSrcSize: body.length });
 }
 
-/** Throws for what is not of this algorithm, and for more than `maxBytes`. */
+/** Throws for invalid input, or if the output exceeds `maxBytes`. */
 export function decompress(algorithm: Algorithm, bytes: Buffer, maxBytes: number): Buffer {
   if (algorithm === Algorithm.gzip) {
     return zlib.gunzipSync(bytes, { maxOutputLength: maxBytes });

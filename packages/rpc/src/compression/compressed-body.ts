@@ -4,12 +4,12 @@ import { Algorithm, HAS_ZSTD, compress, decompress } from "./algorithm.ts";
 import type { RequestRejectionCode } from "../wire/response-code.ts";
 
 /**
- * The largest body that is compressed, before it is. Bodies are compressed and decompressed at once,
- * between two frames; this much takes less than a millisecond with zstd, a few with gzip.
+ * The largest uncompressed size of a compressed body. Compression is synchronous, and this size
+ * takes less than a millisecond with zstd and a few with gzip.
  */
 const MAX_COMPRESSED_BODY_BYTES: number = 256 * 1024;
 
-/** u8 algorithm, u32 size of the body before it was compressed, then the compressed bytes. */
+/** u8 algorithm and u32 uncompressed size. The compressed bytes follow. */
 export const COMPRESSED_HEADER_BYTES = 5;
 
 /** Why a compressed body cannot be read. */
@@ -20,7 +20,7 @@ export interface BadBody {
   readonly cause: unknown;
 }
 
-/** Compresses what one side sends. */
+/** Compresses outgoing bodies. */
 export class Compressor {
   readonly algorithm: Algorithm;
   /** Larger bodies are compressed. */
@@ -32,8 +32,8 @@ export class Compressor {
   }
 
   /**
-   * Compresses buf[start, end) in its place and returns the new end; the old one when the body is
-   * left as it is, because it is too small, too large or does not get smaller.
+   * Compresses buf[start, end) in place and returns the new end. Returns the old end if the body is
+   * too small, too large or incompressible.
    */
   shrink(buf: Buffer, start: number, end: number): number {
     const byteCount = end - start;
@@ -51,10 +51,7 @@ export class Compressor {
   }
 }
 
-/**
- * The frame, without its length field, that the compressed one in buf[start, end) stands for: its
- * body is expanded and the flag is gone.
- */
+/** Decompresses the frame in buf[start, end). The result has no length field and no compression flag. */
 export function expandFrame(
   buf: Buffer,
   start: number,
@@ -72,8 +69,8 @@ export function expandFrame(
 }
 
 /**
- * The body that buf[start, end) stands for, or why there is none. Never makes more than the body
- * says it is, which is at most `maxBytes` and MAX_COMPRESSED_BODY_BYTES.
+ * Decompresses the body in buf[start, end), or returns the error. The output never exceeds the
+ * declared size, which is limited by `maxBytes` and MAX_COMPRESSED_BODY_BYTES.
  */
 export function expand(
   buf: Buffer,
@@ -82,16 +79,16 @@ export function expand(
   maxBytes: number,
 ): Buffer | BadBody {
   if (end - start < COMPRESSED_HEADER_BYTES) {
-    return bad("a compressed body that is too short", null);
+    return bad("the compressed body is too short", null);
   }
   const algorithm = buf[start];
   if (algorithm !== Algorithm.gzip && (algorithm !== Algorithm.zstd || !HAS_ZSTD)) {
-    return bad(`compression ${String(algorithm)} is none of those that were agreed`, null);
+    return bad(`compression algorithm ${String(algorithm)} was not negotiated`, null);
   }
   const byteCount = buf.readUInt32BE(start + 1);
   const limit = Math.min(maxBytes, MAX_COMPRESSED_BODY_BYTES);
   if (byteCount === 0 || byteCount > limit) {
-    const message = `a compressed body of ${byteCount} bytes, the limit is ${limit}`;
+    const message = `the compressed body declares ${byteCount} bytes, but the limit is ${limit}`;
     const code = "DT_RPC_DECOMPRESSED_TOO_LARGE";
     return { status: Status.tooLarge, code, message, cause: null };
   }
@@ -101,9 +98,11 @@ export function expand(
       buf.subarray(start + COMPRESSED_HEADER_BYTES, end),
       byteCount,
     );
-    return body.length === byteCount ? body : bad("a body that is shorter than it says", null);
+    return body.length === byteCount
+      ? body
+      : bad("the body is shorter than its declared size", null);
   } catch (cause) {
-    return bad("a compressed body that is damaged, or longer than it says", cause);
+    return bad("the compressed body is corrupt, or longer than its declared size", cause);
   }
 }
 

@@ -19,7 +19,7 @@ import type { OutgoingCalls } from "../outgoing/outgoing-calls.ts";
 import type { ReceiverEvents } from "../connection/receiver-events.ts";
 import type { RequestDispatcher } from "../incoming/request-dispatcher.ts";
 
-/** Makes the compressed frames of one connection plain, and refuses those that cannot be read. */
+/** Decompresses the frames of one connection, and rejects invalid ones. */
 export class CompressedFrames {
   readonly #maxFrameBytes: number;
   readonly #calls: OutgoingCalls;
@@ -42,8 +42,8 @@ export class CompressedFrames {
   }
 
   /**
-   * The frame, without its length field, that the one in buf[start, end) stands for: memory of its own.
-   * Null when its body cannot be read; then it has been dealt with.
+   * Decompresses the frame in buf[start, end) into a new buffer, without a length field. Returns
+   * null after rejecting an invalid body.
    */
   expand(buf: Buffer, start: number, bodyStart: number, end: number): Buffer | null {
     this.#counters.compressedFramesIn++;
@@ -56,7 +56,7 @@ export class CompressedFrames {
     return null;
   }
 
-  /** What cannot be read harms its own request, call, message or stream only. */
+  /** An invalid body fails only its own request, call, one-way message or stream. */
   #refuse(bad: BadBody, buf: Buffer, start: number): void {
     const kindByte = buf[start];
     const command = readUint16(buf, start + COMMAND_AT);

@@ -1,17 +1,16 @@
 import { forget } from "../util/is-promise.ts";
 
 /**
- * Pauses between attempts: each twice as long as the one before up to the maximum, and of each a
- * random part between half and all of it, so that clients which lost the same server do not come
- * back together. They begin anew with a connection, unless it lasts no longer than a pause: a server that accepts
- * and closes is left in peace as one that refuses.
+ * Exponential backoff with jitter. Each delay doubles up to the maximum, and 50% to 100% of it is used, so that
+ * clients of one server do not reconnect together. A connection resets the delay only if it outlasts the delay. A
+ * server that accepts and then closes therefore gets the same backoff as one that refuses.
  */
 export class Backoff {
   readonly #minMs: number;
   readonly #maxMs: number;
   readonly #random: () => number;
   #nextMs: number;
-  /** The pause after a connection that did not last. */
+  /** The delay after a short-lived connection. */
   #shortLivedMs: number;
 
   /** `random` returns a number within [0, 1). */
@@ -29,7 +28,7 @@ export class Backoff {
     return (pauseMs * (1 + this.#fraction())) / 2;
   }
 
-  /** A source that fails, or gives what is no number within [0, 1), costs the jitter and nothing else. */
+  /** If `random` throws or returns an invalid value, only the jitter is lost. */
   #fraction(): number {
     try {
       const fraction = this.#random();
@@ -40,7 +39,7 @@ export class Backoff {
     }
   }
 
-  /** The next pauses are as long as they get: there is no hurry. */
+  /** Jumps to the maximum delay. */
   skipToLongest(): void {
     this.#nextMs = this.#maxMs;
   }
@@ -49,7 +48,7 @@ export class Backoff {
     this.#nextMs = this.#minMs;
   }
 
-  /** The connection has lasted so long. */
+  /** `lastedMs` is the lifetime of the lost connection. */
   onLost(lastedMs: number): void {
     if (lastedMs > this.#shortLivedMs) {
       this.#shortLivedMs = this.#minMs;

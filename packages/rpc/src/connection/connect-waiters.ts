@@ -3,21 +3,22 @@ import { forgetAbort, listenForAbort } from "../util/abort-listeners.ts";
 import { ANY, checker, openOptions } from "../util/option-check.ts";
 import { RpcError } from "../errors.ts";
 
+/** Options of `connect` on a client or pool. */
 export interface ConnectOptions {
   /**
-   * Milliseconds to go on through attempts that fail; Infinity until `close`. Default 0: the first one that fails is
-   * the answer.
+   * Milliseconds to keep waiting through failed attempts. Infinity waits until `close`. Default: 0,
+   * which rejects on the first failure.
    */
   readonly timeoutMs?: number;
-  /** Aborting it ends the waiting, not the attempts: DT_RPC_CANCELLED. */
+  /** Aborting rejects with DT_RPC_CANCELLED. The client keeps reconnecting. */
   readonly signal?: AbortSignal;
 }
 
 const TIMEOUT = is.matching("a number of 0 or more", (ms) => typeof ms === "number" && ms >= 0);
 
 /**
- * Returns the options of a `connect`, or throws DT_RPC_OPTIONS. Programs give `connect` to what calls it with arguments
- * of its own, such as the number of an attempt: these are no options.
+ * Validates the options of `connect`, or throws DT_RPC_OPTIONS. A non-object is ignored, because
+ * `connect` may be used as a callback that receives other arguments, such as an attempt number.
  */
 export function connectOptions(options: ConnectOptions): ConnectOptions {
   if (typeof options !== "object" || options === null) {
@@ -31,12 +32,12 @@ export function connectOptions(options: ConnectOptions): ConnectOptions {
   return options;
 }
 
-/** The longest that a Node timer waits; it takes more for 1 ms. */
+/** The longest delay of a Node timer. Node treats a longer one as 1 ms. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** One call of `connect`. */
 class ConnectWaiter {
-  /** Goes on through attempts that fail. */
+  /** Whether it keeps waiting after a failed attempt. */
   readonly isPatient: boolean;
   readonly #resolve: () => void;
   readonly #reject: (error: RpcError) => void;
@@ -65,7 +66,7 @@ class ConnectWaiter {
         : null;
   }
 
-  /** Null when there is a connection. */
+  /** `error` is null on success. */
   settle(error: RpcError | null): void {
     clearTimeout(this.#timer ?? undefined);
     if (this.#signal !== null) {
@@ -79,19 +80,19 @@ class ConnectWaiter {
   }
 }
 
-/** Those who wait for a connection. */
+/** The pending calls of `connect`. */
 export class ConnectWaiters {
   readonly #address: string;
-  /** Each waiting call has one: tens of thousands are settled at once. */
+  /** A set, because each waiting call adds one and tens of thousands may settle together. */
   readonly #waiters = new Set<ConnectWaiter>();
-  /** Of the last attempt. */
+  /** The error of the last attempt. */
   #lastError: RpcError | null = null;
 
   constructor(address: string) {
     this.#address = address;
   }
 
-  /** Rejects with DT_RPC_CONNECT_TIMEOUT when the time is up, the error of the last attempt as its cause. */
+  /** On timeout, rejects with DT_RPC_CONNECT_TIMEOUT and the error of the last attempt as the cause. */
   wait(options: ConnectOptions): Promise<void> {
     return new Promise((resolve, reject) => {
       const { timeoutMs = 0, signal } = options;
@@ -123,7 +124,7 @@ export class ConnectWaiters {
     }
   }
 
-  /** An attempt has failed; a final one is the answer for all. */
+  /** Reports a failed attempt. A final failure rejects all waiters. */
   onFailed(error: RpcError, isFinal: boolean): void {
     this.#lastError = error;
     for (const waiter of this.#waiters) {

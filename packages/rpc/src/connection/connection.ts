@@ -26,9 +26,9 @@ import type * as api from "../api.ts";
 import { Caller } from "../service/caller.ts";
 
 export interface ConnectionDeps extends PipelineDeps {
-  /** The peer takes no new calls; what is under way still ends. */
+  /** Called when the peer stops accepting new calls. Calls in flight still complete. */
   readonly onLeaving: (connection: api.Connection) => void;
-  /** Null without interceptors of calls. */
+  /** Null without call interceptors. */
   readonly callChain: CallChain | null;
 }
 
@@ -39,14 +39,14 @@ export class Connection extends Caller implements api.Connection {
   readonly #callChain: CallChain | null;
   readonly #pipeline: Pipeline;
   readonly #lifecycle: Lifecycle;
-  /** The answers of `allowsLater` that take their time. Made for the first one. */
+  /** The pending results of `allowsLater`. Created lazily. */
   #decisions: OrderedQueue | null = null;
-  /** Made when it is first asked for. */
+  /** Created lazily. */
   #stopping: AbortController | null = null;
   #writableListeners: Listeners<[]> | null = null;
   readonly #nackListeners: Listeners<[groupId: number, status: Status, command: number]>;
 
-  /** The socket is paused and has been through the handshake. */
+  /** The socket must be paused and have completed the handshake. */
   constructor(deps: ConnectionDeps) {
     super();
     this.peer = deps.peer;
@@ -160,8 +160,8 @@ export class Connection extends Caller implements api.Connection {
     const limitMs = parent === null ? timeoutMs : timeWithin(parent, timeoutMs);
     let outcome = completion;
     if (Number.isNaN(limitMs)) {
-      // Before the interceptors, who are told of an outcome of every call they have seen.
-      throw new RangeError("a timeout of NaN milliseconds");
+      // Checked before the interceptors, which expect an outcome for every call that they see.
+      throw new RangeError("timeoutMs must not be NaN");
     }
     if (this.#callChain !== null) {
       const chain = this.#callChain;
@@ -247,7 +247,7 @@ export class Connection extends Caller implements api.Connection {
   close(options: CloseOptions = {}): Promise<void> {
     const closed = this.#lifecycle.close(options);
     if (this.#stopping !== null) {
-      // Aborts it.
+      // The getter aborts the signal.
       void this.stopping;
     }
     return closed;

@@ -1,4 +1,4 @@
-/** Lets others wait until nothing is under way any more. */
+/** Waits until nothing is in flight. */
 export class IdleWatch {
   readonly #isIdle: () => boolean;
   #waiters: (() => void)[] = [];
@@ -7,7 +7,7 @@ export class IdleWatch {
     this.#isIdle = isIdle;
   }
 
-  /** To be called whenever it may have become idle. */
+  /** Must be called whenever the condition may have become true. */
   check(): void {
     if (this.#waiters.length > 0 && this.#isIdle()) {
       const waiters = this.#waiters;
@@ -18,7 +18,7 @@ export class IdleWatch {
     }
   }
 
-  /** Resolves when idle, after `maxMs` milliseconds in any case. */
+  /** Resolves when idle, or after `maxMs` milliseconds. */
   wait(maxMs: number): Promise<void> {
     if (maxMs <= 0 || this.#isIdle()) {
       return Promise.resolve();

@@ -12,12 +12,12 @@ import type { SocketReader } from "./socket-reader.ts";
 import type { Status } from "../wire/status.ts";
 import type { CloseOptions } from "../api.ts";
 
-/** After the peer's goodbye, what is under way may take so long. */
+/** The time that calls in flight get to complete after the peer's goaway. */
 const GOAWAY_DRAIN_MS = 60_000;
 
 /**
- * Takes one connection from open over leaving to closed, whoever ends it: this side, the peer by its
- * goodbye, its refusal or a broken rule, or the socket. The state itself is the pipeline's, where calls find it.
+ * Moves a connection from open through leaving to closed. The cause can be a local close, a goaway, a rejection, a
+ * protocol violation or a socket error. The state is stored in the pipeline, where calls read it.
  */
 export class Lifecycle {
   readonly #deps: PipelineDeps;
@@ -25,21 +25,21 @@ export class Lifecycle {
   readonly #reader: SocketReader;
   readonly #onLeaving: () => void;
   readonly #idleWatch: IdleWatch;
-  /** For the end of the peer's new calls. */
+  /** Waits until the peer makes no new calls. */
   readonly #departure = new IdleWatch(() => this.#hasPeerLeft);
   readonly #closeListeners: Listeners<[error: RpcError | null]>;
   readonly #closed: Promise<void>;
   /** The peer makes no new calls on this connection. */
   #hasPeerLeft = false;
 
-  /** `onLeaving` is called when the peer takes no new calls. */
+  /** `onLeaving` is called when the peer stops accepting new calls. */
   constructor(deps: PipelineDeps, pipeline: Pipeline, reader: SocketReader, onLeaving: () => void) {
     const { socket, counters, errorLog } = deps;
     this.#deps = deps;
     this.#pipeline = pipeline;
     this.#reader = reader;
     this.#onLeaving = onLeaving;
-    // What a handler does after the end goes nowhere: nobody waits for it.
+    // Handlers that outlive the connection are not waited for.
     this.#idleWatch = new IdleWatch(
       () => pipeline.isIdle || pipeline.state === ConnectionState.closed,
     );
@@ -55,7 +55,7 @@ export class Lifecycle {
     });
   }
 
-  /** Why no call is taken, once the connection is not open any more. */
+  /** The error for new calls once the connection is no longer open. */
   get refusal(): RpcFault {
     const { state, dispatcher } = this.#pipeline;
     return dispatcher.isStopping || state === ConnectionState.closed
@@ -63,7 +63,7 @@ export class Lifecycle {
       : { code: "DT_RPC_STOPPING" };
   }
 
-  /** This side closes the connection, or it has ended. */
+  /** Whether this side is closing the connection, or it has closed. */
   get isEnding(): boolean {
     const { state, dispatcher } = this.#pipeline;
     return dispatcher.isStopping || state === ConnectionState.closed;
@@ -73,7 +73,7 @@ export class Lifecycle {
     this.#closeListeners.add(listener);
   }
 
-  /** As `Connection.close`. */
+  /** See `Connection.close`. */
   async close(options: CloseOptions): Promise<void> {
     const pipeline = this.#pipeline;
     const drainMs = drainTimeOf(options);
@@ -83,7 +83,7 @@ export class Lifecycle {
       pipeline.control.goaway();
       const startMs = performance.now();
       await this.#idleWatch.wait(drainMs);
-      // Requests that have crossed with the goodbye shall read that they were refused.
+      // Requests that crossed with the goaway must still get their rejection.
       const leftMs = drainMs - (performance.now() - startMs);
       await this.#departure.wait(Math.min(leftMs, LINGER_MS));
       this.#shutDown(null, null, Math.max(drainMs, LINGER_MS));
@@ -91,19 +91,19 @@ export class Lifecycle {
     await this.#closed;
   }
 
-  /** As `Connection.destroy`. */
+  /** See `Connection.destroy`. */
   destroy(error: RpcError): void {
     if (this.#tearDown(error)) {
       this.#deps.socket.destroy();
     }
   }
 
-  /** Either all calls or all requests have ended. */
+  /** Called when all calls or all requests have completed. */
   onIdle(): void {
     this.#idleWatch.check();
   }
 
-  /** The peer says goodbye: it takes no new calls and makes none. */
+  /** The peer will neither accept nor make new calls. */
   onGoaway(): void {
     this.#hasPeerLeft = true;
     this.#departure.check();
@@ -116,19 +116,19 @@ export class Lifecycle {
     }
   }
 
-  /** The peer has broken the protocol, and is told so. */
+  /** Reports a protocol violation to the peer and closes. */
   onViolation(code: ConnectionRejectionCode, status: Status, fact: string): void {
     const error = new RpcError({ code: "DT_RPC_PROTOCOL", violation: code, fact });
     this.#shutDown(error, encodeRejection(0, { status, code, message: fact }), LINGER_MS);
   }
 
-  /** The peer takes no more of this connection; what was answered before it said so is still sent. */
+  /** The peer has rejected the connection. Responses that are already buffered are still sent. */
   onRejection(status: Status, remoteCode: string | null, remoteMessage: string): void {
     const error = new RpcError({ code: "DT_RPC_REFUSED", status, remoteCode, remoteMessage });
     this.#shutDown(error, null, LINGER_MS);
   }
 
-  /** The peer sends no more. In good order this side would have closed by now. */
+  /** The peer has closed its side. After a graceful shutdown, this side would have closed already. */
   #onEnd(): void {
     const { dispatcher, isIdle } = this.#pipeline;
     if (dispatcher.isStopping && isIdle) {
@@ -138,7 +138,7 @@ export class Lifecycle {
     this.#shutDown(new RpcError({ code: "DT_RPC_SOCKET", errno: "EOF" }), null, LINGER_MS);
   }
 
-  /** Sends what is buffered and the last words, then closes. */
+  /** Sends the buffered frames and `finalFrame`, and then closes. */
   #shutDown(error: RpcError | null, finalFrame: Buffer | null, lingerMs: number): void {
     if (this.#pipeline.state !== ConnectionState.closed) {
       this.#pipeline.out.flush();
@@ -148,7 +148,7 @@ export class Lifecycle {
     }
   }
 
-  /** Ends everything but the socket. Returns false when that has happened before. */
+  /** Closes everything except the socket. Returns false if already closed. */
   #tearDown(error: RpcError | null): boolean {
     const pipeline = this.#pipeline;
     if (pipeline.state === ConnectionState.closed) {

@@ -5,48 +5,44 @@ export interface LivenessOptions {
   readonly peerTimeoutMs: number;
 }
 
-/** What the peer has read of what this side sends. */
+/** The peer's progress in reading outgoing bytes. */
 export interface ReadingProgress {
-  /** Bytes wait to be read. */
+  /** Whether bytes are waiting to be read. */
   readonly isWaiting: boolean;
-  /** Grows with each write that has gone out. */
+  /** The number of completed writes. */
   readonly writesDone: number;
-  /** Of the write under way, bytes that the system has no room for. They get fewer when the peer reads. */
+  /** The bytes of the current write that the kernel has not accepted yet. This decreases as the peer reads. */
   readonly unwrittenBytes: number;
 }
 
 /**
- * Of a frame that takes many chunks, so many bytes together are as good a sign of life as a whole
- * frame. Single bytes are none: a peer that sends one now and then would hold its place for ever.
+ * This many bytes of a long frame count as activity, like a whole frame. Single bytes do not, or a
+ * peer could hold a connection forever by trickling them.
  */
 const BYTES_OF_LIFE = 4096;
 
-/** A peer may read nothing for so many times the peer timeout, while it is alive otherwise. */
+/** An otherwise live peer may read nothing for this multiple of the peer timeout. */
 const STUCK_TIMEOUTS = 2;
 
 /**
- * Watches that the peer is alive. A frame is a sign of life, and so is a good part of one; when
- * none came for the ping interval a ping asks for one, and when none came for the timeout the peer
- * is given up, as a half-open connection is.
+ * Detects dead peers and half-open connections. A received frame, or a large part of one, counts as activity. The
+ * peer is pinged after the ping interval without activity, and disconnected after the peer timeout.
  *
- * Pings and their answers queue behind long frames, which may take longer than the timeout. So it is a sign of life,
- * too, when the peer takes more of a long write; and a peer that sends, while this side has nothing to send, is pinged:
- * it may know no other sign.
+ * Pings and their responses can queue behind frames that take longer than the timeout. Progress in reading a long write
+ * therefore also counts as activity. A side that only receives also pings, because its peer may see no other activity.
  *
- * A peer that sends but reads nothing, although bytes wait for it, is given up too, after twice the
- * timeout.
+ * A peer that sends but does not read waiting bytes is disconnected after twice the timeout.
  *
- * Silence is counted in waits that this process has seen through, not by the clock: after this
- * process or the whole machine stood still, the peer still gets its pings and the time to answer
- * them.
+ * Silence is the sum of completed waits, not clock time. After this process or its machine was
+ * paused, the peer still gets its pings and the time to respond.
  */
 export class Liveness implements DeadlineEntry {
   expireTick = -1;
   previousEntry: DeadlineEntry | null = null;
   nextEntry: DeadlineEntry | null = null;
-  /** When the last sign of life came, of performance.now(). */
+  /** The performance.now() time of the last activity. */
   #lastReceivedMs: number = performance.now();
-  /** Bytes since the last sign of life. */
+  /** Bytes received since the last activity. */
   #trickleBytes = 0;
   readonly #wheel: DeadlineWheel;
   readonly #options: LivenessOptions;
@@ -54,7 +50,7 @@ export class Liveness implements DeadlineEntry {
   readonly #giveUp: (silentMs: number) => void;
   readonly #reading: ReadingProgress;
   readonly #onStuck: (stuckMs: number) => void;
-  /** What `#lastReceivedMs` was when the current wait began, and how long that wait is. */
+  /** The value of `#lastReceivedMs` when the current wait started. */
   #seenMs: number;
   #waitMs: number;
   #silentMs = 0;
@@ -81,7 +77,7 @@ export class Liveness implements DeadlineEntry {
     wheel.add(this, this.#lastReceivedMs + this.#waitMs);
   }
 
-  /** A chunk of so many bytes has come, at `nowMs` of performance.now(). */
+  /** Records a received chunk. `nowMs` is a performance.now() time. */
   onChunk(byteCount: number, endsFrame: boolean, nowMs: number): void {
     if (!endsFrame) {
       this.#trickleBytes += byteCount;
@@ -103,7 +99,7 @@ export class Liveness implements DeadlineEntry {
     const { isWaiting, writesDone, unwrittenBytes } = this.#reading;
     const hasWritten = writesDone !== this.#seenWrites;
     const isRead = hasWritten || unwrittenBytes < this.#seenUnwrittenBytes;
-    // Had the system had room, it would have taken bytes for a host that is gone, too.
+    // Progress proves nothing while the kernel buffer has room, because it also accepts bytes for a dead host.
     const isAlive = isRead && this.#seenUnwrittenBytes > 0;
     this.#seenWrites = writesDone;
     this.#seenUnwrittenBytes = unwrittenBytes;

@@ -1,9 +1,6 @@
 // Hot path: per call. No allocation.
 
-/**
- * How much one side may have under way at the other: requests without an answer, and the bytes of
- * them.
- */
+/** Limits the number and the bytes of the requests that one side has in flight. */
 export class Permits {
   readonly maxRequests: number;
   readonly maxBytes: number;
@@ -15,9 +12,7 @@ export class Permits {
     this.maxBytes = maxBytes;
   }
 
-  /**
-   * A request is let through while there is any room, so one may exceed the bytes by its own size.
-   */
+  /** A request is admitted while there is any room, so the last one may exceed the byte limit. */
   get hasRoom(): boolean {
     return this.requests < this.maxRequests && this.bytes < this.maxBytes;
   }

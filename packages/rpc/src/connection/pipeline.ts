@@ -28,7 +28,7 @@ import type { ResolvedConnectionOptions } from "../options.ts";
 import type { PeerInfo } from "../handshake/peer.ts";
 import type { ReceiverEvents } from "./receiver-events.ts";
 
-/** open: all works. leaving: no new calls, what is under way still ends. closed: nothing works. */
+/** `leaving` accepts no new calls, but lets those in flight complete. */
 export const ConnectionState = { open: 0, leaving: 1, closed: 2 } as const;
 export type ConnectionState = (typeof ConnectionState)[keyof typeof ConnectionState];
 
@@ -42,22 +42,22 @@ export interface PipelineDeps {
   readonly logger: Logger;
   readonly errorLog: ErrorLog;
   readonly wheel: DeadlineWheel;
-  /** Null without interceptors of requests. */
+  /** Null without request interceptors. */
   readonly requestChain: RequestChain | null;
   /** Null when the peer may do everything. */
   readonly authorize: AsyncAuthorize | null;
 }
 
 /**
- * The stages that frames pass on one connection.
+ * The stages that frames pass through on one connection.
  *
- *   our calls      -> calls   -> out -> socket        socket -> receiver -> intake -> handlers of ours
- *   our handlers   -> replies -> out -> socket        socket -> receiver -> calls  -> completions of ours
+ *   local calls    -> calls   -> out -> socket        socket -> receiver -> dispatcher -> local handlers
+ *   local handlers -> replies -> out -> socket        socket -> receiver -> calls      -> local completions
  */
 export class Pipeline {
-  /** The largest frame the peer takes, its length field included. */
+  /** The largest frame that the peer accepts, including the length field. */
   readonly maxPeerFrameBytes: number;
-  /** The largest group id that the peer understands: 0 when it knows no groups. */
+  /** The largest group id that the peer accepts. 0 if it does not support groups. */
   readonly maxGroupId: number;
   readonly out: SendBuffer;
   readonly control: ControlFrames;
@@ -66,20 +66,20 @@ export class Pipeline {
   readonly replies: Replies;
   readonly dispatcher: RequestDispatcher;
   readonly receiver: Receiver;
-  /** Requests of the peer that have no answer yet. */
+  /** Incoming requests that have no response yet. */
   readonly inFlight: Permits;
-  /** The connection's lifecycle moves it on. */
+  /** Updated by `Lifecycle`. */
   state: ConnectionState = ConnectionState.open;
-  /** Called once when the peer has read enough for one-ways; null when none was refused. */
+  /** Called once when the send buffer has room for one-way messages again. Null if none was rejected. */
   onWritable: (() => void) | null = null;
   readonly #deps: PipelineDeps;
   readonly #connection: Connection;
-  /** Made when the first stream is: most connections have none. */
+  /** Created lazily, because most connections have no streams. */
   #streams: Streams | null = null;
-  /** With what the connection has ended: null in good order, undefined before that. */
+  /** The error that closed the connection. Null after a graceful close, and undefined while open. */
   #endedBy: RpcError | null | undefined = undefined;
 
-  /** `onIdle` is called when either all calls or all requests have ended. */
+  /** `onIdle` is called when all calls or all requests have completed. */
   constructor(
     deps: PipelineDeps,
     connection: Connection,
@@ -98,7 +98,7 @@ export class Pipeline {
       counters,
       () => this.#onDrained(),
       compressorFor(deps),
-      // TLS gives what it reads in records, a callback for each, and takes one write in a turn of the loop.
+      // TLS delivers one record per callback, and accepts one write per event loop turn.
       isTls(socket) ? setImmediate : afterCallback,
     );
     this.out = out;
@@ -158,7 +158,7 @@ export class Pipeline {
     return this.#streams;
   }
 
-  /** Those of a connection that has ended are closed from the start. */
+  /** The streams of a closed connection start closed. */
   #createStreams(): Streams {
     const { options, counters, errorLog, wheel, peer } = this.#deps;
     const streams = new Streams({
@@ -185,10 +185,7 @@ export class Pipeline {
     return this.calls.count === 0 && this.inFlight.requests === 0;
   }
 
-  /**
-   * Stops every stage. The calls fail; `error` is null when the connection was closed in good
-   * order.
-   */
+  /** Stops every stage and fails the calls. `error` is null for a graceful close. */
   close(error: RpcError | null): void {
     this.#endedBy = error;
     this.replies.isOpen = false;
@@ -211,7 +208,7 @@ export class Pipeline {
   }
 }
 
-/** Null when bodies go as they are, because one of the sides wants it so. */
+/** Null unless both sides have enabled compression. */
 function compressorFor({ options, peer }: PipelineDeps): Compressor | null {
   const { compressAboveBytes } = options;
   const algorithm = compressAboveBytes > 0 ? agreedAlgorithm(peer.capabilities) : null;

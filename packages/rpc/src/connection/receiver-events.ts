@@ -2,11 +2,11 @@ import type { ConnectionRejectionCode } from "../wire/response-code.ts";
 import type { BadBody } from "../compression/compressed-body.ts";
 import type { Status } from "../wire/status.ts";
 
-/** What the reading of frames leaves to the connection. */
+/** The events that the receiver passes to the connection. */
 export interface ReceiverEvents {
-  /** A one-way of rpc itself. */
+  /** A one-way control message. */
   onControl(command: number, body: Buffer, start: number, end: number): void;
-  /** A frame of a stream. Returns false when it cannot be one. */
+  /** A stream frame. Returns false if it is malformed. */
   onStreamFrame(
     command: number,
     seq: number,
@@ -15,10 +15,10 @@ export interface ReceiverEvents {
     start: number,
     end: number,
   ): boolean;
-  /** A message of a stream that cannot be decompressed. */
+  /** A stream message that cannot be decompressed. */
   onBadMessage(seq: number, word: number, reason: BadBody): void;
-  /** What follows in this connection cannot be trusted any more. */
+  /** A protocol violation. The remaining bytes of the connection cannot be trusted. */
   onViolation(code: ConnectionRejectionCode, status: Status, fact: string): void;
-  /** The peer has refused the connection as a whole: a response without a request. */
+  /** The peer has rejected the whole connection, with a response of seq 0. */
   onRejection(status: Status, code: string | null, message: string): void;
 }

@@ -40,13 +40,15 @@ import { withoutStack, type RpcError } from "../errors.ts";
 import { areReadBytesKept } from "../socket/read-memory.ts";
 import { LARGEST_SLAB_BYTES, acquireSlab, releaseSlab } from "../socket/slab-classes.ts";
 
-/** Less is taken from the memory that Node shares out. */
+/** Smaller buffers come from Node's buffer pool. */
 const MIN_SLAB_USE_BYTES = 4096;
 
-/** Given back in this turn of the event loop: as with all that was read, something of the turn may still look at them. */
+/**
+ * Slabs released in this event loop turn. They are reused only after it, because received bytes stay valid until then.
+ */
 let cooling: Buffer[] = [];
 
-/** Large frames are put together in slabs: new memory for each of them keeps the garbage collector busy. */
+/** Large frames are assembled in pooled slabs to reduce garbage collection. */
 const FRAME_MEMORY: FrameMemory = {
   take(bytes: number): Buffer {
     return bytes < MIN_SLAB_USE_BYTES || bytes > LARGEST_SLAB_BYTES
@@ -72,7 +74,7 @@ function endTurn(): void {
   cooling = [];
 }
 
-/** What an error answer says besides its status. */
+/** The fields of an error response, except its status. */
 interface ErrorResponse {
   readonly code: string | null;
   readonly message: string;
@@ -80,9 +82,7 @@ interface ErrorResponse {
   readonly detail: Buffer | null;
 }
 
-/**
- * Reads the answer that is buf[start, end), a frame after its length field whose parts fit into it.
- */
+/** Reads the error response in buf[start, end), a validated frame without its length field. */
 function readErrorResponse(buf: Buffer, flags: number, start: number, end: number): ErrorResponse {
   let bodyStart = start + MIN_FRAME_BYTES + ((flags & FLAG_GROUP) === 0 ? 0 : GROUP_BYTES);
   let code: string | null = null;
@@ -99,7 +99,7 @@ function readErrorResponse(buf: Buffer, flags: number, start: number, end: numbe
   return { code, message: buf.toString("utf8", bodyStart, end), detail };
 }
 
-/** What the caller hears of an answer with this status of the wire. */
+/** The caller's error for a response with this wire status. */
 function remoteError(status: number, { code, message, detail }: ErrorResponse): RpcError {
   return withoutStack({
     code: "DT_RPC_REMOTE",
@@ -113,7 +113,7 @@ function remoteError(status: number, { code, message, detail }: ErrorResponse): 
 /** Within one chunk the clock is read again after this many frames. */
 const FRAMES_PER_CLOCK_READ = 64;
 
-/** Cuts the incoming bytes into frames and hands each to the calls or to the intake. */
+/** Splits incoming bytes into frames, and passes each to the outgoing calls or the request dispatcher. */
 export class Receiver implements FrameSink {
   readonly #decoder: FrameDecoder;
   readonly #calls: OutgoingCalls;
@@ -123,9 +123,9 @@ export class Receiver implements FrameSink {
   readonly #events: ReceiverEvents;
   readonly #head = emptyHeader();
   #nowMs = 0;
-  /** Frames since the clock was read; more than 0 once a chunk had one. */
+  /** Frames since the clock was read. Positive once the chunk has completed a frame. */
   #clockFrames = 0;
-  /** Null when compression is off, as a peer has been told. */
+  /** Null if compression is off, in which case it was not announced to the peer. */
   readonly #compressed: CompressedFrames | null;
   readonly #knownFlags: number;
 
@@ -149,7 +149,7 @@ export class Receiver implements FrameSink {
     this.#knownFlags = FLAG_GROUP | FLAG_EXTENSION | (compressed === null ? 0 : FLAG_COMPRESSED);
   }
 
-  /** Takes chunk[0, end). Returns whether it ends a frame. Throws a CodecError when one has an impossible length. */
+  /** Processes chunk[0, end). Returns whether it completes a frame. Throws a CodecError for an invalid frame length. */
   push(chunk: Buffer, end: number, nowMs: number): boolean {
     this.#nowMs = nowMs;
     this.#clockFrames = 0;
@@ -189,7 +189,7 @@ export class Receiver implements FrameSink {
     const command = readUint16(buf, start + COMMAND_AT);
     const seq = isOneWay ? 0 : readInt32(buf, start + SEQ_AT);
     if (seq === 0 && !isOneWay) {
-      this.#violation("DT_RPC_MALFORMED_FRAME", Status.invalid, "a request with seq 0");
+      this.#violation("DT_RPC_MALFORMED_FRAME", Status.invalid, "request with seq 0");
       return;
     }
     const after = start + MIN_FRAME_BYTES;
@@ -225,7 +225,7 @@ export class Receiver implements FrameSink {
     const seq = readInt32(buf, start + SEQ_AT);
     const word = readUint32(buf, start + WORD_AT);
     if (!this.#events.onStreamFrame(command, seq, word, buf, bodyStart, end)) {
-      const fact = `a frame of stream ${seq} from side ${word}`;
+      const fact = `invalid frame for stream ${seq} from side ${word}`;
       this.#violation("DT_RPC_MALFORMED_FRAME", Status.invalid, fact);
     }
   }
@@ -259,8 +259,7 @@ export class Receiver implements FrameSink {
       }
       return;
     }
-    // Read before the call ends: an answer that cannot be read ends the connection, and the call
-    // with it.
+    // Read before the call is settled, so that an unreadable response still fails the call when the connection closes.
     const answer = readErrorResponse(buf, flags, start, end);
     const completion = this.#calls.settle(seq);
     if (completion !== null) {
@@ -269,13 +268,13 @@ export class Receiver implements FrameSink {
   }
 
   /**
-   * Skips the optional parts that the flags announce; -1 when the frame has been dealt with, as a
-   * violation or as a compressed one.
+   * Skips the optional parts that the flags announce. Returns -1 if the frame was already handled
+   * as a violation or as a compressed frame.
    */
   #bodyStart(flags: number, buf: Buffer, after: number, end: number): number {
     let bodyStart = after;
     if ((flags & ~this.#knownFlags) !== 0) {
-      this.#violation("DT_RPC_UNKNOWN_FLAG", Status.notSupported, `flags ${flags}`);
+      this.#violation("DT_RPC_UNKNOWN_FLAG", Status.notSupported, `unknown flags ${flags}`);
       return -1;
     }
     if ((flags & FLAG_GROUP) !== 0) {
@@ -285,7 +284,7 @@ export class Receiver implements FrameSink {
       bodyStart = skipExtension(buf, bodyStart, end);
     }
     if (bodyStart < 0 || bodyStart > end) {
-      this.#violation("DT_RPC_MALFORMED_FRAME", Status.invalid, "a frame ends within its header");
+      this.#violation("DT_RPC_MALFORMED_FRAME", Status.invalid, "the frame ends within its header");
       return -1;
     }
     if ((flags & FLAG_COMPRESSED) === 0 || this.#compressed === null) {
@@ -301,9 +300,17 @@ export class Receiver implements FrameSink {
   #unknownKind(kindByte: number): void {
     const version = kindByte >>> 4;
     if (version === HEADER_VERSION) {
-      this.#violation("DT_RPC_MALFORMED_FRAME", Status.invalid, `frame kind ${kindByte & 15}`);
+      this.#violation(
+        "DT_RPC_MALFORMED_FRAME",
+        Status.invalid,
+        `unknown frame kind ${kindByte & 15}`,
+      );
     } else {
-      this.#violation("DT_RPC_HEADER_VERSION", Status.notSupported, `header version ${version}`);
+      this.#violation(
+        "DT_RPC_HEADER_VERSION",
+        Status.notSupported,
+        `unsupported header version ${version}`,
+      );
     }
   }
 

@@ -14,8 +14,8 @@ import type { ReceiverEvents } from "./receiver-events.ts";
 import type { SendBuffer } from "../socket/send-buffer.ts";
 
 /**
- * Reads the socket of one connection: hands each chunk to the receiver, and gives the peer up that sends
- * nothing, or reads nothing, for too long.
+ * Reads the socket of one connection and passes each chunk to the receiver. Disconnects a peer that
+ * stops sending or reading for too long.
  */
 export class SocketReader {
   readonly #socket: Socket;
@@ -31,7 +31,7 @@ export class SocketReader {
   readonly #giveUp: (error: RpcError) => void;
   #isStopped = false;
 
-  /** The socket is paused, until `start`. `giveUp` ends the connection at once. */
+  /** The socket stays paused until `start`. `giveUp` closes the connection immediately. */
   constructor(
     { socket, options, counters, errorLog, wheel }: PipelineDeps,
     { receiver, out, control }: Pipeline,
@@ -58,7 +58,7 @@ export class SocketReader {
   }
 
   start(): void {
-    // What came with the handshake, and all that TLS reads.
+    // Delivers the bytes that arrived with the handshake, and all TLS data.
     this.#socket.on("data", this.#onData);
     if (this.#pace === null) {
       readIntoMemory(this.#socket, this.#onRead);
@@ -66,7 +66,7 @@ export class SocketReader {
     this.#socket.resume();
   }
 
-  /** Takes no chunk any more, and lets the peer be silent. */
+  /** Stops processing chunks and checking liveness. */
   stop(): void {
     this.#liveness.stop();
     this.#isStopped = true;
@@ -95,9 +95,9 @@ export class SocketReader {
 
   #onDecodeError(error: unknown): void {
     if (!(error instanceof CodecError)) {
-      // An error of this process. The decoder has stopped, so the connection ends.
+      // A local error. The decoder has stopped, so the connection must close.
       this.#counters.callbackErrors++;
-      this.#errorLog.report(error, {}, "what the peer sent could not be taken");
+      this.#errorLog.report(error, {}, "failed to process data from the peer");
       this.#giveUp(new RpcError({ code: "DT_RPC_LISTENER" }, { cause: error }));
       return;
     }
@@ -110,14 +110,14 @@ export class SocketReader {
   }
 
   /**
-   * More is buffered only by a peer that sends request after request and reads nothing. One of this side's
-   * frames may be there beside it; what the peer says it takes is no measure for that.
+   * Only a peer that keeps sending requests without reading exceeds this. One local frame is allowed
+   * on top, measured by its real size and not by the limit that the peer announced.
    */
   #maxBufferedBytes(): number {
     return 2 * this.#maxReplyBacklogBytes + this.#out.largestFrameBytes;
   }
 
-  /** `stuckMs` is how long it has read nothing at all, 0 when that is not the reason. */
+  /** `stuckMs` is how long the peer has read nothing, or 0 if the buffer limit was exceeded. */
   #onSlowPeer(stuckMs: number): void {
     const { bufferedBytes } = this.#out;
     const limitBytes = this.#maxBufferedBytes();

@@ -16,40 +16,40 @@ import type { ServerTls } from "../tls/tls-options.ts";
 const FULL = refusal(
   Status.flowControl,
   "DT_RPC_TOO_MANY_CONNECTIONS",
-  "the server has as many connections as it takes",
+  "the server has reached its connection limit",
 );
 const NO_FILES = refusal(
   Status.flowControl,
   "DT_RPC_TOO_MANY_CONNECTIONS",
-  "the server can open no more files for connections",
+  "the server has no file descriptors left for connections",
 );
 const TOO_MANY_HANDSHAKES = refusal(
   Status.flowControl,
   "DT_RPC_TOO_MANY_HANDSHAKES",
-  "given up for a newer one, because too many handshakes are under way",
+  "too many handshakes are in progress, and this one was the oldest",
 );
 const STOPPING = refusal(Status.stopping, "DT_RPC_STOPPING", "the server is stopping");
-/** So many turned down at a time may read why; more are cut off. */
+/** The most rejected sockets that stay open to receive the reason. Further ones are closed immediately. */
 const MAX_LINGERING = 1024;
 
 export interface AcceptorDeps {
   readonly options: ResolvedServerOptions;
   readonly onHandshake: AsyncOnHandshake;
-  /** The socket is paused, and what follows the handshake is still in it. */
+  /** The socket is paused, and still holds the bytes that follow the handshake. */
   onPeer(socket: Socket, peer: PeerInfo): void;
   onFailed(error: RpcError): void;
 }
 
-/** The sockets of a server from accept to the end of the handshake, and how many there are in all. */
+/** Manages a server's sockets until their handshake completes, and enforces the connection limit. */
 export class Acceptor {
   readonly #deps: AcceptorDeps;
   readonly #auth: ServerAuth | null;
   readonly #acceptor: TlsAcceptor | null;
-  /** Every accepted socket that is not closed, but for those turned down at the door. */
+  /** All open sockets, except those that were rejected on accept. */
   readonly #sockets = new Set<Socket>();
-  /** Those in the TLS handshake by their address and port, the oldest first. Unix sockets are not. */
+  /** Sockets in the TLS handshake by address and port, oldest first. Unix sockets are not included. */
   readonly #securing = new Map<string, Socket>();
-  /** The handshakes under way, by their sockets, the oldest first. */
+  /** The RPC handshakes in progress, oldest first. */
   readonly #arriving = new Map<Socket, ServerHandshake>();
   #lingering = 0;
   #isStopping = false;
@@ -67,7 +67,7 @@ export class Acceptor {
           });
   }
 
-  /** Takes a socket that was just accepted. */
+  /** Handles a newly accepted socket. */
   readonly take = (socket: Socket): void => {
     const isFull = this.#sockets.size >= this.#deps.options.maxConnections;
     if (this.#isStopping || isFull) {
@@ -84,15 +84,12 @@ export class Acceptor {
     }
   };
 
-  /** As `take`, of a socket that the process has no open file for. */
+  /** Rejects a socket because the process is short of file descriptors. */
   readonly refuseForFiles = (socket: Socket): void => {
     this.#turnDown(socket, this.#isStopping ? STOPPING : NO_FILES);
   };
 
-  /**
-   * The handshake that has taken longest is given up for a new one, among those of TLS or those after it,
-   * whichever are more.
-   */
+  /** At the limit, aborts the oldest TLS handshake or the oldest RPC handshake, whichever kind has more. */
   #makeRoom(): void {
     if (this.#securing.size + this.#arriving.size < this.#deps.options.maxHandshakes) {
       return;
@@ -111,7 +108,7 @@ export class Acceptor {
     if (key !== null) {
       this.#securing.set(key, socket);
       socket.once("close", () => {
-        // The next socket may have the same address before this one has told of its end.
+        // A new socket may reuse the address before this one emits "close".
         if (this.#securing.get(key) === socket) {
           this.#securing.delete(key);
         }
@@ -121,7 +118,7 @@ export class Acceptor {
     acceptor.accept(socket);
   }
 
-  /** Ends what is in the handshake and takes nothing new. */
+  /** Aborts the handshakes in progress and rejects new sockets. */
   stop(): void {
     this.#isStopping = true;
     for (const socket of this.#arriving.keys()) {
@@ -129,7 +126,7 @@ export class Acceptor {
     }
   }
 
-  /** Ends everything that is left, such as a TLS handshake. */
+  /** Destroys all remaining sockets, such as those in a TLS handshake. */
   destroy(): void {
     for (const socket of this.#sockets) {
       socket.destroy();
@@ -139,7 +136,10 @@ export class Acceptor {
   /** Throws DT_RPC_OPTIONS. */
   reloadTls(tls: ServerTls): void {
     if (this.#acceptor === null) {
-      throw new RpcError({ code: "DT_RPC_OPTIONS", problems: ["tls: this server has none"] });
+      throw new RpcError({
+        code: "DT_RPC_OPTIONS",
+        problems: ["tls: this server was created without TLS"],
+      });
     }
     this.#acceptor.reload(tls);
   }
@@ -151,7 +151,7 @@ export class Acceptor {
     } else if (distrust === null) {
       this.#shake(socket);
     } else {
-      const message = `the certificate of the client: ${distrust}`;
+      const message = `invalid client certificate: ${distrust}`;
       this.#turnDown(socket, refusal(Status.unauthenticated, "DT_RPC_CERTIFICATE", message));
     }
   }
@@ -176,9 +176,9 @@ export class Acceptor {
     handshake.listen();
   }
 
-  /** Before TLS nothing can be said that the peer would understand. */
+  /** A TLS client gets no reason before the TLS handshake, because it could not read it. */
   #turnDown(socket: Socket, why: Rejection): void {
-    // The errors of a rejected connection have no receiver.
+    // Errors of a rejected connection are ignored.
     socket.on("error", ignore);
     const isMute = this.#acceptor !== null && this.#isRaw(socket);
     if (isMute || this.#lingering >= MAX_LINGERING) {
@@ -197,7 +197,7 @@ export class Acceptor {
   }
 }
 
-/** A TLS socket has the same as the socket below it. Null for a unix socket, which has none. */
+/** A TLS socket has the same key as its underlying socket. Null for a Unix socket. */
 function keyOf({ remoteAddress, remotePort }: Socket): string | null {
   return remoteAddress === undefined ? null : `${remoteAddress} ${remotePort ?? 0}`;
 }

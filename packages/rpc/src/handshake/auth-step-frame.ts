@@ -14,12 +14,12 @@ import {
 } from "../wire/frame.ts";
 import { Status } from "../wire/status.ts";
 
-/** A question of the accepting side in the course of an authentication. */
+/** An authentication challenge from the server. */
 export function encodeChallenge(seq: number, data: Uint8Array): Buffer {
   return encodeAuthStep(REQUEST_BYTE, seq, data);
 }
 
-/** The answer to the challenge with the same number. */
+/** The response to the challenge with the same seq. */
 export function encodeAnswer(seq: number, data: Uint8Array): Buffer {
   return encodeAuthStep(RESPONSE_BYTE, seq, data);
 }
@@ -31,7 +31,7 @@ function encodeAuthStep(kindByte: number, seq: number, data: Uint8Array): Buffer
   return frame;
 }
 
-/** A frame that `encodeChallenge` or `encodeAnswer` makes; null for any other. `data` is a view. */
+/** Reads a challenge or its response. Returns null for any other frame. `data` is a view of `frame`. */
 export function readAuthStep(
   frame: Buffer,
   expected: typeof Kind.request | typeof Kind.response,

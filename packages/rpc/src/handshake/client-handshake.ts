@@ -5,11 +5,11 @@ import { encodeOffer, readFirstFrame, type AuthMessage } from "./handshake-frame
 import { Kind } from "../wire/frame.ts";
 
 export interface ClientHandshakeDeps extends HandshakeDeps {
-  /** Null for a client that needs not be known. */
+  /** Null for an anonymous client. */
   readonly credentials: ClientCredentials | null;
 }
 
-/** The handshake of the side that connected: it speaks first. */
+/** The client side of the handshake, which sends the first frame. */
 export class ClientHandshake extends Handshake {
   readonly #credentials: ClientCredentials | null;
   #exchange: ClientExchange | null = null;
@@ -73,11 +73,11 @@ export class ClientHandshake extends Handshake {
       onTrusted();
       return;
     }
-    // A client that has credentials insists on their use, and on the proof that comes back.
+    // A client with credentials requires the server to use them, and verifies the final message.
     this.ask(
       () => {
         if (auth === null || auth.mechanism !== this.#credentials?.name) {
-          throw new AuthFailure("the server has skipped the authentication");
+          throw new AuthFailure("the server skipped authentication");
         }
         return exchange.finish(auth.data);
       },
@@ -91,7 +91,7 @@ export class ClientHandshake extends Handshake {
     if (error instanceof AuthFailure) {
       this.refuseUnauthenticated(0, error.reason, error.reason);
     } else {
-      const message = "the client could not go on with the authentication";
+      const message = "the client could not continue the authentication";
       this.refuseUnauthenticated(0, String(error), message, { cause: error });
     }
   }

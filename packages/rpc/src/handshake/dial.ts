@@ -17,17 +17,15 @@ export interface DialDeps {
   readonly onHandshake: AsyncOnHandshake;
   /** Null without TLS. */
   readonly secureContext: SecureContext | null;
-  /** The socket is paused, and what follows the handshake is still in it. */
+  /** The socket is paused, and still holds the bytes that follow the handshake. */
   onDone(socket: Socket, peer: PeerInfo): void;
   onFailed(error: RpcError): void;
 }
 
-/**
- * One attempt to connect: socket and handshake. Exactly one of the two callbacks is called, once.
- */
+/** One connection attempt, including the handshake. Exactly one of the two callbacks is called, once. */
 export class Dial {
   readonly #deps: DialDeps;
-  /** Null when none could be made. */
+  /** Null if the socket could not be created. */
   readonly #socket: Socket | null;
   readonly #timer: NodeJS.Timeout;
   #error: RpcError | null = null;
@@ -46,14 +44,14 @@ export class Dial {
       socket.on("close", this.#onClose);
       return socket.on(event, () => this.#onConnect(socket));
     } catch (error) {
-      // Such as an address that the system does not know. As for any other, the attempt fails after it has begun.
+      // For example an invalid address. The attempt fails asynchronously, like any other.
       this.#error = connectError(describeAddress(this.#deps.options.address), error);
       setImmediate(this.#onClose);
       return null;
     }
   }
 
-  /** Gives up: `onFailed` is called with DT_RPC_CLOSED when the socket is gone. */
+  /** Aborts the attempt. `onFailed` is called with DT_RPC_CLOSED once the socket has closed. */
   abort(): void {
     this.#error = new RpcError({ code: "DT_RPC_CLOSED", wasSent: false });
     this.#socket?.destroy();
@@ -100,7 +98,7 @@ export class Dial {
     }).listen();
   }
 
-  /** A socket that ends in the handshake is a connection that was not made. */
+  /** Reports a socket that closed during the handshake as a failure to connect. */
   #withoutConnection(error: RpcError): RpcError {
     const { fault } = error;
     const address = describeAddress(this.#deps.options.address);
@@ -110,13 +108,13 @@ export class Dial {
     if (fault.code !== "DT_RPC_SOCKET") {
       return error;
     }
-    // With TLS 1.3 a server turns a certificate down after the client is through with its handshake.
+    // With TLS 1.3, a server rejects a certificate after the client has completed its handshake.
     return fault.errno.startsWith("ERR_SSL_")
       ? tlsError(address, error.cause)
       : connectError(address, error.cause);
   }
 
-  /** What this side decided counts more than what the socket reports because of it. */
+  /** A local abort or timeout takes precedence over the socket error that it causes. */
   #fail(error: RpcError): void {
     this.#deps.onFailed(this.#error ?? error);
   }
@@ -139,7 +137,7 @@ function openSocket({ options, secureContext }: DialDeps): Socket {
   return socket;
 }
 
-/** Node sends a `servername` to the server, which must not be an IP address (RFC 6066). */
+/** Node sends `servername` as SNI, which must not be an IP address (RFC 6066). */
 function expectedName(name: string | undefined): ConnectionOptions {
   if (name === undefined) {
     return {};

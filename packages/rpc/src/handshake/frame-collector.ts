@@ -7,11 +7,11 @@ const NOTHING: Buffer = Buffer.alloc(0);
 const TLS_ALERT = 0x15;
 const TLS_HANDSHAKE = 0x16;
 
-/** Cuts the beginning of a connection into frames, whatever the chunks are. */
+/** Assembles the handshake frames from arbitrary chunks. */
 export class FrameCollector {
-  /** How many bytes the frames to come may have together. */
+  /** The remaining byte budget for all handshake frames. */
   #leftBytes: number;
-  /** The bytes so far; the memory doubles, so that single bytes are not copied again and again. */
+  /** The received bytes. The buffer doubles, so that small chunks do not cause quadratic copying. */
   #memory: Buffer = NOTHING;
   #start = 0;
   #end = 0;
@@ -20,7 +20,7 @@ export class FrameCollector {
     this.#leftBytes = maxBytes;
   }
 
-  /** What has come after the last frame. */
+  /** The bytes after the last frame. */
   get rest(): Buffer {
     return this.#memory.subarray(this.#start, this.#end);
   }
@@ -45,8 +45,8 @@ export class FrameCollector {
   }
 
   /**
-   * Returns the next frame without its length once it is complete, null before that, the refusal if
-   * it is none. The frame is a view, valid until the next `push`.
+   * Returns the next frame without its length field, null if it is incomplete, or a rejection if it
+   * is invalid. The frame is a view that is valid until the next `push`.
    */
   next(): Buffer | Rejection | null {
     const bytes = this.rest;
@@ -56,7 +56,9 @@ export class FrameCollector {
     const length = bytes.readUInt32BE(0);
     if (length < MIN_FRAME_BYTES || length > this.#leftBytes) {
       const code: ConnectionRejectionCode = "DT_RPC_FIRST_FRAME";
-      const message = isTls(bytes) ? "the peer speaks TLS" : `a first frame of ${length} bytes`;
+      const message = isTls(bytes)
+        ? "the peer uses TLS"
+        : `invalid first frame length of ${length} bytes`;
       return { status: Status.invalid, code, message };
     }
     const end = LENGTH_BYTES + length;
@@ -69,7 +71,7 @@ export class FrameCollector {
   }
 }
 
-/** One side has TLS, the other has not. */
+/** Detects a TLS record on a plaintext connection. */
 function isTls(bytes: Buffer): boolean {
   const type = bytes.readUInt8(0);
   return (type === TLS_ALERT || type === TLS_HANDSHAKE) && bytes.readUInt8(1) === 3;

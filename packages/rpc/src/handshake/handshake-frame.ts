@@ -22,23 +22,25 @@ import { Status, statusFromWire } from "../wire/status.ts";
 import type { ConnectionRejectionCode } from "../wire/response-code.ts";
 import type { Identity, PeerInfo, PeerLimits, Rejection } from "./peer.ts";
 
+/** The major protocol version. A peer with a different one is rejected. */
 export const PROTOCOL_MAJOR = 1;
+/** The minor protocol version. Two peers use the lower of theirs. */
 export const PROTOCOL_MINOR = 0;
 
 /** "DTRP" */
 const MAGIC = 0x4454_5250;
-/** The first call of the dialing side; its answer carries the same number. */
+/** The seq of the client's Hello and of its response. */
 const HELLO_SEQ = 1;
 const PROCESS_ID_BYTES = 16;
 const SMALLEST_FRAME_LIMIT = 1024;
 
-/** A message of an authentication, with the mechanism that it belongs to. */
+/** An authentication message and its mechanism. */
 export interface AuthMessage {
   readonly mechanism: string;
   readonly data: Buffer;
 }
 
-/** The first frame of the side that connects. */
+/** The client's Hello. */
 export function encodeOffer(
   identity: Identity,
   limits: PeerLimits,
@@ -47,7 +49,7 @@ export function encodeOffer(
   return encodeHello(REQUEST_BYTE, HELLO_SEQ, identity, limits, auth);
 }
 
-/** The last frame of the handshake, of the side that was connected to. */
+/** The server's Hello, which completes the handshake. */
 export function encodeAcceptance(
   seq: number,
   identity: Identity,
@@ -83,7 +85,7 @@ function encodeHello(
   return writer.buf.subarray(0, writer.pos);
 }
 
-/** What the connecting side gives up with in the middle of a handshake; null for any other frame. */
+/** Reads a rejection with which the client aborts the handshake. Returns null for any other frame. */
 export function readRejectionFrame(frame: Buffer): RpcError | null {
   const status = statusFromWire(frame.readUInt32BE(WORD_AT));
   const isRefusal =
@@ -93,7 +95,7 @@ export function readRejectionFrame(frame: Buffer): RpcError | null {
   return isRefusal ? readRefusal(frame, frame.readUInt8(FLAGS_AT), status) : null;
 }
 
-/** An answer that turns down a handshake, or the whole connection when `seq` is 0. */
+/** A response that rejects a handshake, or the whole connection if `seq` is 0. */
 export function encodeRejection(seq: number, refusal: Rejection): Buffer {
   const writer = new ByteWriter();
   writer.ensure(HEADER_BYTES);
@@ -106,12 +108,12 @@ export function encodeRejection(seq: number, refusal: Rejection): Buffer {
   return buf.subarray(0, pos);
 }
 
-/** What a first frame turned out to be. */
+/** The result of parsing a first frame. */
 export type FirstFrame =
   | {
       readonly kind: "hello";
       readonly seq: number;
-      /** Its identity is still to be proved. */
+      /** Not authenticated yet. */
       readonly peer: PeerInfo;
       readonly auth: AuthMessage | null;
     }
@@ -119,8 +121,8 @@ export type FirstFrame =
   | { readonly kind: "violation"; readonly seq: number; readonly refusal: Rejection };
 
 /**
- * Reads the first frame of a connection, which has at least 12 bytes after its length field. A
- * Hello is expected as `expected`: a request from a side that connected, a response from the other.
+ * Reads the first frame of a connection, which has at least 12 bytes after its length field. It must
+ * be a Hello of kind `expected`: a request from a client, or a response from a server.
  */
 export function readFirstFrame(
   frame: Buffer,
@@ -133,7 +135,7 @@ export function readFirstFrame(
   const seq = frame.readUInt32BE(SEQ_AT);
   const version = kindByte >>> 4;
   if (version !== HEADER_VERSION) {
-    const message = `header version ${version}, this side speaks ${HEADER_VERSION}`;
+    const message = `unsupported header version ${version}, expected ${HEADER_VERSION}`;
     return violation(seq, Status.notSupported, "DT_RPC_HEADER_VERSION", message);
   }
   if ((kindByte & 15) !== expected || command !== Command.handshake) {
@@ -147,7 +149,7 @@ export function readFirstFrame(
     }
   }
   if (flags !== 0) {
-    return violation(seq, Status.notSupported, "DT_RPC_FIRST_FRAME", `flags ${flags}`);
+    return violation(seq, Status.notSupported, "DT_RPC_FIRST_FRAME", `unsupported flags ${flags}`);
   }
   return readHello(frame, seq, address);
 }
@@ -160,10 +162,10 @@ function readHello(frame: Buffer, seq: number, address: string): FirstFrame {
     return violation(seq, Status.invalid, "DT_RPC_FIRST_FRAME", String(error));
   }
   if (hello.magic !== MAGIC) {
-    return violation(seq, Status.invalid, "DT_RPC_MAGIC", "the peer speaks another protocol");
+    return violation(seq, Status.invalid, "DT_RPC_MAGIC", "the peer uses a different protocol");
   }
   if (hello.protocolMajor !== PROTOCOL_MAJOR) {
-    const message = `protocol ${hello.protocolMajor}, this side speaks ${PROTOCOL_MAJOR}`;
+    const message = `unsupported protocol ${hello.protocolMajor}, expected ${PROTOCOL_MAJOR}`;
     return violation(seq, Status.notSupported, "DT_RPC_PROTOCOL_VERSION", message);
   }
   const { limits } = hello;
@@ -174,7 +176,12 @@ function readHello(frame: Buffer, seq: number, address: string): FirstFrame {
     limits.maxInFlightRequests < 1 ||
     limits.maxInFlightBytes < 1
   ) {
-    return violation(seq, Status.invalid, "DT_RPC_FIRST_FRAME", "process id or limits are missing");
+    return violation(
+      seq,
+      Status.invalid,
+      "DT_RPC_FIRST_FRAME",
+      "the process id or limits are missing or invalid",
+    );
   }
   const peer: PeerInfo = {
     processId: Buffer.from(hello.processId).toString("hex"),
@@ -212,7 +219,7 @@ function readRefusal(frame: Buffer, flags: number, status: Status): RpcError {
   });
 }
 
-/** Null when there is none, or none that is text: the refusal stands all the same. */
+/** Null if the code is missing or not valid UTF-8. The frame still counts as a rejection. */
 function readCode(frame: Buffer, at: number, after: number): string | null {
   try {
     return readErrorExtension(frame, at, after)?.code ?? null;

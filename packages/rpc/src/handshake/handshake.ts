@@ -12,16 +12,16 @@ import type { Socket } from "node:net";
 import type { ConnectionRejectionCode } from "../wire/response-code.ts";
 import type { PeerInfo, Rejection } from "./peer.ts";
 
-/** All that is read of a peer before it is accepted. */
+/** The most bytes that are read from a peer before it is accepted. */
 const MAX_HANDSHAKE_BYTES = 64 * 1024;
 
-/** A peer that is given up because of too many others holds its socket no longer than that. */
+/** How long a socket stays open after it was evicted by `maxHandshakes`. */
 const GIVE_UP_LINGER_MS = 10;
 
-/** Judges a peer once it has introduced itself and proved who it is: null, and nothing else, accepts it. */
+/** Accepts or rejects a peer after it has sent its Hello and authenticated. Only null accepts it. */
 export type OnHandshake = (peer: PeerInfo) => Rejection | null;
 
-/** As OnHandshake; the peer waits for the answer, at most for the time of its handshake. */
+/** An OnHandshake that may return a promise. The peer waits for it, up to the handshake timeout. */
 export type AsyncOnHandshake = (peer: PeerInfo) => Rejection | null | Promise<Rejection | null>;
 
 export function acceptEveryone(): null {
@@ -32,32 +32,32 @@ export interface HandshakeDeps {
   readonly socket: Socket;
   readonly options: ResolvedConnectionOptions;
   readonly onHandshake: AsyncOnHandshake;
-  /** The socket is paused and has no listeners; what follows the handshake is still in it. */
+  /** The socket is paused, has no listeners, and still holds the bytes that follow the handshake. */
   onDone(peer: PeerInfo): void;
-  /** The socket is destroyed, or about to be once the refusal is out. */
+  /** The socket is destroyed, or will be once the rejection is sent. */
   onFailed(error: RpcError): void;
 }
 
-/** What both sides of a handshake have in common: frames, time and the two ways to end. */
+/** The parts that both sides of a handshake share: framing, the timeout, success and failure. */
 export abstract class Handshake {
   protected readonly deps: HandshakeDeps;
   readonly #frames = new FrameCollector(MAX_HANDSHAKE_BYTES);
   readonly #timer: NodeJS.Timeout;
   #lastLook: NodeJS.Immediate | null = null;
-  /** Something is being calculated; the peer has to wait. */
+  /** An async callback is pending, and no frames are processed. */
   #isBusy = false;
   #isOver = false;
 
   constructor(deps: HandshakeDeps) {
     this.deps = deps;
-    // After the time is up the socket is read once more: what has arrived while this process stood
-    // still counts as in time.
+    // The socket is read once more after the timeout, so that data that arrived while this process
+    // was stalled is in time.
     this.#timer = setTimeout(() => {
       this.#lastLook = setImmediate(this.#onTimeout);
     }, deps.options.handshakeTimeoutMs);
   }
 
-  /** Takes a frame without its length, of at least 12 bytes. */
+  /** Handles a frame of at least 12 bytes, without its length field. */
   protected abstract onFrame(frame: Buffer): void;
 
   listen(): void {
@@ -68,8 +68,8 @@ export abstract class Handshake {
   }
 
   /**
-   * Asks a function of the program, and goes on when the answer is there; nothing is read before that. `onError` gets
-   * what it throws or rejects with, and a TypeError when the answer is none that `isAnswer` knows.
+   * Calls an application function, and reads nothing until it has a result. `onError` receives its
+   * error, or a TypeError for an invalid result.
    */
   protected ask<T>(
     question: () => T | Promise<T>,
@@ -81,7 +81,7 @@ export abstract class Handshake {
       if (isAnswer(answer)) {
         onAnswer(answer as T);
       } else {
-        onError(new TypeError(`a function of the handshake answered ${String(answer)}`));
+        onError(new TypeError(`a handshake callback returned the invalid value ${String(answer)}`));
       }
     };
     let answer: unknown;
@@ -103,7 +103,7 @@ export abstract class Handshake {
     );
   }
 
-  /** Asks the program's `onHandshake` about the peer. A peer that may not stay is told so. */
+  /** Calls `onHandshake`, and sends its rejection, if any, to the peer. */
   protected decide(peer: PeerInfo, seq: number, onAccepted: () => void): void {
     this.ask(
       () => this.deps.onHandshake(peer),
@@ -125,7 +125,7 @@ export abstract class Handshake {
       return;
     }
     const code: ConnectionRejectionCode = "DT_RPC_HANDSHAKE_FAILED";
-    const message = "the peer could not be judged; the log of the refusing side says why";
+    const message = "the handshake callback failed; see the log of the rejecting side";
     const error = new RpcError({ code: "DT_RPC_LISTENER" }, { cause });
     this.refuse(seq, { status: Status.internal, code, message }, error);
   }
@@ -140,12 +140,12 @@ export abstract class Handshake {
     this.deps.onDone(peer);
   }
 
-  /** Ends it for a reason of this side, which the peer is told. */
+  /** Aborts the handshake for a local reason, and sends the reason to the peer. */
   giveUp(refusal: Rejection): void {
     this.refuse(0, refusal, rejectedError(refusal), GIVE_UP_LINGER_MS);
   }
 
-  /** Tells the peer why, then closes. */
+  /** Sends the rejection to the peer, and then closes. */
   protected refuse(
     seq: number,
     refusal: Rejection,
@@ -154,7 +154,7 @@ export abstract class Handshake {
   ): void {
     const { socket } = this.deps;
     this.#stop();
-    // The outcome is decided, so later socket errors have no receiver.
+    // The outcome is decided, so later socket errors are ignored.
     socket.on("error", ignore);
     const { code, message } = refusal;
     const status = errorStatus(refusal.status);
@@ -168,7 +168,7 @@ export abstract class Handshake {
     this.refuse(seq, refusal, error);
   }
 
-  /** `reason` is for this side, `message` for the peer, `options.cause` what the program has thrown. */
+  /** `reason` stays local, and `message` is sent to the peer. `options.cause` is the application's error. */
   protected refuseUnauthenticated(
     seq: number,
     reason: string,
@@ -254,7 +254,7 @@ export abstract class Handshake {
   }
 }
 
-/** The user's verdict on a peer as the error of this side. */
+/** The local error for a rejection of the peer. */
 function rejectedError({ code: reason, message: fact }: Rejection): RpcError {
   return new RpcError({ code: "DT_RPC_REJECTED", reason, fact });
 }
@@ -270,7 +270,7 @@ function isDecision(answer: unknown): boolean {
   );
 }
 
-/** Whether a handshake has failed because a function of this process did; `cause` is what that has thrown. */
+/** Whether a handshake failed because of a local application callback. `cause` is then its error. */
 export function isFaultOfProgram({ code, cause }: RpcError): boolean {
   return code === "DT_RPC_LISTENER" || (code === "DT_RPC_UNAUTHENTICATED" && cause !== undefined);
 }

@@ -1,19 +1,19 @@
 import type { AuthIdentity } from "../auth/mechanism.ts";
 import type { Status } from "../wire/status.ts";
 
-/** What one side of a connection is ready to receive. */
+/** The receive limits that one side of a connection announces. */
 export interface PeerLimits {
-  /** Largest value of a frame's length field. */
+  /** The largest value of a frame's length field. */
   readonly maxFrameBytes: number;
   readonly maxInFlightRequests: number;
   readonly maxInFlightBytes: number;
 }
 
-/** What a process says about itself in the handshake. */
+/** The description of itself that a process sends in the handshake. */
 export interface Identity {
-  /** 32 hexadecimal digits, new for each start of a process. */
+  /** 32 hexadecimal digits, generated at each process start. */
   readonly processId: string;
-  /** 0 for a process that is no node of a cluster. */
+  /** 0 for a process that is not a cluster node. */
   readonly nodeId: number;
   /** Empty for a process that belongs to no cluster. */
   readonly clusterId: string;
@@ -23,25 +23,28 @@ export interface Identity {
 }
 
 /**
- * The other side of a connection, as the handshake has told. Only `identity` is proved; the rest is what
- * the peer says of itself.
+ * The other side of a connection, as described in the handshake. Only `identity` is authenticated;
+ * the other fields are the peer's own claims.
  */
 export interface PeerInfo extends Identity {
   readonly limits: PeerLimits;
-  /** The minor version that both sides speak: the lower of the two. */
+  /** The negotiated minor version, which is the lower of the two. */
   readonly protocolMinor: number;
-  /** "host:port", or "unix" for a unix socket. */
+  /** "host:port", or "unix" for a Unix socket. */
   readonly address: string;
-  /** Of a client, by the server's `auth`. Servers are known by their certificate, not by this. */
+  /**
+   * The identity of a client, as authenticated by the server's `auth`. A server is identified by
+   * its certificate instead.
+   */
   readonly identity: AuthIdentity;
 }
 
-/** Why a handshake is turned down. The peer gets all three. */
+/** The reason for rejecting a handshake. All three fields are sent to the peer. */
 export interface Rejection {
   readonly status: Status;
   readonly code: string;
   readonly message: string;
 }
 
-/** Where a server listens or a client connects: TCP, or the path of a unix socket. */
+/** The address of a server: a TCP host and port, or the path of a Unix socket. */
 export type Address = { readonly host: string; readonly port: number } | { readonly path: string };

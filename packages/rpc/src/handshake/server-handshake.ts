@@ -19,15 +19,15 @@ import type { ServerAuth } from "../auth/server-auth.ts";
 import type { ConnectionRejectionCode } from "../wire/response-code.ts";
 import type { PeerInfo } from "./peer.ts";
 
-/** What a peer is told whatever was wrong, so that it learns nothing about users. */
+/** The same message for every failure, so that it reveals nothing about users. */
 const FAILED = "the authentication failed";
 
 export interface ServerHandshakeDeps extends HandshakeDeps {
-  /** Null lets everybody in. */
+  /** Null accepts all clients. */
   readonly auth: ServerAuth | null;
 }
 
-/** The handshake of the side that was connected to. */
+/** The server side of the handshake. */
 export class ServerHandshake extends Handshake {
   readonly #auth: ServerAuth | null;
   #helloSeq = 0;
@@ -73,8 +73,8 @@ export class ServerHandshake extends Handshake {
   #authenticate(auth: ServerAuth, message: AuthMessage | null): void {
     const mechanism = auth.find(message?.mechanism ?? "");
     if (mechanism === null) {
-      const asked = message === null ? "no credentials" : "a mechanism that is not offered";
-      this.refuseUnauthenticated(this.#helloSeq, asked, `this server takes ${auth.names}`);
+      const asked = message === null ? "no credentials" : "unsupported mechanism";
+      this.refuseUnauthenticated(this.#helloSeq, asked, `this server accepts ${auth.names}`);
       return;
     }
     this.#mechanism = mechanism.name;
@@ -99,7 +99,7 @@ export class ServerHandshake extends Handshake {
     const answer = readAuthStep(frame, Kind.response);
     if (answer === null || answer.seq !== this.#challengeSeq) {
       const code: ConnectionRejectionCode = "DT_RPC_FIRST_FRAME";
-      const message = "something else than the answer to the challenge";
+      const message = "expected the response to the challenge";
       this.violate(this.#helloSeq, { status: Status.invalid, code, message });
       return;
     }
@@ -120,7 +120,7 @@ export class ServerHandshake extends Handshake {
 
   #onStep(step: ServerStep): void {
     const peer = this.#peer;
-    // Who it is may be known by this step only, and others may have failed in the same name meanwhile.
+    // Checked again, because this step may have revealed the user, and other logins may have failed in the meantime.
     if (this.#mustWait()) {
       return;
     }
@@ -134,7 +134,7 @@ export class ServerHandshake extends Handshake {
     }
   }
 
-  /** What a mechanism throws counts as a rejection; all but an AuthFailure is an error of this process, too. */
+  /** Any error of a mechanism rejects the client. Unless it is an AuthFailure, it is also a local error. */
   #onFailed(error: unknown): void {
     if (error instanceof AuthFailure) {
       this.#onRejected(error.reason);
@@ -151,7 +151,7 @@ export class ServerHandshake extends Handshake {
     this.refuseUnauthenticated(this.#helloSeq, reason, FAILED, options);
   }
 
-  /** Refuses the peer when too many logins like this one have failed. */
+  /** Rejects the client if its user and address have too many failed logins. */
   #mustWait(): boolean {
     const user = this.#limitedUser;
     const waitMs =
@@ -160,13 +160,13 @@ export class ServerHandshake extends Handshake {
       return false;
     }
     const code: ConnectionRejectionCode = "DT_RPC_LOGIN_LIMIT";
-    const message = `too many failed logins of this user and address, wait ${Math.ceil(waitMs)} ms`;
+    const message = `too many failed logins for this user and address, wait ${Math.ceil(waitMs)} ms`;
     const error = new RpcError({ code: "DT_RPC_REJECTED", reason: code, fact: this.#host });
     this.refuse(this.#helloSeq, { status: Status.flowControl, code, message }, error);
     return true;
   }
 
-  /** In whose name failures count; null where there is nothing to guess, or not yet. */
+  /** The user that failures count against. Null if the mechanism is exempt, or the user is not known yet. */
   get #limitedUser(): string | null {
     const user = this.#exchange?.user;
     return this.#isGuessable ? (user === undefined ? "" : user) : null;
@@ -195,7 +195,7 @@ function isExchange(answer: unknown): boolean {
   return typeof answer === "object" && answer !== null && "step" in answer;
 }
 
-/** A proof without a proper name, such as the promise of one, proves nothing. */
+/** An accepting step must name the identity with strings. A promise of a name is invalid. */
 function isStep(answer: unknown): boolean {
   const step = answer as Partial<Record<"kind" | "data" | "reason" | "identity", unknown>> | null;
   if (typeof step !== "object" || step === null) {

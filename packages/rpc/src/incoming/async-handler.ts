@@ -6,8 +6,8 @@ import type { RequestRejectionCode } from "../wire/response-code.ts";
 import type { AsyncHandler, Handler, IncomingRequest } from "../api.ts";
 
 /**
- * A handler that resolves with the body of the reply, and gets a copy of that of the request. It may also answer
- * through `request` itself.
+ * Creates a handler from a function that receives a copy of the request body and resolves with the
+ * response body. The function may also respond through `request`.
  */
 export function asyncHandler(
   fn: (request: IncomingRequest, body: Buffer) => Promise<Uint8Array>,
@@ -23,8 +23,8 @@ export function asyncHandler(
 }
 
 /**
- * Answers a request whose handler has failed, unless it was answered before that. A CodecError says that the
- * handler cannot read the body.
+ * Responds to a request whose handler failed, unless it has a response. A CodecError means that the
+ * request body is invalid.
  */
 export function failRequest(request: IncomingRequest, error: unknown): void {
   if (error instanceof CodecError && !request.isAnswered) {

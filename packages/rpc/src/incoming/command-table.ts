@@ -5,18 +5,18 @@ import type { Encode } from "../outgoing/call-completion.ts";
 import type { IncomingRequest, AsyncHandler, Handler } from "../api.ts";
 import type * as api from "../api.ts";
 
-/** Numbers of one page of a table. */
+/** A page of the table holds 2^PAGE_BITS commands. */
 const PAGE_BITS = 6;
 const PAGE_MASK = (1 << PAGE_BITS) - 1;
 const NO_HANDLERS: readonly null[] = Array.from({ length: 1 << PAGE_BITS }, () => null);
 
 export class CommandTable implements api.CommandTable {
-  /** Pages of handlers: methods have high numbers with nothing between them, and a process may have thousands of tables. */
+  /** Paged, because method commands are high and sparse, and a process may have thousands of tables. */
   readonly #pages: (readonly (Handler | null)[])[] = [];
-  /** What was found last: of thousands of tables, no page is in the processor's caches. */
+  /** Caches the last lookup. With thousands of tables, the pages are not in the CPU cache. */
   #lastCommand = -1;
   #lastHandler: Handler | null = null;
-  /** Null until there is one. */
+  /** Created lazily. */
   #names: Map<number, string> | null = null;
   note: Encode<IncomingRequest> | null = null;
 
@@ -28,9 +28,9 @@ export class CommandTable implements api.CommandTable {
     }
     checker.check({ handler, name }, { handler: is.func, name: is.nullable(is.string) });
     if (this.find(command) !== null) {
-      throw new Error(`command ${command} has a handler already`);
+      throw new Error(`command ${command} already has a handler`);
     }
-    // What calls it looks for a promise.
+    // The caller checks for a returned promise.
     this.#put(command, handler as Handler);
     if (name !== null) {
       this.#names ??= new Map();

@@ -12,21 +12,18 @@ import type * as api from "../api.ts";
 export const GroupState = { running: 0, draining: 1, removed: 2 } as const;
 export type GroupState = (typeof GroupState)[keyof typeof GroupState];
 
-/**
- * A group as the frames see it. Connections keep the last one they used, so `state` must be looked
- * at.
- */
+/** A registered group. Connections cache groups, so they must check `state`. */
 export class Group {
   readonly id: number;
   table: api.CommandTable;
   state: GroupState = GroupState.running;
-  /** Of performance.now(), when the last frame for the group arrived. */
+  /** The performance.now() time of the last frame for the group. */
   lastActivityMs = 0;
-  /** Requests that were handed to a handler and have no answer yet. */
+  /** Requests that were passed to a handler and have no response yet. */
   inFlight = 0;
-  /** Who waits until there are none; null for nobody. */
+  /** Callbacks that wait for `inFlight` to reach 0, or null. */
   drained: (() => void)[] | null = null;
-  /** Made when it is first asked for. */
+  /** Created lazily. */
   #stopping: AbortController | null = null;
 
   constructor(id: number, table: api.CommandTable, nowMs: number) {
@@ -35,7 +32,9 @@ export class Group {
     this.lastActivityMs = nowMs;
   }
 
-  /** Aborted when the group takes nothing new any more. A method that throws the reason tells its caller so. */
+  /**
+   * Aborted when the group stops accepting requests. A method can throw the abort reason to report that to its caller.
+   */
   get stopping(): AbortSignal {
     this.#stopping ??= new AbortController();
     if (this.state !== GroupState.running && !this.#stopping.signal.aborted) {
@@ -45,16 +44,16 @@ export class Group {
     return this.#stopping.signal;
   }
 
-  /** Takes nothing new from now on. */
+  /** Stops accepting requests. */
   stop(state: GroupState): void {
     this.state = state;
     if (this.#stopping !== null) {
-      // Aborts it.
+      // The getter aborts the signal.
       void this.stopping;
     }
   }
 
-  /** A request of this group has been answered, or dropped. */
+  /** Called when a request of this group has completed or was dropped. */
   release(): void {
     this.inFlight--;
     if (this.inFlight === 0 && this.drained !== null) {
@@ -68,13 +67,13 @@ export class Group {
 }
 
 /**
- * Routes frames by their group id, each group to a command table of its own. Groups come and go
- * while traffic flows. A request for an unknown group is answered GROUP_NOT_FOUND, one for a
- * draining group GROUP_STOPPED; the sender of a one-way gets a nack with the same status.
+ * Routes frames by group id to the command table of each group. Groups can be added and removed at
+ * any time. A request for an unknown group gets GROUP_NOT_FOUND, and one for a draining group gets
+ * GROUP_STOPPED. A one-way message gets a nack with the same status.
  */
 export class GroupDispatcher {
   readonly #groups = new Map<number, Group>();
-  /** Removed ones whose last requests have no answer yet; of one id the latest. */
+  /** Unregistered groups that still have requests in flight. Only the latest is kept for each id. */
   readonly #leaving = new Map<number, Group>();
 
   get count(): number {
@@ -82,8 +81,8 @@ export class GroupDispatcher {
   }
 
   /**
-   * `groupId` is 1 to 2^32-1 and not registered. Group 0 is the server's or client's own command
-   * table.
+   * Registers a group. `groupId` must be 1 to 2^32-1 and not yet registered. Group 0 is the command
+   * table of the server or client itself.
    */
   register(groupId: number, table: api.CommandTable): void {
     if (!Number.isInteger(groupId) || groupId < 1 || groupId > MAX_GROUP_ID) {
@@ -94,12 +93,12 @@ export class GroupDispatcher {
       throw new RpcError({ code: "DT_RPC_OPTIONS", problems });
     }
     if (this.#groups.has(groupId)) {
-      throw new Error(`group ${groupId} is registered already`);
+      throw new Error(`group ${groupId} is already registered`);
     }
     this.#groups.set(groupId, new Group(groupId, table, performance.now()));
   }
 
-  /** From now on the group is unknown. Requests it has taken may still be answered. */
+  /** Removes a group. Its requests in flight can still complete. */
   unregister(groupId: number): void {
     const group = this.#groups.get(groupId);
     if (group === undefined) {
@@ -116,13 +115,13 @@ export class GroupDispatcher {
       });
     }
     group.stop(GroupState.removed);
-    // Connections keep the group for a while, and its handlers hold all that it had in memory.
+    // Connections cache the group, and its handlers would keep all of its state in memory.
     group.table = group.table.withoutHandlers();
   }
 
   /**
-   * From now on the group takes nothing new. Resolves when every request it has taken is
-   * answered, also when it was unregistered meanwhile; at once for an unknown group.
+   * Makes a group reject new requests. Resolves when its requests in flight have completed, even if
+   * it is unregistered in the meantime. Resolves immediately for an unknown group.
    */
   drain(groupId: number): Promise<void> {
     const group = this.#groups.get(groupId);
@@ -133,9 +132,8 @@ export class GroupDispatcher {
   }
 
   /**
-   * Drains the group, for `drainMs` milliseconds at most, and unregisters it. Resolves with whether
-   * every request it had taken was answered by then. Those that were not may still be; a call
-   * that comes later waits for them, too.
+   * Drains a group for at most `drainMs` milliseconds, and unregisters it. Resolves with whether all of its
+   * requests completed in time. The others can still complete, and a later call waits for them too.
    */
   async retire(groupId: number, drainMs: number): Promise<boolean> {
     const group = this.#groups.get(groupId) ?? this.#leaving.get(groupId);
@@ -149,21 +147,19 @@ export class GroupDispatcher {
     });
     await Promise.race([this.drain(groupId), timeIsUp]);
     clearTimeout(timer);
-    // Meanwhile it may have been unregistered, and its id be in use for another group.
+    // The group may have been unregistered in the meantime, and its id reused.
     if (this.#groups.get(groupId) === group) {
       this.unregister(groupId);
     }
     return group.inFlight === 0;
   }
 
-  /** Whether the group is registered; a draining one is. */
+  /** Whether the group is registered. True while it drains. */
   exists(groupId: number): boolean {
     return this.#groups.has(groupId);
   }
 
-  /**
-   * When the last frame for the group arrived, or when it was registered; 0 for an unknown group.
-   */
+  /** The performance.now() time of the group's last frame, or of its registration. 0 for an unknown group. */
   lastActivityMs(groupId: number): number {
     return this.#groups.get(groupId)?.lastActivityMs ?? 0;
   }

@@ -18,7 +18,7 @@ import type * as api from "../api.ts";
 
 function encodeBytes(writer: ByteWriter, bytes: Uint8Array): void {
   if (!(bytes instanceof Uint8Array)) {
-    throw new TypeError(`a reply of ${typeof bytes}, which is no Uint8Array`);
+    throw new TypeError(`the response must be a Uint8Array, not ${typeof bytes}`);
   }
   writer.bytes(bytes);
 }
@@ -122,11 +122,7 @@ export class IncomingRequest implements api.IncomingRequest {
     }
     if (!(error instanceof ServiceError)) {
       const code: RequestRejectionCode = "DT_RPC_HANDLER_FAILED";
-      this.fail(
-        Status.internal,
-        code,
-        "the handler failed; the log of the answering side says why",
-      );
+      this.fail(Status.internal, code, "the handler failed; see the log of the responding side");
     } else if (error.detail === null) {
       this.fail(error.status, error.code, error.message);
     } else {
@@ -146,18 +142,20 @@ export class IncomingRequest implements api.IncomingRequest {
     }
   }
 
-  /** What `stopping` of a context gives as its reason, also where a function of Node has wrapped it, is an answer. */
+  /**
+   * Converts the abort reason of a `stopping` signal to a ServiceError, even if Node has wrapped it in an AbortError.
+   */
   #asStop(error: unknown): unknown {
     const reason = error instanceof Error && error.name === "AbortError" ? error.cause : error;
     if (reason instanceof RpcError && reason === this.connection.stopping.reason) {
       const code: RequestRejectionCode = "DT_RPC_STOPPING";
-      return new ServiceError(Status.stopping, code, "this side is stopping");
+      return new ServiceError(Status.stopping, code, "the receiver is stopping");
     }
     return reason instanceof ServiceError ? reason : error;
   }
 
   report(error: unknown): void {
-    this.#replies.report(this, error, "a handler failed");
+    this.#replies.report(this, error, "handler failed");
   }
 
   drop(): void {
@@ -167,7 +165,7 @@ export class IncomingRequest implements api.IncomingRequest {
 
   #answer(): void {
     if (this.#isAnswered) {
-      throw new Error(`a request of command ${this.command} is answered twice`);
+      throw new Error(`a request for command ${this.command} already has a response`);
     }
     this.#isAnswered = true;
     if (!this.isOneWay) {

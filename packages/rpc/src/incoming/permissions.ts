@@ -6,10 +6,10 @@ import type { AsyncAuthorize } from "../auth/authorize.ts";
 import type { Counters } from "../counters.ts";
 import type { ErrorLog } from "../logging/error-log.ts";
 
-/** A no may come with words for the peer. */
+/** A ServiceError is a denial with a message for the peer. */
 export type Decision = boolean | ServiceError;
 
-/** What the peer of one connection may send, as the program's `authorize` says. Only `true` is a yes. */
+/** Applies the application's `authorize` to the peer of one connection. Only `true` allows a request. */
 export class Permissions {
   readonly #authorize: AsyncAuthorize;
   readonly #identity: AuthIdentity;
@@ -54,7 +54,7 @@ export class Permissions {
       return error;
     }
     this.#counters.handlerErrors++;
-    this.#errorLog.report(error, { command, groupId }, "the authorization failed");
+    this.#errorLog.report(error, { command, groupId }, "authorization callback failed");
     return false;
   }
 }

@@ -1,10 +1,9 @@
 import type { RequestHeader } from "../wire/request-header.ts";
 
-/** A request, or a one-way, that waits for its turn. */
+/** A queued request or one-way message. */
 export interface QueuedRequest extends RequestHeader {
   /** A copy. */
   readonly body: Buffer;
-  /** Its caller has given up. */
   isCancelled: boolean;
 }
 
@@ -18,11 +17,11 @@ export function copyRequest(
   return { ...head, body: Buffer.from(body.subarray(start, end)), isCancelled: false };
 }
 
-/** First in, first out. The receiver's limits bound it. */
+/** A FIFO queue, bounded by the receiver's in-flight limits. */
 export class QueuedRequests {
   #requests: QueuedRequest[] = [];
   #first = 0;
-  /** The latest with each number, for cancellations: the peer chooses the numbers. */
+  /** The latest request with each seq, for cancellations. The peer chooses seqs and may repeat them. */
   readonly #bySeq = new Map<number, QueuedRequest>();
 
   get isEmpty(): boolean {
@@ -50,7 +49,7 @@ export class QueuedRequests {
     return request;
   }
 
-  /** Its caller gives the request with this number up; false when there is none. It keeps its turn. */
+  /** Marks a request as cancelled. It stays in the queue. Returns false for an unknown seq. */
   cancel(seq: number): boolean {
     const request = this.#bySeq.get(seq);
     if (request === undefined) {

@@ -10,7 +10,7 @@ import type { IncomingRequest } from "../api.ts";
 import type { Permits } from "../connection/permits.ts";
 import type { SendBuffer } from "../socket/send-buffer.ts";
 
-/** Longer messages of error answers are cut. */
+/** Longer error messages are truncated. */
 const MAX_MESSAGE_CHARS = 2048;
 
 export interface RepliesOptions {
@@ -18,7 +18,7 @@ export interface RepliesOptions {
   readonly maxReplyBacklogBytes: number;
 }
 
-/** Sends the answers to the requests of one connection. */
+/** Sends the responses of one connection. */
 export class Replies {
   readonly #out: SendBuffer;
   readonly #inFlight: Permits;
@@ -44,7 +44,7 @@ export class Replies {
     this.#onReleased = onReleased;
   }
 
-  /** A request no longer counts against the receiver's limits. */
+  /** Stops counting a request against the receiver's limits. */
   release(frameBytes: number): void {
     this.#inFlight.giveBack(frameBytes);
     if (this.#inFlight.requests === 0) {
@@ -52,7 +52,7 @@ export class Replies {
     }
   }
 
-  /** Logs and counts what has kept a handler of this side from its answer. */
+  /** Logs and counts the failure of a local handler. */
   report(request: IncomingRequest, error: unknown, message: string): void {
     const { command, groupId } = request;
     this.#counters.handlerErrors++;
@@ -65,7 +65,7 @@ export class Replies {
     }
     const out = this.#out;
     if (out.bufferedBytes > this.#options.maxReplyBacklogBytes) {
-      const message = "the replies that wait to be read are too many bytes";
+      const message = "the response was dropped because too many bytes are waiting to be read";
       this.refuse(
         request.command,
         request.seq,
@@ -87,14 +87,14 @@ export class Replies {
       out.checkEncoded(encode(writer, argument));
     } catch (error) {
       out.abandon();
-      this.report(request, error, "a reply could not be encoded");
-      const message = "the reply could not be encoded";
+      this.report(request, error, "failed to encode a response");
+      const message = "the response could not be encoded";
       this.refuse(request.command, request.seq, Status.internal, "DT_RPC_REPLY_ENCODE", message);
       this.#ended(request, Status.internal, "DT_RPC_REPLY_ENCODE", true);
       return;
     }
     if (out.frameBytes > this.#options.maxPeerFrameBytes) {
-      const message = `a reply of ${out.frameBytes} bytes`;
+      const message = `the response of ${out.frameBytes} bytes exceeds the caller's frame limit`;
       out.abandon();
       this.refuse(request.command, request.seq, Status.tooLarge, "DT_RPC_REPLY_TOO_LARGE", message);
       this.#ended(request, Status.tooLarge, "DT_RPC_REPLY_TOO_LARGE", true);
@@ -111,7 +111,7 @@ export class Replies {
     const { buf, pos } = out.writer;
     const start = pos - out.frameBytes + HEADER_BYTES + noteBytes;
     if (out.compressor === null) {
-      // The bytes stay where they are until the end of the turn.
+      // The bytes stay in place until the end of the turn.
       out.finish(RESPONSE_BYTE, request.command, request.seq, Status.ok);
       context.replied(buf, start, pos);
     } else {
@@ -121,7 +121,7 @@ export class Replies {
     }
   }
 
-  /** What is no status of an error counts as internal. */
+  /** A status that is not an error status is sent as internal. */
   error<A>(
     request: IncomingRequest,
     wantedStatus: Status,
@@ -139,13 +139,13 @@ export class Replies {
     }
   }
 
-  /** The caller has given up: nothing is sent. */
+  /** The caller has cancelled, so nothing is sent. */
   drop(request: IncomingRequest): void {
     this.#counters.droppedReplies++;
     this.#ended(request, Status.timeout, "DT_RPC_CANCELLED", false);
   }
 
-  /** An answer to a request that has no IncomingRequest, or whose answer was tried in vain. */
+  /** Sends an error for a request that has no IncomingRequest, or whose response could not be sent. */
   refuse(
     command: number,
     seq: number,
@@ -156,17 +156,14 @@ export class Replies {
     this.refuseAs(command, seq, status, code, message);
   }
 
-  /** As `refuse`, with a code of the program. */
+  /** Like the method above, with an application error code. */
   refuseAs(command: number, seq: number, status: Status, code: string, message: string): void {
     if (this.isOpen) {
       this.#error(command, seq, status, code, message, null, undefined);
     }
   }
 
-  /**
-   * When the answer does not fit, the detail is left out; when that does not help, all but the
-   * status is.
-   */
+  /** If the response does not fit, the detail is omitted. If it still does not fit, only the status is sent. */
   #error<A>(
     command: number,
     seq: number,
@@ -186,7 +183,7 @@ export class Replies {
       writer.utf8(message.slice(0, MAX_MESSAGE_CHARS).toWellFormed());
       fits = out.frameBytes <= this.#options.maxPeerFrameBytes;
     } catch {
-      // What an encode function throws here would only hide the error that is being reported.
+      // An error of the encode function would only hide the error that is being reported.
       fits = false;
     }
     if (fits) {
@@ -202,7 +199,7 @@ export class Replies {
     }
   }
 
-  /** Anything but an answer that was sent and is good. */
+  /** Reports any outcome other than a successful response that was sent. */
   #ended(request: IncomingRequest, status: Status, code: string | null, isSent: boolean): void {
     request.tally?.answered(request, status, code, this.#out.nowMs());
     request.context?.ended(status, code, isSent);

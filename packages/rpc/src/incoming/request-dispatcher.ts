@@ -1,4 +1,4 @@
-// Hot path: per request. Bench: bench/echo.bench.ts. No closures, and no promise where the program returns none.
+// Hot path: per request. Bench: bench/echo.bench.ts. No closures, and no promise unless the application returns one.
 import { ignore } from "@dt/codec/internal";
 import { failRequest } from "./async-handler.ts";
 import { Command } from "../wire/frame.ts";
@@ -38,16 +38,15 @@ export interface RequestDispatcherDeps {
   readonly permissions: Permissions | null;
 }
 
-/** Of a request that waits. */
+/** The cancellation state of a waiting request. */
 interface Caller {
-  /** It has given up. */
   isCancelled: boolean;
 }
 
 /**
- * Takes the requests and one-ways of the peer, finds their handlers and calls them in the order of
- * arrival. While the peer is slow to read its replies, requests are put aside; one-ways may then
- * overtake them. What waits for an async `authorize` or interceptor holds up what comes behind it.
+ * Passes incoming requests and one-way messages to their handlers in arrival order. While the peer
+ * is slow to read responses, requests are queued and one-way messages may overtake them. A request
+ * that waits for an async `authorize` or interceptor blocks later ones.
  */
 export class RequestDispatcher {
   readonly #deps: RequestDispatcherDeps;
@@ -61,9 +60,9 @@ export class RequestDispatcher {
   readonly #rejections: Rejections;
   readonly #queued = new QueuedRequests();
   readonly #ordered = new OrderedQueue();
-  /** The callers of the requests in `#ordered`, for cancellations. Made for the first one. */
+  /** The requests in `#ordered`, for cancellations. Created lazily. */
   #held: Map<number, Caller> | null = null;
-  /** This side is closing: new requests are refused. */
+  /** This side is closing and rejects new requests. */
   isStopping = false;
 
   constructor(deps: RequestDispatcherDeps) {
@@ -79,7 +78,9 @@ export class RequestDispatcher {
     this.#rejections = new Rejections(replies, control, counters);
   }
 
-  /** Whether a request is to be handled now. If not it is answered, or put aside with its body, body[start, end). */
+  /**
+   * Returns whether a request should be handled now. Otherwise it has a response, or is queued with body[start, end).
+   */
   admit(head: RequestHeader, body: Buffer, start: number, end: number): boolean {
     const { command, seq } = head;
     const inFlight = this.#inFlight;
@@ -91,10 +92,10 @@ export class RequestDispatcher {
         seq,
         Status.stopping,
         "DT_RPC_STOPPING",
-        "this side is stopping",
+        "the receiver is stopping",
       );
     } else if (!inFlight.hasRoom) {
-      const message = `${inFlight.requests} requests of ${inFlight.bytes} bytes are under way`;
+      const message = `${inFlight.requests} requests of ${inFlight.bytes} bytes are already in flight`;
       this.#rejections.full(head, message);
     } else {
       inFlight.take(head.frameBytes);
@@ -106,17 +107,17 @@ export class RequestDispatcher {
     return false;
   }
 
-  /** Refuses a request whose body cannot be read. */
+  /** Rejects a request whose body cannot be read. */
   refuse(command: number, seq: number, bad: BadBody): void {
     this.#replies.refuse(command, seq, bad.status, bad.code, bad.message);
   }
 
-  /** Refuses a one-way whose body cannot be read. */
+  /** Rejects a one-way message whose body cannot be read. */
   nack(groupId: number, status: Status, command: number): void {
     this.#deps.control.nack(groupId, status, command);
   }
 
-  /** Handles what was put aside, as far as the peer has read its replies. */
+  /** Handles queued requests while the send buffer has room. */
   resume(): void {
     while (this.#out.bufferedBytes < this.#maxSendBufferBytes) {
       const queued = this.#queued.shift();
@@ -132,7 +133,7 @@ export class RequestDispatcher {
     }
   }
 
-  /** The peer gives up a request; false unless it was put aside. */
+  /** Handles a cancellation by the peer. Returns false unless the request is still waiting. */
   cancel(seq: number): boolean {
     const held = this.#held?.get(seq);
     if (held === undefined) {
@@ -142,7 +143,7 @@ export class RequestDispatcher {
     return true;
   }
 
-  /** The connection has closed: what was put aside is forgotten. */
+  /** Drops the queued requests after the connection has closed. */
   close(): void {
     for (let queued = this.#queued.shift(); queued !== null; queued = this.#queued.shift()) {
       this.#replies.release(queued.frameBytes);
@@ -154,7 +155,7 @@ export class RequestDispatcher {
     return this.#permissions === null || this.#permissions.decide(command, groupId);
   }
 
-  /** A one-way, or a request that was admitted. */
+  /** Handles a one-way message or an admitted request. */
   handle(head: RequestHeader, nowMs: number, body: Buffer, start: number, end: number): void {
     const { command, groupId } = head;
     if (this.#permissions !== null || !this.#ordered.isEmpty) {
@@ -183,7 +184,7 @@ export class RequestDispatcher {
     request.handleBy(handler, body, start, end);
   }
 
-  /** Returns whether the interceptors have let the request through at once. */
+  /** Returns whether the interceptors passed the request synchronously. */
   #enter(
     chain: RequestChain,
     handler: Handler,
@@ -211,7 +212,7 @@ export class RequestDispatcher {
     }
   }
 
-  /** A request that has passed `Routes.find` just now. */
+  /** Must directly follow a successful `Routes.find`. */
   #accept({
     command,
     groupId,
@@ -239,7 +240,9 @@ export class RequestDispatcher {
     );
   }
 
-  /** The verdict takes its time, or something before this does. Until then a one-way counts as a request. */
+  /**
+   * Holds a frame while its authorization, or an earlier frame, is pending. A held one-way message counts as a request.
+   */
   #hold(frame: QueuedRequest, decision: Decision | Promise<Decision>): void {
     const { seq, frameBytes } = frame;
     if (seq !== 0) {
@@ -254,7 +257,7 @@ export class RequestDispatcher {
     this.#ordered.add(this.#admit(frame, decision));
   }
 
-  /** What is to be done with a held frame in its turn. */
+  /** Resolves with the action to run when it is the held frame's turn. */
   async #admit(frame: QueuedRequest, wanted: Decision | Promise<Decision>): Promise<() => void> {
     const decision = await wanted;
     const nowMs = performance.now();
@@ -275,7 +278,7 @@ export class RequestDispatcher {
     return this.#prepare(frame, handler, request, entered, body, 0, end);
   }
 
-  /** Null when the frame goes to no handler: then it has had its answer. */
+  /** Returns null if the frame was dropped or rejected. */
   #handlerOf(frame: QueuedRequest, decision: Decision, nowMs: number): Handler | null {
     const { command, groupId, seq, frameBytes } = frame;
     if (this.#isGivenUp(frame, nowMs)) {
@@ -294,7 +297,7 @@ export class RequestDispatcher {
     return handler;
   }
 
-  /** What is to be done with a request in its turn, once its interceptors are through. */
+  /** Waits for the interceptors, and resolves with the action to run when it is the request's turn. */
   async #prepare(
     caller: Caller,
     handler: Handler,
@@ -321,14 +324,14 @@ export class RequestDispatcher {
     };
   }
 
-  /** The request has had its turn, or needs none. */
+  /** Stops tracking a held request. */
   #forget(seq: number, caller: Caller): void {
     if (this.#held?.get(seq) === caller) {
       this.#held.delete(seq);
     }
   }
 
-  /** Its caller waits no more, or its connection has ended. */
+  /** Whether the request was cancelled, has expired, or has lost its connection. */
   #isGivenUp({ isCancelled, deadlineMs }: QueuedRequest, nowMs: number): boolean {
     const { counters } = this.#deps;
     if (isCancelled) {
@@ -342,7 +345,7 @@ export class RequestDispatcher {
     return !this.#replies.isOpen;
   }
 
-  /** One-ways hold no place among the requests under way. */
+  /** One-way messages do not count as in flight. */
   #release({ seq, frameBytes }: RequestHeader): void {
     if (seq !== 0) {
       this.#replies.release(frameBytes);
@@ -350,7 +353,7 @@ export class RequestDispatcher {
   }
 }
 
-/** Tells the peer of what reaches no handler: a request is answered, a one-way is nacked. */
+/** Reports frames that reach no handler: a request gets an error response, and a one-way message gets a nack. */
 class Rejections {
   readonly #replies: Replies;
   readonly #control: ControlFrames;
@@ -362,7 +365,7 @@ class Rejections {
     this.#counters = counters;
   }
 
-  /** `status` is that of the route. */
+  /** `status` comes from `Routes`. */
   unroutable({ command, groupId, seq }: RequestHeader, status: Status): void {
     const replies = this.#replies;
     this.#counters.unroutable++;
@@ -390,7 +393,7 @@ class Rejections {
     }
   }
 
-  /** Too much is under way. */
+  /** The in-flight limit is reached. */
   full({ command, groupId, seq }: RequestHeader, message: string): void {
     this.#counters.flowControlRefusals++;
     if (seq === 0) {

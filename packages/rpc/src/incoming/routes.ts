@@ -3,22 +3,22 @@ import { GroupState, type Group, type GroupDispatcher } from "./group-dispatcher
 import { Status } from "../wire/status.ts";
 import type { CommandTable, Handler } from "../api.ts";
 
-/** So many groups of one peer are found without a Map: at first, and when it has called many. Powers of two. */
+/** The initial and maximum size of a connection's group cache. Both are powers of two. */
 const RECENT_GROUPS = 16;
 const MAX_RECENT_GROUPS = 4096;
-/** They become twice as many when each place has changed hands so often. */
+/** The cache doubles after this many misses per slot. */
 const GROWTH_MISSES = 16;
 
-/** Finds the handlers for the frames of one connection, and says why there is none. */
+/** Finds the handlers for the frames of one connection. */
 export class Routes {
   readonly #commands: CommandTable;
   readonly #groups: GroupDispatcher;
-  /** The groups of the last frames, each at the place that its id has. */
+  /** A direct-mapped cache of recent groups, indexed by id. */
   #recentGroups = noGroups(RECENT_GROUPS);
   #misses = 0;
-  /** That of the last frame; null for one without a group. */
+  /** The group of the last frame, or null. */
   group: Group | null = null;
-  /** Why `find` has found nothing. */
+  /** Why the last `find` returned null. */
   status: Status = Status.ok;
 
   constructor(commands: CommandTable, groups: GroupDispatcher) {

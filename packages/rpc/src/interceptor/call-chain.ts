@@ -7,7 +7,7 @@ import type { Counters } from "../counters.ts";
 import type { ErrorLog } from "../logging/error-log.ts";
 import type { Interceptor } from "./interceptor.ts";
 
-/** The interceptors that the calls of one server or client pass. */
+/** The call interceptors of one server or client. */
 export class CallChain {
   readonly #interceptors: readonly Interceptor[];
   readonly #counters: Counters;
@@ -19,7 +19,7 @@ export class CallChain {
     this.#errorLog = errorLog;
   }
 
-  /** Use the context that is returned in place of the completion. */
+  /** The returned context replaces the completion. */
   enter(
     connection: Connection,
     command: number,
@@ -57,7 +57,7 @@ export class CallChain {
     }
   }
 
-  /** Nothing waits for an async one, but it may fail. */
+  /** An async interceptor is not awaited, but its failure is reported. */
   #watch(result: unknown, command: number): void {
     if (result !== undefined && isPromise(result)) {
       result.then(undefined, (error: unknown) => this.#failed(error, command));
@@ -66,11 +66,11 @@ export class CallChain {
 
   #failed(error: unknown, command: number): void {
     this.#counters.interceptorErrors++;
-    this.#errorLog.report(error, { command }, "an interceptor failed");
+    this.#errorLog.report(error, { command }, "interceptor failed");
   }
 }
 
-/** Null when there is nothing to call. */
+/** Returns null if no interceptor observes calls. */
 export function callChain(
   interceptors: readonly Interceptor[],
   counters: Counters,

@@ -9,26 +9,23 @@ interface Chain {
 }
 
 /**
- * One call on its way through the interceptors: it stands between the call and its completion. It
- * is theirs to keep; its bytes are not.
+ * The state of one call, as interceptors see it. It wraps the call's completion. Interceptors may
+ * keep the context, but not its `body`.
  */
 export class CallContext implements CallCompletion {
   readonly connection: Connection;
   readonly command: number;
-  /** 0 for none. */
+  /** 0 for no group. */
   readonly groupId: number;
   /** 0 for no deadline. */
   readonly timeoutMs: number;
-  /** Of performance.now(). */
+  /** The performance.now() time at which the call started. */
   readonly startedMs: number = performance.now();
-  /** What the peer is told, a valid W3C traceparent or null; `onCall` may set it. */
+  /** The W3C traceparent to send to the peer, or null. `onCall` may set it to a valid one. */
   traceparent: string | null;
-  /** Null when the call was answered ok. */
+  /** Null if the call succeeded. */
   error: RpcError | null = null;
-  /**
-   * body[start, end) is the body of the reply in `onOutcome`; a view that is valid until the
-   * interceptor returns.
-   */
+  /** body[start, end) is the response body in `onOutcome`. It is valid only until the interceptor returns. */
   body: Buffer = NOTHING;
   start = 0;
   end = 0;
@@ -53,7 +50,7 @@ export class CallContext implements CallCompletion {
     this.#chain = chain;
   }
 
-  /** That of the typed method which is called; null for a call by number. */
+  /** The name of the typed method. Null for a call by command number. */
   get commandName(): string | null {
     return this.#completion.commandName ?? null;
   }
@@ -63,7 +60,7 @@ export class CallContext implements CallCompletion {
   }
 
   onReply(body: Buffer, start: number, end: number): unknown {
-    // When the completion throws, the outcome is the failure that follows.
+    // If the completion throws, the interceptors see the resulting failure instead.
     const result: unknown = this.#completion.onReply(body, start, end);
     this.body = body;
     this.start = start;

@@ -3,32 +3,36 @@ import type { IncomingRequest, RequestContext } from "../api.ts";
 import type { Status } from "../wire/status.ts";
 import type { CallContext } from "./call-context.ts";
 
-/** Sees the requests of the peer and the answers of this side. */
+/** Observes incoming requests and their responses. */
 export interface RequestInterceptor {
   /**
-   * Called for each request and one-way that has a handler, before the handler. It may answer
-   * `context.request` itself, and then neither later interceptors nor the handler are called; when
-   * it throws, that answers the request as a throw of the handler does. An async one is waited for, and the
-   * requests behind it wait, too; the body is then valid until it is through.
+   * Called before the handler, for each request and one-way message that has one. If it responds through
+   * `context.request`, later interceptors and the handler are skipped. A thrown error is treated like one from the
+   * handler.
+   *
+   * If it returns a promise, this request and later ones wait for it, and the body stays valid until it settles.
    */
   readonly onRequest?: Callback<[context: RequestContext]>;
   /**
-   * Called once for each request that is answered, with the same context, also when the answer
-   * could not be sent any more. Never for a one-way. What it throws is logged and counted.
+   * Called once for each response, with the same context, even if the response could not be sent.
+   * Not called for one-way messages. Errors are logged and counted.
    */
   onReply?(context: RequestContext): void;
 }
 
 /**
- * Counts the requests of the peer. With one of these two functions an interceptor has no use for `onRequest` and `onReply`, which
- * are not called then: they take an object for each request, which costs a busy server several times as much.
+ * Counts incoming requests cheaply. If an interceptor has either of these methods, its `onRequest` and `onReply` are
+ * not called. Those need a context object per request, which costs a busy server several times as much.
  */
 export interface RequestCounter {
-  /** Called for each request and one-way that has a handler, before all interceptors. What it throws is logged and counted. */
+  /**
+   * Called before all interceptors, for each request and one-way message that has a handler. Errors
+   * are logged and counted.
+   */
   onArrival?(request: IncomingRequest): void;
   /**
-   * Called once for each request that is answered, so many milliseconds after it was read, also when the answer could not be
-   * sent any more. `code` is the string code of an error answer. Never for a one-way. What it throws is logged and counted.
+   * Called once for each response, even if it could not be sent. `durationMs` is the time since the request was
+   * read, and `code` is the error code. Not called for one-way messages. Errors are logged and counted.
    */
   onAnswer?(
     request: IncomingRequest,
@@ -38,17 +42,17 @@ export interface RequestCounter {
   ): void;
 }
 
-/** Sees the calls of this side and how they end. */
+/** Observes outgoing calls and their outcomes. */
 export interface CallInterceptor {
-  /** Called for each call before it is encoded. What it throws is logged and counted. */
+  /** Called for each call before it is encoded. Errors are logged and counted. */
   onCall?(context: CallContext): void;
-  /** Called once for each call, with the same context, after the caller has had the outcome. */
+  /** Called once for each call, with the same context, after the caller has received the outcome. */
   onOutcome?(context: CallContext): void;
 }
 
 /**
- * Given to a server or client, which call what they find in it. `onRequest` and `onCall` are called in the order
- * of the list, `onReply` and `onOutcome` in the reverse order. Any of them may be async; only `onRequest` is waited
- * for. Without interceptors a call pays one comparison with null.
+ * Hooks for the requests and calls of a server or client. `onRequest` and `onCall` run in list
+ * order, and `onReply` and `onOutcome` in reverse order. Any hook may be async, but only
+ * `onRequest` is awaited. Without interceptors, a call costs one null check.
  */
 export interface Interceptor extends RequestInterceptor, RequestCounter, CallInterceptor {}

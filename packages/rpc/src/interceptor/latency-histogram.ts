@@ -1,12 +1,12 @@
-/** Upper bounds of the buckets, in seconds, as a Prometheus histogram has them. */
+/** The upper bounds of the latency buckets in seconds, as in a Prometheus histogram. */
 export const BUCKET_SECONDS: readonly number[] = [
   0.000_05, 0.000_1, 0.000_25, 0.000_5, 0.001, 0.002_5, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1,
   2.5, 5, 10,
 ];
 
-/** How long things took. Constant memory; a record is a search in a short array. */
+/** A latency histogram with fixed buckets and constant memory. */
 export class LatencyHistogram {
-  /** Counts by bucket, not yet summed up; the last is for what exceeds every bound. */
+  /** Non-cumulative counts by bucket. The last one is for values above every bound. */
   readonly #counts: number[] = Array.from({ length: BUCKET_SECONDS.length + 1 }, () => 0);
   count = 0;
   sumSeconds = 0;
@@ -21,7 +21,7 @@ export class LatencyHistogram {
     this.sumSeconds += seconds;
   }
 
-  /** How many took at most each bound; the last entry, for +Inf, is the count. */
+  /** The cumulative count for each bound. The last entry, for +Inf, is the total count. */
   cumulative(): number[] {
     let total = 0;
     return this.#counts.map((count) => (total += count));

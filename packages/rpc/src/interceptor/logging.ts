@@ -7,17 +7,17 @@ import type { CallContext } from "./call-context.ts";
 import type { Interceptor } from "./interceptor.ts";
 import type { RequestContext } from "../api.ts";
 
+/** Options of `logging`. */
 export interface LoggingOptions {
-  /** What takes at least so long, in milliseconds, is logged as a warning. Default 1000. */
+  /** Requests and calls that take at least this many milliseconds are logged as warnings. Default: 1000. */
   readonly slowMs?: number;
 }
 
 const SLOW_MS = 1000;
 
 /**
- * Logs every request that is answered and every call that ends, one line each: as a warning what
- * was slow and what failed by a fault of the answering side, at level debug all else. With a logger
- * whose level is above debug only the warnings cost.
+ * An interceptor that logs one line for each completed request and call. Slow ones and internal
+ * errors are warnings, and all others are logged at the debug level.
  */
 export function logging(logger: Logger, options: LoggingOptions = {}): Interceptor {
   const known = openOptions({ slowMs: is.nullable(is.number) });
@@ -29,14 +29,16 @@ export function logging(logger: Logger, options: LoggingOptions = {}): Intercept
       const elapsedMs = performance.now() - context.startedMs;
       const isBad = elapsedMs >= slowMs || context.status === Status.internal;
       const facts = requestFacts(context, elapsedMs);
-      // An async logger may fail later; who calls the interceptor sees to that.
-      return isBad ? log.warn?.(facts, "request answered") : log.debug?.(facts, "request answered");
+      // Returned so that the interceptor chain handles the rejection of an async logger.
+      return isBad
+        ? log.warn?.(facts, "request completed")
+        : log.debug?.(facts, "request completed");
     },
     onOutcome(context) {
       const elapsedMs = performance.now() - context.startedMs;
       const isBad = elapsedMs >= slowMs || context.error?.status === Status.internal;
       const facts = callFacts(context, elapsedMs);
-      return isBad ? log.warn?.(facts, "call ended") : log.debug?.(facts, "call ended");
+      return isBad ? log.warn?.(facts, "call completed") : log.debug?.(facts, "call completed");
     },
   };
 }

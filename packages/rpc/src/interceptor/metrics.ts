@@ -8,14 +8,15 @@ import type { CallContext } from "./call-context.ts";
 import type { IncomingRequest, RequestContext } from "../api.ts";
 import type { Interceptor } from "./interceptor.ts";
 
+/** Options of `RpcMetrics`. */
 export interface MetricsOptions {
-  /** What the names of the metrics begin with. Default "dt_rpc". */
+  /** The prefix of the metric names. Default: "dt_rpc". */
   readonly prefix?: string;
-  /** The value of the label `command`. Default: the number. */
+  /** Returns the value of the `command` label. Default: the command number. */
   readonly commandName?: (command: number) => string;
 }
 
-/** One measured value. `metricName` says which series of a histogram it belongs to. */
+/** One sample of a metric. `metricName` names the series within a histogram. */
 export interface MetricValue {
   readonly value: number;
   readonly labels: Readonly<Record<string, string | number>>;
@@ -23,8 +24,8 @@ export interface MetricValue {
 }
 
 /**
- * A metric as a Prometheus registry takes it: `registry.registerMetric(metric)` of prom-client does,
- * and then asks it with `get` whenever it is scraped.
+ * A metric for a Prometheus registry. Pass it to `registry.registerMetric` of prom-client, which
+ * calls `get` on each scrape.
  */
 export interface Metric {
   readonly name: string;
@@ -41,13 +42,13 @@ export interface Metric {
   reset(): void;
 }
 
-/** What one command has cost. */
+/** The measurements of one command. */
 class CommandSeries {
   readonly command: number;
-  /** That of a typed method. */
+  /** The name of a typed method, or null. */
   readonly method: string | null;
   latency = new LatencyHistogram();
-  /** Of those that did not end well. */
+  /** Failure counts by outcome. */
   readonly failures = new Map<string, number>();
   started = 0;
   failed = 0;
@@ -63,7 +64,7 @@ class CommandSeries {
     this.inFlight++;
   }
 
-  /** `failure`: null when it ended well. */
+  /** `failure` is null on success. */
   end(failure: string | null, durationMs: number): void {
     this.inFlight--;
     this.latency.record(durationMs / 1000);
@@ -73,7 +74,7 @@ class CommandSeries {
     }
   }
 
-  /** How often each outcome was seen. */
+  /** The count of each outcome. */
   *outcomes(): Iterable<readonly [string, number]> {
     const succeeded = this.latency.count - this.failed;
     if (succeeded > 0) {
@@ -82,7 +83,7 @@ class CommandSeries {
     yield* this.failures;
   }
 
-  /** What is under way stays so. */
+  /** Keeps the in-flight count. */
   reset(): void {
     this.latency = new LatencyHistogram();
     this.failures.clear();
@@ -91,10 +92,10 @@ class CommandSeries {
   }
 }
 
-/** By the name of the method, else by the number of the command: groups may use one number for several. */
+/** Keyed by method name, or else by command number. Different groups may use one number for different methods. */
 class SeriesTable {
   readonly #series = new Map<number | string, CommandSeries>();
-  /** Many requests of one kind follow each other. */
+  /** Cached, because consecutive requests often have the same command. */
   #last: CommandSeries | null = null;
 
   find(command: number, method: string | null): CommandSeries {
@@ -129,19 +130,19 @@ class SeriesTable {
 }
 
 /**
- * Counts requests and calls by command and outcome and measures how long they took. One object may
- * serve several servers and clients. The label values are bounded: only commands that have a handler
- * here, or are called from here, are seen.
+ * An interceptor that counts requests and calls by command and outcome, and measures their latency.
+ * Several servers and clients may share one instance. Label cardinality is bounded, because only
+ * commands that are handled or called locally are recorded.
  *
- *   dt_rpc_requests_total{command,status}          answered requests
- *   dt_rpc_request_seconds{command}                histogram, from the arrival of a request to its answer
- *   dt_rpc_requests_in_flight{command}             requests without an answer
- *   dt_rpc_one_ways_total{command}                 one-ways received
- *   dt_rpc_calls_total{command,outcome}            ended calls; "ok", a status or a DT_RPC code
- *   dt_rpc_call_seconds{command}                   histogram, from the call to its outcome
- *   dt_rpc_calls_in_flight{command}                calls without an outcome
+ * - `dt_rpc_requests_total{command,status}`: completed requests
+ * - `dt_rpc_request_seconds{command}`: histogram of the time from a request's arrival to its response
+ * - `dt_rpc_requests_in_flight{command}`: requests without a response
+ * - `dt_rpc_one_ways_total{command}`: one-way messages received
+ * - `dt_rpc_calls_total{command,outcome}`: completed calls; the outcome is "ok", a status or a DT_RPC code
+ * - `dt_rpc_call_seconds{command}`: histogram of the time from a call's start to its outcome
+ * - `dt_rpc_calls_in_flight{command}`: calls without an outcome
  *
- * Those of typed methods have a label `method`, too, such as "examples.chat.Chat/Join".
+ * Typed methods also have a `method` label, such as "examples.chat.Chat/Join".
  */
 export class RpcMetrics implements Interceptor {
   readonly #prefix: string;
@@ -175,12 +176,12 @@ export class RpcMetrics implements Interceptor {
     this.#requests.find(command, commandName).end(failure, durationMs);
   }
 
-  /** For interceptors of a program that hand on what they see. */
+  /** For application interceptors that delegate to this one. */
   onRequest({ request }: RequestContext): void {
     this.onArrival(request);
   }
 
-  /** As `onRequest`. */
+  /** See `onRequest`. */
   onReply({ request, status, code, startedMs, endedMs }: RequestContext): void {
     this.onAnswer(request, status, code, endedMs - startedMs);
   }
@@ -195,25 +196,37 @@ export class RpcMetrics implements Interceptor {
     this.#calls.find(context.command, commandName).end(failureOf(error), durationMs);
   }
 
-  /** Register each with a Prometheus registry. */
+  /** Returns the metrics to register with a Prometheus registry. */
   metrics(): Metric[] {
     const requests = this.#requests;
     const oneWays = this.#oneWays;
     const calls = this.#calls;
     return [
-      this.#metric("requests_total", "counter", "Requests answered.", requests, outcomes("status")),
-      this.#metric("request_seconds", "histogram", "Time to answer a request.", requests, buckets),
+      this.#metric(
+        "requests_total",
+        "counter",
+        "Completed requests.",
+        requests,
+        outcomes("status"),
+      ),
+      this.#metric(
+        "request_seconds",
+        "histogram",
+        "Time to respond to a request.",
+        requests,
+        buckets,
+      ),
       this.#metric(
         "requests_in_flight",
         "gauge",
-        "Requests without an answer.",
+        "Requests without a response.",
         requests,
         inFlight,
       ),
-      this.#metric("one_ways_total", "counter", "One-ways received.", oneWays, started),
-      this.#metric("calls_total", "counter", "Calls that have ended.", calls, outcomes("outcome")),
-      this.#metric("call_seconds", "histogram", "Time to the outcome of a call.", calls, buckets),
-      this.#metric("calls_in_flight", "gauge", "Calls without an outcome.", calls, inFlight),
+      this.#metric("one_ways_total", "counter", "One-way messages received.", oneWays, started),
+      this.#metric("calls_total", "counter", "Completed calls.", calls, outcomes("outcome")),
+      this.#metric("call_seconds", "histogram", "Time to complete a call.", calls, buckets),
+      this.#metric("calls_in_flight", "gauge", "Calls that have not completed.", calls, inFlight),
     ];
   }
 
@@ -222,7 +235,7 @@ export class RpcMetrics implements Interceptor {
     return method === null ? labels : { ...labels, method };
   }
 
-  /** A name that cannot be had is the number: one command must not cost a registry all its metrics. */
+  /** Falls back to the number if `commandName` fails, so that one command cannot break the whole scrape. */
   #nameOf(command: number): string {
     try {
       const name: unknown = this.#commandName(command);
@@ -231,7 +244,7 @@ export class RpcMetrics implements Interceptor {
       }
       forget(name);
     } catch {
-      // As for a name that is none.
+      // Treated like an invalid name.
     }
     return String(command);
   }
@@ -255,7 +268,7 @@ export class RpcMetrics implements Interceptor {
         for (const one of table.all()) {
           sample(values, name, this.#labelsOf(one), one);
         }
-        // For OpenMetrics prom-client takes "_total" off the name of a counter, and adds it to the values.
+        // For OpenMetrics, prom-client strips "_total" from a counter's name and appends it to the samples.
         return Promise.resolve({ name: metric.name, help, type, aggregator, values });
       },
       reset: () => table.reset(),
@@ -266,7 +279,7 @@ export class RpcMetrics implements Interceptor {
 
 type Labels = Readonly<Record<string, string>>;
 
-/** Adds what the metric `name` says of one command. */
+/** Appends the samples of metric `name` for one command. */
 type Sample = (values: MetricValue[], name: string, labels: Labels, series: CommandSeries) => void;
 
 function outcomes(label: string): Sample {

@@ -9,20 +9,20 @@ import type { IncomingRequest } from "../api.ts";
 import type { Interceptor } from "./interceptor.ts";
 import type * as api from "../api.ts";
 
-/** Reading the clock takes a good part of what an answer does. */
+/** Reading the clock is a large part of a response's cost. */
 const ANSWERS_PER_CLOCK_READ = 64;
 
-/** The interceptors that requests pass on their way to the handlers of one server or client. */
+/** The request interceptors of one server or client. */
 export class RequestChain {
   readonly #interceptors: readonly Interceptor[];
-  /** Null when nobody only counts. */
+  /** Null without counting interceptors. */
   readonly #tally: RequestCounters | null;
   readonly #counters: Counters;
   readonly #errorLog: ErrorLog;
-  /** performance.now(), read for answers that are given one right after the other. */
+  /** A cached performance.now() for consecutive responses. */
   #nowMs = 0;
   #answersLeft = 0;
-  /** The end of the callback is waited for. */
+  /** Whether the cached time is scheduled to be cleared after the current callback. */
   #isWaiting = false;
   readonly #forgetTime = (): void => {
     this.#answersLeft = 0;
@@ -38,8 +38,8 @@ export class RequestChain {
   }
 
   /**
-   * Returns false when an interceptor has answered the request, and a promise when one of them is async. Throws, or
-   * rejects with, what an interceptor does.
+   * Returns false if an interceptor has responded, and a promise if one is async. Passes on the
+   * error of an interceptor.
    */
   enter(
     request: IncomingRequest,
@@ -52,7 +52,7 @@ export class RequestChain {
     if (this.#interceptors.length === 0) {
       return true;
     }
-    // The handler may take long.
+    // Invalidate the cached time, because the handler may take long.
     this.#answersLeft = 0;
     const context = new RequestContext(request, body, start, end, nowMs, this);
     if (!request.isOneWay) {
@@ -72,7 +72,7 @@ export class RequestChain {
     return true;
   }
 
-  /** Goes on with the interceptor `next` when the one before it is through. */
+  /** Continues with interceptor `next` once the previous one has settled. */
   async #enterLater(
     context: RequestContext,
     next: number,
@@ -118,11 +118,11 @@ export class RequestChain {
   #failed(error: unknown, context: api.RequestContext): void {
     this.#counters.interceptorErrors++;
     const { command } = context.request;
-    this.#errorLog.report(error, { command }, "an interceptor failed");
+    this.#errorLog.report(error, { command }, "interceptor failed");
   }
 }
 
-/** Null when there is nothing to call. */
+/** Returns null if no interceptor observes requests. */
 export function requestChain(
   interceptors: readonly Interceptor[],
   counters: Counters,

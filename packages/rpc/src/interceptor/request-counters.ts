@@ -5,7 +5,7 @@ import type { IncomingRequest } from "../api.ts";
 import type { Status } from "../wire/status.ts";
 import type { Interceptor } from "./interceptor.ts";
 
-/** Tells those who only count of the requests of one server or client. */
+/** Notifies the counting interceptors of one server or client. */
 export class RequestCounters {
   readonly #atArrival: readonly Interceptor[];
   readonly #atAnswer: readonly Interceptor[];
@@ -48,11 +48,11 @@ export class RequestCounters {
 
   #failed(error: unknown, { command }: IncomingRequest): void {
     this.#counters.interceptorErrors++;
-    this.#errorLog.report(error, { command }, "an interceptor failed");
+    this.#errorLog.report(error, { command }, "interceptor failed");
   }
 }
 
-/** Whether it gets no context of each request. */
+/** Whether the interceptor only counts, and so needs no request context. */
 export function isCounting(interceptor: Interceptor): boolean {
   return interceptor.onArrival !== undefined || interceptor.onAnswer !== undefined;
 }

@@ -8,50 +8,48 @@ import type { CallContext } from "./call-context.ts";
 import type { Interceptor } from "./interceptor.ts";
 import type { RequestContext } from "../api.ts";
 
-/** One request or call as a part of a trace. */
+/** One request or call in a trace. */
 export interface Span {
-  /** server: a request that this side has answered. client: a call that it has made. */
+  /** `server` for a request that this side handled, and `client` for a call that it made. */
   readonly kind: "server" | "client";
   /** 32 hexadecimal digits. */
   readonly traceId: string;
   /** 16 hexadecimal digits. */
   readonly spanId: string;
-  /** Of the caller's span; null for the first of a trace. */
+  /** The id of the caller's span. Null for the root of a trace. */
   readonly parentSpanId: string | null;
   readonly command: number;
-  /** The name of the typed method, such as "examples.chat.Chat/Join"; null without one. */
+  /** The name of the typed method, such as "examples.chat.Chat/Join", or null. */
   readonly method: string | null;
   readonly groupId: number;
-  /** Of performance.now(). */
+  /** `startedMs` and `endedMs` are performance.now() times. */
   readonly startedMs: number;
   readonly endedMs: number;
-  /** Of the answer; null for a call that failed without one. */
+  /** The status of the response. Null for a call that failed without one. */
   readonly status: Status | null;
-  /** The string code of an error answer. */
+  /** The error code of the response, or null. */
   readonly code: string | null;
-  /** Null for a request, and for a call that was answered ok. */
+  /** The error of a failed call. Always null for a request. */
   readonly error: RpcError | null;
 }
 
+/** Options of `tracing`. */
 export interface TracingOptions {
-  /** Called for each span of a sampled trace when it has ended. */
+  /** Called when a span of a sampled trace ends. */
   readonly onSpan?: (span: Span) => void;
-  /**
-   * Whether a trace that begins here is sampled. Default: every one. What a caller has decided is
-   * kept.
-   */
+  /** Decides whether a trace that starts here is sampled. A caller's decision is always kept. Default: sample all. */
   readonly sample?: (command: number) => boolean;
 }
 
 const ID_BYTES = 16;
 const SPAN_ID_BYTES = 8;
-/** Random bytes are drawn for so many ids at a time. */
+/** Random bytes are generated for this many ids at a time. */
 const IDS_AT_A_TIME = 64;
 
 /**
- * W3C Trace Context: gives each request and each call a span of its own, under the span of its
- * caller when it has one. Calls made with a request as their parent belong to its trace; others
- * begin a new one. A traceparent that is malformed counts as none.
+ * An interceptor for W3C Trace Context. It gives each request and call a span, as a child of the
+ * caller's span if there is one. A call that has a request as its parent joins that request's
+ * trace; any other call starts a new one. A malformed traceparent is ignored.
  */
 export function tracing(options: TracingOptions = {}): Interceptor {
   checkOptions(options, { onSpan: CALLBACK, sample: CALLBACK });
@@ -60,7 +58,7 @@ export function tracing(options: TracingOptions = {}): Interceptor {
   const sample = options.sample ?? null;
   const parents = new WeakMap<RequestContext | CallContext, string>();
 
-  /** The traceparent of a new span, and its caller's in `parents`. */
+  /** Returns the traceparent of a new span, and records its parent in `parents`. */
   const begin = (
     context: RequestContext | CallContext,
     parent: string | null,
@@ -87,7 +85,7 @@ export function tracing(options: TracingOptions = {}): Interceptor {
       }
       const own = spanIds(traceparent, parents.get(context));
       const endedMs = performance.now();
-      // An async one may fail later; who calls the interceptor sees to that.
+      // Returned so that the interceptor chain handles the rejection of an async `onSpan`.
       return onSpan({
         kind: "server",
         ...own,
@@ -129,7 +127,7 @@ export function tracing(options: TracingOptions = {}): Interceptor {
   };
 }
 
-/** A promise is no answer: whether a trace is sampled has to be known at once. */
+/** A promise counts as false, because sampling must be decided synchronously. */
 function isYes(answer: unknown): boolean {
   forget(answer);
   return !isPromise(answer) && Boolean(answer);
@@ -143,12 +141,12 @@ function spanIds(traceparent: string, parent: string | undefined) {
   };
 }
 
-/** Ids from the system's random source, drawn in bulk. */
+/** Random ids, generated in bulk. */
 class RandomIds {
   readonly #pool = Buffer.alloc(IDS_AT_A_TIME * ID_BYTES);
   #used: number = this.#pool.length;
 
-  /** Hexadecimal digits of so many bytes, which are not all zero. */
+  /** Returns `byteCount` random bytes, not all zero, as hexadecimal digits. */
   next(byteCount: number): string {
     for (;;) {
       if (this.#used + byteCount > this.#pool.length) {

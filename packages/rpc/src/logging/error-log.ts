@@ -2,26 +2,25 @@ import type { Logger } from "./logger.ts";
 
 const INTERVAL_MS = 1000;
 
-/** What was logged last with one message. */
+/** The rate limit state of one message. */
 interface Window {
   endMs: number;
   suppressed: number;
 }
 
 /**
- * Logs errors of the program, at most one a second with the same message: under load each may come with every
- * request.
+ * Logs application errors, at most once per second for each message. Under load, an error may recur on every request.
  */
 export class ErrorLog {
   readonly #logger: Logger;
-  /** By message. There are as many as this package has. Null until there is an error. */
+  /** Keyed by message, of which this package has a fixed number. Created lazily. */
   #windows: Map<string, Window> | null = null;
 
   constructor(logger: Logger) {
     this.#logger = logger;
   }
 
-  /** `facts` goes to the log together with the number of errors that were left out before it. */
+  /** Logs `facts` together with the number of errors suppressed since the last line. */
   report(error: unknown, facts: object, message: string): void {
     const nowMs = performance.now();
     this.#windows ??= new Map();

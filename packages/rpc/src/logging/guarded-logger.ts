@@ -3,8 +3,8 @@ import type { Counters } from "../counters.ts";
 import type { Logger } from "./logger.ts";
 
 /**
- * The program's logger, which may leave out levels. One that throws or rejects stops nothing: its failures are counted, and the first is a
- * warning of the process, for there is no log to write it to.
+ * Wraps the application's logger, which may lack levels, throw or reject. Failures are counted, and
+ * the first one is emitted as a process warning because it cannot be logged.
  */
 export class GuardedLogger implements Logger {
   readonly #logger: Partial<Logger>;
@@ -48,7 +48,7 @@ export class GuardedLogger implements Logger {
     if (!this.#hasWarned) {
       this.#hasWarned = true;
       const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);
-      process.emitWarning("the logger given to @dt/rpc has failed", { code: "DT_RPC", detail });
+      process.emitWarning("the logger passed to @dt/rpc failed", { code: "DT_RPC", detail });
     }
   };
 }

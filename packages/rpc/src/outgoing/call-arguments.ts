@@ -3,7 +3,7 @@ import { RpcError } from "../errors.ts";
 
 const ORDER = "command, groupId, timeoutMs, encode, argument, decode, parent";
 
-/** A call that got a value of a wrong type, often one in the place of another. */
+/** The error for an argument of the wrong type, which often means that the order is wrong. */
 export function argumentError(
   name: string,
   value: unknown,
@@ -14,7 +14,7 @@ export function argumentError(
   return new RpcError({ code: "DT_RPC_OPTIONS", problems });
 }
 
-/** The first argument of a call that is of a wrong type; null when all are right. */
+/** The error for the first argument of the wrong type, or null. */
 export function wrongArgument(
   command: unknown,
   groupId: unknown,

@@ -4,23 +4,22 @@ import { isPromise } from "../util/is-promise.ts";
 import { keepReadBytes } from "../socket/read-memory.ts";
 import type { ByteWriter } from "@dt/codec";
 
-/** Writes a body. A named function, not a closure: it is called for every frame. */
+/** Encodes a body. It runs for every frame, so prefer a named function to a new closure per call. */
 export type Encode<A> = (writer: ByteWriter, argument: A) => void;
 
-/**
- * Reads buf[start, end), a view into the receive buffer that is valid until the function returns.
- */
+/** Decodes body[start, end), a view of the receive buffer that is valid only until the function returns. */
 export type Decode<T> = (body: Buffer, start: number, end: number) => T;
 
 /**
- * Gets the outcome of one call: exactly one of the two is called, once. The body is a view into the
- * receive buffer, valid until onReply returns. When onReply throws, onFail is called with
- * DT_RPC_BAD_REPLY.
+ * Receives the outcome of one call: either `onReply` or `onFail` is called, once. The body is a view of the receive
+ * buffer and is valid only until `onReply` returns. If `onReply` throws, `onFail` is called with DT_RPC_BAD_REPLY.
  */
 export interface CallCompletion {
-  /** What logs, metrics and spans call the command, besides its number. */
+  /** The name of the command in logs, metrics and spans. */
   readonly commandName?: string | null;
-  /** Called before `onReply` with the note that was asked for, a view; not when the peer has none. */
+  /**
+   * Called before `onReply` if the call asked for a note and the peer sent one. `note` is a view of the receive buffer.
+   */
   onNote?(note: Buffer): void;
   onReply(body: Buffer, start: number, end: number): void;
   onFail(error: RpcError): void;
@@ -29,16 +28,13 @@ export interface CallCompletion {
 let capturedResolve: (value: never) => void;
 let capturedReject: (error: RpcError) => void;
 
-/**
- * The executor of every PromiseCall: one function for all, where a closure for each would cost as
- * much again.
- */
+/** The shared executor of every PromiseCall. A closure per call would double the cost. */
 function capture(resolve: (value: never) => void, reject: (error: RpcError) => void): void {
   capturedResolve = resolve;
   capturedReject = reject;
 }
 
-/** A completion whose outcome is a promise. */
+/** A completion that settles a promise. */
 export class PromiseCall<T> implements CallCompletion {
   readonly promise: Promise<T>;
   readonly #decode: Decode<T>;
@@ -46,8 +42,7 @@ export class PromiseCall<T> implements CallCompletion {
   readonly #reject: (error: RpcError) => void;
 
   constructor(decode: Decode<T>) {
-    // The executor runs before the constructor of the promise returns, so what it captured is of
-    // this T.
+    // The executor runs synchronously, so the captured functions belong to this promise.
     this.promise = new Promise<T>(capture);
     this.#decode = decode;
     this.#resolve = capturedResolve as (value: T) => void;
@@ -64,7 +59,7 @@ export class PromiseCall<T> implements CallCompletion {
     }
   }
 
-  /** An async decode function fails as others do. */
+  /** Maps the rejection of an async decode function to DT_RPC_BAD_REPLY. */
   async #decoded(value: PromiseLike<unknown>): Promise<unknown> {
     try {
       return await value;

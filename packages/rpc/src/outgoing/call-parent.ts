@@ -1,16 +1,16 @@
-/** A request in whose name calls are made: they inherit its deadline and its trace. */
+/** A request on whose behalf calls are made. They inherit its deadline and trace context. */
 export interface CallParent {
-  /** Of performance.now(), 0 for none. */
+  /** A performance.now() time, or 0 for no deadline. */
   readonly deadlineMs: number;
   readonly traceparent: string | null;
-  /** The answer is to come with the note of its command table. */
+  /** Asks the peer to attach the note of its command table to the response. */
   readonly asksNote?: boolean;
 }
 
 /** The parent of a call that asks for a note, and inherits nothing. */
 export const ASKS_NOTE: CallParent = { deadlineMs: 0, traceparent: null, asksNote: true };
 
-/** The time for a call in the name of `parent`; negative when there is none left. */
+/** The timeout of a call on behalf of `parent`. Negative if no time is left. */
 export function timeWithin(parent: CallParent, timeoutMs: number): number {
   if (parent.deadlineMs === 0) {
     return timeoutMs;

@@ -5,10 +5,7 @@ import type { CallCompletion } from "./call-completion.ts";
 import type { Counters } from "../counters.ts";
 import type { ErrorLog } from "../logging/error-log.ts";
 
-/**
- * Hands outcomes to completions. What a completion throws, or rejects with, goes no further, so it harms no other
- * call.
- */
+/** Delivers outcomes to completions, and contains their errors so that they do not affect other calls. */
 export class CompletionRunner {
   readonly #counters: Counters;
   readonly #errorLog: ErrorLog;
@@ -18,7 +15,7 @@ export class CompletionRunner {
     this.#errorLog = errorLog;
   }
 
-  /** A completion that fails to take it gets the reply all the same, as if there were no note. */
+  /** If `onNote` fails, the completion still receives the response. */
   note(completion: CallCompletion, note: Buffer): void {
     try {
       const result: unknown = completion.onNote?.(note);
@@ -58,6 +55,6 @@ export class CompletionRunner {
 
   #onThrown(thrown: unknown, outcome: string): void {
     this.#counters.completionErrors++;
-    this.#errorLog.report(thrown, { outcome }, "a completion failed");
+    this.#errorLog.report(thrown, { outcome }, "call completion failed");
   }
 }

@@ -13,27 +13,24 @@ import type { Permits } from "../connection/permits.ts";
 import type { SendBuffer } from "../socket/send-buffer.ts";
 import type { ByteWriter } from "@dt/codec";
 
-/**
- * 71 minutes, the longest that a header can say: a receiver drops what it would answer later, so nothing
- * comes after that.
- */
+/** 71 minutes, the longest timeout that fits in a header. The receiver drops any later response. */
 const MAX_TIMEOUT_MS = Math.floor(0xffff_ffff / 1000);
 
 /**
- * Up to this the clock is read for the call itself. The time that the turn began with may be old when the program has
- * worked since: most of a short timeout would be over.
+ * Timeouts up to this value read the clock for each call. The cached time of the turn may be old
+ * enough to use up most of a short timeout.
  */
 const SHORT_TIMEOUT_MS = 1000;
 
 export interface OutgoingCallsOptions {
-  /** The largest group id that the peer understands: 0 when it knows no groups. */
+  /** The largest group id that the peer accepts. 0 if it does not support groups. */
   readonly maxGroupId: number;
   readonly maxPeerFrameBytes: number;
   readonly maxSendBufferBytes: number;
   readonly maxWaitingCalls: number;
 }
 
-/** The calls that this side makes on one connection, from the start to the answer. */
+/** Tracks the outgoing calls of one connection until they complete. */
 export class OutgoingCalls {
   readonly #out: SendBuffer;
   readonly #permits: Permits;
@@ -64,12 +61,12 @@ export class OutgoingCalls {
     this.#pending = new PendingCalls(this.#onDeadline);
   }
 
-  /** Calls that have not ended, those that wait included. */
+  /** The number of incomplete calls, including waiting ones. */
   get count(): number {
     return this.#pending.count;
   }
 
-  /** Returns the call's seq; 0 when it has ended already. A time beyond the maximum is cut to it. */
+  /** Returns the call's seq, or 0 if it has already completed. The timeout is capped at MAX_TIMEOUT_MS. */
   start<A>(
     command: number,
     groupId: number,
@@ -127,16 +124,16 @@ export class OutgoingCalls {
     return call.seq;
   }
 
-  /** What a call ends with whose time was over before it began. */
+  /** The error for a call whose deadline passed before it started. */
   #overAtStart(timeoutMs: number): RpcError {
     if (Number.isNaN(timeoutMs)) {
-      throw new RangeError("a timeout of NaN milliseconds");
+      throw new RangeError("timeoutMs must not be NaN");
     }
     this.#counters.callsTimedOut++;
     return withoutStack({ code: "DT_RPC_TIMEOUT", timeoutMs, wasSent: false });
   }
 
-  /** The seqs of the calls whose completion `isMeant` picks. */
+  /** The seqs of the calls whose completion matches `isMeant`. */
   find(isMeant: (completion: CallCompletion) => boolean): number[] {
     return this.#pending
       .all()
@@ -144,13 +141,13 @@ export class OutgoingCalls {
       .map(({ seq }) => seq);
   }
 
-  /** Whether the call is under way and its request was sent. */
+  /** Whether the call is in flight and its request was sent. */
   wasSent(seq: number): boolean {
     const call = this.#pending.find(seq);
     return call !== null && call.wasSent;
   }
 
-  /** Ends the call with this error; nothing happens when it has ended before. */
+  /** Fails a call. Does nothing if it has already completed. */
   fail(seq: number, error: RpcError): void {
     const call = this.#pending.find(seq);
     if (call !== null) {
@@ -160,8 +157,7 @@ export class OutgoingCalls {
   }
 
   /**
-   * Ends the call that this response answers and returns its completion; null when it has ended
-   * before.
+   * Removes the call that a response belongs to, and returns its completion. Returns null if it has already completed.
    */
   settle(seq: number): CallCompletion | null {
     const call = this.#pending.find(seq);
@@ -174,7 +170,7 @@ export class OutgoingCalls {
     return this.#end(call);
   }
 
-  /** Sends what waits, as far as permits and buffer allow. */
+  /** Sends waiting calls while the in-flight limits and the send buffer allow. */
   resume(): void {
     while (this.#hasRoom()) {
       const waiting = this.#waiting.first;
@@ -183,7 +179,7 @@ export class OutgoingCalls {
       }
       const { call, command, groupId, deadlineMs, encode, argument } = waiting;
       const remainingMs = deadlineMs > 0 ? deadlineMs - this.#out.nowMs() : 0;
-      // Nothing left is not sent as 0, which would mean no deadline.
+      // A remaining time of 0 must not be sent, because it means no deadline.
       if (deadlineMs > 0 && remainingMs <= 0) {
         this.#expire(call);
         continue;
@@ -194,13 +190,13 @@ export class OutgoingCalls {
     }
   }
 
-  /** Ends every call. `code` says who closed the connection. */
+  /** Fails all calls. `code` distinguishes a lost connection from a local close. */
   failAll(code: "DT_RPC_CONNECTION_LOST" | "DT_RPC_CLOSED", cause: RpcError | null): void {
     const options = cause === null ? {} : { cause };
     const sent = withoutStack({ code, wasSent: true }, options);
     const unsent = withoutStack({ code, wasSent: false }, options);
     for (const call of this.#pending.all()) {
-      // The completion of one may have cancelled another.
+      // An earlier completion may have cancelled this call.
       if (call.completion !== null) {
         const error = call.wasSent ? sent : unsent;
         this.#outcome.fail(this.#end(call), error);
@@ -212,7 +208,7 @@ export class OutgoingCalls {
     return this.#permits.hasRoom && this.#out.bufferedBytes < this.#options.maxSendBufferBytes;
   }
 
-  /** Returns false when the call has ended, because its argument cannot be sent. */
+  /** Returns false if the call failed because its argument cannot be sent. */
   #send<A>(
     call: PendingCall,
     command: number,
@@ -255,7 +251,7 @@ export class OutgoingCalls {
     return true;
   }
 
-  /** Throws when the call is made by an encode function: there is a frame under way. */
+  /** Throws if the call is made from an encode function, while another frame is being written. */
   #begin(call: PendingCall, groupId: number): ByteWriter {
     try {
       return this.#out.begin(groupId);
@@ -280,7 +276,7 @@ export class OutgoingCalls {
   #end(call: PendingCall): CallCompletion {
     const { completion } = call;
     if (completion === null) {
-      throw new Error("a call ended twice");
+      throw new Error("a call completed twice");
     }
     this.#wheel.remove(call);
     if (call.frameBytes > 0) {

@@ -3,7 +3,7 @@ import type { CallCompletion, Encode } from "./call-completion.ts";
 import type { DeadlineEntry } from "../util/deadline-wheel.ts";
 import type { RequestExtension } from "../wire/extension.ts";
 
-/** The slot of a call. Slots are made when the ring grows and used again for call after call. */
+/** The slot of a call. Slots are allocated when the ring grows, and then reused. */
 export class PendingCall implements DeadlineEntry {
   expireTick = -1;
   previousEntry: DeadlineEntry | null = null;
@@ -11,12 +11,12 @@ export class PendingCall implements DeadlineEntry {
   /** Null when the slot is free. */
   completion: CallCompletion | null = null;
   seq = 0;
-  /** Bytes of the request's frame; 0 until it is encoded. */
+  /** The size of the request frame. 0 until it is encoded. */
   frameBytes = 0;
-  /** Its place in the queue while it waits for a permit. */
+  /** The queue entry while the call waits to be sent. */
   waiting: WaitingCall | null = null;
   timeoutMs = 0;
-  /** What goes with the request besides its header; null for most. */
+  /** The extension fields of the request. Usually null. */
   extension: RequestExtension | null = null;
   readonly #onDeadline: (call: PendingCall) => void;
 
@@ -33,14 +33,14 @@ export class PendingCall implements DeadlineEntry {
   }
 }
 
-/** A call that waits for a permit: what is needed to encode it later. */
+/** A call that waits to be sent, with everything needed to encode it later. */
 export class WaitingCall {
   readonly call: PendingCall;
   readonly command: number;
   readonly groupId: number;
-  /** Of performance.now(), 0 for none. */
+  /** A performance.now() time, or 0 for no deadline. */
   readonly deadlineMs: number;
-  // The two stay together, so the argument is always of the type that the function takes.
+  // These two are stored together, so the argument always has the type that the function expects.
   readonly encode: Encode<unknown>;
   readonly argument: unknown;
   previous: WaitingCall | null = null;
@@ -64,19 +64,18 @@ export class WaitingCall {
 }
 
 const INITIAL_CAPACITY = 16;
-/** No call has it. */
+/** Never used for a call. */
 export const PING_SEQ = 0x7fff_ffff;
 const MAX_SEQ = 0x7fff_fffe;
 
 /**
- * The calls of one connection that have not ended, found by `seq & mask`.
+ * The incomplete calls of one connection, indexed by `seq & mask`.
  *
  *   ring  [ 64 | 65 | free | 51 | ... ]     capacity 16, mask 15; 51 is a slow call of an earlier lap
  *                     ^ next seq 66
  *
- * A new call takes the next seq whose slot is free. The ring doubles when half of it is used, so
- * few seqs are skipped; seqs repeat only after 2^31 calls, which keeps late responses away from new
- * calls.
+ * A new call takes the next seq whose slot is free. The ring doubles when it is half full, so few seqs are
+ * skipped. Seqs repeat only after 2^31 calls, so a late response does not match a new call.
  */
 export class PendingCalls {
   readonly #onDeadline: (call: PendingCall) => void;
@@ -122,19 +121,19 @@ export class PendingCalls {
     }
   }
 
-  /** The call with this seq, or null when it has ended. */
+  /** The call with this seq, or null if it has completed. */
   find(seq: number): PendingCall | null {
     const call = this.#ring[seq & this.#mask];
     return call !== undefined && call.seq === seq && call.completion !== null ? call : null;
   }
 
-  /** Ends the call: its slot is free from now on. */
+  /** Frees the call's slot. */
   remove(call: PendingCall): void {
     call.completion = null;
     this.#count--;
   }
 
-  /** Every call that has not ended, in no particular order. */
+  /** All incomplete calls, in no particular order. */
   all(): PendingCall[] {
     return this.#ring.filter(isUsed);
   }

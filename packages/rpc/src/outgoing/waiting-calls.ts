@@ -1,6 +1,6 @@
 import type { WaitingCall } from "./pending-calls.ts";
 
-/** First in, first out; a call whose time is over leaves from the middle. */
+/** A FIFO queue from which expired calls can be removed at any position. */
 export class WaitingCalls {
   #first: WaitingCall | null = null;
   #last: WaitingCall | null = null;

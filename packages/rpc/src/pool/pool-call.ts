@@ -5,18 +5,18 @@ import type { CallParent } from "../outgoing/call-parent.ts";
 import type { RpcError } from "../errors.ts";
 import type { PoolEndpoint } from "./pool-endpoint.ts";
 
-/** What a call needs of its pool. */
+/** The part of a pool that its calls use. */
 export interface PoolRouter {
-  /** Sends it to an endpoint; fails it when there is none. */
+  /** Sends the call to an endpoint, or fails it if there is none. */
   route(call: PoolCall): void;
 }
 
-/** One call of a pool, which may go to another endpoint as long as none has taken it. */
+/** One call of a pool. It is retried on another endpoint until one accepts it. */
 export class PoolCall implements CallCompletion {
   readonly command: number;
   readonly groupId: number;
   readonly timeoutMs: number;
-  /** Of performance.now(); 0 for none. */
+  /** A performance.now() time, or 0 for no deadline. */
   readonly deadlineMs: number;
   readonly encode: Encode<unknown>;
   readonly argument: unknown;
@@ -24,7 +24,7 @@ export class PoolCall implements CallCompletion {
   readonly parent: CallParent | null;
   readonly #router: PoolRouter;
   endpoint: PoolEndpoint | null = null;
-  /** Endpoints that may still be tried. */
+  /** The number of endpoints that may still be tried. */
   triesLeft: number;
 
   constructor(
@@ -73,7 +73,7 @@ export class PoolCall implements CallCompletion {
   }
 }
 
-/** Nothing was sent, or the server was stopping and says that it has not looked at it. */
+/** Whether the request was never sent, or a stopping server rejected it without handling it. */
 function wasNotTaken(error: RpcError): boolean {
   if (error.mayHaveExecuted) {
     return false;

@@ -4,19 +4,19 @@ import type { RpcError } from "../errors.ts";
 import type { Address } from "../handshake/peer.ts";
 
 export interface HealthOptions {
-  /** Calls without a useful answer in a row before the endpoint is left out. */
+  /** The consecutive failed calls after which the endpoint is excluded. */
   readonly unhealthyAfter: number;
-  /** How long it is left out, in milliseconds; then one call tries it again. */
+  /** How long the endpoint is excluded, in milliseconds. One call then probes it. */
   readonly unhealthyMs: number;
 }
 
-/** One server of a pool, as its calls have found it. */
+/** One server of a pool, and its health as observed by calls. */
 export class PoolEndpoint {
   readonly address: Address;
   readonly client: RpcClient;
   readonly #options: HealthOptions;
   #failures = 0;
-  /** Of performance.now(); 0 while it is healthy. */
+  /** A performance.now() time. 0 while the endpoint is healthy. */
   #leftOutUntilMs = 0;
 
   constructor(address: Address, client: RpcClient, options: HealthOptions) {
@@ -29,12 +29,12 @@ export class PoolEndpoint {
     return this.client.isConnected;
   }
 
-  /** False while it is left out because it is connected but does not serve. */
+  /** False while the endpoint is excluded because it is connected but not serving. */
   get isHealthy(): boolean {
     return this.#leftOutUntilMs === 0;
   }
 
-  /** Whether a call may go here. When its time out is over, one failure more leaves it out again. */
+  /** Whether a call may use this endpoint. After an exclusion expires, a single failure excludes it again. */
   mayTake(): boolean {
     if (!this.client.isConnected) {
       return false;
@@ -55,7 +55,7 @@ export class PoolEndpoint {
 
   onFail(error: RpcError): void {
     if (!isUseless(error)) {
-      // The connection's own end is told by isConnected; a refusal that makes sense is an answer.
+      // `isConnected` covers connection loss. Any other remote error shows that the server is serving.
       if (error.code === "DT_RPC_REMOTE") {
         this.onReply();
       }
@@ -69,10 +69,10 @@ export class PoolEndpoint {
   }
 }
 
-/** The server is there and does not serve. */
+/** Whether the error shows that the server is connected but not serving. */
 function isUseless({ code, status, mayHaveExecuted }: RpcError): boolean {
   return (
-    // One that was never sent had no time, which says nothing about the server.
+    // A call that expired before it was sent says nothing about the server.
     (code === "DT_RPC_TIMEOUT" && mayHaveExecuted) ||
     code === "DT_RPC_STOPPING" ||
     (code === "DT_RPC_REMOTE" && (status === Status.notReady || status === Status.stopping))

@@ -14,15 +14,16 @@ import type { ClientTls } from "../tls/tls-options.ts";
 import type { ConnectOptions } from "../connection/connect-waiters.ts";
 import { Caller } from "../service/caller.ts";
 
+/** Options of an `RpcPool`. The client options apply to every endpoint. */
 export interface PoolOptions extends Omit<ClientOptions, "address"> {
-  /** Servers that serve alike; 1 to 1024, each once. */
+  /** The addresses of 1 to 1024 equivalent servers, without duplicates. */
   addresses: readonly Address[];
   /**
-   * Calls in a row that time out, or are refused because the server is not ready or stopping, before
-   * an endpoint is left out; 1 to 2^20. Default 5.
+   * An endpoint is excluded after this many consecutive calls time out, or are rejected because the
+   * server is not ready or stopping. 1 to 2^20. Default: 5.
    */
   unhealthyAfter?: number;
-  /** How long an endpoint is left out, in milliseconds; 1 or more. Default 1000. */
+  /** How long an endpoint is excluded, in milliseconds. At least 1. Default: 1000. */
   unhealthyMs?: number;
 }
 
@@ -30,14 +31,14 @@ const MAX_ENDPOINTS = 1024;
 const HEALTH = { unhealthyAfter: is.integer(1, MAX_COUNT), unhealthyMs: is.integer(1, MAX_MS) };
 
 /**
- * Several servers that serve alike, one connection to each. Calls go round among those that are
- * connected and serve. A call that no server has taken goes on to the next one; one that may have been
- * executed is never repeated. It is a channel for `createClient`, too.
+ * Balances calls round-robin over equivalent servers, with one connection to each. Only connected and
+ * healthy servers are used. A call that a server did not accept is retried on the next one; a call that
+ * may have executed is never retried. A pool can be the channel of `createClient`.
  */
 export class RpcPool extends Caller implements PoolRouter {
   readonly endpoints: readonly PoolEndpoint[];
   readonly #name: string;
-  /** Where the next call starts to look. */
+  /** The round-robin position. */
   #next = 0;
   #isClosed = false;
 
@@ -64,14 +65,14 @@ export class RpcPool extends Caller implements PoolRouter {
     return this.endpoints.some((endpoint) => endpoint.isConnected);
   }
 
-  /** The connection of the next endpoint in turn, for one call or stream; null when there is none. */
+  /** The connection of the next endpoint, for one call or stream. Null if none is connected. */
   get connection(): Connection | null {
     return this.#pick()?.client.connection ?? null;
   }
 
   /**
-   * Resolves when one endpoint is connected; attempts at the others go on. Rejects with the last error
-   * when the next attempt has failed at all of them, or after `timeoutMs`.
+   * Resolves when one endpoint is connected, while the others keep connecting. Rejects with the
+   * last error once the next attempt has failed for all of them, or after `timeoutMs`.
    */
   async connect(options: ConnectOptions = {}): Promise<void> {
     let last: unknown = null;
@@ -88,28 +89,28 @@ export class RpcPool extends Caller implements PoolRouter {
     }
   }
 
-  /** Called for each new connection, before anything the peer sends on it is handled. */
+  /** Adds a listener for each new connection. It runs before any frame from the peer is handled. */
   onConnect(listener: (connection: Connection, address: Address) => void): void {
     for (const { client, address } of this.endpoints) {
       client.onConnect((connection) => listener(connection, address));
     }
   }
 
-  /** Called when a connection takes no new calls any more; null when a side left in good order. */
+  /** Adds a listener that is called when a connection stops accepting calls. `error` is null after a graceful close. */
   onDisconnect(listener: (error: RpcError | null, address: Address) => void): void {
     for (const { client, address } of this.endpoints) {
       client.onDisconnect((error) => listener(error, address));
     }
   }
 
-  /** As `RpcClient.reloadTls`, for every endpoint. */
+  /** Like `RpcClient.reloadTls`, for every endpoint. */
   reloadTls(tls: ClientTls): void {
     for (const { client } of this.endpoints) {
       client.reloadTls(tls);
     }
   }
 
-  /** As `call`, without a promise. `encode` may be called once for each endpoint that is tried. */
+  /** Like `call`, without a promise. `encode` may be called once for each endpoint that is tried. */
   start<A>(
     command: number,
     groupId: number,
@@ -126,13 +127,13 @@ export class RpcPool extends Caller implements PoolRouter {
     );
   }
 
-  /** As `Connection.oneWay` at the next endpoint in turn; false while none is connected. */
+  /** Like `Connection.oneWay`, on the next endpoint. Returns false while none is connected. */
   oneWay<A>(command: number, groupId: number, encode: Encode<A>, argument: A): boolean {
     const endpoint = this.#pick();
     return endpoint !== null && endpoint.client.oneWay(command, groupId, encode, argument);
   }
 
-  /** For the calls of the pool itself. */
+  /** Routes a call to the next endpoint. Used by the pool itself. */
   route(call: PoolCall): void {
     const endpoint = this.#isClosed ? null : this.#pick();
     if (endpoint === null) {
@@ -150,7 +151,7 @@ export class RpcPool extends Caller implements PoolRouter {
     endpoint.client.start(command, groupId, leftMs, encode, argument, call, parent);
   }
 
-  /** As `RpcClient.close`, for all endpoints. */
+  /** Like `RpcClient.close`, for all endpoints. */
   async close(options: CloseOptions = {}): Promise<void> {
     const drainMs = drainTimeOf(options);
     this.#isClosed = true;
@@ -161,7 +162,7 @@ export class RpcPool extends Caller implements PoolRouter {
     return this.close();
   }
 
-  /** One that is left out is better than none. */
+  /** Falls back to an excluded endpoint if no healthy one is connected. */
   #pick(): PoolEndpoint | null {
     const { endpoints } = this;
     let lastResort: PoolEndpoint | null = null;
@@ -182,11 +183,11 @@ export class RpcPool extends Caller implements PoolRouter {
 
 function addressProblems(addresses: readonly Address[]): string[] {
   if (!Array.isArray(addresses) || addresses.length === 0 || addresses.length > MAX_ENDPOINTS) {
-    return [`addresses: not a list of 1 to ${MAX_ENDPOINTS}`];
+    return [`addresses: must be a list of 1 to ${MAX_ENDPOINTS} addresses`];
   }
   if (!addresses.every(isAddress)) {
-    return ["addresses: one of them is neither { host, port } nor { path }"];
+    return ["addresses: each must be { host, port } or { path }"];
   }
   const isDistinct = new Set(addresses.map(describeAddress)).size === addresses.length;
-  return isDistinct ? [] : ["addresses: one of them is there twice"];
+  return isDistinct ? [] : ["addresses: contains a duplicate"];
 }

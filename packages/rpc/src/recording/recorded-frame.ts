@@ -2,27 +2,27 @@ import { crc32, readUint64, readUtf8, utf8Length, type ByteWriter } from "@dt/co
 import { Kind } from "../wire/frame.ts";
 
 /*
- * A recording, all integers big-endian. docs/internals/rpc-protocol.md has the same as a table.
+ * The recording format. All integers are big-endian. See also docs/internals/rpc-protocol.md.
  *
  *   header   8  "DTRECORD"
  *            2  version, 1
  *            2  0
- *            8  when it was started, milliseconds since 1970
- *            4  crc32 of the 20 bytes before
+ *            8  start time, Unix milliseconds
+ *            4  crc32 of the preceding 20 bytes
  *   record   4  length of the payload
  *            4  crc32 of the payload
- *            n  payload, which begins with
+ *            n  payload:
  *                 1  kind: 1 request, 2 response, 3 one-way, as in a frame
  *                 1  0
  *                 2  command
  *                 4  group id, 0 for none
- *                 4  connection: a number of the recording, from 1
- *                 4  seq: which request of the connection
- *                 4  request: remaining microseconds, 0 for none; response: status
- *                 8  when, microseconds since the start
- *               and goes on with the body, for a response after
- *                 2  length of the string code
- *                 n  string code of an error answer
+ *                 4  connection number within the recording, from 1
+ *                 4  seq
+ *                 4  request: remaining microseconds, 0 for no deadline; response: status
+ *                 8  microseconds since the start
+ *                 2  response only: length of the error code
+ *                 n  response only: error code
+ *                 n  body
  */
 
 const MAGIC = "DTRECORD";
@@ -31,16 +31,18 @@ export const RECORDING_HEADER_BYTES = 24;
 export const RECORD_PREFIX_BYTES = 8;
 const FIXED_BYTES = 28;
 
+/** One request, response or one-way message of a recording. */
 export interface RecordedFrame {
   readonly kind: Kind;
   readonly command: number;
   readonly groupId: number;
   readonly connection: number;
   readonly seq: number;
-  /** Remaining microseconds of a request, status of a response. */
+  /** The remaining microseconds of a request, or the status of a response. */
   readonly word: number;
+  /** Microseconds since the start of the recording. */
   readonly atMicros: number;
-  /** The string code of a response; empty for none. */
+  /** The error code of a response, or empty. */
   readonly code: string;
   readonly body: Buffer;
 }
@@ -54,7 +56,7 @@ export function writeRecordingHeader(writer: ByteWriter, startedUnixMs: number):
   writer.u32(crc32(writer.buf, start, writer.pos));
 }
 
-/** When the recording was started; null when this is none, or one of another version. */
+/** Returns the start time. Returns null for an invalid header or an unsupported version. */
 export function readRecordingHeader(bytes: Buffer): number | null {
   const end = RECORDING_HEADER_BYTES - 4;
   return bytes.length < RECORDING_HEADER_BYTES ||
@@ -65,7 +67,7 @@ export function readRecordingHeader(bytes: Buffer): number | null {
     : readUint64(bytes, MAGIC.length + 4);
 }
 
-/** Bytes that `writeRecord` will write. */
+/** The number of bytes that `writeRecord` will write. */
 export function recordBytes(kind: Kind, code: string, bodyBytes: number): number {
   const codeBytes = kind === Kind.response ? 2 + utf8Length(code) : 0;
   return RECORD_PREFIX_BYTES + FIXED_BYTES + codeBytes + bodyBytes;
@@ -107,7 +109,7 @@ export function writeRecord(
   buf.writeUInt32BE(crc32(buf, payloadStart, pos), recordStart + 4);
 }
 
-/** Reads the payload of a record; null when it is none, whatever its crc says. Its body is a view. */
+/** Parses the payload of a record. Returns null if it is malformed. The body is a view of `payload`. */
 export function readRecordPayload(payload: Buffer): RecordedFrame | null {
   const kind = payload[0];
   if (

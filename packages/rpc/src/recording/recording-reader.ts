@@ -11,27 +11,27 @@ import {
 } from "./recorded-frame.ts";
 
 const BLOCK_BYTES = 1024 * 1024;
-/** More than one record has. */
+/** Larger than any single record. */
 const TORN_BYTES = 64 * 1024 * 1024;
-/** Of those that are recorded. */
+/** The highest kind in a recording. */
 const LAST_KIND = Kind.oneWay;
 
 /**
- * Reads a recording from its beginning. The first record that cannot be read ends it: as a rule the
- * last one, which a crash has torn. How much is left out is in `unreadBytes`.
+ * Reads a recording sequentially. The first unreadable record ends it; usually that is the last
+ * one, torn by a crash. `unreadBytes` reports how much was skipped.
  */
 export class RecordingReader {
-  /** When the recording was started, milliseconds since 1970. */
+  /** The start time of the recording, in Unix milliseconds. */
   readonly startedUnixMs: number;
-  /** Bytes at the end that are no whole record, once all have been read. */
+  /** The trailing bytes that are not a valid record. Set once all records have been read. */
   unreadBytes = 0;
-  /** Those bytes are not just the record that was being written when the recorder ended: more is lost. */
+  /** Whether the trailing bytes are more than one torn record, which means that recorded data is lost. */
   isDamaged = false;
   readonly #handle: FileHandle;
   #position = RECORDING_HEADER_BYTES;
   #bytes: Buffer = Buffer.alloc(0);
 
-  /** Rejects with DT_RPC_RECORDING when the file cannot be opened or is no recording. */
+  /** Opens a recording. Rejects with DT_RPC_RECORDING if the file cannot be opened or is not a recording. */
   static async open(file: string): Promise<RecordingReader> {
     let handle: FileHandle;
     try {
@@ -45,7 +45,7 @@ export class RecordingReader {
     const startedUnixMs = readRecordingHeader(header.subarray(0, bytesRead));
     if (startedUnixMs === null) {
       await handle.close();
-      const problem = "no recording, or one of another version";
+      const problem = "the file is not a recording, or has an unsupported version";
       throw new RpcError({ code: "DT_RPC_RECORDING", problem });
     }
     return new RecordingReader(handle, startedUnixMs);
@@ -56,7 +56,7 @@ export class RecordingReader {
     this.startedUnixMs = startedUnixMs;
   }
 
-  /** The next record, null at the end. Its body is the caller's to keep. */
+  /** Returns the next record, or null at the end. The caller may keep its body. */
   async next(): Promise<RecordedFrame | null> {
     if (!(await this.#has(RECORD_PREFIX_BYTES))) {
       return this.#end();
@@ -79,18 +79,18 @@ export class RecordingReader {
     return this.#handle.close();
   }
 
-  /** Reads on until so many bytes are there; false when the file ends before that. */
+  /** Reads until `byteCount` bytes are buffered. Returns false if the file ends first. */
   async #has(byteCount: number): Promise<boolean> {
     const had = this.#bytes.length;
     if (had >= byteCount) {
       return true;
     }
-    // A damaged length may be anything: nothing is read for one that is beyond the file.
+    // A corrupt length can have any value, so check it against the file size before allocating.
     const { size } = await this.#handle.stat();
     if (size - this.#position < byteCount - had) {
       return false;
     }
-    // A block of its own each time: the bodies that were handed out are views of the one before.
+    // Always a new block, because returned bodies are views of the previous one.
     const block = Buffer.allocUnsafeSlow(Math.max(byteCount, had + BLOCK_BYTES));
     let length = this.#bytes.copy(block);
     while (length < byteCount) {
@@ -125,8 +125,8 @@ export class RecordingReader {
 }
 
 /**
- * Whether bytes can be a record of which the end is missing, or zeros that a crash has left: they are too short for the
- * length that they begin with, and no whole record follows.
+ * Whether the bytes look like a torn write: all zeros, or shorter than their length field with no
+ * valid record after them.
  */
 function isTorn(rest: Buffer): boolean {
   if (rest.length < RECORD_PREFIX_BYTES || rest.every((byte) => byte === 0)) {
@@ -138,7 +138,7 @@ function isTorn(rest: Buffer): boolean {
   for (let at = 1; at + RECORD_PREFIX_BYTES < rest.length; at++) {
     const start = at + RECORD_PREFIX_BYTES;
     const end = start + rest.readUInt32BE(at);
-    // Most of what could be a length is none: a checksum of each would take long.
+    // Filter cheaply first, because a checksum at every offset would be slow.
     const isRecord = (rest[start] ?? 0) <= LAST_KIND && rest[start + 1] === 0;
     const isPossible = isRecord && end <= rest.length && end > start;
     if (isPossible && crc32(rest, start, end) === rest.readUInt32BE(at + 4)) {
@@ -148,7 +148,7 @@ function isTorn(rest: Buffer): boolean {
   return true;
 }
 
-/** A string code that is not UTF-8 makes a record unreadable too. */
+/** An error code that is not valid UTF-8 also makes a record unreadable. */
 function readPayload(payload: Buffer): RecordedFrame | null {
   try {
     return readRecordPayload(payload);

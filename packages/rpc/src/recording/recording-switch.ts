@@ -10,28 +10,34 @@ import {
 } from "./traffic-recorder.ts";
 
 /**
- * An interceptor that records while it is told to: a server has it from the beginning, and makes recordings while it runs. Each
- * has the requests that come between `start` and `stop`.
+ * An interceptor for recording on demand. Install it when the server is created. Each recording
+ * contains the requests that arrive between `start` and `stop`.
  */
 export class RecordingSwitch implements RequestInterceptor {
   #recorder: TrafficRecorder | null = null;
   #startedMs = 0;
 
-  /** How the recording goes that is being made; null while there is none. */
+  /** The statistics of the current recording, or null if there is none. */
   get stats(): RecordingStats | null {
     return this.#recorder?.stats ?? null;
   }
 
-  /** Throws DT_RPC_RECORDING while another recording is being made, and as a `TrafficRecorder` does. */
+  /**
+   * Starts a recording. Throws DT_RPC_RECORDING if one is in progress, and the errors of the
+   * `TrafficRecorder` constructor.
+   */
   start(sink: RecordingSink, options: TrafficRecorderOptions = {}): void {
     if (this.#recorder !== null) {
-      throw new RpcError({ code: "DT_RPC_RECORDING", problem: "it records already" });
+      throw new RpcError({
+        code: "DT_RPC_RECORDING",
+        problem: "a recording is already in progress",
+      });
     }
     this.#recorder = new TrafficRecorder(sink, options);
     this.#startedMs = performance.now();
   }
 
-  /** Ends the recording, as `close` of a `TrafficRecorder`; null when there was none. */
+  /** Stops the recording, like `TrafficRecorder.close`. Resolves with null if there was none. */
   async stop(): Promise<RecordingStats | null> {
     const recorder = this.#recorder;
     this.#recorder = null;
@@ -43,7 +49,7 @@ export class RecordingSwitch implements RequestInterceptor {
   }
 
   onReply(context: RequestContext): void {
-    // Others answer a request that came before the recording.
+    // Skip responses to requests that arrived before the recording started.
     if (context.startedMs >= this.#startedMs) {
       this.#recorder?.onReply(context);
     }

@@ -11,27 +11,29 @@ import type { RpcClient } from "../client.ts";
 import type { RpcError } from "../errors.ts";
 import type { RecordedFrame } from "./recorded-frame.ts";
 
+/** Options of `replayRecording`. */
 export interface ReplayOptions {
   readonly file: string;
-  /** Connected to the server that answers now. */
+  /** A client that is connected to the target server. */
   readonly client: RpcClient;
-  /** 1 for the pace of the recording, 2 for twice that; 0 for as fast as possible. Default 0. */
+  /** 1 replays at the recorded pace, 2 at twice that pace, and 0 as fast as possible. Default: 0. */
   readonly speed?: number;
-  /** Calls under way at a time, 1 or more. Default 1000. */
+  /** The most calls in flight. At least 1. Default: 1000. */
   readonly maxInFlight?: number;
-  /** Of each call, in milliseconds. Default 10 000. */
+  /** The timeout of each call in milliseconds. Default: 10,000. */
   readonly timeoutMs?: number;
-  /** Told how many requests and one-ways of all have been sent. */
+  /** Called with the number of requests and one-way messages sent so far, and their total. */
   readonly onProgress?: Callback<[sent: number, total: number]>;
 }
 
-/** What an answer was, for a person to compare. */
+/** A summary of a response, for comparison. */
 export interface ReplayedResponse {
   readonly status: string;
   readonly code: string;
   readonly bodyBytes: number;
 }
 
+/** A request whose replayed response differs from the recorded one. */
 export interface ReplayDifference {
   readonly command: number;
   readonly groupId: number;
@@ -40,21 +42,22 @@ export interface ReplayDifference {
   readonly replayed: ReplayedResponse;
 }
 
+/** The counts and the first differences of a replay. */
 export interface ReplayResult {
   readonly requests: number;
   readonly oneWays: number;
-  /** Answered as they were: the same status, string code and body. */
+  /** Responses with the same status, error code and body as recorded. */
   readonly equal: number;
   readonly different: number;
-  /** Answered then, not now: the call failed at this side. */
+  /** Calls that have a recorded response, but failed locally in the replay. */
   readonly missing: number;
-  /** Requests whose answer is not in the recording: there is nothing to compare with. */
+  /** Requests that have no recorded response to compare with. */
   readonly unrecorded: number;
-  /** One-ways that the connection did not take within the time of a call. */
+  /** One-way messages that the connection did not accept within `timeoutMs`. */
   readonly unsent: number;
-  /** The first differences and missing answers, at most 20. */
+  /** The first 20 different or missing responses. */
   readonly differences: readonly ReplayDifference[];
-  /** Bytes at the end of the file that are no whole record. */
+  /** The trailing bytes of the file that are not a valid record. */
   readonly unreadBytes: number;
 }
 
@@ -77,10 +80,9 @@ const TIMEOUT_MS = 10_000;
 const PROGRESS_EVERY = 100;
 
 /**
- * Sends the requests of a recording again, in their order over one connection, and compares the
- * answers with the recorded ones. Reads the file twice: the answers first, of which it keeps a
- * digest each. Rejects with DT_RPC_RECORDING when the file is no recording, and with DT_RPC_OPTIONS before
- * anything is sent.
+ * Sends the requests of a recording in order over one connection, and compares the responses with the
+ * recorded ones. The file is read twice; the first pass keeps a digest of each response. Rejects with
+ * DT_RPC_RECORDING if the file is not a recording, and with DT_RPC_OPTIONS before anything is sent.
  */
 export async function replayRecording(options: ReplayOptions): Promise<ReplayResult> {
   checkOptions(options, OPTIONS);
@@ -103,7 +105,7 @@ const OPTIONS = {
   onProgress: CALLBACK,
 };
 
-/** Two answers of one key are of a seq that was used again, in the order of the recording. */
+/** A reused seq gives several responses the same key. They are matched in recorded order. */
 function keyOf(record: RecordedFrame): number {
   return record.connection * 2 ** 32 + record.seq;
 }
@@ -211,7 +213,7 @@ class Replay {
     client.start(command, groupId, timeoutMs, encodeBytes, body, completion);
   }
 
-  /** `answer` is an error when the call failed at this side. */
+  /** The outcome is an error if the call failed locally. */
   #end(record: RecordedFrame, expected: Answer | null, answer: Answer | RpcError): void {
     this.#inFlight--;
     if (expected === null) {
@@ -247,7 +249,7 @@ class Replay {
     });
   }
 
-  /** What `onProgress` throws or rejects with ends the replay. */
+  /** An error from `onProgress` aborts the replay. */
   async #report(): Promise<void> {
     const sent = this.#requests + this.#oneWays;
     const { total } = this.#script;

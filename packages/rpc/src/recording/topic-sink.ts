@@ -1,35 +1,36 @@
 import type { RecordingSink } from "./traffic-recorder.ts";
 
-/** What a sink needs of a queue. `Producer` of @dt/mq has it. */
+/** The part of a queue producer that `TopicSink` uses. `Producer` of @dt/mq implements it. */
 export interface TopicProducer {
-  /** Stores messages in the order of the calls; resolves with where when they are stored for good. */
+  /** Stores messages in call order. Resolves with their partitions once they are durable. */
   sendBatch(
     topic: string,
     messages: readonly TopicMessage[],
   ): Promise<readonly { readonly partition: number }[]>;
 }
 
+/** One chunk of a recording, as `TopicSink` sends it. */
 export interface TopicMessage {
   readonly key: string;
   readonly value: Buffer;
   readonly partition?: number | undefined;
 }
 
-/** With room for what else is in a batch of messages. */
+/** Leaves room for the overhead of a message batch. */
 const CHUNK_BYTES = 256 * 1024;
 
 /**
- * Has a recording written to a topic of a message queue. Its messages have its name as their key and stand in one partition; their
- * values, one behind the other, are what a file of the recording has.
+ * Writes a recording to a topic of a message queue. All messages go to one partition, with the
+ * recording's name as their key. Their concatenated values equal the contents of a recording file.
  */
 export class TopicSink implements RecordingSink {
   readonly #producer: TopicProducer;
   readonly #topic: string;
   readonly #name: string;
-  /** Stays the same when the topic gets further ones meanwhile. */
+  /** Pinned, in case the topic gains partitions during the recording. */
   #partition: number | undefined = undefined;
 
-  /** The producer is the caller's: it is not closed with the recording. */
+  /** The caller owns the producer. Closing the recording does not close it. */
   constructor(producer: TopicProducer, topic: string, name: string) {
     this.#producer = producer;
     this.#topic = topic;
@@ -48,7 +49,7 @@ export class TopicSink implements RecordingSink {
   }
 
   close(): Promise<void> {
-    // All that was written is stored.
+    // Every completed write is already durable.
     return Promise.resolve();
   }
 }

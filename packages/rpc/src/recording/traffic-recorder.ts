@@ -1,4 +1,4 @@
-// Hot path while it records: per request and reply. No closures, no promises per message.
+// Hot path while recording: per request and response. No closures, no promises per message.
 import { open, type FileHandle } from "node:fs/promises";
 import { ByteWriter, utf8Length } from "@dt/codec";
 import { is } from "@dt/codec/internal";
@@ -9,41 +9,42 @@ import { checker } from "../util/option-check.ts";
 import type { Connection, RequestContext } from "../api.ts";
 import type { RequestInterceptor } from "../interceptor/interceptor.ts";
 
-/** Where a recording goes. */
+/** The destination of a recording. */
 export interface RecordingSink {
-  /** The bytes are left alone until it resolves. One write is under way at a time. */
+  /** `bytes` is not modified until the promise resolves. Only one write is in flight at a time. */
   write(bytes: Buffer): Promise<void>;
   close(): Promise<void>;
 }
 
+/** Options of a `TrafficRecorder`. */
 export interface TrafficRecorderOptions {
   /**
-   * Bytes that may wait to be written, 64 KiB or more; what comes beyond is dropped and counted.
-   * Default 16 MiB.
+   * The most bytes that wait to be written. Further records are dropped and counted. At least 64 KiB. Default: 16 MiB.
    */
   readonly maxBufferBytes?: number;
 }
 
+/** The progress of a recording. */
 export interface RecordingStats {
-  /** Requests, one-ways and answers that are in the recording, or on their way to it. */
+  /** Requests, one-way messages and responses that were written or buffered. */
   readonly recorded: number;
-  /** The same that are not, because too much waited to be written or writing has failed. */
+  /** Records that were dropped because the buffer was full or a write had failed. */
   readonly dropped: number;
-  /** Requests that open streams; a recording has none. */
+  /** Requests that opened a stream. Streams are not recorded. */
   readonly streams: number;
-  /** Why nothing more is written; null while all is well. */
+  /** The error that stopped the recording, or null. */
   readonly error: RpcError | null;
 }
 
 const MAX_BUFFER_BYTES = 16 * 1024 * 1024;
 const MIN_BUFFER_BYTES = 64 * 1024;
-/** What fits into the extension block of an answer. */
+/** The longest error code that fits in the extension block of a response. */
 const MAX_CODE_BYTES = 0xffff - 3;
 
 /**
- * Records the requests of the peers and the answers of this side: an interceptor for a server or
- * client. It never makes anybody wait: what the sink cannot take in time is dropped and counted.
- * Bodies are recorded as they are; keep the file as safe as the data in it.
+ * An interceptor that records incoming requests and their responses. It never delays traffic: records that the sink
+ * cannot accept in time are dropped and counted. Bodies are recorded unchanged, so protect the file like the data in
+ * it.
  */
 export class TrafficRecorder implements RequestInterceptor {
   readonly #sink: RecordingSink;
@@ -53,7 +54,7 @@ export class TrafficRecorder implements RequestInterceptor {
   #lastConnection: Connection | null = null;
   #lastNumber = 0;
   #connectionCount = 0;
-  /** What waits, and what is being written; they change places. */
+  /** Double buffering: one buffer fills while the other is written. */
   #waiting = new ByteWriter();
   #spare = new ByteWriter();
   #bytesBeingWritten = 0;
@@ -65,7 +66,7 @@ export class TrafficRecorder implements RequestInterceptor {
   #streams = 0;
   #error: RpcError | null = null;
 
-  /** Records to a new file; rejects with DT_RPC_RECORDING when it cannot be made or is there. */
+  /** Records to a new file. Rejects with DT_RPC_RECORDING if the file exists or cannot be created. */
   static async create(
     file: string,
     options: TrafficRecorderOptions = {},
@@ -111,14 +112,14 @@ export class TrafficRecorder implements RequestInterceptor {
 
   onReply(context: RequestContext): void {
     const { request, status, code, body, start, end, isSent } = context;
-    // What the caller did not get is no answer: a replay would compare with it.
+    // Unsent responses are skipped, because a replay would compare against them.
     if (request.stream === null && isSent) {
       const nowMs = performance.now();
       this.#record(context, Kind.response, status, nowMs, sendable(code), body, start, end);
     }
   }
 
-  /** Writes what waits and closes the sink. Rejects with DT_RPC_RECORDING when writing has failed. */
+  /** Flushes the buffer and closes the sink. Rejects with DT_RPC_RECORDING if a write has failed. */
   async close(): Promise<RecordingStats> {
     if (!this.#isClosed) {
       this.#isClosed = true;
@@ -193,7 +194,7 @@ export class TrafficRecorder implements RequestInterceptor {
     this.#pumped = this.#write();
   }
 
-  /** Writes until nothing waits. Gathers for the rest of the turn before each write. */
+  /** Writes until the buffer is empty. The first write waits for the end of the turn, to batch records. */
   async #write(): Promise<void> {
     await new Promise((resolve) => {
       setImmediate(resolve);
@@ -212,7 +213,7 @@ export class TrafficRecorder implements RequestInterceptor {
       this.#bytesBeingWritten = 0;
     }
     this.#isPumping = false;
-    // A connection that is gone is not held by its recorder.
+    // Do not keep a closed connection in memory.
     this.#lastConnection = null;
   }
 }
@@ -236,12 +237,12 @@ class FileSink implements RecordingSink {
   }
 }
 
-/** A code that is no text, or too long for an answer, has not been sent either. */
+/** A code that is malformed or too long was not sent either. */
 function sendable(code: string | null): string {
   return code !== null && code.isWellFormed() && utf8Length(code) <= MAX_CODE_BYTES ? code : "";
 }
 
-/** `problem` is what the system says, such as ENOSPC. */
+/** `problem` is the system error code, such as ENOSPC. */
 function recordingError(cause: unknown): RpcError {
   const code = cause instanceof Error && "code" in cause ? String(cause.code) : String(cause);
   return new RpcError({ code: "DT_RPC_RECORDING", problem: code }, { cause });

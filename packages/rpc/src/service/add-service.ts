@@ -8,17 +8,18 @@ import type { CommandTable } from "../api.ts";
 import type { ServiceDefinition } from "./service-definition.ts";
 import type { ServiceImplementation } from "./service-implementation.ts";
 
+/** Options of `addService`. */
 export interface ServiceOptions<D extends ServiceDefinition> {
-  /** Commands by method, in place of those that follow from the names. */
+  /** Command numbers by method. They override the numbers derived from the names. */
   readonly commands?: MethodCommands<D>;
 }
 
 type AnyImplementation = StreamMethod["implementation"];
 
 /**
- * Registers every method of a service in a command table: a server's, a client's for what the server
- * calls, or a group's. Throws DT_RPC_SERVICE, and registers nothing, when a method has no
- * implementation, or a command that is taken; DT_RPC_OPTIONS for arguments of a wrong type.
+ * Registers every method of a service in the command table of a server, client or group. Throws
+ * DT_RPC_SERVICE and registers nothing if a method has no implementation or its command is taken.
+ * Throws DT_RPC_OPTIONS for arguments of the wrong type.
  */
 export function addService<D extends ServiceDefinition>(
   table: CommandTable,
@@ -35,7 +36,7 @@ export function addService<D extends ServiceDefinition>(
       problems.push(`${definition.fullName}: no implementation of ${key}`);
     }
     if (table.find(command) !== null) {
-      problems.push(`${definition.fullName}: command ${command} of ${key} is taken`);
+      problems.push(`${definition.fullName}: command ${command} of ${key} is already registered`);
     }
   }
   if (problems.length > 0) {

@@ -27,8 +27,8 @@ export abstract class Caller {
   ): void;
 
   /**
-   * As `Connection.call`. A client or a pool rejects with DT_RPC_NOT_CONNECTED while it has no connection, and with
-   * DT_RPC_CLOSED after `close`.
+   * Like `Connection.call`. A client or a pool rejects with DT_RPC_NOT_CONNECTED while it has no
+   * connection, and with DT_RPC_CLOSED after `close`.
    */
   call<A, T>(
     command: number,
@@ -48,8 +48,8 @@ export abstract class Caller {
   }
 
   /**
-   * Sends bytes or a text and resolves with a copy of the reply: `call` without codecs. A pool tries only one endpoint.
-   * Rejects with an RpcError.
+   * Like `call`, without codecs: sends bytes or a string and resolves with a copy of the response.
+   * A pool tries only one endpoint. Rejects with an RpcError.
    */
   async request(
     command: number,

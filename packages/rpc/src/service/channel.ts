@@ -5,8 +5,7 @@ import type { Connection } from "../api.ts";
 import type { MethodCallOptions } from "../outgoing/call-options.ts";
 
 /**
- * Where calls go: one connection, or what knows the connection in use, as an RpcClient does. Asked
- * for each call.
+ * The target of typed calls: a connection, or an object such as an RpcClient whose `connection` is read for each call.
  */
 export type Channel = Connection | { readonly connection: Connection | null };
 
@@ -20,7 +19,7 @@ export function connectionOf(channel: Channel): Connection {
   return connection;
 }
 
-/** What may end a call from this side: nothing, one signal, or two. */
+/** The abort signals of one call: its own and its parent's, if present. */
 export class CallSignals {
   readonly #signals: readonly AbortSignal[];
   readonly #onAbort: (reason: unknown) => void;
@@ -38,7 +37,7 @@ export class CallSignals {
   /** Throws when the call must not start: DT_RPC_CANCELLED, and a RangeError for a NaN timeout. */
   check(): void {
     if (Number.isNaN(this.#timeoutMs)) {
-      throw new RangeError("a timeout of NaN milliseconds");
+      throw new RangeError("timeoutMs must not be NaN");
     }
     for (const signal of this.#signals) {
       if (signal.aborted) {
@@ -55,7 +54,7 @@ export class CallSignals {
     }
   }
 
-  /** The call has ended. */
+  /** Removes the listeners once the call has completed. */
   forget(): void {
     if (this.#isListening) {
       this.#isListening = false;

@@ -16,27 +16,29 @@ import type {
   ServiceDefinition,
 } from "./service-definition.ts";
 
+/** Options of `createClient`. */
 export interface CreateClientOptions<D extends ServiceDefinition> {
-  /** The group that serves it; 0 for none. Default 0. */
+  /** The target group, or 0 for none. Default: 0. */
   readonly groupId?: number;
-  /** Deadline of calls that name none, in milliseconds; 0 for no deadline. Default 0. */
+  /** The default timeout of calls in milliseconds, or 0 for no deadline. Default: 0. */
   readonly timeoutMs?: number;
-  /** Calls that find no connection wait for one, within their time. Default false. */
+  /** Whether calls wait for a connection, within their timeout. Default: false. */
   readonly waitForConnection?: boolean;
-  /** As given to `addService`. */
+  /** Must match the `commands` passed to `addService`. */
   readonly commands?: MethodCommands<D>;
 }
 
 type Many<T> = AsyncIterable<T> | Iterable<T>;
 
-/** The responses of a call. Leaving the loop over them, or `return`, gives the call up. */
+/** The response stream of a call. Leaving the loop over it, or calling `return`, cancels the call. */
 export type Responses<T> = AsyncIterableIterator<T, undefined> & AsyncDisposable;
 
 /**
- * A method as its caller sees it. A unary or client-streaming one returns a promise, the others
- * return what can be looped over; the call begins at once. Errors are RpcErrors: what the method has
- * thrown is DT_RPC_REMOTE. When the iterable of the requests throws, the call is given up:
- * DT_RPC_CANCELLED, which says so, with that error as its cause.
+ * The client-side signature of a method. Unary and client-streaming methods return a promise, and
+ * the others return an async iterable. The call starts immediately.
+ *
+ * Errors are RpcErrors, and an error thrown by the implementation arrives as DT_RPC_REMOTE. If the
+ * iterable of requests throws, the call fails with DT_RPC_CANCELLED and that error as the cause.
  */
 export type MethodCall<M extends MethodDefinition> = M["requestStream"] extends true
   ? M["responseStream"] extends true
@@ -46,14 +48,14 @@ export type MethodCall<M extends MethodDefinition> = M["requestStream"] extends 
     ? (request: RequestOf<M>, options?: MethodCallOptions) => Responses<ResponseOf<M>>
     : (request: RequestOf<M>, options?: MethodCallOptions) => Promise<ResponseOf<M>>;
 
-/** Every method of a service, to be called. */
+/** A typed client, with one function for each method of a service. */
 export type ServiceClient<D extends ServiceDefinition> = {
   readonly [K in MethodKey<D>]: MethodCall<D["methods"][K]>;
 };
 
 /**
- * Calls the methods of a service over a channel: an RpcClient, or one connection, as a server has
- * them for services of its clients. Throws DT_RPC_SERVICE as `addService` does.
+ * Creates a typed client for a service. The channel is an RpcClient, an RpcPool or a single connection, over
+ * which a server can call a service of its client. Throws DT_RPC_SERVICE like `addService`.
  */
 export function createClient<D extends ServiceDefinition>(
   definition: D,
@@ -141,19 +143,19 @@ function openResponses(
   return new LateResponses(responses, () => leaving.abort());
 }
 
-/** A call that could not begin says so where its responses are read. */
+/** A call that could not start reports its error when its responses are read. */
 function failedResponses(error: unknown): MessageQueue<unknown> {
   const responses = new MessageQueue<unknown>(ignore, ignore);
   responses.fail(error);
   return responses;
 }
 
-/** The responses of a call that begins when there is a connection. */
+/** The responses of a call that waits for a connection. */
 class LateResponses implements Responses<unknown> {
   readonly #responses: Promise<Responses<unknown>>;
   readonly #giveUp: () => void;
 
-  /** `responses` never rejects: a call that cannot begin says so where it is read. */
+  /** `responses` never rejects. A failure to start is reported when the responses are read. */
   constructor(responses: Promise<Responses<unknown>>, giveUp: () => void) {
     this.#responses = responses;
     this.#giveUp = giveUp;

@@ -3,24 +3,24 @@ import { TypedMessage, encodeTyped } from "./typed-message.ts";
 import type { MessageCodec } from "@dt/codec";
 import type { Stream } from "../stream/stream.ts";
 
-/** What becomes of a pump that was not stopped: exactly one of the two is called. */
+/** The outcome of a pump. Unless it is stopped, exactly one of the two methods is called. */
 export interface PumpEvents {
   /** Every message was sent. */
   onDrained(): void;
-  /** The source has thrown, or gave what cannot be sent. */
+  /** The source threw, or yielded a message that cannot be sent. */
   onFailed(error: unknown): void;
 }
 
 /**
- * Sends what an async iterable gives over a stream, one message at a time: the next one is asked for
- * when the one before was sent, so a reader that does not read stops the source.
+ * Sends the messages of an async iterable over a stream. The next message is requested only after
+ * the previous one was sent, which applies backpressure to the source.
  */
 export class MessagePump {
   readonly #iterator: AsyncIterator<unknown>;
   readonly #stream: Stream;
   readonly #codec: MessageCodec<unknown>;
   readonly #events: PumpEvents;
-  /** What waits for credit. */
+  /** The message that is waiting for credit. */
   #held: TypedMessage | null = null;
   #hasStopped = false;
 
@@ -40,7 +40,7 @@ export class MessagePump {
     this.#ask();
   }
 
-  /** The stream takes messages again. */
+  /** Called when the stream is writable again. */
   resume(): void {
     const held = this.#held;
     if (held !== null) {
@@ -49,7 +49,7 @@ export class MessagePump {
     }
   }
 
-  /** Sends nothing more. The source is told, and how it ends concerns nobody any more. */
+  /** Stops sending and closes the source. Later errors of the source are ignored. */
   stop(): void {
     if (this.#hasStopped) {
       return;
@@ -59,12 +59,12 @@ export class MessagePump {
     this.#leave();
   }
 
-  /** Tells the source that nobody wants more of it. */
+  /** Calls `return` on the source. */
   #leave(): void {
     try {
       Promise.resolve(this.#iterator.return?.()).catch(ignore);
     } catch {
-      // One that is not async runs its `finally` right here, and refuses while it runs itself.
+      // A synchronous generator runs its `finally` here, and throws if it is currently running.
     }
   }
 
@@ -82,7 +82,7 @@ export class MessagePump {
   readonly #onNext = (result: IteratorResult<unknown>): void => {
     if (this.#hasStopped) {
       if (result.done !== true) {
-        // It was making this message when it was told, and may not have heard.
+        // The source was producing this message when it was closed, and may have missed that.
         this.#leave();
       }
       return;
@@ -123,7 +123,7 @@ export class MessagePump {
   }
 }
 
-/** What a pump sends from. Throws for what cannot be iterated. */
+/** Returns the iterator for a pump. Throws if `messages` is not iterable. */
 export function sourceOf(
   messages: AsyncIterable<unknown> | Iterable<unknown>,
 ): AsyncIterator<unknown> {

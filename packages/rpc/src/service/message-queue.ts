@@ -4,9 +4,8 @@ interface Reader<T> {
 }
 
 /**
- * The messages of a stream as an async iterable, for one reader. It holds what has arrived and was
- * not read, which the credit of the stream bounds; messages that have arrived are read before an
- * error.
+ * The messages of a stream as an async iterable for one reader. The stream's credit bounds the
+ * buffered messages. They are delivered before any error.
  */
 export class MessageQueue<T> implements AsyncIterableIterator<T, undefined> {
   readonly #onTaken: (byteCount: number) => void;
@@ -18,16 +17,13 @@ export class MessageQueue<T> implements AsyncIterableIterator<T, undefined> {
   #hasEnded = false;
   #error: unknown = null;
 
-  /**
-   * `onTaken` hears of each message that the reader has taken, `onReturn` that the reader leaves
-   * before the end.
-   */
+  /** `onTaken` is called for each message that the reader takes, and `onReturn` if the reader stops early. */
   constructor(onTaken: (byteCount: number) => void, onReturn: () => void) {
     this.#onTaken = onTaken;
     this.#onReturn = onReturn;
   }
 
-  /** Everything that has arrived was read, and the reader waits for more. */
+  /** Whether the reader has consumed every message and is waiting for more. */
   get hasReader(): boolean {
     return this.#readers.length > 0;
   }
@@ -43,7 +39,7 @@ export class MessageQueue<T> implements AsyncIterableIterator<T, undefined> {
     }
   }
 
-  /** No more messages come. */
+  /** Ends the iteration after the buffered messages. */
   end(): void {
     this.#hasEnded = true;
     for (const reader of this.#readers.splice(0)) {
@@ -51,7 +47,7 @@ export class MessageQueue<T> implements AsyncIterableIterator<T, undefined> {
     }
   }
 
-  /** No more messages come, because of this. */
+  /** Ends the iteration with an error, after the buffered messages. */
   fail(error: unknown): void {
     if (this.#hasEnded) {
       return;
@@ -68,7 +64,7 @@ export class MessageQueue<T> implements AsyncIterableIterator<T, undefined> {
     }
   }
 
-  /** What has arrived and was not read is not wanted any more. */
+  /** Discards the buffered messages. */
   cut(): void {
     this.#messages = [];
     this.#byteCounts = [];
@@ -101,7 +97,7 @@ export class MessageQueue<T> implements AsyncIterableIterator<T, undefined> {
     });
   }
 
-  /** The reader wants no more. */
+  /** Called when the reader stops early. */
   return(): Promise<IteratorResult<T, undefined>> {
     const wasOpen = !this.#hasEnded;
     this.cut();

@@ -3,28 +3,27 @@ import { RpcError } from "../errors.ts";
 import { FIRST_USER_COMMAND, MAX_COMMAND } from "../wire/frame.ts";
 import type { MethodKey, ServiceDefinition } from "./service-definition.ts";
 
-/** The lower half of the commands is for those who choose numbers. */
+/** The lower half of the command range is left for explicitly chosen numbers. */
 const FIRST_METHOD_COMMAND = 0x8000;
 const METHOD_BITS = 0x7fff;
 
 /**
- * The command of a method that was given none: 32768 plus the low 15 bits of the crc-32 (IEEE, as in
- * zlib) of "package.Service/Method" in UTF-8. It depends on nothing but the two names, so methods may
- * be added, removed and moved within their file.
+ * The default command of a method: 32768 plus the low 15 bits of the CRC-32 (IEEE, as in zlib) of
+ * "package.Service/Method" in UTF-8. It depends only on the names, so methods can be added, removed and reordered.
  */
 export function methodCommand(serviceName: string, methodName: string): number {
   const name = Buffer.from(`${serviceName}/${methodName}`);
   return FIRST_METHOD_COMMAND + (crc32(name, 0, name.length) & METHOD_BITS);
 }
 
-/** Commands of methods by key, for those whose own would collide with another. */
+/** Explicit command numbers by method key, for methods whose default would collide. */
 export type MethodCommands<D extends ServiceDefinition> = {
   readonly [K in MethodKey<D>]?: number;
 };
 
 /**
- * The command of each method. `chosen` goes before the rule; both sides must choose alike. Throws
- * DT_RPC_SERVICE when two methods have the same command or a choice is no command.
+ * The command of each method. `chosen` overrides the default, and must be the same on both sides.
+ * Throws DT_RPC_SERVICE for a duplicate or invalid command.
  */
 export function methodCommands<D extends ServiceDefinition>(
   definition: D,
@@ -47,7 +46,9 @@ export function methodCommands<D extends ServiceDefinition>(
     const command = choices[key] ?? methodCommand(definition.fullName, name);
     const owner = owners.get(command);
     if (owner !== undefined) {
-      problems.push(`${owner} and ${key} both have command ${command}; choose one in commands`);
+      problems.push(
+        `${owner} and ${key} both have command ${command}; assign another one in commands`,
+      );
     }
     owners.set(command, key);
     commands.set(key, command);

@@ -10,7 +10,7 @@ import type { RpcError } from "../errors.ts";
 import type { AcceptedStream } from "../stream/accepted-stream.ts";
 import type { StreamConsumer, StreamWindow } from "../stream/stream.ts";
 
-/** A method that streams in at least one direction, whose types are checked elsewhere. */
+/** A method that streams in at least one direction, with its types erased. */
 export interface StreamMethod {
   readonly requestType: MessageCodec<unknown>;
   readonly requestStream: boolean;
@@ -25,7 +25,7 @@ const NO_MESSAGES: StreamWindow = { messages: 0, bytes: 0 };
 export function streamHandler(method: StreamMethod): Handler {
   return (request, body, start, end) => {
     const window = method.requestStream ? request.connection.streamWindow : NO_MESSAGES;
-    // A message that cannot be read is refused before there is a stream.
+    // Decode first, so that an invalid request is rejected before a stream exists.
     const message = method.requestStream ? null : decodeTyped(method.requestType, body, start, end);
     const served = new ServedStream(method, request);
     const accepted = request.connection.streams.accept(request, window, served);
@@ -35,7 +35,7 @@ export function streamHandler(method: StreamMethod): Handler {
   };
 }
 
-/** One call of a streaming method: messages to the implementation, what it gives to the caller. */
+/** Connects one call of a streaming method to its implementation. */
 class ServedStream implements StreamConsumer {
   readonly #method: StreamMethod;
   readonly #context: ServiceContext;
@@ -52,7 +52,7 @@ class ServedStream implements StreamConsumer {
     );
   }
 
-  /** `message` is the request of a method that takes a single one. */
+  /** `message` is the request, unless requests are streamed. */
   start(accepted: AcceptedStream, message: unknown): void {
     this.#accepted = accepted;
     const { implementation, requestStream, responseStream } = this.#method;
@@ -70,7 +70,7 @@ class ServedStream implements StreamConsumer {
     }
   }
 
-  /** The implementation has said what to send. */
+  /** Called with the iterable that the implementation returned. */
   readonly #onSource = (messages: unknown): void => {
     const accepted = this.#accepted;
     if (accepted === null) {
@@ -134,7 +134,7 @@ class ServedStream implements StreamConsumer {
     this.#accepted?.reject(error);
   }
 
-  /** The implementation has ended; what the caller still sends has no reader. */
+  /** The implementation has finished. Further messages from the caller are discarded. */
   #end(): void {
     this.#context.finish();
     void this.#requests.return();

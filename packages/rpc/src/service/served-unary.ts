@@ -15,7 +15,7 @@ export function unaryHandler(
   implementation: UnaryFunction,
 ): Handler {
   return (request, body, start, end) => {
-    // What nobody waits for would count against no limit and outlive its connection.
+    // A one-way call would count against no limit, and could outlive its connection.
     if (request.stream !== null || request.isOneWay) {
       const code: ResponseCode = "DT_RPC_STREAM_KIND";
       request.fail(Status.invalid, code, "the method is unary");
@@ -27,7 +27,7 @@ export function unaryHandler(
     try {
       result = implementation(message, context);
     } catch (error) {
-      // The message was read before that, so a CodecError is of something else, too.
+      // The request is already decoded, so a CodecError here does not mean a bad request.
       context.finish();
       request.reject(error);
       return;
@@ -41,7 +41,7 @@ export function unaryHandler(
   };
 }
 
-/** A unary method whose implementation takes its time. */
+/** Waits for an async unary method. */
 class UnaryWait {
   readonly #context: ServiceContext;
   readonly #responseType: MessageCodec<unknown>;
@@ -72,7 +72,7 @@ class UnaryWait {
     }
   };
 
-  /** Returns whether an answer is wanted. */
+  /** Returns whether a response should still be sent. */
   #finish(): boolean {
     const { request, connection, isCancelled } = this.#context;
     this.#context.finish();

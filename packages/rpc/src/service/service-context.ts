@@ -6,20 +6,20 @@ import type { Connection, IncomingRequest } from "../api.ts";
 import type { CancelTarget } from "../stream/accepted-stream.ts";
 
 /**
- * What a method's implementation knows about its call. As `parent` of other calls it gives them the
- * time that is left, its trace, and its cancellation.
+ * The context of one call, passed to a method's implementation. As the `parent` of other calls, it
+ * propagates its deadline, trace context and cancellation.
  */
 export class ServiceContext implements CallParent, CancelTarget, DeadlineEntry {
   expireTick = -1;
   previousEntry: DeadlineEntry | null = null;
   nextEntry: DeadlineEntry | null = null;
   readonly request: IncomingRequest;
-  /** Why the caller waits no more. */
+  /** Why the call was cancelled, or null. */
   #error: RpcError | null = null;
   #controller: AbortController | null = null;
-  /** The time that was left when `signal` was first asked for. */
+  /** The remaining time when `signal` was first read. */
   #timeoutMs = 0;
-  /** Of a call to a group: ends with the group or with the connection. Made when it is first asked for. */
+  /** For a call to a group: aborted when the group or the connection stops. Created lazily. */
   #stopping: AbortController | null = null;
   #onStopping: AbortListener | null = null;
   #isOver = false;
@@ -28,12 +28,12 @@ export class ServiceContext implements CallParent, CancelTarget, DeadlineEntry {
     this.request = request;
   }
 
-  /** Who calls: its peer, its identity, and the way to call back. */
+  /** The caller's connection. It has the caller's identity, and can be used to call back. */
   get connection(): Connection {
     return this.request.connection;
   }
 
-  /** When the caller stops waiting, as performance.now() of this process; 0 for never. */
+  /** The caller's deadline on this process's performance.now() clock, or 0 for none. */
   get deadlineMs(): number {
     return this.request.deadlineMs;
   }
@@ -42,20 +42,20 @@ export class ServiceContext implements CallParent, CancelTarget, DeadlineEntry {
     return this.request.traceparent;
   }
 
-  /** Milliseconds that are left to the caller, 0 when there are none; Infinity without a deadline. */
+  /** Milliseconds until the deadline. 0 if it has passed, and Infinity without one. */
   get remainingMs(): number {
     const { deadlineMs } = this.request;
     return deadlineMs === 0 ? Infinity : Math.max(0, deadlineMs - performance.now());
   }
 
-  /** The caller has given up, its time is over, or its connection is lost. */
+  /** Whether the caller has cancelled, the deadline has passed, or the connection is lost. */
   get isCancelled(): boolean {
     return this.#error !== null;
   }
 
   /**
-   * Aborted when the caller waits no more, with an RpcError as the reason: DT_RPC_CANCELLED,
-   * DT_RPC_TIMEOUT, DT_RPC_CONNECTION_LOST or DT_RPC_CLOSED. Made when it is first asked for.
+   * Aborted when the caller stops waiting. The reason is an RpcError: DT_RPC_CANCELLED,
+   * DT_RPC_TIMEOUT, DT_RPC_CONNECTION_LOST or DT_RPC_CLOSED. Created lazily.
    */
   get signal(): AbortSignal {
     if (this.#controller === null) {
@@ -71,9 +71,9 @@ export class ServiceContext implements CallParent, CancelTarget, DeadlineEntry {
   }
 
   /**
-   * Aborted when this side begins to close the connection, or when the group that is called retires. The call may still
-   * end in good order, within the `drainMs` of `close` or `retire`: a stream without an end of its own ends now. Throw the
-   * reason, as `stopping.throwIfAborted()` does, to tell the caller why.
+   * Aborted when this side starts to close the connection, or the target group is retired. The call can still
+   * complete within the `drainMs` of `close` or `retire`, so a long-lived stream should end now. Throw the
+   * reason, for example with `stopping.throwIfAborted()`, to report it to the caller.
    */
   get stopping(): AbortSignal {
     const { groupStopping } = this.request;
@@ -109,7 +109,7 @@ export class ServiceContext implements CallParent, CancelTarget, DeadlineEntry {
     }
   }
 
-  /** The implementation has ended. */
+  /** Called when the implementation has finished. */
   finish(): void {
     this.#isOver = true;
     processWheel.remove(this);

@@ -1,4 +1,4 @@
-/** A MessageCodec of @dt/codec for messages of some type. */
+/** A MessageCodec of @dt/codec for any message type. */
 interface AnyMessageCodec {
   encode(message: never): { finish(): Uint8Array };
   decode(bytes: Uint8Array): unknown;
@@ -6,7 +6,7 @@ interface AnyMessageCodec {
 
 /** One method of a service, as ts-proto generates it with `outputServices=generic-definitions`. */
 export interface MethodDefinition {
-  /** As it stands in the .proto file. */
+  /** The name in the .proto file. */
   readonly name: string;
   readonly requestType: AnyMessageCodec;
   readonly requestStream: boolean;
@@ -14,17 +14,19 @@ export interface MethodDefinition {
   readonly responseStream: boolean;
 }
 
-/** A service of a .proto file. The keys of `methods` are the names of the methods in TypeScript. */
+/** A service of a .proto file. The keys of `methods` are the TypeScript method names. */
 export interface ServiceDefinition {
   readonly name: string;
-  /** With its package: "examples.chat.Chat". */
+  /** The name with its package, such as "examples.chat.Chat". */
   readonly fullName: string;
   readonly methods: Readonly<Record<string, MethodDefinition>>;
 }
 
 type MessageOf<Codec> = Codec extends { decode(...input: never): infer T } ? T : never;
 
+/** The request message type of a method. */
 export type RequestOf<M extends MethodDefinition> = MessageOf<M["requestType"]>;
+/** The response message type of a method. */
 export type ResponseOf<M extends MethodDefinition> = MessageOf<M["responseType"]>;
 
 /** The keys of a service's methods. */

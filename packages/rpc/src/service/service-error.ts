@@ -4,14 +4,14 @@ import { RAW, TypedMessage } from "./typed-message.ts";
 import { RpcError } from "../errors.ts";
 
 /**
- * Throw it in the implementation of a method: the caller gets an RpcError DT_RPC_REMOTE with this
- * status (INTERNAL for what is none of an error), this code as its `remoteCode`, the message, and the detail for `errorDetail` to read. What
- * else an implementation throws is INTERNAL for its caller.
+ * An error that a handler or method throws to its caller. The caller receives DT_RPC_REMOTE with this
+ * status, the code as `remoteCode`, the message, and the detail for `errorDetail`. An invalid status
+ * becomes INTERNAL. Any other thrown error reaches the caller as INTERNAL.
  */
 export class ServiceError extends Error {
   override readonly name = "ServiceError" as const;
   readonly status: Exclude<Status, 0>;
-  /** What callers match on, such as "CHAT_ROOM_FULL". */
+  /** The code that callers match on, such as "CHAT_ROOM_FULL". */
   readonly code: string;
   readonly detail: TypedMessage | null;
 
@@ -23,9 +23,9 @@ export class ServiceError extends Error {
   }
 
   /**
-   * The error to throw when a call of this implementation to another service has failed: its caller reads the same
-   * status, code, message and detail, and whether that call may have been executed. Of a call that had no answer it
-   * reads the code. A ServiceError stays as it is; what is no error of a call is thrown on, and so is INTERNAL.
+   * Converts the failure of a call to another service into an error to rethrow. The status, code, message,
+   * detail and `mayHaveExecuted` are preserved. For a call without a response, the local error code is used. A
+   * ServiceError is returned unchanged. Any other error is thrown again, and becomes INTERNAL.
    */
   static from(error: unknown): ServiceError {
     if (error instanceof ServiceError) {
@@ -41,11 +41,11 @@ export class ServiceError extends Error {
       const passedOn = new ServiceError(status, remoteCode ?? "", remoteMessage, { cause: error });
       return detail === null ? passedOn : passedOn.with(RAW, detail);
     }
-    const message = `a call to another service had no answer: ${error.code}`;
+    const message = `a call to another service got no response: ${error.code}`;
     return new ServiceError(statusWithoutAnswer(error), error.code, message, { cause: error });
   }
 
-  /** The same error with a message of the .proto file as its detail, of at most 64 KiB. */
+  /** Attaches a protobuf message of at most 64 KiB as the detail, and returns this error. */
   with<T>(type: MessageCodec<T>, detail: T): this {
     return Object.assign(this, {
       detail: new TypedMessage(type as MessageCodec<unknown>, detail),
@@ -53,7 +53,7 @@ export class ServiceError extends Error {
   }
 }
 
-/** One of which a caller reads the same `mayHaveExecuted`. */
+/** A status that preserves `mayHaveExecuted` for the caller. */
 function statusWithoutAnswer({ code, mayHaveExecuted }: RpcError): Exclude<Status, 0> {
   if (mayHaveExecuted) {
     return code === "DT_RPC_TIMEOUT" ? Status.timeout : Status.internal;
@@ -62,8 +62,8 @@ function statusWithoutAnswer({ code, mayHaveExecuted }: RpcError): Exclude<Statu
 }
 
 /**
- * The detail of the error `code`, as the message of this type; null for every other error, and for
- * one without a detail. Throws DT_CODEC_MESSAGE when the detail is no such message.
+ * Decodes the detail of a remote error with this `code`. Returns null for any other error, or if
+ * there is no detail. Throws DT_CODEC_MESSAGE if the detail is not a valid `type`.
  */
 export function errorDetail<T>(error: unknown, code: string, type: MessageCodec<T>): T | null {
   if (!(error instanceof RpcError) || error.remoteCode !== code || error.detail === null) {

@@ -10,16 +10,15 @@ import type {
 type Eventually<T> = T | Promise<T>;
 
 /**
- * A method as its implementer writes it.
+ * The server-side signature of a method.
  *
- *   unary              (request, context) => response
- *   server streaming   (request, context) => responses
- *   client streaming   (requests, context) => response
- *   bidirectional      (requests, context) => responses
+ * - Unary: `(request, context) => response`
+ * - Server streaming: `(request, context) => responses`
+ * - Client streaming: `(requests, context) => response`
+ * - Bidirectional: `(requests, context) => responses`
  *
- * `requests` ends when the caller has sent the last one, and throws an RpcError when the caller waits
- * no more. Responses are taken from the iterable as fast as the caller reads; when the caller waits
- * no more, its `return` is called.
+ * `requests` ends after the caller's last message, and throws an RpcError if the call is cancelled. Responses are
+ * pulled from the iterable as fast as the caller reads them. On cancellation, the iterable's `return` is called.
  */
 export type MethodImplementation<M extends MethodDefinition> = M["requestStream"] extends true
   ? M["responseStream"] extends true
@@ -32,7 +31,7 @@ export type MethodImplementation<M extends MethodDefinition> = M["requestStream"
     ? (request: RequestOf<M>, context: ServiceContext) => AsyncIterable<ResponseOf<M>>
     : (request: RequestOf<M>, context: ServiceContext) => Eventually<ResponseOf<M>>;
 
-/** Every method of a service. */
+/** The implementation of a service, with one function for each method. */
 export type ServiceImplementation<D extends ServiceDefinition> = {
   readonly [K in MethodKey<D>]: MethodImplementation<D["methods"][K]>;
 };

@@ -12,14 +12,11 @@ import type { CalledMethod } from "./unary-call.ts";
 
 const NO_MESSAGES: StreamWindow = { messages: 0, bytes: 0 };
 
-/**
- * A call of a method that streams in at least one direction: `requests` to the peer, what it sends
- * to `responses`, and its answer to `response`.
- */
+/** The client side of a call that streams in at least one direction. */
 export class StreamCall implements StreamConsumer, CallCompletion {
-  /** The caller has given up: what has arrived and was not read has no reader any more. */
+  /** The caller has cancelled, so buffered responses are discarded. */
   #hasLeft = false;
-  /** Every response; for a method with a single one none. */
+  /** The streamed responses. Empty for a method with a single response. */
   readonly responses: MessageQueue<unknown>;
   readonly #method: CalledMethod;
   readonly #connection: Connection;
@@ -30,7 +27,7 @@ export class StreamCall implements StreamConsumer, CallCompletion {
   #resolve: (response: unknown) => void = ignore;
   #reject: (error: unknown) => void = ignore;
 
-  /** Throws DT_RPC_NOT_CONNECTED, and DT_RPC_CANCELLED when a signal is aborted already. */
+  /** Throws DT_RPC_NOT_CONNECTED, or DT_RPC_CANCELLED if a signal is already aborted. */
   constructor(method: CalledMethod, channel: Channel, options: MethodCallOptions) {
     this.#method = method;
     this.#connection = connectionOf(channel);
@@ -42,7 +39,7 @@ export class StreamCall implements StreamConsumer, CallCompletion {
     this.#signals.check();
   }
 
-  /** `input` is the request, or an iterable of them. */
+  /** `input` is the request, or an iterable of requests. */
   start(input: unknown, options: MethodCallOptions): void {
     const { command, groupId, timeoutMs, requestType, requestStream, responseStream } =
       this.#method;
@@ -92,7 +89,7 @@ export class StreamCall implements StreamConsumer, CallCompletion {
     return this.#method.name;
   }
 
-  /** The single response of a method that does not stream them. */
+  /** The result of a method that has a single response. */
   response(): Promise<unknown> {
     return new Promise((resolve, reject) => {
       this.#resolve = resolve;
@@ -105,7 +102,7 @@ export class StreamCall implements StreamConsumer, CallCompletion {
   }
 
   onEnd(): void {
-    // Of the opener's messages only; the end of the others is the answer.
+    // Only called at the acceptor. The response ends the acceptor's messages.
   }
 
   onWritable(): void {
@@ -113,7 +110,7 @@ export class StreamCall implements StreamConsumer, CallCompletion {
   }
 
   onAbort(): void {
-    // The completion hears of every end.
+    // The completion handles every outcome.
   }
 
   onReply(body: Buffer, start: number, end: number): void {

@@ -11,7 +11,7 @@ export class TypedMessage {
   }
 }
 
-/** For bodies that are bytes already. */
+/** The codec for raw bytes. */
 export const RAW: MessageCodec<unknown> = {
   encode: (bytes) => ({ finish: () => bytes as Uint8Array }),
   decode: (bytes) => bytes,
@@ -22,8 +22,7 @@ export function encodeTyped(writer: ByteWriter, typed: TypedMessage): void {
 }
 
 /**
- * Decodes a message that its receiver may keep: its bytes fields are views of a copy. Throws
- * DT_CODEC_MESSAGE.
+ * Decodes a message that the receiver may keep, because its bytes fields are views of a copy. Throws DT_CODEC_MESSAGE.
  */
 export function decodeTyped(
   codec: MessageCodec<unknown>,

@@ -6,9 +6,9 @@ import type { CallCompletion } from "../outgoing/call-completion.ts";
 import type { RpcError } from "../errors.ts";
 import type { MethodCallOptions } from "../outgoing/call-options.ts";
 
-/** How a method is called, whose types are checked elsewhere. */
+/** The description of a method for callers, with its types erased. */
 export interface CalledMethod {
-  /** "examples.chat.Chat/Join"; null for a call by number. */
+  /** For example "examples.chat.Chat/Join". Null for a call by command number. */
   readonly name: string | null;
   readonly command: number;
   readonly groupId: number;

@@ -5,17 +5,17 @@ import type { ConnectOptions } from "../connection/connect-waiters.ts";
 import type { Channel } from "./channel.ts";
 import type { MethodCallOptions } from "../outgoing/call-options.ts";
 
-/** What a client and a pool have that a connection has not. */
+/** A client or a pool, as opposed to a single connection. */
 interface Connecting {
   connect(options: ConnectOptions): Promise<void>;
 }
 
-/** Whether a call has to wait before it can begin. */
+/** Whether a call must wait for a connection. */
 export function hasToWait(channel: Channel, isWanted: boolean): channel is Channel & Connecting {
   return isWanted && "connect" in channel && !isConnected(channel);
 }
 
-/** Asks for the connection itself only where there is no other way: a pool gives the next one each time. */
+/** Avoids reading `connection` if possible, because that advances a pool's round-robin position. */
 function isConnected(channel: Channel): boolean {
   if ("isConnected" in channel && typeof channel.isConnected === "boolean") {
     return channel.isConnected;
@@ -24,8 +24,8 @@ function isConnected(channel: Channel): boolean {
 }
 
 /**
- * Resolves when there is a connection, with the options of a call that has the rest of the time. Rejects with
- * DT_RPC_TIMEOUT, DT_RPC_CANCELLED, DT_RPC_CLOSED, or DT_RPC_NOT_CONNECTED when there is no use in waiting.
+ * Waits for a connection, and resolves with the call options for the remaining time. Rejects with
+ * DT_RPC_TIMEOUT, DT_RPC_CANCELLED or DT_RPC_CLOSED, or with DT_RPC_NOT_CONNECTED after a permanent failure.
  */
 export async function waitForConnection<O extends MethodCallOptions>(
   channel: Channel & Connecting,

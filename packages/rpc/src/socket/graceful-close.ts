@@ -1,12 +1,12 @@
 import type { Socket } from "node:net";
 
-/** How long a peer may take, as a rule, to read the last bytes and close its side. */
+/** The default time for a peer to read the last bytes and close its side. */
 export const LINGER_MS = 1000;
 
 /**
- * Sends the last bytes of a connection and closes it. What still arrives is read and dropped:
- * closing a socket with unread bytes would reset the connection, and the peer might never see what
- * was sent. The caller has taken its own listeners off, but for one of "error".
+ * Sends the last bytes and closes the socket. Incoming bytes are read and discarded, because
+ * closing with unread bytes resets the connection and the peer may lose what was sent. The caller
+ * must have removed its listeners, except one for "error".
  */
 export function closeGracefully(socket: Socket, bytes: Buffer | null, lingerMs: number): void {
   if (socket.destroyed) {

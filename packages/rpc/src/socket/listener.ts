@@ -17,13 +17,13 @@ const ADDRESS = is.matching(
 export class Listener {
   readonly #server: Server;
   readonly #logger: Logger;
-  /** Ends the attempt to listen that is under way. */
+  /** Aborts the pending attempt to listen. */
   #giveUp: ((error: Error) => void) | null = null;
   #isClosed = false;
-  /** The last connection was turned away, so that the process can open other files. */
+  /** Whether the last connection was rejected to preserve file descriptors. */
   #isFull = false;
 
-  /** `refuse` tells a peer that the process can open no more files for connections. */
+  /** The second callback rejects a socket because the process is short of file descriptors. */
   constructor(
     onSocket: (socket: Socket) => void,
     refuse: (socket: Socket) => void,
@@ -40,28 +40,28 @@ export class Listener {
       if (room === "refuse") {
         refuse(socket);
       } else {
-        socket.on("error", () => {}); // It ends in any case.
+        socket.on("error", () => {}); // The socket is destroyed anyway.
         socket.destroy();
       }
     });
     this.#logger = logger;
   }
 
-  /** Resolves with the address in use; rejects with DT_RPC_LISTEN. */
+  /** Resolves with the bound address. Rejects with DT_RPC_LISTEN. */
   async listen(address: Address): Promise<Address> {
     checker.check({ address }, { address: ADDRESS });
     try {
       return await this.#bind(address);
     } catch (error) {
       if ("path" in address && isAddressInUse(error) && (await isStale(address.path))) {
-        this.#logger.warn({ path: address.path }, "took over the socket file of a dead process");
+        this.#logger.warn({ path: address.path }, "replaced a stale socket file");
         return this.#retry(address, address.path);
       }
       throw listenError(describeAddress(address), error);
     }
   }
 
-  /** Stops accepting; resolves when every accepted socket has closed. */
+  /** Stops accepting. Resolves when every accepted socket has closed. */
   close(): Promise<void> {
     this.#isClosed = true;
     this.#giveUp?.(closedError());
@@ -73,7 +73,7 @@ export class Listener {
   #noteFull(): void {
     if (!this.#isFull) {
       this.#isFull = true;
-      this.#logger.warn({}, "too many open files: connections are turned away");
+      this.#logger.warn({}, "too many open files; rejecting connections");
     }
   }
 
@@ -114,15 +114,14 @@ export class Listener {
   };
 }
 
-/** As the system says of what was under way when its file was closed. */
+/** ECANCELED is the system's code for an operation whose descriptor was closed. */
 function closedError(): Error {
-  return Object.assign(new Error("closed before it has listened"), { code: "ECANCELED" });
+  return Object.assign(new Error("closed before it started listening"), { code: "ECANCELED" });
 }
 
 /**
- * Whether a socket file was left by a process that is gone: it is a socket, nobody answers at it, and it is
- * still the same file afterwards. Two processes that start at the very same moment may both find so, and
- * the later one has the path.
+ * Whether a socket file was left by a dead process: it refuses connections, and is still the same file afterwards.
+ * Two processes that start simultaneously may both conclude this, and the later one gets the path.
  */
 async function isStale(path: string): Promise<boolean> {
   const before = await socketFile(path);
@@ -138,7 +137,7 @@ async function socketFile(path: string): Promise<{ ino: number; ctimeMs: number 
     const found = await lstat(path);
     return found.isSocket() ? found : null;
   } catch {
-    // Not there, or not to be seen: in either case nothing to take over.
+    // A missing or inaccessible file cannot be replaced.
     return null;
   }
 }

@@ -1,15 +1,15 @@
 import { readFileSync } from "node:fs";
 import type { Socket } from "node:net";
 
-/** Files that stay free for what a process opens besides connections, such as the next segment of a log. */
+/** File descriptors reserved for uses other than connections, such as the next log segment. */
 const RESERVED_FILES = 64;
-/** This part of them may be taken for a moment, by connections that are told why they are refused. */
+/** The fraction of the reserve that connections may use briefly to receive their rejection. */
 const PART_FOR_REFUSALS = 0.25;
 
-/** Null until it is asked for: the process may change it before. */
+/** Read lazily, because the process may change its limit at startup. */
 let limit: number | null = null;
 
-/** How many files this process may have open, as it was when first asked for; Infinity where the system does not tell. */
+/** The process's limit on open files, cached on first use. Infinity if unknown. */
 export function openFilesLimit(): number {
   limit ??= readLimit();
   return limit;
@@ -24,7 +24,7 @@ function readLimit(): number {
   }
 }
 
-/** What systems without `/proc` tell. */
+/** The fallback for systems without `/proc`. */
 function limitOfReport(): number {
   const { userLimits } = process.report.getReport() as {
     readonly userLimits?: { readonly open_files?: { readonly soft: number | "unlimited" } };
@@ -33,12 +33,12 @@ function limitOfReport(): number {
   return typeof soft === "number" ? soft : Infinity;
 }
 
-/** What may be done with a new connection, by the files that the process can still open. */
+/** How to treat a new connection, given the remaining file descriptors. */
 export type Room = "serve" | "refuse" | "drop";
 
 /**
- * The system gives each file the lowest number that is free: that of a new socket tells how many the process has open.
- * Where the number or the limit is not known, there is room.
+ * Estimates the number of open files from the socket's descriptor, since the system assigns the
+ * lowest free one. Assumes that there is room if the descriptor or the limit is unknown.
  */
 export function roomFor(socket: Socket): Room {
   const { _handle: handle } = socket as { _handle?: { readonly fd?: number } | null };

@@ -1,14 +1,14 @@
 // Hot path: per chunk. Bench: bench/echo.bench.ts. No closures, no promises.
 import { Socket } from "node:net";
 
-/** Enough for a turn's frames of a connection that has little to say. */
+/** Enough for one turn's frames on a quiet connection. */
 const FIRST_BYTES = 16 * 1024;
-/** What Node reads at once. */
+/** The most that Node reads at a time. */
 const MAX_BYTES = 64 * 1024;
 
 type Take = (bytes: Buffer, length: number) => void;
 
-/** What `onread` of node:net sets on a socket; there is no way to set it on one that a server has accepted. */
+/** The internal socket properties behind `onread` of node:net. That option is not available for accepted sockets. */
 interface ReadSlots {
   readonly memory: symbol;
   readonly next: symbol;
@@ -19,10 +19,10 @@ interface Handle {
   useUserBuffer(memory: Buffer): void;
 }
 
-/** Somebody holds on to what was read last. */
+/** Whether the last chunk is still referenced. */
 let isKept = false;
 
-/** The bytes that are being handed out stay as they are: what reads them takes its time. */
+/** Prevents the current read buffer from being reused, because an async consumer still needs it. */
 export function keepReadBytes(): void {
   isKept = true;
 }
@@ -32,10 +32,12 @@ export function areReadBytesKept(): boolean {
 }
 
 /**
- * Lets a socket read into one piece of memory again and again. By itself Node takes new memory for each chunk, and
- * clearing and collecting that costs a server a tenth of its time. `take` gets what has arrived at the start of the
- * memory, valid until it returns unless `keepReadBytes` is called meanwhile. False when this Node has no such way:
- * the chunks come as "data", as those do that the socket holds already.
+ * Makes a socket read into a reused buffer. By default Node allocates one per chunk, which costs a
+ * server a tenth of its time. `take` receives the buffer and the length read. The bytes are valid
+ * until it returns, unless it calls `keepReadBytes`.
+ *
+ * Returns false if this Node version does not support it. Chunks then arrive as "data" events, as
+ * already buffered ones always do.
  */
 export function readIntoMemory(socket: Socket, take: Take): boolean {
   const handle = (socket as unknown as { _handle: Partial<Handle> | null })._handle;
@@ -63,7 +65,7 @@ export function readIntoMemory(socket: Socket, take: Take): boolean {
   return true;
 }
 
-/** Where a socket of this Node has them; null when it has them elsewhere. */
+/** Finds the properties in this Node version, or returns null. */
 function findSlots(): ReadSlots | null {
   const buffer = (): Buffer => Buffer.alloc(0);
   const callback = (): boolean => true;

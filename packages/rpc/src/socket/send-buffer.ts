@@ -20,27 +20,28 @@ import type { Counters } from "../counters.ts";
 const MIN_ROOM_BYTES = 1024;
 /** Within one turn the clock is read again after this many frames. */
 const FRAMES_PER_CLOCK_READ = 64;
-/** So many leave without waiting for the end of the turn: the peer works on them while this side makes more. */
+/** This many frames are written before the turn ends, so that the peer can work on them in parallel. */
 const FRAMES_PER_WRITE = 256;
-/** With so many in the socket slabs are filled: each takes its whole size until the peer has read it. */
+/**
+ * With this many writes pending, slabs are filled completely, because each holds its full size
+ * until the peer has read it.
+ */
 const EARLY_WRITES = 8;
 const NO_FRAME = -1;
 const NOTHING: Buffer = Buffer.alloc(0);
 
-/** Calls back at the end of the turn. */
+/** Schedules a callback for the end of the turn. */
 export type AtTurnEnd = (callback: () => void) => void;
 
 export function afterCallback(callback: () => void): void {
   process.nextTick(callback);
 }
 
-/** What a send buffer needs of a socket. */
+/** The part of a socket that a send buffer uses. */
 export interface WriteTarget {
-  /**
-   * The bytes are left alone until `onWritten` is called, which happens in the order of the writes.
-   */
+  /** `bytes` is not modified until `onWritten` is called. Callbacks run in write order. */
   write(bytes: Uint8Array, onWritten: (error?: Error | null) => void): boolean;
-  /** Node's own; that of TLS has the one of the TCP socket as its parent. */
+  /** Node's internal handle. The parent of a TLS handle is the TCP handle. */
   readonly _handle?: (WriteHandle & { readonly _parent?: WriteHandle }) | null;
 }
 
@@ -49,51 +50,46 @@ interface WriteHandle {
 }
 
 /**
- * The outgoing bytes of one connection. Frames are encoded one after the other into a pooled slab,
- * and all that were made in one turn of the event loop leave in one write. While the socket cannot
- * take more, frames keep collecting here; how many is limited by those who ask `bufferedBytes`
- * first.
+ * The outgoing bytes of one connection. Frames are encoded into a pooled slab, and the frames of one event loop turn
+ * are sent in one write. Frames accumulate while the socket is busy; callers bound that by checking `bufferedBytes`.
  */
 export class SendBuffer {
-  /** Write the body with it between `begin` and `finish`. */
+  /** Writes the body, between `begin` and `finish`. */
   writer: ByteWriter;
   readonly #socket: WriteTarget;
   readonly #counters: Counters;
   readonly #onDrained: () => void;
   readonly #atTurnEnd: AtTurnEnd;
-  /** Null when bodies go as they are. */
+  /** Null without compression. */
   readonly compressor: Compressor | null;
-  /** The slab that the writer writes into. A frame that is larger than any slab has left it for a larger buffer. */
+  /** The writer's slab. For a frame larger than any slab, the writer moves on to an unpooled buffer. */
   #slab: Buffer = NOTHING;
-  /** The one before, which the writer has outgrown. */
+  /** The previous slab, which the writer has outgrown. */
   #outgrown: Buffer = NOTHING;
-  /** Room that the next frame probably takes: the size of the largest lately. */
+  /** The expected size of the next frame, based on the largest recent one. */
   #roomBytes = MIN_ROOM_BYTES;
   #largestFrameBytes = MIN_ROOM_BYTES;
   #frameStart = NO_FRAME;
   #flags = 0;
   #groupId = 0;
-  /** Something was asked of it in this turn of the event loop. */
+  /** Whether the buffer was used in this event loop turn. */
   #isTurnOpen = false;
   #isClosed = false;
   #turnMs = 0;
-  /** The callback that the clock was read in is over, the turn is not. */
+  /** The callback that read the clock has returned, but the turn continues. */
   #isClockOld = false;
   #clockFrames = 0;
-  /** Begun since the slab was taken. */
+  /** Frames since the slab was acquired. */
   #frames = 0;
-  /**
-   * Slabs whose write has not been confirmed, oldest first; `NOTHING` for a buffer that is not
-   * pooled.
-   */
+  /** Slabs whose write has not completed, oldest first. `NOTHING` stands for an unpooled buffer. */
   #slabsInSocket: Buffer[] = [];
   #slabBytesInSocket: number[] = [];
   #bytesInSocket = 0;
   #writesDone = 0;
 
   /**
-   * `onDrained` is called when everything that was handed to the socket has left it. `atTurnEnd` says when
-   * a turn is over that something was made in: by default after the callback that runs.
+   * `onDrained` is called when all socket writes have completed. `atTurnEnd` schedules the flush,
+   * by default after the current callback.
    */
   constructor(
     socket: WriteTarget,
@@ -110,7 +106,7 @@ export class SendBuffer {
     this.writer = this.#newWriter();
   }
 
-  /** Bytes that wait here or in the socket. */
+  /** The bytes buffered here and in the socket. */
   get bufferedBytes(): number {
     return this.#bytesInSocket + this.writer.pos;
   }
@@ -119,17 +115,17 @@ export class SendBuffer {
     return this.#bytesInSocket > 0;
   }
 
-  /** The size of the largest frame so far, 1 KiB at least. */
+  /** The size of the largest frame so far, and at least 1 KiB. */
   get largestFrameBytes(): number {
     return this.#largestFrameBytes;
   }
 
-  /** Writes that have left the socket. */
+  /** The number of completed writes. */
   get writesDone(): number {
     return this.#writesDone;
   }
 
-  /** Of the write under way, bytes that the system has no room for. */
+  /** The bytes of the current write that the kernel has not accepted yet. */
   get unwrittenBytes(): number {
     const handle = this.#socket._handle;
     return (handle?._parent ?? handle)?.writeQueueSize ?? 0;
@@ -145,10 +141,7 @@ export class SendBuffer {
     return this.#turnMs;
   }
 
-  /**
-   * Starts a frame. Its body is written next, then `finish` or `abandon` follows in the same call
-   * stack.
-   */
+  /** Starts a frame. The caller must write the body and then call `finish` or `abandon`, synchronously. */
   begin(groupId: number): ByteWriter {
     if (this.#frameStart !== NO_FRAME) {
       throw new Error("an encode function must not use the connection it encodes for");
@@ -173,12 +166,12 @@ export class SendBuffer {
     return writer;
   }
 
-  /** Marks a part of the header as present; its bytes have been written by the caller. */
+  /** Sets the flag of an optional header part, whose bytes the caller writes. */
   addFlag(flag: number): void {
     this.#flags |= flag;
   }
 
-  /** Bytes of the frame so far, the length field included. */
+  /** The size of the frame so far, including the length field. */
   get frameBytes(): number {
     return this.writer.pos - this.#frameStart;
   }
@@ -188,7 +181,7 @@ export class SendBuffer {
     this.#frameStart = NO_FRAME;
   }
 
-  /** An encode function has returned this. Throws a TypeError when the frame cannot be sent. */
+  /** Checks the result of an encode function. Throws a TypeError if the frame cannot be sent. */
   checkEncoded(result: unknown): void {
     if (result !== undefined) {
       this.#refuseAsync(result);
@@ -199,8 +192,8 @@ export class SendBuffer {
   }
 
   /**
-   * An async encode function would write into the frames of others later: the writer is left to it, and another one
-   * goes on here.
+   * An async encode function could later overwrite other frames, so it keeps the old writer and the
+   * buffer gets a new one.
    */
   #refuseAsync(result: unknown): void {
     if (isPromise(result)) {
@@ -211,16 +204,11 @@ export class SendBuffer {
       this.writer = this.#newWriter();
       this.writer.buf = buf;
       this.writer.pos = pos;
-      throw new TypeError(
-        "an encode function returned a promise: what it writes would come too late",
-      );
+      throw new TypeError("an encode function returned a promise, but must be synchronous");
     }
   }
 
-  /**
-   * Completes the frame and returns its size in bytes, the length field included, as it was before
-   * compression.
-   */
+  /** Completes the frame. Returns its uncompressed size, including the length field. */
   finish(kindByte: number, command: number, seq: number, word: number): number {
     const frameBytes = this.writer.pos - this.#frameStart;
     if (this.compressor !== null && frameBytes > this.compressor.thresholdBytes) {
@@ -240,7 +228,7 @@ export class SendBuffer {
     return frameBytes;
   }
 
-  /** Compresses the body of the frame, unless it is that of an error answer. */
+  /** Compresses the body, unless the frame is an error response. */
   #compress(compressor: Compressor, kindByte: number, word: number): void {
     if (kindByte === RESPONSE_BYTE && word !== Status.ok) {
       return;
@@ -261,13 +249,13 @@ export class SendBuffer {
     }
   }
 
-  /** Hands everything to the socket now. */
+  /** Writes all buffered frames to the socket. */
   flush(): void {
     const writer = this.writer;
     if (writer.pos === 0 || this.#isClosed) {
       return;
     }
-    // A buffer that a frame has outgrown its slab for may have the length of a slab, and is none.
+    // Compared by identity, because an unpooled buffer may have the same length as a slab.
     const isPooled = writer.buf === this.#slab;
     if (!isPooled) {
       releaseSlab(this.#slab);
@@ -282,7 +270,7 @@ export class SendBuffer {
     this.#roomBytes = Math.max(MIN_ROOM_BYTES, this.#roomBytes - (this.#roomBytes >>> 3));
   }
 
-  /** Forgets everything. Slabs that the socket may still hold are left to the garbage collector. */
+  /** Discards all frames. Slabs that the socket may still hold are left to the garbage collector. */
   close(): void {
     this.#isClosed = true;
     this.writer.buf = NOTHING;
@@ -294,7 +282,7 @@ export class SendBuffer {
     this.#bytesInSocket = 0;
   }
 
-  /** The first use in a turn reads the clock and sees to it that the end of the turn flushes. */
+  /** On the first use in a turn, reads the clock and schedules the flush. */
   #openTurn(): void {
     this.#isTurnOpen = true;
     this.#readClock();
@@ -306,7 +294,7 @@ export class SendBuffer {
     this.#clockFrames = 0;
     this.#isClockOld = false;
     if (this.#atTurnEnd !== afterCallback) {
-      // A turn of many callbacks may take long: a call would begin with a time that is over.
+      // A turn with many callbacks can take long, and a stale clock would shorten the timeouts of calls.
       process.nextTick(this.#onCallbackEnd);
     }
   }
@@ -317,7 +305,7 @@ export class SendBuffer {
 
   readonly #onTurnEnd = (): void => {
     this.#isTurnOpen = false;
-    // While a write is on its way the frames collect; its confirmation flushes them.
+    // While a write is pending, frames accumulate and its completion flushes them.
     if (this.#bytesInSocket === 0) {
       this.flush();
     }
@@ -352,7 +340,7 @@ export class SendBuffer {
     return writer;
   }
 
-  /** What has been written is copied when this has returned, so the slab that it is in is given back later. */
+  /** The writer copies its contents after this returns, so the old slab is released later. */
   #largerSlab(bytes: number): Buffer {
     releaseSlab(this.#outgrown);
     this.#outgrown = this.#slab;

@@ -3,7 +3,7 @@ import { SlabPool } from "@dt/codec";
 const KIB = 1024;
 export const LARGEST_SLAB_BYTES: number = (4096 + 64) * KIB;
 
-// Sizes of round numbers get some room for headers. What is kept free adds up to 32 MiB.
+// Round sizes get extra room for headers. The free slabs add up to 32 MiB.
 const POOLS: readonly SlabPool[] = [
   new SlabPool({ slabBytes: 64 * KIB, maxFreeSlabs: 256 }),
   new SlabPool({ slabBytes: (256 + 16) * KIB, maxFreeSlabs: 16 }),
@@ -11,7 +11,7 @@ const POOLS: readonly SlabPool[] = [
   new SlabPool({ slabBytes: LARGEST_SLAB_BYTES, maxFreeSlabs: 2 }),
 ];
 
-/** A slab of at least `byteCount` bytes, or the largest there is. All connections share them. */
+/** Returns a slab of at least `byteCount` bytes, or the largest one. All connections share the pools. */
 export function acquireSlab(byteCount: number): Buffer {
   let pool = POOLS[0];
   for (const larger of POOLS) {
@@ -26,7 +26,7 @@ export function acquireSlab(byteCount: number): Buffer {
   return pool.acquire();
 }
 
-/** Takes back what `acquireSlab` returned; any other buffer is left to the garbage collector. */
+/** Returns a slab to its pool. Any other buffer is left to the garbage collector. */
 export function releaseSlab(slab: Buffer): void {
   for (const pool of POOLS) {
     if (pool.options.slabBytes === slab.length) {

@@ -1,7 +1,7 @@
 import { errorCodeOf } from "@dt/codec/internal";
 import { RpcError } from "../errors.ts";
 
-/** The operating system's name of an error, such as ECONNREFUSED. The only place that reads it. */
+/** The system error code, such as ECONNREFUSED. No other place reads it. */
 function errnoOf(error: unknown): string {
   return errorCodeOf(error) || "UNKNOWN";
 }
@@ -14,26 +14,23 @@ export function listenError(address: string, error: unknown): RpcError {
   return new RpcError({ code: "DT_RPC_LISTEN", address, errno: errnoOf(error) }, { cause: error });
 }
 
-/** An error of a connection. TLS reports later what the peer thinks of a certificate: as an alert. */
+/** An error of an established socket. This includes a TLS alert about the local certificate. */
 export function socketError(error: unknown): RpcError {
   return new RpcError({ code: "DT_RPC_SOCKET", errno: errnoOf(error) }, { cause: error });
 }
 
-/** An error before the TLS handshake was through. */
+/** An error before the TLS handshake completed. */
 export function tlsError(address: string, error: unknown): RpcError {
   const reason = errnoOf(error);
   return new RpcError({ code: "DT_RPC_TLS", address, reason }, { cause: error });
 }
 
-/**
- * An error while connecting with TLS: of the certificates or of TLS itself, or one that any connection
- * can have.
- */
+/** Classifies an error while connecting with TLS as a TLS error or a connection error. */
 export function tlsConnectError(address: string, error: Error): RpcError {
   return isOfSystem(error) ? connectError(address, error) : tlsError(address, error);
 }
 
-/** Errors of the operating system name their system call; a reset during the handshake does not. */
+/** System errors have a `syscall`, except for a reset during the handshake. */
 function isOfSystem(error: Error): boolean {
   return "syscall" in error || errnoOf(error) === "ECONNRESET";
 }

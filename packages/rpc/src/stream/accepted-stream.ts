@@ -9,7 +9,7 @@ import type { Encode } from "../outgoing/call-completion.ts";
 import type { DeadlineEntry, DeadlineWheel } from "../util/deadline-wheel.ts";
 import type { StreamOpening } from "../wire/extension.ts";
 
-/** Hears that the caller of a request has given up, or that the connection has ended. */
+/** Notified when the caller cancels a request, or the connection closes. */
 export interface CancelTarget {
   onCancel(error: RpcError): void;
 }
@@ -34,8 +34,8 @@ interface Host extends StreamHost {
 }
 
 /**
- * A stream of the side that was asked for it. Its answer ends it; so do the caller's cancellation and
- * the caller's deadline, and then the request is dropped without an answer.
+ * The acceptor's side of a stream. The response ends it. A cancellation or the deadline also ends
+ * it, and drops the request without a response.
  */
 export class AcceptedStream implements CancelTarget, DeadlineEntry {
   expireTick = -1;
@@ -46,9 +46,9 @@ export class AcceptedStream implements CancelTarget, DeadlineEntry {
   readonly #wheel: DeadlineWheel;
   readonly #request: StreamRequest;
   readonly #consumer: StreamConsumer;
-  /** This side has a window for them. */
+  /** Whether this side receives messages. */
   readonly takesMessages: boolean;
-  /** The time the caller has given, as far as it was left when the request arrived. */
+  /** The time that remained when the request arrived. */
   #timeoutMs = 0;
   #hasEnded = false;
 
@@ -67,7 +67,7 @@ export class AcceptedStream implements CancelTarget, DeadlineEntry {
     this.stream = new Stream(streams, request.seq, StreamSide.acceptor, window, consumer);
   }
 
-  /** Grants the window and takes what the opener has granted. */
+  /** Grants the local window, and applies the opener's initial credit. */
   begin(opening: StreamOpening): void {
     if (this.#request.deadlineMs > 0) {
       this.#timeoutMs = Math.max(0, Math.round(this.#request.deadlineMs - performance.now()));
@@ -79,14 +79,14 @@ export class AcceptedStream implements CancelTarget, DeadlineEntry {
     this.stream.onCredit(opening.messages, opening.bytes);
   }
 
-  /** Ends the stream in good order. */
+  /** Ends the stream with a successful response. */
   reply<A>(encode: Encode<A>, argument: A): void {
     if (this.#end()) {
       this.#request.reply(encode, argument);
     }
   }
 
-  /** Ends the stream with an error, for the opener. */
+  /** Ends the stream with an error response. */
   failWith<A>(
     status: Status,
     code: string,
@@ -103,14 +103,14 @@ export class AcceptedStream implements CancelTarget, DeadlineEntry {
     }
   }
 
-  /** Ends the stream because of what the program has thrown: as `IncomingRequest.reject`. */
+  /** Ends the stream with a thrown error, like `IncomingRequest.reject`. */
   reject(error: unknown): void {
     if (this.#end()) {
       this.#request.reject(error);
     }
   }
 
-  /** The consumer could not take a message. */
+  /** Called when the consumer fails to process a message. */
   onConsumerFailed(cause: unknown): void {
     if (this.#hasEnded) {
       this.#request.report(cause);
@@ -128,7 +128,7 @@ export class AcceptedStream implements CancelTarget, DeadlineEntry {
     }
   }
 
-  /** Ends the stream with an error, for both sides. */
+  /** Ends the stream with an error response, and aborts the local consumer. */
   fail(status: Status, code: string, message: string, error: RpcError): void {
     if (this.#end()) {
       this.#request.fail(status, code, message);
@@ -148,7 +148,7 @@ export class AcceptedStream implements CancelTarget, DeadlineEntry {
     this.onCancel(withoutStack({ code: "DT_RPC_TIMEOUT", timeoutMs, wasSent: true }));
   }
 
-  /** Returns false when the stream has ended before. */
+  /** Returns false if the stream has already ended. */
   #end(): boolean {
     if (this.#hasEnded) {
       return false;

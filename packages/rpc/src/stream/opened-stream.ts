@@ -7,7 +7,7 @@ interface Host extends StreamHost {
   forgetOpened(seq: number): void;
 }
 
-/** A stream of the side that has opened it: stands between its call and the caller's completion. */
+/** The opener's side of a stream. It wraps the caller's completion. */
 export class OpenedStream implements CallCompletion {
   readonly #streams: Host;
   readonly #window: StreamWindow;
@@ -29,7 +29,7 @@ export class OpenedStream implements CallCompletion {
 
   get stream(): Stream {
     if (this.#stream === null) {
-      throw new Error("a stream is used before it has begun");
+      throw new Error("the stream has not started yet");
     }
     return this.#stream;
   }
@@ -38,7 +38,7 @@ export class OpenedStream implements CallCompletion {
     return this.#completion.commandName ?? null;
   }
 
-  /** The request has the number `seq` and was sent, or waits to be. */
+  /** Called once the request with this `seq` is sent or queued. */
   begin(seq: number): Stream {
     const { opener } = StreamSide;
     this.#stream = new Stream(this.#streams, seq, opener, this.#window, this.#consumer);
@@ -57,7 +57,7 @@ export class OpenedStream implements CallCompletion {
 
   #finish(): void {
     const stream = this.#stream;
-    // Null when the call has failed before it began.
+    // Null if the call failed before it started.
     if (stream !== null) {
       stream.finish();
       this.#streams.forgetOpened(stream.id);

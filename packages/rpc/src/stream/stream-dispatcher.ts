@@ -22,7 +22,7 @@ interface Host extends StreamHost {
   giveUp(seq: number, error: RpcError): void;
 }
 
-/** Takes the frames of streams that the peer sends, each to its stream. */
+/** Routes incoming stream frames to their streams. */
 export class StreamDispatcher {
   readonly #streams: Host;
   readonly #table: StreamTable;
@@ -44,7 +44,7 @@ export class StreamDispatcher {
     this.#counters = counters;
   }
 
-  /** A frame of a stream; `word` says who sends it. Returns false when it cannot be one. */
+  /** Handles a stream frame. `word` is the sender's side. Returns false if the frame is malformed. */
   onFrame(
     command: number,
     seq: number,
@@ -73,7 +73,7 @@ export class StreamDispatcher {
     } else {
       const credit = readCredit(body, start, end);
       if (credit === null) {
-        this.#streams.onViolation(stream, "DT_RPC_STREAM_STATE", "a credit that is too short");
+        this.#streams.onViolation(stream, "DT_RPC_STREAM_STATE", "the credit frame is too short");
       } else {
         stream.onCredit(credit.messages, credit.bytes);
       }
@@ -105,7 +105,7 @@ export class StreamDispatcher {
     }
   }
 
-  /** A message could not be taken: the stream ends. */
+  /** Ends the stream after the consumer failed to process a message. */
   #onConsumerFailed(holder: OpenedStream | AcceptedStream, cause: unknown): void {
     if (holder instanceof AcceptedStream) {
       holder.onConsumerFailed(cause);
@@ -143,11 +143,11 @@ export class StreamDispatcher {
     this.#calls.fail(seq, error);
   }
 
-  /** A frame for a stream that this side does not have, or has no more. */
+  /** Rejects a frame for an unknown or closed stream. */
   #refuse(seq: number, word: number): void {
     this.#counters.lateStreamFrames++;
     const side = word === StreamSide.opener ? StreamSide.acceptor : StreamSide.opener;
     const code: ResponseCode = "DT_RPC_UNKNOWN_STREAM";
-    this.#streams.frames.refuse(seq, side, Status.invalid, code, "there is no such stream");
+    this.#streams.frames.refuse(seq, side, Status.invalid, code, "unknown stream");
   }
 }

@@ -5,8 +5,8 @@ import { Status, statusFromWire } from "../wire/status.ts";
 import type { SendBuffer } from "../socket/send-buffer.ts";
 
 /**
- * Who sends a frame of a stream; the word of its header. With the seq, which is that of the request
- * that has opened the stream, it names the stream.
+ * The sender of a stream frame, stored in the word of its header. Together with the seq of the
+ * opening request, it identifies the stream.
  */
 export const StreamSide = { opener: 0, acceptor: 1 } as const;
 export type StreamSide = (typeof StreamSide)[keyof typeof StreamSide];
@@ -15,27 +15,27 @@ const CREDIT_BYTES = 8;
 const STATUS_BYTES = 4;
 const CODE_AT = 6;
 
-/** What a credit frame grants. */
+/** The contents of a credit frame. */
 export interface Credit {
   readonly messages: number;
   readonly bytes: number;
 }
 
-/** Why a side gives a stream up. */
+/** The contents of a cancel frame. */
 export interface Cancellation {
   readonly status: Status;
-  /** Null when the caller of the stream has simply given up. */
+  /** Null for a plain cancellation by the caller. */
   readonly code: string | null;
   readonly message: string;
 }
 
 /**
- * Writes the frames of streams other than data. All are one-ways of rpc itself:
+ * Writes the stream frames other than data. All are one-way control messages:
  *
  *   8 data     body: one message
  *   9 credit   body: u32 messages, u32 bytes, added to what the receiver of the frame may send
- *   10 end     no body; from the opener: it sends no more messages
- *   11 cancel  body: u32 status, u16 length and UTF-8 of a code, UTF-8 of a message; or nothing
+ *   10 end     no body; the opener sends no more messages
+ *   11 cancel  body: empty, or u32 status, u16 code length, UTF-8 code, UTF-8 message
  */
 export class StreamFrames {
   readonly #out: SendBuffer;
@@ -58,16 +58,13 @@ export class StreamFrames {
     this.#out.finish(ONE_WAY_BYTE, Command.streamEnd, seq, StreamSide.opener);
   }
 
-  /** The opener gives up. */
+  /** Cancels a call from the opener's side. */
   cancel(seq: number): void {
     this.#out.begin(0);
     this.#out.finish(ONE_WAY_BYTE, Command.streamCancel, seq, StreamSide.opener);
   }
 
-  /**
-   * Refuses a frame. Like a nack it is not worth a queue: it is left out when the send buffer is
-   * full.
-   */
+  /** Rejects a frame. Like a nack, the rejection is dropped if the send buffer is full. */
   refuse(seq: number, side: StreamSide, status: Status, code: string, message: string): void {
     if (this.#out.bufferedBytes < this.#maxSendBufferBytes) {
       const writer = this.#out.begin(0);
@@ -80,14 +77,14 @@ export class StreamFrames {
   }
 }
 
-/** Null when it is too short; bytes of a later version behind it are ignored. */
+/** Returns null if the body is too short. Trailing bytes from a later version are ignored. */
 export function readCredit(body: Buffer, start: number, end: number): Credit | null {
   return end - start < CREDIT_BYTES
     ? null
     : { messages: body.readUInt32BE(start), bytes: body.readUInt32BE(start + 4) };
 }
 
-/** A body that cannot be read says no more than that the stream is given up. */
+/** An unreadable body counts as a plain cancellation. */
 export function readCancellation(body: Buffer, start: number, end: number): Cancellation {
   if (end - start >= CODE_AT) {
     const codeEnd = start + CODE_AT + body.readUInt16BE(start + STATUS_BYTES);

@@ -3,9 +3,8 @@ import type { AcceptedStream, CancelTarget } from "./accepted-stream.ts";
 import type { OpenedStream } from "./opened-stream.ts";
 
 /**
- * The streams of one connection, and the requests whose cancellation is listened for, by the seq of
- * the request. Maps, because the peer chooses the numbers; they are asked per frame of a stream, never
- * per plain call.
+ * The streams and cancellable requests of one connection, by request seq. These are maps because the
+ * peer chooses the seqs. They are read for stream frames only, never for plain calls.
  */
 export class StreamTable {
   readonly opened: Map<number, OpenedStream> = new Map();
@@ -16,7 +15,7 @@ export class StreamTable {
     return this.opened.size + this.accepted.size + this.cancellable.size;
   }
 
-  /** The stream of which `sender` is the peer's side. */
+  /** Finds a stream. `sender` is the peer's side. */
   find(seq: number, sender: number): OpenedStream | AcceptedStream | null {
     const holders = sender === StreamSide.opener ? this.accepted : this.opened;
     return holders.get(seq) ?? null;

@@ -7,29 +7,29 @@ import type { Encode } from "../outgoing/call-completion.ts";
 import type { SendBuffer } from "../socket/send-buffer.ts";
 
 /**
- * What one side does with what the other sends. None of it is called after the stream's end. What any
- * but `onMessage` throws, or rejects with, ends the connection: DT_RPC_LISTENER.
+ * Receives the events of one side of a stream. No method is called after the stream has ended. An
+ * error from any method except `onMessage` closes the connection with DT_RPC_LISTENER.
  */
 export interface StreamConsumer {
   /**
-   * One message: body[start, end) is a view that is valid until it returns. Say when it has been
-   * dealt with by `Stream.consumed`: as much as was not is all that the peer may send ahead. When
-   * it throws, or rejects, the stream ends: for the peer as INVALID after a CodecError, as a ServiceError says, and
-   * else as INTERNAL.
+   * Receives one message. body[start, end) is valid only until the method returns. Call
+   * `Stream.consumed` once the message is processed, so that the peer gets more credit.
+   *
+   * If it throws or rejects, the stream ends. The peer sees INVALID for a CodecError, the status of
+   * a ServiceError, and INTERNAL for any other error.
    */
   onMessage(body: Buffer, start: number, end: number): void;
-  /** The opener sends no more messages. Called at the acceptor. */
+  /** Called at the acceptor when the opener has sent its last message. */
   onEnd(): void;
-  /** A message can be sent again, after `send` has returned false. */
+  /** Called when the stream is writable again after `send` returned false. */
   onWritable(): void;
   /**
-   * The stream has ended, and not by an answer: the peer gave it up, its time is over, the connection
-   * is lost or a side broke the rules.
+   * Called when the stream ends without a response: by cancellation, timeout, connection loss or protocol violation.
    */
   onAbort(error: RpcError): void;
 }
 
-/** Messages and bytes that one side takes ahead of what it has dealt with. */
+/** A receive window: the most unconsumed messages and bytes that one side accepts. */
 export interface StreamWindow {
   readonly messages: number;
   readonly bytes: number;
@@ -48,28 +48,27 @@ export interface StreamHost {
 const MAX_CREDIT = 0xffff_ffff;
 
 /**
- * One side of a stream: messages in one or both directions between a request and its answer. Either
- * side may send only what the other has granted, so neither ever holds more than its window. A
- * message has at most half of the bytes of the receiver's window, as a larger one could wait for ever
- * for the other half, and fits into a frame that the receiver takes.
+ * One side of a stream, which carries messages between a request and its response. Flow control is credit-based, so
+ * neither side buffers more than its window. A message must fit in one of the receiver's frames. It may use at most
+ * half of the receiver's byte window, because a larger one could wait forever for credit.
  */
 export class Stream {
-  /** The seq of the request that has opened it. */
+  /** The seq of the request that opened the stream. */
   readonly id: number;
   readonly side: StreamSide;
   readonly #streams: StreamHost;
   readonly #consumer: StreamConsumer;
-  /** What this side takes; zeros when it takes no messages. */
+  /** The local receive window. Zeros if this side receives no messages. */
   readonly #window: StreamWindow;
-  /** What the peer may still send, and what was dealt with and not granted again. */
+  /** The credit that the peer has left, and the consumed amounts that were not granted again yet. */
   #roomMessages: number;
   #roomBytes: number;
   #consumedMessages = 0;
   #consumedBytes = 0;
-  /** What this side may still send. */
+  /** The credit that this side has left. */
   #creditMessages = 0;
   #creditBytes = 0;
-  /** 0 until the first credit has come. */
+  /** 0 until the first credit arrives. */
   #maxMessageBytes = 0;
   /** `send` has returned false. */
   #isBlocked = false;
@@ -93,22 +92,21 @@ export class Stream {
     this.#roomBytes = window.bytes;
   }
 
-  /** Answered, cancelled or broken. */
+  /** Whether the stream has completed, was cancelled or has failed. */
   get isOver(): boolean {
     return this.#isOver;
   }
 
   /**
-   * Sends one message. Returns false, and sends nothing, when the peer has granted too little or has
-   * too much to read: `onWritable` follows; and when the stream is over. Throws what `encode`
-   * throws, and DT_RPC_TOO_LARGE.
+   * Sends one message. Returns false and sends nothing if the stream is over, or if credit or send buffer space is
+   * lacking; in the latter case `onWritable` follows. Throws the error of `encode`, or DT_RPC_TOO_LARGE.
    */
   send<A>(encode: Encode<A>, argument: A): boolean {
     if (this.#isOver) {
       return false;
     }
     if (this.#hasEnded) {
-      throw new Error("a message after the end of the stream");
+      throw new Error("cannot send a message after the end of the stream");
     }
     if (this.#creditMessages === 0 || !this.#streams.hasRoom(this)) {
       this.#isBlocked = true;
@@ -138,18 +136,18 @@ export class Stream {
     return true;
   }
 
-  /** The opener sends no more messages. What the acceptor sends still arrives. */
+  /** Ends the opener's messages. Messages from the acceptor still arrive. */
   end(): void {
     if (!this.#isOver && !this.#hasEnded) {
       this.#hasEnded = true;
-      // Before its first credit the acceptor may not know of the stream.
+      // Before its first credit, the acceptor may not know the stream yet.
       if (this.#maxMessageBytes > 0) {
         this.#streams.frames.end(this.id);
       }
     }
   }
 
-  /** So many messages have been dealt with, and their bytes. */
+  /** Reports that messages with `byteCount` bytes in total were processed. Credit is returned at half of the window. */
   consumed(messages: number, byteCount: number): void {
     this.#consumedMessages += messages;
     this.#consumedBytes += byteCount;
@@ -165,7 +163,7 @@ export class Stream {
     }
   }
 
-  /** The acceptor's first credit; tells the opener that there is a stream. */
+  /** Sends the acceptor's first credit, which confirms the stream to the opener. */
   grantWindow(): void {
     this.#grant(this.#window.messages, this.#window.bytes);
   }
@@ -174,13 +172,13 @@ export class Stream {
     this.#streams.frames.credit(this.id, this.side, messages, byteCount);
   }
 
-  /** A data frame. Returns what the consumer returns. */
+  /** Handles a data frame, and returns the consumer's result. */
   onData(body: Buffer, start: number, end: number): unknown {
     const byteCount = end - start;
     if (this.#hasPeerEnded) {
-      this.#violation("DT_RPC_STREAM_STATE", "a message after the end");
+      this.#violation("DT_RPC_STREAM_STATE", "received a message after the end frame");
     } else if (this.#roomMessages === 0 || byteCount > this.#roomBytes) {
-      this.#violation("DT_RPC_STREAM_CREDIT", "a message beyond what was granted");
+      this.#violation("DT_RPC_STREAM_CREDIT", "received a message that exceeds the granted credit");
     } else {
       this.#roomMessages--;
       this.#roomBytes -= byteCount;
@@ -189,13 +187,13 @@ export class Stream {
     return undefined;
   }
 
-  /** A credit frame, or the grant in the request that opens the stream. */
+  /** Handles a credit frame, or the initial credit in the opening request. */
   onCredit(messages: number, byteCount: number): void {
     const wasAccepted = this.#maxMessageBytes > 0;
     const allMessages = this.#creditMessages + messages;
     const allBytes = this.#creditBytes + byteCount;
     if (allMessages > MAX_CREDIT || allBytes > MAX_CREDIT) {
-      this.#violation("DT_RPC_STREAM_CREDIT", "more was granted than can be counted");
+      this.#violation("DT_RPC_STREAM_CREDIT", "the granted credit overflows 32 bits");
       return;
     }
     this.#creditMessages = allMessages;
@@ -209,17 +207,17 @@ export class Stream {
     this.retry();
   }
 
-  /** An end frame. */
+  /** Handles an end frame. */
   onPeerEnd(): void {
     if (this.side === StreamSide.opener || this.#hasPeerEnded) {
-      this.#violation("DT_RPC_STREAM_STATE", "an end that is out of place");
+      this.#violation("DT_RPC_STREAM_STATE", "unexpected end frame");
       return;
     }
     this.#hasPeerEnded = true;
     this.#streams.tell(this.#consumer, "onEnd");
   }
 
-  /** Credit or room has come. */
+  /** Called when credit or send buffer space becomes available. */
   retry(): void {
     if (this.#isBlocked && this.#creditMessages > 0 && !this.#isOver) {
       if (this.#streams.hasRoom(this)) {
@@ -233,7 +231,7 @@ export class Stream {
     this.#streams.onViolation(this, code, fact);
   }
 
-  /** The stream has ended: nothing more happens to it. */
+  /** Marks the stream as over. */
   finish(): void {
     this.#isOver = true;
   }

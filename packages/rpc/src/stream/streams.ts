@@ -42,35 +42,35 @@ export interface StreamsDeps {
   readonly errorLog: ErrorLog;
   readonly wheel: DeadlineWheel;
   readonly maxSendBufferBytes: number;
-  /** The largest frame the peer takes, its length field included. */
+  /** The largest frame that the peer accepts, including the length field. */
   readonly maxPeerFrameBytes: number;
-  /** Streams in which the peer may send messages: each may make this side hold a window of them. */
+  /** The limit on streams in which the peer sends messages. Each may buffer a full window. */
   readonly maxStreams: number;
-  /** Requests that the peer may have under way, streams included. */
+  /** The limit on the peer's requests in flight, including streams. */
   readonly maxRequests: number;
-  /** Whether the peer knows streams. */
+  /** Whether the peer supports streams. */
   readonly isKnownToPeer: boolean;
 }
 
-/** Streams leave a part of the places for requests to calls, which would wait for ever else. */
+/** Streams leave some in-flight slots to plain calls, which could otherwise wait forever. */
 const STREAMS_SHARE = 0.75;
 
-/** The streams of one connection, and the requests whose cancellation is listened for. */
+/** The streams and cancellable requests of one connection. */
 export class Streams {
   readonly out: SendBuffer;
   readonly frames: StreamFrames;
-  /** What fits into a frame that the peer takes. */
+  /** The largest message that fits in one of the peer's frames. */
   readonly maxMessageBytes: number;
-  /** Takes what the peer sends. */
+  /** Handles incoming stream frames. */
   readonly intake: StreamDispatcher;
   readonly #deps: StreamsDeps;
   readonly #table = new StreamTable();
   /** Streams with credit that wait for room in the send buffer. */
   readonly #waiting = new Set<Stream>();
-  /** Of the accepted ones, those in which the peer may send messages. */
+  /** The number of accepted streams in which the peer may send messages. */
   #receiving = 0;
   readonly #maxAccepted: number;
-  /** What those hear that come after the end of the connection; null before it. */
+  /** The error for streams and listeners added after the connection closed. Null while it is open. */
   #lost: RpcError | null = null;
 
   constructor(deps: StreamsDeps) {
@@ -85,20 +85,20 @@ export class Streams {
     this.intake = new StreamDispatcher(this, this.#table, calls, requests, counters);
   }
 
-  /** Streams of both sides, and requests whose cancellation is listened for. */
+  /** The number of streams of both sides, plus cancellable requests. */
   get count(): number {
     return this.#table.count;
   }
 
-  /** Streams that this side has opened: as many of its pending calls take no answer soon. */
+  /** The number of streams opened locally. Each is a pending call that may not complete soon. */
   get openedCount(): number {
     return this.#table.opened.size;
   }
 
   /**
-   * Opens a stream by a request, as `Connection.start` makes a call. The answer to the request is
-   * the end of the stream and goes to `completion`; `onAbort` of the consumer is not called at the
-   * opener, whose completion hears of every end. Returns null when the call has ended already.
+   * Opens a stream with a request, like `Connection.start`. The response ends the stream and goes
+   * to `completion`, as does every failure; the consumer's `onAbort` is not called at the opener.
+   * Returns null if the call has already completed.
    */
   open<A>(
     command: number,
@@ -134,10 +134,7 @@ export class Streams {
     return call.begin(seq);
   }
 
-  /**
-   * Takes up the stream that a request opens. Returns null when it cannot be taken up: then the
-   * request has been answered.
-   */
+  /** Accepts the stream that a request opens. Returns null if the request was rejected or dropped instead. */
   accept(
     request: StreamRequest,
     window: StreamWindow,
@@ -153,12 +150,12 @@ export class Streams {
     const { maxStreams, wheel } = this.#deps;
     const twin = this.#table.accepted.get(seq);
     if (twin !== undefined) {
-      this.onViolation(twin.stream, "DT_RPC_STREAM_DUPLICATE", "a second request with its number");
+      this.onViolation(twin.stream, "DT_RPC_STREAM_DUPLICATE", "a second request has the same seq");
     }
     if (opening === null || twin !== undefined) {
       const code: ResponseCode =
         opening === null ? "DT_RPC_STREAM_KIND" : "DT_RPC_STREAM_DUPLICATE";
-      request.fail(Status.invalid, code, "the request opens no stream");
+      request.fail(Status.invalid, code, "the request does not open a stream");
       return null;
     }
     const accepted = new AcceptedStream(this, wheel, request, window, consumer);
@@ -166,7 +163,7 @@ export class Streams {
     const isReceiving = accepted.takesMessages;
     if (size >= this.#maxAccepted || (isReceiving && this.#receiving >= maxStreams)) {
       const code: ResponseCode = "DT_RPC_TOO_MANY_STREAMS";
-      request.fail(Status.flowControl, code, `${size} streams are open already`);
+      request.fail(Status.flowControl, code, `${size} streams are already open`);
       return null;
     }
     this.#receiving += isReceiving ? 1 : 0;
@@ -176,9 +173,8 @@ export class Streams {
   }
 
   /**
-   * `target` hears when the caller of the request gives up, until `unlisten`. A caller that uses its number
-   * for another request, before this one was answered, has given it up. After the end of the connection
-   * `target` hears of that at once.
+   * Notifies `target` when the caller cancels the request, until `unlisten`. Reusing the seq for another
+   * request counts as a cancellation. If the connection has closed, `target` is notified immediately.
    */
   listen(seq: number, target: CancelTarget): void {
     if (this.#lost !== null) {
@@ -200,8 +196,8 @@ export class Streams {
   }
 
   /**
-   * Ends a call of this side; the peer is told. Nothing happens when it has ended before. `source` says what was
-   * wrong with the messages to send, if that is the reason.
+   * Cancels a local call and notifies the peer. Does nothing if the call has completed. `source` is
+   * the error of the outgoing message source, if that is the reason.
    */
   cancel(seq: number, reason: unknown, source: string | null = null): void {
     const { calls } = this.#deps;
@@ -210,7 +206,7 @@ export class Streams {
     this.giveUp(seq, withoutStack(fault, { cause: reason }));
   }
 
-  /** Ends a call of this side with this error; the peer is told. */
+  /** Fails a local call with this error, and notifies the peer. */
   giveUp(seq: number, error: RpcError): void {
     const { calls, isKnownToPeer } = this.#deps;
     if (isKnownToPeer && calls.wasSent(seq)) {
@@ -219,18 +215,18 @@ export class Streams {
     calls.fail(seq, error);
   }
 
-  /** An opened stream has had its answer. */
+  /** Removes an opened stream that has ended. */
   forgetOpened(seq: number): void {
     this.#table.opened.delete(seq);
   }
 
-  /** An accepted stream has been answered. */
+  /** Removes an accepted stream that has ended. */
   forgetAccepted(seq: number, { takesMessages }: AcceptedStream): void {
     this.#receiving -= takesMessages ? 1 : 0;
     this.#table.accepted.delete(seq);
   }
 
-  /** Whether a message may be sent now; the stream is told when it may be, if not. */
+  /** Whether the send buffer has room for a message. If not, the stream is notified when it has. */
   hasRoom(stream: Stream): boolean {
     if (this.out.bufferedBytes < this.#deps.maxSendBufferBytes) {
       return true;
@@ -240,8 +236,7 @@ export class Streams {
   }
 
   /**
-   * The send buffer has room again. A stream that fills it waits behind the others from then on, so
-   * each has its turn.
+   * Called when the send buffer has room again. A stream that fills it moves to the back of the queue, for fairness.
    */
   resume(): void {
     for (const stream of this.#waiting) {
@@ -253,7 +248,7 @@ export class Streams {
     }
   }
 
-  /** The peer has broken the rules of one stream, which ends; nothing else does. */
+  /** Ends one stream after a protocol violation by the peer. The connection continues. */
   onViolation(stream: Stream, violation: ResponseCode, fact: string): void {
     this.#deps.counters.streamViolations++;
     const error = withoutStack({ code: "DT_RPC_STREAM", violation, fact });
@@ -265,7 +260,7 @@ export class Streams {
     }
   }
 
-  /** Calls `onEnd` or `onWritable` of the program; one that fails ends the connection: DT_RPC_LISTENER. */
+  /** Calls `onEnd` or `onWritable` of a consumer. An error closes the connection with DT_RPC_LISTENER. */
   tell(consumer: StreamConsumer, event: "onEnd" | "onWritable"): void {
     try {
       this.#watch(consumer[event]());
@@ -274,7 +269,7 @@ export class Streams {
     }
   }
 
-  /** As `tell`. */
+  /** Calls `onAbort` of a consumer. An error closes the connection with DT_RPC_LISTENER. */
   tellAborted(consumer: StreamConsumer, reason: RpcError): void {
     try {
       this.#watch(consumer.onAbort(reason));
@@ -300,11 +295,11 @@ export class Streams {
   #onListenerFailed(error: unknown): void {
     const { connection, counters, errorLog } = this.#deps;
     counters.callbackErrors++;
-    errorLog.report(error, {}, "a listener of a stream failed");
+    errorLog.report(error, {}, "stream listener failed");
     connection.onListenerFailed(error);
   }
 
-  /** The connection has closed. Opened streams hear it from their calls. */
+  /** Called when the connection has closed. Opened streams fail through their calls. */
   close(error: RpcError | null): void {
     const options = error === null ? {} : { cause: error };
     const code = error === null ? "DT_RPC_CLOSED" : "DT_RPC_CONNECTION_LOST";

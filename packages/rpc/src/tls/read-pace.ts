@@ -4,8 +4,7 @@ import type { Socket } from "node:net";
 import type { DeadlineWheel } from "../util/deadline-wheel.ts";
 
 /**
- * Three records of TLS. Less makes more turns of the event loop, and so costs; much more makes the two sides
- * work in turn instead of at the same time.
+ * Three TLS records. Less costs extra event loop turns, and much more makes the two sides alternate instead of overlap.
  */
 const TURN_BYTES = 3 * 16 * 1024;
 
@@ -14,9 +13,9 @@ export function isTls(socket: Socket): boolean {
 }
 
 /**
- * Limits what is read of a TLS socket in one turn of the event loop. node:tls confirms a write in a later phase
- * of the loop than the one that reads, and takes no other before that, while a single reading phase takes
- * everything that the peer has sent: its answers would wait until all of it is handled, and the peer for them.
+ * Limits the bytes read from a TLS socket in one event loop turn. node:tls completes a write in a later loop
+ * phase than reads, and accepts no other write until then. One read phase drains everything that the peer has
+ * sent, so without a limit all responses would wait until the whole backlog is handled.
  */
 export class ReadPace {
   readonly #socket: Socket;
@@ -28,13 +27,13 @@ export class ReadPace {
     this.#wheel = wheel;
   }
 
-  /** Call it for each chunk. What is over the limit waits in the socket, within its own bounds. */
+  /** Must be called for each chunk. Bytes over the limit wait in the socket's own buffer. */
   took(byteCount: number): void {
     if (this.#turnBytes === 0) {
       setImmediate(this.#onTurnEnd);
     }
     this.#turnBytes += byteCount;
-    // An answer that has arrived wins over a deadline, so it has to be read before that.
+    // A response that has arrived takes precedence over its deadline, so keep reading while deadlines are due.
     if (this.#turnBytes >= TURN_BYTES && !this.#wheel.isDue) {
       this.#socket.pause();
     }

@@ -5,25 +5,25 @@ import { contextOptions, serverContext, type ServerTls } from "./tls-options.ts"
 import type { Socket } from "node:net";
 
 export interface TlsAcceptorEvents {
-  /** The TLS handshake is through. `distrust` says why the client's certificate counts for nothing. */
+  /** The TLS handshake has completed. `distrust` is the reason if a required client certificate is not trusted. */
   onSecure(socket: TLSSocket, distrust: string | null): void;
   /** The socket is destroyed. */
   onFailed(error: RpcError): void;
 }
 
-/** Puts TLS on accepted sockets. The keys may be changed for those to come. */
+/** Performs the TLS handshake on accepted sockets. Keys can be reloaded for later sockets. */
 export class TlsAcceptor {
   readonly #tls: Server;
   #clientCertificate: NonNullable<ServerTls["clientCertificate"]>;
 
-  /** The options have been checked. A TLS handshake has `handshakeTimeoutMs`. */
+  /** The options must already be validated. `handshakeTimeoutMs` limits the TLS handshake. */
   constructor(options: ServerTls, handshakeTimeoutMs: number, events: TlsAcceptorEvents) {
     this.#clientCertificate = options.clientCertificate ?? "ignore";
     this.#tls = createServer({
       ...contextOptions(options),
       handshakeTimeout: handshakeTimeoutMs,
       requestCert: this.#clientCertificate !== "ignore",
-      // A client whose certificate is refused shall read why, which TLS itself would not tell.
+      // Checked later instead, so that the client receives the reason, which TLS would not send.
       rejectUnauthorized: false,
     });
     this.#tls.on("secureConnection", (socket) => {
@@ -38,21 +38,20 @@ export class TlsAcceptor {
     });
   }
 
-  /** Either `onSecure` or `onFailed` follows. */
+  /** Leads to either `onSecure` or `onFailed`. */
   accept(socket: Socket): void {
     this.#tls.emit("connection", socket);
   }
 
   /**
-   * New connections get these keys and certificates; those there are keep theirs. Throws
-   * DT_RPC_OPTIONS, and then all stays as it was.
+   * Replaces the keys and certificates for new connections. Throws DT_RPC_OPTIONS, in which case nothing has changed.
    */
   reload(options: ServerTls): void {
     const problems: string[] = [];
     serverContext(options, problems);
     const asks = (options.clientCertificate ?? "ignore") !== "ignore";
     if (asks !== (this.#clientCertificate !== "ignore")) {
-      problems.push("tls.clientCertificate: to start or stop asking takes a new server");
+      problems.push('tls.clientCertificate: changing to or from "ignore" requires a new server');
     }
     if (problems.length > 0) {
       throw new RpcError({ code: "DT_RPC_OPTIONS", problems });
@@ -63,15 +62,15 @@ export class TlsAcceptor {
 }
 
 /**
- * Some supported versions of Node call a resumed session of TLS 1.3 authorized in which no certificate was
- * ever shown.
+ * Some supported Node versions report a resumed TLS 1.3 session as authorized although no
+ * certificate was ever presented.
  */
 function isTrusted(socket: TLSSocket): boolean {
   return socket.authorized && socket.getPeerX509Certificate() !== undefined;
 }
 
 function distrustOf(socket: TLSSocket): string {
-  // Typed as an Error, which it is not on the server's side.
+  // Typed as an Error, but it is a string on the server side.
   const reason: unknown = socket.authorizationError;
   return typeof reason === "string" ? reason : "no trusted certificate";
 }

@@ -9,8 +9,8 @@ const LAST_DOT = /\.$/u;
 const NOT_IN_A_NAME = /[[\]/?#@:\s]/u;
 
 /**
- * The options with the name that the server's certificate must have: `serverName`, else the host of the address. A host
- * name is in the form in which node:tls sends it to the server (SNI, RFC 6066).
+ * Sets the name that the server's certificate must match: `serverName`, or else the host of the
+ * address. A host name is normalized for SNI (RFC 6066).
  */
 export function withServerName(tls: ClientTls, address: Address, problems: string[]): ClientTls {
   const { serverName: given, ...others } = tls;
@@ -36,39 +36,39 @@ function isHostName(name: unknown): name is string {
   return typeof name === "string" && !NOT_IN_A_NAME.test(name) && domainToASCII(name) !== "";
 }
 
-/** Keys and certificates of one side, in PEM form. */
+/** The keys and certificates of one side, in PEM format. */
 export interface TlsMaterial {
-  /**
-   * Whose certificates are trusted. Default: the authorities that Node trusts. A text without a certificate and
-   * an empty list are refused.
-   */
+  /** The trusted CAs. An empty list, or data without a certificate, is rejected. Default: Node's CAs. */
   readonly ca?: Pem | Pem[];
-  /** This side's certificate, followed by those between it and the authority. A server needs one. */
+  /** The local certificate, followed by its intermediate certificates. Required for a server. */
   readonly cert?: Pem;
   readonly key?: Pem;
-  /** Of the key. */
+  /** The passphrase of the key. */
   readonly passphrase?: string;
-  /** "TLSv1.2" or "TLSv1.3"; nothing older is spoken. Default "TLSv1.2". */
+  /** "TLSv1.2" or "TLSv1.3". Older versions are not supported. Default: "TLSv1.2". */
   readonly minVersion?: TlsVersion;
-  /** In OpenSSL's form. Default: AES-128-GCM first, then what Node offers. */
+  /** The cipher list in OpenSSL format. Default: AES-GCM and ChaCha20-Poly1305 suites, with AES-128-GCM first. */
   readonly ciphers?: string;
 }
 
+/** A supported TLS version. */
 export type TlsVersion = "TLSv1.2" | "TLSv1.3";
 
+/** The TLS options of a server. */
 export interface ServerTls extends TlsMaterial {
   /**
-   * Whether clients are asked for a certificate. "optional": one that is sent may serve as identity (see
-   * `certificateAuth`). "required": a client without a trusted one is refused with DT_RPC_CERTIFICATE.
-   * Default "ignore".
+   * Whether clients are asked for a certificate. With "optional", a certificate can serve as the
+   * client's identity (see `certificateAuth`). With "required", a client without a trusted one is
+   * rejected with DT_RPC_CERTIFICATE. Default: "ignore".
    */
   readonly clientCertificate?: "ignore" | "optional" | "required";
 }
 
+/** The TLS options of a client. */
 export interface ClientTls extends TlsMaterial {
   /**
-   * The host name or IP address that the server's certificate must have. The server is asked for a host name (SNI), never
-   * for an address. Default: the host of the address.
+   * The host name or IP address that the server's certificate must match. Only a host name is sent
+   * as SNI. Default: the host of the address.
    */
   readonly serverName?: string;
 }
@@ -90,7 +90,7 @@ const VERSION = is.oneOf("TLSv1.2", "TLSv1.3");
 const MATERIAL_KEYS = ["ca", "cert", "key", "passphrase", "minVersion", "ciphers"];
 const CLIENT_CERTIFICATE = is.oneOf("ignore", "optional", "required");
 
-/** What node:tls takes for the material, with the defaults of this package. */
+/** The node:tls options for the material, with this package's defaults. */
 export function contextOptions(tls: TlsMaterial): SecureContextOptions {
   const { passphrase, minVersion = "TLSv1.2", ciphers = CIPHERS } = tls;
   const [ca, cert, key] = [tls.ca, tls.cert, tls.key].map(textsOf);
@@ -101,14 +101,14 @@ function textsOf(given: Pem | Pem[] | undefined): string[] | undefined {
   return given === undefined ? undefined : [given].flat().map(pemText);
 }
 
-/** Parses keys and certificates once for all connections; null after adding to `problems`. */
+/** Parses keys and certificates once for all connections. On error, appends to `problems` and returns null. */
 function secureContext(tls: TlsMaterial, problems: string[]): SecureContext | null {
   const { minVersion = "TLSv1.2", cert, key } = tls;
   if (!VERSION(minVersion, "tls.minVersion", problems)) {
     return null;
   }
   if ((cert === undefined) !== (key === undefined)) {
-    problems.push("tls: cert and key belong together");
+    problems.push("tls: cert and key must be set together");
     return null;
   }
   const before = problems.length;
@@ -132,7 +132,7 @@ export function serverContext(tls: ServerTls, problems: string[]): SecureContext
   }
   const isKnown = CLIENT_CERTIFICATE(clientCertificate, "tls.clientCertificate", problems);
   if (isKnown && clientCertificate !== "ignore" && ca === undefined) {
-    problems.push("tls.ca: say whose client certificates are trusted");
+    problems.push("tls.ca: required to verify client certificates");
   }
   return secureContext(tls, problems);
 }
@@ -143,8 +143,8 @@ export function clientContext(tls: ClientTls, problems: string[]): SecureContext
 }
 
 /**
- * Adds what is wrong with `ca`, `cert` and `key` to `problems`. One that is given and holds nothing is an error:
- * node:tls would go on as if it were not given, and trust the authorities that come with Node.
+ * Validates `ca`, `cert` and `key`. An empty value is an error, because node:tls would treat it as
+ * absent and trust Node's default CAs.
  */
 function checkMaterial(tls: TlsMaterial, problems: string[]): void {
   for (const name of ["ca", "cert", "key"] as const) {
@@ -163,7 +163,7 @@ function checkMaterial(tls: TlsMaterial, problems: string[]): void {
 
 function problemOf(name: "ca" | "cert" | "key", pem: unknown): string | null {
   if (typeof pem !== "string" && !Buffer.isBuffer(pem)) {
-    return "neither text nor a Buffer";
+    return "must be a string or a Buffer";
   }
   if (name === "key") {
     return pem.toString().trim() === "" ? "empty" : null;

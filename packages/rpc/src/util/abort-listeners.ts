@@ -1,7 +1,7 @@
 /** Called once, with the signal. */
 export type AbortListener = (signal: AbortSignal) => void;
 
-/** Of the signals that calls wait for now. */
+/** The listeners of each signal that calls are waiting on. */
 const listenersOf = new WeakMap<AbortSignal, Set<AbortListener>>();
 
 const tellAll = ({ target }: Event): void => {
@@ -14,8 +14,8 @@ const tellAll = ({ target }: Event): void => {
 };
 
 /**
- * For a signal that many calls share: all of them are one event listener. An `EventTarget` compares each new listener with
- * all that it has, and Node 22 warns of a leak from the eleventh on. Adding a listener twice is adding it once.
+ * Adds an abort listener to a signal that many calls share, using a single event listener for all. An `EventTarget`
+ * compares each new listener with all existing ones, and Node 22 warns of a leak above ten. Idempotent.
  */
 export function listenForAbort(signal: AbortSignal, listener: AbortListener): void {
   let listeners = listenersOf.get(signal);
@@ -27,7 +27,7 @@ export function listenForAbort(signal: AbortSignal, listener: AbortListener): vo
   listeners.add(listener);
 }
 
-/** The call has ended. */
+/** Removes a listener added by `listenForAbort`. */
 export function forgetAbort(signal: AbortSignal, listener: AbortListener): void {
   const listeners = listenersOf.get(signal);
   if (listeners?.delete(listener) === true && listeners.size === 0) {

@@ -1,7 +1,4 @@
-/**
- * A function of the program that is told of something. It may be async: what it rejects with counts as what it
- * throws.
- */
+/** An application callback. It may be async, and a rejection is treated like a thrown error. */
 export type Callback<Event extends readonly unknown[]> =
   | ((...event: Event) => void)
   | ((...event: Event) => Promise<unknown>);

@@ -1,14 +1,14 @@
 // Hot path: per call. Bench: bench/deadline-wheel.bench.ts. No closures, no allocation.
-/** A thing with a deadline. The wheel owns the first three fields; start them as -1, null, null. */
+/** An object with a deadline. The wheel owns the first three fields; initialize them to -1, null and null. */
 export interface DeadlineEntry {
   expireTick: number;
   previousEntry: DeadlineEntry | null;
   nextEntry: DeadlineEntry | null;
-  /** The entry has left the wheel and may be added again. */
+  /** Called after the entry was removed from the wheel. It may be added again. */
   onDeadline(): void;
 }
 
-/** Deadlines fall due in steps of this many milliseconds. */
+/** The resolution of deadlines in milliseconds. */
 export const TICK_MS = 10;
 
 const BUCKET_COUNT = 512;
@@ -16,16 +16,15 @@ const BUCKET_MASK = BUCKET_COUNT - 1;
 const NOT_ARMED = -1;
 
 /**
- * The deadlines of a process: one timer for all of them, a constant cost to add and to remove.
+ * A timer wheel for the deadlines of a process. It uses one timer, and adds and removes entries in constant time.
  *
- * An entry falls due never before its time and up to two ticks after it, later when the event loop
- * is blocked. After the timer the sockets are read once more, so that an answer which has already
- * arrived wins over the deadline; those that read at a pace of their own ask `isDue` and hurry. The timer
- * does not keep the process alive.
+ * An entry never expires early, and at most two ticks late unless the event loop is blocked. Sockets are
+ * read once more after the timer fires, so a response that has arrived takes precedence over its deadline.
+ * Paced readers check `isDue` for that. The timer does not keep the process alive.
  */
 export class DeadlineWheel {
   readonly #buckets: (DeadlineEntry | null)[] = Array.from({ length: BUCKET_COUNT }, () => null);
-  /** The head of the entries that are due: it is before the first of them and never called. */
+  /** The sentinel head of the list of due entries. It is never called. */
   readonly #due: DeadlineEntry = {
     expireTick: -1,
     previousEntry: null,
@@ -39,13 +38,13 @@ export class DeadlineWheel {
   #armedTick = NOT_ARMED;
   #timer: NodeJS.Timeout | null = null;
   #isDue = false;
-  /** What had arrived at this time is read before deadlines fall due; later ones wait for another read. */
+  /** Only deadlines up to this time expire, because all data that had arrived by then was read. */
   #readAtMs = 0;
   readonly #onTimer = (): void => {
     this.#isDue = true;
     setImmediate(this.#onSocketsResumed);
   };
-  /** A socket that was paused in the turn before goes on by now, and is read in the next. */
+  /** A socket that was paused in the previous turn has resumed by now, and is read in the next turn. */
   readonly #onSocketsResumed = (): void => {
     this.#readAtMs = performance.now();
     setImmediate(this.#onSocketsRead);
@@ -55,7 +54,7 @@ export class DeadlineWheel {
     this.#advance();
   };
 
-  /** Deadlines fall due as soon as the sockets are read. */
+  /** Whether deadlines will expire as soon as the sockets are read. */
   get isDue(): boolean {
     return this.#isDue;
   }
@@ -64,7 +63,7 @@ export class DeadlineWheel {
     return this.#count;
   }
 
-  /** `atMs` is a time of performance.now(). The entry must not be in a wheel. */
+  /** `atMs` is a performance.now() time. The entry must not be in a wheel. */
   add(entry: DeadlineEntry, atMs: number): void {
     let tick = Math.ceil((atMs - this.#originMs) / TICK_MS) + 1;
     if (tick <= this.#doneTick) {
@@ -85,7 +84,7 @@ export class DeadlineWheel {
     }
   }
 
-  /** Takes the entry out; nothing happens when it is not in. */
+  /** Does nothing if the entry is not in the wheel. */
   remove(entry: DeadlineEntry): void {
     if (entry.expireTick < 0) {
       return;
@@ -107,11 +106,10 @@ export class DeadlineWheel {
 
   #advance(): void {
     const nowTick = Math.floor((this.#readAtMs - this.#originMs) / TICK_MS);
-    // After a long pause every bucket is due once, not once per turn of the wheel.
+    // After a long pause, visit each bucket once and not once per rotation.
     const first = Math.max(this.#doneTick + 1, nowTick - BUCKET_COUNT + 1);
     this.#doneTick = nowTick;
-    // No entry that is added meanwhile is earlier than this, so none arms the timer: an earlier one
-    // than it may wait in the wheel.
+    // Prevents entries added by callbacks from arming the timer, because an earlier entry may be waiting in the wheel.
     this.#armedTick = nowTick;
     for (let tick = first; tick <= nowTick; tick++) {
       this.#expire(tick & BUCKET_MASK, nowTick);
@@ -122,10 +120,7 @@ export class DeadlineWheel {
     }
   }
 
-  /**
-   * First moves what is due to a list of its own, then calls it: an entry that is called may add
-   * others and remove others, due ones too.
-   */
+  /** Moves due entries to a separate list before calling them, because a callback may add or remove any entry. */
   #expire(bucket: number, nowTick: number): void {
     const due = this.#due;
     let entry = this.#buckets[bucket] ?? null;
@@ -145,7 +140,7 @@ export class DeadlineWheel {
       try {
         first.onDeadline();
       } catch (error) {
-        // The others are due all the same, and the wheel has to turn on.
+        // The other entries must still expire, and the wheel must keep running.
         throwLater(error);
       }
     }
@@ -180,12 +175,12 @@ function insertAfter(previous: DeadlineEntry, entry: DeadlineEntry): void {
   }
 }
 
-/** An error of the program that nobody has caught. */
+/** Rethrows an application error as an uncaught exception. */
 function throwLater(error: unknown): void {
   process.nextTick(() => {
     throw error;
   });
 }
 
-/** The wheel of this process. */
+/** The wheel that the whole process shares. */
 export const processWheel: DeadlineWheel = new DeadlineWheel();

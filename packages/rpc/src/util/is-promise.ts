@@ -1,6 +1,6 @@
 import { ignore } from "@dt/codec/internal";
 
-/** Whether a function of the program has answered with something to wait for. */
+/** Whether an application function returned a thenable. */
 export function isPromise(value: unknown): value is PromiseLike<unknown> {
   return (
     typeof value === "object" &&
@@ -10,7 +10,7 @@ export function isPromise(value: unknown): value is PromiseLike<unknown> {
   );
 }
 
-/** Where no promise can be waited for: when this is one, its failure concerns nobody. */
+/** Ignores the rejection of a promise that cannot be awaited. Does nothing for other values. */
 export function forget(value: unknown): void {
   if (isPromise(value)) {
     value.then(undefined, ignore);

@@ -6,17 +6,17 @@ import type { Counters } from "../counters.ts";
 import type { ErrorLog } from "../logging/error-log.ts";
 
 /**
- * The functions of the program that hear of one kind of event. One that throws, or whose promise rejects, is
- * logged and counted, and the others hear of the event all the same.
+ * The application listeners of one event. The error of a listener is logged and counted, and the
+ * other listeners still run.
  */
 export class Listeners<Event extends readonly unknown[]> {
   readonly #name: string;
   readonly #counters: Counters;
   readonly #errorLog: ErrorLog;
-  /** Null until there is one: many connections have none. */
+  /** Created lazily, because many connections have none. */
   #listeners: Callback<Event>[] | null = null;
 
-  /** `name` is that of the method which takes the listeners. */
+  /** `name` is the method that adds the listeners, for messages. */
   constructor(name: string, counters: Counters, errorLog: ErrorLog) {
     this.#name = name;
     this.#counters = counters;
@@ -34,7 +34,7 @@ export class Listeners<Event extends readonly unknown[]> {
     this.tellOr(ignore, ...event);
   }
 
-  /** `onFailed` gets what a listener throws when all have been told, and what one rejects with then. */
+  /** `onFailed` receives thrown errors after all listeners have run, and rejections when they occur. */
   tellOr(onFailed: (error: unknown) => void, ...event: Event): void {
     if (this.#listeners === null) {
       return;
@@ -59,6 +59,6 @@ export class Listeners<Event extends readonly unknown[]> {
 
   #report(error: unknown): void {
     this.#counters.callbackErrors++;
-    this.#errorLog.report(error, {}, `a listener of ${this.#name} failed`);
+    this.#errorLog.report(error, {}, `${this.#name} listener failed`);
   }
 }

@@ -18,7 +18,9 @@ test.each([
 ])("%s is %j, misspelt", (given, meant) => {
   const problems: string[] = [];
   checkSpelling({ [given]: 1 }, known, problems);
-  expect(problems).toEqual(meant === "" ? [] : [`${given}: unknown option, ${meant} is meant`]);
+  expect(problems).toEqual(
+    meant === "" ? [] : [`${given}: unknown option, did you mean ${meant}?`],
+  );
 });
 
 test("a name beside the one that it is like is one of its own", () => {

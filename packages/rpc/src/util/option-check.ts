@@ -42,13 +42,13 @@ export function checkSpelling(
     if (!known.includes(key)) {
       const meant = known.find((name) => !(name in given) && isMisspelt(key, name));
       if (meant !== undefined) {
-        problems.push(`${prefix}${key}: unknown option, ${meant} is meant`);
+        problems.push(`${prefix}${key}: unknown option, did you mean ${meant}?`);
       }
     }
   }
 }
 
-/** Letters apart that a long name may be from the one that is meant, such as "timeout" from "timeoutMs". */
+/** Names of at least this length may differ by two letters, such as "timeout" for "timeoutMs". */
 const LONG_NAME = 7;
 
 function isMisspelt(given: string, known: string): boolean {
@@ -56,7 +56,7 @@ function isMisspelt(given: string, known: string): boolean {
   return distance(a ?? "", b ?? "") <= (known.length >= LONG_NAME ? 2 : 1);
 }
 
-/** How many letters have to be added, left out, changed or swapped with their neighbour. */
+/** The edit distance, counting insertions, deletions, substitutions and adjacent transpositions. */
 function distance(a: string, b: string): number {
   let before: number[] = [];
   let row = Array.from({ length: b.length + 1 }, (_, index) => index);

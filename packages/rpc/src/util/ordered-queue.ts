@@ -1,10 +1,7 @@
-/** One for all: most connections never have anything that waits. */
+/** Shared, because most connections never queue anything. */
 const NOTHING_BEFORE: Promise<void> = Promise.resolve();
 
-/**
- * Keeps an order among things that get ready at times of their own: each acts when it is ready and all that came
- * before it have acted.
- */
+/** Runs asynchronously prepared actions in order. Each runs when it is ready and all earlier ones have run. */
 export class OrderedQueue {
   #waiting = 0;
   #last: Promise<void> = NOTHING_BEFORE;
@@ -13,7 +10,7 @@ export class OrderedQueue {
     return this.#waiting === 0;
   }
 
-  /** `ready` never rejects, and what it resolves with never throws. */
+  /** `ready` must not reject, and its action must not throw. */
   add(ready: Promise<() => void>): void {
     this.#waiting++;
     this.#last = this.#act(this.#last, ready);

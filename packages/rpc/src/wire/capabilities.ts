@@ -1,13 +1,13 @@
-/** What a peer may say it understands, beyond what every peer of its version does. */
+/** The optional features that a peer can announce. */
 export const Capability = {
-  /** Frames may carry a group id. A peer without it has the short header only. */
+  /** Frames may carry a group id. A peer without this supports only the short header. */
   groups: "groups",
   /** Requests may open streams and be cancelled. */
   streams: "streams",
-  /** Bodies may be compressed, by zstd or by gzip; only told when compression is on. */
+  /** Bodies may be compressed with zstd or gzip. Announced only if compression is enabled. */
   zstd: "compression:zstd",
   gzip: "compression:gzip",
 } as const;
 
-/** What this implementation tells every peer; those of the user come behind. */
+/** Always announced. The application's capabilities follow these. */
 export const BUILT_IN_CAPABILITIES: readonly string[] = [Capability.groups, Capability.streams];

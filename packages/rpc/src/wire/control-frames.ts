@@ -3,7 +3,7 @@ import { PING_SEQ } from "../outgoing/pending-calls.ts";
 import { Status, statusFromWire } from "./status.ts";
 import type { SendBuffer } from "../socket/send-buffer.ts";
 
-/** A one-way that reached no handler at the peer. */
+/** A report that a one-way message reached no handler at the peer. */
 export interface Nack {
   readonly groupId: number;
   readonly status: Status;
@@ -12,7 +12,7 @@ export interface Nack {
 
 const NACK_BYTES = 10;
 
-/** The frames that rpc sends on its own account. */
+/** Writes the protocol's control frames. */
 export class ControlFrames {
   readonly #out: SendBuffer;
   readonly #maxSendBufferBytes: number;
@@ -22,7 +22,6 @@ export class ControlFrames {
     this.#maxSendBufferBytes = maxSendBufferBytes;
   }
 
-  /** Asks for a sign of life. */
   ping(): void {
     this.#out.begin(0);
     this.#out.finish(REQUEST_BYTE, Command.ping, PING_SEQ, 0);
@@ -33,16 +32,13 @@ export class ControlFrames {
     this.#out.finish(RESPONSE_BYTE, Command.ping, seq, Status.ok);
   }
 
-  /** Says that this side takes no new calls. */
+  /** Announces that this side accepts no new calls. */
   goaway(): void {
     this.#out.begin(0);
     this.#out.finish(ONE_WAY_BYTE, Command.goaway, 0, 0);
   }
 
-  /**
-   * Like the one-way it answers, a nack is not worth a queue: it is left out when the send buffer
-   * is full.
-   */
+  /** Best effort, like the one-way message itself: a nack is dropped if the send buffer is full. */
   nack(groupId: number, status: Status, command: number): void {
     if (this.#out.bufferedBytes < this.#maxSendBufferBytes) {
       const writer = this.#out.begin(0);
@@ -54,7 +50,7 @@ export class ControlFrames {
   }
 }
 
-/** Null when it is too short; bytes of a later version behind it are ignored. */
+/** Returns null if the body is too short. Trailing bytes from a later version are ignored. */
 export function readNack(body: Buffer, start: number, end: number): Nack | null {
   if (end - start < NACK_BYTES) {
     return null;

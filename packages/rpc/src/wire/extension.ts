@@ -3,13 +3,13 @@ import { TRACEPARENT_BYTES, readTraceparent } from "./traceparent.ts";
 import type { Encode } from "../outgoing/call-completion.ts";
 
 /**
- * What an extension block may hold. Unknown tags are skipped.
+ * The fields of an extension block. Unknown tags are skipped.
  *
- *   1 code          error answer: UTF-8
- *   2 detail        error answer: any bytes
+ *   1 code          error response: UTF-8
+ *   2 detail        error response: any bytes
  *   3 traceparent   request: 55 ASCII bytes, W3C Trace Context
- *   4 stream        request: it opens a stream; u32 messages and u32 bytes that the opener takes
- *   5 note          request: empty, the caller asks for a note; ok answer: bytes whose meaning belongs to the commands
+ *   4 stream        request: opens a stream; u32 messages and u32 bytes of the opener's window
+ *   5 note          request: empty, asks for a note; ok response: bytes defined by the command
  */
 const Tag = { code: 1, detail: 2, traceparent: 3, stream: 4, note: 5 } as const;
 
@@ -17,7 +17,7 @@ const BLOCK_HEADER_BYTES = 2;
 const FIELD_HEADER_BYTES = 3;
 const MAX_BLOCK_BYTES = 0xffff;
 
-/** What an error answer says besides its status: the fields of its extension block. */
+/** The extension fields of an error response. */
 export interface ErrorExtension {
   readonly code: string | null;
   /** A view into the receive buffer. */
@@ -27,8 +27,8 @@ export interface ErrorExtension {
 const NO_EXTENSION: ErrorExtension = { code: null, detail: null };
 
 /**
- * Writes the block of an error answer: u16 length, then fields of u8 tag, u16 length, value.
- * Throws a RangeError when code and detail exceed 64 KiB together.
+ * Writes the block of an error response: u16 length, then fields of u8 tag, u16 length and value.
+ * Throws a RangeError if the code and detail exceed 64 KiB together.
  */
 export function writeErrorExtension<A>(
   writer: ByteWriter,
@@ -56,19 +56,19 @@ export function writeErrorExtension<A>(
 
 function patchUint16(writer: ByteWriter, at: number, value: number): void {
   if (value > MAX_BLOCK_BYTES) {
-    throw new RangeError(`an extension of ${value} bytes`);
+    throw new RangeError(`an extension of ${value} bytes is too large`);
   }
   writer.buf[at] = value >>> 8;
   writer.buf[at + 1] = value;
 }
 
-/** What a request says besides its header: the fields of its extension block. */
+/** The extension fields of a request. */
 export class RequestExtension {
   /** A valid W3C traceparent of version 00. */
   readonly traceparent: string | null;
-  /** What the opener of a stream takes at first; null for a request that opens none. */
+  /** The opener's initial receive window. Null if the request does not open a stream. */
   readonly stream: StreamOpening | null;
-  /** The answer is to come with the note of its command table, if that has one. */
+  /** Asks for the note of the command table, if it has one. */
   readonly asksNote: boolean;
 
   constructor(traceparent: string | null, stream: StreamOpening | null, asksNote: boolean = false) {
@@ -85,7 +85,7 @@ export interface StreamOpening {
 
 const STREAM_BYTES = 8;
 
-/** A traceparent that is not of 55 bytes is left out. */
+/** Omits a traceparent that is not 55 bytes long. */
 export function writeRequestExtension(writer: ByteWriter, extension: RequestExtension): void {
   const { traceparent, stream, asksNote } = extension;
   const blockStart = writer.pos;
@@ -96,7 +96,7 @@ export function writeRequestExtension(writer: ByteWriter, extension: RequestExte
     writer.u16(TRACEPARENT_BYTES);
     writer.utf8(traceparent);
     if (writer.pos - fieldStart !== FIELD_HEADER_BYTES + TRACEPARENT_BYTES) {
-      // It is none. A request never fails by what it says about its trace.
+      // An invalid traceparent must not fail the request.
       writer.pos = fieldStart;
     }
   }
@@ -114,9 +114,8 @@ export function writeRequestExtension(writer: ByteWriter, extension: RequestExte
 }
 
 /**
- * Reads the block between `at` and `after`, as `skipExtension` found them; null when it says nothing
- * about a request. Fields that are malformed count as absent: a request never fails by what it says
- * about its trace.
+ * Reads the block between `at` and `after`, as found by `skipExtension`. Returns null if it has no request
+ * fields. Malformed fields are ignored, so that an invalid traceparent cannot fail a request.
  */
 export function readRequestExtension(
   buf: Buffer,
@@ -147,7 +146,7 @@ export function readRequestExtension(
     : new RequestExtension(traceparent, stream, asksNote);
 }
 
-/** Writes the block of an ok answer to who has asked for a note. Throws a RangeError for one of 64 KiB. */
+/** Writes the block of a successful response with a note. Throws a RangeError if the note reaches 64 KiB. */
 export function writeNoteExtension<A>(
   writer: ByteWriter,
   encodeNote: Encode<A>,
@@ -163,7 +162,7 @@ export function writeNoteExtension<A>(
   patchUint16(writer, blockStart, writer.pos - blockStart - BLOCK_HEADER_BYTES);
 }
 
-/** The note in the block between `at` and `after`, a view; null when there is none. */
+/** Returns a view of the note in the block between `at` and `after`, or null. */
 export function readNoteExtension(buf: Buffer, at: number, after: number): Buffer | null {
   let pos = at + BLOCK_HEADER_BYTES;
   while (pos + FIELD_HEADER_BYTES <= after) {
@@ -177,10 +176,7 @@ export function readNoteExtension(buf: Buffer, at: number, after: number): Buffe
   return null;
 }
 
-/**
- * Where the body starts behind an extension block that starts at `at`; -1 when the block does not
- * fit.
- */
+/** Returns the offset after the extension block that starts at `at`, or -1 if the block exceeds `end`. */
 export function skipExtension(buf: Buffer, at: number, end: number): number {
   if (at + BLOCK_HEADER_BYTES > end) {
     return -1;
@@ -189,10 +185,7 @@ export function skipExtension(buf: Buffer, at: number, end: number): number {
   return after > end ? -1 : after;
 }
 
-/**
- * Reads the block between `at` and `after`, as `skipExtension` found them; null when it is
- * malformed.
- */
+/** Reads the block between `at` and `after`, as found by `skipExtension`. Returns null if it is malformed. */
 export function readErrorExtension(buf: Buffer, at: number, after: number): ErrorExtension | null {
   let code: string | null = null;
   let detail: Buffer | null = null;

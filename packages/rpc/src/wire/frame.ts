@@ -1,13 +1,14 @@
 // Hot path: per frame. Bench: bench/echo.bench.ts. No closures, no allocation.
 
-/** What a frame is. The low four bits of its first byte. */
+/** The kind of a frame, stored in the low four bits of the byte after the length field. */
 export const Kind = { request: 1, response: 2, oneWay: 3 } as const;
 
+/** One of the values of `Kind`. */
 export type Kind = (typeof Kind)[keyof typeof Kind];
 
 export const HEADER_VERSION = 1;
 
-/** Kind and header version as they stand in the frame. */
+/** The kind bytes on the wire, which include the header version. */
 export const REQUEST_BYTE = (HEADER_VERSION << 4) | Kind.request;
 export const RESPONSE_BYTE = (HEADER_VERSION << 4) | Kind.response;
 export const ONE_WAY_BYTE = (HEADER_VERSION << 4) | Kind.oneWay;
@@ -16,23 +17,22 @@ export const FLAG_GROUP = 1;
 export const FLAG_EXTENSION = 2;
 export const FLAG_COMPRESSED = 4;
 
-/** Bytes of the length field, and of the fixed header including it. */
+/** The size of the length field. */
 export const LENGTH_BYTES = 4;
+/** The size of the fixed frame header, including the length field. */
 export const HEADER_BYTES = 16;
 export const GROUP_BYTES = 4;
 export const MAX_GROUP_ID = 0xffff_ffff;
-/**
- * The smallest value the length field may have: the fixed header without the length field itself.
- */
+/** The smallest valid value of the length field: the fixed header without that field. */
 export const MIN_FRAME_BYTES: number = HEADER_BYTES - LENGTH_BYTES;
 
-/** Offsets within a frame after its length field, which is how a decoder hands it out. */
+/** Offsets in a frame without its length field, as the decoder delivers it. */
 export const FLAGS_AT = 1;
 export const COMMAND_AT = 2;
 export const SEQ_AT = 4;
 export const WORD_AT = 8;
 
-/** Commands 0 to 15 belong to rpc itself. */
+/** Commands 0 to 15 are reserved for the protocol. */
 export const Command = {
   handshake: 1,
   ping: 2,
@@ -45,18 +45,19 @@ export const Command = {
   streamCancel: 11,
 } as const;
 
-/** A request that every peer answers at once, without a handler. */
+/** A request that every peer responds to immediately, without a handler. */
 export const PING_COMMAND: number = Command.ping;
 
+/** The lowest command that an application may use. */
 export const FIRST_USER_COMMAND = 16;
 export const MAX_COMMAND = 0xffff;
 
-/** Whether a header can say so: anything else would be cut to the number of another command or group. */
+/** Whether both numbers fit in a header. Otherwise they would be truncated to another command or group. */
 export function isRoute(command: number, groupId: number): boolean {
   return groupId >>> 0 === groupId && (command & MAX_COMMAND) === command;
 }
 
-/** Why `isRoute` is false. */
+/** The error for numbers that fail `isRoute`. */
 export function noRoute(command: number, groupId: number): RangeError {
   return new RangeError(
     `command ${command} of group ${groupId} is not within 0..${MAX_COMMAND} and 0..2^32-1`,
@@ -66,9 +67,8 @@ export function noRoute(command: number, groupId: number): RangeError {
 const MAX_REMAINING_MICROS = 0xffff_ffff;
 
 /**
- * Writes the header of a frame that lies in buf[frameStart, frameEnd): length, kind, flags,
- * command, seq and word (remaining microseconds of a request, status of a response), and the group
- * id when the flag says so.
+ * Writes the header of the frame in buf[frameStart, frameEnd): length, kind, flags, command, seq, word, and the group
+ * id if its flag is set. The word is the remaining microseconds of a request, or the status of a response.
  */
 export function writeHeader(
   buf: Uint8Array,
@@ -100,15 +100,12 @@ export function writeUint32(buf: Uint8Array, at: number, value: number): void {
   buf[at + 3] = value;
 }
 
-/** Reads two bytes whose presence the caller has checked. */
+/** Reads two bytes. The caller must check the bounds. */
 export function readUint16(buf: Uint8Array, at: number): number {
   return ((buf[at] as number) << 8) | (buf[at + 1] as number);
 }
 
-/**
- * Reads four bytes, whose presence the caller has checked, as a signed number: a small one, which
- * is cheap.
- */
+/** Reads four bytes as a signed integer, which V8 stores without allocation. The caller must check the bounds. */
 export function readInt32(buf: Uint8Array, at: number): number {
   return (
     ((buf[at] as number) << 24) |
@@ -118,12 +115,12 @@ export function readInt32(buf: Uint8Array, at: number): number {
   );
 }
 
-/** Reads four bytes whose presence the caller has checked. */
+/** Reads four bytes. The caller must check the bounds. */
 export function readUint32(buf: Uint8Array, at: number): number {
   return readInt32(buf, at) >>> 0;
 }
 
-/** The wire form of the time that is left: microseconds, 0 for no deadline, at most 71 minutes. */
+/** The remaining time as sent on the wire: microseconds, 0 for no deadline, and at most 71 minutes. */
 export function remainingMicros(remainingMs: number): number {
   if (remainingMs === 0) {
     return 0;

@@ -1,13 +1,13 @@
 import type { RequestExtension } from "./extension.ts";
 
-/** What the frame of a request or one-way says besides its body. A connection has one for all its frames: copy what is kept. */
+/** The header of a request or one-way message. A connection reuses one object for all frames, so copy it to keep it. */
 export interface RequestHeader {
   command: number;
-  /** 0 for none. */
+  /** 0 for no group. */
   groupId: number;
-  /** 0 for a one-way. */
+  /** 0 for a one-way message. */
   seq: number;
-  /** Of performance.now(); 0 for none. */
+  /** A performance.now() time, or 0 for no deadline. */
   deadlineMs: number;
   frameBytes: number;
   extension: RequestExtension | null;

@@ -1,10 +1,7 @@
-/**
- * The string codes of the answers that rpc itself gives. A caller finds them in
- * `RpcError.remoteCode`.
- */
+/** The error codes that the RPC layer itself sends. A caller finds them in `RpcError.remoteCode`. */
 export type ResponseCode = RequestRejectionCode | ConnectionRejectionCode;
 
-/** Answers to one request; the connection goes on. */
+/** Rejections of one request. The connection stays open. */
 export type RequestRejectionCode =
   | "DT_RPC_BAD_COMPRESSION"
   | "DT_RPC_BAD_REQUEST"
@@ -27,7 +24,7 @@ export type RequestRejectionCode =
   | "DT_RPC_UNKNOWN_COMMAND"
   | "DT_RPC_UNKNOWN_STREAM";
 
-/** Refusals of a whole connection, which ends with them. */
+/** Rejections of a whole connection, which then closes. */
 export type ConnectionRejectionCode =
   | "DT_RPC_CERTIFICATE"
   | "DT_RPC_FIRST_FRAME"

@@ -1,4 +1,4 @@
-/** How a call ended at the other side. The numbers are on the wire and never change. */
+/** The status of a response. The numbers are part of the wire format and never change. */
 export const Status = {
   ok: 0,
   invalid: 1,
@@ -16,26 +16,25 @@ export const Status = {
   internal: 13,
 } as const;
 
+/** One of the values of `Status`. */
 export type Status = (typeof Status)[keyof typeof Status];
 
 const NAMES: readonly string[] = Object.keys(Status);
 const VALUES: readonly Status[] = Object.values(Status);
 
-/**
- * The status with this number; a number of a later version counts as internal, the most cautious
- * one.
- */
+/** Converts a wire value. An unknown one, from a later version, becomes internal, which is the most cautious status. */
 export function statusFromWire(value: number): Status {
   return VALUES[value] ?? Status.internal;
 }
 
-/** The status of an error answer: what is none counts as internal. */
+/** The status for an error response. Any value that is not an error status becomes internal. */
 export function errorStatus(value: unknown): Exclude<Status, 0> {
   return value !== Status.ok && VALUES.includes(value as Status)
     ? (value as Exclude<Status, 0>)
     : Status.internal;
 }
 
+/** The name of a status, such as "notLeader". */
 export function statusName(status: Status): string {
   return NAMES[status] ?? String(status);
 }

@@ -2,7 +2,8 @@
  * The traceparent of W3C Trace Context (https://www.w3.org/TR/trace-context/), as ASCII:
  *
  *     00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01
- *     version, trace id, id of the caller's span, flags; bit 0 of the flags: sampled
+ *
+ * The fields are the version, the trace id, the caller's span id and the flags. Bit 0 of the flags means sampled.
  */
 export const TRACEPARENT_BYTES = 55;
 
@@ -12,8 +13,8 @@ const FLAGS_AT = 53;
 const DASH = 0x2d;
 
 /**
- * Reads the traceparent in buf[start, end); null when it is none. One of a later version is cut to
- * what version 00 has of it, as the standard demands.
+ * Reads the traceparent in buf[start, end), or returns null if it is invalid. A later version is
+ * truncated to the fields of version 00, as the standard requires.
  */
 export function readTraceparent(buf: Uint8Array, start: number, end: number): string | null {
   if (end - start < TRACEPARENT_BYTES) {
@@ -31,8 +32,8 @@ export function readTraceparent(buf: Uint8Array, start: number, end: number): st
 }
 
 /**
- * The traceparent in the form of version 00, with no other flag than "sampled": the standard demands that others
- * are not handed on. Null for text that is none.
+ * Normalizes a traceparent to version 00 and clears all flags except "sampled", as the standard
+ * requires. Returns null if it is invalid.
  */
 export function parseTraceparent(text: string): string | null {
   if (text.length !== TRACEPARENT_BYTES || text.startsWith("ff")) {
@@ -54,7 +55,7 @@ export function parseTraceparent(text: string): string | null {
       spanBits |= char ^ 0x30;
     }
   }
-  // An id of zeros alone is none.
+  // An all-zero id is invalid.
   if (traceBits === 0 || spanBits === 0) {
     return null;
   }
