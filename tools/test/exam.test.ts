@@ -28,5 +28,5 @@ test("V1 a copy without a change finds nothing", async () => {
 
 test("V1 a change that does not fit the code any more is an error", () => {
   const patch = { file: "core/replication/commit.js", find: "no such line", replace: "" };
-  expect(() => new PatchedCopy([patch])).toThrow("holds 0 times, not once: no such line");
+  expect(() => new PatchedCopy([patch])).toThrow("but found 0: no such line");
 });

@@ -2,60 +2,60 @@ import { OptionChecker } from "@dt/codec/internal";
 import { addressText } from "./core/membership/address-text.ts";
 import type { NodeId } from "./core/message.ts";
 
-/** Where a client should go instead. */
+/** The id and address of the leader, to which the client should send its request. */
 export interface LeaderHint {
   readonly nodeId: NodeId;
   readonly host: string;
   readonly port: number;
 }
 
-/** What went wrong, with the facts that belong to it. The README lists every code with what to do about it. */
+/** The code and details of a `RaftError`. The error reference lists every code and how to handle it. */
 export type RaftFault =
-  /** This node does not lead; the request was not executed here. */
+  /** This node is not the leader. The request was not executed here. */
   | { readonly code: "DT_RAFT_NOT_LEADER"; readonly leader: LeaderHint | null }
-  /** The leader stepped down while the request waited: a write may still be committed. */
+  /** The leader stepped down while the request was pending. A write may still be committed. */
   | { readonly code: "DT_RAFT_LEADERSHIP_LOST"; readonly term: number }
-  /** Too many writes wait already; this one was not taken. */
+  /** Too many writes are pending. This write was rejected. */
   | {
       readonly code: "DT_RAFT_PROPOSALS_FULL";
       readonly pending: number;
       readonly pendingBytes: number;
     }
-  /** Too many reads wait already; this one was not taken. */
+  /** Too many reads are pending. This read was rejected. */
   | { readonly code: "DT_RAFT_READS_FULL"; readonly pending: number }
   | {
       readonly code: "DT_RAFT_ENTRY_TOO_LARGE";
       readonly payloadBytes: number;
       readonly maxPayloadBytes: number;
     }
-  /** The disk is full. `mayHaveExecuted` tells whether this write had been taken before. */
+  /** The disk is full. `taken` is true if the write had already been accepted. */
   | { readonly code: "DT_RAFT_NO_SPACE"; readonly taken: boolean }
-  /** The group stops or has stopped. `taken` tells whether this write had been taken before. */
+  /** The group is stopping or has stopped. `taken` is true if the write had already been accepted. */
   | { readonly code: "DT_RAFT_GROUP_STOPPED"; readonly groupId: number; readonly taken: boolean }
-  /** The log failed for good; the group has stopped. */
+  /** The log failed permanently, and the group has stopped. */
   | { readonly code: "DT_RAFT_LOG_FAILED"; readonly groupId: number }
-  /** Entries of the log are damaged, and no other member has them; the group does not start. */
+  /** Log entries are corrupt and no other member has them. The group does not start. */
   | {
       readonly code: "DT_RAFT_LOG_DAMAGED";
       readonly groupId: number;
       readonly firstIndex: number;
       readonly lastIndex: number;
-      /** Of the entry before them. */
+      /** Term of the entry before the corrupt range. */
       readonly term: number;
       readonly file: string;
       readonly offset: number;
-      /** What each other member said. */
+      /** The response of each other member. */
       readonly answers: readonly string[];
     }
-  /** The state machine threw or answered wrongly; the group has stopped before the next index. */
+  /** The state machine threw or returned an invalid result. The group has stopped and applies no further entries. */
   | {
       readonly code: "DT_RAFT_APPLY_FAILED";
       readonly groupId: number;
       readonly index: number;
     }
   /**
-   * The group works at a level that software here does not know: this node when `nodeIds` is empty, else those nodes.
-   * `version` is one that knows it; empty when nobody has said.
+   * The group uses a feature level that the nodes `nodeIds` do not support, or this node if the
+   * list is empty. `version` is a version that supports it; empty if unknown.
    */
   | {
       readonly code: "DT_RAFT_LEVEL";
@@ -65,25 +65,25 @@ export type RaftFault =
       readonly nodeIds: readonly NodeId[];
     }
   /**
-   * An entry is of a kind that is not known here. With `index` 0 it was refused before it was in any log; else the
-   * group has stopped before it, because another version knows what to do with it.
+   * This node does not know the entry's kind. If `index` is 0, the entry was rejected before it reached any log.
+   * Otherwise the group has stopped before that entry, and another version is needed to apply it.
    */
   | {
       readonly code: "DT_RAFT_ENTRY_UNKNOWN";
       readonly groupId: number;
       readonly index: number;
-      /** What is not known: the type of the record, or the bizType of the state machine. */
+      /** The unknown record type or state machine bizType. */
       readonly kind: string;
       readonly level: number;
       readonly version: string;
     }
-  /** The group broke an assumption of its own code and has stopped: a bug. */
+  /** An internal invariant was violated, and the group has stopped. This is a bug. */
   | { readonly code: "DT_RAFT_INTERNAL"; readonly groupId: number }
-  /** The state machine of this group keeps no results, so it has no sessions. */
+  /** The group does not support sessions, because its state machine does not keep results. */
   | { readonly code: "DT_RAFT_NO_SESSIONS"; readonly groupId: number }
   /**
-   * The session was forgotten, or is somebody else's. This request was not executed; an earlier try of the same call
-   * may have been.
+   * The session has expired or belongs to another client. This request was not executed, but an
+   * earlier attempt of the same call may have been.
    */
   | {
       readonly code: "DT_RAFT_SESSION_EXPIRED";
@@ -91,8 +91,8 @@ export type RaftFault =
       readonly session: number;
     }
   /**
-   * The number of the call is below what its client has answers for, or too far ahead, or the call has its one entry
-   * already; not executed.
+   * The call's sequence number is already acknowledged, is too far ahead, or already has its entry.
+   * The request was not executed.
    */
   | {
       readonly code: "DT_RAFT_SESSION_SEQUENCE";
@@ -100,60 +100,63 @@ export type RaftFault =
       readonly session: number;
       readonly sequence: number;
     }
-  /** This group takes no snapshots: it has no store, or its state machine cannot. */
+  /** The group does not support snapshots: it has no snapshot store, or its state machine cannot create them. */
   | { readonly code: "DT_RAFT_NO_SNAPSHOTS"; readonly groupId: number }
-  /** A snapshot that was asked for could not be taken; the cause tells why. */
+  /** A requested snapshot failed. See `cause`. */
   | { readonly code: "DT_RAFT_SNAPSHOT_FAILED"; readonly groupId: number }
-  /** The log begins behind entries that no good snapshot stands for, and no other member could send one. */
+  /** No valid snapshot covers the entries before the start of the log, and no other member could send one. */
   | {
       readonly code: "DT_RAFT_SNAPSHOT_MISSING";
       readonly groupId: number;
       readonly firstIndex: number;
     }
-  /** Entries were asked for that a snapshot stands for: the log begins at `firstIndex`. */
+  /** The requested entries were compacted. The log starts at `firstIndex`. */
   | { readonly code: "DT_RAFT_COMPACTED"; readonly groupId: number; readonly firstIndex: number }
-  /** The state machine refused a good snapshot; the group has stopped. */
+  /** The state machine failed to restore a valid snapshot, and the group has stopped. */
   | { readonly code: "DT_RAFT_RESTORE_FAILED"; readonly groupId: number; readonly index: number }
-  /** Options are wrong; every problem with its path. */
+  /** The options are invalid. `problems` lists each problem with its path. */
   | { readonly code: "DT_RAFT_OPTIONS"; readonly problems: readonly string[] }
-  /** The client found no leader before the caller's deadline; nothing was executed. */
+  /** The client found no leader before the deadline. Nothing was executed. */
   | { readonly code: "DT_RAFT_NO_LEADER"; readonly timeoutMs: number; readonly tried: number }
-  /** No node of the cluster has this group; nothing was executed. */
+  /** No node in the cluster hosts this group. Nothing was executed. */
   | { readonly code: "DT_RAFT_GROUP_NOT_FOUND"; readonly groupId: number }
-  /** The caller's signal ended the call. `taken` tells whether the request had left. */
+  /** The caller's signal aborted the call. `taken` is true if the request had been sent. */
   | { readonly code: "DT_RAFT_CANCELLED"; readonly taken: boolean }
-  /** The connection or the deadline ended while the request was out. */
+  /** The connection closed or the deadline expired while the request was in flight. */
   | { readonly code: "DT_RAFT_OUTCOME_UNKNOWN"; readonly command: number }
   /** The client is closed. */
   | { readonly code: "DT_RAFT_CLIENT_CLOSED" }
-  /** The leader has not committed what the request stands on; it soon will have. */
+  /** The leader has not yet committed the entries that the request depends on. This is temporary. */
   | { readonly code: "DT_RAFT_NOT_READY" }
-  /** Another change of members is in flight: its configuration begins at `index`. */
+  /** Another membership change is in progress. Its configuration is at `index`. */
   | { readonly code: "DT_RAFT_CHANGE_PENDING"; readonly index: number }
-  /** The leader is handing over to `to`. */
+  /** The leader is transferring leadership to `to`. */
   | { readonly code: "DT_RAFT_TRANSFERRING"; readonly to: NodeId }
-  /** Only another voter can take over. */
+  /** The transfer target must be another voter. */
   | { readonly code: "DT_RAFT_TRANSFER_TARGET"; readonly to: NodeId }
-  /** The target did not take over within an election timeout; the leader goes on. 0 = no target was named. */
+  /**
+   * The target did not become leader within an election timeout, and the current leader continues.
+   * 0 = no target was given.
+   */
   | { readonly code: "DT_RAFT_TRANSFER_FAILED"; readonly to: NodeId }
-  /** The members are not what the request says they are. */
+  /** The current members differ from those that the request expects. */
   | {
       readonly code: "DT_RAFT_OLD_MEMBERS";
       readonly voters: readonly NodeId[];
       readonly observers: readonly NodeId[];
     }
-  /** The members asked for make no sense; every problem. */
+  /** The requested membership is invalid. `problems` lists each problem. */
   | { readonly code: "DT_RAFT_MEMBERS_INVALID"; readonly problems: readonly string[] }
-  /** These are to vote and do not answer or lag too far behind. */
+  /** These new voters are unresponsive or lag too far behind. */
   | { readonly code: "DT_RAFT_MEMBERS_BEHIND"; readonly ids: readonly NodeId[] }
   /**
-   * These voters were not heard within an election timeout, and without them the old or the new voters have no majority:
-   * the change would stop the group.
+   * These voters have not responded within an election timeout. Without them the old or the new
+   * voters have no quorum, so the change would make the group unavailable.
    */
   | { readonly code: "DT_RAFT_VOTERS_SILENT"; readonly ids: readonly NodeId[] }
-  /** No change was prepared at that index; the active configuration begins at `active`. */
+  /** No change was prepared at the given index. `active` is the index of the active configuration. */
   | { readonly code: "DT_RAFT_PREPARE_INDEX"; readonly active: number }
-  /** The node does not vote, or lags behind a change of members. */
+  /** The node is not a voter, has not applied a membership change, or is bound by a leader's lease. */
   | { readonly code: "DT_RAFT_CANNOT_CAMPAIGN" };
 
 /** Codes after which a write may have been executed although it was not acknowledged. */
@@ -165,12 +168,12 @@ const MAY_HAVE_EXECUTED: ReadonlySet<RaftFault["code"]> = new Set([
   "DT_RAFT_OUTCOME_UNKNOWN",
 ]);
 
-/** Every error of this package. Match on `code`. */
+/** The error type of this package. Match on `code`; `fault` has the details. */
 export class RaftError extends Error {
   override readonly name = "RaftError" as const;
   readonly code: RaftFault["code"];
   readonly fault: RaftFault;
-  /** False only when the request was certainly not executed and never will be. */
+  /** False only if the request was definitely not executed and never will be. */
   readonly mayHaveExecuted: boolean;
 
   constructor(fault: RaftFault, options?: ErrorOptions) {
@@ -189,20 +192,20 @@ function describe(fault: RaftFault): string {
   switch (fault.code) {
     case "DT_RAFT_NOT_LEADER":
       return fault.leader === null
-        ? "this node does not lead and knows no leader"
-        : `this node does not lead; node ${fault.leader.nodeId} at ${addressText(fault.leader)} does`;
+        ? "this node is not the leader, and the leader is unknown"
+        : `this node is not the leader; the leader is node ${fault.leader.nodeId} at ${addressText(fault.leader)}`;
     case "DT_RAFT_LEADERSHIP_LOST":
       return `the leader of term ${fault.term} stepped down; a write may still be committed`;
     case "DT_RAFT_PROPOSALS_FULL":
-      return `${fault.pending} writes of ${fault.pendingBytes} bytes wait already`;
+      return `too many pending writes (${fault.pending} writes, ${fault.pendingBytes} bytes)`;
     case "DT_RAFT_READS_FULL":
-      return `${fault.pending} reads wait already`;
+      return `too many pending reads (${fault.pending})`;
     case "DT_RAFT_ENTRY_TOO_LARGE":
-      return `a payload of ${fault.payloadBytes} bytes is over the limit of ${fault.maxPayloadBytes}`;
+      return `the payload of ${fault.payloadBytes} bytes exceeds the limit of ${fault.maxPayloadBytes} bytes`;
     case "DT_RAFT_NO_SPACE":
       return fault.taken
-        ? "the disk is full; this write may still be stored when space returns"
-        : "the disk is full; this write was not taken";
+        ? "the disk is full; this write may still be stored when space becomes available"
+        : "the disk is full; this write was rejected";
     case "DT_RAFT_GROUP_STOPPED":
       return `group ${fault.groupId} is stopped`;
     case "DT_RAFT_LOG_FAILED":
@@ -210,10 +213,10 @@ function describe(fault: RaftFault): string {
     case "DT_RAFT_LOG_DAMAGED":
       return (
         `entries ${fault.firstIndex} to ${fault.lastIndex} of group ${fault.groupId}, after term ${fault.term}, ` +
-        `are damaged (${fault.file} at ${fault.offset}) ` +
+        `are corrupt (${fault.file} at offset ${fault.offset}) ` +
         (fault.answers.length === 0
           ? "and there is no other member"
-          : `and nobody has them: ${fault.answers.join(", ")}`)
+          : `and no other member has them: ${fault.answers.join(", ")}`)
       );
     case "DT_RAFT_APPLY_FAILED":
       return `applying index ${fault.index} of group ${fault.groupId} failed; the group is stopped`;
@@ -221,67 +224,67 @@ function describe(fault: RaftFault): string {
       const who =
         fault.nodeIds.length === 0 ? "this node" : `node ${fault.nodeIds.join(", node ")}`;
       const known = fault.version === "" ? "a later version" : `version ${fault.version} or later`;
-      return `group ${fault.groupId} works at level ${fault.level}, which ${who} does not know: install ${known} there`;
+      return `group ${fault.groupId} uses feature level ${fault.level}, which ${who} does not support; install ${known} there`;
     }
     case "DT_RAFT_ENTRY_UNKNOWN": {
-      const what = `${fault.kind} is not known at level ${fault.level} of group ${fault.groupId}`;
+      const what = `${fault.kind} is unknown at feature level ${fault.level} of group ${fault.groupId}`;
       const known = fault.version === "" ? "a later version" : `version ${fault.version} or later`;
       return fault.index === 0
-        ? `${what}; the entry was not taken`
-        : `${what}; the group is stopped before entry ${fault.index}: install ${known} on this node`;
+        ? `${what}; the entry was rejected`
+        : `${what}; the group stopped before entry ${fault.index}; install ${known} on this node`;
     }
     case "DT_RAFT_INTERNAL":
-      return `group ${fault.groupId} is stopped by a bug, see the cause`;
+      return `group ${fault.groupId} stopped because of an internal error; see the cause`;
     case "DT_RAFT_NO_SESSIONS":
-      return `group ${fault.groupId} has no sessions`;
+      return `group ${fault.groupId} does not support sessions`;
     case "DT_RAFT_SESSION_EXPIRED":
-      return `session ${fault.session} of group ${fault.groupId} is not known, or not any more, or not by this secret`;
+      return `session ${fault.session} of group ${fault.groupId} has expired or does not exist, or the secret is wrong`;
     case "DT_RAFT_SESSION_SEQUENCE":
       return `call ${fault.sequence} is outside the window of session ${fault.session} of group ${fault.groupId}`;
     case "DT_RAFT_NO_SNAPSHOTS":
-      return `group ${fault.groupId} takes no snapshots`;
+      return `group ${fault.groupId} does not support snapshots`;
     case "DT_RAFT_SNAPSHOT_FAILED":
-      return `no snapshot of group ${fault.groupId} could be taken`;
+      return `failed to take a snapshot of group ${fault.groupId}`;
     case "DT_RAFT_SNAPSHOT_MISSING":
-      return `the log of group ${fault.groupId} starts at ${fault.firstIndex}, and no good snapshot reaches up to there`;
+      return `the log of group ${fault.groupId} starts at ${fault.firstIndex}, and no valid snapshot covers the earlier entries`;
     case "DT_RAFT_COMPACTED":
-      return `the log of group ${fault.groupId} starts at ${fault.firstIndex}: a snapshot stands for what was before`;
+      return `the log of group ${fault.groupId} starts at ${fault.firstIndex}; earlier entries were compacted`;
     case "DT_RAFT_RESTORE_FAILED":
       return `restoring group ${fault.groupId} from the snapshot at ${fault.index} failed; the group is stopped`;
     case "DT_RAFT_OPTIONS":
       return fault.problems.join("; ");
     case "DT_RAFT_NO_LEADER":
-      return `no leader was found within ${fault.timeoutMs} ms${fault.tried === 0 ? "" : ` (${fault.tried} tries)`}`;
+      return `no leader was found within ${fault.timeoutMs} ms${fault.tried === 0 ? "" : ` (attempts: ${fault.tried})`}`;
     case "DT_RAFT_GROUP_NOT_FOUND":
-      return `no node has group ${fault.groupId}`;
+      return `no node hosts group ${fault.groupId}`;
     case "DT_RAFT_CANCELLED":
-      return `ended by the caller's signal; the request was ${fault.taken ? "" : "not "}sent`;
+      return `aborted by the caller's signal; the request was ${fault.taken ? "" : "not "}sent`;
     case "DT_RAFT_OUTCOME_UNKNOWN":
-      return `the answer to command ${fault.command} was lost; it may have been executed`;
+      return `no response to command ${fault.command} was received; it may have been executed`;
     case "DT_RAFT_CLIENT_CLOSED":
       return "the client is closed";
     case "DT_RAFT_NOT_READY":
-      return "the leader has not committed what this stands on yet";
+      return "the leader has not yet committed the entries that this request depends on";
     case "DT_RAFT_CHANGE_PENDING":
-      return `another change of members is under way since index ${fault.index}`;
+      return `another membership change, started at index ${fault.index}, is in progress`;
     case "DT_RAFT_TRANSFERRING":
-      return `the leader is handing over to node ${fault.to}`;
+      return `leadership is being transferred to node ${fault.to}`;
     case "DT_RAFT_TRANSFER_TARGET":
-      return `node ${fault.to} cannot take over: only another voter can`;
+      return `cannot transfer leadership to node ${fault.to}: the target must be another voter`;
     case "DT_RAFT_TRANSFER_FAILED":
-      return `${fault.to === 0 ? "nobody took" : `node ${fault.to} did not take`} over in time; the leader goes on`;
+      return `the leadership transfer${fault.to === 0 ? "" : ` to node ${fault.to}`} timed out; the current leader continues`;
     case "DT_RAFT_OLD_MEMBERS":
-      return `the voters are ${fault.voters.join(", ")}, the observers ${fault.observers.join(", ") || "none"}`;
+      return `the members differ from the expected ones: the voters are ${fault.voters.join(", ")} (observers: ${fault.observers.join(", ") || "none"})`;
     case "DT_RAFT_MEMBERS_INVALID":
       return fault.problems.join("; ");
     case "DT_RAFT_MEMBERS_BEHIND":
-      return `too far behind to vote: node ${fault.ids.join(", node ")}`;
+      return `new voters have not caught up: node ${fault.ids.join(", node ")}`;
     case "DT_RAFT_VOTERS_SILENT":
-      return `the change would leave the group without a majority: node ${fault.ids.join(", node ")} does not answer`;
+      return `the change would leave the group without a majority: no response from node ${fault.ids.join(", node ")}`;
     case "DT_RAFT_PREPARE_INDEX":
-      return `no change was prepared there; the members are those of index ${fault.active}`;
+      return `no change was prepared at that index; the active configuration is at index ${fault.active}`;
     case "DT_RAFT_CANNOT_CAMPAIGN":
-      return "this node does not vote, or has not applied a change of members yet";
+      return "this node cannot campaign: it is not a voter, has not applied a membership change, or is bound by a leader's lease";
   }
 }
 

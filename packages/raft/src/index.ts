@@ -1,4 +1,4 @@
-// For users: a replicated service from a state machine.
+// Building a replicated service from a state machine.
 export { RaftServer } from "./transport/raft-server.ts";
 export type {
   RaftServerConfig,
@@ -52,7 +52,7 @@ export type {
 } from "./client/stream/stream-options.ts";
 export type { SnapshotTaken, StatusReply } from "./gen/raft.ts";
 
-// For operators' tools.
+// Operator tools.
 export { forceMembers, planForcedMembers } from "./node/recovery/forced-members.ts";
 /** @internal */
 export { FORCED_TERMS } from "./node/recovery/forced-members.ts";
@@ -69,7 +69,7 @@ export { MemorySnapshotStore } from "./log/memory-snapshot-store.ts";
 export { MemoryWitnessStore } from "./log/witness-store.ts";
 export { NEW_WITNESS } from "./core/witness/witness-record.ts";
 
-// For authors of logs and transports.
+// Implementing a log or a transport.
 export type { WitnessKey, WitnessStore, WitnessSwap } from "./log/witness-store.ts";
 export type { StoreRun, WitnessRecord, WitnessState } from "./core/witness/witness-record.ts";
 export { ConfigKind, decodeConfigPayload, encodeConfigPayload } from "./entry/config-payload.ts";
@@ -129,7 +129,7 @@ export type { Write } from "./core/output.ts";
 export type { HardState } from "./core/log/log-state.ts";
 export type { IoId } from "./core/log/log-state.ts";
 
-// For hosts that drive the core themselves.
+// Driving the core directly.
 export { RaftCore, type CoreConfig } from "./core/raft-core.ts";
 export { DEFAULT_CORE_OPTIONS, type CoreOptions } from "./core/options.ts";
 export { InputKind, type Input } from "./core/input.ts";

@@ -1,20 +1,20 @@
 import { createServer } from "node:net";
 
 /**
- * Below what Linux, macOS and Windows hand out for outgoing connections: nobody is given such a port
- * by chance between the moment it was found free and the moment it is listened on.
+ * Below the ephemeral port ranges of Linux, macOS and Windows, so that no outgoing connection takes
+ * a port between the check and its use.
  */
 const FIRST_PORT = 10_000;
 const LAST_PORT = 30_000;
 
-/** Processes that run at the same time have neighbouring ids; this is how far apart they begin. */
+/** Concurrent processes have adjacent pids, so their starting ports are spaced this far apart. */
 const PORTS_PER_PROCESS = 67;
 
 let cursor = FIRST_PORT + ((process.pid * PORTS_PER_PROCESS) % (LAST_PORT - FIRST_PORT));
 
 /**
- * Ports of 127.0.0.1 for the nodes of a test, which have to know each other's before they listen.
- * None is given twice by one process until all have been.
+ * Finds free ports on 127.0.0.1 for test nodes that need each other's addresses before they listen.
+ * A process does not return a port twice until it has used the whole range.
  */
 export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = [];

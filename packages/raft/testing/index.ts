@@ -1,4 +1,4 @@
-// For authors of logs.
+// Conformance suites for logs and snapshot stores.
 export type { ConformanceRunner, LogStorage } from "./conformance/conformance-cases.ts";
 export { runRaftLogConformance } from "./conformance/log-conformance.ts";
 export { runLogHeadConformance } from "./conformance/log-head-conformance.ts";
@@ -10,7 +10,7 @@ export {
 // For tests with real sockets.
 export { freePorts } from "./free-ports.ts";
 
-// For authors of state machines.
+// Testing a state machine.
 export {
   simulateStateMachine,
   type SimulatedCommand,
@@ -56,7 +56,7 @@ export {
 } from "./sim/register-machine.ts";
 export type { ApplyTiming } from "./sim/host-timing.ts";
 
-// The rules that a run is checked against.
+// The invariants that a run is checked against.
 export { type InvariantLimits, Invariants } from "./check/invariants.ts";
 export { Ledger } from "./check/ledger.ts";
 export { type CallOutcome, type ClientCall, ClientHistory } from "./check/client-history.ts";
@@ -70,7 +70,7 @@ export { runSeed, SEED_FOCUSES, type SeedFocus, type SeedOptions } from "./rando
 export { type ClientLoad, SimClients } from "./random/sim-clients.ts";
 export { Nemesis } from "./random/nemesis.ts";
 
-// Whole groups in virtual time, on logs of any kind.
+// Complete groups in virtual time, on any log implementation.
 export { SimGroups, type SimGroupOptions } from "./group/sim-groups.ts";
 export { SimMember, type MemberParts } from "./group/sim-member.ts";
 export { type MemberStorage, SimDiskStorage, type StorageParts } from "./group/member-storage.ts";

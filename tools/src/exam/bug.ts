@@ -1,25 +1,25 @@
 import type { Focus } from "@dt/raft/testing";
 
-/** One change of the built code. */
+/** A text replacement in the built code. */
 export interface Patch {
-  /** Below `dist/src` of the package. */
+  /** Relative to the package's `dist/src`. */
   readonly file: string;
-  /** Stands in the file exactly once. */
+  /** Must occur exactly once in the file. */
   readonly find: string;
   readonly replace: string;
 }
 
-/** A mistake that other implementations made, as a change of the built code of this one. */
+/** A known Raft bug, expressed as patches to the built code of this implementation. */
 export interface HistoricalBug {
   readonly id: string;
   readonly what: string;
   readonly patches: readonly Patch[];
-  /** Bare cores, or whole groups with queues and stages around them, with snapshots or without, or with everything. */
+  /** The simulation to run: bare cores, complete groups, groups with snapshots, or groups with all features. */
   readonly runs: "core" | "group" | "snapshots" | "mix";
-  /** Fault for which the guided search draws every run; null where all runs are alike. */
+  /** The focus of every run in the guided search; null if the simulation has no focuses. */
   readonly focus: Focus | null;
-  /** Seeds within which the search must find it. */
+  /** The number of seeds within which the search must find the bug. */
   readonly budget: number;
-  /** A guided seed that found it; `npm test` searches from here. */
+  /** A seed that found the bug in a guided search. `npm test` starts there. */
   readonly seed: number;
 }

@@ -1,19 +1,19 @@
 import type { HistoricalBug } from "./bug.ts";
 import { PatchedCopy } from "./patched-copy.ts";
 
-/** The seed whose run showed a bug. */
+/** The seed whose run exposed a bug. */
 export interface Finding {
   readonly seed: number;
-  /** Seeds tried up to that one. */
+  /** The number of seeds tried, including this one. */
   readonly tried: number;
-  /** The rule that was broken and how. */
+  /** The violated rule and its description. */
   readonly problem: string;
 }
 
-/** A search with every fault, or with one fault in every run. */
+/** A "random" search uses all faults. A "guided" one focuses every run on the bug's fault. */
 export type SearchKind = "random" | "guided";
 
-/** Runs seeds in order until one fails; null when none of them does. */
+/** Runs seeds in order until one fails. Returns null if none does. */
 export async function searchFor(
   bug: HistoricalBug,
   kind: SearchKind,

@@ -4,7 +4,7 @@ import { WITNESS_BUGS } from "./witness-bugs.ts";
 export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
   {
     id: "P1",
-    what: "an answer to an earlier round of heartbeats confirms later reads",
+    what: "a reply to an earlier heartbeat round confirms later reads",
     patches: [
       {
         file: "core/replication/leader.js",
@@ -24,7 +24,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
   },
   {
     id: "P4",
-    what: "a node campaigns when it must not (in the original: by members of the past; here: while a lease counts on it)",
+    what: "a node campaigns when it must not (originally with an outdated configuration; here while a lease depends on it)",
     patches: [
       {
         file: "core/election/candidate.js",
@@ -39,7 +39,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
   },
   {
     id: "P9",
-    what: "a joint configuration that a node recovers counts as its old half alone",
+    what: "a recovered joint configuration counts only its old half",
     patches: [
       {
         file: "core/core-state.js",
@@ -54,7 +54,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
   },
   {
     id: "P11",
-    what: "members of an entry that is gone stay in effect (here: cut away; in the original: replaced by a snapshot)",
+    what: "the configuration of a removed entry stays active (originally after a snapshot; here after a truncation)",
     patches: [
       {
         file: "core/replication/follower.js",
@@ -69,7 +69,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
   },
   {
     id: "P12",
-    what: "the quorum's index is taken from a list that is only partly sorted",
+    what: "the quorum index is taken from a partly sorted list",
     patches: [
       {
         file: "core/membership/quorum.js",
@@ -99,7 +99,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
   },
   {
     id: "P22",
-    what: "a vote is given while its write is under way, and held though the write fails",
+    what: "a vote is granted while its write is in flight, and counts although the write fails",
     patches: [
       {
         file: "core/election/voter.js",
@@ -114,7 +114,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
   },
   {
     id: "P25",
-    what: "a sync that failed counts as done",
+    what: "a failed sync counts as successful",
     patches: [
       {
         file: "node/pipeline/write-stage.js",
@@ -129,7 +129,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
   },
   {
     id: "P33",
-    what: "a node that lost its disk comes back with its old id, and counts",
+    what: "a node that lost its disk rejoins with its old id and counts toward the quorum",
     patches: [
       {
         file: "transport/handshake/store-check.js",
@@ -149,7 +149,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
   },
   {
     id: "old copy",
-    what: "a node whose disk was put back from an old copy comes back, and counts",
+    what: "a node restored from an old copy rejoins and counts toward the quorum",
     patches: [
       {
         file: "transport/handshake/start-check.js",
@@ -164,7 +164,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
   },
   {
     id: "running copy",
-    what: "a log that ends before what leaders said to be committed is voted for",
+    what: "a candidate whose log ends before the known commit index gets a vote",
     patches: [
       {
         file: "core/replication/heard-commit.js",
@@ -179,7 +179,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
   },
   {
     id: "deleted log",
-    what: "a voter that deleted its log forgets that others count on what it had",
+    what: "a voter that deleted its log forgets the entries that it had acknowledged",
     patches: [
       {
         file: "core/replication/heard-commit.js",
@@ -194,7 +194,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
   },
   {
     id: "less than acknowledged",
-    what: "a follower that runs anew is taken to have what it had acknowledged",
+    what: "a restarted follower is assumed to have everything that it acknowledged",
     patches: [{ file: "core/replication/leader.js", find: "peer.restarted();", replace: "" }],
     runs: "core",
     focus: "rollback",
@@ -203,7 +203,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
   },
   {
     id: "P36",
-    what: "who waits for a write is left behind when its node follows another leader and gets the entry, or a snapshot of it",
+    what: "a pending write never completes when its node follows a new leader and receives the entry or a snapshot",
     patches: [
       {
         file: "node/group-loop.js",
@@ -218,7 +218,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
   },
   {
     id: "P47",
-    what: "a leader counts entries that its own disk does not hold",
+    what: "a leader counts entries that are not durable on its own disk",
     patches: [
       {
         file: "core/replication/commit.js",
@@ -233,7 +233,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
   },
   {
     id: "lease",
-    what: "a lease counts from when the answer came, not from when the question left",
+    what: "a lease starts when the reply arrives instead of when the request was sent",
     patches: [
       {
         file: "core/replication/leader.js",
@@ -248,7 +248,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
   },
   {
     id: "last vote",
-    what: "who loses its vote by an entry that is not committed does not campaign, though only such nodes hold it",
+    what: "a voter removed by an uncommitted entry does not campaign, although only such nodes have the entry",
     patches: [
       {
         file: "core/election/candidate.js",
@@ -263,7 +263,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
   },
   {
     id: "figure 8",
-    what: "entries of an earlier term are committed by counting copies",
+    what: "entries of an earlier term are committed by counting replicas",
     patches: [
       {
         file: "core/replication/commit.js",
@@ -278,7 +278,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
   },
   {
     id: "late echo",
-    what: "an answer to a heartbeat of an earlier term echoes its read token with the term of now",
+    what: "a reply to a heartbeat of an earlier term echoes its read token with the current term",
     patches: [
       {
         file: "core/replication/follower.js",
@@ -293,7 +293,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
   },
   {
     id: "twice",
-    what: "a call of a session that is proposed again is applied again",
+    what: "a retried session call is applied twice",
     patches: [
       {
         file: "node/sessions/session-table.js",

@@ -3,7 +3,7 @@ import { HISTORICAL_BUGS } from "./historical-bugs.ts";
 
 const only = process.argv.slice(2);
 const bugs = HISTORICAL_BUGS.filter(({ id }) => only.length === 0 || only.includes(id));
-console.log("| bug | what | random: seeds | guided: seeds | found by seed | as |");
+console.log("| bug | description | seeds (random) | seeds (guided) | failing seed | violation |");
 console.log("|---|---|---|---|---|---|");
 let missed = 0;
 for (const bug of bugs) {

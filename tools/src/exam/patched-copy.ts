@@ -13,14 +13,14 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import type * as Testing from "@dt/raft/testing";
 import type { Patch } from "./bug.ts";
 
-/** The built package: the folder above `dist/testing/index.js`. */
+/** The root of the built package, which contains `dist/testing/index.js`. */
 const PACKAGE = fileURLToPath(new URL("../../", import.meta.resolve("@dt/raft/testing")));
 
-/** A copy of the built package in a directory of its own, with changes; remove it when done. */
+/** A patched copy of the built package in a temporary directory. Call `remove` when done. */
 export class PatchedCopy {
   readonly #directory: string;
 
-  /** Throws when a patch does not fit the code any more: then the bug has to be planted anew. */
+  /** Throws if a patch no longer applies and must be updated. */
   constructor(patches: readonly Patch[]) {
     this.#directory = mkdtempSync(join(tmpdir(), "dt-exam-"));
     try {
@@ -31,7 +31,7 @@ export class PatchedCopy {
     }
   }
 
-  /** The copy's simulator around the copy's core. */
+  /** Loads the copy's simulator, which runs the patched core. */
   async load(): Promise<typeof Testing> {
     const url = pathToFileURL(join(this.#directory, "dist/testing/index.js")).href;
     return (await import(url)) as typeof Testing;
@@ -56,7 +56,7 @@ export class PatchedCopy {
       const text = readFileSync(path, "utf8");
       const count = text.split(find).length - 1;
       if (count !== 1) {
-        throw new Error(`${file} holds ${count} times, not once: ${find}`);
+        throw new Error(`expected 1 match in ${file}, but found ${count}: ${find}`);
       }
       writeFileSync(
         path,

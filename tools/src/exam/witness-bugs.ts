@@ -1,15 +1,15 @@
 import type { HistoricalBug, Patch } from "./bug.ts";
 
-/** What goes wrong in groups of two nodes whose third vote is a record. */
+/** Bugs in groups of two replicas and a witness. */
 export const WITNESS_BUGS: readonly HistoricalBug[] = [
-  bug("counted early", "a witness counts before it is proven that it follows", [
+  bug("counted early", "a witness counts before its swap is confirmed", [
     witnessing(
       "witness.wanted(s.nowMs, s.options.electionTimeoutMaxMs);",
       "witness.wanted(s.nowMs, s.options.electionTimeoutMaxMs);\n" +
         "witness.isFollowing = true; showWitnesses(s); advanceCommit(s);",
     ),
   ]),
-  bug("lost answer", "a lost answer of the record's store counts as success", [
+  bug("lost answer", "a lost response from the witness store counts as success", [
     witnessing(
       "if (answer.state === null) {",
       "if (answer.state === null) {\n        onSwapped(s, peer, witness);",
@@ -21,40 +21,44 @@ export const WITNESS_BUGS: readonly HistoricalBug[] = [
       "return true;",
     ),
   ]),
-  bug("counted late", "a witness counts until its release is proven, not until it is asked for", [
-    witnessing(
-      "witness.released(s.nowMs, s.log.lastIndex);",
-      "witness.released(s.nowMs, s.log.lastIndex);\n        witness.isFollowing = true;",
-    ),
-    witnessing(
-      "witness.aim = WitnessAim.nothing;\n    if (s.role !== Role.leader) {",
-      "witness.aim = WitnessAim.nothing;\n    witness.isFollowing = false;\n    showWitnesses(s);\n" +
-        "    if (s.role !== Role.leader) {",
-    ),
-  ]),
+  bug(
+    "counted late",
+    "a witness counts until its release is confirmed instead of until it is requested",
+    [
+      witnessing(
+        "witness.released(s.nowMs, s.log.lastIndex);",
+        "witness.released(s.nowMs, s.log.lastIndex);\n        witness.isFollowing = true;",
+      ),
+      witnessing(
+        "witness.aim = WitnessAim.nothing;\n    if (s.role !== Role.leader) {",
+        "witness.aim = WitnessAim.nothing;\n    witness.isFollowing = false;\n    showWitnesses(s);\n" +
+          "    if (s.role !== Role.leader) {",
+      ),
+    ],
+  ),
   bug("vote of the past", "a witness counts because it voted for the leader in an earlier term", [
     witnessing(
       "const isFollowing = peer.hasGranted;",
       "const isFollowing = peer.hasGranted || peer.witness.followingSinceMs > 0;",
     ),
   ]),
-  bug("unchanged", "a record that is unchanged shows that the release has failed", [
+  bug("unchanged", "an unchanged record is taken as proof that the release failed", [
     witnessing(
-      "    else {\n        proceed(s, peer, witness);\n    }\n}\n/** One step",
+      "    else {\n        proceed(s, peer, witness);\n    }\n}\n/** Performs the next step",
       "    else if (witness.aim === WitnessAim.release && s.role === Role.leader) {\n" +
         "        witness.aim = WitnessAim.nothing;\n        witness.follow(s.nowMs);\n" +
         "        showWitnesses(s);\n    }\n" +
-        "    else {\n        proceed(s, peer, witness);\n    }\n}\n/** One step",
+        "    else {\n        proceed(s, peer, witness);\n    }\n}\n/** Performs the next step",
     ),
   ]),
-  bug("old term", "a leader that starts again goes on in its old term", [
+  bug("old term", "a restarted leader continues in its old term", [
     {
       file: "core/election/candidate.js",
       find: "enterTerm(s, s.term + 1, s.id);",
       replace: "enterTerm(s, s.vote === s.id ? s.term : s.term + 1, s.id);",
     },
   ]),
-  bug("volatile ack", "a replica acknowledges what is not on its disk yet", [
+  bug("volatile ack", "a replica acknowledges entries that are not durable yet", [
     {
       file: "core/replication/follower.js",
       find: "s.acks.release(s.writes.durableSequence)",
@@ -89,7 +93,7 @@ export const WITNESS_BUGS: readonly HistoricalBug[] = [
       "witness.call(peer.id, { ...ownRecord(s, Infinity), term: record.term })",
     ),
   ]),
-  bug("restored store", "the store of the record is restored from a backup", [
+  bug("restored store", "the witness store is restored from a backup", [
     store(
       "this.states.set(witness, { record: swap.record,",
       "this.backup ??= this.follows === 2 ? this.states.get(witness)?.record : undefined;\n" +
@@ -102,7 +106,7 @@ export const WITNESS_BUGS: readonly HistoricalBug[] = [
         "        this.states.set(this.id, { record: this.backup ?? record, version: version + 1 });",
     ),
   ]),
-  bug("new record", "a record that has voted is made anew", [
+  bug("new record", "the record of a witness that has voted is recreated", [
     store(
       "this.#cut.clear();",
       "this.#cut.clear();\n" +
@@ -112,7 +116,7 @@ export const WITNESS_BUGS: readonly HistoricalBug[] = [
   ]),
   bug(
     "index of the peer",
-    "a witness is released at what the other replica has",
+    "a witness is released at the other replica's match index",
     [
       witnessing(
         "witness.released(s.nowMs, s.log.lastIndex);",

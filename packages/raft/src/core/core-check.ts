@@ -4,37 +4,43 @@ import { invariant } from "./invariant.ts";
 import { Role } from "./output.ts";
 import type { Peer } from "./replication/progress.ts";
 
-/** Claims about one node's state that hold between any two steps. */
+/** Asserts the invariants of one node's state. They hold between any two steps. */
 export function assertCoreInvariants(s: CoreState): void {
   s.log.assertInvariants();
   s.writes.assertInvariants(s.log.lastIndex);
   invariant(s.appliedIndex <= s.commitIndex, "only committed entries are applied");
-  invariant(s.commitIndex <= s.log.lastIndex, "only entries of the log are committed");
-  invariant(s.log.lastTerm <= s.term, "no entry is of a term not entered yet");
-  // What is not applied may be missing in memory, after a start or a restore: it is read from the log.
+  invariant(s.commitIndex <= s.log.lastIndex, "the commit index does not exceed the last index");
+  invariant(s.log.lastTerm <= s.term, "no entry has a term above the current term");
+  // After a start or a restore, unapplied entries may be missing from memory. They are read from the log.
   invariant(
     s.log.tailFirstIndex <= s.writes.durableIndex + 1 || s.log.tailFirstIndex === s.log.firstIndex,
-    "memory holds what is not durable",
+    "entries that are not durable are in memory",
   );
-  invariant(s.acks.held().length <= s.writes.pendingCount + 1, "at most one ack waits for a write");
+  invariant(
+    s.acks.held().length <= s.writes.pendingCount + 1,
+    "at most one ack waits for each write",
+  );
   invariant(
     s.role === Role.follower || s.role === Role.leader || s.isVoter || s.isVoterUntilCommit,
     "only voters campaign",
   );
   invariant(s.configs.active.index <= s.log.lastIndex, "the active configuration is in the log");
-  invariant((s.role === Role.leader) === (s.leaderId === s.id), "a leader knows that it leads");
+  invariant(
+    (s.role === Role.leader) === (s.leaderId === s.id),
+    "only a leader has itself as leaderId",
+  );
   if (s.role === Role.candidate || s.role === Role.leader) {
-    invariant(s.vote === s.id, "who campaigns votes for itself");
+    invariant(s.vote === s.id, "a candidate or leader has voted for itself");
   }
   invariant(
     s.askedReads.count === 0 || (s.leaderId !== 0 && s.leaderId !== s.id),
-    "only who follows a leader asks it",
+    "only a follower with a known leader forwards reads",
   );
   if (s.role === Role.leader) {
     assertLeading(s);
   } else {
     invariant(s.reads.count === 0, "only a leader confirms reads");
-    invariant(s.transferTo === 0, "only a leader hands over");
+    invariant(s.transferTo === 0, "only a leader transfers leadership");
     invariant(s.leaseUntilMs === 0, "only a leader holds a lease");
   }
 }
@@ -43,9 +49,9 @@ function assertLeading(s: CoreState): void {
   invariant(s.log.lastTerm === s.term, "a leader's log ends in its term");
   invariant(
     s.log.termAt(s.termStartIndex) === s.term || s.termStartIndex < s.log.firstIndex,
-    "a leader opens its term with an entry",
+    "a leader starts its term with an entry",
   );
-  invariant(s.writes.truncateFrom === 0, "a leader cuts nothing");
+  invariant(s.writes.truncateFrom === 0, "a leader never truncates its log");
   for (const peer of s.peers) {
     peer.assertInvariants(s.log.lastIndex, s.options.windowAppends);
   }
@@ -57,7 +63,7 @@ function assertLeading(s: CoreState): void {
   }
 }
 
-/** Every field that decides about the future, in a fixed order. */
+/** Serializes every field that affects future behavior, in a fixed order. */
 export function digestCore(s: CoreState): string {
   const parts: (number | string | boolean)[] = [];
   parts.push(s.id, s.nowMs, s.wallMs, s.lastTickMs, s.randomState, s.electionTimeoutMs);
@@ -118,7 +124,7 @@ function digestLog(s: CoreState, parts: (number | string | boolean)[]): void {
   }
 }
 
-/** The log's chain stands for what its entries say; only the start has no entry. */
+/** The log's chain checksum covers configuration entries, but the initial configuration has no entry. */
 function digestConfigs(s: CoreState, parts: (number | string | boolean)[]): void {
   for (const { index, term, voters, observers } of s.configs.list) {
     parts.push("config", index, term, ...voters, "observers", ...observers);
@@ -164,7 +170,7 @@ function digestOutbox(s: CoreState, parts: (number | string | boolean)[]): void 
   parts.push(JSON.stringify(out.proposeDrops, describeBatch));
 }
 
-/** The chain stands for a batch's bytes. */
+/** Omits the bytes of a batch, because its chain checksum identifies them. */
 function describeBatch(key: string, value: unknown): unknown {
   return key === "bytes" ? 0 : value;
 }

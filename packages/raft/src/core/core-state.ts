@@ -28,90 +28,92 @@ import { Witness } from "./witness/witness.ts";
 import type { StoreRun } from "./witness/witness-record.ts";
 import { WriteTracker } from "./log/write-tracker.ts";
 
-/** What a core starts from. */
+/** The initial state and settings of a `RaftCore`. */
 export interface CoreConfig {
   readonly id: NodeId;
   /**
-   * Members that vote as long as the log holds no configuration. A node that is not among them
-   * follows and never campaigns; without any, it waits to be added by others.
+   * The voters, until the log contains a configuration. A node that is not listed never campaigns.
+   * If the list is empty, the node waits to be added to the group.
    */
   readonly voters: readonly NodeId[];
-  /** Members that only follow, as long as the log holds no configuration. */
+  /** The observers (non-voting members), until the log contains a configuration. */
   readonly observers?: readonly NodeId[];
-  /** Those of `voters` that have no log. */
+  /** The `voters` that are witnesses and have no log. */
   readonly witnesses?: readonly NodeId[];
-  /** Names this start of this store to witnesses. */
+  /** Identifies this store and its current run in witness records. */
   readonly storeRun?: StoreRun;
-  /** Where the members of the start are, for configurations that are made from it. */
+  /** Addresses of the initial members. Later configurations inherit them. */
   readonly members?: readonly Member[];
   readonly options: CoreOptions;
-  /** The configuration that came with the snapshot that the state machine was restored from. */
+  /** The configuration of the snapshot that the state machine was restored from. */
   readonly snapshotConfig?: ConfigEntry | null;
-  /** The level that the group is at by the snapshot, and by what the log holds behind it. Default 0. */
+  /** The group's feature level according to the snapshot and the log entries after it. Default 0. */
   readonly level?: number;
-  /** Timestamp of the last entry; 0 = not known. */
+  /** Timestamp of the last entry; 0 = unknown. */
   readonly lastStampMs?: number;
-  /** Of this software: goes into the log with the level that it knows. */
+  /** The software version, which is recorded in LEVEL entries. */
   readonly version?: string;
-  /** What the log holds. */
+  /** The recovered state of the log. */
   readonly state: LogState;
-  /** What the state machine holds; at most the last entry of the log. */
+  /** The last index applied to the state machine. Must not exceed the last index of the log. */
   readonly appliedIndex: number;
-  /** Different on every node and at every start: also tells the runs of one node apart. */
+  /** The random seed. It also identifies this run of the node, so it must differ for every node and every start. */
   readonly seed: number;
   /**
-   * Who leads first, in a group that begins with this start of the node: no leader counts on what it promised before. Default 0:
-   * one may.
+   * The first leader of a group that is created at this start. No earlier lease can depend on this
+   * node then. Default 0: the group may have existed before.
    */
   readonly firstLeader?: NodeId;
-  /** See `initialLevel`. Without it a new group begins at level 0. */
+  /**
+   * The feature level assumed for members that do not respond to the first election, see
+   * `initialLevel`. If unset, a new group starts at level 0.
+   */
   readonly assumedLevel?: number | undefined;
 }
 
-/** Work space of quorum questions. It carries nothing from one to the next, so all cores share it. */
+/** Scratch space for quorum calculations. It keeps no state between them, so all cores share it. */
 const SCRATCH: number[] = [];
 
 /**
- * Everything the algorithm remembers: plain data, changed only by the functions of this folder.
+ * The complete state of the algorithm. It is plain data that only the functions in this folder modify.
  *
  * appliedIndex <= commitIndex <= log.lastIndex
  */
 export class CoreState {
   readonly config: CoreConfig;
   readonly id: NodeId;
-  /** Names this run of the node. */
+  /** Identifies this run of the node, from process start to exit. */
   readonly run: number;
   readonly options: CoreOptions;
   readonly configs: ConfigTrack;
   readonly levels: LevelTrack;
-  /** Leader: timestamps what it appends. */
+  /** Leader: assigns timestamps to new entries. */
   readonly logClock: LogClock;
-  /** This node votes: in the only configuration or in either half of a joint one. */
+  /** Whether this node is a voter. In a joint configuration, either half counts. */
   isVoter = false;
   isOldVoter = false;
   isNextVoter = false;
-  /** Majority of the voters; of a joint configuration, of the old half. */
+  /** Quorum size; in a joint configuration, that of the old half. */
   quorum = 1;
-  /** Majority of the new half of a joint configuration; 0 = it is not joint. */
+  /** Quorum size of the new half of a joint configuration; 0 = not joint. */
   nextQuorum = 0;
-  /** Other members: those that vote in the old half first, see `voterPeers`. */
+  /** The other members. Voters of the old half come first, see `voterPeers`. */
   peers: Peer[] = [];
-  /** How many of the first peers vote in the old half. */
+  /** The number of leading `peers` that vote in the old half. */
   voterPeers = 0;
-  /** One of the peers is a witness. */
   hasWitness = false;
 
-  /** The clocks at the last step. */
+  /** The monotonic and wall clock at the last step. */
   nowMs = 0;
   wallMs = 0;
   lastTickMs = 0;
   randomState = 0;
-  /** The timeout drawn for this round. */
+  /** The randomized timeout of this election round. */
   electionTimeoutMs = 0;
   electionDeadlineMs = 0;
-  /** When a live leader was last heard: until electionTimeoutMin later it gets no rival. */
+  /** Time of the last contact with a leader. Other candidates are rejected for electionTimeoutMinMs after it. */
   heardLeaderMs = 0;
-  /** One decision was put off after a stall of the process; the next one is not. */
+  /** A timeout was already postponed after a process stall, so the next one is not. */
   isStallExcused = false;
 
   term: number;
@@ -123,54 +125,57 @@ export class CoreState {
   commitIndex: number;
   appliedIndex: number;
 
-  /** Acks and the vote of this term that wait for writes. */
+  /** Acks and the vote grant of this term that wait for a durable write. */
   readonly acks: GatedAcks;
   grantTo: NodeId = 0;
-  /** Candidate: the own vote is durable, so it counts and others have been asked. */
+  /** Candidate: its own vote is durable, so the vote counts and vote requests have been sent. */
   hasOwnVote = false;
-  /** (Pre-)candidate: when the others were asked in this round. */
+  /** (Pre-)candidate: when this round's vote requests were sent. */
   askedVotesMs = 0;
 
-  /** Leader: index of the no-op that opened its term. */
+  /** Leader: index of the first entry of its term. */
   termStartIndex = 0;
   heartbeatDueMs = 0;
-  /** When heartbeats left last for every member. */
+  /** When heartbeats were last sent to all members. */
   heartbeatSentMs = 0;
   isHeartbeatWanted = false;
   isAppendWanted = false;
-  /** Leader: nothing is left to do about the active configuration, see `settleConfiguration`. */
+  /** Leader: the active configuration needs no further action, see `settleConfiguration`. */
   isConfigurationSettled = true;
-  /** Leader: who is to take over; 0 = nobody. */
+  /** Leader: the target of the leadership transfer; 0 = none. */
   transferTo: NodeId = 0;
   transferDeadlineMs = 0;
   isTimeoutNowSent = false;
-  /** Leader: a voter was told to campaign at once; there is no lease for the rest of the term. */
+  /** Leader: TimeoutNow was sent, which disables the lease for the rest of the term. */
   isLeaseGivenUp = false;
-  /** Candidate: the leader told it to campaign, so voters need not wait for that one's silence. */
+  /** Candidate: it campaigns because of TimeoutNow, so voters may grant their vote while the leader is alive. */
   isSuccessor = false;
-  /** Index of a committed configuration without this node, as a voter said; 0 = none. */
+  /** Index of a committed configuration that excludes this node, as reported by a voter; 0 = none. */
   removedAtIndex = 0;
-  /** Reads that wait for the leader's answer. */
+  /** Reads forwarded to the leader that wait for its response. */
   readonly askedReads: ForwardedReads;
-  /** The highest commit index that any leader named, its term and that of the entry; they outlive the process, see `lacksCommitted`. */
+  /**
+   * The highest commit index received from any leader, that leader's term, and the highest term of
+   * a committed entry. They survive restarts, see `lacksCommitted`.
+   */
   heardCommitIndex: number;
   heardCommitTerm: number;
   heardEntryTerm: number;
-  /** Commit index of the leader in the newest of its messages that named it. */
+  /** The latest commit index received from the current leader. */
   leaderCommitIndex = 0;
-  /** When this node last held all that was committed, by its own clock; -1 = not known. */
+  /** The last local time at which this node had applied everything committed; -1 = unknown. */
   freshMs = -1;
-  /** `leaderCommitIndex` covers all that was committed when this node's clock showed this; -1 = not known. */
+  /** `leaderCommitIndex` covers everything that was committed at this local time; -1 = unknown. */
   coveredMs = -1;
-  /** The leader counts on no promise of its voters, see `Heartbeat`. */
+  /** The leader uses no lease, see `Heartbeat.isLeaseless`. */
   isLeaderLeaseless = false;
-  /** The leader's last message gave a reading of this node's clock back. */
+  /** The leader's last message echoed a reading of this node's clock. */
   isClockHeard = false;
-  /** Leader: the lease that quorum answers gave, as a time of this clock; 0 = none. */
+  /** Leader: local time at which the lease expires; 0 = no lease. */
   leaseUntilMs = 0;
-  /** The machine was last seen to have stood still: what is older says nothing about the time that passed. */
+  /** When a machine suspension was last detected. Earlier timestamps cannot be used to measure elapsed time. */
   partedMs = 0;
-  /** Wall time less monotonic time, at the last look at both; NaN before the first. */
+  /** Wall time minus monotonic time at the last comparison; NaN before the first. */
   clocksApartMs = NaN;
   readonly reads: PendingReads;
 
@@ -236,7 +241,7 @@ export class CoreState {
     return new CoreState(this.config, this.nowMs, this);
   }
 
-  /** The active configuration changed: takes over who counts, keeps what is known of who stays. */
+  /** Applies the active configuration: recomputes the quorums and keeps the progress of the remaining peers. */
   activate(): void {
     const { active } = this.configs;
     const { voters, nextVoters, witnesses = [] } = active;
@@ -263,9 +268,8 @@ export class CoreState {
   }
 
   /**
-   * This node voted in the configuration before the active one and does no more, and the active one
-   * is not known to be committed. As long as it is not, perhaps only such nodes hold it: then nobody
-   * but them can be elected (Raft thesis, section 4.2.2).
+   * Whether this node lost its vote in the active configuration, which is not known to be committed. Until it is, such
+   * nodes may be the only ones that have the entry, and thus the only electable ones (Raft thesis, section 4.2.2).
    */
   get isVoterUntilCommit(): boolean {
     const { active, list } = this.configs;
@@ -279,26 +283,25 @@ export class CoreState {
     );
   }
 
-  /** A voter said that this node was removed from the group, and the log does not say otherwise. */
+  /** Whether a voter reported that this node was removed, and the log has no newer configuration. */
   get isRemoved(): boolean {
     return this.isOutAt(this.removedAtIndex);
   }
 
-  /** Whether the committed configuration at `index`, which this node is not in, is the newest that it can know of. */
+  /** Whether the committed configuration at `index`, which excludes this node, is the newest one known. */
   isOutAt(index: number): boolean {
     const { active } = this.configs;
     return index > active.index || (index === active.index && index > 0 && !this.isVoter);
   }
 
   /**
-   * The entries that would bring the state machine to the log's first index are gone: it waits for a
-   * snapshot, or is being restored from one. Such a node votes and stores, and never campaigns.
+   * Whether entries that the state machine needs were compacted, so that it waits for a snapshot or
+   * is being restored. Such a node votes and stores entries, but never campaigns.
    */
   get isStateMissing(): boolean {
     return this.appliedIndex < this.log.firstIndex - 1;
   }
 
-  /** The other member `id`, or null. */
   peer(id: NodeId): Peer | null {
     for (const peer of this.peers) {
       if (peer.id === id) {
@@ -310,10 +313,10 @@ export class CoreState {
 
   #start(): void {
     const { id, voters, appliedIndex, options } = this.config;
-    invariant(id > 0 && voters.every((voter) => voter > 0), "node ids are above 0");
+    invariant(id > 0 && voters.every((voter) => voter > 0), "node ids are positive");
     invariant(new Set(voters).size === voters.length, "no voter is listed twice");
     invariant(appliedIndex <= this.log.lastIndex, "the state machine is not ahead of the log");
-    invariant(this.log.lastTerm <= this.term, "no entry is of a term not entered yet");
+    invariant(this.log.lastTerm <= this.term, "no entry has a term above the current term");
     const isAlone = this.isVoter && this.quorum === 1 && this.nextQuorum === 0;
     const isFirst = isBeginning(this.config) && this.config.firstLeader === id;
     this.randomState = nextRandom(this.randomState);
@@ -376,12 +379,12 @@ export class CoreState {
   }
 }
 
-/** A group of which this node has never heard anything. */
+/** Whether the group is new and this node has not seen any term of it. */
 function isBeginning({ firstLeader = 0, state }: CoreConfig): boolean {
   return firstLeader !== 0 && state.hardState.term === 0;
 }
 
-/** The snapshot's configuration, or that of the start, and what the log holds behind it. */
+/** Returns the snapshot's configuration (or the initial one), followed by the later configurations in the log. */
 function configsOf(config: CoreConfig): Configuration[] {
   const { snapshotConfig = null, state } = config;
   const base = snapshotConfig === null ? startOf(config) : configurationOf(snapshotConfig);
@@ -389,7 +392,7 @@ function configsOf(config: CoreConfig): Configuration[] {
   return [base, ...later.map(configurationOf)];
 }
 
-/** What a group starts with before its log says otherwise. */
+/** Returns the initial configuration, which applies until the log contains one. */
 function startOf({
   voters,
   observers = [],

@@ -6,6 +6,7 @@ import type { WitnessResponse } from "./witness/witness-record.ts";
 import type { IoId } from "./log/log-state.ts";
 import type { SnapshotBase } from "./output.ts";
 
+/** The kinds of `Input`. */
 export const InputKind = {
   tick: 1,
   message: 2,
@@ -28,13 +29,14 @@ export const InputKind = {
 } as const;
 export type InputKind = (typeof InputKind)[keyof typeof InputKind];
 
+/** An event that the host passes to `RaftCore.step`. */
 export type Input =
-  /** Time passed. */
+  /** Advances the timers. */
   | { readonly kind: typeof InputKind.tick }
   | { readonly kind: typeof InputKind.message; readonly message: Message }
   /**
-   * A sealed batch that follows (lastIndex, lastChain) in the current term. Anything else, or a node
-   * that does not lead, gets a `ProposeDrop`: the entries are then in no log.
+   * Proposes a sealed batch that continues (lastIndex, lastChain) in the current term. Any other batch, or
+   * a proposal to a non-leader, results in a `ProposeDrop`, and its entries are in no log.
    */
   | {
       readonly kind: typeof InputKind.propose;
@@ -43,55 +45,57 @@ export type Input =
       readonly mayDefer?: boolean;
     }
   /**
-   * A linearizable read; `token` is above every earlier one of this node. `mayAskLeader`: a node that
-   * does not lead asks who does, instead of dropping the read.
+   * Requests a linearizable read. `token` must exceed all earlier tokens of this node. With
+   * `mayAskLeader`, a non-leader forwards the request to the leader instead of dropping it.
    */
   | {
       readonly kind: typeof InputKind.read;
       readonly token: number;
       readonly mayAskLeader?: boolean;
     }
-  /** One step of a change of members; `Output.answers` has the answer. */
+  /** Requests one step of a membership change. The response is in `Output.answers`. */
   | {
       readonly kind: typeof InputKind.changeConfig;
       readonly token: number;
       readonly request: ConfigRequest;
     }
-  /** Makes another voter the leader; 0 = the one that has most of the log. */
+  /** Transfers leadership to voter `to`; 0 = the most up-to-date voter. */
   | { readonly kind: typeof InputKind.transfer; readonly token: number; readonly to: NodeId }
   /**
-   * Starts an election, as a timeout would. On a leader it does nothing. `mayLose`: an operator gives up what was committed
-   * and is not in this log.
+   * Starts an election, as a timeout would. Has no effect on a leader. With `mayLose`, the operator
+   * accepts the loss of committed entries that this log lacks.
    */
   | {
       readonly kind: typeof InputKind.campaign;
       readonly token: number;
       readonly mayLose?: boolean;
     }
-  /** The write with this IoId, and so every earlier one, is durable. */
+  /** Reports that the write with this IoId, and every earlier one, is durable. */
   | { readonly kind: typeof InputKind.persisted; readonly io: IoId }
-  /** The state machine holds everything up to `index`. */
+  /** Reports that the state machine has applied all entries up to `index`. */
   | { readonly kind: typeof InputKind.applied; readonly index: number }
-  /** Answers an `Output.logReads` element; `batches` may be empty when the read failed. */
+  /** The result of an `Output.logReads` request. `batches` may be empty if the read failed. */
   | {
       readonly kind: typeof InputKind.logRead;
       readonly to: NodeId;
       readonly firstIndex: number;
       readonly batches: readonly EntryBatch[];
     }
-  /** A whole snapshot from a leader is durable in the store. */
+  /** Reports that a complete snapshot from a leader is durable in the store. */
   | { readonly kind: typeof InputKind.snapshotReceived; readonly base: SnapshotBase }
-  /** The transfer of a snapshot to `to` has ended: it holds everything up to `index`; 0 = it failed. */
+  /** Reports the end of a snapshot transfer. Node `to` has everything up to `index`; 0 = the transfer failed. */
   | {
       readonly kind: typeof InputKind.snapshotSent;
       readonly to: NodeId;
       readonly index: number;
     }
-  /** The log has dropped entries at its head: `firstIndex` is the first one that it still holds. */
+  /** Reports that the log was compacted and now starts at `firstIndex`. */
   | { readonly kind: typeof InputKind.headDropped; readonly firstIndex: number }
-  /** Answers an element of `Output.witnessCalls`. */
+  /** The response to an `Output.witnessCalls` request. */
   | { readonly kind: typeof InputKind.witness; readonly answer: WitnessResponse }
-  /** What node heartbeats between the nodes say, when the group has slept; before anything else is stepped then. */
+  /**
+   * Liveness from the node heartbeats received while the group was quiescent. Must be the first input after it wakes.
+   */
   | { readonly kind: typeof InputKind.heard; readonly signs: readonly NodeLiveness[] }
   /** @deprecated Has no effect, and must report no batches. */
   | {
@@ -101,16 +105,19 @@ export type Input =
         readonly [field: string]: unknown;
       };
     }
-  /** Messages to `peer` were lost: its connection broke or its queue overflowed. */
+  /** Reports that messages to `peer` were lost because its connection broke or its queue overflowed. */
   | { readonly kind: typeof InputKind.unreachable; readonly peer: NodeId };
 
-/** What node heartbeats say of another node, whose member of the group slept all that time. Times are of this node's clock. */
+/** Liveness of a peer according to node heartbeats, for a period in which its member was quiescent. Times are local. */
 export interface NodeLiveness {
   readonly id: NodeId;
-  /** When it was heard last. */
+  /** Time of the last contact. */
   readonly heardMs: number;
-  /** Leader: when the newest node heartbeat was sent that it has answered; -1 = none. */
+  /** Leader: send time of the newest node heartbeat that the peer acknowledged; -1 = none. */
   readonly ackedSentAtMs: number;
-  /** Follower: this node holds all that was committed at that time, if it held all when it fell asleep; 0 = not known. */
+  /**
+   * Follower: if this node was up to date when it became quiescent, it has everything committed by
+   * this time; 0 = unknown.
+   */
   readonly coveredMs: number;
 }

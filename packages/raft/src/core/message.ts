@@ -1,8 +1,9 @@
 import type { EntryBatch } from "../entry/entry-batch.ts";
 
-/** A member of the cluster: 1 to 2^32-1. 0 stands for "nobody". */
+/** The id of a node, from 1 to 2^32-1. 0 means no node. */
 export type NodeId = number;
 
+/** The kinds of `Message`. */
 export const MessageKind = {
   preVote: 1,
   preVoteReply: 2,
@@ -20,22 +21,22 @@ export const MessageKind = {
 } as const;
 export type MessageKind = (typeof MessageKind)[keyof typeof MessageKind];
 
-/** Asks for a vote in `term` (a pre-vote: in a term that the sender has not entered yet). */
+/** Requests a vote in `term`. A pre-vote requests it for a term that the sender has not entered yet. */
 export interface VoteRequest {
   readonly kind: typeof MessageKind.preVote | typeof MessageKind.vote;
   readonly from: NodeId;
   readonly to: NodeId;
-  /** The term voted in: a pre-vote carries the sender's term + 1. */
+  /** The election term. A pre-vote carries the sender's term + 1. */
   readonly term: number;
   readonly lastIndex: number;
   readonly lastTerm: number;
-  /** The leader itself asked for this election: it is no rival of that one. */
+  /** The leader requested this election, so voters may grant their vote while it is alive. */
   readonly isSuccessor: boolean;
 }
 
 /**
- * Answers a vote request. A granted pre-vote carries the request's term, a refused one the voter's
- * own, so that a candidate that is behind learns it.
+ * The response to a vote request. A granted pre-vote carries the request's term. A rejected one
+ * carries the voter's term, so that an outdated candidate learns it.
  */
 export interface VoteReply {
   readonly kind: typeof MessageKind.preVoteReply | typeof MessageKind.voteReply;
@@ -43,15 +44,15 @@ export interface VoteReply {
   readonly to: NodeId;
   readonly term: number;
   readonly granted: boolean;
-  /** Refused: index of a committed configuration that the candidate is no member of; else 0. */
+  /** On rejection: index of a committed configuration that excludes the candidate. Otherwise 0. */
   readonly removedAtIndex: number;
-  /** Trailing. The sender's wall clock; 0 = unknown. */
+  /** Trailing field. The sender's wall clock; 0 = unknown. */
   readonly wallMs?: number;
-  /** Trailing. The highest level that the sender supports; 0 = none or unknown. */
+  /** Trailing field. The highest feature level that the sender supports; 0 = none or unknown. */
   readonly level?: number | undefined;
 }
 
-/** Entries after (prevIndex, prevTerm); empty `batches` is a probe. */
+/** Replicates the entries after (prevIndex, prevTerm). With empty `batches` it is a probe. */
 export interface Append {
   readonly kind: typeof MessageKind.append;
   readonly from: NodeId;
@@ -63,17 +64,17 @@ export interface Append {
   readonly batches: readonly EntryBatch[];
   /** Commit index of the leader; the follower caps it at the last entry this message verifies. */
   readonly commitIndex: number;
-  /** Leader's monotonic clock when the message was made, echoed by the reply: feeds the lease. */
+  /** The leader's monotonic clock at send time. The reply echoes it to renew the lease. */
   readonly sentAtMs: number;
-  /** Newest read token when the message was made, echoed by the reply: confirms reads. */
+  /** The newest read token at send time. The reply echoes it to confirm reads. */
   readonly readToken: number;
   /**
-   * Trailing. What the receiver's monotonic clock showed in its run `clockRun` when it sent something that the leader knows
-   * to have led after: the commit index covers everything that was committed by then. 0 = not known.
+   * Trailing fields. Echoes a reading of the receiver's monotonic clock from its run `clockRun`. The leader has
+   * confirmed its leadership since then, so the commit index covers everything committed by that time. 0 = unknown.
    */
   readonly clockMs?: number;
   readonly clockRun?: number;
-  /** Trailing. Term of the entry at `commitIndex`; 0 = not known. */
+  /** Trailing field. Term of the entry at `commitIndex`; 0 = unknown. */
   readonly commitTerm?: number;
 }
 
@@ -84,25 +85,25 @@ export interface AppendReply {
   readonly term: number;
   readonly accepted: boolean;
   /**
-   * Accepted: the last index that this message verified, durable on the sender.
-   * Refused: the `prevIndex` that did not match.
+   * If accepted: the last index that the append verified, which is durable on the sender. If
+   * rejected: the `prevIndex` that did not match.
    */
   readonly index: number;
-  /** Refused: where the follower suggests to look next, see `conflictHint`; else 0. */
+  /** If rejected: the index that the leader should probe next, see `conflictHint`. Otherwise 0. */
   readonly hintIndex: number;
-  /** Refused: the follower's term at `hintIndex`; else 0. */
+  /** If rejected: the follower's term at `hintIndex`. Otherwise 0. */
   readonly hintTerm: number;
   readonly sentAtMs: number;
   readonly readToken: number;
-  /** Trailing. What the sender's monotonic clock shows, and which of its runs that is; 0 = unknown. */
+  /** Trailing fields. The sender's monotonic clock and the id of its run; 0 = unknown. */
   readonly clockMs?: number;
   readonly clockRun?: number;
   /**
-   * Trailing. For how long the sender helps no rival of the leader, from the arrival of what it answers; -1 = not at all,
-   * 0 = unknown.
+   * Trailing field. How long after receiving the request the sender will not vote or campaign; -1 =
+   * no promise, 0 = unknown.
    */
   readonly promiseMs?: number;
-  /** Trailing, added by the host. Somebody waits at the sender for what is committed. */
+  /** Trailing field, set by the host. A consumer on the sender is waiting for committed entries. */
   readonly isCommitAwaited?: boolean;
 }
 
@@ -113,19 +114,18 @@ export interface Heartbeat {
   readonly term: number;
   /** min(leader's commit index, what the leader knows the follower to match). */
   readonly commitIndex: number;
-  /** Above what the follower holds when that is behind: tells it how old its state is, and commits nothing. */
+  /**
+   * The leader's commit index, which may be beyond the follower's log. It only measures staleness and commits nothing.
+   */
   readonly leaderCommitIndex: number;
   readonly sentAtMs: number;
   readonly readToken: number;
-  /**
-   * Trailing. What the receiver's monotonic clock showed in its run `clockRun` when it sent something that the leader knows
-   * to have led after: the commit index covers everything that was committed by then. 0 = not known.
-   */
+  /** Trailing fields. See `Append.clockMs`. */
   readonly clockMs?: number;
   readonly clockRun?: number;
-  /** Trailing. The leader serves no reads by a lease: no voter is bound by what it promised. */
+  /** Trailing field. The leader serves no lease reads, so voters are released from their promises. */
   readonly isLeaseless?: boolean;
-  /** Trailing. Term of the entry at `leaderCommitIndex`; 0 = not known. */
+  /** Trailing field. Term of the entry at `leaderCommitIndex`; 0 = unknown. */
   readonly commitTerm?: number;
 }
 
@@ -136,69 +136,69 @@ export interface HeartbeatReply {
   readonly term: number;
   readonly sentAtMs: number;
   readonly readToken: number;
-  /** Trailing. The sender's wall clock; 0 = unknown. */
+  /** Trailing field. The sender's wall clock; 0 = unknown. */
   readonly wallMs?: number;
-  /** Trailing, added by the host, as the next one: whether the sender has room for its log. */
+  /** Trailing field, set by the host. The state of the sender's disk space. */
   readonly diskSpace?: DiskSpace;
-  /** Trailing. Milliseconds until a write of the sender is durable; 0 = unknown. */
+  /** Trailing field, set by the host. The sender's latency of a durable write in milliseconds; 0 = unknown. */
   readonly diskWriteMs?: number;
-  /** Trailing. What the sender's monotonic clock shows, and which of its runs that is; 0 = unknown. */
+  /** Trailing fields. The sender's monotonic clock and the id of its run; 0 = unknown. */
   readonly clockMs?: number;
   readonly clockRun?: number;
-  /** Trailing. The highest level that the sender goes along with; 0 = none. */
+  /** Trailing field. The highest feature level that the sender accepts; 0 = none. */
   readonly level?: number;
-  /** Trailing. As in `AppendReply`. */
+  /** Trailing field. See `AppendReply.promiseMs`. */
   readonly promiseMs?: number;
 }
 
 /**
- * What a node says about room for its log. `full`: it is not to lead, because its disk has lately been full or behind; there may
- * be room again. `low`: the group is to leave the room that there is to others. `fullAndLow`: both.
+ * A node's report on its disk. `full`: the disk was recently full or lagging, so the node should not lead, even if
+ * space is available again. `low`: the group should leave the remaining space to other groups. `fullAndLow`: both.
  */
 export const DiskSpace = { unknown: 0, free: 1, full: 2, low: 3, fullAndLow: 4 } as const;
 export type DiskSpace = (typeof DiskSpace)[keyof typeof DiskSpace];
 
 /**
- * A part of a snapshot, with everything about the whole in it, so that each stands for itself. One
- * without bytes at offset 0 offers the snapshot; the answer tells where to begin.
+ * A chunk of a snapshot. Every chunk carries the snapshot's full metadata. An empty chunk at offset
+ * 0 offers the snapshot, and the reply gives the offset to start from.
  */
 export interface SnapshotChunk {
   readonly kind: typeof MessageKind.snapshotChunk;
   readonly from: NodeId;
   readonly to: NodeId;
   readonly term: number;
-  /** Equal ids are equal bytes, whoever sends them. */
+  /** Snapshots with the same id have the same bytes, regardless of the sender. */
   readonly id: string;
-  /** The last entry that the snapshot stands for, with its term, chain and time. */
+  /** Index, term, chain checksum and timestamp of the last entry that the snapshot covers. */
   readonly index: number;
   readonly indexTerm: number;
   readonly chain: number;
   readonly timestampMs: number;
-  /** CONFIG payload active at `index`, and its entry; empty and 0 for the configuration of the start. */
+  /** The CONFIG payload active at `index`, and the index of its entry; empty and 0 for the initial configuration. */
   readonly membership: Buffer;
   readonly membershipIndex: number;
-  /** Bytes of the whole. */
+  /** Total size of the snapshot. */
   readonly byteLength: number;
-  /** Where `bytes` begin. */
+  /** Offset of `bytes` in the snapshot. */
   readonly offset: number;
-  /** Checked on its way by a crc of its own. */
+  /** Protected in transit by a separate CRC. */
   readonly bytes: Buffer;
-  /** Trailing. The level of the group at `index`, or a later one. */
+  /** Trailing field. The group's feature level at `index` or later. */
   readonly level?: number;
 }
 
 export const SnapshotStatus = {
-  /** Everything before `offset` is here. */
+  /** All bytes before `offset` were received. */
   taken: 1,
-  /** The chunk does not follow: go on from `offset`. */
+  /** The chunk is out of order. Resume from `offset`. */
   rewind: 2,
-  /** Not now: other snapshots are on their way. Try again later. */
+  /** Too many snapshot transfers are in progress. Retry later. */
   busy: 3,
-  /** Not taken: an old term, or the whole fails its checks. */
+  /** Rejected: the term is outdated, or the complete snapshot failed verification. */
   refused: 4,
-  /** This node holds everything up to `index`. */
+  /** The sender has everything up to `index`. */
   installed: 5,
-  /** In answer to nothing: this node has lost its state and needs a snapshot. */
+  /** Unsolicited: the sender has lost its state and needs a snapshot. */
   wanted: 6,
 } as const;
 export type SnapshotStatus = (typeof SnapshotStatus)[keyof typeof SnapshotStatus];
@@ -211,11 +211,11 @@ export interface SnapshotReply {
   readonly status: SnapshotStatus;
   readonly id: string;
   readonly offset: number;
-  /** Commit index of the sender; with `wanted`, the least index that its log continues. */
+  /** The sender's commit index. With `wanted`, the lowest snapshot index from which its log can continue. */
   readonly index: number;
 }
 
-/** The leader of `term` tells its successor to campaign at once. */
+/** Sent by the leader of `term` to make its successor campaign immediately. */
 export interface TimeoutNow {
   readonly kind: typeof MessageKind.timeoutNow;
   readonly from: NodeId;
@@ -223,15 +223,15 @@ export interface TimeoutNow {
   readonly term: number;
 }
 
-/** Asks the leader of `term` up to where the sender must apply before it serves a read. */
+/** Asks the leader of `term` for the index that the sender must apply before it serves a read. */
 export interface ReadIndex {
   readonly kind: typeof MessageKind.readIndex;
   readonly from: NodeId;
   readonly to: NodeId;
   readonly term: number;
-  /** Names this run of the sender: a restarted one counts its tokens from the start again. */
+  /** Identifies the sender's run, because tokens start over after a restart. */
   readonly run: number;
-  /** The sender's; ascends. */
+  /** An increasing number chosen by the sender. */
   readonly token: number;
 }
 
@@ -242,10 +242,11 @@ export interface ReadIndexReply {
   readonly term: number;
   readonly run: number;
   readonly token: number;
-  /** -1 = not confirmed: the sender does not lead in `term`. */
+  /** -1 = not confirmed: the sender is not the leader of `term`. */
   readonly index: number;
 }
 
+/** A Raft message between two members of a group. */
 export type Message =
   | VoteRequest
   | VoteReply

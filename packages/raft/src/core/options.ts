@@ -1,44 +1,48 @@
 /** Timing and limits of one group's core. All times in milliseconds. */
 export interface CoreOptions {
-  /** Shortest election timeout; also how long a voter that heard a leader refuses others. Default 1500. */
+  /** Minimum election timeout. Also how long a voter rejects candidates after contact with a leader. Default 1500. */
   readonly electionTimeoutMinMs: number;
-  /** Longest election timeout; the timeout is drawn from [min, max) again for each round. Default 3000. */
+  /** Maximum election timeout. Each round picks a random timeout in [min, max). Default 3000. */
   readonly electionTimeoutMaxMs: number;
-  /** Default 300; at most a third of `electionTimeoutMinMs`. */
+  /** Heartbeat interval, at most a third of `electionTimeoutMinMs`. Default 300. */
   readonly heartbeatMs: number;
-  /** Part of the lease given up for clock drift, in percent of `electionTimeoutMinMs`. Default 10. */
+  /** How much the lease is shortened to allow for clock drift, in percent of `electionTimeoutMinMs`. Default 10. */
   readonly leaseDriftPercent: number;
   /**
-   * Serve reads by a lease: no message, but right only while the clock of the leader's machine runs, also through sleep,
-   * snapshots and migrations. Default false: a round of heartbeats confirms all reads that wait.
+   * Serves reads from a leader lease, without messages. This is safe only if the leader's clock keeps running during
+   * suspension, VM snapshots and migrations. Default false: one heartbeat round confirms all pending reads.
    */
   readonly leaseReads: boolean;
-  /** How many entries a member may lack that is made a voter. Default 1024. */
+  /** The maximum number of entries by which a member may lag when it is promoted to voter. Default 1024. */
   readonly catchUpEntries: number;
-  /** Ask for pre-votes before entering a new term. Default true. */
+  /** Runs a pre-vote before starting a new term. Default true. */
   readonly preVote: boolean;
-  /** A leader that hears no quorum for an election timeout steps down. Default true; leases need it. */
+  /**
+   * Makes a leader step down after an election timeout without contact to a quorum. Required for leases. Default true.
+   */
   readonly checkQuorum: boolean;
-  /** Entries bytes in one append message. Default 1 MiB; one larger batch still travels alone. */
+  /** Maximum bytes of entries in one append message. A single larger entry is sent on its own. Default 1 MiB. */
   readonly maxAppendBytes: number;
-  /** Append messages to one follower without an answer. Default 256. */
+  /** Maximum number of unacknowledged append messages per follower. Default 256. */
   readonly windowAppends: number;
   /**
-   * Entries bytes to one follower without an answer; less while more than two groups of the node are busy. Default 16 MiB.
+   * Maximum unacknowledged bytes of entries per follower. Reduced while more than two groups on the
+   * node are busy. Default 16 MiB.
    */
   readonly windowBytes: number;
   /**
-   * Entries of the last two seconds kept in memory for followers, once durable and applied; less while more than four groups
-   * of the node are busy. Default 16 MiB.
+   * Maximum bytes of durable, applied entries that stay in memory for followers, for up to two
+   * seconds. Reduced while more than four groups on the node are busy. Default 16 MiB.
    */
   readonly tailBytes: number;
   /**
-   * The highest level that this member lets its group reach, see the README. Default of a group: the highest that this
-   * version knows; of a core that is driven by hand: 0.
+   * The highest feature level that this member allows its group to reach. Defaults to the highest
+   * level that this version supports, or to 0 for a `RaftCore` that is driven directly.
    */
   readonly maxLevel?: number;
 }
 
+/** The default values of `CoreOptions`. */
 export const DEFAULT_CORE_OPTIONS: CoreOptions = Object.freeze({
   electionTimeoutMinMs: 1500,
   electionTimeoutMaxMs: 3000,

@@ -4,8 +4,8 @@ import type { LogReadRequest, ProposeDrop, ReadDrop, ReadGrant, SnapshotWork } f
 import type { WitnessCall } from "./witness/witness-record.ts";
 
 /**
- * What the steps since the last `take` produced, apart from what `take` derives from the state. A list is null while it is
- * empty: to see that takes no look at other memory, and nothing new stays behind after a `take`.
+ * Collects the output of the steps since the last `take`, except what `take` derives from the state. Empty lists
+ * are null, so checking them touches no other memory and `take` leaves no new allocation behind.
  */
 export class Outbox {
   messages: Message[] | null = null;
@@ -19,9 +19,9 @@ export class Outbox {
   /** Role, term or leader changed. */
   hasRoleChange = false;
   hasLostLeadership = false;
-  /** Another configuration is active. */
+  /** The active configuration changed. */
   hasConfigurationChange = false;
-  /** The log is at a higher level. */
+  /** The log's feature level increased. */
   hasLevelChange = false;
 
   get isEmpty(): boolean {
@@ -49,7 +49,7 @@ export class Outbox {
     }
   }
 
-  /** What snapshots need, to be added to. */
+  /** Returns the pending snapshot work, creating it if necessary. */
   snapshots(): SnapshotWork {
     this.snapshotWork ??= { install: null, sends: [], chunks: [], replies: [] };
     return this.snapshotWork;
@@ -75,14 +75,14 @@ export class Outbox {
     return readGrants ?? [];
   }
 
-  /** Who does not lead sends no snapshot. */
+  /** Only a leader sends snapshots. */
   dropSnapshotSends(): void {
     if (this.snapshotWork !== null) {
       this.snapshotWork.sends.length = 0;
     }
   }
 
-  /** Starts over: the lists were handed out. */
+  /** Clears the outbox after `take` has returned its lists. */
   reset(): void {
     this.messages = null;
     this.readGrants = null;

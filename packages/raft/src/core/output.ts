@@ -5,17 +5,18 @@ import type { Configuration } from "./membership/membership.ts";
 import type { Message, NodeId, SnapshotChunk, SnapshotReply } from "./message.ts";
 import type { WitnessCall } from "./witness/witness-record.ts";
 
+/** The Raft role of a node. Observers and non-members are followers. */
 export const Role = { follower: 0, preCandidate: 1, candidate: 2, leader: 3 } as const;
 export type Role = (typeof Role)[keyof typeof Role];
 
-/** One change of the disk. Durable in this order: hard state, reset, truncation, entries. */
+/** One write to the log. Its parts must become durable in this order: hard state, reset, truncation, entries. */
 export interface Write {
   readonly io: IoId;
   /** Present when term or vote changed since the last write. */
   readonly hardState: HardState | null;
-  /** Every entry is dropped and the log continues after this one: a snapshot took their place. */
+  /** If set, a snapshot replaced the log: remove all entries and continue after this one. */
   readonly reset: LogBase | null;
-  /** Entries at and above this index are dropped before `batches` are added; 0 = none. */
+  /** Remove the entries from this index on before appending `batches`; 0 = none. */
   readonly truncateFrom: number;
   /** Consecutive; empty when only the hard state changes. */
   readonly batches: readonly EntryBatch[];
@@ -29,14 +30,15 @@ export interface ReadGrant {
   readonly index: number;
 }
 
+/** The reason why the core dropped a proposal or a read. */
 export const DropReason = {
-  /** This node does not lead. Certain: the entries never appear. */
+  /** This node is not the leader. The entries will never be committed. */
   notLeader: 1,
   /** The leader stepped down before the read was confirmed. */
   leadershipLost: 2,
-  /** The batch does not follow the log's last entry. Certain: the entries never appear. */
+  /** The batch does not continue the log. The entries will never be committed. */
   outOfOrder: 3,
-  /** The leader hands over and takes nothing more. Certain: the entries never appear. */
+  /** A leadership transfer is in progress. The entries will never be committed. */
   transferring: 4,
 } as const;
 export type DropReason = (typeof DropReason)[keyof typeof DropReason];
@@ -51,11 +53,11 @@ export interface ReadDrop {
   readonly reason: DropReason;
 }
 
-/** Entries that a lagging follower needs and that memory no longer holds. */
+/** A request to read entries that a lagging follower needs and that are no longer in memory. */
 export interface LogReadRequest {
   readonly to: NodeId;
   readonly firstIndex: number;
-  /** Last index that is worth reading. */
+  /** The last index that needs to be read. */
   readonly lastIndex: number;
   readonly maxBytes: number;
 }
@@ -63,61 +65,61 @@ export interface LogReadRequest {
 interface RoleChange {
   readonly role: Role;
   readonly term: number;
-  /** 0 = not known. */
+  /** 0 = unknown. */
   readonly leaderId: NodeId;
 }
 
-/** What a snapshot stands for: the log continues after it. */
+/** The last entry that a snapshot covers, and the group's state there. The log continues after it. */
 export interface SnapshotBase extends LogBase {
-  /** CONFIG payload active at `index`, and the index of its entry; empty and 0 for that of the start. */
+  /** The CONFIG payload active at `index`, and the index of its entry; empty and 0 for the initial configuration. */
   readonly membership: Buffer;
   readonly membershipIndex: number;
-  /** Of the group there, and the timestamp of the entry; default 0. */
+  /** The feature level and the timestamp at `index`. Both default to 0. */
   readonly level?: number;
   readonly timestampMs?: number;
 }
 
-/** What snapshots need from the host, in the order of the fields. */
+/** Snapshot tasks for the host, to be performed in field order. */
 export interface SnapshotWork {
   /**
-   * The state machine is to be restored from the snapshot received last, once the write of this
-   * output is durable; then it is reported as applied. Until then nothing is applied.
+   * Once this output's write is durable, restore the state machine from the last received snapshot
+   * and report its index as applied. Apply nothing until then.
    */
   install: SnapshotBase | null;
-  /** Followers that need a snapshot. Ended by `snapshotSent`, or by the loss of leadership. */
+  /** Followers that need a snapshot. A transfer ends with `snapshotSent` or with the loss of leadership. */
   readonly sends: NodeId[];
-  /** Parts of snapshots from the leader, to be taken and answered. */
+  /** Chunks from the leader that the host must store and respond to. */
   readonly chunks: SnapshotChunk[];
-  /** What followers say to the parts that were sent to them. */
+  /** Replies from followers to the chunks that were sent. */
   readonly replies: SnapshotReply[];
 }
 
-/** Everything that must happen because of the steps since the last `take`. */
+/** The actions that the host must perform for the steps since the last `take`. */
 export interface Output {
-  /** May leave at once, in this order. What had to wait for a write is held back by the core. */
+  /** Messages to send immediately, in this order. The core holds back those that must wait for a write. */
   readonly messages: readonly Message[];
   readonly write: Write | null;
   readonly readGrants: readonly ReadGrant[];
   readonly readDrops: readonly ReadDrop[];
   readonly proposeDrops: readonly ProposeDrop[];
   readonly logReads: readonly LogReadRequest[];
-  /** For the stores of the witnesses' records, in this order; empty nearly always. */
+  /** Requests to the witness store, in order. Usually empty. */
   readonly witnessCalls: readonly WitnessCall[];
-  /** Null nearly always. */
+  /** Snapshot tasks. Usually null. */
   readonly snapshots: Readonly<SnapshotWork> | null;
-  /** Answers to `changeConfig`, `transfer` and `campaign`. */
+  /** Responses to `changeConfig`, `transfer` and `campaign`. */
   readonly answers: readonly AdminResponse[];
-  /** The last of the changes of role, term or leader, or null. */
+  /** The new role, term and leader if any of them changed, or null. */
   readonly roleChange: RoleChange | null;
-  /** Set when leadership was lost in between, also when it was won again before `take`. */
+  /** Whether leadership was lost since the last `take`, even if it was regained. */
   readonly leadershipLost: boolean;
-  /** The configuration that is active now, when another one was at the last `take`; else null. */
+  /** The active configuration if it changed since the last `take`, or null. */
   readonly configuration: Configuration | null;
   /**
-   * The level of the log when an entry or a snapshot has raised it since the last `take`; else null. Software that knows
-   * less must not open the disk before anything of `write` is stored.
+   * The log's feature level if an entry or snapshot raised it since the last `take`, or null. Before it stores
+   * `write`, the host must ensure that software without this level can no longer open the data.
    */
   readonly level: number | null;
-  /** Commit index after the last step. The host applies up to it, see `RaftCore.tailBatches`. */
+  /** The commit index after the last step. The host applies entries up to it, see `RaftCore.tailBatches`. */
   readonly commitIndex: number;
 }

@@ -10,8 +10,8 @@ import { WitnessAim } from "./witness/witness.ts";
 import type { NodeLiveness } from "./input.ts";
 
 /**
- * Leader: every member has everything and knows that it is committed, but for those that have been silent for long. Nothing
- * happens until somebody asks for something.
+ * Leader: whether the group is idle. The whole log is committed, and every member has it or has
+ * been silent for a long time.
  */
 export function isQuiet(s: CoreState): boolean {
   return (
@@ -25,17 +25,17 @@ export function isQuiet(s: CoreState): boolean {
   );
 }
 
-/** Leader: the members that have everything; the others are away. */
+/** Leader: returns the members that have the whole log. The others are unreachable. */
 export function companions(s: CoreState): NodeId[] {
   return s.peers.filter((peer) => hasAll(s, peer)).map(({ id }) => id);
 }
 
-/** Leader: every member has answered the last heartbeat; a late answer would wake the group again. */
+/** Leader: whether every member has responded to the last heartbeat. A late response would wake the group again. */
 export function isAnswered(s: CoreState): boolean {
   return s.peers.every((peer) => !peer.isReplyDue || isAbsent(s, peer));
 }
 
-/** Follower: it has everything that the leader of `term` has, which ends with the committed entry at `index`. */
+/** Follower: whether it has the same log as the leader of `term`, ending with the committed entry at `index`. */
 export function hasAllOf(s: CoreState, leaderId: NodeId, term: number, index: number): boolean {
   return (
     s.role === Role.follower &&
@@ -49,8 +49,8 @@ export function hasAllOf(s: CoreState, leaderId: NodeId, term: number, index: nu
 }
 
 /**
- * The group slept: node heartbeats between the nodes stood for heartbeats and their answers. Who leads had its word renewed by each
- * answer, and who follows has promised as much as by answers to heartbeats.
+ * Accounts for the node heartbeats that replaced the group's heartbeats during quiescence. They
+ * renew a leader's lease and a follower's promise in the same way.
  */
 export function noteLiveness(s: CoreState, signs: readonly NodeLiveness[]): void {
   for (const sign of signs) {
@@ -86,7 +86,7 @@ function hearLeader(s: CoreState, { heardMs, coveredMs }: NodeLiveness): void {
   }
 }
 
-/** Its log is committed, applied and on its disk. */
+/** Whether the whole log is committed, applied and durable. */
 function isDone({ appliedIndex, commitIndex, log, writes }: CoreState): boolean {
   const { lastIndex } = log;
   return (
@@ -97,7 +97,7 @@ function isDone({ appliedIndex, commitIndex, log, writes }: CoreState): boolean 
   );
 }
 
-/** Those that have everything are a quorum with this node. */
+/** Whether this node and the members that have the whole log form a quorum. */
 function hasCompany(s: CoreState): boolean {
   const { peers, scratch } = s;
   for (let i = 0; i < peers.length; i++) {
@@ -106,13 +106,13 @@ function hasCompany(s: CoreState): boolean {
   return reachedByQuorum(s, 1) === 1;
 }
 
-/** A witness that follows nobody, and of which nothing is wanted, is never heard. */
+/** A released witness never responds, so it counts as absent unless a request to it is in progress. */
 function isAbsent({ nowMs, options }: CoreState, { heardMs, witness }: Peer): boolean {
   const isBusy = witness !== null && witness.aim !== WitnessAim.nothing;
   return nowMs - heardMs >= options.electionTimeoutMaxMs && !isBusy;
 }
 
-/** It answers, and holds the whole log. */
+/** Whether the peer is responsive and has the whole log. */
 function hasAll({ log, nowMs, options }: CoreState, peer: Peer): boolean {
   return (
     peer.state === ProgressState.replicate &&

@@ -147,7 +147,9 @@ describe("the state", () => {
   test("cannot start from a contradiction", () => {
     expect(() => startCore({ voters: [1, 2, 2] })).toThrow("listed twice");
     expect(() => startCore({ voters: [0, 1] })).toThrow("node ids");
-    expect(() => startCore({ log: entries(5), hardState: { term: 4 } })).toThrow("not entered yet");
+    expect(() => startCore({ log: entries(5), hardState: { term: 4 } })).toThrow(
+      "above the current term",
+    );
   });
 
   test("time does not go back", () => {

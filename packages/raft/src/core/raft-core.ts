@@ -22,19 +22,21 @@ import { accepts } from "./witness/witnessing.ts";
 export type { CoreConfig } from "./core-state.ts";
 
 /**
- * One member of one group: a pure machine. Inputs change plain data, `take` hands out what must
- * happen because of them. It has no clock, no disk and no network; the same inputs give the same
- * outputs.
+ * The Raft state machine for one member of one group. `step` applies an input, and `take` returns
+ * the resulting actions. The core is deterministic and has no clock, disk or network.
  *
- * Duties of the host: feed a tick at least every heartbeat, and before it the messages that arrived;
- * take after every turn; write `Output.write`s in order and report them as persisted only when
- * durable; send `Output.messages` without waiting for the write; apply up to `commitIndex`.
+ * The host must:
+ * - step a tick at least once per heartbeat interval, after the messages that have arrived
+ * - call `take` after every turn
+ * - perform each `Output.write` in order, and report it as persisted only when it is durable
+ * - send `Output.messages` without waiting for the write
+ * - apply entries up to `commitIndex`
  */
 export class RaftCore {
   readonly #s: CoreState;
 
   constructor(config: CoreConfig, nowMs: number);
-  /** A copy of `config`, a state. */
+  /** Creates a core from a copy of the given state. */
   constructor(config: CoreState);
   constructor(config: CoreConfig | CoreState, nowMs = 0) {
     this.#s = config instanceof CoreState ? config.clone() : new CoreState(config, nowMs);
@@ -56,7 +58,7 @@ export class RaftCore {
     return this.#s.role;
   }
 
-  /** Leader of the present term; 0 = not known. */
+  /** The leader of the current term; 0 = unknown. */
   get leaderId(): NodeId {
     return this.#s.leaderId;
   }
@@ -69,18 +71,18 @@ export class RaftCore {
     return this.#s.appliedIndex;
   }
 
-  /** What leaders said of the commit index: for `LogState.heardCommit` of the next start. */
+  /** The highest commit index received from a leader. Pass it as `LogState.heardCommit` at the next start. */
   get heardCommit(): HeardCommit {
     const { heardCommitIndex, heardCommitTerm, heardEntryTerm } = this.#s;
     return { index: heardCommitIndex, term: heardCommitTerm, entryTerm: heardEntryTerm };
   }
 
-  /** First entry that the log still holds. */
+  /** Index of the first entry that has not been compacted. */
   get firstIndex(): number {
     return this.#s.log.firstIndex;
   }
 
-  /** The state machine waits for a snapshot: the entries that would build its state are gone. */
+  /** Whether the state machine needs a snapshot because the entries that would rebuild it were compacted. */
   get isStateMissing(): boolean {
     return this.#s.isStateMissing;
   }
@@ -97,50 +99,47 @@ export class RaftCore {
     return this.#s.log.lastChain;
   }
 
-  /** Last entry that is on this node's disk. */
+  /** Index of the last entry that is durable on this node. */
   get durableIndex(): number {
     return this.#s.writes.durableIndex;
   }
 
-  /** Leads, and has committed an entry of its own term. */
+  /** Whether this node is the leader and has committed an entry of its own term. */
   get isReadable(): boolean {
     return isReadable(this.#s);
   }
 
-  /** The newest configuration of the log; it counts from its append on. */
+  /** The newest configuration in the log. It is active as soon as it is appended. */
   get configuration(): Configuration {
     return this.#s.configs.active;
   }
 
-  /** The configuration that was active at `index`, an index from the applied one on. */
+  /** Returns the configuration that was active at `index`, which must be at least the applied index. */
   configurationAt(index: number): Configuration {
     return this.#s.configs.at(index);
   }
 
-  /** The level of the log: what its next entries may be. */
+  /** The log's feature level, which determines what new entries may contain. */
   get level(): number {
     return this.#s.levels.level;
   }
 
-  /** The level that was in force at `index`. */
+  /** Returns the feature level at `index`. */
   levelAt(index: number): number {
     return this.#s.levels.at(index);
   }
 
-  /** Whom the leader hands over to; it takes no proposals meanwhile. 0 = it does not. */
+  /** The target of the leadership transfer in progress; 0 = none. The leader rejects proposals during a transfer. */
   get transferTo(): NodeId {
     return this.#s.transferTo;
   }
 
-  /** A voter said that this node was removed from the group, and the log does not say otherwise. */
+  /** Whether a voter reported that this node was removed, and the log has no newer configuration. */
   get isRemoved(): boolean {
     return this.#s.isRemoved;
   }
 
-  /**
-   * This node follows without a vote and heard no leader for an election timeout: perhaps it is no
-   * member any more.
-   */
+  /** Whether this node is a non-voter without leader contact for an election timeout. It may have been removed. */
   isForsaken(nowMs: number): boolean {
     const { role, isVoter, heardLeaderMs, options } = this.#s;
     const silentMs = nowMs - heardLeaderMs;
@@ -148,50 +147,51 @@ export class RaftCore {
   }
 
   /**
-   * The state machine holds at least everything that was committed at this time of this node's
-   * clock; -1 = not known. `nowMs` is the present time.
+   * Returns a local time such that the state machine has applied everything committed by then; -1 =
+   * unknown. `nowMs` is the current time.
    */
   freshMs(nowMs: number): number {
     return freshSinceMs(this.#s, nowMs);
   }
 
-  /** Reads may be served from the state machine before this time; 0 = not at all. */
+  /** Returns the time until which reads may be served without a heartbeat round; 0 = no lease. */
   leaseUntilMs(): number {
     return this.#s.leaseUntilMs;
   }
 
   /**
-   * Reads wait for an answer that may not come: the core is to be stepped at this time at the latest, and not only at
-   * the next tick. Infinity when none do.
+   * The time by which the core must be stepped, even between ticks, because reads wait for a
+   * response that may be lost. Infinity if no reads are waiting.
    */
   get roundDueMs(): number {
     return roundDueMs(this.#s);
   }
 
   /**
-   * A host with many groups may leave out the ticks before this time, until it steps something else than appends, heartbeats,
-   * their answers, proposals and news of its disk and state machine, or the role changes. 0 = it may leave out none.
+   * A host with many groups may skip ticks before this time; 0 = skip none. The value stays valid
+   * until the role changes or the host steps anything other than appends, heartbeats, their
+   * replies, proposals, and disk or state machine reports.
    */
   get tickDueMs(): number {
     return tickDueMs(this.#s);
   }
 
-  /** Term of the entry at `index`; 0 for index 0, -1 when the log does not hold it. */
+  /** Returns the term of the entry at `index`: 0 for index 0, and -1 if the entry is not in the log. */
   termAt(index: number): number {
     return this.#s.log.termAt(index);
   }
 
   /**
-   * Entries `firstIndex..lastIndex` as far as `maxBytes` allows, at least one; null when memory does
-   * not hold `firstIndex` any more and the log has to be read.
+   * Returns entries `firstIndex..lastIndex`, limited to `maxBytes` but at least one. Returns null
+   * if `firstIndex` is no longer in memory and must be read from the log.
    */
   tailBatches(firstIndex: number, lastIndex: number, maxBytes: number): EntryBatch[] | null {
     return this.#s.log.slice(firstIndex, lastIndex, maxBytes);
   }
 
   /**
-   * Leader of a group with a witness: for how long nobody else could take over, by the last step; 0 = another replica has what is
-   * new, and the record says so.
+   * Leader with a witness: how long the group had been degraded at the last step, so that no other
+   * replica could take over. 0 = the witness record allows another replica to be elected.
    */
   get aloneMs(): number {
     const { peers, nowMs, role } = this.#s;
@@ -201,40 +201,40 @@ export class RaftCore {
       : Math.max(1, nowMs - witness.followingSinceMs);
   }
 
-  /** Whether a witness with this record gives this node no vote: others may have entries that this one lacks. */
+  /** Whether a witness with this record would deny this node its vote, because the node may lack entries. */
   isRefusedBy(record: WitnessRecord): boolean {
     const witness = this.#s.peers.find((peer) => peer.witness !== null)?.witness ?? null;
     return witness !== null && !accepts(this.#s, witness, record);
   }
 
-  /** Wall clock of the leader that made the last entry, in milliseconds since 1970; 0 = not known. */
+  /** Timestamp of the last entry, from its leader's wall clock, in milliseconds since the epoch; 0 = unknown. */
   get lastStampMs(): number {
     return this.#s.log.lastStampMs;
   }
 
-  /** Leader: what it knows of its followers; else empty. */
+  /** Returns the replication progress of each follower. Empty unless this node is the leader. */
   progress(): ProgressView[] {
     return this.#s.role === Role.leader ? this.#s.peers.map((peer) => peer.view()) : [];
   }
 
   /**
-   * For reads between two turns: looks at both clocks, and ends the lease when the machine has stood still since the last
-   * look or step.
+   * Ends the lease if the two clocks show that the machine was suspended since the last comparison
+   * or step. Call it before serving a read between turns.
    */
   compareClocks(nowMs: number, wallMs: number): void {
     compareClocks(this.#s, nowMs, wallMs);
   }
 
   /**
-   * `nowMs` is monotonic; `wallMs` timestamps the entry that a new leader makes, and shows together with `nowMs` whether the
-   * machine has stood still.
+   * Applies one input. `nowMs` is monotonic time. `wallMs` timestamps a new leader's first entry,
+   * and is compared with `nowMs` to detect that the machine was suspended.
    */
   step(input: Input, nowMs: number, wallMs: number): void {
     this.#look(nowMs, wallMs);
     step(this.#s, input);
   }
 
-  /** Leader: the timestamp of the entries that it is asked to append next. */
+  /** Leader: returns the timestamp for the next proposed entries. */
   stampMs(nowMs: number, wallMs: number): number {
     this.#look(nowMs, wallMs);
     return nextTimestamp(this.#s);
@@ -248,8 +248,8 @@ export class RaftCore {
   }
 
   /**
-   * Answers a heartbeat of the leader that this node follows, without a step and a `take`: reads wait for the answer at the
-   * leader. Null when it is to be stepped as any other message. May leave something to take.
+   * Fast path for reads: steps a heartbeat from the current leader and returns the reply without a `take`.
+   * Returns null if the heartbeat must be stepped as usual. May leave other output to take.
    */
   answerHeartbeat(heartbeat: Heartbeat, nowMs: number, wallMs: number): Message | null {
     const s = this.#s;
@@ -262,8 +262,8 @@ export class RaftCore {
   }
 
   /**
-   * Steps a follower's answer to a heartbeat and hands out the reads that it confirms, without a `take`. Null when it is to
-   * be stepped as any other message. May leave something to take.
+   * Fast path for reads: steps a heartbeat reply and returns the reads that it confirms without a `take`.
+   * Returns null if the reply must be stepped as usual. May leave other output to take.
    */
   confirmReads(reply: HeartbeatReply, nowMs: number, wallMs: number): readonly ReadGrant[] | null {
     const s = this.#s;
@@ -274,12 +274,12 @@ export class RaftCore {
     return s.out.takeReadGrants();
   }
 
-  /** Reads wait that a round of heartbeats has to leave for. */
+  /** Whether pending reads need a new heartbeat round. */
   get isRoundDue(): boolean {
     return isRoundDue(this.#s);
   }
 
-  /** The heartbeats of a round that is due, without a `take`; none when there is more to take than them. */
+  /** Returns the heartbeats of a round that is due, without a `take`. Returns none if other output is pending. */
   takeRound(nowMs: number, wallMs: number): readonly Message[] {
     const s = this.#s;
     this.#look(nowMs, wallMs);
@@ -290,27 +290,31 @@ export class RaftCore {
     return s.out.takeMessages();
   }
 
-  /** Leader: nothing happens until somebody asks for something. */
+  /** Leader: whether the group is idle and may become quiescent. */
   get isQuiet(): boolean {
     return isQuiet(this.#s);
   }
 
-  /** Leader: the members that have everything. In a quiet group, the others have been silent for long. */
+  /**
+   * Leader: returns the members that have the whole log. In an idle group, the others have been silent for a long time.
+   */
   companions(): NodeId[] {
     return companions(this.#s);
   }
 
-  /** Leader: no answer to a heartbeat is on its way. */
+  /** Leader: whether no heartbeat reply is outstanding. */
   get isAnswered(): boolean {
     return isAnswered(this.#s);
   }
 
-  /** Grows with every entry and every read that needs a confirmation. */
+  /** A counter that increases with every entry and every read that needs confirmation. */
   get workCount(): number {
     return this.#s.log.lastIndex + this.#s.reads.newestToken;
   }
 
-  /** Follower: it has all that the leader of `term` has, up to the committed entry at `index`, and may sleep with it. */
+  /**
+   * Follower: whether it has the same log as the leader of `term`, committed up to `index`, and may become quiescent.
+   */
   hasAllOf(leaderId: NodeId, term: number, index: number): boolean {
     return hasAllOf(this.#s, leaderId, term, index);
   }
@@ -346,22 +350,22 @@ export class RaftCore {
     return false;
   }
 
-  /** Of the write that the next `take` hands out, if it has one. */
+  /** The sequence number of the next write that `take` returns. */
   get nextWriteSequence(): number {
     return this.#s.writes.issuedSequence + 1;
   }
 
-  /** Whether `take` may have something to hand out. */
+  /** Whether `take` may have output. */
   get hasOutput(): boolean {
     return hasOutput(this.#s);
   }
 
-  /** Hands out everything that must happen because of the steps since the last call. */
+  /** Returns the actions that result from the steps since the last call. */
   take(): Output {
     return takeOutput(this.#s);
   }
 
-  /** Throws when the state contradicts itself: a bug. */
+  /** Throws if the state is inconsistent, which indicates a bug. */
   assertInvariants(): void {
     assertCoreInvariants(this.#s);
   }
@@ -370,7 +374,7 @@ export class RaftCore {
     return new RaftCore(this.#s);
   }
 
-  /** Equal for equal states, and only for those. */
+  /** Returns a string that is equal for two cores exactly if their states are equal. */
   digest(): string {
     return digestCore(this.#s);
   }

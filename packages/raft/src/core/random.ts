@@ -1,16 +1,16 @@
 const GOLDEN_GAMMA = 0x9e3779b9;
 
-/** First state of a generator. Nodes of one group may share a seed: the id sets them apart. */
+/** Returns the initial generator state. The id is mixed in, so nodes of a group may share a seed. */
 export function seedRandom(seed: number, id: number): number {
   return mix((seed >>> 0) ^ mix((id + GOLDEN_GAMMA) | 0)) >>> 0;
 }
 
-/** State after `state`; the state is the only memory of the generator. */
+/** Returns the next generator state. */
 export function nextRandom(state: number): number {
   return (state + GOLDEN_GAMMA) >>> 0;
 }
 
-/** A whole number in [min, max) that `state` stands for; `min` when that is empty. */
+/** Maps `state` to an integer in [min, max). Returns `min` if the range is empty. */
 export function randomBetween(state: number, min: number, max: number): number {
   return min + Math.floor(((mix(state | 0) >>> 0) / 0x1_0000_0000) * (max - min));
 }

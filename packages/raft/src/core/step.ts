@@ -39,7 +39,7 @@ import { advanceTransfer, onTransfer } from "./election/transfer.ts";
 import { onVoteRequest } from "./election/voter.ts";
 import { onWitnessResponse } from "./witness/witnessing.ts";
 
-/** Changes the state by one input. */
+/** Applies one input to the state. */
 export function step(s: CoreState, input: Input): void {
   switch (input.kind) {
     case InputKind.tick:
@@ -153,7 +153,7 @@ function receive(s: CoreState, message: Message): void {
 function receiveReply(s: CoreState, reply: AppendReply | HeartbeatReply): void {
   const peer = s.peer(reply.from);
   if (peer === null) {
-    // Whoever is no member any more says nothing about terms.
+    // Ignore the terms of non-members.
     return;
   }
   if (reply.term > s.term) {
@@ -202,16 +202,19 @@ function trimTail(s: CoreState): void {
 }
 
 /**
- * Memory is not needed for the entries up to here. A restore holds up the applying: what arrives meanwhile is applied from
- * the log.
+ * Entries up to this index may be evicted from memory. Those that arrive during a restore are later
+ * applied from the log.
  */
 function doneIndex(s: CoreState): number {
   return Math.min(s.writes.durableIndex, s.isStateMissing ? Infinity : s.appliedIndex);
 }
 
-/** Only what a snapshot stands for is ever dropped. */
+/** Only entries that a snapshot covers are compacted. */
 function headDropped(s: CoreState, firstIndex: number): void {
-  invariant(firstIndex <= s.appliedIndex + 1 || s.isStateMissing, "what is dropped was applied");
+  invariant(
+    firstIndex <= s.appliedIndex + 1 || s.isStateMissing,
+    "only applied entries are compacted",
+  );
   s.log.dropHead(firstIndex);
   s.isAppendWanted ||= s.role === Role.leader;
 }

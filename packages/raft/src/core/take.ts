@@ -16,8 +16,8 @@ export function hasOutput(s: CoreState): boolean {
 }
 
 /**
- * Appends and heartbeats are made here and not in the steps: so all entries and reads of a turn
- * share messages.
+ * Appends and heartbeats are created here rather than in the steps, so that all entries and reads
+ * of a turn share messages.
  */
 export function takeOutput(s: CoreState): Output {
   if (s.isHeartbeatWanted) {
@@ -64,8 +64,8 @@ function takeWrite(s: CoreState): Write {
   const truncateFrom = writes.truncateFrom;
   const reset = writes.base;
   const batches = s.log.batchesFrom(reset === null ? writes.issuedIndex + 1 : reset.index + 1);
-  // The hard state is durable before the truncation: a commit index above what this disk already
-  // holds of the present log would vouch for the entries that are about to be cut away.
+  // The hard state becomes durable before the truncation. A commit index above the durable part of
+  // the current log would mark entries as committed that are about to be truncated.
   const commitIndex =
     reset === null ? Math.min(s.commitIndex, writes.durableIndex) : writes.baseCommitIndex;
   const sequence = writes.issue(s.log.lastIndex);

@@ -3,8 +3,8 @@ import { quorumHeardMs } from "./replication/leader.ts";
 import { Role } from "./output.ts";
 
 /**
- * The time before which a tick changes nothing, as long as the group only appends, commits and sends heartbeats; 0 = it does
- * more than that, and every tick may count.
+ * Returns the time before which ticks have no effect, provided that the group only appends, commits
+ * and sends heartbeats. 0 = other work is in progress, and every tick may matter.
  */
 export function tickDueMs(s: CoreState): number {
   if (s.role === Role.leader) {

@@ -13,7 +13,7 @@ import {
   type EntryType,
 } from "./record.ts";
 
-/** Consecutive pending entries in one slab: a batch to be. */
+/** Consecutive pending entries in one slab, which will become a batch. */
 interface Part {
   readonly slab: Buffer;
   readonly memory: BatchMemory | undefined;
@@ -23,48 +23,47 @@ interface Part {
 
 const NO_SLAB: Buffer = Buffer.alloc(0);
 const FIRST_SLAB_BYTES = 4096;
-/** A slab is made for about so many batches: a group that proposes little at a time needs little, however long it does. */
+/** Slabs are sized for about this many batches, so a group with small batches uses little memory. */
 const SLAB_BATCHES = 16;
 
 /**
- * Collects payloads in the layout of records while index, term and chain are not known yet, and seals them
- * into batches when they are. A payload is copied once, here; the sealed bytes are what the network and
- * the disk get.
+ * Collects payloads in record layout before their index, term and chain checksum are known, and then seals them into
+ * batches. Each payload is copied only once. The sealed bytes go to the network and the disk unchanged.
  *
- * A sealed batch keeps a view of the slab it was built in, and the builder goes on behind it. A slab can be used again when
- * all its batches were given back, see `EntryBatch.memory`, if the builder is made for that.
+ * A sealed batch is a view of its slab, and the builder continues after it. With `isReused`, a slab
+ * is reused once all its batches have been released, see `EntryBatch.memory`.
  */
 export class BatchBuilder {
   readonly #maxBatchBytes: number;
   readonly #isReused: boolean;
-  /** That of the slab, as long as batches are built in it. */
+  /** The memory of the current slab. */
   #memory: BatchMemory | undefined;
   #slab: Buffer = NO_SLAB;
-  /** Batches that were begun in the slab. */
+  /** The number of batches started in the current slab. */
   #slabBatches = 0;
-  /** Where the newest part begins and ends in the slab; there is none while they are equal. */
+  /** The range of the newest part in the slab. It is empty if both are equal. */
   #start = 0;
   #end = 0;
-  /** The parts before it; null for none. */
+  /** The earlier parts; null = none. */
   #parts: Part[] | null = null;
   #count = 0;
   #byteLength = 0;
 
   /**
-   * No batch is larger than `maxBatchBytes`, unless a single entry is. With `isReused`, who has a batch last gives its memory
-   * back.
+   * Batches are limited to `maxBatchBytes`, unless a single entry is larger. With `isReused`, the
+   * last holder of a batch releases its memory.
    */
   constructor(maxBatchBytes: number, isReused = false) {
     this.#maxBatchBytes = maxBatchBytes;
     this.#isReused = isReused;
   }
 
-  /** Entries added since the last seal. */
+  /** The number of entries added since the last seal. */
   get count(): number {
     return this.#count;
   }
 
-  /** Bytes that the pending entries will take, headers and padding included. */
+  /** The size of the pending entries, including headers and padding. */
   get byteLength(): number {
     return this.#byteLength;
   }
@@ -99,7 +98,7 @@ export class BatchBuilder {
     });
   }
 
-  /** Forgets the pending entries. */
+  /** Discards the pending entries. */
   discard(): void {
     for (const { memory } of this.#takeParts()) {
       memory?.release();
@@ -114,7 +113,7 @@ export class BatchBuilder {
     return parts;
   }
 
-  /** Ends it. */
+  /** Closes the newest part and returns all parts. */
   #withNewestPart(): Part[] {
     const parts = this.#parts;
     if (this.#start === this.#end) {
@@ -128,7 +127,7 @@ export class BatchBuilder {
     return parts ?? [part];
   }
 
-  /** Where the next record of `bytes` goes. */
+  /** Returns the offset for the next record of `bytes` bytes. */
   #makeRoom(bytes: number): number {
     const fits = this.#end + bytes <= this.#slab.length;
     if (
@@ -143,7 +142,7 @@ export class BatchBuilder {
     return this.#end;
   }
 
-  /** Twice or half of the last one, when that had far too few batches or too many. */
+  /** Doubles or halves the slab size if the last slab held far too few or too many batches. */
   #nextSlabBytes(): number {
     const batches = this.#slabBatches;
     const factor = batches < SLAB_BATCHES / 2 ? 2 : batches > SLAB_BATCHES * 2 ? 0.5 : 1;

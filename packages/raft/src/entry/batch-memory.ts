@@ -1,33 +1,35 @@
 // Hot path: per batch. Bench: packages/raft-log-file/bench/replicate.bench.ts. No closures, no promises.
 
-/** Smaller memory is not used again: to keep count of it would cost as much as it does. */
+/** Smaller buffers are not pooled, because tracking them costs as much as allocating them. */
 const MIN_BYTES = 4 << 10;
-/** It is cut from one piece of this size, which goes when none of its batches is needed: soon, as all come at a time. */
+/**
+ * Small buffers are sliced from a shared strip of this size. Its batches are of similar age, so it is collected soon.
+ */
 const STRIP_BYTES = 64 << 10;
 const MAX_BYTES = 8 << 20;
-/** Memory that is used again is at most so many times what was asked for. */
+/** A reused buffer is at most this many times the requested size. */
 const MAX_EXCESS = 2;
-/** Kept free, of all sizes together; more is left to the garbage collector. */
+/** The limit of the pool across all sizes. Buffers beyond it are left to the garbage collector. */
 const MAX_FREE_BYTES = 64 << 20;
 
 /** Free buffers by `sizeClass`. */
 const FREE: Buffer[][] = Array.from({ length: 4 * 32 }, () => []);
 let freeBytes = 0;
 /**
- * Those beyond the limit, by `sizeClass`, as long as the collector leaves them: V8 marks the whole heap for every 64 MB of new
- * buffers, and a node with many groups would ask for more than that with each burst of writes.
+ * Weak references to the buffers beyond the limit, by `sizeClass`. V8 marks the whole heap for every 64 MB of
+ * new buffers, and a node with many groups would allocate more than that in each burst of writes.
  */
 const SURPLUS: WeakRef<Buffer>[][] = Array.from({ length: 4 * 32 }, () => []);
-/** Given back in this turn of the event loop: something of the turn may still look at them. */
+/** Buffers released in this turn of the event loop. They may still be read until the turn ends. */
 let cooling: Buffer[] = [];
-/** What small memory is cut from, and how much of it is taken. */
+/** The current strip and the number of bytes used. */
 let strip: Buffer = Buffer.alloc(0);
 let stripUsed = 0;
 
 /**
- * Where batches have their bytes, to be used again when nobody needs them: new memory costs more than what is done with
- * it, and its collection as much again. Each batch is one use, which ends when its last holder gives it back with `release`.
- * Who keeps a batch, and forgets it, leaves the memory to the garbage collector.
+ * A reference-counted, pooled buffer for batches. Allocating and collecting a new buffer each cost
+ * more than processing it. Each batch holds one reference, which its last holder drops with
+ * `release`. If a batch is never released, the garbage collector frees the buffer.
  */
 export class BatchMemory {
   readonly buf: Buffer;
@@ -37,12 +39,12 @@ export class BatchMemory {
     this.buf = buf;
   }
 
-  /** At least `bytes` long, with anything in them. */
+  /** Returns an uninitialized buffer of at least `bytes` bytes. */
   static take(bytes: number): BatchMemory {
     if (!isReusable(bytes)) {
       return new BatchMemory(takeOnce(bytes));
     }
-    // Somewhat larger memory will do: else each size keeps as much as it has ever needed at once.
+    // Accept a somewhat larger buffer. Otherwise each size class would retain its own peak usage.
     for (let size = sizeFor(bytes); size <= bytes * MAX_EXCESS; size = sizeFor(size + 1)) {
       const buf = FREE[sizeClass(size)]?.pop();
       if (buf !== undefined) {
@@ -53,12 +55,12 @@ export class BatchMemory {
     return new BatchMemory(takeSurplus(sizeFor(bytes)) ?? Buffer.allocUnsafeSlow(sizeFor(bytes)));
   }
 
-  /** One more needs it. */
+  /** Adds a reference. */
   keep(): void {
     this.#uses++;
   }
 
-  /** So many need it from now on, instead of the one who has it. */
+  /** Replaces the caller's reference with `uses` references. */
   shareBetween(uses: number): void {
     this.#uses += uses - 1;
     this.#endWhenUnused();
@@ -71,7 +73,7 @@ export class BatchMemory {
 
   #endWhenUnused(): void {
     if (this.#uses < 0) {
-      throw new Error("the memory of a batch was given back more often than it was taken");
+      throw new Error("batch memory was released more often than it was acquired");
     }
     if (this.#uses === 0 && isReusable(this.buf.length)) {
       if (cooling.length === 0) {
@@ -82,12 +84,12 @@ export class BatchMemory {
   }
 }
 
-/** Whether memory of this size is ever used again. */
+/** Whether buffers of this size are pooled. */
 export function isReusable(bytes: number): boolean {
   return bytes >= MIN_BYTES && bytes <= MAX_BYTES;
 }
 
-/** Memory that is not, with anything in it. */
+/** Returns an uninitialized buffer that is not pooled. */
 export function takeOnce(bytes: number): Buffer {
   if (bytes >= MIN_BYTES) {
     return Buffer.allocUnsafeSlow(bytes);
@@ -122,7 +124,7 @@ function endTurn(): void {
   cooling = [];
 }
 
-/** Sizes are powers of two and the quarters between them. */
+/** Rounds up to a power of two or a quarter step between two powers. */
 function sizeFor(bytes: number): number {
   const quarter = quarterFor(bytes);
   return Math.ceil(bytes / quarter) * quarter;

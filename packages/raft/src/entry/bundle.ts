@@ -11,8 +11,9 @@ import {
 } from "./record.ts";
 
 /**
- * Release a21dfb20 stored new entries of many groups in bundles. These exports remain for users' logs that did the same. A bundle is a
- * sequence of items. Each item has consecutive normal or session entries of one group and one term. Integers are big-endian.
+ * Release a21dfb20 stored new entries of many groups in bundles. These exports remain for custom
+ * logs that did the same. A bundle is a sequence of items. Each item has consecutive normal or
+ * session entries of one group and one term. Integers are big-endian.
  *
  * ```
  *  0  4  group id
@@ -25,7 +26,9 @@ import {
  */
 const ITEM_HEAD_BYTES = 28;
 
-/** Walks the items of a bundle. The fields describe the item that `next` stopped at; `[start, end)` of `buf` are its records. */
+/**
+ * Iterates over the items of a bundle. The fields describe the current item, whose records are `[start, end)` of `buf`.
+ */
 export class ItemCursor {
   readonly buf: Buffer;
   start = 0;
@@ -46,12 +49,12 @@ export class ItemCursor {
     this.#bundleEnd = end;
   }
 
-  /** After the last `next`: it has stopped at the end, and not before something that is no item. */
+  /** After `next` has returned false: true at the end of the bundle, false at an invalid item. */
   get isAtEnd(): boolean {
     return this.end === this.#bundleEnd;
   }
 
-  /** Moves to the next item; false when there is none. */
+  /** Advances to the next item. Returns false if there is none. */
   next(): boolean {
     const { buf, end: at } = this;
     const start = at + ITEM_HEAD_BYTES;
@@ -73,18 +76,18 @@ export class ItemCursor {
     return true;
   }
 
-  /** A view of the records. */
+  /** Returns a view of the item's records. */
   batch(): EntryBatch {
     const { buf, start, end, firstIndex, lastIndex, term, prevChain, chain } = this;
     return cutBatch(buf, start, end, firstIndex, lastIndex, term, prevChain, chain, undefined);
   }
 
-  /** A view of the item with its head. */
+  /** Returns a view of the item, including its header. */
   bytes(): Buffer {
     return this.buf.subarray(this.start - ITEM_HEAD_BYTES, this.end);
   }
 
-  /** False unless there are whole records of writes, which follow each other. */
+  /** Returns false unless the range consists of complete, consecutive normal or session records. */
   #walk(start: number, end: number): boolean {
     const { buf } = this;
     for (let at = start, index = this.firstIndex; at + RECORD_HEADER_BYTES <= end; index++) {
@@ -107,7 +110,7 @@ export class ItemCursor {
   }
 }
 
-/** Of bundled batches, oldest first: what continues a log that ends with this entry. */
+/** Returns the parts of `bundled` (oldest first) that continue a log that ends at (lastIndex, lastChain). */
 export function continuing(
   bundled: readonly EntryBatch[],
   lastIndex: number,
@@ -117,7 +120,7 @@ export function continuing(
   let index = lastIndex;
   let chain = lastChain;
   for (const batch of bundled) {
-    // A crash may have cut the write of a batch short.
+    // After a crash, the log may contain only part of a batch.
     const hasNext = batch.firstIndex <= index + 1 && index < batch.lastIndex;
     const rest = hasNext ? sliceBatch(batch, index + 1, batch.lastIndex) : null;
     if (rest?.prevChain === chain) {

@@ -1,7 +1,7 @@
 import { decodeMessage, encodeMessage, ByteWriter } from "@dt/codec";
 import { ConfigPayload as Wire } from "../gen/raft.ts";
 
-/** A member of a group and where clients and other members reach it. */
+/** A member of a group, with the address at which clients and other members reach it. */
 export interface Member {
   /** 1 to 2^32-1. */
   readonly nodeId: number;
@@ -9,38 +9,39 @@ export interface Member {
   readonly port: number;
 }
 
-/** What the `bizType` of a CONFIG record says. */
+/** The kind of a CONFIG entry, stored in its `bizType`. */
 export const ConfigKind = {
-  /** Begins a change: the old and the new members decide together. */
+  /** Starts a change by entering a joint configuration. */
   prepare: 1,
-  /** Ends a change: the new members are the members. */
+  /** Completes a change with the new members. */
   commit: 2,
-  /** Ends a change: the old members stay. */
+  /** Aborts a change and keeps the old members. */
   abort: 3,
 } as const;
 export type ConfigKind = (typeof ConfigKind)[keyof typeof ConfigKind];
 
-/** The payload of a CONFIG entry: the whole configuration that is active from its entry on. */
+/** The payload of a CONFIG entry: the complete configuration, which is active from that entry on. */
 export interface ConfigPayload {
   /** Every member once, with its address. */
   readonly members: readonly Member[];
   readonly voters: readonly number[];
   readonly observers: readonly number[];
-  /** Empty unless the configuration is joint: then commits and votes take a majority of both. */
+  /** Empty unless the configuration is joint. Commits and elections then need a majority of both voter sets. */
   readonly nextVoters: readonly number[];
   readonly nextObservers: readonly number[];
   /** Index of the joint configuration that this one ends; 0 for a joint one. */
   readonly prepareIndex: number;
-  /** Joint: a leader ends it by itself as soon as it is committed. */
+  /** Joint configuration only: the leader leaves it automatically once it is committed. */
   readonly leavesByItself: boolean;
-  /** Ids of members of the past: one comes back only when a change says so, because its disk may not be what it was. */
+  /** Ids of former members. They rejoin only if a change explicitly allows it, because their disks may have changed. */
   readonly removed: readonly number[];
-  /** Ends a joint configuration by going back to its old members. */
+  /** Whether this configuration ends a joint one by reverting to the old members. */
   readonly isAbort: boolean;
-  /** Voters without a log and without an address, see `core/witness/witness.ts`. Default none. */
+  /** The voters that are witnesses and have no log or address. Default none. */
   readonly witnesses?: readonly number[];
 }
 
+/** Encodes a configuration as the payload of a CONFIG entry. */
 export function encodeConfigPayload(config: ConfigPayload): Buffer {
   const writer = new ByteWriter(64 + config.members.length * 32);
   encodeMessage(writer, Wire, {
@@ -58,7 +59,7 @@ export function encodeConfigPayload(config: ConfigPayload): Buffer {
   return Buffer.from(writer.buf.subarray(0, writer.pos));
 }
 
-/** Throws a `CodecError` for bytes that are no payload. */
+/** Decodes the payload of a CONFIG entry. Throws a `CodecError` if it is invalid. */
 export function decodeConfigPayload(payload: Buffer): ConfigPayload {
   return decodeMessage(Wire, payload, 0, payload.length);
 }

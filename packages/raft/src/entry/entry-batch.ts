@@ -12,12 +12,12 @@ import { crc32 } from "@dt/codec";
 import type { BatchMemory } from "./batch-memory.ts";
 import { haveValidChecksums } from "./record-sums.ts";
 
-/** From so many bytes on one sum over everything is cheaper than two for each record. */
+/** From this size on, one checksum over the whole range is cheaper than two per record. */
 const BULK_BYTES = 2048;
 
 /**
- * A run of consecutive entries of one term, as the records that travel and are stored. Immutable:
- * whoever holds a batch may keep it, nobody may change its bytes.
+ * Consecutive entries of one term, in the record format used on the wire and on disk. A batch is
+ * immutable: any holder may keep it, and none may modify its bytes.
  */
 export interface EntryBatch {
   /** Index of the first entry. */
@@ -26,46 +26,47 @@ export interface EntryBatch {
   readonly lastIndex: number;
   /** Term of every entry. */
   readonly term: number;
-  /** Chain (header crc) of the entry before `firstIndex`; 0 before index 1. */
+  /** Chain checksum (header CRC) of the entry before `firstIndex`; 0 before index 1. */
   readonly prevChain: number;
-  /** Chain of the entry at `lastIndex`. */
+  /** Chain checksum of the entry at `lastIndex`. */
   readonly chain: number;
-  /** Whole records with their padding, back to back. */
+  /** Complete, contiguous records, including padding. */
   readonly bytes: Buffer;
   /**
-   * Where the bytes are, when that can be used again: who has a batch from the log may say `release` when nobody looks at it
-   * any more, and it holds other entries then.
+   * The pooled buffer behind `bytes`, if any. A caller that read the batch from the log may call
+   * `release` once nothing uses it. The buffer is then reused for other entries.
    */
   readonly memory?: BatchMemory | undefined;
 }
 
-/** Which entries some records are. */
+/** Identifies the entries in a range of records. */
 export type BatchBounds = Pick<EntryBatch, "firstIndex" | "lastIndex" | "term" | "chain">;
 
-/** Why a run of records was refused. */
+/** The reason why `scanRecords` stopped at a record, with the record's offset and expected index. */
 export type RecordFault =
-  /** A length that is too small, too large or runs past the end. */
+  /** The length is too small, too large or extends past the end. */
   | { readonly reason: "length"; readonly at: number; readonly index: number }
-  /** Index or term does not continue the run. */
+  /** The index or term is out of order. */
   | { readonly reason: "order"; readonly at: number; readonly index: number }
-  /** The header crc does not continue the chain. */
+  /** The header CRC does not continue the chain. */
   | { readonly reason: "chain"; readonly at: number; readonly index: number }
-  /** The header is good and the payload is not. */
+  /** The header is valid, but the payload is corrupt. */
   | { readonly reason: "payload"; readonly at: number; readonly index: number };
 
+/** The result of `scanRecords`. */
 export interface RecordRun {
-  /** Good batches from the start, split where the term changes. */
+  /** The valid records from the start, in one batch per term. */
   readonly batches: EntryBatch[];
-  /** Offset after the last good record. */
+  /** The offset after the last valid record. */
   readonly end: number;
-  /** What stopped the scan before `end` of the range, or null when every byte was used. */
+  /** The fault that stopped the scan, or null if the whole range is valid. */
   readonly fault: RecordFault | null;
 }
 
 /**
- * Scans `[start, end)` as consecutive records that follow (prevIndex, prevTerm, prevChain), checking
- * lengths, order, chain and payload crc. The batches are views into `buf`: the caller hands over
- * bytes that nobody changes afterwards. When these are in a `memory`, each batch is one use of it.
+ * Scans `[start, end)` as consecutive records that follow (prevIndex, prevTerm, prevChain), and verifies
+ * their lengths, order, chain checksums and payload CRCs. The batches are views of `buf`, which must not be
+ * modified afterwards. If `memory` is given, each batch holds one reference to it.
  */
 export function scanRecords(
   buf: Buffer,
@@ -145,7 +146,7 @@ function checkOrder(buf: Buffer, at: number, prevIndex: number, prevTerm: number
   return recordIndex(buf, at) !== prevIndex + 1 || recordTerm(buf, at) < prevTerm ? "order" : null;
 }
 
-/** The records in `[start, end)` of `buf` as a batch. */
+/** Wraps the records in `[start, end)` of `buf` as a batch, without copying or verifying them. */
 export function cutBatch(
   buf: Buffer,
   start: number,
@@ -161,7 +162,7 @@ export function cutBatch(
   return { firstIndex, lastIndex, term, prevChain, chain, bytes, memory };
 }
 
-/** Offset of the record of `index` inside `batch.bytes`; `lastIndex + 1` gives the end. */
+/** Returns the offset of record `index` in `batch.bytes`, or the end for `lastIndex + 1`. */
 export function recordOffset(batch: EntryBatch, index: number): number {
   let at = 0;
   for (let i = batch.firstIndex; i < index; i++) {
@@ -171,8 +172,8 @@ export function recordOffset(batch: EntryBatch, index: number): number {
 }
 
 /**
- * The part `[firstIndex, lastIndex]` of a batch: the batch itself when that is all of it, else a view. Both together are
- * one use of their memory.
+ * Returns entries `[firstIndex, lastIndex]` of a batch as a view, or the batch itself if that is
+ * all of it. The view and the batch share one reference to their memory.
  */
 export function sliceBatch(batch: EntryBatch, firstIndex: number, lastIndex: number): EntryBatch {
   if (firstIndex === batch.firstIndex && lastIndex === batch.lastIndex) {

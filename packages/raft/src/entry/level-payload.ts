@@ -1,19 +1,19 @@
 /**
- * The highest level that this build knows. Whatever replicas must do alike, such as the kinds of entries, their
- * meaning and the format of snapshots, belongs to a level: see CONTRIBUTING.md before you raise it.
+ * The highest feature level that this version supports. Everything that replicas must do identically belongs to a
+ * level, such as entry types, their meaning and the snapshot format. Read CONTRIBUTING.md before you raise it.
  *
- * - 0: the first release, which knows nothing of levels
- * - 1: sessions age by the steps between timestamps; the tree of `@dt/kv` has a directory beside it, in entries and snapshots, a
- *   history, transactions, leases, and values of more than 1 MiB
+ * - 0: the first release, which has no feature levels
+ * - 1: sessions age by the differences between entry timestamps. `@dt/kv` adds cluster metadata in
+ *   entries and snapshots, history, transactions, leases, and values above 1 MiB.
  */
 export const KNOWN_LEVEL = 1;
-/** Earlier members do not know that a voter may have no log. */
+/** The feature level that witnesses require. Older members assume that every voter has a log. */
 export const WITNESS_LEVEL = 1;
 
-/** What a LEVEL entry says: from it on, all replicas work at `level`. */
+/** The payload of a LEVEL entry. All replicas use feature level `level` from that entry on. */
 export interface LevelPayload {
   readonly level: number;
-  /** Of the software that wrote the entry, for people who have to install one that knows the level. */
+  /** The software version that wrote the entry. It tells operators which version supports the level. */
   readonly version: string;
 }
 
@@ -26,7 +26,7 @@ export function encodeLevel({ level, version }: LevelPayload): Buffer {
   return bytes;
 }
 
-/** Reads buf[start, end). */
+/** Decodes the LEVEL payload in `[start, end)` of `buf`. */
 export function readLevel(buf: Buffer, start: number, end: number): LevelPayload {
   return { level: buf.readUInt32BE(start), version: buf.toString("utf8", start + 4, end) };
 }

@@ -2,19 +2,17 @@
 import { crc32 } from "@dt/codec";
 import { RECORD_HEADER_BYTES, storedBytes } from "./record.ts";
 
-// Hot path: per record of a long run. Bench: dt bench kv --nodes 3. No closures, no views.
-
 const POWER_COUNT = 25;
-/** Most bytes that a crc can be shifted by. */
+/** The maximum number of bytes by which a CRC can be shifted. */
 const MAX_SHIFT_BYTES: number = 2 ** POWER_COUNT - 1;
 
-/** Four tables of 256 for each power of two: what this many zero bytes make of each byte of a sum. */
+/** For each power of two, four tables of 256 entries: the effect of that many zero bytes on each byte of a CRC. */
 const POWERS: readonly Int32Array[] = makePowers(POWER_COUNT);
 
 /**
- * What `bytes` more bytes make of a crc, apart from what is in them: for all A and B,
- * `crc(A B) = shiftCrc(crc(A), length of B) ^ crc(B)`. A crc is linear in its seed; zlib's `crc32_combine`
- * rests on the same. At most `MAX_SHIFT_BYTES`. A signed number.
+ * Shifts a CRC by `bytes` bytes, at most `MAX_SHIFT_BYTES`, and returns a signed number. For all A and B,
+ * `crc(A B) = shiftCrc(crc(A), length of B) ^ crc(B)`. This works because a CRC is linear in its seed, as in zlib's
+ * `crc32_combine`.
  */
 export function shiftCrc(crc: number, bytes: number): number {
   let sum = crc | 0;
@@ -26,12 +24,12 @@ export function shiftCrc(crc: number, bytes: number): number {
   return sum;
 }
 
-/** For `shiftBy`, where it is the same number of bytes again and again. */
+/** Precomputes a `shiftBy` table for a fixed number of bytes. */
 function shiftTable(bytes: number): Int32Array {
   return tableOf((sum) => shiftCrc(sum, bytes));
 }
 
-/** As `shiftCrc`, as a signed number. */
+/** Like `shiftCrc`, with a precomputed table. */
 function shiftBy(table: Int32Array, sum: number): number {
   return (
     (table[sum & 255] as number) ^
@@ -61,14 +59,14 @@ const PAYLOAD_CRC_AT = 36;
 
 const BY_WORD = shiftTable(4);
 const BY_REST_OF_HEADER = shiftTable(RECORD_HEADER_BYTES - 4);
-/** The crc of four bytes with a seed is this, and both of them shifted by four bytes. */
+/** The seeded CRC of four bytes is this constant XOR (seed XOR bytes) shifted by four bytes. */
 const OF_ZERO_WORD = crc32(Buffer.alloc(4), 0, 4) | 0;
 
 /**
- * Whether `[start, end)` is whole records, and every checksum in them is right. From the checksums that stand in the records it
- * works out the one that all their bytes together must have, and computes that in one piece, which native code does ten times as
- * fast. It is right when every one of them is; one that is wrong always changes it, and several cancel each other with the odds of
- * any crc. False also where a record is too large for that.
+ * Whether `[start, end)` consists of complete records with valid checksums. Derives the expected CRC of the
+ * whole range from the checksums in the records, and compares it with one native CRC pass, which is ten
+ * times faster. A single wrong checksum is always detected. Several cancel out only with the usual CRC
+ * collision probability. Also returns false if a record is too large for this method.
  */
 export function haveValidChecksums(
   buf: Buffer,
@@ -86,8 +84,8 @@ export function haveValidChecksums(
     if (payloadBytes < 0 || payloadBytes > MAX_SHIFT_BYTES || next > end) {
       return false;
     }
-    // The header's crc is one of the length and of what stands behind the crc, seeded with the chain before. The sum has to
-    // differ from it by what its own seed, and the crc in between, make of these bytes.
+    // The header CRC covers the length and the bytes after the CRC field, seeded with the previous chain
+    // checksum. The running sum differs from it by the effect of its own seed and of the CRC field.
     const headerCrc = wordAt(buf, at + HEADER_CRC_AT);
     const afterLength = shiftBy(BY_WORD, sum ^ reversed(length)) ^ OF_ZERO_WORD;
     const apart = afterLength ^ reversed(headerCrc) ^ chain ^ reversed(length);
@@ -102,7 +100,7 @@ export function haveValidChecksums(
   return at === end && (crc32(buf, start, end) | 0) === sum;
 }
 
-/** Big-endian and signed. */
+/** Reads a signed big-endian 32-bit word. */
 function wordAt(buf: Buffer, at: number): number {
   return (
     ((buf[at] as number) << 24) |
@@ -112,7 +110,7 @@ function wordAt(buf: Buffer, at: number): number {
   );
 }
 
-/** A crc takes the first byte as the lowest. */
+/** Swaps the byte order, because a CRC treats the first byte as the least significant. */
 function reversed(word: number): number {
   return (word << 24) | ((word & 0xff00) << 8) | ((word >>> 8) & 0xff00) | (word >>> 24);
 }

@@ -2,7 +2,7 @@
 import { crc32, readUint64, writeUint64 } from "@dt/codec";
 
 /**
- * Layout of one log record, the same bytes on the wire and on disk. All integers big-endian.
+ * The size of a log record's header. Records have the same layout on the wire and on disk. Integers are big-endian.
  *
  * ```
  *  0  4  length       40 + payload bytes, without the padding; 0 = no record here
@@ -18,71 +18,85 @@ import { crc32, readUint64, writeUint64 } from "@dt/codec";
  * ```
  *
  * The header crc covers the payload crc and is seeded with its predecessor's, so the value at an
- * index, called the chain, stands for every byte of the log up to there.
+ * index, called the chain checksum, covers every byte of the log up to that index.
  */
 export const RECORD_HEADER_BYTES = 40;
+/** Records are padded to a multiple of this many bytes. */
 export const RECORD_ALIGNMENT = 8;
 
-/** The chain before the first entry of a log. */
+/** The chain checksum before the first entry of a log. */
 export const INITIAL_CHAIN = 0;
 
 /**
- * `session`: as `normal`, with the call's place in a session before the payload, see session-prefix.ts.
- * `level`: what all replicas do alike from here on, see level-payload.ts.
+ * The type of a log entry.
+ *
+ * - `normal`: a command for the state machine
+ * - `noop`: the first entry of a leader's term
+ * - `config`: a membership configuration, see `ConfigPayload`
+ * - `session`: like `normal`, with a session prefix before the payload
+ * - `level`: raises the group's feature level
  */
 export const EntryType = { normal: 1, noop: 2, config: 3, session: 4, level: 5 } as const;
 export type EntryType = (typeof EntryType)[keyof typeof EntryType];
 
-/** Bytes that a record of `payloadBytes` takes in a batch or a file, padding included. */
+/** Returns the size of a record with `payloadBytes` of payload, including header and padding. */
 export function recordBytes(payloadBytes: number): number {
   return (RECORD_HEADER_BYTES + payloadBytes + 7) & ~7;
 }
 
-/** Bytes from this record's start to the next one's, from its length field. */
+/** Returns the size of a record including padding, given its length field. */
 export function storedBytes(length: number): number {
   return (length + 7) & ~7;
 }
 
+/** Reads the length of the record at offset `at`: header and payload, without padding. */
 export function recordLength(buf: Buffer, at: number): number {
   return buf.readUInt32BE(at);
 }
 
+/** Reads the header CRC of the record at offset `at`, which is its chain checksum. */
 export function recordHeaderCrc(buf: Buffer, at: number): number {
   return buf.readUInt32BE(at + 4);
 }
 
+/** Reads the `EntryType` of the record at offset `at`. */
 export function recordType(buf: Buffer, at: number): number {
   return buf.readUInt8(at + 8);
 }
 
+/** Reads the `bizType` of the record at offset `at`. */
 export function recordBizType(buf: Buffer, at: number): number {
   return buf.readUInt16BE(at + 10);
 }
 
+/** Reads the term of the record at offset `at`. */
 export function recordTerm(buf: Buffer, at: number): number {
   return readUint64(buf, at + 12);
 }
 
+/** Reads the log index of the record at offset `at`. */
 export function recordIndex(buf: Buffer, at: number): number {
   return readUint64(buf, at + 20);
 }
 
+/** Reads the timestamp of the record at offset `at`, in milliseconds since the epoch. */
 export function recordTimestamp(buf: Buffer, at: number): number {
   return readUint64(buf, at + 28);
 }
 
+/** Reads the payload CRC of the record at offset `at`. */
 export function recordPayloadCrc(buf: Buffer, at: number): number {
   return buf.readUInt32BE(at + 36);
 }
 
-/** The header crc that the record at `at` must carry after a predecessor whose chain is `prevChain`. */
+/** Computes the header CRC that the record at `at` must have after an entry with chain checksum `prevChain`. */
 export function chainAfter(buf: Buffer, at: number, prevChain: number): number {
   return crc32(buf, at + 8, at + RECORD_HEADER_BYTES, crc32(buf, at, at + 4, prevChain));
 }
 
 /**
- * Writes the header in front of a payload that already stands at `at + 40`, and zeros the padding.
- * Returns the new chain. `payloadCrc` is the crc-32 of the payload.
+ * Writes the header for a payload that is already at `at + 40`, and zeros the padding. `payloadCrc`
+ * is the CRC-32 of the payload. Returns the new chain checksum.
  */
 export function sealRecord(
   buf: Buffer,
@@ -100,7 +114,7 @@ export function sealRecord(
   return sealDraft(buf, at, term, index, timestampMs, prevChain);
 }
 
-/** The part of `sealRecord` that does not depend on the entry's place in the log. */
+/** The part of `sealRecord` that does not depend on the entry's position in the log. */
 export function draftRecord(
   buf: Buffer,
   at: number,
@@ -120,7 +134,7 @@ export function draftRecord(
   }
 }
 
-/** The rest of it. */
+/** Completes a record that `draftRecord` started, and returns its chain checksum. */
 export function sealDraft(
   buf: Buffer,
   at: number,

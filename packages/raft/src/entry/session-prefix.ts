@@ -1,46 +1,48 @@
 import { readUint64, writeUint64 } from "@dt/codec";
 
 /**
- * The payload of a SESSION entry, big-endian. One that opens a session ends with `owner`; one that is a call has
- * the call's own payload behind `answered`.
+ * The payload of a SESSION entry, big-endian. An entry that opens a session (left) ends with
+ * `owner`. In a call (right), the call's own payload follows `answered`.
  *
  * ```
- *  0  1  version      2; entries of version 1, which began with 0, had no secrets
- *  1  1  kind         1 opens a session, 2 is a call in one
+ *  0  1  version      2; version 1 started with 0 and had no secrets
+ *  1  1  kind         1 = opens a session, 2 = call
  *
  *  2  8  secret       of the new session          2  8  session    index of the entry that opened it
- * 10  8  owner        who opened it              10  8  secret     what the session was opened with
- *                                                18  8  sequence   number of the call, from 1 on
- *                                                26  8  answered   calls below this number have been answered, their
- *                                                                  results are not asked for again
+ * 10  8  owner        identifies the opener      10  8  secret     of the session
+ *                                                18  8  sequence   call number, starting at 1
+ *                                                26  8  answered   the client has the results of all calls
+ *                                                                  below this number and will not retry them
  * ```
  */
 const VERSION = 2;
 export const SESSION_OPENING_BYTES = 18;
 export const SESSION_PREFIX_BYTES = 34;
 
-/** `unknown`: of another version, or no bytes of this one. */
+/** `unknown`: a payload of another version, or a malformed one. */
 export const SessionEntryKind = { unknown: 0, opening: 1, call: 2 } as const;
 export type SessionEntryKind = (typeof SessionEntryKind)[keyof typeof SessionEntryKind];
 
-/** A session as who opened it knows it. The secret is what makes it theirs: ids are easily guessed. */
+/** Identifies a client session. The secret proves ownership, because session ids are easy to guess. */
 export interface SessionKey {
   readonly session: number;
   /** 64 bits. */
   readonly secret: bigint;
 }
 
-/** One call of a session. */
+/**
+ * Identifies a call in a session. `sequence` starts at 1, and the client has the results of all calls below `answered`.
+ */
 export interface SessionCallId extends SessionKey {
   readonly sequence: number;
   readonly answered: number;
 }
 
-/** What opens a session. */
+/** The payload of an entry that opens a session. */
 export interface SessionOpening {
-  /** 64 bits, drawn by the leader that proposes the entry. */
+  /** 64 random bits, chosen by the leader that proposes the entry. */
   readonly secret: bigint;
-  /** 64 bits that stand for who opens it: what one owner has too much of is its own to lose. */
+  /** 64 bits that identify the opener. An owner that exceeds its share loses only its own sessions. */
   readonly owner: bigint;
 }
 
@@ -81,7 +83,7 @@ export function writeSessionPrefix(buf: Buffer, at: number, id: SessionCallId): 
   writeUint64(buf, at + 26, id.answered);
 }
 
-/** Null for bytes that are no call, or numbers out of range. */
+/** Returns null if the bytes are not a call or a number is out of range. */
 export function readSessionPrefix(buf: Buffer, start: number, end: number): SessionCallId | null {
   if (sessionEntryKind(buf, start, end) !== SessionEntryKind.call) {
     return null;

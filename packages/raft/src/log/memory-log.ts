@@ -12,7 +12,7 @@ import { recordLength, recordTimestamp, storedBytes } from "../entry/record.ts";
 import { configsOf } from "./batch-configs.ts";
 import { COMPACTED_CODE, type LogState, type RaftLog, type TermRun } from "./raft-log.ts";
 
-/** Why a `MemoryLog` refused; the codes are those every `RaftLog` uses. */
+/** The error codes of `MemoryLog`. Every `RaftLog` uses the same codes. */
 export type MemoryLogCode =
   | "DT_LOG_CLOSED"
   | "DT_LOG_FOREIGN_FILE"
@@ -31,7 +31,7 @@ export class MemoryLogError extends Error {
 }
 
 export interface MemoryLogOptions {
-  /** Runs a task soon, after the current one, in the order of the calls. Default `queueMicrotask`. */
+  /** Schedules a task to run after the current one, in call order. Default `queueMicrotask`. */
   readonly defer?: (task: () => void) => void;
 }
 
@@ -41,8 +41,8 @@ interface Outcome {
 }
 
 /**
- * A log that lives as long as its object: for tests, simulations and groups that may forget. It can
- * be opened again after `close` and then holds what it held, as a restarted process finds its disk.
+ * An in-memory log for tests, simulations and groups that need no durability. It keeps its contents
+ * across `close` and `open`, like a disk across a restart.
  */
 export class MemoryLog implements RaftLog {
   readonly #defer: (task: () => void) => void;
@@ -51,7 +51,7 @@ export class MemoryLog implements RaftLog {
   #batches: EntryBatch[] = [];
   #hardState: HardState = { term: 0, vote: 0, commitIndex: 0 };
   #removedEnd: RemovedEnd = LOG_START;
-  /** 0 before it was ever open. */
+  /** 0 until the log is first opened. */
   #incarnation = 0;
   #wantedIncarnation = 0;
   #isRemoved = false;
@@ -70,7 +70,7 @@ export class MemoryLog implements RaftLog {
     const wanted = this.#wantedIncarnation || this.#incarnation || FIRST_INCARNATION;
     const before = this.#incarnation || wanted;
     if (wanted !== before && !(this.#isRemoved && wanted > before)) {
-      const detail = `the log is of incarnation ${before} of its group, not of ${wanted}`;
+      const detail = `the log belongs to incarnation ${before} of its group, but ${wanted} was requested`;
       return Promise.reject(new MemoryLogError("DT_LOG_FOREIGN_FILE", detail));
     }
     this.#removedEnd = wanted === before ? this.#removedEnd : LOG_START;
@@ -110,11 +110,11 @@ export class MemoryLog implements RaftLog {
       return Promise.reject(closedError());
     }
     if (firstIndex > 0 && firstIndex < this.firstIndex) {
-      const detail = `${firstIndex} in a log that starts at ${this.firstIndex}`;
+      const detail = `cannot read entry ${firstIndex}: the log starts at ${this.firstIndex}`;
       return Promise.reject(new MemoryLogError(COMPACTED_CODE, detail));
     }
     if (firstIndex < 1 || firstIndex > lastIndex || lastIndex > this.#lastIndex()) {
-      const detail = `${firstIndex} to ${lastIndex} in a log that ends at ${this.#lastIndex()}`;
+      const detail = `cannot read entries ${firstIndex} to ${lastIndex}: the log ends at ${this.#lastIndex()}`;
       return Promise.reject(new MemoryLogError("DT_LOG_NOT_FOUND", detail));
     }
     const found: EntryBatch[] = [];
@@ -202,14 +202,14 @@ export class MemoryLog implements RaftLog {
     let chain = keepTo === reset?.index ? reset.chain : this.#chainAt(keepTo);
     for (const batch of write.batches) {
       if (batch.firstIndex !== prev + 1 || batch.prevChain !== chain) {
-        const detail = `a batch from ${batch.firstIndex} after index ${prev}`;
+        const detail = `a batch that starts at ${batch.firstIndex} does not continue the log after index ${prev}`;
         return new MemoryLogError("DT_LOG_GAP", detail);
       }
       prev = batch.lastIndex;
       chain = batch.chain;
     }
     if (chain === null) {
-      const detail = `truncation from ${write.truncateFrom} after index ${this.#lastIndex()}`;
+      const detail = `cannot truncate from ${write.truncateFrom}: the log ends at ${this.#lastIndex()}`;
       return new MemoryLogError("DT_LOG_GAP", detail);
     }
     this.#hardState = write.hardState ?? this.#hardState;
@@ -238,7 +238,7 @@ export class MemoryLog implements RaftLog {
     return this.#batches.at(-1)?.lastIndex ?? this.#base.index;
   }
 
-  /** Which of the batches holds an entry that is here. */
+  /** Returns the position of the batch that contains `index`, which must be in the log. */
   #positionOf(index: number): number {
     let low = 0;
     let high = this.#batches.length - 1;
@@ -253,7 +253,7 @@ export class MemoryLog implements RaftLog {
     return low;
   }
 
-  /** Chain of an entry or of the one before the first; null for an index that is not here. */
+  /** Returns the chain checksum at `index`, which may be `firstIndex - 1`; null if it is not in the log. */
   #chainAt(index: number): number | null {
     if (index === this.#base.index) {
       return this.#base.chain;
@@ -273,7 +273,7 @@ export class MemoryLog implements RaftLog {
   }
 }
 
-/** The longest part of a batch from `firstIndex` that takes at most `maxBytes`; null for none. */
+/** Returns the longest part of a batch from `firstIndex` that fits in `maxBytes`, or null. */
 function fitting(
   batch: EntryBatch,
   firstIndex: number,

@@ -8,7 +8,7 @@ import {
   type SnapshotWriter,
 } from "./snapshot-store.ts";
 
-/** Why a `MemorySnapshotStore` refused; the codes are those every `SnapshotStore` uses. */
+/** The error codes of `MemorySnapshotStore`. Every `SnapshotStore` uses the same codes. */
 type MemorySnapshotCode =
   | typeof SNAPSHOT_NOT_FOUND_CODE
   | typeof SNAPSHOT_DAMAGED_CODE
@@ -31,12 +31,12 @@ interface StoredSnapshot {
 }
 
 /**
- * Snapshots that live as long as their object: for tests, simulations and groups that may forget. It
- * can be opened again after `close` and then holds what was finished, as a restarted process finds it.
+ * An in-memory snapshot store for tests, simulations and groups that need no durability. It keeps
+ * finished snapshots across `close` and `open`, like a disk across a restart.
  */
 export class MemorySnapshotStore implements SnapshotStore {
   readonly #snapshots = new Map<string, StoredSnapshot>();
-  /** Grows with every `open` and `close`: writers of before may not finish. */
+  /** Incremented by `open` and `close`, so that writers from an earlier epoch cannot finish. */
   #epoch = 0;
   #isOpen = false;
 
@@ -93,7 +93,7 @@ export class MemorySnapshotStore implements SnapshotStore {
     return this.close();
   }
 
-  /** Flips a bit of a stored snapshot, as a disk may. */
+  /** Flips a bit of a stored snapshot to simulate disk corruption. */
   damage(id: string, offset: number): void {
     const { bytes } = this.#snapshots.get(id) ?? { bytes: Buffer.alloc(0) };
     bytes[offset] = (bytes[offset] ?? 0) ^ 1;

@@ -11,17 +11,18 @@ export type {
   TermRun,
 } from "../core/log/log-state.ts";
 
-/** The code of an error that leaves the log usable, see `RaftLog.write`. */
+/** The error code for a full disk. The log remains usable, see `RaftLog.write`. */
 export const NO_SPACE_CODE = "DT_LOG_NO_SPACE";
 
-/** The code of a read's error when the entries were there once and their head has been dropped. */
+/** The error code for a read of entries that were compacted. */
 export const COMPACTED_CODE = "DT_LOG_COMPACTED";
 
+/** Whether `error` has the code `COMPACTED_CODE`. */
 export function isCompacted(error: unknown): boolean {
   return errorCodeOf(error) === COMPACTED_CODE;
 }
 
-/** The code of an error that says that stored bytes are damaged; opening the log again has them repaired. */
+/** The error code for corrupt data. Reopening the log starts a repair. */
 const CORRUPT_CODE = "DT_LOG_CORRUPT";
 
 export function isCorrupt(error: unknown): boolean {
@@ -33,97 +34,96 @@ export function isNoSpace(error: Error): boolean {
 }
 
 /**
- * Durable log of one group. One owner; calls come from one thread.
+ * The durable log of one group. It has a single owner, and all calls come from one thread.
  *
- * Writes take effect and become durable in the order of the calls. Implementations gather what is
- * queued into one disk write and one sync, with one sync in flight. After a failed sync the log is
- * poisoned: that write and every later one fail with the same coded error.
+ * Writes take effect and become durable in call order. Implementations combine queued writes into
+ * one disk write and one sync, with one sync in flight. A failed sync poisons the log: that write
+ * and every later one fail with the same coded error.
  */
 export interface RaftLog {
   /**
-   * True for a log that has no use for a batch any more when the write with it is done: the memory may hold other entries
-   * then. Default false.
+   * True if the log does not retain a batch after its write completes, so that the memory can be reused. Default false.
    */
   readonly keepsNoBatches?: boolean;
 
   /** @deprecated Ignored: every entry goes through `write`. */
   readonly bundles?: BundleLog | undefined;
 
+  /** Opens the log and returns its recovered state. */
   open(): Promise<LogState>;
 
   /**
-   * Called before `open`, with the incarnation of the group; without it the log is opened for whichever it has. `open`
-   * rejects with a coded error for a log of another one, unless that is an earlier one and was removed. Then only term and
-   * vote are left of it, and neither `LogState.removedEnd` nor `heardCommit`.
+   * Sets the group's incarnation before `open`. If it is not called, the log opens with its stored incarnation.
+   * `open` rejects with a coded error if the log has a different one, unless that is older and the log was removed.
+   * In that case only term and vote are kept, but not `LogState.removedEnd` or `heardCommit`.
    */
   setIncarnation?(incarnation: number): void;
 
   /**
-   * Queues a write. `done(null)` when it is durable; `done(error)` when it is not, and then nothing
-   * of it will be acknowledged. The order of the calls of `done` is the order of the writes. Never
-   * calls `done` before `write` returns. The bytes of the batches are used until then.
+   * Queues a write. Calls `done(null)` when it is durable, or `done(error)` if it failed, in which case none of it is
+   * acknowledged. Callbacks run in write order and never before `write` returns. The batches are in use until then.
    *
-   * An error with the code `NO_SPACE_CODE` means that nothing of this write and of those queued behind it
-   * was stored: they are refused in order, and the same writes may be queued again later.
+   * An error with `NO_SPACE_CODE` means that nothing of this write or of the writes queued after it
+   * was stored. They are rejected in order and may be retried later.
    */
   write(write: Write, done: (error: Error | null) => void): void;
 
   /**
-   * Entries from `firstIndex`, at most up to `lastIndex` and about `maxBytes` (always at least one
-   * entry), as stored. Only for entries whose write was reported durable. Rejects with a coded error
-   * when the entries are not there, cannot be read or are damaged; with `COMPACTED_CODE` when
-   * `firstIndex` is below the log's first index, because its head was dropped or the log was reset.
+   * Reads the stored entries from `firstIndex` up to `lastIndex`, limited to about `maxBytes` but at least one entry.
+   * Only durable entries may be read. Rejects with a coded error if the entries are missing, unreadable or corrupt. The
+   * code is `COMPACTED_CODE` if `firstIndex` is before the start of the log after a compaction or reset.
    */
   read(firstIndex: number, lastIndex: number, maxBytes: number): Promise<EntryBatch[]>;
 
-  /** The first index that can be read now; `lastIndex + 1` when there is none. */
+  /** The first readable index; `lastIndex + 1` if the log is empty. */
   readonly firstIndex: number;
 
-  /** Term of a durable entry, or of the one before the first; 0 for index 0 of a log never cut; else null. */
+  /** Returns the term of a durable entry or of the entry before the first (0 for index 0), and otherwise null. */
   termAt(index: number): number | null;
 
   /**
-   * The first readable index whose entry is stamped at or after `timestampMs`; one above the last
-   * durable index when there is none. Timestamps are the leaders' wall clocks and may go back.
+   * Returns the first readable index with a timestamp at or after `timestampMs`, or the last durable index
+   * + 1 if there is none. Timestamps come from the leaders' wall clocks and may decrease.
    */
   firstIndexAtOrAfter(timestampMs: number): Promise<number>;
 
   /**
-   * Entries below `beforeIndex` may go. The log drops what it can in its own time, perhaps nothing
-   * and never above `beforeIndex`, and no write fails because of it. Idempotent; never goes back.
+   * Allows compaction of the entries before `beforeIndex`. The log may remove them later, partly or not at all. It
+   * never removes later entries, and no write fails because of it. Idempotent; a lower index has no effect.
    */
   dropHead(beforeIndex: number): void;
 
   /**
-   * Fills damaged ranges, see `LogState.damaged`, each from its start on and in as many calls as it
-   * takes. Resolves to what the log holds now: without damage, it is open as any other. Rejects with
-   * DT_LOG_GAP for entries that are not those that were there; only for a log with damage.
+   * Fills the ranges in `LogState.damaged`, each from its start, in as many calls as needed.
+   * Resolves to the new state. Once no range is left, the log is open normally. Rejects with
+   * DT_LOG_GAP if the entries differ from the originals. Valid only for a corrupt log.
    */
   repair?(batches: readonly EntryBatch[]): Promise<LogState>;
 
   /**
-   * Drops the first damaged range that is not filled and every entry behind it, for a log whose other members are all
-   * sure that they never had it, so that it cannot be committed. What came for ranges before it stays. Resolves as `repair` does; only for a log with damage.
+   * Truncates the log from the first unrepaired range. Used when all other members are sure that
+   * they never had those entries, which therefore cannot be committed. Repairs of earlier ranges
+   * are kept. Resolves like `repair`. Valid only for a corrupt log.
    */
   cutDamage?(): Promise<LogState>;
 
-  /** The highest level that was promised, see `raiseLevel`; 0 for none. */
+  /** The highest feature level recorded by `raiseLevel`; 0 = none. */
   readonly level?: number;
 
   /**
-   * Promises, durably before it resolves, that software which knows no such level will not open this log. Called before
-   * an entry or a snapshot of a higher level is stored. A log without it keeps nobody away: its user must.
+   * Durably records that software without this feature level must not open the log. Called before an entry or snapshot
+   * of a higher level is stored. If a log does not implement it, the application must prevent downgrades.
    */
   raiseLevel?(level: number): Promise<void>;
 
-  /** Finishes what is queued and releases the log. Idempotent. */
+  /** Completes the queued writes and closes the log. Idempotent. */
   close(): Promise<void>;
 
   /**
-   * Deletes the entries, after `close`. What the node has promised stays: term and vote, and where the log ended, see
-   * `LogState.removedEnd`; of several removals the end that `laterEnd` gives. With `isOnly` no other member has the group:
-   * nothing that it acknowledged will be missed, and no end stays. A crash at any moment leaves the log as it was, or an
-   * empty one. Idempotent. Without it `RaftServer.removeGroup` leaves the log to its user.
+   * Deletes the entries after `close`. Keeps term, vote and the end of the log (`LogState.removedEnd`); after
+   * several removals, the end that `laterEnd` selects. With `isOnly`, no other member hosts the group, so the
+   * end is not kept. A crash leaves the log either unchanged or empty. Idempotent. If a log does not
+   * implement it, `RaftServer.removeGroup` leaves the deletion to the application.
    */
   remove?(isOnly?: boolean): Promise<void>;
 }

@@ -1,78 +1,85 @@
 import { errorCodeOf } from "@dt/codec/internal";
 
-/** What a snapshot stands for. */
+/** The metadata of a snapshot. */
 export interface SnapshotMeta {
-  /** Names the bytes: two snapshots with the same id are the same bytes, on every member. */
+  /** Identifies the contents. Snapshots with the same id have the same bytes on every member. */
   readonly id: string;
-  /** The last entry whose effect the snapshot holds. */
+  /** The last entry that the snapshot covers. */
   readonly index: number;
   readonly term: number;
-  /** Chain of that entry: the log continues it. */
+  /** The chain checksum of that entry, from which the log continues. */
   readonly chain: number;
-  /** The leader's wall clock of that entry, milliseconds since the epoch. */
+  /** The timestamp of that entry, in milliseconds since the epoch. */
   readonly timestampMs: number;
-  /** Payload of the newest CONFIG entry at or below `index`; empty for the configuration of the start. */
+  /** Payload of the newest CONFIG entry at or before `index`; empty for the initial configuration. */
   readonly membership: Buffer;
   /** Index of that CONFIG entry; 0 for none. */
   readonly membershipIndex: number;
-  /** 0 until finished. */
+  /** The size of the snapshot; 0 until it is finished. */
   readonly byteLength: number;
 }
 
-/** A reader or a read of an id that the store does not hold (any more). */
+/** The error code for a snapshot id that is not, or no longer, in the store. */
 export const SNAPSHOT_NOT_FOUND_CODE = "DT_SNAPSHOT_NOT_FOUND";
-/** Stored bytes fail their checks; nothing of them was handed out. */
+/** The error code for snapshot data that failed verification. The corrupt bytes are never returned. */
 export const SNAPSHOT_DAMAGED_CODE = "DT_SNAPSHOT_DAMAGED";
 
+/** Whether `error` has the code `SNAPSHOT_NOT_FOUND_CODE`. */
 export function isSnapshotNotFound(error: unknown): boolean {
   return errorCodeOf(error) === SNAPSHOT_NOT_FOUND_CODE;
 }
 
+/** Whether `error` has the code `SNAPSHOT_DAMAGED_CODE`. */
 export function isSnapshotDamaged(error: unknown): boolean {
   return errorCodeOf(error) === SNAPSHOT_DAMAGED_CODE;
 }
 
 /**
- * The snapshots of one group. One owner. A snapshot is there whole and durable, or not at all, after a
- * crash at any moment; only finished ones are ever listed.
+ * Stores the snapshots of one group and has a single owner. After a crash, each snapshot is either
+ * complete and durable or absent. Only finished snapshots are listed.
  */
 export interface SnapshotStore {
-  /** Newest (highest index) first. Leftovers of unfinished ones are removed. */
+  /** Lists the snapshots, highest index first, and deletes the remains of unfinished ones. */
   open(): Promise<readonly SnapshotMeta[]>;
-  /** Starts a snapshot. One with the id of a finished one replaces it when it is finished. */
+  /** Starts a snapshot. When finished, it replaces any snapshot with the same id. */
   create(meta: Omit<SnapshotMeta, "byteLength">): Promise<SnapshotWriter>;
-  /** Rejects with `SNAPSHOT_NOT_FOUND_CODE`, or `SNAPSHOT_DAMAGED_CODE` when it shows at once. */
+  /**
+   * Opens a snapshot. Rejects with `SNAPSHOT_NOT_FOUND_CODE`, or with `SNAPSHOT_DAMAGED_CODE` if
+   * corruption is already evident.
+   */
   read(id: string): Promise<SnapshotReader>;
-  /** Idempotent. Readers that are open keep what they read. */
+  /** Deletes a snapshot. Open readers can continue to read it. Idempotent. */
   remove(id: string): Promise<void>;
-  /** Aborts what is being written. Idempotent. */
+  /** Aborts unfinished snapshots and closes the store. Idempotent. */
   close(): Promise<void>;
   /**
-   * Deletes every snapshot, after `close`. Idempotent. Without it `RaftServer.removeGroup` leaves them to their user.
+   * Deletes every snapshot after `close`. Idempotent. If a store does not implement it,
+   * `RaftServer.removeGroup` leaves the deletion to the application.
    */
   removeAll?(): Promise<void>;
 }
 
-/** Calls one after the other: each is made when the one before has settled. */
+/** Writes one snapshot. Each call must settle before the next one is made. */
 export interface SnapshotWriter {
   /** Bytes written so far. */
   readonly position: number;
   /**
-   * The bytes may be reused when it resolves. With `isUrgent` the group's writes are outrunning the snapshot: a store that holds
-   * back for the sake of the logs should not.
+   * Appends a chunk, whose buffer may be reused once the promise resolves. `isUrgent` means that the group's
+   * writes are outpacing the snapshot, so the store should not throttle it in favor of the logs.
    */
   write(chunk: Buffer, isUrgent?: boolean): Promise<void>;
-  /** Durable, and visible, when it resolves. */
+  /** Completes the snapshot. It is durable and listed when the promise resolves. */
   finish(): Promise<SnapshotMeta>;
-  /** Leaves nothing behind. Idempotent; after `finish` it does nothing. */
+  /** Discards the snapshot. Idempotent; has no effect after `finish`. */
   abort(): Promise<void>;
 }
 
+/** Reads one finished snapshot. */
 export interface SnapshotReader {
   readonly meta: SnapshotMeta;
   /**
-   * Bytes from `offset`, `length` of them or what is there up to the end, checked. Rejects with
-   * `SNAPSHOT_DAMAGED_CODE`. They may be put into `memory`, which has room for them, instead of a buffer of their own.
+   * Reads and verifies `length` bytes from `offset`, or fewer at the end. Rejects with `SNAPSHOT_DAMAGED_CODE` if they
+   * are corrupt. The reader may return them in `memory`, which is large enough, instead of allocating a buffer.
    */
   read(offset: number, length: number, memory?: Buffer): Promise<Buffer>;
   close(): Promise<void>;

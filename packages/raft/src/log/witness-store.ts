@@ -4,7 +4,7 @@ import {
   type WitnessState,
 } from "../core/witness/witness-record.ts";
 
-/** Which record: every life of a group has its own, and so has every witness that it ever had. */
+/** Identifies a witness record. Each witness of each incarnation of a group has its own. */
 export interface WitnessKey {
   readonly groupId: number;
   readonly incarnation: number;
@@ -12,29 +12,31 @@ export interface WitnessKey {
   readonly witness: number;
 }
 
+/** The result of `WitnessStore.swap`. */
 export interface WitnessSwap {
   readonly isSwapped: boolean;
-  /** What stands there afterwards; null when there is no record. */
+  /** The state after the operation; null if no record exists. */
   readonly state: WitnessState | null;
 }
 
 /**
- * Keeps the records of witnesses for the two replicas of many groups, where both reach it and no acknowledged swap is ever
- * undone: in another raft group, say. Calls that reject have an unknown outcome; they may still take effect.
+ * Stores the witness records of many two-replica groups, for example in another Raft group. Both
+ * replicas must be able to reach it, and it must never undo an acknowledged swap. A rejected call
+ * has an unknown outcome and may still take effect.
  */
 export interface WitnessStore {
-  /** Linearizable. Null when there is no record. */
+  /** A linearizable read. Returns null if no record exists. */
   read(witnessKey: WitnessKey): Promise<WitnessState | null>;
-  /** Puts `record` in place of the state with this version, or changes nothing. */
+  /** Compare-and-set: stores `record` only if the current version is `version`. */
   swap(witnessKey: WitnessKey, version: number, record: WitnessRecord): Promise<WitnessSwap>;
   /**
-   * Makes the record of a new witness, before its group or the configuration that names it begins. One that is there stays
-   * as it is. Never call it for a witness that has voted: its word would be forgotten.
+   * Creates the record of a new witness, before its group or the configuration that adds it. An existing record is left
+   * unchanged. Never recreate the record of a witness that has voted, because its votes would be lost.
    */
   create(witnessKey: WitnessKey): Promise<void>;
 }
 
-/** For tests, and for groups whose data is in memory, too. */
+/** An in-memory witness store for tests and for groups whose data is also in memory. */
 export class MemoryWitnessStore implements WitnessStore {
   readonly #states = new Map<string, WitnessState>();
 

@@ -43,7 +43,7 @@ test("M8 an id does not come back: the same address takes another one, and the o
   expect(ask(cluster, 1, again).answer?.refusal).toEqual({
     reason: "invalid",
     problems: [
-      "node 3: was a member before; a node that comes back gets a new id and an empty log",
+      "node 3: was a member before and was removed; it must rejoin with a new id and an empty log",
     ],
   });
   const address = { nodeId: 4, host: "sim", port: 7003 };

@@ -12,5 +12,7 @@ test("a failure names its seed and shows what happened last", () => {
   cluster.runUntilLeader();
   const failing = (): void => cluster.runUntil(() => false, 50, "the impossible");
   expect(failing).toThrow(SimFailure);
-  expect(failing).toThrow(/the impossible did not come in 50 ms[^]*is leader[^]*SIM_SEED=4711/);
+  expect(failing).toThrow(
+    /timed out after 50 ms waiting for the impossible[^]*is leader[^]*SIM_SEED=4711/,
+  );
 });

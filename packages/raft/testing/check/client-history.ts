@@ -5,37 +5,37 @@ import { ensure } from "../sim/runtime/sim-failure.ts";
 import type { SimTrace } from "../sim/runtime/sim-trace.ts";
 
 /**
- * How a call ended. "refused": it certainly did not happen and never will. "unknown": a write that
- * may still happen, or a read without an answer.
+ * The outcome of a call. "refused": it definitely had no effect and never will. "unknown": a write
+ * that may still take effect, or a read without a response.
  */
 export type CallOutcome = "pending" | "ok" | "refused" | "unknown";
 
-/** One request of a client, from the invocation to its end. */
+/** One client request, from invocation to completion. */
 export interface ClientCall {
   readonly kind: "write" | "read";
-  /** Unique in the run; a write writes it. */
+  /** Unique within the run. A write uses it as its value. */
   readonly id: number;
   readonly client: number;
   readonly key: number;
   readonly nodeId: NodeId;
   readonly payloadBytes: number;
   readonly invokedAtMs: number;
-  /** Highest index that some client knew to be committed when this call was made. */
+  /** The highest index that any client knew to be committed when this call started. */
   readonly floorIndex: number;
   outcome: CallOutcome;
   settledAtMs: number;
   /** Write: the entry's index. Read: the index of the state that was read. */
   index: number;
-  /** Read: the id that was found, 0 for none. */
+  /** Read: the id that it returned; 0 = none. */
   value: number;
-  /** Called once, when the call has ended. */
+  /** Called once when the call completes. */
   onSettled: ((call: ClientCall) => void) | null;
 }
 
 /**
- * All calls of all clients, with the rules that need no search: an acknowledged write is at its
- * index forever, a refused one nowhere, each write at most once, and a read reflects every write
- * and every read that had ended before it began.
+ * Records all client calls and checks the rules that need no search: an acknowledged write stays at
+ * its index, a rejected write is never applied, no write is applied twice, and a read reflects
+ * every call that completed before it started.
  */
 export class ClientHistory {
   readonly calls: ClientCall[] = [];
@@ -78,17 +78,17 @@ export class ClientHistory {
     return call;
   }
 
-  /** Highest index that some client knows to be committed. */
+  /** The highest index that any client knows to be committed. */
   get floorIndex(): number {
     return this.#floorIndex;
   }
 
-  /** Where a write was applied; 0 for nowhere. */
+  /** Returns the index at which a write was applied; 0 = not applied. */
   appliedIndexOf(id: number): number {
     return this.#appliedAt.get(id) ?? 0;
   }
 
-  /** The write is committed at `index`, or the read found `value` in the state at `index`. */
+  /** Records that a write was committed at `index`, or that a read returned `value` from the state at `index`. */
   succeed(call: ClientCall, index: number, value: number): void {
     call.index = index;
     call.value = value;
@@ -105,8 +105,8 @@ export class ClientHistory {
         index >= call.floorIndex,
         "I11",
         () =>
-          `read ${call.id} at node ${call.nodeId} saw the state at ${index}, but a client had been ` +
-          `told about ${call.floorIndex} before it began`,
+          `read ${call.id} at node ${call.nodeId} saw the state at ${index}, but a client had seen ` +
+          `index ${call.floorIndex} before the read started`,
       );
     }
     this.#floorIndex = Math.max(this.#floorIndex, index);
@@ -117,8 +117,7 @@ export class ClientHistory {
     ensure(
       !this.#appliedAt.has(call.id),
       "history",
-      () =>
-        `write ${call.id} is refused but was applied at ${String(this.#appliedAt.get(call.id))}`,
+      () => `write ${call.id} was rejected but applied at ${String(this.#appliedAt.get(call.id))}`,
     );
     if (call.kind === "write") {
       this.#refused.add(call.id);
@@ -126,12 +125,12 @@ export class ClientHistory {
     this.#settle(call, "refused");
   }
 
-  /** Nobody knows what became of the call. */
+  /** Records that the outcome of the call is unknown. */
   lose(call: ClientCall): void {
     this.#settle(call, "unknown");
   }
 
-  /** A node applied the write; called for every node. */
+  /** Records that a node applied the write. Called for every node. */
   noteApplied(command: RegisterCommand, index: number): void {
     const earlier = this.#appliedAt.get(command.id);
     ensure(
@@ -142,13 +141,13 @@ export class ClientHistory {
     ensure(
       !this.#refused.has(command.id),
       "history",
-      () => `write ${command.id} was refused and is applied at ${index}`,
+      () => `write ${command.id} was rejected but applied at ${index}`,
     );
     this.#appliedAt.set(command.id, index);
   }
 
   #settle(call: ClientCall, outcome: CallOutcome): void {
-    ensure(call.outcome === "pending", "history", () => `call ${call.id} ends twice`);
+    ensure(call.outcome === "pending", "history", () => `call ${call.id} completed twice`);
     call.outcome = outcome;
     call.settledAtMs = this.#queue.nowMs;
     this.#trace.add(this.#queue.nowMs, `call ${call.id} ${outcome} ${call.index} ${call.value}`);

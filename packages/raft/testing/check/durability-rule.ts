@@ -9,8 +9,8 @@ import { ensure } from "../sim/runtime/sim-failure.ts";
 import type { SimNode } from "../sim/sim-node.ts";
 
 /**
- * I9, at the instant a message leaves: a granted vote and a candidacy stand on the sender's disk,
- * and an accepted append names only entries that are on the disk, the same as the leader's.
+ * Checks I9 when a message is sent: a vote or candidacy is durable on the sender, and an accepted
+ * append covers only durable entries that match the leader's.
  */
 export function checkDurability(node: SimNode, message: Message, ledger: Ledger): void {
   switch (message.kind) {
@@ -41,10 +41,7 @@ export function checkDurability(node: SimNode, message: Message, ledger: Ledger)
   }
 }
 
-/**
- * A candidate that forgets its log or its term in a crash could be elected by the answers to the
- * requests it sent before.
- */
+/** Otherwise a candidate that loses its log or term in a crash could be elected by replies to its earlier requests. */
 function checkCandidacy(node: SimNode, request: VoteRequest): void {
   checkVote(node, request.term, node.id);
   const { durable } = node.disk;
@@ -55,8 +52,8 @@ function checkCandidacy(node: SimNode, request: VoteRequest): void {
     holds || node.core.term > request.term,
     "I9",
     () =>
-      `node ${node.id} stands for term ${request.term} with ${request.lastTerm}:${request.lastIndex}, ` +
-      `its disk ends at ${durable.lastTerm}:${durable.lastIndex}`,
+      `node ${node.id} campaigns in term ${request.term} with ${request.lastTerm}:${request.lastIndex}, ` +
+      `but its disk ends at ${durable.lastTerm}:${durable.lastIndex}`,
   );
 }
 
@@ -65,7 +62,7 @@ function checkVote(node: SimNode, term: number, candidate: number): void {
     node.disk.durableVote(term) === candidate,
     "I9",
     () =>
-      `a vote of node ${node.id} for ${candidate} in term ${term} leaves, its disk holds ` +
+      `node ${node.id} sends a vote for ${candidate} in term ${term}, but the vote on its disk is ` +
       String(node.disk.durableVote(term)),
   );
 }
@@ -76,7 +73,7 @@ function checkAck(node: SimNode, reply: AppendReply, ledger: Ledger): void {
     durable.hardState.term >= reply.term,
     "I9",
     () =>
-      `an ack of node ${node.id} of term ${reply.term} leaves, its disk holds term ` +
+      `node ${node.id} sends an ack in term ${reply.term}, but the term on its disk is ` +
       String(durable.hardState.term),
   );
   const chains = ledger.leaderChains(reply.term);
@@ -84,7 +81,7 @@ function checkAck(node: SimNode, reply: AppendReply, ledger: Ledger): void {
     return;
   }
   const chain = chains[reply.index - 1];
-  // A later leader may have replaced the entry since; then it must have been durable before.
+  // If a later leader has replaced the entry, it must have been durable before that.
   const isThere =
     durable.lastIndex >= reply.index
       ? durable.chainAt(reply.index) === chain
@@ -93,7 +90,7 @@ function checkAck(node: SimNode, reply: AppendReply, ledger: Ledger): void {
     chain !== undefined && node.disk.everHeld(chain) && (isThere || node.core.term > reply.term),
     "I9",
     () =>
-      `node ${node.id} acks ${reply.index} in term ${reply.term}, its disk ends at ` +
+      `node ${node.id} acks ${reply.index} in term ${reply.term}, but its disk ends at ` +
       `${durable.lastTerm}:${durable.lastIndex}`,
   );
 }

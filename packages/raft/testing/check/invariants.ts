@@ -8,29 +8,28 @@ import { ensure } from "../sim/runtime/sim-failure.ts";
 import type { SimNode, StepWatch } from "../sim/sim-node.ts";
 import type { SimWitness } from "../sim/sim-witness.ts";
 
+/** The settings that `Invariants` checks a run against. */
 export interface InvariantLimits {
   readonly windowAppends: number;
-  /** Leases exclude each other: clocks drift within the bound. */
+  /** Whether clock drift is within the bound, so that leases must not overlap. */
   readonly leasesHold: boolean;
 }
 
 /**
- * The rules that hold after every step of every run. A broken one throws a `SimFailure` with the
- * rule's name:
+ * Checks the invariants after every step of a run. A violation throws a `SimFailure` with the name of the rule:
  *
- * - I1 one leader per term
- * - I2 the same (index, term) is the same entry with the same log before it
- * - I3 the leader of a term holds every entry committed in an earlier term
- * - I4 a committed index never changes; a node that lags may still drop its copy when a leader of
- *   before the commit tells it to
- * - I5 term, vote, commit and applied index never go back, see `NodeWatch`
- * - I6 a leader commits what a quorum of the active configuration (of each half of a joint one) holds
- *   durably, and only entries of its own term
- * - I7 every node applies the same entries in the same order and gets the same states
+ * - I1 a term has at most one leader
+ * - I2 entries with the same (index, term) are identical and have the same preceding log
+ * - I3 a leader has every entry committed in an earlier term
+ * - I4 a committed entry never changes, although a leader from before the commit may truncate a lagging node's copy
+ * - I5 term, vote, commit index and applied index never regress, see `NodeWatch`
+ * - I6 a leader commits only entries of its own term that are durable on a quorum of the active
+ *   configuration (of each half, if it is joint)
+ * - I7 every node applies the same entries in the same order and reaches the same states
  * - I8 applied <= commit <= last
- * - I9 no vote, candidacy or ack leaves before its write is durable, see `checkDurability`
- * - I10 match < next, and no more appends in flight than the window allows
- * - lease: no node is elected in a later term while a lease runs
+ * - I9 no vote, candidacy or ack is sent before its write is durable, see `checkDurability`
+ * - I10 match < next, and the in-flight appends fit the window
+ * - lease: no node is elected in a later term while a lease is valid
  */
 export class Invariants implements StepWatch {
   readonly ledger = new Ledger();
@@ -42,7 +41,7 @@ export class Invariants implements StepWatch {
   steps = 0;
   elections = 0;
   truncations = 0;
-  /** Commits by a leader whose own disk did not hold the entry yet. */
+  /** Commits of entries that were not yet durable on the leader. */
   commitsAheadOfDisk = 0;
 
   constructor(
@@ -55,7 +54,7 @@ export class Invariants implements StepWatch {
     this.#witness = witness;
   }
 
-  /** Nodes that can go on by themselves. */
+  /** The number of nodes needed for a quorum, given the witness's vote. */
   get quorum(): number {
     const witnesses = this.#witness === null ? 0 : 1;
     return Math.floor((this.#nodes.length + witnesses) / 2) + 1 - witnesses;
@@ -96,7 +95,7 @@ export class Invariants implements StepWatch {
     ensure(
       !isOwnCommit && !isCommitted,
       "I4",
-      () => `node ${node.id} drops the committed entry at ${truncateFrom}`,
+      () => `node ${node.id} truncates the committed entry at ${truncateFrom}`,
     );
   }
 
@@ -120,7 +119,7 @@ export class Invariants implements StepWatch {
       core.lastIndex === issued.lastIndex && core.lastChain === issued.lastChain,
       "write",
       () =>
-        `the log of node ${node.id} ends at ${core.lastIndex}, its writes at ${issued.lastIndex}`,
+        `the log of node ${node.id} ends at ${core.lastIndex}, but its writes end at ${issued.lastIndex}`,
     );
     const watch = this.#watch(node);
     this.#noteLed(node, watch.ledTerm);
@@ -137,12 +136,12 @@ export class Invariants implements StepWatch {
     ensure(
       index <= this.#watch(node).commitIndex,
       "I8",
-      () => `node ${node.id} applies ${index} early`,
+      () => `node ${node.id} applies ${index} before it is committed`,
     );
     ensure(
       issued.termAt(index) === term && issued.chainAt(index) === this.ledger.committedChain(index),
       "I7",
-      () => `node ${node.id} applies at ${index} what is not committed there`,
+      () => `node ${node.id} applies an entry at ${index} that is not the committed one`,
     );
     this.ledger.noteDigest(node.id, index, digest);
   }
@@ -187,7 +186,7 @@ export class Invariants implements StepWatch {
     this.#checkLeases(node);
   }
 
-  /** An election of a past term, by answers that came late, decides nothing any more. */
+  /** An election in an outdated term, won by late replies, has no effect and is ignored. */
   #checkLeases(elected: SimNode): void {
     const { term } = elected.core;
     for (const node of this.#nodes) {
@@ -203,7 +202,7 @@ export class Invariants implements StepWatch {
     }
   }
 
-  /** What a node added to its log as a leader, also when it was deposed before its output was taken. */
+  /** Records the entries that a node appended as leader, even if it was deposed before its output was taken. */
   #noteLed({ core, disk: { issued } }: SimNode, ledTerm: number): void {
     const chains = this.ledger.leaderChains(ledTerm) ?? [];
     const isLeader = core.role === Role.leader;
@@ -241,7 +240,7 @@ export class Invariants implements StepWatch {
     ensure(
       leader.disk.issued.termAt(index) === term,
       "I6",
-      () => `node ${leader.id} commits ${index} of an earlier term than its own, ${term}`,
+      () => `node ${leader.id} commits ${index}, which is from before its term ${term}`,
     );
   }
 
@@ -256,13 +255,13 @@ export class Invariants implements StepWatch {
         "I10",
         () =>
           `node ${node.id} has follower ${id} at match ${matchIndex}, next ${nextIndex}, ` +
-          `${inflightAppends} appends under way`,
+          `with ${inflightAppends} appends in flight`,
       );
     }
   }
 }
 
-/** Counted by hand, not as the core counts. */
+/** Deliberately independent of the core's quorum calculation. */
 function isQuorum({ voters, nextVoters }: Configuration, ids: readonly NodeId[]): boolean {
   return [voters, nextVoters].every((half) => {
     const inHalf = half.filter((id) => ids.includes(id)).length;

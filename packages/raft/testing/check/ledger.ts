@@ -4,22 +4,22 @@ import { ensure } from "../sim/runtime/sim-failure.ts";
 interface CommittedEntry {
   readonly term: number;
   readonly chain: number;
-  /** Term in which a node was first seen to know that the entry is committed. */
+  /** The term in which the entry was first seen to be committed. */
   readonly commitTerm: number;
 }
 
 interface TermRecord {
   readonly leader: NodeId;
-  /** Chain of each entry of the leader's log, entry i at i - 1. */
+  /** The chain checksum of each entry in the leader's log; entry i is at i - 1. */
   readonly chains: number[];
 }
 
-/** What the cluster as a whole decided, as an observer sees it who looks at every node at once. */
+/** A global record of the cluster's leaders, entries, commits and states, collected from all nodes. */
 export class Ledger {
   /** Entry i at i - 1. */
   readonly #committed: CommittedEntry[] = [];
   readonly #terms = new Map<number, TermRecord>();
-  /** Chain of every (term, index) ever written anywhere. */
+  /** The chain checksum of every (term, index) ever written on any node. */
   readonly #chains = new Map<number, Map<number, number>>();
   /** Digest of the state after each applied index, entry i at i - 1. */
   readonly #digests: number[] = [];
@@ -35,12 +35,12 @@ export class Ledger {
     this.#terms.set(term, { leader, chains });
   }
 
-  /** The log of the leader of `term`, or null when nobody was seen to lead it. */
+  /** Returns the chain checksums of the leader of `term`, or null if no leader was seen. */
   leaderChains(term: number): number[] | null {
     return this.#terms.get(term)?.chains ?? null;
   }
 
-  /** I2: the same (index, term) stands for the same entry after the same predecessors. */
+  /** I2: entries with the same (index, term) are identical and have the same preceding log. */
   noteEntry(node: NodeId, index: number, term: number, chain: number): void {
     let ofTerm = this.#chains.get(term);
     if (ofTerm === undefined) {
@@ -56,7 +56,7 @@ export class Ledger {
     ofTerm.set(index, chain);
   }
 
-  /** I4: what is committed at an index never changes. */
+  /** I4: a committed entry never changes. */
   noteCommitted(
     node: NodeId,
     index: number,
@@ -77,16 +77,17 @@ export class Ledger {
     ensure(
       known.chain === chain,
       "I4",
-      () => `node ${node} takes ${term}:${index} as committed, but ${known.term}:${index} was`,
+      () =>
+        `node ${node} commits ${term}:${index}, but ${known.term}:${index} was committed before`,
     );
   }
 
-  /** Chain of a committed entry, or null when it is not known to be committed. */
+  /** Returns the chain checksum of a committed entry, or null if it is not known to be committed. */
   committedChain(index: number): number | null {
     return this.#committed[index - 1]?.chain ?? null;
   }
 
-  /** Term in which the entry at `index` was first known to be committed; Infinity when it is not. */
+  /** Returns the term in which the entry at `index` was first seen committed; Infinity if it was not. */
   commitTermOf(index: number): number {
     return this.#committed[index - 1]?.commitTerm ?? Infinity;
   }

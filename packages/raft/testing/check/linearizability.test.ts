@@ -30,7 +30,11 @@ describe("bad histories", () => {
   test.each<[string, RegisterOperation[], RegExp]>([
     ["a stale read", [write(1, 1, 2), write(2, 3, 4), read(1, 5, 6)], /value 2 .* lies inside/],
     ["a read of the first value after a write", [write(1, 1, 2), read(0, 3, 4)], /value 1/],
-    ["a read of what nobody wrote", [write(1, 1, 2), read(7, 3, 4)], /found what nobody wrote/],
+    [
+      "a read of what nobody wrote",
+      [write(1, 1, 2), read(7, 3, 4)],
+      /returned a value that was never written/,
+    ],
     ["a read before its write began", [read(1, 1, 2), write(1, 3, 4)], /ended before/],
     [
       "two reads that see two writes in opposite orders",

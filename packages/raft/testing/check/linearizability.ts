@@ -1,18 +1,17 @@
-/** One operation on one register, as its client saw it. */
+/** One operation on one register, as observed by its client. */
 export interface RegisterOperation {
   readonly kind: "write" | "read";
   readonly key: number;
-  /** What was written or found; writes of a key have distinct values, 0 is the first value. */
+  /** The value written or read. Writes to a key have distinct values, and 0 is the initial value. */
   readonly value: number;
   readonly startMs: number;
-  /** Infinity for a write whose end nobody saw: it may have happened at any time, or never. */
+  /** Infinity for a write with an unknown outcome, which may take effect at any later time or never. */
   readonly endMs: number;
 }
 
 /**
- * A write and the reads that found it. All of them belong between the write and the next one, so
- * the earliest end and the latest start decide which other writes come before and after:
- * `a` comes before `b` when `a.firstEndMs < b.lastStartMs`.
+ * A write and the reads that returned its value. They are all ordered before the next write, so their earliest end
+ * and latest start determine the order of writes: `a` precedes `b` if `a.firstEndMs < b.lastStartMs`.
  */
 interface Zone {
   readonly value: number;
@@ -21,12 +20,11 @@ interface Zone {
 }
 
 /**
- * Looks for an order of the operations that respects real time and in which each read finds the
- * last write before it. Returns null when every key has one, else a text that says why not.
+ * Checks that the operations have an order that respects real time and in which each read returns the
+ * latest write. Returns null if every key has one, and otherwise a description of the violation.
  *
- * Written values are distinct, so each read names its write, and an order exists exactly when no
- * read ends before its write starts and no two zones must each come before the other (Gibbons and
- * Korach, "Testing shared memories", 1997).
+ * Written values are distinct, so each read identifies its write. An order then exists exactly if no read ends before
+ * its write starts and no two zones must each precede the other (Gibbons and Korach, "Testing shared memories", 1997).
  */
 export function checkLinearizable(operations: readonly RegisterOperation[]): string | null {
   const byKey = new Map<number, RegisterOperation[]>();
@@ -41,7 +39,7 @@ export function checkLinearizable(operations: readonly RegisterOperation[]): str
   for (const [key, ofKey] of byKey) {
     const problem = checkRegister(ofKey);
     if (problem !== null) {
-      return `register ${key} has no linear order: ${problem}`;
+      return `register ${key} is not linearizable: ${problem}`;
     }
   }
   return null;
@@ -59,7 +57,7 @@ function checkRegister(operations: readonly RegisterOperation[]): string | null 
   for (const operation of operations) {
     const write = writes.get(operation.value);
     if (write === undefined) {
-      return `${describe(operation)} found what nobody wrote`;
+      return `${describe(operation)} returned a value that was never written`;
     }
     if (operation.endMs < write.startMs) {
       return `${describe(operation)} ended before ${describe(write)} started`;
@@ -81,8 +79,8 @@ function zoneOf({ value, startMs, endMs }: RegisterOperation, known: Zone | unde
 }
 
 /**
- * A zone whose first end lies before its last start rules in between: no other such zone may
- * overlap it, and none of the short ones may lie inside it.
+ * A zone whose first end is before its last start owns that interval. No other such zone may
+ * overlap it, and no other zone may lie inside it.
  */
 function findConflict(zones: readonly Zone[]): string | null {
   const ruling = zones
@@ -91,7 +89,7 @@ function findConflict(zones: readonly Zone[]): string | null {
   for (let i = 1; i < ruling.length; i++) {
     const [before, after] = [ruling[i - 1] as Zone, ruling[i] as Zone];
     if (after.firstEndMs < before.lastStartMs) {
-      return `${describeZone(before)} and ${describeZone(after)} each come before the other`;
+      return `${describeZone(before)} and ${describeZone(after)} must each precede the other`;
     }
   }
   for (const zone of zones) {
@@ -103,7 +101,7 @@ function findConflict(zones: readonly Zone[]): string | null {
   return null;
 }
 
-/** The last of the ruling zones with its first end before `timeMs`, or null. */
+/** Returns the last zone in `ruling` whose first end is before `timeMs`, or null. */
 function lastBefore(ruling: readonly Zone[], timeMs: number): Zone | null {
   let low = 0;
   let high = ruling.length;

@@ -3,23 +3,23 @@ import { Role } from "../../src/core/output.ts";
 import { ensure } from "../sim/runtime/sim-failure.ts";
 import type { SimNode } from "../sim/sim-node.ts";
 
-/** A rise of the commit index, noted when it happened and checked when the output is taken. */
+/** An increase of the commit index. It is recorded immediately and checked when the output is taken. */
 export interface CommitAdvance {
   readonly from: number;
   readonly to: number;
   readonly term: number;
   readonly isLeader: boolean;
-  /** Active on the node when the index rose. */
+  /** The node's active configuration at that time. */
   readonly configuration: Configuration;
 }
 
-/** What one node showed so far: I5 and I8. */
+/** Checks I5 and I8 for one node. */
 export class NodeWatch {
-  /** Last term in which the node was seen to lead. */
+  /** The last term in which the node was seen as leader. */
   ledTerm = 0;
   #term = 0;
   #vote = 0;
-  /** Commit index when the output was taken last. */
+  /** The commit index at the last `take`. */
   takenCommitIndex = 0;
   #commitIndex = 0;
   #appliedIndex = 0;
@@ -36,7 +36,7 @@ export class NodeWatch {
       core.term === hardState.term && core.vote === hardState.vote,
       "I5",
       () =>
-        `node ${id} starts with term ${core.term}, vote ${core.vote}; its disk says ` +
+        `node ${id} starts with term ${core.term}, vote ${core.vote}, but its disk has ` +
         `${hardState.term}, ${hardState.vote}`,
     );
     ensure(
@@ -44,7 +44,7 @@ export class NodeWatch {
         core.commitIndex <= lastIndex,
       "I5",
       () =>
-        `node ${id} starts with commit ${core.commitIndex}; its disk says ${hardState.commitIndex}`,
+        `node ${id} starts with commit ${core.commitIndex}, but its disk has ${hardState.commitIndex}`,
     );
     this.#term = core.term;
     this.#vote = core.vote;
@@ -88,7 +88,7 @@ export class NodeWatch {
     this.#noteCommit(node);
   }
 
-  /** The rises of the commit index since the last call. */
+  /** Returns the commit index increases since the last call. */
   takeAdvances(): CommitAdvance[] {
     const advances = this.#advances;
     this.#advances = [];

@@ -1,7 +1,7 @@
 import type { ClientCall } from "./client-history.ts";
 import type { RegisterOperation } from "./linearizability.ts";
 
-/** The calls that say something about the registers; a write that nobody knows the end of may come at any time. */
+/** Converts calls to register operations. A write with an unknown outcome may take effect at any later time. */
 export function registerOperations(calls: readonly ClientCall[]): RegisterOperation[] {
   const operations: RegisterOperation[] = [];
   for (const { kind, key, id, value, outcome, invokedAtMs: startMs, settledAtMs } of calls) {

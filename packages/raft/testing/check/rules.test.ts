@@ -57,7 +57,7 @@ describe("the history of calls", () => {
     history.noteApplied(call, 4);
     expect(() => history.succeed(call, 5, 0)).toThrow("was applied at 4");
     history.succeed(call, 4, 0);
-    expect(() => history.lose(call)).toThrow("ends twice");
+    expect(() => history.lose(call)).toThrow("completed twice");
   });
 
   test("I12 a write is applied at one index only", () => {
@@ -72,9 +72,9 @@ describe("the history of calls", () => {
     const { history, write } = begin();
     const [applied, refused] = [write(), write()];
     history.noteApplied(applied, 1);
-    expect(() => history.refuse(applied)).toThrow("is refused but was applied");
+    expect(() => history.refuse(applied)).toThrow("was rejected but applied");
     history.refuse(refused);
-    expect(() => history.noteApplied(refused, 2)).toThrow("was refused and is applied");
+    expect(() => history.noteApplied(refused, 2)).toThrow("was rejected but applied at 2");
   });
 
   test("I11 a read sees what had been answered before it began", () => {

@@ -1,23 +1,23 @@
 import assert from "node:assert/strict";
 import type { RaftLog } from "../../src/log/raft-log.ts";
 
-/** The part of a test runner that the suite needs; `node:test` and vitest have it as it is. */
+/** The test runner interface that the suites need. `node:test` and vitest both satisfy it. */
 export interface ConformanceRunner {
   test(name: string, body: () => Promise<void>): void;
 }
 
-/** One log's storage, which outlives the objects that work on it. */
+/** The storage of one log. It persists across log instances. */
 export interface LogStorage {
-  /** A log on this storage, not opened yet. The one before has been closed. */
+  /** Returns a new, unopened log on this storage. The previous one has been closed. */
   log(): RaftLog;
-  /** Removes the storage. Its log has been closed. */
+  /** Deletes the storage. Its log has been closed. */
   dispose(): Promise<void>;
 }
 
-/** What the cases of a suite work with. */
+/** The object that a suite tests. */
 export interface CaseSubject {
   open(): Promise<unknown>;
-  /** Closes the log that is open now. */
+  /** Closes the currently open log. */
   close(): Promise<void>;
 }
 
@@ -26,7 +26,7 @@ export interface ConformanceCase<S extends CaseSubject> {
   readonly body: (subject: S) => Promise<void>;
 }
 
-/** Runs each case on a storage of its own. */
+/** Runs each case on a new storage. */
 export function runCases<S extends CaseSubject>(
   runner: ConformanceRunner,
   create: () => Promise<LogStorage>,

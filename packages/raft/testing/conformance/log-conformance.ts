@@ -11,9 +11,9 @@ import {
 import { LogSubject } from "./log-subject.ts";
 
 /**
- * The cases that every `RaftLog` must pass, for authors of logs: what comes back, in which order
- * writes are reported, what is refused. It says nothing about crashes, which only the log's author
- * can cause. `create` makes a storage without entries; payloads go up to 64 KiB.
+ * Registers the conformance tests that every `RaftLog` must pass: reads, the order of write
+ * callbacks, and rejections. Crashes are not covered, because only the implementer can inject them.
+ * `create` must return an empty storage. Payloads are up to 64 KiB.
  */
 export function runRaftLogConformance(
   runner: ConformanceRunner,
@@ -47,7 +47,7 @@ const CASES: readonly ConformanceCase<LogSubject>[] = [
     },
   },
   {
-    name: "entries come back byte for byte, also after a reopen",
+    name: "entries are read back unchanged, also after a reopen",
     async body(subject) {
       await subject.write(subject.entries(1, filled(5, 100)));
       await subject.write(subject.entries(1, filled(3, 33)));
@@ -56,7 +56,7 @@ const CASES: readonly ConformanceCase<LogSubject>[] = [
     },
   },
   {
-    name: "payloads of every alignment and up to 64 KiB come back",
+    name: "payloads of every alignment and up to 64 KiB are read back",
     async body(subject) {
       for (const bytes of [0, 1, 7, 8, 9, 15, 16, 17, 4055, 4056, 4057, 65_535, 65_536]) {
         await subject.write(subject.entries(1, filled(1, bytes)));
@@ -99,7 +99,7 @@ const CASES: readonly ConformanceCase<LogSubject>[] = [
     },
   },
   {
-    name: "the hard state stays until a write brings another one",
+    name: "the hard state persists until a write replaces it",
     async body(subject) {
       const hardState = { term: 3, vote: 0xffff_ffff, commitIndex: 0 };
       await subject.write([], hardState);
@@ -113,7 +113,7 @@ const CASES: readonly ConformanceCase<LogSubject>[] = [
     },
   },
   {
-    name: "a read stays inside its range and about its size, and gives at least one entry",
+    name: "a read respects its range and size limit, and returns at least one entry",
     async body(subject) {
       await subject.write(subject.entries(1, filled(50, 200)));
       for (const [firstIndex, lastIndex, maxBytes] of [
@@ -130,12 +130,12 @@ const CASES: readonly ConformanceCase<LogSubject>[] = [
         const bytes = batches.reduce((sum, batch) => sum + batch.bytes.length, 0);
         assert.ok(last >= firstIndex && last <= lastIndex);
         assert.ok(bytes <= maxBytes || last === firstIndex, `${bytes} bytes for ${maxBytes}`);
-        assert.ok(maxBytes < 1 << 20 || last === lastIndex, "what fits is there");
+        assert.ok(maxBytes < 1 << 20 || last === lastIndex, "a read returns every entry that fits");
       }
     },
   },
   {
-    name: "a read outside the log is refused",
+    name: "a read outside the log is rejected",
     async body(subject) {
       await rejectsWithCode(subject.log.read(1, 1, 100), "DT_LOG_NOT_FOUND");
       await subject.write(subject.entries(1, filled(3, 10)));
@@ -145,7 +145,7 @@ const CASES: readonly ConformanceCase<LogSubject>[] = [
     },
   },
   {
-    name: "terms are kept apart, in reads and in the term runs",
+    name: "reads and term runs are split by term",
     async body(subject) {
       for (const term of [1, 1, 4, 4, 9]) {
         await subject.write(subject.entries(term, filled(3, 50)));
@@ -158,7 +158,7 @@ const CASES: readonly ConformanceCase<LogSubject>[] = [
     },
   },
   {
-    name: "a truncation drops the entries from its index on and others take their place",
+    name: "a truncation replaces the entries from its index on",
     async body(subject) {
       await subject.write(subject.entries(1, filled(20, 100)));
       const from = subject.cutBefore(11);
@@ -170,7 +170,7 @@ const CASES: readonly ConformanceCase<LogSubject>[] = [
     },
   },
   {
-    name: "a truncation without entries holds",
+    name: "a truncation without new entries persists",
     async body(subject) {
       await subject.write(subject.entries(1, filled(10, 100)));
       await subject.write([], { term: 2, vote: 0, commitIndex: 0 }, subject.cutBefore(6));
@@ -190,7 +190,7 @@ const CASES: readonly ConformanceCase<LogSubject>[] = [
     },
   },
   {
-    name: "entries that were dropped can come back",
+    name: "truncated entries can be appended again",
     async body(subject) {
       const first = subject.entries(1, filled(9, 64));
       await subject.write(first);
@@ -219,7 +219,7 @@ const CASES: readonly ConformanceCase<LogSubject>[] = [
     },
   },
   {
-    name: "a write that does not follow the last entry is refused and changes nothing",
+    name: "a write that does not follow the last entry is rejected and changes nothing",
     async body(subject) {
       await subject.write(subject.entries(1, filled(5, 10)));
       const stored = subject.expected;
@@ -239,7 +239,7 @@ const CASES: readonly ConformanceCase<LogSubject>[] = [
     },
   },
   {
-    name: "reads and writes go on beside each other",
+    name: "reads and writes can run concurrently",
     async body(subject) {
       await subject.write(subject.entries(1, filled(10, 500)));
       for (let round = 0; round < 20; round++) {
@@ -253,7 +253,7 @@ const CASES: readonly ConformanceCase<LogSubject>[] = [
     },
   },
   {
-    name: "a log that is removed is empty, and keeps what its node has promised",
+    name: "a removed log is empty, and keeps its vote and its former end",
     async body(subject) {
       const hardState = { term: 3, vote: 2, commitIndex: 4 };
       await subject.write(subject.entries(3, filled(5, 100)), hardState);
@@ -269,7 +269,7 @@ const CASES: readonly ConformanceCase<LogSubject>[] = [
         subject.cutBefore(1);
         const state = await subject.open();
         await subject.check(state);
-        // Missing where the log may lose what is committed.
+        // Absent if the log may lose committed entries.
         assert.deepEqual(state.removedEnd ?? removedEnd, removedEnd);
         assert.equal(state.hardState.vote, removedEnd.term === 3 ? 2 : 0);
         await subject.write(subject.entries(4, filled(2, 100)));
@@ -277,7 +277,7 @@ const CASES: readonly ConformanceCase<LogSubject>[] = [
     },
   },
   {
-    name: "close finishes what is queued, and can be called again",
+    name: "close completes queued writes and is idempotent",
     async body(subject) {
       const queued = [1, 2, 3].map(() => subject.write(subject.entries(1, filled(4, 300))));
       await Promise.all([subject.log.close(), subject.log.close()]);

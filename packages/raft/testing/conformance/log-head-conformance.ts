@@ -15,8 +15,8 @@ import {
 } from "./conformance-cases.ts";
 
 /**
- * The cases about a log's head that every `RaftLog` must pass: entries that are dropped, a log that
- * continues after a snapshot, where terms, times and configurations are found. Payloads are small.
+ * Registers the conformance tests for log compaction that every `RaftLog` must pass: `dropHead`, resets
+ * after a snapshot, and lookups of terms, timestamps and configurations. Payloads are small.
  */
 export function runLogHeadConformance(
   runner: ConformanceRunner,
@@ -28,14 +28,14 @@ export function runLogHeadConformance(
 const TERM = 3;
 const FIRST_TIMESTAMP_MS = 1_700_000_000_000;
 
-/** A log whose entry i is stamped i times ten milliseconds after the first timestamp. */
+/** A log in which entry i has the first timestamp plus i * 10 ms. */
 class HeadSubject implements CaseSubject {
   readonly #storage: LogStorage;
   readonly #builder = new BatchBuilder(1 << 16);
   #log: RaftLog | null = null;
   #sequence = 0;
   lastIndex = 0;
-  /** Chain of the entry with index i at i. */
+  /** The chain checksum of each entry, by index. */
   readonly chains: number[] = [0];
 
   constructor(storage: LogStorage) {
@@ -76,7 +76,7 @@ class HeadSubject implements CaseSubject {
     });
   }
 
-  /** The log continues after `index` from here on. */
+  /** Makes the expected log continue after `index`. */
   resetTo(index: number, term: number): LogBase {
     const chain = 0xabc0_0000 + index;
     this.lastIndex = index;
@@ -99,7 +99,7 @@ class HeadSubject implements CaseSubject {
     });
   }
 
-  /** Everything from the log's first index on is there, and nothing before it. */
+  /** Checks that every entry from the first index on is readable, and no earlier one. */
   async check(): Promise<void> {
     const { log, lastIndex } = this;
     let next = log.firstIndex;
@@ -127,7 +127,7 @@ class HeadSubject implements CaseSubject {
 
 const CASES: readonly ConformanceCase<HeadSubject>[] = [
   {
-    name: "a head that may go is gone in part or whole, and what is behind it stays",
+    name: "compaction removes at most the allowed prefix and keeps the later entries",
     async body(subject) {
       await subject.write(subject.entries(40));
       subject.log.dropHead(21);
@@ -146,7 +146,7 @@ const CASES: readonly ConformanceCase<HeadSubject>[] = [
     },
   },
   {
-    name: "a head never takes entries that are not there yet",
+    name: "compaction does not affect entries that are appended later",
     async body(subject) {
       await subject.write(subject.entries(5));
       subject.log.dropHead(100);
@@ -177,7 +177,7 @@ const CASES: readonly ConformanceCase<HeadSubject>[] = [
     },
   },
   {
-    name: "a reset and what follows it come in one write, also to an index that was held",
+    name: "one write can reset the log, even to an existing index, and append entries",
     async body(subject) {
       await subject.write(subject.entries(30));
       const base = subject.resetTo(20, 5);
@@ -189,7 +189,7 @@ const CASES: readonly ConformanceCase<HeadSubject>[] = [
     },
   },
   {
-    name: "a write that does not follow the reset is refused",
+    name: "a write that does not follow the reset is rejected",
     async body(subject) {
       await subject.write(subject.entries(3));
       const next = subject.entries(1);
@@ -199,7 +199,7 @@ const CASES: readonly ConformanceCase<HeadSubject>[] = [
     },
   },
   {
-    name: "terms, times and configurations are found",
+    name: "terms, timestamps and configurations can be looked up",
     async body(subject) {
       const { log } = subject;
       await subject.write([

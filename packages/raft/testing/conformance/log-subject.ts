@@ -13,7 +13,7 @@ export interface ExpectedEntry {
   readonly batch: EntryBatch;
 }
 
-/** The log under test, and what it should hold. */
+/** The log under test and its expected contents. */
 export class LogSubject implements CaseSubject {
   readonly storage: LogStorage;
   readonly #builder = new BatchBuilder(1 << 16);
@@ -58,7 +58,7 @@ export class LogSubject implements CaseSubject {
     await this.log.close();
   }
 
-  /** Entries that follow the expected ones, one batch each; they are expected from now on. */
+  /** Creates one batch per payload and appends them to the expected entries. */
   entries(term: number, payloads: readonly Buffer[]): EntryBatch[] {
     return payloads.map((payload) => {
       this.#builder.add(EntryType.normal, 1, payload, 0, payload.length);
@@ -70,7 +70,7 @@ export class LogSubject implements CaseSubject {
     });
   }
 
-  /** Makes the expected log end before `index`. */
+  /** Truncates the expected log from `index` on. */
   cutBefore(index: number): number {
     this.#expected = this.#expected.slice(0, index - 1);
     return index;
@@ -92,7 +92,7 @@ export class LogSubject implements CaseSubject {
     });
   }
 
-  /** As the core's writes are: a new term comes with its hard state. */
+  /** Like the core, includes the hard state in the first write of a new term. */
   makeWrite(
     batches: readonly EntryBatch[],
     hardState: HardState | null = null,
@@ -105,7 +105,7 @@ export class LogSubject implements CaseSubject {
     return { io, hardState: hardState ?? raised, reset: null, truncateFrom, batches };
   }
 
-  /** Reads everything in as many steps as it takes and compares it with what is expected. */
+  /** Reads the whole log and compares it with the expected entries. */
   async check(state: LogState | null = null): Promise<void> {
     const { lastIndex } = this;
     if (state !== null) {
@@ -116,7 +116,7 @@ export class LogSubject implements CaseSubject {
     }
     for (let index = 1; index <= lastIndex;) {
       const batches = await this.log.read(index, lastIndex, 1 << 16);
-      assert.ok(batches.length > 0, "a read gives at least one entry");
+      assert.ok(batches.length > 0, "a read returns at least one entry");
       this.checkBatches(batches, index);
       index = (batches.at(-1) as EntryBatch).lastIndex + 1;
     }

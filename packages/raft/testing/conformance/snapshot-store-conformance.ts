@@ -6,15 +6,15 @@ import {
 } from "../../src/log/snapshot-store.ts";
 import { rejectsWithCode, type ConformanceRunner } from "./conformance-cases.ts";
 
-/** One group's snapshots, which outlive the objects that work on them. */
+/** The snapshot storage of one group. It persists across store instances. */
 export interface SnapshotStorage {
-  /** A store on this storage, not opened yet. The one before has been closed. */
+  /** Returns a new, unopened store on this storage. The previous one has been closed. */
   store(): SnapshotStore;
-  /** Removes the storage. Its store has been closed. */
+  /** Deletes the storage. Its store has been closed. */
   dispose(): Promise<void>;
 }
 
-/** The cases that every `SnapshotStore` must pass, for authors of stores. Nothing about crashes. */
+/** Registers the conformance tests that every `SnapshotStore` must pass. Crashes are not covered. */
 export function runSnapshotStoreConformance(
   runner: ConformanceRunner,
   create: () => Promise<SnapshotStorage>,
@@ -96,7 +96,7 @@ interface Case {
 
 const CASES: readonly Case[] = [
   {
-    name: "a snapshot comes back byte for byte with what it stands for, also after a reopen",
+    name: "a snapshot and its metadata are read back unchanged, also after a reopen",
     async body(subject) {
       const bytes = pattern(200_001);
       const meta = await subject.save(40, bytes);
@@ -107,7 +107,7 @@ const CASES: readonly Case[] = [
     },
   },
   {
-    name: "a snapshot may be empty, and is read from any offset",
+    name: "a snapshot can be empty, and can be read from any offset",
     async body(subject) {
       const empty = await subject.save(1, Buffer.alloc(0));
       assert.equal((await subject.content(empty.id, 10)).length, 0);
@@ -142,7 +142,7 @@ const CASES: readonly Case[] = [
     },
   },
   {
-    name: "an unfinished or aborted snapshot is not there",
+    name: "an unfinished or aborted snapshot is not found",
     async body(subject) {
       const aborted = await subject.store.create(metaAt(5));
       await aborted.write(pattern(100_000));
@@ -167,7 +167,7 @@ const CASES: readonly Case[] = [
     },
   },
   {
-    name: "a removed snapshot is gone, but not under a reader",
+    name: "a removed snapshot is not found, but an open reader can still read it",
     async body(subject) {
       const bytes = pattern(200_000);
       const { id } = await subject.save(9, bytes);
@@ -181,7 +181,7 @@ const CASES: readonly Case[] = [
     },
   },
   {
-    name: "several are written beside each other",
+    name: "several snapshots can be written concurrently",
     async body(subject) {
       const bytes = [pattern(90_000), pattern(91_000)];
       const metas = await Promise.all(bytes.map((each, i) => subject.save(i + 1, each)));

@@ -17,19 +17,19 @@ import {
 export interface MemberDraw {
   readonly queue: EventQueue;
   readonly random: SimRandom;
-  /** Draws the options of snapshots; null = there are none. */
+  /** The generator for snapshot options; null = no snapshots. */
   readonly snapshotRandom: SimRandom | null;
   readonly history: ClientHistory;
   readonly electionMs: number;
-  /** Entries stay in the logs, whatever snapshots there are. */
+  /** The logs retain entries regardless of snapshots. */
   readonly isRetained: boolean;
-  /** Three members begin, and three nodes more wait to be added. */
+  /** The group starts with three members, and three more nodes wait to be added. */
   readonly areAdded: boolean;
   readonly makeStorage: (parts: StorageParts) => MemberStorage;
   readonly send: (message: Message) => void;
 }
 
-/** The nodes of one run, none of them started. */
+/** Creates the nodes of one run without starting them. */
 export function drawMembers(draw: MemberDraw): SimMember[] {
   const { queue, random, snapshotRandom, history, electionMs, areAdded, makeStorage, send } = draw;
   const { isRetained } = draw;
@@ -61,7 +61,7 @@ export function drawMembers(draw: MemberDraw): SimMember[] {
   });
 }
 
-/** Options of all members of a run; those of snapshots have draws of their own, and default where there are none. */
+/** Picks the options for all members. Snapshot options use a separate generator, or the defaults without one. */
 function drawGroupOptions(
   random: SimRandom,
   snapshotRandom: SimRandom | null,

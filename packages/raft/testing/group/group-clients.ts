@@ -16,13 +16,13 @@ export interface GroupClientParts {
   readonly electionMs: number;
 }
 
-/** Clients of one run: some call whom they take for the leader, some repeat their writes in sessions. */
+/** The clients of one run. Some call the presumed leader, and others retry their writes in sessions. */
 export class GroupClients {
   readonly #parts: GroupClientParts;
   readonly #sessionClients: SessionClient[] = [];
   #isCalm = false;
   #isNarrow = false;
-  /** Whom the clients without sessions ask. */
+  /** The node that clients without sessions call. */
   leaderGuess = 1;
   readonly sessions: SessionCounts = { repeated: 0, remembered: 0, expired: 0 };
 
@@ -30,7 +30,7 @@ export class GroupClients {
     this.#parts = parts;
   }
 
-  /** A call in a session waits for its answer. */
+  /** Whether a session call is waiting for its response. */
   get isWaiting(): boolean {
     return this.#sessionClients.some(({ isBusy }) => isBusy);
   }
@@ -41,7 +41,7 @@ export class GroupClients {
     }
   }
 
-  /** Begins with the clients that have sessions, which draw from `random`. */
+  /** Starts the session clients, which use `random`. */
   startSessions(random: SimRandom): void {
     const { members } = this.#parts;
     const guess = (): SimMember => {
@@ -55,12 +55,12 @@ export class GroupClients {
     }
   }
 
-  /** From now on only sessions are used. */
+  /** Restricts new calls to the session clients. */
   narrow(): void {
     this.#isNarrow = true;
   }
 
-  /** No new calls; those in sessions are asked for until they are answered. */
+  /** Stops new calls. Session calls are retried until they get a response. */
   stop(): void {
     this.#isCalm = true;
     this.#sessionClients.forEach((client) => client.stop());

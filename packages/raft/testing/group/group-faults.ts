@@ -10,19 +10,19 @@ import type { SimMember } from "./sim-member.ts";
 export interface GroupFaultParts {
   readonly queue: EventQueue;
   readonly random: SimRandom;
-  /** Draws for what only mixed runs do. */
+  /** The generator for the faults that only mixed runs inject. */
   readonly mixRandom: SimRandom;
   readonly network: SimNetwork;
   readonly members: readonly SimMember[];
   readonly clients: GroupClients;
   readonly electionMs: number;
-  /** Null: members and leaders change by faults alone. */
+  /** Null if no membership changes or leadership transfers are requested. */
   readonly changes: MemberChanges | null;
-  /** Wall clocks jump so far at a time that sessions are forgotten; 0 = never. */
+  /** The size of the wall clock jumps that expire sessions; 0 = none. */
   readonly jumpMs: number;
-  /** Members learn of levels at later starts, and one wall clock leaps. */
+  /** Members are upgraded to feature levels on restart, and one wall clock jumps. */
   readonly hasLevels: boolean;
-  /** Members delete their data and take part again. */
+  /** Members delete their data and rejoin. */
   readonly hasRemovals: boolean;
 }
 
@@ -30,7 +30,7 @@ const HOUR_MS = 3_600_000;
 /** From the simulated present to the year 2099. */
 const TO_2099_MS = 2_370_000_000_000;
 
-/** Crashes, stalls, cuts and failing disks of one run, and what an administrator wants meanwhile. */
+/** Injects the crashes, stalls, partitions, disk failures and admin requests of one run. */
 export class GroupFaults {
   readonly #parts: GroupFaultParts;
   #isCalm = false;
@@ -46,7 +46,7 @@ export class GroupFaults {
     this.#parts = parts;
   }
 
-  /** The next fault comes some time from now, and so on. */
+  /** Schedules faults at random intervals. */
   start(): void {
     const { queue, random, electionMs } = this.#parts;
     queue.after(random.between(0.2, 2) * electionMs, () => {
@@ -59,13 +59,13 @@ export class GroupFaults {
     });
   }
 
-  /** From now on only what the run is for, so that nothing keeps it from happening. */
+  /** Restricts the faults to those that the run requires, so that others cannot prevent them. */
   narrow(): void {
     this.#isNarrow = true;
     this.#heal();
   }
 
-  /** No new faults, and every present one ends now. */
+  /** Stops injecting faults and ends the current ones. */
   stop(): void {
     this.#isCalm = true;
     if (this.#parts.hasLevels) {
@@ -77,7 +77,7 @@ export class GroupFaults {
     this.#heal();
   }
 
-  /** Throws what went wrong in the last step; a member whose log failed is taken down. */
+  /** Throws any failure from the last step. Crashes a member whose log failed. */
   check(): void {
     const { members, changes } = this.#parts;
     const failure = this.#failure ?? changes?.failure ?? null;
@@ -92,7 +92,7 @@ export class GroupFaults {
     }
   }
 
-  /** A start takes the time that opening the log takes; what fails in it fails the run. */
+  /** Resumes or restarts a member. Startup is asynchronous, and a failure in it fails the run. */
   revive(member: SimMember): void {
     if (member.isUp) {
       member.resume();
@@ -117,7 +117,7 @@ export class GroupFaults {
     }
   }
 
-  /** What runs for more than crashes and cuts do besides; true when it was that this time. */
+  /** May inject one of the optional faults. Returns whether it did. */
   #strikeOtherwise(): boolean {
     const { mixRandom: random, members, changes, jumpMs, hasLevels, hasRemovals } = this.#parts;
     if (hasRemovals && random.chance(0.4)) {
@@ -139,7 +139,7 @@ export class GroupFaults {
     return false;
   }
 
-  /** Only where a quorum of the others has all that it ever had, or where it does not vote. */
+  /** Deletes a member's data, but only if it is not a voter or a quorum of the others has lost no entries. */
   #remove(victim: SimMember): void {
     const { members, mixRandom, queue, electionMs } = this.#parts;
     const leader = members.find(({ group }) => group?.status().role === "leader");
@@ -168,7 +168,7 @@ export class GroupFaults {
     if (victim === undefined || !victim.isUp) {
       return;
     }
-    // Who starts again restores a snapshot: nothing but a crash is sure to make a run do so.
+    // Only a crash reliably makes a run restore a snapshot.
     switch (this.#isNarrow ? 0 : random.int(0, 4)) {
       case 0:
         this.crashes++;
@@ -191,7 +191,7 @@ export class GroupFaults {
       if (!this.#isCalm) {
         network.heal();
         victim.storage.setSyncMaxMs(electionMs / 50);
-        // Whoever was away may take itself for the leader still.
+        // The victim may still believe that it is the leader.
         clients.call(id, "read", 0);
         this.revive(victim);
         clients.call(id, "read", 0);
@@ -199,7 +199,7 @@ export class GroupFaults {
     });
   }
 
-  /** A disk may fail in a start, too; anything else that keeps a member from starting is a failure. */
+  /** A disk failure during startup is allowed. Any other startup error fails the run. */
   #noStart(member: SimMember, error: Error): void {
     if (!("code" in error && error.code === "EIO")) {
       this.#failure ??= error;
@@ -215,7 +215,7 @@ export class GroupFaults {
     });
   }
 
-  /** A group may stop when its log failed, and only then; its process ends with it. */
+  /** A group may stop only because its log failed. Its process then exits. */
   #stopped(member: SimMember, reason: Error): void {
     const isDisk = reason instanceof RaftError && reason.code === "DT_RAFT_LOG_FAILED";
     ensure(isDisk, "stopped", () => `the group of node ${member.id} stopped: ${String(reason)}`);

@@ -1,7 +1,9 @@
 import { isJoint, isMemberOf } from "../../src/core/membership/membership.ts";
 import type { SimMember } from "./sim-member.ts";
 
-/** Who leads in the highest term and has applied its whole log; after a transfer that failed it has no lease. */
+/**
+ * Returns the leader of the highest term if it has applied its whole log. It may have no lease after a failed transfer.
+ */
 export function leaderAtRest(members: readonly SimMember[]): SimMember | null {
   let found: SimMember | null = null;
   let foundTerm = 0;
@@ -15,7 +17,7 @@ export function leaderAtRest(members: readonly SimMember[]): SimMember | null {
   return found;
 }
 
-/** All members of the last configuration applied one and the same log, and nobody waits for a member. */
+/** Whether all members of the latest configuration have applied the same log and no call is pending. */
 export function areAtRest(members: readonly SimMember[]): boolean {
   const leader = leaderAtRest(members);
   const group = leader?.group;

@@ -2,19 +2,19 @@ import type { GroupHooks } from "../../src/node/group-hooks.ts";
 import type { ClientHistory } from "../check/client-history.ts";
 import { ensure } from "../sim/runtime/sim-failure.ts";
 
-/** What hooks promise, checked for all members of a run. */
+/** Checks the guarantees of `GroupHooks` for all members of a run. */
 export class HookRules {
   readonly #history: ClientHistory;
-  /** The highest term in which any node was told to lead: nobody has acknowledged anything in a later one. */
+  /** The highest term reported to any `onLeading`. No write has been acknowledged in a later term. */
   #lastTerm = 0;
-  /** Of each node, over all its starts. */
+  /** The last term that each node led, across restarts. */
   readonly #termOf = new Map<number, number>();
 
   constructor(history: ClientHistory) {
     this.#history = history;
   }
 
-  /** Those of one process; `appliedIndex` is that of its state machine. */
+  /** Returns the hooks for one process. `appliedIndex` reads its state machine. */
   hooksOf(nodeId: number, appliedIndex: () => number): GroupHooks {
     let leadsIn: number | null = null;
     let toldIndex = 0;
@@ -22,7 +22,10 @@ export class HookRules {
       ensure(isKept, "hooks", () => `node ${nodeId} ${broken()}`);
     return {
       onLeading: (term) => {
-        check((term === null) !== (leadsIn === null), () => `hears ${term} after ${leadsIn}`);
+        check(
+          (term === null) !== (leadsIn === null),
+          () => `got onLeading(${term}) after onLeading(${leadsIn})`,
+        );
         leadsIn = term;
         if (term === null) {
           return;
@@ -33,12 +36,15 @@ export class HookRules {
         this.#lastTerm = Math.max(this.#lastTerm, term);
         const { floorIndex } = this.#history;
         check(term < this.#lastTerm || appliedIndex() >= floorIndex, () => {
-          return `leads with the state at ${appliedIndex()}, a client knows of ${floorIndex}`;
+          return `leads with the state at ${appliedIndex()}, but a client has seen ${floorIndex}`;
         });
       },
       onApplied: (index) => {
-        check(index > toldIndex, () => `has applied ${index} after ${toldIndex}`);
-        check(index >= appliedIndex(), () => `is at ${appliedIndex()} and says ${index}`);
+        check(index > toldIndex, () => `got onApplied(${index}) after onApplied(${toldIndex})`);
+        check(
+          index >= appliedIndex(),
+          () => `has applied ${appliedIndex()}, but got onApplied(${index})`,
+        );
         toldIndex = index;
       },
     };

@@ -5,16 +5,16 @@ import type { SimRandom } from "../sim/runtime/sim-random.ts";
 import { simAddress } from "./sim-host.ts";
 import type { SimMember } from "./sim-member.ts";
 
-/** Asks leaders for other members and for other leaders, as an administrator does who does not look twice. */
+/** Requests random membership changes and leadership transfers, like a careless administrator. */
 export class MemberChanges {
   readonly #members: readonly SimMember[];
   readonly #random: SimRandom;
   readonly #electionMs: number;
   readonly #mayReturn: boolean;
-  /** Changes that were carried out to their end, and told so. */
+  /** Changes that completed and were acknowledged. */
   changes = 0;
   transfers = 0;
-  /** What is no rejection; fails the run. */
+  /** An error other than a rejection. It fails the run. */
   failure: Error | null = null;
 
   constructor(
@@ -41,7 +41,10 @@ export class MemberChanges {
     }
   }
 
-  /** One node goes another way; most of those that stop to vote go on observing, because not everybody may return. */
+  /**
+   * Changes the role of one or two nodes. Most demoted voters become observers, because removed
+   * nodes may be unable to rejoin.
+   */
   #change(group: RaftGroup<number>): void {
     const random = this.#random;
     const voters = new Set(group.configuration.voters);

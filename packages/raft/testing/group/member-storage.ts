@@ -9,27 +9,27 @@ import type { SimRandom } from "../sim/runtime/sim-random.ts";
 import { StoredLog } from "../sim/disk/stored-log.ts";
 import type { ProcessClock } from "./process-clock.ts";
 
-/** What a member keeps its log on: outlives the processes of the member. */
+/** The storage of a member's log. It persists across the member's processes. */
 export interface MemberStorage {
-  /** The log of a process that starts; `clock` is silent when that process is dead. */
+  /** Returns the log for a new process. `clock` runs no callbacks once that process is dead. */
   openLog(clock: ProcessClock): RaftLog;
-  /** The snapshots of a process that starts, for storages that have a place for them. */
+  /** Returns the snapshot store for a new process, if the storage supports snapshots. */
   openSnapshots?(clock: ProcessClock): SnapshotStore;
-  /** Power is cut: what was not synced is lost, wholly or in part. */
+  /** Simulates a power failure. Unsynced data is lost in whole or in part. */
   crash(): void;
-  /** Deletes the log, as `RaftLog.remove` does; no process runs. */
+  /** Deletes the log like `RaftLog.remove`. No process is running. */
   removeLog?(): void;
-  /** The log lacks entries that it had when it was deleted. */
+  /** Whether the log lacks entries that it had when it was deleted. */
   readonly isBehindRemoved?: boolean;
-  /** Longest time of a sync from now on, in true milliseconds. */
+  /** Sets the maximum duration of a sync, in simulation milliseconds. */
   setSyncMaxMs(syncMaxMs: number): void;
-  /** The next sync fails for good, or nothing when the storage does not know such faults. */
+  /** Makes the next sync fail permanently. Has no effect if the storage does not support this fault. */
   failNextSync(): void;
-  /** No faults from now on, and no long syncs. */
+  /** Ends all faults, including slow syncs. */
   heal(): void;
 }
 
-/** What a factory of storages is given. */
+/** The arguments of a storage factory. */
 export interface StorageParts {
   readonly nodeId: number;
   readonly queue: EventQueue;
@@ -37,7 +37,7 @@ export interface StorageParts {
   readonly syncMaxMs: number;
 }
 
-/** A new `SimDisk` for a node. */
+/** Creates a storage on a new `SimDisk`. */
 export function onSimDisk({ queue, random, syncMaxMs }: StorageParts): MemberStorage {
   const timing = { ...FAST_DISK, syncMaxMs, readMaxMs: syncMaxMs, gather: random.chance(0.7) };
   return new SimDiskStorage(new SimDisk(queue, random, new StoredLog(), timing));
@@ -81,11 +81,11 @@ export class SimDiskStorage implements MemberStorage {
   }
 }
 
-/** A `RaftLog` on a simulated disk: strict about what may be read. */
+/** A `RaftLog` on a simulated disk. It is strict about which entries may be read. */
 class SimDiskLog implements RaftLog {
   readonly #disk: SimDisk;
   readonly #clock: ProcessClock;
-  /** Who waits for a write, oldest first. */
+  /** The callbacks of pending writes, oldest first. */
   readonly #waiting: ((error: Error | null) => void)[] = [];
   #failure: Error | null = null;
 
@@ -129,7 +129,9 @@ class SimDiskLog implements RaftLog {
 
   read(firstIndex: number, lastIndex: number, maxBytes: number): Promise<EntryBatch[]> {
     if (firstIndex < this.firstIndex) {
-      const compacted = new Error(`${firstIndex} in a log from ${this.firstIndex} on`);
+      const compacted = new Error(
+        `cannot read entry ${firstIndex}: the log starts at ${this.firstIndex}`,
+      );
       return Promise.reject(Object.assign(compacted, { code: COMPACTED_CODE }));
     }
     return new Promise((resolve) => {

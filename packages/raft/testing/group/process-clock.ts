@@ -11,12 +11,12 @@ class ProcessTimer implements TimerHandle {
   }
 }
 
-/** The clock of one process: silent when the process is dead, late while it stands still. */
+/** The clock of one process. Its callbacks are delayed while the process is paused and dropped once it is dead. */
 export class ProcessClock implements Clock {
   isDead = false;
   readonly #queue: EventQueue;
   readonly #clock: DriftingClock;
-  /** What waits for a process that stands still; null while it runs. */
+  /** The callbacks that wait for a paused process; null while it runs. */
   #backlog: (() => void)[] | null = null;
 
   constructor(queue: EventQueue, clock: DriftingClock) {
@@ -33,7 +33,7 @@ export class ProcessClock implements Clock {
   }
 
   setTimer(atMs: number, fn: () => void): TimerHandle {
-    // A little late, because converting between clocks rounds.
+    // Fires slightly late to compensate for rounding in the clock conversion.
     const delayMs = Math.max(0, this.#clock.trueSpan(atMs - this.nowMs())) + 1e-6;
     const timer = new ProcessTimer(atMs);
     this.#queue.after(delayMs, () =>

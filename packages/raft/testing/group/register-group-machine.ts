@@ -10,16 +10,16 @@ const WORD_BYTES = 8;
 export class RegisterGroupMachine implements StateMachine<number> {
   readonly values = new Map<number, number>();
   appliedIndex = 0;
-  /** Snapshots that the state came from. */
+  /** The number of snapshots restored. */
   restores = 0;
   #digest = 0;
   readonly #nodeId: number;
   readonly #history: ClientHistory;
   readonly #ledger: Ledger;
-  /** For a machine whose log is the data. */
+  /** Set for a state machine that retains log entries as its data. */
   readonly firstRetainedIndex?: () => number;
 
-  /** `retainedEntries` stay in the log; 0 = a snapshot stands for all. */
+  /** The last `retainedEntries` entries stay in the log; 0 = a snapshot allows full compaction. */
   constructor(nodeId: number, history: ClientHistory, ledger: Ledger, retainedEntries = 0) {
     this.#nodeId = nodeId;
     this.#history = history;
@@ -45,7 +45,7 @@ export class RegisterGroupMachine implements StateMachine<number> {
     words.forEach((word, i) => bytes.writeDoubleBE(word, i * WORD_BYTES));
     let at = 0;
     return {
-      // In small pieces, so that other things happen between them.
+      // Small chunks let other events interleave.
       next: () => {
         const part = bytes.subarray(at, at + WORD_BYTES);
         at += WORD_BYTES;

@@ -5,30 +5,30 @@ import { ensure } from "../sim/runtime/sim-failure.ts";
 import type { SimRandom } from "../sim/runtime/sim-random.ts";
 import type { SimMember } from "./sim-member.ts";
 
-/** What the clients of one run share. */
+/** The state shared by the clients of one run. */
 export interface SessionClientParts {
   readonly queue: EventQueue;
   readonly random: SimRandom;
   readonly history: ClientHistory;
   readonly members: readonly SimMember[];
   readonly electionMs: number;
-  /** Whom to ask, by what is known of the leader. */
+  /** Picks the member to call, based on the presumed leader. */
   readonly guess: () => SimMember;
 }
 
-/** What the clients of one run met. */
+/** Counters for the session clients of one run. */
 export interface SessionCounts {
-  /** Calls that were proposed more than once before an answer came. */
+  /** Calls that were proposed more than once before a response arrived. */
   repeated: number;
-  /** Answers that came from the memory of an earlier try. */
+  /** Responses that returned the stored result of an earlier attempt. */
   remembered: number;
-  /** Calls whose session was forgotten. */
+  /** Calls whose session had expired. */
   expired: number;
 }
 
 /**
- * A client that writes in a session: it hands the same call in again and again, here and there, until an answer
- * comes. The history fails when a call is applied twice, or after it was said never to be.
+ * A client that writes in a session and retries each call on various nodes until it gets a response.
+ * The history check fails if a call is applied twice or after a definite rejection.
  */
 export class SessionClient {
   readonly #parts: SessionClientParts;
@@ -37,7 +37,7 @@ export class SessionClient {
   #key: SessionKey | null = null;
   #sequence = 0;
   #isStopped = false;
-  /** Waits for the answer to a call. */
+  /** Whether a call is waiting for its response. */
   isBusy = false;
 
   constructor(client: number, parts: SessionClientParts, counts: SessionCounts) {
@@ -47,7 +47,7 @@ export class SessionClient {
     this.#goOnLater();
   }
 
-  /** No new calls from now on; the present one is asked for until it is answered. */
+  /** Stops new calls. The current one is retried until it gets a response. */
   stop(): void {
     this.#isStopped = true;
   }
@@ -111,7 +111,7 @@ export class SessionClient {
         }
         this.#counts.expired++;
         this.#key = null;
-        // Only an earlier try can have been applied.
+        // Only an earlier attempt can have been applied.
         if (tries > 1) {
           history.lose(call);
         } else {

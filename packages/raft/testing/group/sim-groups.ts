@@ -19,43 +19,44 @@ import { type MemberStorage, onSimDisk, type StorageParts } from "./member-stora
 import type { SessionCounts } from "./session-client.ts";
 import type { SimMember } from "./sim-member.ts";
 
+/** The options of `SimGroups`. */
 export interface SimGroupOptions {
-  /** What a member keeps its log on; default a `SimDisk`. */
+  /** Creates the storage for a member's log. Default: a `SimDisk`. */
   readonly makeStorage?: (parts: StorageParts) => MemberStorage;
-  /** Lets every promise run that can; default a few rounds of microtasks. */
+  /** Runs all promise callbacks that are ready. Default: a few rounds of microtasks. */
   readonly drain?: () => Promise<void>;
-  /** Members take snapshots, often, and cut their logs behind them. Default false. */
+  /** Members take frequent snapshots and compact their logs. Default false. */
   readonly snapshots?: boolean;
-  /** The log is the data: snapshots do not stand for the last entries, of which every member keeps all. Default false. */
+  /** Every member retains its most recent entries regardless of snapshots. Default false. */
   readonly retention?: boolean;
-  /** Three of six nodes begin, members and leaders are changed all the time. Default false. */
+  /** The group starts with three of six nodes, and membership and leadership change constantly. Default false. */
   readonly members?: boolean;
-  /** Clients repeat writes in sessions, and sessions are forgotten. Default false. */
+  /** Clients retry writes in sessions, and sessions expire. Default false. */
   readonly sessions?: boolean;
   /**
-   * Members know no levels at first and learn of them at later starts, so that old and new ones work together; and the
-   * wall clock of one of them leaps, by hours and by decades. Default false.
+   * Members start without feature levels and are upgraded on restart, so that versions are mixed.
+   * One member's wall clock jumps by hours and by decades. Default false.
    */
   readonly levels?: boolean;
-  /** Members delete their data and take part again, fewer than a majority at a time; who left comes back. Default false. */
+  /** A minority of members at a time delete their data and rejoin. Removed members may return. Default false. */
   readonly removals?: boolean;
   /** @deprecated Ignored. */
   readonly cruises?: boolean;
 }
 
-/** Longer than a session that nobody uses is remembered. */
+/** Longer than the lifetime of an idle session. */
 const SESSION_AGE_MS = 2 * SESSION_LIMITS.expiryMs;
 
-/** How often a run goes on when it did without something that it is for. */
+/** How often a run is extended if a required event has not occurred. */
 const MAX_EXTENSIONS = 10;
 
-/** How often the last write and read are made as long as they are refused. */
+/** The maximum number of attempts for the final write and read. */
 const MAX_LAST_CALLS = 5;
 
 /**
- * Members of one group under random faults and clients, all drawn from one seed: whole `RaftGroup`s,
- * with fibers, queues, apply stage and message codec, in virtual time. Promises order what happens
- * at one instant, so this is for what `SimCluster`, which has none, does not contain.
+ * Simulates complete `RaftGroup`s in virtual time, including fibers, queues, the apply stage and the
+ * message codec. One seed determines all faults and client calls. Promises order the events within an
+ * instant, so use this for the parts that the promise-free `SimCluster` does not cover.
  */
 export class SimGroups {
   readonly random: SimRandom;
@@ -66,7 +67,7 @@ export class SimGroups {
   readonly #network: SimNetwork;
   readonly #trace = new SimTrace();
   readonly #drain: () => Promise<void>;
-  /** Draws of its own, so that a seed is the same run without snapshots, changes and sessions as ever. */
+  /** A separate generator, so that snapshots, changes and sessions do not affect runs that disable them. */
   readonly #mixRandom: SimRandom;
   readonly #options: SimGroupOptions;
   readonly #changes: MemberChanges | null;
@@ -129,7 +130,7 @@ export class SimGroups {
     });
   }
 
-  /** Changes of members that were carried out and told so. */
+  /** Membership changes that completed and were acknowledged. */
   get memberChanges(): number {
     return this.#changes?.changes ?? 0;
   }
@@ -165,22 +166,22 @@ export class SimGroups {
     return this.#clients.sessions;
   }
 
-  /** States that came from snapshots, at starts and from leaders. */
+  /** Snapshots restored at startup or received from a leader. */
   get restores(): number {
     return this.members.reduce((sum, { restores }) => sum + restores, 0);
   }
 
-  /** Stands for everything that was called, answered, lost and cut so far. */
+  /** A hash of all calls, responses, message losses and partitions so far. */
   get traceHash(): string {
     return this.#trace.hash;
   }
 
-  /** Gets every line of the trace. */
+  /** Receives every line of the trace. */
   set onLine(onLine: ((line: string) => void) | null) {
     this.#trace.onLine = onLine;
   }
 
-  /** Runs under load and faults, then without; all rules are checked on the way. */
+  /** Runs under load and faults, and then without them. Checks all rules throughout. */
   async play(): Promise<void> {
     const clients = this.#clients;
     const faults = this.#faults;
@@ -198,7 +199,7 @@ export class SimGroups {
       }
       await this.#run(10 * this.electionMs);
     }
-    ensure(this.#isExercised(), REJECTED, "a run did without what it is for");
+    ensure(this.#isExercised(), REJECTED, "the run did not exercise its target scenario");
     clients.stop();
     faults.stop();
     await this.#rest("rest");
@@ -206,7 +207,7 @@ export class SimGroups {
     for (let i = 1; i < MAX_LAST_CALLS && ends.includes("refused"); i++) {
       ends = await this.#callAtLeader();
     }
-    ensure(ends === "ok, ok", "I13", () => `the last write and read are ${ends}`);
+    ensure(ends === "ok, ok", "I13", () => `the outcomes of the final write and read are ${ends}`);
     this.#checkRetention();
     const problem = checkLinearizable(registerOperations(this.history.calls));
     ensure(problem === null, "I11", problem ?? "");
@@ -220,12 +221,12 @@ export class SimGroups {
     this.members[from - 1]?.unreachable(to);
   }
 
-  /** The end of the trace, for failures. */
+  /** Returns the end of the trace for failure messages. */
   tail(): string {
     return this.#trace.tail(40).join("\n");
   }
 
-  /** Runs that mix everything have to do so; each of the others shows in its counts what it did. */
+  /** A mixed run must exercise every feature. Other runs only report their counters. */
   #isExercised(): boolean {
     const { members, sessions, snapshots } = this.#options;
     if (members !== true || sessions !== true || snapshots !== true) {
@@ -235,13 +236,13 @@ export class SimGroups {
     return this.memberChanges > 0 && this.restores > 0 && repeated > 0 && remembered + expired > 0;
   }
 
-  /** One write and one read; who is asked may be handing over, or have just done so, and refuse. */
+  /** Sends one write and one read. They may be rejected during or just after a leadership transfer. */
   async #callAtLeader(): Promise<string> {
     const leader = leaderAtRest(this.members);
-    ensure(leader !== null, "I13", "nobody leads at rest");
+    ensure(leader !== null, "I13", "the idle group has no leader");
     const { id } = leader;
     const calls = [this.#clients.call(id, "write", 0), this.#clients.call(id, "read", 0)];
-    await this.#rest("the last answers");
+    await this.#rest("the final responses");
     return calls.map(({ outcome }) => outcome).join(", ");
   }
 
@@ -258,19 +259,20 @@ export class SimGroups {
     );
     while (this.#clients.isWaiting || !areAtRest(this.members) || !this.#areLevelsUp()) {
       const isOver = patience.isOver(this.queue.nextAtMs);
-      ensure(!isOver, "I13", () => `${what} did not come`);
+      ensure(!isOver, "I13", () => `timed out waiting for ${what}`);
       await this.#step();
     }
   }
 
-  /** Whoever leads next has every entry that may be asked for. */
+  /** Checks that any future leader has every entry that must be retained. */
   #checkRetention(): void {
     const configuration = leaderAtRest(this.members)?.group?.configuration;
     for (const { id, firstIndex, firstRetainedIndex } of this.members) {
       ensure(
         firstIndex <= firstRetainedIndex || !configuration || !isMemberOf(configuration, id),
         "retention",
-        () => `the log of node ${id} begins at ${firstIndex}, not at ${firstRetainedIndex}`,
+        () =>
+          `the log of node ${id} starts at ${firstIndex}, but must retain ${firstRetainedIndex}`,
       );
     }
   }
@@ -280,7 +282,7 @@ export class SimGroups {
     return this.#options.levels !== true || this.members.every(isUp);
   }
 
-  /** One event and every promise that follows from it. */
+  /** Runs one event and all promise callbacks that follow from it. */
   async #step(): Promise<void> {
     this.queue.runNext();
     this.steps++;

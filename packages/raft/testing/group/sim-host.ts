@@ -20,32 +20,32 @@ import { ProcessClock } from "./process-clock.ts";
 
 export interface HostParts {
   readonly id: number;
-  /** Members that the group starts with. */
+  /** The initial members. */
   readonly ids: readonly number[];
   readonly queue: EventQueue;
   readonly clock: DriftingClock;
   readonly storage: MemberStorage;
   readonly seed: number;
   readonly send: (message: Message) => void;
-  /** Where the member keeps snapshots; undefined = it takes none. */
+  /** The member's snapshot store; undefined = it takes no snapshots. */
   readonly snapshots?: MemorySnapshotStore | undefined;
   /** @deprecated Ignored. */
   readonly bundleLink?: unknown;
 }
 
-/** Where a simulated member is said to be. */
+/** Returns the placeholder address of a simulated member. */
 export function simAddress(nodeId: number): Member {
   return { nodeId, host: `host${nodeId}`, port: 7000 };
 }
 
-/** A machine that runs one `RaftGroup` after the other on a simulated storage, clock and network. */
+/** A machine that runs successive `RaftGroup` processes on simulated storage, clock and network. */
 export class SimHost<R> {
   readonly #parts: HostParts;
   #clock: ProcessClock | null = null;
   #group: RaftGroup<R> | null = null;
   #receiver: TransportReceiver | null = null;
   #log: RaftLog | null = null;
-  /** Times that it has deleted its data: others must be able to tell the runs apart. */
+  /** The number of data deletions. It changes the seed, so that peers can distinguish the runs. */
   #removals = 0;
 
   constructor(parts: HostParts) {
@@ -56,7 +56,7 @@ export class SimHost<R> {
     return this.#clock !== null;
   }
 
-  /** First index that its log holds; 1 before it was ever opened. */
+  /** The first index of its log; 1 before the log is first opened. */
   get firstIndex(): number {
     return this.#log?.firstIndex ?? 1;
   }
@@ -65,7 +65,7 @@ export class SimHost<R> {
     return this.#group;
   }
 
-  /** Starts a process; the group is there when its promises have run. */
+  /** Starts a process. `group` is set when the promise resolves. */
   async start(
     stateMachine: StateMachine<R>,
     options: ResolvedGroupOptions,
@@ -111,7 +111,7 @@ export class SimHost<R> {
     }
   }
 
-  /** Those of the storage where it has a place for them; only for members that take any. */
+  /** Prefers the storage's own snapshot store. Returns undefined if the member takes no snapshots. */
   #openSnapshots(clock: ProcessClock): SnapshotStore | undefined {
     const { snapshots, storage } = this.#parts;
     return snapshots === undefined ? undefined : (storage.openSnapshots?.(clock) ?? snapshots);
@@ -127,7 +127,7 @@ export class SimHost<R> {
     this.#receiver = null;
   }
 
-  /** Deletes what the group has here; no process runs. */
+  /** Deletes the group's data on this host. No process is running. */
   async removeData(): Promise<void> {
     const { storage, snapshots } = this.#parts;
     this.#removals++;
@@ -143,19 +143,19 @@ export class SimHost<R> {
     this.#clock?.resume();
   }
 
-  /** Runs `part` in the process: later while that stands still, never when it is down. */
+  /** Runs `part` in the process. It is delayed while the process is paused and dropped if it is down. */
   run(part: () => void): void {
     this.#clock?.run(part);
   }
 
-  /** The message as its bytes give it. */
+  /** Delivers the message after a round trip through the codec. */
   receive(message: Message): void {
     const writer = new ByteWriter();
     encodeWithTail(writer, message);
     const bytes = Buffer.from(writer.buf.subarray(0, writer.pos));
     const { message: decoded, fault } = decodeMessageBody(message.kind, bytes, 0, bytes.length);
     if (decoded === null) {
-      throw new Error(`a message does not survive its encoding: ${fault.reason}`);
+      throw new Error(`failed to decode an encoded message: ${fault.reason}`);
     }
     this.run(() => this.#receiver?.onMessage(decoded));
   }

@@ -12,20 +12,21 @@ import type { MemberStorage } from "./member-storage.ts";
 import { RegisterGroupMachine } from "./register-group-machine.ts";
 import { type HostParts, SimHost } from "./sim-host.ts";
 
+/** The settings and dependencies of a `SimMember`. */
 export interface MemberParts extends HostParts {
   readonly history: ClientHistory;
   readonly ledger: Ledger;
   readonly options: ResolvedGroupOptions;
-  /** Entries that stay in the log whatever snapshots there are. Default 0. */
+  /** The number of entries that stay in the log regardless of snapshots. Default 0. */
   readonly retainedEntries?: number | undefined;
   /** Default: the group has no hooks. */
   readonly hookRules?: HookRules | undefined;
 }
 
-/** All clients of a run are one owner. */
+/** All clients of a run share one session owner. */
 const OWNER = 1n;
 
-/** One member of a group of registers, with the calls that wait for it. */
+/** One member of a simulated group of registers, with its pending calls. */
 export class SimMember {
   readonly id: number;
   readonly storage: MemberStorage;
@@ -34,7 +35,7 @@ export class SimMember {
   #machine: RegisterGroupMachine | null = null;
   #earlierRestores = 0;
   readonly #waiting = new Set<ClientCall>();
-  /** How far it lets the level rise, from its next start on; 0 as the first release. */
+  /** The highest feature level that it accepts after its next start; 0 behaves like the first release. */
   maxLevel = 0;
 
   constructor(parts: MemberParts) {
@@ -65,12 +66,12 @@ export class SimMember {
     return this.#earlierRestores + (this.#machine?.restores ?? 0);
   }
 
-  /** The first entry that its log has to hold; Infinity where a snapshot stands for all. */
+  /** The first entry that its log must retain; Infinity if it retains none. */
   get firstRetainedIndex(): number {
     return this.#machine?.firstRetainedIndex?.() ?? Infinity;
   }
 
-  /** First index that its log holds; 1 before it was ever opened. */
+  /** The first index of its log; 1 before the log is first opened. */
   get firstIndex(): number {
     return this.#host.firstIndex;
   }
@@ -79,7 +80,7 @@ export class SimMember {
     return this.#host.group;
   }
 
-  /** Starts a process; the group is there when its promises have run. */
+  /** Starts a process. `group` is set when the promise resolves. */
   start(): Promise<void> {
     const { id, history, hookRules, ledger, options, retainedEntries } = this.#parts;
     this.#earlierRestores = this.restores;
@@ -97,7 +98,7 @@ export class SimMember {
     this.#waiting.clear();
   }
 
-  /** The process dies, and the next one finds only what the member has promised. */
+  /** Crashes the process and deletes its data, except for term, vote and the end of the log. */
   removeData(): void {
     this.crash();
     void this.#host.removeData();
@@ -122,12 +123,12 @@ export class SimMember {
     this.#host.unreachable(peer);
   }
 
-  /** Nothing is heard from a process that is down or dies. */
+  /** Opens a session. The waiter is never called if the process is down or dies. */
   openSession(waiter: SessionWaiter): void {
     this.#host.run(() => this.group?.openSession(OWNER, waiter));
   }
 
-  /** Proposes the write as a call of a session; whoever calls settles it in the history. */
+  /** Proposes the write as a session call. The caller records its outcome in the history. */
   callInSession(id: SessionCallId, call: ClientCall, proposal: Proposal<number>): void {
     this.#host.run(() => {
       const payload = encodeCommand(call, call.payloadBytes);

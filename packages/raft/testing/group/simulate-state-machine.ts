@@ -14,28 +14,29 @@ import { onSimDisk } from "./member-storage.ts";
 import { SimHost } from "./sim-host.ts";
 import { copyOf, ResultRegistry } from "./watch-machine.ts";
 
-/** A write as a handler proposes it. */
+/** A write, as a request handler would propose it. */
 export interface SimulatedCommand {
   readonly payload: Buffer;
   /** Default 0. */
   readonly bizType?: number;
 }
 
+/** The state machine and workload that `simulateStateMachine` runs. */
 export interface SimulatedService<M extends StateMachine> {
-  /** A new state machine, as a process that starts has it. */
+  /** Creates an empty state machine for a new process. */
   readonly create: () => M;
-  /** The next write; all chance comes from `random`. */
+  /** Generates the next write. It must use only `random` for randomness. */
   readonly command: (random: SimRandom) => SimulatedCommand;
-  /** What has to be equal on all members: plain values, maps, buffers. */
+  /** Returns the state that must be equal on all members, as plain values, maps and buffers. */
   readonly state: (machine: M) => unknown;
 }
 
-/** What a run did. */
+/** The counters of a `simulateStateMachine` run. */
 export interface SimulationReport {
   /** Writes that were acknowledged. */
   readonly writes: number;
   readonly crashes: number;
-  /** States that were restored from snapshots. */
+  /** Snapshots that were restored. */
   readonly restores: number;
 }
 
@@ -43,7 +44,7 @@ const IDS = [1, 2, 3];
 const ELECTION_MS = 500;
 /** Time under load and faults. */
 const LOAD_MS = 40 * ELECTION_MS;
-/** Within this time a group without faults has to come to rest. */
+/** A group without faults must converge within this time. */
 const REST_MS = 20 * ELECTION_MS;
 
 const OPTIONS = resolveGroupOptions({
@@ -56,9 +57,9 @@ const OPTIONS = resolveGroupOptions({
 });
 
 /**
- * Runs a state machine on three members, in virtual time: under load, crashes, power cuts, stalls, lost connections and
- * snapshots, all drawn from `seed`. Rejects when the state machine throws, when two members answer an entry in
- * different ways, or when their states differ at the end or after a restart. Repeat it with many seeds.
+ * Runs a state machine on three members in virtual time, with load, crashes, power failures, stalls, partitions and
+ * snapshots that `seed` determines. Rejects if the state machine throws, if two members return different results for
+ * an entry, or if their states differ at the end or after a restart. Run it with many seeds.
  */
 export async function simulateStateMachine<M extends StateMachine>(
   seed: number,
@@ -108,7 +109,7 @@ class Simulation<M extends StateMachine> {
     this.#nodes.forEach((node) => this.#crash(node));
     this.#heal();
     const restarted = await this.#restingState();
-    ensure(isDeepStrictEqual(state, restarted), "state", "a restart has changed the state");
+    ensure(isDeepStrictEqual(state, restarted), "state", "the state changed after a restart");
     return { writes: this.#writes, crashes: this.#crashes, restores: this.#registry.restores };
   }
 
@@ -163,7 +164,7 @@ class Simulation<M extends StateMachine> {
     }
   }
 
-  /** One write now, and the next one some time later. */
+  /** Proposes one write and schedules the next. */
   #write(): void {
     const { payload, bizType = 0 } = this.#service.command(this.#random);
     const asked = this.#nodes[this.#leaderGuess - 1];
@@ -184,7 +185,7 @@ class Simulation<M extends StateMachine> {
     });
   }
 
-  /** One fault some time from now, which ends after another while, and so on. */
+  /** Schedules a temporary fault, and then the next one. */
   #strike(): void {
     const random = this.#random;
     this.#queue.after(random.between(1, 4) * ELECTION_MS, () => {
@@ -210,10 +211,10 @@ class Simulation<M extends StateMachine> {
     });
   }
 
-  /** The state of all members, when they have applied one and the same log. */
+  /** Waits until all members have applied the same log, and returns their common state. */
   async #restingState(): Promise<unknown> {
     const isAtRest = await this.#runUntil(this.#queue.nowMs + REST_MS, () => this.#isAtRest());
-    ensure(isAtRest, "rest", "the members do not come to one state, though there are no faults");
+    ensure(isAtRest, "rest", "the members did not converge after the faults ended");
     const states = this.#nodes.map(({ machine }) =>
       machine === null ? null : copyOf(this.#service.state(machine)),
     );
@@ -228,14 +229,14 @@ class Simulation<M extends StateMachine> {
     return leader !== undefined && all.every((status) => status?.appliedIndex === leader.lastIndex);
   }
 
-  /** Runs until `isDone`, and says false when that does not come in time. */
+  /** Runs until `isDone`. Returns false on timeout. */
   async #runUntil(endMs: number, isDone: () => boolean): Promise<boolean> {
     while (!isDone()) {
       if (this.#queue.nextAtMs > endMs) {
         return false;
       }
       this.#queue.runNext();
-      // Everything that follows from the event, whatever promises it takes.
+      // Drain all promise callbacks that follow from the event.
       await new Promise((resolve) => setImmediate(resolve));
       this.#check();
     }

@@ -4,18 +4,18 @@ import type { EntryCursor } from "../../src/node/pipeline/entry-cursor.ts";
 import type { StateMachine } from "../../src/node/state-machine.ts";
 import { ensure } from "../sim/runtime/sim-failure.ts";
 
-/** A value as it is now, to be compared later. */
+/** Returns a deep copy for later comparison. */
 export function copyOf(value: unknown): unknown {
   return deserialize(serialize(value));
 }
 
-/** The results of a group by index: every member, and every later start of one, has to give the same. */
+/** The results of a group by index. Every member must produce the same ones, also after a restart. */
 export class ResultRegistry {
   readonly #results = new Map<number, unknown>();
-  /** Snapshots that a state machine was restored from. */
+  /** The number of snapshots restored. */
   restores = 0;
 
-  /** Compares what `machine` answers from now on. */
+  /** Compares all future results of `machine` with the known ones. */
   watch<R>(nodeId: number, machine: StateMachine<R>): void {
     const applyBatch = machine.applyBatch.bind(machine);
     machine.applyBatch = (entries, results) => {
@@ -40,12 +40,12 @@ export class ResultRegistry {
     ensure(
       isFirst || isDeepStrictEqual(known, copy),
       "results",
-      `node ${nodeId} gives another result for entry ${index} than was given before`,
+      `node ${nodeId} returned a result for entry ${index} that differs from an earlier one`,
     );
   }
 }
 
-/** The indexes of the entries that the cursor stops at while `apply` runs. */
+/** Returns the indexes that the cursor visits while `apply` runs. */
 function indexesMet(entries: EntryCursor, apply: () => void): number[] {
   const indexes: number[] = [];
   const next = entries.next.bind(entries);

@@ -9,12 +9,12 @@ import type { SimNode } from "../sim/sim-node.ts";
 import { PROMPT_HOST } from "../sim/host-timing.ts";
 import type { SimRandom } from "../sim/runtime/sim-random.ts";
 
-/** Makes faults at random times until stopped; each fault ends by itself some time later. */
+/** Injects faults at random times until it is stopped. Each fault ends automatically. */
 export class Nemesis {
   readonly cluster: SimCluster;
   readonly random: SimRandom;
   readonly profile: RunProfile;
-  /** What was asked of administrators' kind, with the answers. */
+  /** The admin requests made so far, with their responses. */
   readonly adminCalls: AdminCall[] = [];
   #faults: readonly Fault[];
   #isStopped = false;
@@ -30,7 +30,7 @@ export class Nemesis {
     this.#strikeLater();
   }
 
-  /** Makes one of the faults that this run is for, now. */
+  /** Injects one of the faults of this run's focus now. */
   strike(): void {
     const wanted = FAULTS_OF_FOCUS[this.profile.focus];
     if (wanted.length > 0) {
@@ -38,7 +38,7 @@ export class Nemesis {
     }
   }
 
-  /** From now on only what `strike` does, so that nothing keeps the fault of the run from happening. */
+  /** Restricts the faults to those of `strike`, so that others cannot prevent them. */
   narrow(): void {
     this.#faults = [];
     this.cluster.network.unhold();
@@ -49,7 +49,7 @@ export class Nemesis {
     }
   }
 
-  /** No new faults, and every present one ends now. */
+  /** Stops injecting faults and ends the current ones. */
   stop(): void {
     this.#isStopped = true;
     const { cluster } = this;
@@ -71,12 +71,12 @@ export class Nemesis {
     }
   }
 
-  /** Asks a node, whatever it is, for something that only an administrator asks for. */
+  /** Sends an admin request to a node, regardless of its role. */
   ask(nodeId: NodeId, request: AdminRequest): void {
     this.adminCalls.push(this.cluster.ask(nodeId, request));
   }
 
-  /** Runs `undo` after a random time, unless everything was undone before. */
+  /** Runs `undo` after a random delay, unless the nemesis has been stopped. */
   later(minMs: number, maxMs: number, undo: () => void): void {
     this.cluster.queue.after(this.random.between(minMs, maxMs), () => {
       if (!this.#isStopped) {
@@ -85,7 +85,7 @@ export class Nemesis {
     });
   }
 
-  /** A running node, the leader as often as not; null when none runs. */
+  /** Picks a running node, and the leader at least half of the time. Returns null if none is running. */
   victim(): SimNode | null {
     const { leader, nodes } = this.cluster;
     if (leader !== null && !leader.isPaused && this.random.chance(0.5)) {
@@ -95,7 +95,7 @@ export class Nemesis {
     return running.length === 0 ? null : this.random.pick(running);
   }
 
-  /** Starts a node that is down, on a monotonic clock that begins anew; resumes one that stands. */
+  /** Restarts a node that is down, with a new monotonic clock origin, or resumes a paused node. */
   revive(node: SimNode): void {
     if (!node.isUp) {
       node.clock.restartAt(this.random.between(0, 1e6));
@@ -105,7 +105,7 @@ export class Nemesis {
     }
   }
 
-  /** A disk may fail long after it was told to: then nobody has planned for the end of it. */
+  /** A disk may fail long after the fault was armed, when no restart is scheduled any more. */
   #reviveForgotten(): void {
     for (const node of this.cluster.nodes) {
       if (!node.isUp && this.random.chance(0.1)) {

@@ -12,7 +12,7 @@ import type { NetworkCounts } from "../sim/network/sim-network.ts";
 import type { NodeCounts } from "../sim/sim-machine.ts";
 import { SimRandom } from "../sim/runtime/sim-random.ts";
 
-/** What one random run did: proof that it was worth running. */
+/** The counters of one random run, which show what it exercised. */
 export interface RunReport extends NodeCounts, NetworkCounts {
   readonly seed: number;
   readonly focus: Focus;
@@ -20,35 +20,36 @@ export interface RunReport extends NodeCounts, NetworkCounts {
   readonly steps: number;
   readonly elections: number;
   readonly truncations: number;
-  /** Commits by a leader whose own disk did not hold the entry yet. */
+  /** Commits of entries that were not yet durable on the leader. */
   readonly commitsAheadOfDisk: number;
   readonly writesOk: number;
   readonly readsOk: number;
   readonly unknown: number;
-  /** Requests for another leader, and steps of changes of members, that were taken. */
+  /** Accepted leadership transfers and membership change steps. */
   readonly transfers: number;
   readonly memberChanges: number;
-  /** Connections with nodes that had lost their disks, refused. */
+  /** Connections that were rejected because a node had lost its disk. */
   readonly refusedConnections: number;
 }
 
+/** The options of `runRandom`. */
 export interface RunOptions {
-  /** The fault that the run is for; drawn from the seed when it is not given. */
+  /** The fault that the run focuses on. Default: derived from the seed. */
   readonly focus?: Focus | null;
-  /** As in `SimClusterOptions`. */
+  /** See `SimClusterOptions.firstLeader`. */
   readonly firstLeader?: NodeId;
-  /** Gets every line of the trace. */
+  /** Receives every line of the trace. */
   readonly onLine?: (line: string) => void;
 }
 
-/** How often a run may go on with more faults when the one it is for did not happen. */
+/** How often a run is extended if its focus fault has not occurred. */
 const MAX_EXTENSIONS = 20;
 
 /**
- * One cluster under random faults and clients, everything drawn from `seed`. Checks the invariants
- * at each step; in the end, with all faults over, that within 20 election timeouts there is one
- * leader, that all logs and states are equal, that a new write and a new read succeed (I13), and
- * that what the clients saw has a linear order (I11). Rejects a run without the fault it is for.
+ * Runs one cluster with random faults and clients that `seed` determines, and checks the invariants at
+ * each step. After the faults end, the cluster must have one leader, equal logs and states, and a
+ * successful write and read within 20 election timeouts (I13). The client history must be linearizable
+ * (I11). A run in which the focus fault did not occur is rejected, see `isRejection`.
  */
 export function runRandom(seed: number, options: RunOptions = {}): RunReport {
   return withoutEntropy(() => play(seed, options));
@@ -77,7 +78,7 @@ function play(seed: number, { focus, onLine, firstLeader = 0 }: RunOptions): Run
   cluster.script(() => {
     clients.stop();
     nemesis.stop();
-    const problem = `a run for ${profile.focus} did without it`;
+    const problem = `the run did not exercise its focus, ${profile.focus}`;
     ensure(isExercised(cluster, nemesis), REJECTED, problem);
   });
   converge(cluster);
@@ -93,7 +94,7 @@ function play(seed: number, { focus, onLine, firstLeader = 0 }: RunOptions): Run
   return report(cluster, nemesis);
 }
 
-/** Asked again where it is refused: a leader that hands over refuses until that is done or given up. */
+/** Retries rejected calls, because a leader rejects them until its transfer completes or is aborted. */
 function converge(cluster: SimCluster): void {
   cluster.settle();
   answer(cluster, (leader) => cluster.write(leader));
@@ -113,7 +114,7 @@ function answer(cluster: SimCluster, ask: (leader: NodeId) => ClientCall): void 
     }
     return call?.outcome === "ok";
   };
-  cluster.runUntil(isAnswered, 20 * cluster.electionMs, "I13: an answer after all faults");
+  cluster.runUntil(isAnswered, 20 * cluster.electionMs, "I13: a response after all faults");
 }
 
 function isExercised(cluster: SimCluster, { profile, adminCalls }: Nemesis): boolean {

@@ -6,8 +6,8 @@ import type { SimCluster } from "../sim/sim-cluster.ts";
 import { requestOf } from "./faults/replica-faults.ts";
 
 /**
- * Replaces each member that lost its disk by a node with a fresh id, as an administrator does: the new ones follow
- * first, and vote when they have caught up. Fails when that does not come to its end.
+ * Replaces each wiped member with a node that has a new id, as an administrator would. New nodes join as
+ * observers and are promoted once they have caught up. Fails if the change does not complete.
  */
 export function replaceWiped(cluster: SimCluster, voterCount: number): void {
   const lost = cluster.nodes.filter(({ isWiped }) => isWiped).map(({ id }) => id);
@@ -20,7 +20,7 @@ export function replaceWiped(cluster: SimCluster, voterCount: number): void {
   changeTo(cluster, { voters: [...intact, ...fresh], observers: [] });
 }
 
-/** The same in a group with a witness, whatever its members are by now; without a node that is left, the group gets smaller. */
+/** Like `replaceWiped`, for a group with a witness and any membership. The group shrinks if no spare node is left. */
 export function replaceLost(cluster: SimCluster): void {
   const { configuration } = cluster.settle().core;
   const { voters, removed } = configuration;
@@ -34,7 +34,7 @@ export function replaceLost(cluster: SimCluster): void {
   changeTo(cluster, { voters: [...voters.filter((id) => !isLost(id)), ...fresh], observers: [] });
 }
 
-/** Asked again where it is refused, and where the leader changed before it answered. */
+/** Retries if the request is rejected or the leader changes before it responds. */
 function changeTo(cluster: SimCluster, next: MemberLists): void {
   let call: AdminCall | null = null;
   let askedAtMs = -Infinity;
@@ -56,7 +56,7 @@ function changeTo(cluster: SimCluster, next: MemberLists): void {
     }
     return false;
   };
-  cluster.runUntil(isThere, 20 * cluster.electionMs, "I13: a change of members");
+  cluster.runUntil(isThere, 20 * cluster.electionMs, "I13: a membership change");
 }
 
 function areSame(a: MemberLists, b: MemberLists): boolean {

@@ -1,32 +1,32 @@
 import { SimFailure } from "../sim/runtime/sim-failure.ts";
 import { SimGroups } from "../group/sim-groups.ts";
 
-/** What one mixed run did. */
+/** The counters of one mixed run. */
 export interface MixReport {
   readonly seed: number;
   readonly focus: "mix";
   readonly traceHash: string;
-  /** Events; each may step several cores. */
+  /** The number of events. Each may step several cores. */
   readonly steps: number;
   readonly memberChanges: number;
   readonly transfers: number;
-  /** States that came from snapshots, at starts and from leaders. */
+  /** Snapshots restored at startup or received from a leader. */
   readonly restores: number;
   readonly crashes: number;
   readonly diskFailures: number;
-  /** Calls of sessions that were proposed more than once. */
+  /** Session calls that were proposed more than once. */
   readonly repeated: number;
-  /** Answers to them that came from the memory of an earlier try. */
+  /** Responses that returned the stored result of an earlier attempt. */
   readonly remembered: number;
-  /** Calls whose session was forgotten. */
+  /** Calls whose session had expired. */
   readonly expired: number;
 }
 
 /**
- * Whole groups, with snapshots and logs cut behind them, changes of members and of leaders, and clients that repeat
- * their writes in sessions, under crashes, stalls, cuts and failing disks. Ends as `runRandom` does: everything is
- * served again, members are equal, histories have a linear order. Rejects a run without a change, a restored
- * snapshot, a repeated call, and one that was remembered or forgotten.
+ * Runs complete groups with snapshots, compaction, membership changes, leadership transfers and session
+ * retries, under crashes, stalls, partitions and disk failures. Like `runRandom`, it then checks
+ * availability, equal states and linearizability. A run is rejected unless it had a membership change,
+ * a restored snapshot, a retried call, and a deduplicated or expired call.
  */
 export async function runMix(
   seed: number,

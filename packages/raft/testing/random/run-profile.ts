@@ -6,7 +6,7 @@ import { GOOD_LINK, type LinkFaults } from "../sim/network/sim-network.ts";
 import { type HostTiming, PROMPT_HOST } from "../sim/host-timing.ts";
 import type { SimRandom } from "../sim/runtime/sim-random.ts";
 
-/** The fault that a random run is for; the run is rejected when it did not happen. */
+/** The faults that a random run can focus on. A run is rejected if its focus did not occur. */
 export const FOCUSES = [
   "loss",
   "duplication",
@@ -33,9 +33,10 @@ export const FOCUSES = [
   "witness",
   "replicas",
 ] as const;
+/** One of `FOCUSES`. */
 export type Focus = (typeof FOCUSES)[number];
 
-/** Faults that only a leader at work meets: on a very slow network there is seldom one. */
+/** Faults that need an active leader, which a very slow network rarely has. */
 const NEEDS_LEADERS: ReadonlySet<Focus> = new Set([
   "conflict",
   "crash",
@@ -56,11 +57,11 @@ const NEEDS_LEADERS: ReadonlySet<Focus> = new Set([
   "replicas",
 ]);
 
-/** Everything about a random run that is drawn before it starts. */
+/** The parameters of a random run, chosen before it starts. */
 export interface RunProfile {
   readonly focus: Focus;
   readonly nodeCount: number;
-  /** Nodes that vote from the start; the others wait to be added. */
+  /** The number of initial voters. The other nodes wait to be added. */
   readonly voterCount: number;
   readonly core: CoreOptions;
   readonly host: HostTiming;
@@ -68,24 +69,24 @@ export interface RunProfile {
   readonly disk: DiskTiming;
   readonly clockRates: readonly [number, number];
   readonly load: ClientLoad;
-  /** How long faults happen, and the longest pause between two of them. */
+  /** The duration of the fault phase, and the longest pause between two faults. */
   readonly faultMs: number;
   readonly calmMaxMs: number;
 }
 
-/** What `random` gives; a focus other than null replaces the one that is drawn. */
+/** Picks a random profile. A non-null `wanted` overrides the focus. */
 export function drawProfile(random: SimRandom, wanted: Focus | null = null): RunProfile {
   const drawn = random.pick(FOCUSES);
   const focus = wanted ?? drawn;
   const electionMs = random.pick([150, 400, 1000]);
-  // Leases end within a small part of a timeout: what is coarse would miss the moment.
+  // Lease expiry is decided within a small fraction of a timeout, which coarse timing would miss.
   const isFine = focus === "drift";
   const heartbeatMs = Math.floor(electionMs / (isFine ? 10 : random.pick([3, 5, 10])));
   const drawnCount = drawNodeCount(random, focus);
   const voterCount = drawVoterCount(random, focus, drawnCount);
   const core = drawCore(random, focus, electionMs, heartbeatMs);
   const host = drawHost(random, focus, heartbeatMs, core);
-  // A group falls asleep when it has nothing to do for long enough.
+  // A group becomes quiescent only after a long idle period.
   const isCalm = focus === "sleep";
   return {
     focus,
@@ -140,7 +141,7 @@ function drawCore(
   heartbeatMs: number,
 ): CoreOptions {
   const keepsLittle = focus === "logRead" || random.chance(0.3);
-  // Whoever feeds its followers one entry at a time never gets ahead of its own disk.
+  // A leader that sends one entry at a time never commits ahead of its own disk.
   const isNarrow = focus !== "slowDisk" && random.chance(0.75);
   const maxAppendBytes = isNarrow ? random.pick([1, 100, 1000]) : 1 << 20;
   return {
@@ -165,19 +166,19 @@ function drawHost(
   heartbeatMs: number,
   { electionTimeoutMinMs, electionTimeoutMaxMs }: CoreOptions,
 ): HostTiming {
-  // Who never catches up with what is committed never reads under a lease.
+  // A node that never catches up with the commit index never serves lease reads.
   const isPrompt = focus === "drift";
   const tickMs = heartbeatMs / (isPrompt ? 10 : random.pick([2, 3, 5]));
   return {
     ...PROMPT_HOST,
-    // As groups do it, see group-options.ts.
+    // The same limit as in group-options.ts.
     tickMs: Math.min(tickMs, (electionTimeoutMaxMs - electionTimeoutMinMs) / 4),
     turnMaxMs: isPrompt ? 0 : random.pick([0, 0, heartbeatMs / 20, heartbeatMs / 4]),
     applyMaxMs: isPrompt ? 0 : random.pick([0, 0, heartbeatMs]),
     applyBytes: random.pick([1, 200, 1 << 20]),
     takeEarlyRate: random.pick([0, 0.3, 1]),
     cloneRate: random.pick([0, 0, 0.01]),
-    // A lease is worth nothing on a machine that stands still.
+    // Leases are unsafe on a machine that gets suspended.
     useLease: focus !== "suspend" && (isPrompt || (focus !== "lateAnswers" && random.chance(0.8))),
     shareReads: random.chance(0.5),
     askLeader: random.chance(0.5),
@@ -213,7 +214,7 @@ function drawDisk(random: SimRandom, focus: Focus, electionMs: number): DiskTimi
   };
 }
 
-/** So many of the voters may lose their disks: a quorum of the others stays. */
+/** Returns how many voters may lose their disks while the others remain a quorum. */
 export function maxWiped(voterCount: number): number {
   return Math.floor((voterCount - 1) / 2);
 }

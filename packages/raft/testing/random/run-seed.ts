@@ -2,21 +2,23 @@ import { type MixReport, runMix } from "./run-mix.ts";
 import { runRandom, type RunReport } from "./random-run.ts";
 import { FOCUSES } from "./run-profile.ts";
 
-/** What a seed may be run for: one fault on bare cores, or everything at once on whole groups. */
+/** The focuses of a seed: one fault on bare cores, or "mix" for all features on complete groups. */
 export const SEED_FOCUSES = [...FOCUSES, "mix"] as const;
+/** One of `SEED_FOCUSES`. */
 export type SeedFocus = (typeof SEED_FOCUSES)[number];
 
-/** Of so many seeds in a row one is a mixed run. */
+/** One in this many consecutive seeds is a mixed run. */
 const MIX_EVERY = 10;
 
+/** The options of `runSeed`. */
 export interface SeedOptions {
-  /** Drawn from the seed when it is not given. */
+  /** Default: derived from the seed. */
   readonly focus?: SeedFocus | null;
-  /** Gets every line of the trace. */
+  /** Receives every line of the trace. */
   readonly onLine?: (line: string) => void;
 }
 
-/** Runs one seed of a search. Rejects with a `SimFailure` when a rule was broken, or the run proved nothing. */
+/** Runs one seed. Rejects with a `SimFailure` if a rule was violated or the run did not exercise its focus. */
 export async function runSeed(
   seed: number,
   { focus = null, onLine }: SeedOptions = {},

@@ -3,27 +3,28 @@ import type { ClientCall } from "../check/client-history.ts";
 import type { SimCluster } from "../sim/sim-cluster.ts";
 import type { SimRandom } from "../sim/runtime/sim-random.ts";
 
+/** The workload of `SimClients`. */
 export interface ClientLoad {
   readonly clients: number;
   readonly keys: number;
-  /** Part of the calls that are reads. */
+  /** The fraction of calls that are reads. */
   readonly readRate: number;
   /** Longest pause between two calls of a client. */
   readonly thinkMaxMs: number;
-  /** A client gives up a call after this time and goes on. */
+  /** A client abandons a call after this time and continues. */
   readonly patienceMs: number;
-  /** How often a client asks any node instead of the one that answered last. */
+  /** The probability that a client calls a random node instead of the last one that responded. */
   readonly strayRate: number;
   readonly payloadMaxBytes: number;
 }
 
-/** Clients that read and write registers, one call at a time each, until stopped. */
+/** Clients that read and write registers, each with one call at a time, until they are stopped. */
 export class SimClients {
   readonly #cluster: SimCluster;
   readonly #random: SimRandom;
   readonly #load: ClientLoad;
   #isStopped = false;
-  /** Where the last answer came from; clients of one site tell each other. */
+  /** The node that responded last. All clients share it. */
   #lastGood: NodeId = 1;
 
   constructor(cluster: SimCluster, load: ClientLoad) {
@@ -35,7 +36,7 @@ export class SimClients {
     }
   }
 
-  /** No new calls from now on. */
+  /** Stops new calls. */
   stop(): void {
     this.#isStopped = true;
   }

@@ -2,13 +2,13 @@ import type { AdminResponse, ConfigRequest } from "../../src/core/membership/con
 import { type Input, InputKind } from "../../src/core/input.ts";
 import type { NodeId } from "../../src/core/message.ts";
 
-/** What an administrator may ask a node for. */
+/** A request that an administrator can send to a node. */
 export type AdminRequest =
   | ConfigRequest
   | { readonly action: "transfer"; readonly to: NodeId }
   | { readonly action: "campaign" };
 
-/** A request and, as soon as the node has it, the answer; none comes from a node that dies first. */
+/** An admin request and its response. `answer` stays null if the node dies first. */
 export interface AdminCall {
   readonly kind: "admin";
   readonly request: AdminRequest;

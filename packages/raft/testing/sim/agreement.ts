@@ -12,7 +12,7 @@ export function leaderOf(nodes: readonly SimNode[]): SimNode | null {
   return highest;
 }
 
-/** One node leads, has committed in its term, and every running member follows it. */
+/** Whether a leader has committed in its term and every running member follows it. */
 export function isLed(nodes: readonly SimNode[]): boolean {
   const leader = leaderOf(nodes);
   if (leader === null || !leader.core.isReadable) {
@@ -24,7 +24,7 @@ export function isLed(nodes: readonly SimNode[]): boolean {
   );
 }
 
-/** All running members follow one leader, hold and applied its whole log, and no call waits. */
+/** Whether all running members follow one leader and have stored and applied its whole log, and no call is pending. */
 export function isSettled(nodes: readonly SimNode[]): boolean {
   const leader = leaderOf(nodes);
   if (leader === null || !isLed(nodes)) {
@@ -41,7 +41,7 @@ export function isSettled(nodes: readonly SimNode[]): boolean {
   );
 }
 
-/** Who runs and is, for the leader, a member that it can reach: one that lost its disk is refused by all. */
+/** Returns the running members of the leader's configuration, except wiped nodes, which all peers reject. */
 function runningMembers(nodes: readonly SimNode[], leader: SimNode): SimNode[] {
   const { configuration } = leader.core;
   return nodes.filter((node) => node.isUp && !node.isWiped && isMemberOf(configuration, node.id));

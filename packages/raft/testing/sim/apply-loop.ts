@@ -11,7 +11,7 @@ interface ApplyHost extends ApplyListener {
   onBatchesApplied(): void;
 }
 
-/** Hands committed entries to the machine, from memory when the core has them, else from the disk. */
+/** Applies committed entries to the state machine, from the core's memory or else from the disk. */
 export class ApplyLoop {
   readonly machine = new RegisterMachine();
   readonly #process: ApplyHost;
@@ -28,7 +28,7 @@ export class ApplyLoop {
     this.#random = random;
   }
 
-  /** Applies what is committed and not applied, or starts to. */
+  /** Applies the committed entries, or starts to do so asynchronously. */
   pump(): void {
     while (!this.#isBusy && !this.#isClosed) {
       const { core } = this.#process;
@@ -45,7 +45,11 @@ export class ApplyLoop {
       const start = batches[0]?.firstIndex;
       const end = batches.at(-1)?.lastIndex ?? 0;
       const isRange = start === first && end >= first && end <= last;
-      ensure(isRange, "tail", () => `tailBatches(${first}, ${last}) gave ${String(start)}..${end}`);
+      ensure(
+        isRange,
+        "tail",
+        () => `tailBatches(${first}, ${last}) returned ${String(start)}..${end}`,
+      );
       if (this.#node.host.applyMaxMs === 0) {
         this.#apply(batches);
       } else {
@@ -54,7 +58,7 @@ export class ApplyLoop {
     }
   }
 
-  /** The process died. */
+  /** Called when the process dies. */
   close(): void {
     this.#isClosed = true;
   }

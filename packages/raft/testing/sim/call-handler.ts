@@ -11,7 +11,7 @@ import { encodeCommand } from "./register-machine.ts";
 import type { SimMachine } from "./sim-machine.ts";
 import type { SimRandom } from "./runtime/sim-random.ts";
 
-/** A batch and the calls whose entries it holds, one each. */
+/** A batch and its calls, one per entry. */
 export interface SealedWrites {
   readonly batch: EntryBatch;
   readonly calls: readonly ClientCall[];
@@ -24,7 +24,7 @@ interface CallHost {
   step(input: Input): void;
 }
 
-/** Turns the calls of clients into proposals and reads of the core, as a host does. */
+/** Turns client calls into proposals and reads of the core, as a host does. */
 export class CallHandler {
   readonly #process: CallHost;
   readonly #node: SimMachine;
@@ -38,7 +38,7 @@ export class CallHandler {
     this.#random = random;
   }
 
-  /** Calls of one kind that came together. */
+  /** Handles calls of one kind that arrived together. */
   accept(calls: readonly ClientCall[]): void {
     if (calls[0]?.kind === "read") {
       this.#read(calls);
@@ -47,7 +47,7 @@ export class CallHandler {
     }
   }
 
-  /** Makes the writes the entries that follow the log as it is now. */
+  /** Seals the writes as entries that continue the current log. */
   seal(calls: readonly ClientCall[]): SealedWrites[] {
     const builder = new BatchBuilder(4096);
     for (const call of calls) {
@@ -64,7 +64,7 @@ export class CallHandler {
     });
   }
 
-  /** Proposes sealed writes as they are. */
+  /** Proposes sealed writes unchanged. */
   offer(sealed: readonly SealedWrites[]): void {
     for (const { batch, calls } of sealed) {
       this.#process.pendingCalls.addWrites(batch, calls);

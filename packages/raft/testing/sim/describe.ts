@@ -10,11 +10,12 @@ const ROLE_NAMES: Record<Role, string> = {
   [Role.leader]: "leader",
 };
 
+/** Returns the name of a role. */
 export function describeRole(role: Role): string {
   return ROLE_NAMES[role];
 }
 
-/** A message on one line: kind, route, term and what matters of the rest. */
+/** Formats a message on one line: kind, route, term and the key fields. */
 export function describeMessage(m: Message): string {
   const head = `${m.from}>${m.to} t${m.term}`;
   switch (m.kind) {
@@ -23,15 +24,15 @@ export function describeMessage(m: Message): string {
     case MessageKind.vote:
       return `vote ${head} last ${m.lastTerm}:${m.lastIndex}${m.isSuccessor ? " successor" : ""}`;
     case MessageKind.preVoteReply:
-      return `preVoteReply ${head} ${m.granted ? "granted" : "refused"}`;
+      return `preVoteReply ${head} ${m.granted ? "granted" : "rejected"}`;
     case MessageKind.voteReply:
-      return `voteReply ${head} ${m.granted ? "granted" : "refused"}`;
+      return `voteReply ${head} ${m.granted ? "granted" : "rejected"}`;
     case MessageKind.append: {
       const entries = describeBatches(m.batches);
       return `append ${head} prev ${m.prevTerm}:${m.prevIndex} ${entries} c${m.commitIndex} r${m.readToken}`;
     }
     case MessageKind.appendReply: {
-      const decision = m.accepted ? "accepted" : `refused, hint ${m.hintTerm}:${m.hintIndex}`;
+      const decision = m.accepted ? "accepted" : `rejected, hint ${m.hintTerm}:${m.hintIndex}`;
       return `appendReply ${head} ${decision} ${m.index} r${m.readToken}`;
     }
     case MessageKind.heartbeat:
@@ -51,7 +52,7 @@ export function describeMessage(m: Message): string {
   }
 }
 
-/** An input of the core on one line; "" for a tick, which is too frequent to be told. */
+/** Formats a core input on one line. Returns "" for a tick, which is too frequent to trace. */
 export function describeInput(input: Input): string {
   switch (input.kind) {
     case InputKind.tick:
@@ -75,15 +76,15 @@ export function describeInput(input: Input): string {
     case InputKind.headDropped:
       return `log from ${input.firstIndex}`;
     case InputKind.cruised:
-      return "cruised to nothing";
+      return "cruised (ignored)";
     case InputKind.heard:
-      return `slept: ${JSON.stringify(input.signs)}`;
+      return `node liveness ${JSON.stringify(input.signs)}`;
     case InputKind.unreachable:
       return `unreachable ${input.peer}`;
     case InputKind.changeConfig:
       return `is asked to ${JSON.stringify(input.request)}`;
     case InputKind.transfer:
-      return `is asked to hand over to ${input.to}`;
+      return `is asked to transfer leadership to ${input.to}`;
     case InputKind.campaign:
       return `is asked to campaign`;
     case InputKind.witness:
@@ -91,12 +92,12 @@ export function describeInput(input: Input): string {
   }
 }
 
-/** "[t:first..last t:first..last]". */
+/** Formats batches as "[t:first..last t:first..last]". */
 function describeBatches(batches: readonly EntryBatch[]): string {
   return `[${batches.map((b) => `${b.term}:${b.firstIndex}..${b.lastIndex}`).join(" ")}]`;
 }
 
-/** A write on one line: its id, what it keeps, where it cuts and what it adds. */
+/** Formats a write on one line: its id, hard state, reset, truncation and entries. */
 export function describeWrite(write: Write): string {
   const { io, hardState, reset, truncateFrom, batches } = write;
   const state = hardState === null ? "" : ` t${hardState.term} vote ${hardState.vote}`;

@@ -1,27 +1,28 @@
-/** How a process runs its core. */
+/** Controls how a simulated process drives its core. */
 export interface HostTiming extends ApplyTiming {
   /** Local time between two ticks. */
   readonly tickMs: number;
-  /** Longest time from an input to the turn that handles it; 0 handles it at once. */
+  /** The maximum delay between an input and the turn that handles it; 0 = none. */
   readonly turnMaxMs: number;
-  /** How often output is taken in the middle of a turn. */
+  /** The probability that output is taken in the middle of a turn. */
   readonly takeEarlyRate: number;
-  /** How often the core is replaced by its clone after a turn. */
+  /** The probability that the core is replaced by its clone after a turn. */
   readonly cloneRate: number;
-  /** Serve reads under the lease while it holds, else confirm every one of them. */
+  /** Serves reads under a valid lease. If false, every read is confirmed by a quorum. */
   readonly useLease: boolean;
-  /** All reads of one turn share a token, else each has its own. */
+  /** All reads of a turn share one token. If false, each has its own. */
   readonly shareReads: boolean;
-  /** A node that does not lead asks who does before it serves a read, else it refuses the read. */
+  /** A non-leader serves reads after asking the leader for a read index. If false, it rejects them. */
   readonly askLeader: boolean;
-  /** How often a write is proposed without asking who leads. */
+  /** The probability that a write is proposed without checking for leadership. */
   readonly blindRate: number;
-  /** Groups without work sleep, from the start of a process on. */
+  /** Idle groups become quiescent. Takes effect when a process starts. */
   readonly sleeps: boolean;
   /** @deprecated Ignored. */
   readonly deferRate?: number;
 }
 
+/** A host that handles inputs and applies entries without delay. */
 export const PROMPT_HOST: HostTiming = {
   tickMs: 20,
   turnMaxMs: 0,
@@ -36,9 +37,10 @@ export const PROMPT_HOST: HostTiming = {
   sleeps: false,
 };
 
+/** Controls how a simulated process applies committed entries. */
 export interface ApplyTiming {
-  /** Longest time that applying takes; 0 applies at once. */
+  /** The maximum time to apply entries; 0 = immediately. */
   readonly applyMaxMs: number;
-  /** Bytes applied at once, at least one entry. */
+  /** The number of bytes applied at a time, at least one entry. */
   readonly applyBytes: number;
 }

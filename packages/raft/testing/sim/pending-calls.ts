@@ -16,7 +16,7 @@ interface ReadRound {
   index: number;
 }
 
-/** The calls that wait in one process, by what the core was asked and what it granted. */
+/** The pending writes and reads of one process. */
 export class PendingCalls {
   readonly #history: ClientHistory;
   /** Ascending by index. */
@@ -28,12 +28,12 @@ export class PendingCalls {
     this.#history = history;
   }
 
-  /** Calls that wait. */
+  /** The number of pending calls. */
   get waiting(): number {
     return this.#writes.length + this.#reads.reduce((sum, round) => sum + round.calls.length, 0);
   }
 
-  /** The entries of `batch` belong to `calls`, one each. */
+  /** Registers `calls` as the writers of the entries in `batch`, one each. */
   addWrites(batch: EntryBatch, calls: readonly ClientCall[]): void {
     let index = batch.firstIndex;
     for (const call of calls) {
@@ -43,7 +43,7 @@ export class PendingCalls {
 
   dropWrites(batch: EntryBatch): void {
     const dropped = this.#writes.filter((write) => write.batch === batch);
-    ensure(dropped.length > 0, "drop", "a batch was dropped that nobody waits for");
+    ensure(dropped.length > 0, "drop", "a dropped batch has no pending calls");
     this.#writes = this.#writes.filter((write) => write.batch !== batch);
     for (const { call } of dropped) {
       this.#history.refuse(call);
@@ -59,21 +59,25 @@ export class PendingCalls {
 
   grantRead(token: number, index: number): void {
     const round = this.#reads.find((candidate) => candidate.token === token);
-    ensure(round !== undefined, "read", () => `token ${token} is granted but was not asked for`);
+    ensure(round !== undefined, "read", () => `token ${token} was granted but never requested`);
     ensure(round.index === Infinity, "read", () => `token ${token} is granted twice`);
     round.index = index;
   }
 
   dropRead(token: number): void {
     const round = this.#reads.find((candidate) => candidate.token === token);
-    ensure(round?.index === Infinity, "read", () => `token ${token} is dropped but does not wait`);
+    ensure(
+      round?.index === Infinity,
+      "read",
+      () => `token ${token} was dropped but is not pending`,
+    );
     this.#reads = this.#reads.filter((candidate) => candidate !== round);
     for (const call of round.calls) {
       this.#history.refuse(call);
     }
   }
 
-  /** The entry at `index` was applied here: answers who waits for it. */
+  /** Completes the writes that wait for the entry applied at `index`. */
   noteApplied(index: number, command: RegisterCommand | null): void {
     for (let next = this.#writes[0]; next !== undefined; next = this.#writes[0]) {
       if (next.index > index) {
@@ -100,14 +104,14 @@ export class PendingCalls {
     }
   }
 
-  /** Answers reads from the state as it is. */
+  /** Serves reads from the current state. */
   serveNow(calls: readonly ClientCall[], machine: RegisterMachine): void {
     for (const call of calls) {
       this.#history.succeed(call, machine.appliedIndex, machine.read(call.key));
     }
   }
 
-  /** Leadership went: what became of the waiting writes is open. */
+  /** Leadership was lost; the outcome of pending writes is unknown. */
   loseWrites(): void {
     const lost = this.#writes;
     this.#writes = [];
@@ -116,7 +120,7 @@ export class PendingCalls {
     }
   }
 
-  /** The process died. */
+  /** Called when the process dies. */
   abandon(): void {
     const rounds = this.#reads;
     this.#reads = [];

@@ -17,9 +17,10 @@ export interface RegisterCommand {
   readonly key: number;
 }
 
+/** The minimum size of an encoded `RegisterCommand`. */
 export const COMMAND_BYTES = 8;
 
-/** The command as a payload of at least `COMMAND_BYTES`. */
+/** Encodes the command as a payload of at least `COMMAND_BYTES`. */
 export function encodeCommand(command: RegisterCommand, payloadBytes: number): Buffer {
   const bytes = Buffer.alloc(Math.max(COMMAND_BYTES, payloadBytes), command.id & 0xff);
   bytes.writeUInt32BE(command.id, 0);
@@ -28,7 +29,7 @@ export function encodeCommand(command: RegisterCommand, payloadBytes: number): B
   return bytes;
 }
 
-/** Who is told about every applied entry; `command` is null for an entry that is not a write. */
+/** Is notified of every applied entry. `command` is null for entries that are not writes. */
 export interface ApplyListener {
   onApplied(index: number, term: number, command: RegisterCommand | null, digest: number): void;
 }

@@ -24,7 +24,7 @@ import { SimTrace } from "./runtime/sim-trace.ts";
 import { SimWitness } from "./sim-witness.ts";
 import { StoredLog } from "./disk/stored-log.ts";
 
-/** An election timeout of 10 heartbeats, in round numbers. */
+/** Core options for scripted tests, with round numbers and an election timeout of 10 heartbeats. */
 export const SCRIPT_CORE_OPTIONS: CoreOptions = {
   ...DEFAULT_CORE_OPTIONS,
   electionTimeoutMinMs: 1000,
@@ -33,39 +33,39 @@ export const SCRIPT_CORE_OPTIONS: CoreOptions = {
   leaseReads: true,
 };
 
+/** The options of a `SimCluster`. */
 export interface SimClusterOptions {
-  /** Fixes everything that happens. */
+  /** Determines the entire run. */
   readonly seed: number;
-  /** Members, with the ids from 1 on. */
+  /** The number of nodes. Their ids start at 1. */
   readonly nodeCount: number;
   readonly core?: Partial<CoreOptions>;
-  /** What single nodes have instead of `core`. */
+  /** Per-node overrides of `core`. */
   readonly coreOf?: (id: NodeId) => Partial<CoreOptions>;
   readonly host?: Partial<HostTiming>;
   readonly link?: Partial<LinkFaults>;
   readonly disk?: Partial<DiskTiming>;
-  /** Rates of the clocks, drawn from [min, max); default 1 for all. */
+  /** The range [min, max) of the clock rates. Default: 1 for all nodes. */
   readonly clockRates?: readonly [number, number];
-  /** Logs that nodes find on their disks; the others start empty. */
+  /** The initial logs of some nodes. The others start empty. */
   readonly logs?: ReadonlyMap<NodeId, StoredLog>;
-  /** Members that vote from the start; default all. The others wait to be added. */
+  /** The initial voters. Default: all nodes. Non-members wait to be added. */
   readonly voters?: readonly NodeId[];
-  /** Members that follow from the start; default none. */
+  /** The initial observers. Default: none. */
   readonly observers?: readonly NodeId[];
   /** Nodes that stay down until started; default none. */
   readonly down?: readonly NodeId[];
-  /** One more vote from the start, of a witness. Default false. */
+  /** Adds a witness to the initial voters. Default false. */
   readonly hasWitness?: boolean;
-  /** Who leads first, in a group that begins with the cluster; default: nobody says that it does. */
+  /** The first leader of a new group, see `CoreConfig.firstLeader`. Default: none. */
   readonly firstLeader?: NodeId;
-  /** False for clocks that drift beyond the bound: overlapping leases are then no failure. */
+  /** Set to false if clocks drift beyond the bound, so that overlapping leases do not fail the run. */
   readonly leasesHold?: boolean;
 }
 
 /**
- * A cluster in virtual time: real cores on simulated clocks, disks and links. One seed fixes the
- * run; every step is checked against `Invariants`. Whatever fails carries the seed and the end of
- * the trace in its message.
+ * A cluster of real cores on simulated clocks, disks and links, in virtual time. One seed determines the run, and
+ * every step is checked against `Invariants`. Failure messages include the seed and the end of the trace.
  *
  * ```ts
  * const cluster = new SimCluster({ seed: 1, nodeCount: 3 });
@@ -89,7 +89,7 @@ export class SimCluster {
   readonly invariants: Invariants;
   readonly nodes: readonly SimNode[];
   readonly witness: SimWitness | null;
-  /** Cut links report what they lose to the sender, as a broken connection does. */
+  /** If true, cut links report lost messages to the sender, like a broken connection. */
   reportUnreachable = false;
 
   constructor(options: SimClusterOptions) {
@@ -126,7 +126,7 @@ export class SimCluster {
     return this.queue.nowMs;
   }
 
-  /** The shortest election timeout. */
+  /** The minimum election timeout. */
   get electionMs(): number {
     return this.options.electionTimeoutMinMs;
   }
@@ -142,29 +142,33 @@ export class SimCluster {
     return leaderOf(this.nodes);
   }
 
-  /** Lets `ms` of virtual time pass. */
+  /** Advances virtual time by `ms`. */
   run(ms: number): void {
     this.#guard(() => this.queue.runUntil(this.queue.nowMs + ms));
   }
 
-  /** Runs event by event until `condition` holds; fails when it does not within `limitMs`. */
+  /** Runs events until `condition` holds. Fails if that takes longer than `limitMs`. */
   runUntil(condition: () => boolean, limitMs: number, what = "the condition"): void {
     this.#guard(() => {
       const endMs = this.queue.nowMs + limitMs;
       while (!condition()) {
-        ensure(this.queue.nextAtMs <= endMs, "wait", () => `${what} did not come in ${limitMs} ms`);
+        ensure(
+          this.queue.nextAtMs <= endMs,
+          "wait",
+          () => `timed out after ${limitMs} ms waiting for ${what}`,
+        );
         this.queue.runNext();
       }
     });
   }
 
-  /** Runs until a node leads, has committed in its term and all running nodes follow it. */
+  /** Runs until a leader has committed in its term and all running nodes follow it. */
   runUntilLeader(limitMs = 20 * this.electionMs): SimNode {
-    this.runUntil(() => isLed(this.nodes), limitMs, "a leader that all follow");
+    this.runUntil(() => isLed(this.nodes), limitMs, "a leader that all nodes follow");
     return this.leader as SimNode;
   }
 
-  /** Runs until all running nodes applied one and the same log to its end and no call waits. */
+  /** Runs until all running nodes have applied the same complete log and no call is pending. */
   settle(limitMs = 20 * this.electionMs): SimNode {
     const patience = new Patience(this.queue.nowMs, limitMs, () =>
       this.nodes.reduce((sum, node) => sum + (node.isUp ? node.machine.appliedIndex : 0), 0),
@@ -172,14 +176,14 @@ export class SimCluster {
     this.#guard(() => {
       while (!isSettled(this.nodes)) {
         const isOver = patience.isOver(this.queue.nextAtMs);
-        ensure(!isOver, "wait", () => `rest did not come in ${limitMs} ms`);
+        ensure(!isOver, "wait", () => `the cluster did not converge within ${limitMs} ms`);
         this.queue.runNext();
       }
     });
     return this.leader as SimNode;
   }
 
-  /** Elects the given node, by holding back the campaigns of the others. */
+  /** Elects the given node by holding back the vote requests of the others. */
   electLeader(id: NodeId): SimNode {
     const { network } = this;
     const node = this.node(id);
@@ -206,24 +210,24 @@ export class SimCluster {
     return this.#submit(this.history.invoke("read", nodeId, client, key, 0), onSettled);
   }
 
-  /** Asks a node to change members, to hand over or to campaign. */
+  /** Asks a node to change the membership, transfer leadership or campaign. */
   ask(nodeId: NodeId, request: AdminRequest): AdminCall {
     const call: AdminCall = { kind: "admin", request, answer: null };
     this.#guard(() => this.node(nodeId).enqueue(call));
     return call;
   }
 
-  /** Makes a write that is not given to its node yet, see `SimNode.propose`. */
+  /** Creates a write without submitting it, see `SimNode.propose`. */
   draftWrite(nodeId: NodeId, key = 1, client = 0, payloadBytes = COMMAND_BYTES): ClientCall {
     return this.history.invoke("write", nodeId, client, key, payloadBytes);
   }
 
-  /** Runs a part of a script; a failure in it carries seed and trace. */
+  /** Runs part of a script, and adds the seed and trace to any failure. */
   script(part: () => void): void {
     this.#guard(part);
   }
 
-  /** Fails when the calls so far have no linear order. */
+  /** Fails if the calls so far are not linearizable. */
   checkHistory(): void {
     const problem = checkLinearizable(registerOperations(this.history.calls));
     this.#guard(() => ensure(problem === null, "I11", problem ?? ""));
@@ -258,7 +262,7 @@ export class SimCluster {
     const sendBeat = (from: NodeId, to: NodeId, beat: NodeHeartbeat): void =>
       this.#sendBeat(from, to, beat);
     const onStart = (node: SimNode): void => this.#dialAll(node);
-    // Its own chance, so that who remembers whom shifts nothing else.
+    // A separate generator, so that the store registry does not affect other draws.
     const stores = new SimStoreRegistry(
       queue,
       new SimRandom(options.seed ^ (id * 0x85ebca6b)),
@@ -300,7 +304,7 @@ export class SimCluster {
     }
   }
 
-  /** As a process does when it starts; who cannot be reached now is dialed by the first message. */
+  /** Dials all peers like a starting process. Unreachable ones are dialed with the first message. */
   #dialAll(node: SimNode): void {
     if (node.isWiped || node.counts.rollbacks > 0) {
       this.network.loseAllTo(node.id);

@@ -5,38 +5,38 @@ import type { SimDisk } from "./disk/sim-disk.ts";
 import type { SimHeardCommit } from "./disk/sim-heard-commit.ts";
 import type { SimStoreRegistry } from "./disk/sim-store-registry.ts";
 
-/** What happened on one node over all its runs. */
+/** The counters of one node across all its processes. */
 export interface NodeCounts {
   starts: number;
   crashes: number;
   stops: number;
   pauses: number;
-  /** Times that the whole machine stood still, clocks included. */
+  /** Suspensions of the whole machine, including its clocks. */
   suspensions: number;
-  /** Processes that ended because a sync failed. */
+  /** Processes that exited because a sync failed. */
   diskFailures: number;
-  /** Times that the ticks of a process stood still while it went on otherwise. */
+  /** Periods in which a process ran without ticks. */
   tickStalls: number;
   /** Writes lost by crashes. */
   lostWrites: number;
-  /** Entries that lagging followers needed from the disk. */
+  /** Log reads for lagging followers. */
   logReads: number;
   leaseReads: number;
   /** Read tokens confirmed by a round of messages. */
   confirmedReads: number;
   proposeDrops: number;
   clones: number;
-  /** Times that this node put its group to sleep. */
+  /** Times that this node made its group quiescent. */
   sleeps: number;
-  /** Disks lost for good. */
+  /** Disks that were lost permanently. */
   wipes: number;
-  /** Directories that were copied while their node ran, and put back before its next start. */
+  /** Restores of a directory copy that was made while the node was running. */
   rollbacks: number;
-  /** Logs that their nodes deleted before they took part again. */
+  /** Times that the node deleted its log and rejoined. */
   removals: number;
 }
 
-/** What a process needs of the `SimNode` that it runs on. */
+/** The part of `SimNode` that a process uses. */
 export interface SimMachine {
   readonly id: NodeId;
   readonly clock: DriftingClock;

@@ -17,22 +17,25 @@ import type { HostTiming } from "./host-timing.ts";
 import { SimProcess, type ProcessPartsOf, type Work, type StepWatchOf } from "./sim-process.ts";
 import type { NodeCounts } from "./sim-machine.ts";
 
-/** What a copy of a running node's directory holds. */
+/** A copy of a running node's data directory. */
 export interface DirectoryCopy {
   readonly log: StoredLog;
   readonly heard: HeardCommit;
 }
 
+/** Observes the steps of all simulated nodes, see `Invariants`. */
 export type StepWatch = StepWatchOf<SimNode>;
+/** The settings and dependencies of a simulated process. */
 export type ProcessParts = ProcessPartsOf<SimNode>;
+/** The settings and dependencies of a `SimNode`. */
 export type NodeParts = Omit<ProcessParts, "node"> & {
   readonly host: HostTiming;
   readonly stores: SimStoreRegistry;
-  /** Told of every process that runs from now on. */
+  /** Called whenever a process starts. */
   readonly onStart: (node: SimNode) => void;
 };
 
-/** One member: a disk and a clock that last, and a process that comes and goes. */
+/** One simulated node. Its disk and clock persist while its process crashes and restarts. */
 export class SimNode {
   readonly id: NodeId;
   readonly clock: DriftingClock;
@@ -56,13 +59,13 @@ export class SimNode {
     rollbacks: 0,
     removals: 0,
   };
-  /** Which store each other node came with; on the same disk. */
+  /** The known store of each peer, kept on the same disk. */
   readonly stores: SimStoreRegistry;
-  /** The commit index that leaders told it; on the same disk. */
+  /** The highest commit index received from a leader, kept on the same disk. */
   readonly heard: SimHeardCommit;
-  /** What its log ended with when an older copy took its place; 0 = it holds all it ever acknowledged. */
+  /** The last index of the log before a rollback; 0 = it has every entry that it acknowledged. */
   #lostIndex = 0;
-  /** How the process runs; may change while it does. */
+  /** The behavior of the process. It may be changed while the process runs. */
   host: HostTiming;
   readonly #parts: NodeParts;
   #process: SimProcess<SimNode> | null = null;
@@ -82,7 +85,7 @@ export class SimNode {
     return this.#process !== null;
   }
 
-  /** Whether it lost its disk at some time. */
+  /** Whether the node has ever lost its disk. */
   get isWiped(): boolean {
     return this.counts.wipes > 0;
   }
@@ -91,17 +94,17 @@ export class SimNode {
     return this.#process?.isPaused === true;
   }
 
-  /** The running core; a script error when the node is down. */
+  /** The running core. Throws if the node is down. */
   get core(): RaftCore {
     return this.#running.core;
   }
 
-  /** The running state machine; a script error when the node is down. */
+  /** The running state machine. Throws if the node is down. */
   get machine(): RegisterMachine {
     return this.#running.applier.machine;
   }
 
-  /** It has nothing to do, and its group sleeps. */
+  /** Whether its group is quiescent. */
   get isAsleep(): boolean {
     return this.#process?.isQuiescent === true;
   }
@@ -110,19 +113,19 @@ export class SimNode {
     return this.#process?.core.role === Role.leader;
   }
 
-  /** Client calls without an answer. */
+  /** The number of client calls without a response. */
   get waitingCalls(): number {
     return this.#process?.waitingCalls ?? 0;
   }
 
-  /** Starts a process with what the disk holds; it ends at once when that is damaged. */
+  /** Starts a process from the disk's contents. It exits immediately if they are corrupt. */
   start(): void {
-    ensure(this.#process === null, "script", () => `node ${this.id} is up already`);
+    ensure(this.#process === null, "script", () => `node ${this.id} is already running`);
     this.counts.starts++;
     this.clock.goOn();
     const state = this.disk.open();
     if (state === null) {
-      this.#parts.trace.add(this.#parts.queue.nowMs, `n${this.id} finds its log damaged`);
+      this.#parts.trace.add(this.#parts.queue.nowMs, `n${this.id} finds its log corrupt`);
       return;
     }
     const heardCommit = this.heard.latest;
@@ -136,7 +139,7 @@ export class SimNode {
     process.begin();
   }
 
-  /** Power is cut: memory and what was not synced are gone. */
+  /** Simulates a power failure, which loses memory and unsynced data. */
   crash(): void {
     const lost = this.disk.crash();
     this.heard.crash();
@@ -145,7 +148,7 @@ export class SimNode {
     this.#die(`crashes, ${lost} writes lost`);
   }
 
-  /** Power is cut and the disk is lost: the next process finds an empty one. */
+  /** Simulates a power failure and the loss of the disk. The next process finds an empty one. */
   wipe(): void {
     if (this.isUp) {
       this.crash();
@@ -157,7 +160,7 @@ export class SimNode {
     this.#parts.trace.add(this.#parts.queue.nowMs, `n${this.id} loses its disk`);
   }
 
-  /** The process ends and deletes its log: the next one knows what it has promised, and nothing else. */
+  /** Stops the process and deletes its log. Only term, vote and the end of the log remain. */
   removeLog(): void {
     if (this.isUp) {
       this.stop();
@@ -172,7 +175,7 @@ export class SimNode {
     return { log: this.disk.durable.clone(), heard: this.heard.synced };
   }
 
-  /** Power is cut, and the next process finds a copy that was made while the last one ran: its count of starts is right. */
+  /** Crashes the node and restores a copy made while the last process ran, so its start count is correct. */
   rollBack({ log, heard }: DirectoryCopy): void {
     this.#lostIndex = Math.max(this.#lostIndex, this.disk.durable.lastIndex);
     this.crash();
@@ -187,20 +190,20 @@ export class SimNode {
     return this.disk.durable.lastIndex < this.#lostIndex;
   }
 
-  /** The process dies, what it wrote survives. */
+  /** Stops the process. Everything that it wrote survives. */
   stop(): void {
     this.disk.stop();
     this.counts.stops++;
     this.#die("stops");
   }
 
-  /** The process stands still; what arrives waits for it. */
+  /** Pauses the process and queues its input. */
   pause(): void {
     this.counts.pauses++;
     this.#running.pause();
   }
 
-  /** The machine stands still, as a laptop that sleeps or a virtual one that is moved: the process and all clocks. */
+  /** Suspends the process and all clocks, like a sleeping laptop or a migrating VM. */
   suspend(): void {
     this.counts.suspensions++;
     this.clock.standStill();
@@ -212,7 +215,7 @@ export class SimNode {
     this.#running.resume();
   }
 
-  /** No ticks until `thawTicks`; messages and calls are handled as ever. */
+  /** Stops ticks until `thawTicks`. Messages and calls are handled as usual. */
   freezeTicks(): void {
     this.counts.tickStalls++;
     this.#running.freezeTicks();
@@ -222,7 +225,7 @@ export class SimNode {
     this.#process?.thawTicks();
   }
 
-  /** Queues work for the next turn. A node that is down loses messages and refuses calls. */
+  /** Queues work for the next turn. A node that is down drops messages and rejects calls. */
   enqueue(work: Work): void {
     if (this.#process !== null) {
       this.#process.enqueue(work);
@@ -235,27 +238,27 @@ export class SimNode {
     this.#process?.hearBeat(from, beat);
   }
 
-  /** Hands one input to the core now and leaves its output there, see `take`. */
+  /** Steps the core immediately without taking its output, see `take`. */
   step(input: Input): void {
     this.#running.step(input);
   }
 
-  /** Proposes the writes now and leaves the output in the core. */
+  /** Proposes the writes immediately without taking the core's output. */
   propose(calls: readonly ClientCall[]): void {
     this.offer(this.seal(calls));
   }
 
-  /** Makes the writes the next entries of the log as it is now, to be offered then or later. */
+  /** Seals the writes as the next entries of the current log, to be offered now or later. */
   seal(calls: readonly ClientCall[]): SealedWrites[] {
     return this.#running.handler.seal(calls);
   }
 
-  /** Proposes sealed writes and leaves the output in the core. */
+  /** Proposes sealed writes without taking the core's output. */
   offer(sealed: readonly SealedWrites[]): void {
     this.#running.handler.offer(sealed);
   }
 
-  /** Takes the core's output and does what it asks for. */
+  /** Takes the core's output and executes it. */
   take(): void {
     this.#running.take();
   }
@@ -265,7 +268,7 @@ export class SimNode {
     return this.#process;
   }
 
-  /** Part of what was not synced may be on the platter, none of it was reported. */
+  /** Some unsynced data may be stored, but none of it was reported as durable. */
   #failDisk(): void {
     this.disk.crash();
     this.counts.diskFailures++;

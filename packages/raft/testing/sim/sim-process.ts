@@ -24,16 +24,16 @@ import type { SimTrace } from "./runtime/sim-trace.ts";
 import type { SimWitness } from "./sim-witness.ts";
 import { TwinCore } from "./twin-core.ts";
 
-/** Who watches the steps of all nodes, see `Invariants`. */
+/** Observes the steps of all nodes, see `Invariants`. */
 export interface StepWatchOf<Node> {
   started(node: Node): void;
-  /** After every input; output may be waiting. */
+  /** Called after every input. Output may be pending. */
   stepped(node: Node): void;
-  /** Before and after the disk is given a write. */
+  /** Called before and after a write is submitted to the disk. */
   writing(node: Node, write: Write): void;
   wrote(node: Node, write: Write): void;
   sending(node: Node, message: Message): void;
-  /** After all output was taken and acted on. */
+  /** Called after all output has been taken and executed. */
   taken(node: Node): void;
   applied(node: Node, index: number, term: number, digest: number): void;
   died(node: Node): void;
@@ -44,7 +44,7 @@ export interface ProcessPartsOf<Node> {
   readonly voters: readonly NodeId[];
   readonly observers: readonly NodeId[];
   readonly witness: SimWitness | null;
-  /** 0 = the group may be older than the cluster. */
+  /** 0 = the group may have existed before the cluster started. */
   readonly firstLeader: NodeId;
   readonly options: CoreOptions;
   readonly queue: EventQueue;
@@ -56,9 +56,10 @@ export interface ProcessPartsOf<Node> {
   readonly sendBeat: (from: NodeId, to: NodeId, beat: NodeHeartbeat) => void;
 }
 
+/** An item in the inbox of a simulated process. */
 export type Work = Input | ClientCall | AdminCall;
 
-/** One run of one node, from start to death: a core with its inbox, machine and waiting clients. */
+/** One process of a node, from start to exit: a core with its inbox, state machine and pending calls. */
 export class SimProcess<Node extends SimMachine> implements Quiescible {
   readonly applier: ApplyLoop;
   readonly pendingCalls: PendingCalls;
@@ -67,11 +68,11 @@ export class SimProcess<Node extends SimMachine> implements Quiescible {
   readonly #node: Node;
   readonly #twin: TwinCore;
   readonly #clock: ProcessClock;
-  /** Null for a process whose group never sleeps. */
+  /** Null if quiescence is disabled. */
   readonly #quiescentGroups: QuiescentGroups | null;
   readonly #quiescence: GroupQuiescence;
   #inbox: Work[] = [];
-  /** Requests of administrators; the place is the token. */
+  /** Admin requests, indexed by token. */
   readonly #asked: AdminCall[] = [];
   #isTurnDue = false;
   #isPaused = false;
@@ -84,7 +85,7 @@ export class SimProcess<Node extends SimMachine> implements Quiescible {
     this.#node = node;
     const { id } = node;
     const seed = random.bits();
-    // A node that waits to be added knows of none.
+    // A node that waits to be added knows no witness.
     const witnesses = witness === null || parts.voters.length === 0 ? [] : [witness.id];
     const voters = [...parts.voters, ...witnesses];
     const level = witness === null ? 0 : WITNESS_LEVEL;
@@ -137,19 +138,19 @@ export class SimProcess<Node extends SimMachine> implements Quiescible {
   }
 
   onLook(): void {
-    // Nothing here is due by time but ticks.
+    // Ticks are the only timed work here.
   }
 
   hearBeat(from: NodeId, beat: NodeHeartbeat): void {
     this.#clock.run(() => this.#quiescentGroups?.receive(from, beat));
   }
 
-  /** Calls without an answer, those not looked at yet included. */
+  /** The number of calls without a response, including those still in the inbox. */
   get waitingCalls(): number {
     return this.pendingCalls.waiting + this.#inbox.filter(isCall).length;
   }
 
-  /** First look at the clock; ticks come by themselves from now on. */
+  /** Starts the periodic ticks and the first turn. */
   begin(): void {
     this.#tickLater(this.#parts.random.between(0, this.#node.host.tickMs));
     this.#dueTurn();
@@ -175,7 +176,7 @@ export class SimProcess<Node extends SimMachine> implements Quiescible {
 
   thawTicks(): void {
     this.#areTicksFrozen = false;
-    this.say("ticks go on");
+    this.say("ticks resume");
   }
 
   die(how: string): void {
@@ -241,8 +242,12 @@ export class SimProcess<Node extends SimMachine> implements Quiescible {
     const { pendingCalls } = this;
     const { disk, counts } = this.#node;
     const { write, roleChange } = output;
-    // Nothing here keeps, sends or restores one: a run that gets this far would prove nothing.
-    ensure(output.snapshots === null, "script", "a bare core asks for snapshots, see `SimGroups`");
+    // This process does not support snapshots, so a run that needs one would prove nothing.
+    ensure(
+      output.snapshots === null,
+      "script",
+      "a bare core requested a snapshot; use `SimGroups`",
+    );
     if (write !== null) {
       this.say(describeWrite(write));
       watch.writing(this.#node, write);
@@ -326,7 +331,7 @@ export class SimProcess<Node extends SimMachine> implements Quiescible {
     }
   }
 
-  /** Handles the work at `from` and the calls of the same kind behind it; returns how many. */
+  /** Handles the work at `from` and any directly following calls of the same kind. Returns their number. */
   #handle(inbox: readonly Work[], from: number): number {
     const first = inbox[from] as Work;
     if (first.kind === "admin") {
@@ -353,7 +358,7 @@ export class SimProcess<Node extends SimMachine> implements Quiescible {
     this.#quiescence.onTick(this.#node.clock.nowMs());
     if (this.#quiescence.isQuiescent) {
       this.#node.counts.sleeps++;
-      this.say("sleeps, and has the others sleep");
+      this.say("makes the group quiescent");
     }
   }
 

@@ -10,20 +10,18 @@ import type { SimMachine } from "./sim-machine.ts";
 import type { SimRandom } from "./runtime/sim-random.ts";
 import type { SimTrace } from "./runtime/sim-trace.ts";
 
-/** How calls to the store fare. */
+/** The faults of calls to the simulated witness store. */
 export interface StoreFaults {
   readonly delayMaxMs: number;
-  /** Of calls that never arrive, and as many answers that get lost. */
+  /** The probability that a request is lost, and separately that its response is lost. */
   readonly lossRate: number;
-  /** Of calls that are carried out long after their caller has given them up. */
+  /** The probability that a request is executed long after its caller has timed out. */
   readonly lateRate: number;
 }
 
-/**
- * The votes that simulated nodes have as records: in one store, which is slow, loses calls and answers, and can be cut off.
- */
+/** A simulated witness store, which can be slow, lose requests and responses, and be unreachable. */
 export class SimWitness {
-  /** Whose record votes from the start. */
+  /** The id of the initial witness. */
   readonly id: NodeId;
   /** By witness. */
   readonly states = new Map<NodeId, WitnessState>();
@@ -31,11 +29,11 @@ export class SimWitness {
   readonly #queue: EventQueue;
   readonly #random: SimRandom;
   readonly #trace: SimTrace;
-  /** A host gives a call up after so long. */
+  /** The host's timeout for a call. */
   readonly #timeoutMs: number;
   readonly #cut = new Set<NodeId>();
   faults: StoreFaults;
-  /** Records in which it follows somebody, and in which it does not any more. */
+  /** The number of swaps that made a witness follow a leader, and of those that released it. */
   follows = 0;
   releases = 0;
 
@@ -53,14 +51,14 @@ export class SimWitness {
     this.faults = { delayMaxMs: parts.timeoutMs / 20, lossRate: 0, lateRate: 0 };
   }
 
-  /** Makes the record of another witness, which no configuration names yet. */
+  /** Creates the record of a new witness that is not in any configuration yet. */
   create(): NodeId {
     const id = this.#nextId++;
     this.states.set(id, { record: NEW_WITNESS, version: 1 });
     return id;
   }
 
-  /** Deletes the records of all others, which the group has left: an old copy of a disk may still name them. */
+  /** Deletes the records of all other, former witnesses. An old copy of a disk may still refer to them. */
   keepOnly(ids: readonly NodeId[]): void {
     for (const id of this.states.keys()) {
       if (!ids.includes(id)) {
@@ -77,7 +75,7 @@ export class SimWitness {
     this.#cut.clear();
   }
 
-  /** Every call is answered, at the latest with an unknown outcome. */
+  /** Every call gets a response, if necessary with an unknown outcome. */
   call(from: NodeId, call: WitnessCall, onAnswer: (answer: WitnessResponse) => void): void {
     const { witness, number } = call;
     let isAnswered = false;
@@ -105,14 +103,14 @@ export class SimWitness {
     });
   }
 
-  /** Those that have voted for this node in the term. */
+  /** Returns the witnesses that voted for this node in `term`. */
   votersFor({ stores }: SimMachine, term: number): NodeId[] {
     return this.#idsOf(
       ({ record }) => record.term === term && record.leader?.storeId === stores.ownStore,
     );
   }
 
-  /** Those that have everything that the leader of the term has durably. */
+  /** Returns the witnesses that follow the leader of `term` and count as having its durable entries. */
   followersOf(leader: SimMachine, term: number): NodeId[] {
     const following = this.#idsOf(({ record }) => record.index === Infinity);
     return this.votersFor(leader, term).filter((id) => following.includes(id));

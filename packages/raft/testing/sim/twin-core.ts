@@ -3,12 +3,12 @@ import type { Output } from "../../src/core/output.ts";
 import type { RaftCore } from "../../src/core/raft-core.ts";
 import { ensure } from "./runtime/sim-failure.ts";
 
-/** Outputs for which a clone and its original are compared. */
+/** The number of outputs for which a clone is compared with its original. */
 const COMPARED_OUTPUTS = 20;
 
 /**
- * A core that can go on as its own clone. For a while the original gets the same inputs beside it:
- * a clone that lacks something, or shares something, soon differs.
+ * A core that can be replaced by its clone. The original receives the same inputs for a while, so a
+ * clone with missing or shared state is detected when they diverge.
  */
 export class TwinCore {
   #core: RaftCore;
@@ -37,7 +37,7 @@ export class TwinCore {
     return output;
   }
 
-  /** Goes on as a clone. */
+  /** Replaces the core with its clone. */
   cloneNow(): void {
     this.#original = this.#core;
     this.#core = this.#core.clone();
@@ -46,7 +46,11 @@ export class TwinCore {
   }
 
   #compare(original: RaftCore): void {
-    ensure(original.digest() === this.#core.digest(), "clone", "a clone parts from its original");
+    ensure(
+      original.digest() === this.#core.digest(),
+      "clone",
+      "a clone diverged from its original",
+    );
     this.#compared++;
     if (this.#compared > COMPARED_OUTPUTS) {
       this.#original = null;

@@ -30,7 +30,7 @@ export function tickElection(s: CoreState, sinceLastTickMs: number): void {
     return;
   }
   if (s.role === Role.candidate && !s.hasOwnVote) {
-    // The disk is slow. Another term would wait for it just as long, and nobody was asked yet.
+    // The disk is slow and no vote request has been sent yet. A new term would wait for the disk just as long.
     startElectionTimer(s);
     return;
   }
@@ -38,10 +38,9 @@ export function tickElection(s: CoreState, sinceLastTickMs: number): void {
 }
 
 /**
- * Whether this node may stand for election: it votes, or did until an entry that may not be committed;
- * nobody told it that it does no more, and it
- * has applied every configuration that it knows to be committed (a node that campaigns by members of
- * the past could win beside a leader of the present).
+ * Whether this node may campaign. It must be a voter, or have lost its vote in an entry that may be uncommitted,
+ * and must not have been notified of its removal. It must also have applied every configuration that it knows to
+ * be committed: with an outdated one, it could be elected alongside the current leader.
  */
 function mayCampaign(s: CoreState): boolean {
   const { active, list } = s.configs;
@@ -54,8 +53,9 @@ function mayCampaign(s: CoreState): boolean {
 }
 
 /**
- * A member without a vote that hears no leader may be none any more, and does not stand for election, which would tell it.
- * It asks for a vote in the term that there is: nobody gives one, and who knows that it was removed says so.
+ * A non-voter that has lost contact with the leader may have been removed. It never campaigns, so
+ * it would not find out. It therefore requests a pre-vote for the current term, which is never
+ * granted, but the rejection reports the removal.
  */
 function askAboutRemoval(s: CoreState): void {
   if (s.role === Role.follower && !s.isVoter && !s.isVoterUntilCommit && !s.isRemoved) {
@@ -65,8 +65,8 @@ function askAboutRemoval(s: CoreState): void {
 }
 
 /**
- * An administrator asks this node to stand for election. Refused while a lease may count on this
- * node: it would give itself the vote that it promised to give to nobody.
+ * Handles an administrator's request to campaign. It is rejected while a lease may depend on this
+ * node, because voting for itself would break its promise not to vote.
  */
 export function onCampaign(s: CoreState, token: number, mayLose: boolean): void {
   const isFree = s.isLeaderLeaseless || !isLeaderAlive(s);
@@ -84,7 +84,9 @@ export function onCampaign(s: CoreState, token: number, mayLose: boolean): void 
   }
 }
 
-/** The leader names this node its successor: no pre-vote, and voters do not wait for its silence. */
+/**
+ * Starts an election at the leader's request. It skips the pre-vote, and voters do not wait for the leader to time out.
+ */
 export function onTimeoutNow(s: CoreState, { from, term }: TimeoutNow): void {
   if (term === s.term && from === s.leaderId && s.role === Role.follower && mayCampaign(s)) {
     becomeCandidate(s);
@@ -92,7 +94,9 @@ export function onTimeoutNow(s: CoreState, { from, term }: TimeoutNow): void {
   }
 }
 
-/** Asks whether it could win before it enters a new term, so that a node cut off disturbs nobody. */
+/**
+ * Checks that the node could win before it increments its term, so that a partitioned node does not disrupt the group.
+ */
 function becomePreCandidate(s: CoreState): void {
   startRound(s, Role.preCandidate);
   if (!s.options.preVote || hasVoteQuorum(s)) {
@@ -105,7 +109,7 @@ function becomePreCandidate(s: CoreState): void {
   }
 }
 
-/** Others are asked when the own vote is durable, see `onHardStateDurable`. */
+/** Vote requests are sent once the node's own vote is durable, see `onHardStateDurable`. */
 function becomeCandidate(s: CoreState): void {
   startRound(s, Role.candidate);
   enterTerm(s, s.term + 1, s.id);
@@ -130,7 +134,7 @@ function startRound(s: CoreState, role: Role): void {
   startElectionTimer(s);
 }
 
-/** (term, vote) is on disk: the grant that waited for it may leave, and the own vote counts. */
+/** Called when (term, vote) is durable. Sends the pending vote grant and counts the node's own vote. */
 export function onHardStateDurable(s: CoreState): void {
   if (s.grantTo !== 0) {
     replyToVote(s, MessageKind.voteReply, s.grantTo, s.term, true);
@@ -185,14 +189,14 @@ export function onVoteReply(s: CoreState, reply: VoteReply): void {
   countVotes(s);
 }
 
-/** A witness may have given its vote. */
+/** Counts the votes again after a witness has responded. */
 export function recountVotes(s: CoreState): void {
   if (isAsking(s)) {
     countVotes(s);
   }
 }
 
-/** In a round in which others may answer. */
+/** Whether the vote requests of this round have been sent. */
 function isAsking(s: CoreState): boolean {
   return s.role === Role.preCandidate || (s.role === Role.candidate && s.hasOwnVote);
 }

@@ -5,12 +5,12 @@ import { replyToReadIndex, dropAskedReads, NOT_CONFIRMED } from "../read/remote-
 import { isLeaving } from "./succession.ts";
 import { startElectionTimer } from "./timing.ts";
 
-/** Enters `term` with `vote`, both durable before anything that stands on them leaves. */
+/** Enters `term` with `vote`. Messages that depend on them are held until both are durable. */
 export function enterTerm(s: CoreState, term: number, vote: NodeId): void {
   s.term = term;
   s.vote = vote;
   s.grantTo = 0;
-  // The same node may lead again after a restart, with leases.
+  // The same leader may return after a restart with leases enabled.
   s.isLeaderLeaseless = false;
   s.acks.clear();
   dropAskedReads(s);
@@ -19,8 +19,8 @@ export function enterTerm(s: CoreState, term: number, vote: NodeId): void {
 }
 
 /**
- * Follows `leaderId` (0 = not known) in `term`, at least the present one. The log is not touched by
- * any change of role.
+ * Becomes a follower of `leaderId` (0 = unknown) in `term`, which is at least the current term. A
+ * role change never modifies the log.
  */
 export function becomeFollower(s: CoreState, term: number, leaderId: NodeId): void {
   if (term > s.term) {

@@ -2,12 +2,12 @@ import type { CoreState } from "../core-state.ts";
 import type { Peer } from "../replication/progress.ts";
 import { WitnessAim } from "../witness/witness.ts";
 
-/** Leader: it is no voter any more, and leads only until somebody else does. */
+/** Leader: whether it is no longer a voter and leads only until a successor takes over. */
 export function isLeaving(s: CoreState): boolean {
   return !s.isVoter && s.isConfigurationSettled;
 }
 
-/** Leader: it hands over, and everything that it took is committed, applied and on the disk of the target. */
+/** Leader: whether its whole log is committed, applied and durable on the transfer target. */
 export function isSuccessorReady(s: CoreState): boolean {
   const peer = s.peer(s.transferTo);
   const { lastIndex } = s.log;
@@ -15,15 +15,19 @@ export function isSuccessorReady(s: CoreState): boolean {
 }
 
 /**
- * A leader that is no voter any more has no vote for its successor, and cannot be elected again: a record that follows it may
- * keep the group without a leader. Its host may end it as soon as it leads no more, so it hands over when the witness is let go.
+ * Whether a leader that is no longer a voter must release the witness before it transfers
+ * leadership. It can neither vote nor be re-elected, so a record that still follows it could leave
+ * the group without a leader. Its host may also stop it as soon as it steps down.
  */
 export function isHeldByWitness(s: CoreState): boolean {
   const isTaken = ({ witness }: Peer): boolean => witness?.isTaken === true;
   return isLeaving(s) && (s.peers.some(isTaken) || awaitsRelease(s));
 }
 
-/** Such a leader waits an election timeout for the store, also without a quorum. After that it tries on as a follower. */
+/**
+ * A departing leader waits up to one election timeout for the witness store, even without a quorum.
+ * It then retries as a follower.
+ */
 export function awaitsRelease(s: CoreState): boolean {
   const isAwaited = ({ witness }: Peer): boolean =>
     witness?.aim === WitnessAim.release &&

@@ -2,10 +2,13 @@ import type { CoreState } from "../core-state.ts";
 import { Role } from "../output.ts";
 import { nextRandom, randomBetween } from "../random.ts";
 
-/** The first leader of a group asks again after such a part of a timeout, while the others may have to begin yet. */
+/**
+ * The first leader of a new group retries after this fraction of a timeout, because the other
+ * members may not have started yet.
+ */
 const FIRST_ROUND_PART = 1 / 16;
 
-/** Starts a round: another random timeout, so that equals do not tie forever. */
+/** Starts an election round with a new random timeout, which breaks ties between candidates. */
 export function startElectionTimer(s: CoreState): void {
   const isFirst = s.term === 0 && s.config.firstLeader === s.id;
   s.randomState = nextRandom(s.randomState);
@@ -15,7 +18,7 @@ export function startElectionTimer(s: CoreState): void {
   s.electionDeadlineMs = s.nowMs + s.electionTimeoutMs;
 }
 
-/** The same round starts over; with another timeout when the options have changed since it was drawn. */
+/** Restarts the timer with the same timeout, unless the options have changed and it is out of range. */
 export function restartElectionTimer(s: CoreState): void {
   const { electionTimeoutMinMs, electionTimeoutMaxMs } = s.options;
   if (s.electionTimeoutMs < electionTimeoutMinMs || s.electionTimeoutMs > electionTimeoutMaxMs) {
@@ -26,8 +29,8 @@ export function restartElectionTimer(s: CoreState): void {
 }
 
 /**
- * A candidate that a witness refuses may still get the vote of the one that the witness would elect, whose timer starts over
- * with each vote. So it waits with the next round until that one has had its turn.
+ * Delays the next round of a candidate that the witness rejected. Otherwise it could keep getting the vote
+ * of the replica that the witness would elect, and each vote resets that replica's timer.
  */
 export function yieldElection(s: CoreState): void {
   s.electionDeadlineMs = s.nowMs + s.electionTimeoutMs + s.options.electionTimeoutMaxMs;
@@ -40,21 +43,21 @@ export function leaderHeard(s: CoreState): void {
 }
 
 /**
- * Whether a rival of the leader is refused. Depends on time alone, not on whether the leader's term
- * is still ours: its lease counts on every voter that answered it, until its own clock says otherwise.
+ * Whether other candidates must be rejected. This depends only on time, not on the current term, because the
+ * leader's lease relies on every voter that responded until it expires on the leader's clock.
  */
 export function isLeaderAlive(s: CoreState): boolean {
   return s.role === Role.leader || s.nowMs - s.heardLeaderMs < s.options.electionTimeoutMinMs;
 }
 
-/** For how long a follower gives no vote to a rival of the leader that it hears now, and stands for none; -1 = not at all. */
+/** How long a follower promises not to vote or campaign after a message from the leader; -1 = no promise. */
 export function promiseMs(s: CoreState): number {
   return s.isLeaderLeaseless ? -1 : s.options.electionTimeoutMinMs;
 }
 
 /**
- * True once after the process did not run for a good part of an election timeout: what others sent
- * meanwhile still waits in the sockets, and is heard before time is held against them.
+ * Returns true once after the process stalled for over half an election timeout. Messages from that
+ * period may still be in the sockets, and must be processed before a timeout fires.
  */
 export function excuseStall(s: CoreState, sinceLastTickMs: number): boolean {
   if (s.isStallExcused || sinceLastTickMs * 2 <= s.options.electionTimeoutMinMs) {

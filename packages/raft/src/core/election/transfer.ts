@@ -6,17 +6,16 @@ import type { Peer } from "../replication/progress.ts";
 import { isHeldByWitness, isLeaving, isSuccessorReady } from "./succession.ts";
 
 /**
- * Leadership transfer (Raft thesis, section 3.10). The leader takes no more proposals, waits until
- * everything it took is committed, applied and on the target's disk, and tells the target to
- * campaign at once. A transfer that does not lead to another leader within an election timeout ends,
- * and the leader goes on.
+ * Leadership transfer (Raft thesis, section 3.10). The leader stops accepting proposals, waits until its
+ * log is committed, applied and durable on the target, and sends TimeoutNow. If no other leader emerges
+ * within an election timeout, the transfer is aborted and the leader continues.
  */
 export function onTransfer(s: CoreState, token: number, to: NodeId): void {
   const refusal = beginTransfer(s, to);
   (s.out.answers ??= []).push({ token, index: 0, refusal });
 }
 
-/** The same without an answer: a leader that is no voter any more hands over by itself. */
+/** Starts a transfer without producing a response. A leader that is no longer a voter calls this automatically. */
 export function beginTransfer(s: CoreState, wanted: NodeId): AdminRejection | null {
   if (s.role !== Role.leader) {
     return { reason: "notLeader" };
@@ -37,7 +36,7 @@ export function beginTransfer(s: CoreState, wanted: NodeId): AdminRejection | nu
   return null;
 }
 
-/** Leader, while it transfers: the target may have become ready. */
+/** Leader: sends TimeoutNow if the transfer target is ready. */
 export function advanceTransfer(s: CoreState): void {
   const peer = s.peer(s.transferTo);
   if (s.isTimeoutNowSent || peer === null || !isSuccessorReady(s) || isHeldByWitness(s)) {
@@ -47,7 +46,7 @@ export function advanceTransfer(s: CoreState): void {
   sendTimeoutNow(s, peer);
 }
 
-/** Leader, at every tick of a transfer. */
+/** Leader: aborts the transfer if it timed out or the target was removed. */
 export function tickTransfer(s: CoreState): void {
   if (s.nowMs < s.transferDeadlineMs && s.peer(s.transferTo) !== null) {
     return;
@@ -56,7 +55,7 @@ export function tickTransfer(s: CoreState): void {
   handOverIfDue(s);
 }
 
-/** Leader: who is no voter any more leads only until somebody else does, and until then tries at every tick. */
+/** Leader: if it is no longer a voter, tries to transfer leadership. Called on every tick. */
 export function handOverIfDue(s: CoreState): void {
   if (isLeaving(s)) {
     beginTransfer(s, 0);
@@ -64,9 +63,8 @@ export function handOverIfDue(s: CoreState): void {
 }
 
 /**
- * From now on voters that are told so elect another leader although this one is alive: no read is
- * served by a lease any more, not even when the transfer comes to nothing, because the message may
- * arrive at any time of the term.
+ * After TimeoutNow, voters may elect another leader while this one is alive. The message can arrive
+ * at any time in the term, so the lease stays disabled even if the transfer fails.
  */
 function sendTimeoutNow(s: CoreState, { id }: Peer): void {
   s.isLeaseGivenUp = true;
@@ -74,7 +72,7 @@ function sendTimeoutNow(s: CoreState, { id }: Peer): void {
   s.out.send({ kind: MessageKind.timeoutNow, from: s.id, to: id, term: s.term });
 }
 
-/** The voter that answers and has most of the log; among equals the one heard last. */
+/** Returns the responsive voter with the highest match index. The most recent response breaks ties. */
 function bestSuccessor(s: CoreState): Peer | null {
   let best: Peer | null = null;
   for (const peer of s.peers) {
@@ -91,7 +89,7 @@ function bestSuccessor(s: CoreState): Peer | null {
   return best;
 }
 
-/** Votes now and, when a change is in flight, after it. */
+/** Whether the peer is a replica that votes; during a membership change, in the new configuration. */
 function canLead(s: CoreState, peer: Peer): boolean {
   return peer.witness === null && (s.nextQuorum === 0 ? peer.isOldVoter : peer.isNextVoter);
 }

@@ -6,8 +6,8 @@ import { becomeFollower } from "./role.ts";
 import { isLeaderAlive, restartElectionTimer } from "./timing.ts";
 
 /**
- * Answers a candidate. A grant leaves when it is durable; a rival of a live leader gets none, unless
- * the leader itself named it; and who is no member any more is told so.
+ * Handles a vote request. A grant is sent once it is durable. While a leader is alive, only its
+ * designated successor gets a vote. A removed member is notified of its removal.
  */
 export function onVoteRequest(s: CoreState, request: VoteRequest): void {
   const removedAtIndex = removalOf(s, request);
@@ -40,8 +40,8 @@ export function onVoteRequest(s: CoreState, request: VoteRequest): void {
 }
 
 /**
- * Index of the committed configuration that shows a candidate to be no member any more, or 0. One
- * whose log is as new as this node's may be a member by entries that are missing here.
+ * Returns the index of the committed configuration that excludes the candidate, or 0. A candidate
+ * with an up-to-date log may have been added by entries that this node lacks.
  */
 function removalOf(s: CoreState, request: VoteRequest): number {
   const { active } = s.configs;
@@ -66,7 +66,7 @@ function grant(s: CoreState, candidate: NodeId): void {
   }
 }
 
-/** Raft paper, section 5.4.1: whoever leads must have everything that is committed. */
+/** The election restriction (Raft paper, section 5.4.1): a leader must have every committed entry. */
 function isUpToDate(s: CoreState, request: VoteRequest): boolean {
   const lastTerm = s.log.lastTerm;
   const isNewer =
@@ -75,7 +75,6 @@ function isUpToDate(s: CoreState, request: VoteRequest): boolean {
   return isNewer && !lacksCommitted(s, request.lastIndex, request.lastTerm);
 }
 
-/** Answers with this node's word. */
 export function replyToVote(
   s: CoreState,
   kind: VoteReply["kind"],

@@ -1,7 +1,7 @@
 import type { EntryBatch } from "../../entry/entry-batch.ts";
 import type { CoreState } from "../core-state.ts";
 
-/** Leader: adds entries of its own term to its log; disk and followers get them with the next `take`. */
+/** Leader: appends entries of its own term. The next `take` writes and replicates them. */
 export function appendOwn(s: CoreState, batch: EntryBatch): void {
   s.log.append(batch);
   s.isAppendWanted = true;

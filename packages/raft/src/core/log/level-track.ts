@@ -1,14 +1,14 @@
 import { invariant } from "../invariant.ts";
 
-/** From `index` on, replicas work at `level`. */
+/** The feature level that applies from `index` on. */
 export interface LevelStart {
   readonly index: number;
   readonly level: number;
 }
 
 /**
- * The levels of a log. The first element stands for everything before the second; the last one counts for what is
- * appended, sent and stored, committed or not.
+ * Tracks the feature levels in a log. The first element covers everything before the second. The last
+ * one applies to everything that is appended, sent or stored, even before it is committed.
  */
 export class LevelTrack {
   /** Ascending by index and by level. */
@@ -16,17 +16,17 @@ export class LevelTrack {
   #level = 0;
 
   constructor(starts: readonly LevelStart[]) {
-    invariant(starts.length > 0, "a log has a level");
+    invariant(starts.length > 0, "a log has a feature level");
     this.#starts = [...starts];
     this.#noteEnd();
   }
 
-  /** Of the log's end. */
+  /** The level at the end of the log. */
   get level(): number {
     return this.#level;
   }
 
-  /** The level in force at `index`; the oldest known one for what lies before. */
+  /** Returns the level at `index`, or the oldest known level for an earlier index. */
   at(index: number): number {
     const start = this.#starts.findLast((each) => each.index <= index) ?? this.#starts[0];
     return (start as LevelStart).level;
@@ -39,7 +39,7 @@ export class LevelTrack {
     }
   }
 
-  /** Entries at and above `index` are gone. */
+  /** Removes the levels that start at or after `index`. */
   truncate(index: number): void {
     while (this.#starts.length > 1 && (this.#starts.at(-1) as LevelStart).index >= index) {
       this.#starts.pop();
@@ -47,7 +47,7 @@ export class LevelTrack {
     this.#noteEnd();
   }
 
-  /** The log was replaced by a snapshot that is of this level. */
+  /** Resets to the level of a snapshot that replaced the log. */
   reset(base: LevelStart): void {
     this.#starts.splice(0, this.#starts.length, base);
     this.#noteEnd();

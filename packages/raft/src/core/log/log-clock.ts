@@ -1,15 +1,15 @@
 /**
- * Timestamps of the entries that a leader appends: its wall clock, and never back. While that clock is behind the last
- * timestamp they go on at half speed, until it has caught up.
+ * Generates monotonic entry timestamps from the leader's wall clock. While the wall clock is behind
+ * the last timestamp, timestamps advance at half speed until it catches up.
  */
 export class LogClock {
   /** The last timestamp. */
   #stampMs = 0;
-  /** The last timestamp that was the wall clock's, and the monotonic time when it was given. */
+  /** The last timestamp taken from the wall clock, and the monotonic time at that moment. */
   #fromMs = 0;
   #fromNowMs = 0;
 
-  /** A leadership begins behind an entry with this timestamp. */
+  /** Continues after an entry with this timestamp, for example at the start of a leadership. */
   startAfter(stampMs: number, nowMs: number): void {
     this.#stampMs = stampMs;
     this.#fromMs = stampMs;

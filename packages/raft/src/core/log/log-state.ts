@@ -3,110 +3,116 @@ import type { NodeId } from "../message.ts";
 
 export type { ConfigEntry } from "../membership/membership.ts";
 
-/** A run of entries of one term: from `firstIndex` to the next run's, or to the log's end. */
+/** Consecutive entries of one term, from `firstIndex` to the start of the next run or the end of the log. */
 export interface TermRun {
   readonly firstIndex: number;
   readonly term: number;
 }
 
-/** An entry that a log continues after without holding it. All 0 before the first entry of all. */
+/** The entry just before the first one that a log stores. All fields are 0 for a log that starts at index 1. */
 export interface LogBase {
   readonly index: number;
   readonly term: number;
-  /** Chain of the entry, which stands for the whole log up to it. */
+  /** The entry's chain checksum, which covers the whole log up to it. */
   readonly chain: number;
 }
 
 export const LOG_START: LogBase = Object.freeze({ index: 0, term: 0, chain: 0 });
 
 /**
- * Entries of a log that may have been acknowledged and cannot be read. Both ends are known: only the
- * entries that were there follow `prevChain` and lead to `chain`.
+ * A range of corrupt entries that may have been acknowledged. The chain checksums at both ends are
+ * known, so only the original entries can fill it.
  */
 export interface DamagedRange {
   readonly firstIndex: number;
   readonly lastIndex: number;
-  /** Term and chain of the entry before `firstIndex`. */
+  /** Term and chain checksum of the entry before `firstIndex`. */
   readonly prevTerm: number;
   readonly prevChain: number;
-  /** Chain of the entry at `lastIndex`. */
+  /** Chain checksum of the entry at `lastIndex`. */
   readonly chain: number;
-  /** Where the damage is, and what it is, for people. */
+  /** Location and description of the corruption, for diagnostics. */
   readonly file: string;
   readonly offset: number;
   readonly reason: string;
 }
 
-/** The highest commit index that a leader told this node, and the term of that leader; 0 for none. */
+/**
+ * The highest commit index that this node received from a leader, and that leader's term. Both are 0 if there is none.
+ */
 export interface HeardCommit {
   readonly index: number;
   readonly term: number;
-  /** The highest term of an entry that a leader named as committed. Default 0: not known. */
+  /** The highest term of an entry that a leader reported as committed. Default 0: unknown. */
   readonly entryTerm?: number;
 }
 
-/** The incarnation of a group that says nothing else, and of every group of a member of the first release. */
+/** The default incarnation of a group. Members that run the first release use it for every group. */
 export const FIRST_INCARNATION = 1;
 
-/** The last entry of a log that was removed. */
+/** The last entry of a log that was deleted. */
 export interface RemovedEnd {
   readonly index: number;
   readonly term: number;
 }
 
-/** What a log holds when it has been opened. */
+/** The state of a log after it has been opened. */
 export interface LogState {
   readonly hardState: HardState;
-  /** Index of the first entry that is kept; 1 for a log that was never cut at its head. */
+  /** Index of the first stored entry; 1 if the log was never compacted. */
   readonly firstIndex: number;
   /** Index of the last entry; `firstIndex - 1` for an empty log. */
   readonly lastIndex: number;
-  /** Chain of the entry at `lastIndex`; `prevChain` for an empty log. */
+  /** Chain checksum of the entry at `lastIndex`; `prevChain` for an empty log. */
   readonly lastChain: number;
-  /** Ascending by index and by term, covers `firstIndex..lastIndex`. */
+  /** The terms of `firstIndex..lastIndex`, ascending by index and term. */
   readonly termRuns: readonly TermRun[];
-  /** The entry before `firstIndex`: always `firstIndex - 1`, with its term and chain; 0 for a log never cut. */
+  /**
+   * Index (always `firstIndex - 1`), term and chain checksum of the entry before the first; 0 if
+   * the log was never compacted.
+   */
   readonly prevIndex: number;
   readonly prevTerm: number;
   readonly prevChain: number;
   /** The CONFIG entries of `firstIndex..lastIndex`, ascending. */
   readonly configs: readonly ConfigEntry[];
   /**
-   * Ascending; missing or empty for a log that is whole. A log with any is read only until
-   * `RaftLog.repair` has filled them; nobody may vote or acknowledge on its ground before.
+   * Corrupt ranges in ascending order; absent or empty for an intact log. Until `RaftLog.repair` has
+   * filled them, the log is read-only and the node must not vote or acknowledge entries.
    */
   readonly damaged?: readonly DamagedRange[];
-  /** Missing for a log that may lose committed entries, or does not keep what was heard. */
+  /** Absent if the log may lose committed entries or does not store the leader's commit index. */
   readonly heardCommit?: HeardCommit;
   /**
-   * Where the log ended when it was removed here. Entries up to there may be committed by the word of this node: it goes on
-   * voting as if it had them. Missing when none was removed, and for a log that may lose committed entries.
+   * The last entry of this group's previously deleted log. Entries up to it may have been committed
+   * with this node's acknowledgement, so the node keeps voting as if it had them. Absent if no log
+   * was deleted, or if the log may lose committed entries.
    */
   readonly removedEnd?: RemovedEnd;
 }
 
-/** The one of two ends that a log has to reach that is to have the committed entries of both. */
+/** Returns the more up-to-date of two log ends. A log must reach it to contain the committed entries of both. */
 export function laterEnd(a: RemovedEnd, b: RemovedEnd): RemovedEnd {
   return endsBefore(a, b) ? b : a;
 }
 
-/** Raft paper, section 5.4.1: whether a log that ends at `a` may lack what is committed in one that ends at `b`. */
+/** Whether a log that ends at `a` is less up to date than one that ends at `b` (Raft paper, section 5.4.1). */
 export function endsBefore(a: RemovedEnd, b: RemovedEnd): boolean {
   return a.term < b.term || (a.term === b.term && a.index < b.index);
 }
 
-/** What a node must remember across a crash before it acts on it. */
+/** The state that a node must persist before it acts on it. */
 export interface HardState {
   readonly term: number;
   /** The candidate that got this node's vote in `term`; 0 = none. */
   readonly vote: NodeId;
-  /** A lower bound of the commit index, kept as a hint: it never has to be synced. */
+  /** A lower bound of the commit index. It is only a hint and never needs a sync. */
   readonly commitIndex: number;
 }
 
 /**
- * Names one write: the term in which it was issued and a sequence number that only grows. Acks are
- * released by it, never by (index, term), because a log position can be rewritten and come back.
+ * Identifies a write by the term in which it was issued and an increasing sequence number. Acks are released by
+ * this id rather than by (index, term), because an entry can be overwritten and later restored.
  */
 export interface IoId {
   readonly term: number;

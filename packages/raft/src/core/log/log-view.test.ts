@@ -83,7 +83,7 @@ test("truncation inside a batch keeps its head", () => {
 
 test("truncation notices a leader whose equal entry has another history", () => {
   const log = logOf(entries(1, 1, 2));
-  expect(() => log.truncate(3, 12345)).toThrow("equal logs");
+  expect(() => log.truncate(3, 12345)).toThrow("match up to that index");
 });
 
 test("truncation below memory leaves only what comes next in memory", () => {

@@ -5,13 +5,16 @@ import { invariant } from "../invariant.ts";
 import type { LogBase } from "./log-state.ts";
 import type { TermRuns } from "./term-runs.ts";
 
-/** Below this many dropped slots the tail array is not moved together. */
+/** The minimum number of dropped slots before the tail array is compacted. */
 const COMPACT_AFTER = 64;
-/** Entries leave memory after at most twice this time: of a thousand groups, each would keep all that it may. */
+/**
+ * Entries are evicted from memory after at most twice this time. Otherwise each of a thousand
+ * groups would use its full limit.
+ */
 const KEPT_MS = 1000;
 
 /**
- * The log as the core sees it: the term of every entry, and the newest entries themselves.
+ * The core's view of the log: the term of every entry, and the newest entries themselves.
  *
  * firstIndex - 1 <= tailFirstIndex - 1 <= lastIndex
  */
@@ -24,15 +27,15 @@ export class LogView {
   tailBytes = 0;
   /** Index of the first entry in memory; `lastIndex + 1` when there is none. */
   tailFirstIndex: number;
-  /** The last entry at `#markedMs`. */
+  /** The last index at time `#markedMs`. */
   #markedIndex = 0;
   #markedMs = 0;
-  /** Timestamp of the last entry that memory has dropped. */
+  /** Timestamp of the last entry evicted from memory. */
   #droppedTimestampMs = 0;
-  /** The log has dropped the entries below this; those that memory holds stay known until they leave it. */
+  /** The stored log is compacted before this index. Entries still in memory remain available until they are evicted. */
   headIndex = 0;
 
-  /** `lastStampMs` is that of the last entry; 0 when nobody knows it. */
+  /** `lastStampMs` is the timestamp of the last entry; 0 = unknown. */
   constructor(runs: TermRuns, lastChain: number, lastStampMs = 0) {
     this.lastChain = lastChain;
     this.#droppedTimestampMs = lastStampMs;
@@ -52,7 +55,7 @@ export class LogView {
     return this.runs.lastTerm;
   }
 
-  /** Timestamp of the last entry; may be a later one when entries were cut away. */
+  /** Timestamp of the last entry. After a truncation it may be that of a removed entry. */
   get lastStampMs(): number {
     const last = this.tail.length > this.head ? this.tail[this.tail.length - 1] : null;
     return last ? timestampOf(last) : this.#droppedTimestampMs;
@@ -72,8 +75,8 @@ export class LogView {
   }
 
   /**
-   * Drops the entries at and above `index`. `chainBefore` is the chain of the entry before it as the
-   * leader has it: memory may no longer hold that entry.
+   * Removes the entries from `index` on. `chainBefore` is the leader's chain checksum of the
+   * preceding entry, which may no longer be in memory.
    */
   truncate(index: number, chainBefore: number): void {
     while (this.tail.length > this.head) {
@@ -92,7 +95,10 @@ export class LogView {
     this.runs.truncate(index);
     if (this.tail.length > this.head) {
       const last = this.tail[this.tail.length - 1] as EntryBatch;
-      invariant(last.chain === chainBefore, "equal terms at an index mean equal logs up to there");
+      invariant(
+        last.chain === chainBefore,
+        "logs with the same term at an index match up to that index",
+      );
     } else {
       this.tailFirstIndex = index;
     }
@@ -100,8 +106,8 @@ export class LogView {
   }
 
   /**
-   * Entries `firstIndex..lastIndex` as far as `maxBytes` allows, at least one; null when memory does
-   * not hold `firstIndex` any more. Batches are cut only where a limit asks for it.
+   * Returns entries `firstIndex..lastIndex`, limited to `maxBytes` but at least one. Returns null if
+   * `firstIndex` is no longer in memory. Batches are split only where a limit requires it.
    */
   slice(firstIndex: number, lastIndex: number, maxBytes: number): EntryBatch[] | null {
     if (firstIndex < this.tailFirstIndex) {
@@ -140,12 +146,14 @@ export class LogView {
     return batches;
   }
 
-  /** Batches at and above `index`, where a batch starts. */
+  /** Returns the batches from `index` on, which must be the start of a batch. */
   batchesFrom(index: number): EntryBatch[] {
     return index > this.lastIndex ? [] : (this.tail.slice(this.#slotOf(index)) as EntryBatch[]);
   }
 
-  /** Forgets the oldest batches beyond `maxBytes` that end at or below `index`. */
+  /**
+   * Evicts the oldest batches until at most `maxBytes` remain. Only batches that end at or before `index` are evicted.
+   */
   trim(index: number, maxBytes: number): void {
     while (this.tailBytes > maxBytes && this.head < this.tail.length) {
       const batch = this.tail[this.head] as EntryBatch;
@@ -168,7 +176,7 @@ export class LogView {
     this.#followHead();
   }
 
-  /** Forgets the batches that were there for a while already and end at or below `index`; called all the time. */
+  /** Evicts batches older than `KEPT_MS` that end at or before `index`. Called frequently. */
   trimOld(index: number, nowMs: number): void {
     if (nowMs - this.#markedMs >= KEPT_MS) {
       this.trim(Math.min(index, this.#markedIndex), 0);
@@ -177,13 +185,13 @@ export class LogView {
     }
   }
 
-  /** The log dropped the entries below `firstIndex`; what memory holds of them stays known. */
+  /** Records that the log was compacted before `firstIndex`. Entries still in memory remain available. */
   dropHead(firstIndex: number): void {
     this.headIndex = Math.max(this.headIndex, firstIndex);
     this.#followHead();
   }
 
-  /** Drops everything and continues after `base`, an entry with this timestamp. */
+  /** Removes all entries and continues after `base`, whose timestamp is `stampMs`. */
   reset(base: LogBase, stampMs = 0): void {
     this.#droppedTimestampMs = stampMs;
     this.runs.reset(base.index, base.term);
@@ -213,13 +221,13 @@ export class LogView {
     for (let at = this.head; at < this.tail.length; at++) {
       const batch = this.tail[at] as EntryBatch;
       invariant(batch.firstIndex === next, "the tail has no gap");
-      invariant(this.termAt(batch.firstIndex) === batch.term, "runs and tail agree");
-      invariant(this.termAt(batch.lastIndex) === batch.term, "runs and tail agree");
+      invariant(this.termAt(batch.firstIndex) === batch.term, "term runs match the tail");
+      invariant(this.termAt(batch.lastIndex) === batch.term, "term runs match the tail");
       next = batch.lastIndex + 1;
       bytes += batch.bytes.length;
     }
     invariant(next === this.lastIndex + 1, "the tail ends where the log ends");
-    invariant(bytes === this.tailBytes, "the tail's bytes are counted");
+    invariant(bytes === this.tailBytes, "tailBytes is the size of the tail");
   }
 
   #followHead(): void {
@@ -229,7 +237,10 @@ export class LogView {
     }
   }
 
-  /** Slot of the batch that holds `index`, an index in memory. Mostly it is among the last, so the search begins there. */
+  /**
+   * Returns the slot of the batch that contains `index`, which must be in memory. Searches from the
+   * end, where most lookups hit.
+   */
   #slotOf(index: number): number {
     let high = this.tail.length - 1;
     let low = high;
@@ -255,7 +266,7 @@ function timestampOf(batch: EntryBatch): number {
   return recordTimestamp(batch.bytes, recordOffset(batch, batch.lastIndex));
 }
 
-/** Last index of `batch` such that everything up to it takes at most `maxBytes`. */
+/** Returns the last index of the longest prefix of `batch` that fits in `maxBytes`. */
 function lastFitting(batch: EntryBatch, maxBytes: number): number {
   let end = 0;
   for (let index = batch.firstIndex; index <= batch.lastIndex; index++) {

@@ -53,7 +53,7 @@ test("truncation keeps what is below, and other terms may follow", () => {
 });
 
 test("refuses a term that goes down", () => {
-  expect(() => runsOf(3, 2)).toThrow("terms in the log never go down");
+  expect(() => runsOf(3, 2)).toThrow("terms in the log never decrease");
 });
 
 test("finds the end of a run", () => {

@@ -7,12 +7,15 @@ import { invariant } from "../invariant.ts";
  */
 export class TermRuns {
   firstIndex: number;
-  /** Term of the entry before `firstIndex`, which the log no longer holds; 0 for none. */
+  /** Term of the compacted entry before `firstIndex`; 0 = none. */
   prevTerm: number;
   lastIndex: number;
   readonly firsts: number[] = [];
   readonly terms: number[] = [];
-  /** Term of the last entry, `prevTerm` without one, and where its run begins: nearly all questions are about that run. */
+  /**
+   * Term of the last entry (`prevTerm` if the log is empty) and the start of its run. Cached,
+   * because most lookups hit that run.
+   */
   lastTerm = 0;
   #lastFirst = 0;
 
@@ -29,8 +32,7 @@ export class TermRuns {
   }
 
   /**
-   * Term of the entry at `index`, also of the one before the first; 0 for index 0, the entry before
-   * all logs; -1 when not known.
+   * Returns the term at `index`, which may be `firstIndex - 1`. Returns 0 for index 0 and -1 if the term is unknown.
    */
   termAt(index: number): number {
     if (index < this.firstIndex || index > this.lastIndex) {
@@ -39,7 +41,7 @@ export class TermRuns {
     return index >= this.#lastFirst ? this.lastTerm : (this.terms[this.#runOf(index)] as number);
   }
 
-  /** Last index of the run that holds `index`. */
+  /** Returns the last index of the run that contains `index`. */
   runEnd(index: number): number {
     return this.#endOf(this.#runOf(index));
   }
@@ -61,7 +63,7 @@ export class TermRuns {
   }
 
   append(term: number, lastIndex: number): void {
-    invariant(term >= this.lastTerm, "terms in the log never go down");
+    invariant(term >= this.lastTerm, "terms in the log never decrease");
     if (term > this.lastTerm || this.lastIndex < this.firstIndex) {
       this.firsts.push(this.lastIndex + 1);
       this.terms.push(term);
@@ -70,7 +72,7 @@ export class TermRuns {
     this.lastIndex = lastIndex;
   }
 
-  /** Drops the entries at and above `index`. */
+  /** Removes the entries from `index` on. */
   truncate(index: number): void {
     while (this.firsts.length > 0 && (this.firsts[this.firsts.length - 1] as number) >= index) {
       this.firsts.pop();
@@ -80,7 +82,7 @@ export class TermRuns {
     this.#noteLastRun();
   }
 
-  /** Forgets the entries below `firstIndex`, at most the one after the last. */
+  /** Removes the entries before `firstIndex`, which is at most `lastIndex + 1`. */
   dropHead(firstIndex: number): void {
     const prevTerm = this.termAt(firstIndex - 1);
     let gone = 0;
@@ -97,7 +99,7 @@ export class TermRuns {
     this.#noteLastRun();
   }
 
-  /** Forgets everything: the log continues after (index, term). */
+  /** Removes all entries. The log continues after (index, term). */
   reset(index: number, term: number): void {
     this.firsts.length = 0;
     this.terms.length = 0;
@@ -122,13 +124,16 @@ export class TermRuns {
     const runCount = this.firsts.length;
     invariant(this.terms.length === runCount, "every run has a start and a term");
     invariant(this.lastIndex >= this.firstIndex - 1, "the log does not end before its start");
-    invariant(this.lastTerm === (this.terms.at(-1) ?? this.prevTerm), "the last term is known");
+    invariant(
+      this.lastTerm === (this.terms.at(-1) ?? this.prevTerm),
+      "lastTerm is the term of the last run",
+    );
     if (runCount === 0) {
       invariant(this.lastIndex === this.firstIndex - 1, "a log without runs is empty");
       return;
     }
     invariant(this.firsts[0] === this.firstIndex, "runs start where the log starts");
-    invariant((this.terms[0] as number) >= this.prevTerm, "terms in the log never go down");
+    invariant((this.terms[0] as number) >= this.prevTerm, "terms in the log never decrease");
     invariant((this.firsts[runCount - 1] as number) <= this.lastIndex, "no run is empty");
     for (let i = 1; i < runCount; i++) {
       invariant((this.firsts[i - 1] as number) < (this.firsts[i] as number), "runs ascend");
@@ -146,7 +151,7 @@ export class TermRuns {
     return next === this.firsts.length ? this.lastIndex : (this.firsts[next] as number) - 1;
   }
 
-  /** Which run holds `index`, an index of the log. */
+  /** Returns the run that contains `index`, which must be in the log. */
   #runOf(index: number): number {
     let high = this.firsts.length - 1;
     if (index >= (this.firsts[high] as number)) {

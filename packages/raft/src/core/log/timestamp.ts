@@ -2,22 +2,22 @@
 import type { CoreState } from "../core-state.ts";
 import type { Peer } from "../replication/progress.ts";
 
-/** A leader whose clock is further off the median of the members' clocks timestamps by the median. */
+/** If the leader's clock is further than this from the median of the members' clocks, it uses the median. */
 const MAX_OFF_MS = 60_000;
 
-/** The timestamp of what this leader appends now. */
+/** Returns the timestamp for the entries that the leader appends now. */
 export function nextTimestamp(s: CoreState): number {
   return s.logClock.next(timeOfMembers(s), s.nowMs);
 }
 
-/** A message says what its sender's wall clock shows; 0 = nothing. */
+/** Records a peer's wall clock from a message; 0 = not reported. */
 export function noteWallClock(s: CoreState, peer: Peer, wallMs = 0): void {
   if (wallMs > 0) {
     peer.wallOffsetMs = wallMs - s.nowMs;
   }
 }
 
-/** Of an even number of clocks the lower middle one counts: a timestamp too high holds up the later ones. */
+/** With an even number of clocks, uses the lower median, because a timestamp that is too high slows down later ones. */
 function timeOfMembers(s: CoreState): number {
   const own = s.wallMs - s.nowMs;
   const offsets = s.scratch;
@@ -33,7 +33,7 @@ function timeOfMembers(s: CoreState): number {
   return Math.abs(own - median) > MAX_OFF_MS ? Math.max(0, Math.round(s.nowMs + median)) : s.wallMs;
 }
 
-/** Keeps the first `count` ascending, with one more among them. */
+/** Inserts `value` into the first `count` elements, keeping them sorted. */
 function insert(sorted: number[], count: number, value: number): void {
   let at = count;
   while (at > 0 && (sorted[at - 1] as number) > value) {

@@ -2,32 +2,32 @@ import { invariant } from "../invariant.ts";
 import type { LogBase } from "./log-state.ts";
 
 /**
- * What of the log and of the hard state is on disk, on its way, or not yet handed out.
+ * Tracks which parts of the log and hard state are durable, in flight, or not yet issued.
  *
  * durableIndex <= issuedIndex <= lastIndex of the log; durableSequence <= issuedSequence
  *
- * A position can be rewritten while an older write to it is still on its way. So a pending write
- * remembers up to where the log as it is now is contained in it, and a truncation lowers that:
- * when the old write becomes durable it proves nothing about the new entries.
+ * An index can be overwritten while an older write to it is in flight. Each pending write therefore
+ * records the last index of the current log that it contains, and a truncation lowers that index.
+ * Completion of the old write then does not mark the new entries as durable.
  */
 export class WriteTracker {
-  /** Sequence of the last write handed out. */
+  /** Sequence number of the last issued write. */
   issuedSequence = 0;
   durableSequence = 0;
-  /** The write that carries the present (term, vote); 0 = it was on disk at the start. */
+  /** The write that contains the current (term, vote); 0 = they were durable at startup. */
   hardStateSequence = 0;
-  /** Last entry that a write handed out contains. */
+  /** The last index contained in an issued write. */
   issuedIndex: number;
   durableIndex: number;
-  /** Where the next write must cut the log before it adds entries; 0 = nowhere. */
+  /** The index from which the next write must truncate the log before it appends; 0 = none. */
   truncateFrom = 0;
-  /** The entry after which the next write must begin the log anew; null = it goes on. */
+  /** The next write must reset the log to continue after this entry; null = no reset. */
   base: LogBase | null = null;
-  /** With `base`: the commit index that the disk as it was until now may be told. */
+  /** With `base`: the commit index that is valid for the log on disk before the reset. */
   baseCommitIndex = 0;
   /**
-   * Last entries of the writes that are handed out and not durable yet, oldest first; they do not descend. That of the newest
-   * one, which mostly is the only one, is `issuedIndex` and does not stand here.
+   * The last index of each pending write, oldest first and non-decreasing. The newest write,
+   * usually the only one, is not listed: its last index is `issuedIndex`.
    */
   readonly earlierIndexes: number[] = [];
 
@@ -36,7 +36,7 @@ export class WriteTracker {
     this.durableIndex = lastIndex;
   }
 
-  /** Writes that are handed out and not durable yet. */
+  /** The number of issued writes that are not durable yet. */
   get pendingCount(): number {
     return this.issuedSequence - this.durableSequence;
   }
@@ -45,7 +45,7 @@ export class WriteTracker {
     return this.hardStateSequence <= this.durableSequence;
   }
 
-  /** (term, vote) changed since the last write was handed out. */
+  /** Whether (term, vote) changed since the last write was issued. */
   get isHardStateDirty(): boolean {
     return this.hardStateSequence > this.issuedSequence;
   }
@@ -54,7 +54,7 @@ export class WriteTracker {
     this.hardStateSequence = this.issuedSequence + 1;
   }
 
-  /** The log starts over after `base`; nothing of it is durable, `base` itself included. */
+  /** Resets the log to continue after `base`. Nothing is durable yet, including `base`. */
   reset(base: LogBase, commitIndex: number): void {
     const before = base.index - 1;
     if (this.base === null) {
@@ -81,7 +81,7 @@ export class WriteTracker {
     }
   }
 
-  /** A write with everything up to `lastIndex` is handed out. */
+  /** Issues a write that contains everything up to `lastIndex`, and returns its sequence number. */
   issue(lastIndex: number): number {
     if (this.pendingCount > 0) {
       this.earlierIndexes.push(this.issuedIndex);
@@ -94,7 +94,7 @@ export class WriteTracker {
   }
 
   persisted(sequence: number): void {
-    invariant(sequence <= this.issuedSequence, "only a write that was handed out becomes durable");
+    invariant(sequence <= this.issuedSequence, "only an issued write becomes durable");
     while (this.durableSequence < sequence) {
       const index = this.pendingCount > 1 ? this.earlierIndexes.shift() : this.issuedIndex;
       this.durableIndex = Math.max(this.durableIndex, index as number);
@@ -102,7 +102,7 @@ export class WriteTracker {
     }
   }
 
-  /** The write whose durability makes everything up to `index` durable; 0 = it is already. */
+  /** Returns the write that makes all entries up to `index` durable; 0 = they already are. */
   sequenceCovering(index: number): number {
     if (index <= this.durableIndex) {
       return 0;
@@ -132,21 +132,24 @@ export class WriteTracker {
 
   assertInvariants(lastIndex: number): void {
     invariant(this.durableIndex <= this.issuedIndex, "only issued entries are durable");
-    invariant(this.issuedIndex <= lastIndex, "only entries of the log were issued");
+    invariant(this.issuedIndex <= lastIndex, "issuedIndex does not exceed the last index");
     invariant(this.durableSequence <= this.issuedSequence, "only issued writes are durable");
     invariant(
       this.hardStateSequence <= this.issuedSequence + 1,
-      "one write carries the hard state",
+      "the hard state is in an issued write or in the next one",
     );
     invariant(
       this.truncateFrom === 0 || this.truncateFrom > this.issuedIndex,
-      "a pending truncation cuts nothing that the log still has",
+      "a pending truncation starts after issuedIndex",
     );
     const { earlierIndexes, issuedIndex, pendingCount } = this;
-    invariant(earlierIndexes.length === Math.max(0, pendingCount - 1), "pending writes are known");
+    invariant(
+      earlierIndexes.length === Math.max(0, pendingCount - 1),
+      "every pending write is tracked",
+    );
     invariant(
       earlierIndexes.every((index, i) => index <= (earlierIndexes[i + 1] ?? issuedIndex)),
-      "a later write contains at least what an earlier one does",
+      "the last indexes of pending writes never decrease",
     );
   }
 }

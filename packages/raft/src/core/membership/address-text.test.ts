@@ -8,7 +8,7 @@ test.each([
 ])("the refusal of a node that does not lead names a leader at %s", (host, address) => {
   const leader = { nodeId: 2, host, port: 7001 };
   const error = new RaftError({ code: "DT_RAFT_NOT_LEADER", leader });
-  expect(error.message).toContain(`node 2 at ${address} does`);
+  expect(error.message).toContain(`the leader is node 2 at ${address}`);
 });
 
 test("an address that two members would share is named as it is typed", () => {
@@ -28,6 +28,6 @@ test("an address that two members would share is named as it is typed", () => {
   const next = { voters: [1, 2], observers: [] };
   const members = [{ nodeId: 2, host: "::1", port: 7001 }];
   expect(problemsOf(active, { next, members })).toEqual([
-    "node 2: [::1]:7001 is the address of node 1 too",
+    "node 2: [::1]:7001 is also the address of node 1",
   ]);
 });

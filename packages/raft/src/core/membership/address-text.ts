@@ -1,4 +1,4 @@
-/** "host:port", with brackets around an IPv6 address: as messages show it and addresses are compared. */
+/** Formats "host:port", with brackets around an IPv6 address. Used in messages and to compare addresses. */
 export function addressText({
   host,
   port,

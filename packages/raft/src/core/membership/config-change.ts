@@ -17,7 +17,7 @@ import { beginTransfer } from "../election/transfer.ts";
 type Prepare = Extract<ConfigRequest, { action: "prepare" }>;
 type Ending = Exclude<ConfigRequest, { action: "prepare" }>;
 
-/** Leader: one step of a change of members. The answer names the configuration that came of it. */
+/** Leader: handles one step of a membership change. The response has the index of the resulting configuration. */
 export function onConfigRequest(s: CoreState, token: number, request: ConfigRequest): void {
   const found = request.action === "prepare" ? prepare(s, request) : end(s, request);
   const isDone = typeof found === "number";
@@ -51,12 +51,12 @@ function prepare(s: CoreState, request: Prepare): number | AdminRejection {
   }
   const witnesses = witnessesOf(active, request);
   if (witnesses.length > 0 && s.levels.level < WITNESS_LEVEL) {
-    const problem = `the group works at level ${s.levels.level}, and witnesses need ${WITNESS_LEVEL}`;
+    const problem = `witnesses require feature level ${WITNESS_LEVEL}, but the group is at level ${s.levels.level}`;
     return { reason: "invalid", problems: [problem] };
   }
   const isAlone = s.peers.some((peer) => peer.witness?.isFollowing === true);
   if (isAlone && !next.voters.includes(s.id)) {
-    const problem = `node ${s.id} has the only copy of the newest entries: wait for another replica`;
+    const problem = `node ${s.id} has the only copy of the newest entries; wait for another replica to catch up`;
     return { reason: "invalid", problems: [problem] };
   }
   const silence = request.isForced ? null : rejectSilence(s, next.voters);
@@ -84,7 +84,7 @@ function prepare(s: CoreState, request: Prepare): number | AdminRejection {
   });
 }
 
-/** Those of the present voters and of the next ones. */
+/** Returns the witnesses among the current and the next voters. */
 function witnessesOf(active: Configuration, { next, witnesses = [] }: Prepare): NodeId[] {
   const before = active.witnesses ?? [];
   const isVoter = (id: NodeId): boolean => active.voters.includes(id) || next.voters.includes(id);
@@ -122,8 +122,8 @@ function rejectAny(s: CoreState): AdminRejection | null {
 }
 
 /**
- * Leader: what is left to do about the active configuration, when more of the log got committed. A
- * joint one that says so is ended; and who is not among the voters any more hands over and follows.
+ * Leader: follows up on the active configuration once it is committed. Leaves a joint configuration
+ * that has `leavesByItself`, and transfers leadership if this node is no longer a voter.
  */
 export function settleConfiguration(s: CoreState): void {
   const { active } = s.configs;
@@ -180,7 +180,7 @@ function appendConfig(s: CoreState, kind: ConfigKind, config: ConfigPayload): nu
   return index;
 }
 
-/** Those of `voters` that do not vote yet and have not shown that they are close to the end of the log. */
+/** Returns the new voters among `voters` that are not known to have caught up. */
 function lagging(s: CoreState, active: Configuration, voters: readonly NodeId[]): NodeId[] {
   const { catchUpEntries, electionTimeoutMinMs } = s.options;
   return voters.filter((id) => {
@@ -207,7 +207,7 @@ function isSameNext(active: Configuration, lists: MemberLists): boolean {
   );
 }
 
-/** A member is said to be at another address than before. */
+/** Whether the request changes the address of a member. */
 function hasMoved(active: Configuration, { members }: Prepare): boolean {
   return members.some(({ nodeId, host, port }) => {
     const known = active.members.find((member) => member.nodeId === nodeId);
@@ -216,9 +216,9 @@ function hasMoved(active: Configuration, { members }: Prepare): boolean {
 }
 
 /**
- * Leader: why a change to the voters `next` would stop the group: too few of the present or of the next voters were heard
- * within an election timeout. A leader that is new waits for their first answers. Nodes that do not vote yet are not looked
- * at here; they have to catch up first.
+ * Leader: rejects a change to the voters `next` if the current or next voters that responded within
+ * an election timeout are no quorum. A new leader waits for their first responses. New voters are
+ * not checked here, because they must catch up first.
  */
 function rejectSilence(s: CoreState, next: readonly NodeId[]): AdminRejection | null {
   const { voters } = s.configs.active;
@@ -235,13 +235,13 @@ function rejectSilence(s: CoreState, next: readonly NodeId[]): AdminRejection | 
   return isTooEarly ? { reason: "notReady" } : null;
 }
 
-/** Those of `voters` that are away, when the others are no majority. */
+/** Returns the `voters` that are in `away` if the rest are no quorum, and otherwise an empty list. */
 function missingOf(voters: readonly NodeId[], away: readonly NodeId[]): NodeId[] {
   const missing = voters.filter((id) => away.includes(id));
   return voters.length - missing.length < quorumSize(voters.length) ? missing : [];
 }
 
-/** It was heard, or the term began, within an election timeout. */
+/** Whether the peer responded, or the term started, within the last election timeout. */
 function isRecent(s: CoreState, id: NodeId): boolean {
   const heardMs = s.peer(id)?.heardMs ?? -Infinity;
   return s.nowMs - heardMs < s.options.electionTimeoutMinMs;

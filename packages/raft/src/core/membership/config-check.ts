@@ -12,17 +12,17 @@ export type AskedMembers = Pick<
   "next" | "members" | "mayReturn" | "witnesses"
 >;
 
-/** Everything that is wrong with the members that a request asks for. */
+/** Validates the requested membership and returns every problem. */
 export function problemsOf(active: Configuration, request: AskedMembers): string[] {
   const { next, members } = request;
   const problems: string[] = problemsOfWitnesses(active, request);
   if (next.voters.length === 0) {
-    problems.push("voters: empty; a group has at least one");
+    problems.push("voters: empty list; a group needs at least one voter");
   }
   const seen = new Set<NodeId>();
   for (const id of [...next.voters, ...next.observers]) {
     if (seen.has(id)) {
-      problems.push(`node ${id}: named twice`);
+      problems.push(`node ${id}: is listed twice`);
     }
     seen.add(id);
     problems.push(...problemsOfMember(active, id, request));
@@ -36,7 +36,7 @@ export function problemsOf(active: Configuration, request: AskedMembers): string
   return [...problems, ...sharedAddresses(active, members, seen)];
 }
 
-/** Once in the log, an address that nobody can dial stays there. */
+/** Validates addresses before they reach the log, where an unusable one would be permanent. */
 export function problemsOfAddresses(members: Addresses): string[] {
   const problems: string[] = [];
   for (const { nodeId, host, port } of members) {
@@ -44,7 +44,7 @@ export function problemsOfAddresses(members: Addresses): string[] {
       problems.push(`node ${nodeId}: the host is empty or too long`);
     }
     if (!Number.isInteger(port) || port < 1 || port > MAX_PORT) {
-      problems.push(`node ${nodeId}: the port ${port} is not within 1..${MAX_PORT}`);
+      problems.push(`node ${nodeId}: the port ${port} is outside the range 1 to ${MAX_PORT}`);
     }
   }
   return problems;
@@ -56,7 +56,7 @@ type Addresses = readonly {
   readonly port: number;
 }[];
 
-/** One record stands for one vote, and somebody has to have the log. */
+/** A witness record represents exactly one vote, and at least one voter must store the log. */
 function problemsOfWitnesses(
   active: Configuration,
   { next, witnesses = active.witnesses ?? [] }: AskedMembers,
@@ -65,9 +65,9 @@ function problemsOfWitnesses(
   const voting = next.voters.filter((id) => witnesses.includes(id));
   const problems = next.observers
     .filter((id) => witnesses.includes(id))
-    .map((id) => `node ${id}: a witness votes, it cannot observe`);
+    .map((id) => `node ${id}: a witness cannot be an observer`);
   if (voting.length > 1) {
-    problems.push(`witnesses ${voting.join(", ")}: a group has one at most`);
+    problems.push(`witnesses ${voting.join(", ")}: a group can have at most one`);
   }
   const isReplica = (id: NodeId): boolean => !voting.includes(id) && !before.includes(id);
   const hasOtherReplicas = !isSameSet(
@@ -75,11 +75,12 @@ function problemsOfWitnesses(
     next.voters.filter(isReplica),
   );
   if (hasOtherReplicas && !isSameSet(before, voting)) {
-    // A leader that loses its last entries in a crash could be needed by a half that does not have its witness.
-    problems.push("voters: replicas and witness change one after the other");
+    // Otherwise a half without the leader's witness could depend on that leader after it lost its
+    // last entries in a crash.
+    problems.push("voters: replicas and the witness must be changed in separate steps");
   }
   if (voting.length > 0 && next.voters.length === voting.length) {
-    problems.push("voters: only a witness; somebody has to keep the log");
+    problems.push("voters: a witness cannot be the only voter, because it stores no log");
   }
   return problems;
 }
@@ -90,13 +91,13 @@ function problemsOfMember(
   { members, mayReturn = false, witnesses = [] }: AskedMembers,
 ): string[] {
   if (!Number.isInteger(id) || id < 1 || id > MAX_NODE_ID) {
-    return [`node ${id}: the id is not within 1..2^32-1`];
+    return [`node ${id}: the id must be from 1 to 2^32-1`];
   }
-  // Its record says what was at the time of its removal.
+  // A removed witness can never return, because its record is stale.
   const isFinal = !mayReturn || witnesses.includes(id);
   if (active.removed.includes(id) && isFinal) {
     return [
-      `node ${id}: was a member before; a node that comes back gets a new id and an empty log`,
+      `node ${id}: was a member before and was removed; it must rejoin with a new id and an empty log`,
     ];
   }
   const isKnown =
@@ -104,7 +105,7 @@ function problemsOfMember(
     active.observers.includes(id) ||
     witnesses.includes(id) ||
     members.some(({ nodeId }) => nodeId === id);
-  return isKnown ? [] : [`node ${id}: not a member, and no address is given for it`];
+  return isKnown ? [] : [`node ${id}: is not a member, and the request has no address for it`];
 }
 
 function sharedAddresses(
@@ -123,7 +124,7 @@ function sharedAddresses(
   for (const [nodeId, memberAddress] of memberAddresses) {
     const owner = owners.get(memberAddress);
     if (owner !== undefined) {
-      problems.push(`node ${nodeId}: ${memberAddress} is the address of node ${owner} too`);
+      problems.push(`node ${nodeId}: ${memberAddress} is also the address of node ${owner}`);
     }
     owners.set(memberAddress, owner ?? nodeId);
   }

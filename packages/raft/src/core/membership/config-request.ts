@@ -3,81 +3,83 @@ import type { NodeId } from "../message.ts";
 
 export type { Member } from "../../entry/config-payload.ts";
 
-/** Who votes and who only follows. */
+/** The ids of a group's voters and observers (non-voting members). */
 export interface MemberLists {
   readonly voters: readonly NodeId[];
   readonly observers: readonly NodeId[];
 }
 
-/** The members that a group is to have. */
+/** The target membership of a change. */
 export interface MemberTarget {
   readonly voters: readonly Member[];
   readonly observers: readonly Member[];
-  /** The witness that votes with them; 0 = none. Default: the one that there is. */
+  /** Node id of the witness; 0 = none. Default: the current witness. */
   readonly witness?: NodeId | undefined;
 }
 
-/** A step of a change of members. Each may be repeated after a lost answer: what is done stays done. */
+/** One step of a membership change. Every step is idempotent and can be retried after a lost response. */
 export type ConfigRequest =
   | {
       readonly action: "prepare";
-      /** What the members are now: guards against a change that somebody else made meanwhile. */
+      /** The expected current members. Guards against concurrent changes. */
       readonly old: MemberLists;
       readonly next: MemberLists;
-      /** Addresses of new members, and of those that have moved. */
+      /** Addresses of new members and of members that moved. */
       readonly members: readonly Member[];
-      /** The leader of the day ends the joint configuration as soon as it is committed. */
+      /** Whichever node is leader leaves the joint configuration automatically once it is committed. */
       readonly leavesByItself: boolean;
       /**
-       * New voters need not have caught up, and too many voters may be out of reach: the group may stand still until
-       * they are there.
+       * Skips the checks that new voters have caught up and that enough voters are reachable. The
+       * group may be unavailable until they are.
        */
       readonly isForced: boolean;
-      /** Nodes that were members before may be named: they keep what they have promised, see `RaftLog.remove`. */
+      /**
+       * Allows removed nodes to rejoin. They still honor their earlier votes and acknowledgements,
+       * see `RaftLog.remove`.
+       */
       readonly mayReturn?: boolean;
-      /** Those of the next voters that have no log, see `Witness`. Default: those that are witnesses now. */
+      /** The next voters that are witnesses and have no log. Default: the current witnesses. */
       readonly witnesses?: readonly NodeId[];
-      /** Only says whether enough voters are there; nothing is appended. */
+      /** Dry run: checks that enough voters are reachable, but appends nothing. */
       readonly isTrial?: boolean;
     }
   | { readonly action: "commit"; readonly prepareIndex: number }
   | { readonly action: "abort"; readonly prepareIndex: number };
 
-/** Why a request of an administrator was refused. Nothing was appended, nothing has changed. */
+/** The reason why an admin request was rejected. Nothing was appended or changed. */
 export type AdminRejection =
   | { readonly reason: "notLeader" }
-  /** The leader has not committed an entry of its own term yet; it soon will have. */
+  /** The leader has not yet committed an entry of its own term. This is temporary. */
   | { readonly reason: "notReady" }
-  /** Another change is in flight: its configuration at `index` is joint or not committed. */
+  /** Another change is in progress: its configuration at `index` is joint or uncommitted. */
   | { readonly reason: "pending"; readonly index: number }
   | { readonly reason: "transferring"; readonly to: NodeId }
-  /** The members are not what the request says they are. */
+  /** The current members differ from those that the request expects. */
   | {
       readonly reason: "oldMembers";
       readonly voters: readonly NodeId[];
       readonly observers: readonly NodeId[];
     }
   | { readonly reason: "invalid"; readonly problems: readonly string[] }
-  /** These are to vote and do not answer or lag too far behind. */
+  /** These new voters are unresponsive or lag too far behind. */
   | { readonly reason: "behind"; readonly ids: readonly NodeId[] }
-  /** These were not heard within an election timeout; without them the old or the new voters have no majority. */
-  | { readonly reason: "silent"; readonly ids: readonly NodeId[] }
-  /** No change was prepared at this index; `active` is where the present configuration begins. */
-  | { readonly reason: "prepareIndex"; readonly active: number }
-  /** The joint configuration is not committed yet; it soon will be. */
-  | { readonly reason: "notCommitted"; readonly index: number }
-  /** Only another voter can take over. */
-  | { readonly reason: "target"; readonly to: NodeId }
   /**
-   * This node does not vote, has not applied a configuration that it knows to be committed, or heard
-   * a leader whose lease may count on it.
+   * These voters have not responded within an election timeout. Without them, the old or the new voters have no quorum.
    */
+  | { readonly reason: "silent"; readonly ids: readonly NodeId[] }
+  /** No change was prepared at this index. `active` is the index of the current configuration. */
+  | { readonly reason: "prepareIndex"; readonly active: number }
+  /** The joint configuration is not committed yet. This is temporary. */
+  | { readonly reason: "notCommitted"; readonly index: number }
+  /** The transfer target must be another voter. */
+  | { readonly reason: "target"; readonly to: NodeId }
+  /** This node is not a voter, has not applied a committed configuration, or is bound by a leader's lease. */
   | { readonly reason: "cannotCampaign" };
 
-/** What became of the request with this token. */
+/** The result of the admin request with this token. */
 export interface AdminResponse {
   readonly token: number;
-  /** The configuration that the request made, or found made; 0 for other requests and rejections. */
+  /** Index of the configuration that the request created or found; 0 for other requests and for rejections. */
   readonly index: number;
   readonly refusal: AdminRejection | null;
 }

@@ -12,9 +12,9 @@ import type { LevelTrack } from "../log/level-track.ts";
 import { type Configuration, configurationOf } from "./membership.ts";
 
 /**
- * The configurations of a log: the newest one is active from its append on, committed or not, and a
- * truncation brings the one before it back (Raft paper, section 6). The list is never empty; its
- * first element stands for everything before the second.
+ * Tracks the configurations in a log. The newest one is active as soon as it is appended, and a
+ * truncation reactivates the previous one (Raft paper, section 6). The list is never empty. Its
+ * first element covers everything before the second.
  */
 export class ConfigTrack {
   /** Ascending by index. */
@@ -29,7 +29,7 @@ export class ConfigTrack {
     return this.list[this.list.length - 1] as Configuration;
   }
 
-  /** The newest one at or below `index`; the oldest known one when all are above. */
+  /** Returns the newest configuration at or before `index`, or the oldest known one if there is none. */
   at(index: number): Configuration {
     for (let i = this.list.length - 1; i > 0; i--) {
       const configuration = this.list[i] as Configuration;
@@ -41,8 +41,8 @@ export class ConfigTrack {
   }
 
   /**
-   * Takes up the configurations among the entries of a batch that was appended, and the levels into `levels`; true when
-   * there are configurations.
+   * Records the configurations in an appended batch, and its feature levels in `levels`. Returns
+   * whether it had a configuration.
    */
   append(batch: EntryBatch, levels: LevelTrack | null = null): boolean {
     const { bytes, term } = batch;
@@ -64,7 +64,7 @@ export class ConfigTrack {
     return isChanged;
   }
 
-  /** Entries at and above `index` are gone; true when configurations were among them. */
+  /** Removes the configurations from `index` on. Returns whether there were any. */
   truncate(index: number): boolean {
     const before = this.list.length;
     while (this.list.length > 1 && this.active.index >= index) {
@@ -73,7 +73,7 @@ export class ConfigTrack {
     return this.list.length < before;
   }
 
-  /** Forgets what was active only before `index`. */
+  /** Removes the configurations that were superseded at or before `index`. */
   dropBefore(index: number): void {
     let count = 0;
     while (count + 1 < this.list.length && (this.list[count + 1] as Configuration).index <= index) {
@@ -82,13 +82,13 @@ export class ConfigTrack {
     this.list.splice(0, count);
   }
 
-  /** The log was replaced by a snapshot: `base` is all there is. */
+  /** Resets to the configuration of a snapshot that replaced the log. */
   reset(base: Configuration): void {
     this.list.length = 0;
     this.list.push(base);
   }
 
-  /** A snapshot tells what was active before the log: `base`, and then what the log holds behind it. */
+  /** Replaces the configurations up to `base`, which comes from a snapshot, and keeps the later ones. */
   rebase(base: Configuration): void {
     const later = this.list.filter(({ index }) => index > base.index);
     this.list.splice(0, this.list.length, base, ...later);

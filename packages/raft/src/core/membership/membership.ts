@@ -2,9 +2,9 @@ import { type ConfigPayload, decodeConfigPayload } from "../../entry/config-payl
 import type { NodeId } from "../message.ts";
 
 /**
- * Who takes part in a group. While `nextVoters` is not empty the configuration is joint: commits,
- * votes and read confirmations take a majority of `voters` and one of `nextVoters` (Raft paper,
- * section 6). Observers get the log and never count. Lists hold no id twice.
+ * The members of a group. If `nextVoters` is not empty, the configuration is joint: commits, elections and
+ * read confirmations need a majority of both `voters` and `nextVoters` (Raft paper, section 6). Observers
+ * receive the log but never count toward a quorum. No list contains an id twice.
  */
 export interface Membership {
   readonly voters: readonly NodeId[];
@@ -21,13 +21,13 @@ export interface ConfigEntry {
   readonly payload: Buffer;
 }
 
-/** A configuration and where in the log it begins; index 0 is what the group started with. */
+/** A membership configuration with the index and term of its log entry. Index 0 is the initial configuration. */
 export interface Configuration extends ConfigPayload {
   readonly index: number;
   readonly term: number;
 }
 
-/** Throws a `CodecError` when the entry's payload is none. */
+/** Decodes a CONFIG entry. Throws a `CodecError` if the payload is invalid. */
 export function configurationOf({ index, term, payload }: ConfigEntry): Configuration {
   return { ...decodeConfigPayload(payload), index, term };
 }
@@ -36,7 +36,7 @@ export function isJoint(membership: Membership): boolean {
   return membership.nextVoters.length > 0;
 }
 
-/** Counts for elections and commits, in one half at least. */
+/** Whether the node is a voter in at least one half. */
 export function isVoterIn({ voters, nextVoters }: Membership, id: NodeId): boolean {
   return voters.includes(id) || nextVoters.includes(id);
 }
@@ -49,18 +49,16 @@ export function isMemberOf(membership: Membership, id: NodeId): boolean {
   );
 }
 
-/** Every member once: voters first, then those that vote next, then observers. */
+/** Returns every member once: voters, then next voters, then observers. */
 export function membersOf(membership: Membership): NodeId[] {
   const { voters, nextVoters, observers, nextObservers } = membership;
   return [...new Set([...voters, ...nextVoters, ...observers, ...nextObservers])];
 }
 
-/** Equal lists whatever their order. */
 export function isSameSet(a: readonly NodeId[], b: readonly NodeId[]): boolean {
   return a.length === b.length && a.every((id) => b.includes(id));
 }
 
-/** Members that make a majority of `voterCount`. */
 export function quorumSize(voterCount: number): number {
   return (voterCount >>> 1) + 1;
 }

@@ -3,8 +3,8 @@ import type { NodeId } from "../message.ts";
 import type { Peer } from "../replication/progress.ts";
 
 /**
- * The k-th largest of the first `count` values, k from 1: what at least k members have reached.
- * Sorts them in place; groups are small, so insertion beats anything that allocates.
+ * Returns the k-th largest (k >= 1) of the first `count` values, which at least k members have reached. Sorts
+ * them in place. Groups are small, so insertion sort is faster than anything that allocates.
  */
 export function kthLargest(values: number[], count: number, k: number): number {
   for (let i = 1; i < count; i++) {
@@ -20,8 +20,8 @@ export function kthLargest(values: number[], count: number, k: number): number {
 }
 
 /**
- * What a quorum of the active configuration has reached, of a joint one a quorum of each half.
- * `s.scratch[i]` is what `s.peers[i]` reached, `own` what this node did. Uses up the scratch space.
+ * Returns the highest value that a quorum has reached; in a joint configuration, a quorum of each half.
+ * `s.scratch[i]` is the value of `s.peers[i]`, and `own` is this node's. Overwrites the scratch space.
  */
 export function reachedByQuorum(s: CoreState, own: number): number {
   if (s.nextQuorum !== 0) {
@@ -30,7 +30,7 @@ export function reachedByQuorum(s: CoreState, own: number): number {
       reachedByHalf(s, own, s.nextQuorum, s.isNextVoter, true),
     );
   }
-  // Peers that vote stand first.
+  // Voters come first in `peers`.
   const { scratch, voterPeers } = s;
   let count = voterPeers;
   if (s.isOldVoter) {
@@ -40,7 +40,7 @@ export function reachedByQuorum(s: CoreState, own: number): number {
   return kthLargest(scratch, count, s.quorum);
 }
 
-/** Whether this node and the member `id` are a quorum by themselves. */
+/** Whether this node and member `id` together form a quorum. */
 export function isQuorumWith(s: CoreState, id: NodeId): boolean {
   const { peers, scratch } = s;
   for (let i = 0; i < peers.length; i++) {

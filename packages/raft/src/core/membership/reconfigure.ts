@@ -5,8 +5,8 @@ import { grantReads } from "../read/reads.ts";
 import { updateWitnessProgress } from "../witness/witness-progress.ts";
 
 /**
- * Another configuration is active: an entry of one was appended, or cut away again. Who leads starts
- * to feed the members that are new, and counts what it was told anew.
+ * Called when an append or a truncation changed the active configuration. A leader starts
+ * replicating to new members and re-evaluates its quorums.
  */
 export function reconfigure(s: CoreState): void {
   const known = new Set(s.peers);
@@ -26,6 +26,6 @@ export function reconfigure(s: CoreState): void {
     updateWitnessProgress(s);
   }
   renewLease(s);
-  // What was too few before may be a quorum now, and say nothing new any more.
+  // The acknowledgements already received may form a quorum now, and no more may arrive.
   grantReads(s);
 }

@@ -1,13 +1,13 @@
 /**
- * Readings of one follower's clock that its leader was told, and the newest one that it may give back: a quorum has
- * answered what the leader sent after it had heard of that. The oldest one that waits is kept beside the newest, else each
- * new one would begin to wait anew.
+ * The clock readings that a follower reported to the leader. A reading is covered, and may be echoed,
+ * once a quorum has acknowledged a message sent after it arrived. The oldest pending reading is kept
+ * along with the newest, because otherwise each new reading would restart the wait.
  */
 export class ClockReadings {
-  /** The run of the follower that they are of. */
+  /** The follower's run that the readings belong to. */
   run = 0;
   coveredMs = 0;
-  /** What the follower's clock showed, 0 for no reading, and when the leader was told so by its own clock. */
+  /** The follower's clock reading (0 = none), and its arrival time on the leader's clock. */
   #oldestMs = 0;
   #oldestHeardMs = 0;
   #newestMs = 0;
@@ -25,7 +25,7 @@ export class ClockReadings {
     }
   }
 
-  /** A quorum has answered a message that the leader sent at `sentMs`. */
+  /** Records that a quorum acknowledged a message that the leader sent at `sentMs`. */
   cover(sentMs: number): void {
     if (this.#newestMs > 0 && sentMs > this.#newestHeardMs) {
       this.coveredMs = this.#newestMs;
@@ -52,7 +52,7 @@ export class ClockReadings {
     return copy;
   }
 
-  /** Everything that decides about the future. */
+  /** Returns the state for `digestCore`. */
   values(): number[] {
     const oldest = [this.#oldestMs, this.#oldestHeardMs];
     return [this.run, this.coveredMs, ...oldest, this.#newestMs, this.#newestHeardMs];

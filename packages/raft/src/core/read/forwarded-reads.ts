@@ -1,12 +1,12 @@
-/** Reads of a follower or observer that wait for its leader's word, oldest first. */
+/** Reads on a follower or observer that wait for the leader's read index, oldest first. */
 export class ForwardedReads {
-  /** What each is called between this node and its leader; ascends. */
+  /** The increasing request numbers sent to the leader. */
   readonly numbers: number[] = [];
-  /** What the host calls it; 0 = it only asks how old this node's state is. */
+  /** The host's tokens; 0 = an internal request that only measures staleness. */
   readonly tokens: number[] = [];
-  /** When each began. */
+  /** The start time of each read. */
   readonly sinceMs: number[] = [];
-  /** When the newest one was sent to the leader, the last time. */
+  /** When the newest request was last sent. */
   sentMs = 0;
   #newestNumber = 0;
 
@@ -14,7 +14,7 @@ export class ForwardedReads {
     return this.tokens.length;
   }
 
-  /** The newest one that waits; 0 = none does. */
+  /** The number of the newest pending request; 0 = none. */
   get newestNumber(): number {
     return this.numbers.at(-1) ?? 0;
   }
@@ -27,7 +27,7 @@ export class ForwardedReads {
     this.sentMs = nowMs;
   }
 
-  /** Takes out the oldest `count`. */
+  /** Removes the oldest `count` reads and returns their tokens. */
   take(count: number): number[] {
     this.sinceMs.splice(0, count);
     this.numbers.splice(0, count);

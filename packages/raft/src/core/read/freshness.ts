@@ -7,27 +7,27 @@ import type { Peer } from "../replication/progress.ts";
 import { isReadable } from "./readable.ts";
 
 /**
- * How old the state of a member is, as a bound by its own clock. A message may wait for long before it is read, so when it
- * arrives says nothing. Each answer of a follower therefore names what its clock shows, and the leader gives that back as
- * soon as it knows that it led at that time: then its commit index covers everything that was committed by then.
+ * Updates the staleness bound of a member, measured on its own clock. A message can be delayed indefinitely, so its
+ * arrival time proves nothing. Instead, each follower reply carries a clock reading, and the leader echoes it once it
+ * has confirmed that it was leader at that time. Its commit index then covers everything committed by that reading.
  */
 export function noteFreshness(s: CoreState): void {
   const hasAll = s.leaderId !== 0 && s.leaderCommitIndex <= s.appliedIndex;
-  // A leader knows what is committed only from an entry of its own term on.
+  // A leader's commit index is reliable only once it has committed an entry of its own term.
   if (hasAll && s.log.termAt(s.leaderCommitIndex) === s.term) {
     s.freshMs = Math.max(s.freshMs, s.coveredMs);
   }
 }
 
-/** Follower: the leader's commit index covers all that was committed when this node's clock showed `clockMs`. */
+/** Follower: records that the leader's commit index covers everything committed by local time `clockMs`. */
 export function noteCovered(s: CoreState, clockMs: number): void {
-  // A machine that stood still since then does not know how long ago that was.
+  // The age of a reading from before a machine suspension is unknown.
   if (clockMs <= s.nowMs && clockMs >= s.partedMs) {
     s.coveredMs = Math.max(s.coveredMs, clockMs);
   }
 }
 
-/** Follower: the leader gives a reading of this node's clock back. One of an earlier run means nothing to this one. */
+/** Follower: handles a clock reading that the leader echoed. Readings from an earlier run are ignored. */
 export function hearClock(s: CoreState, { clockMs = 0, clockRun = 0 }: Append | Heartbeat): void {
   s.isClockHeard = clockMs > 0 && clockRun === s.run;
   if (s.isClockHeard) {
@@ -35,7 +35,7 @@ export function hearClock(s: CoreState, { clockMs = 0, clockRun = 0 }: Append | 
   }
 }
 
-/** Leader: a follower says what its clock showed when it sent this. */
+/** Leader: records the clock reading in a follower's reply. */
 export function noteClock(s: CoreState, peer: Peer, reply: AppendReply | HeartbeatReply): void {
   const { clockMs = 0, clockRun = 0 } = reply;
   if (clockMs > 0) {
@@ -43,9 +43,9 @@ export function noteClock(s: CoreState, peer: Peer, reply: AppendReply | Heartbe
   }
 }
 
-/** Leader: before a message to `peer` is made, decides which reading of its clock goes back with it. */
+/** Leader: selects the clock reading to echo in the next message to `peer`. */
 export function coverClock(s: CoreState, peer: Peer): void {
-  // Who takes the message follows this leader at that time: it counts as if it had answered.
+  // A peer that accepts the message follows this leader at that time, so it counts toward the quorum.
   const { ackedSentAtMs } = peer;
   peer.ackedSentAtMs = Infinity;
   peer.clocks.cover(quorumAckedSentMs(s));
@@ -53,8 +53,8 @@ export function coverClock(s: CoreState, peer: Peer): void {
 }
 
 /**
- * When the state machine last held everything that was committed; -1 = not known. That a quorum answered a leader says so
- * only when it knows what is committed and has applied it.
+ * Returns the last time at which the state machine had everything committed; -1 = unknown. On a
+ * leader, quorum acknowledgements count only if its commit index is reliable and applied.
  */
 export function freshSinceMs(s: CoreState, nowMs: number): number {
   if (s.role === Role.leader && isReadable(s) && s.appliedIndex === s.commitIndex) {

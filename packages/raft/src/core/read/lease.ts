@@ -2,14 +2,14 @@ import type { CoreState } from "../core-state.ts";
 import type { Peer } from "../replication/progress.ts";
 import { reachedByQuorum } from "../membership/quorum.ts";
 
-/** Wall time and monotonic time go apart by less between two looks at them, when the machine has not stood still. */
+/** Unless the machine was suspended, wall time and monotonic time diverge by less than this between two comparisons. */
 const MAX_PARTING_MS = 10;
 
 /**
- * Until when reads need no round. A voter that is a quorum by itself has no rival, whatever the clocks do. Others have a
- * lease with `leaseReads`: a quorum answered messages, and said for how long it refuses every rival from when it got them.
- * Counted from the sending, and by a clock that may be slow, nobody else leads for a little less than that. Who leads and
- * votes no more has no lease: a voter that it leaves alone elects itself as soon as it starts, whatever it promised before.
+ * Computes how long reads need no heartbeat round. A sole voter has an unlimited lease, regardless of clocks. With
+ * `leaseReads`, a quorum has promised to reject other candidates for some time after receiving a message. The lease
+ * is measured from the send time and shortened for clock drift. A leader that is no longer a voter has no lease,
+ * because a sole remaining voter elects itself on startup regardless of earlier promises.
  */
 export function renewLease(s: CoreState): void {
   if (s.isLeaseGivenUp || !s.isVoter) {
@@ -23,7 +23,7 @@ export function renewLease(s: CoreState): void {
   s.leaseUntilMs = reachedByQuorum(s, Infinity);
 }
 
-/** The first release makes its promise without a word, for the election timeout that all members have. */
+/** The first release sends no `promiseMs`. Its promise lasts for the election timeout, which all members share. */
 function promisedUntilMs(s: CoreState, { ackedSentAtMs, promiseMs, freedMs }: Peer): number {
   const { leaseReads, checkQuorum, electionTimeoutMinMs, leaseDriftPercent } = s.options;
   const isBound = ackedSentAtMs > freedMs && ackedSentAtMs >= Math.max(0, s.partedMs);
@@ -32,7 +32,7 @@ function promisedUntilMs(s: CoreState, { ackedSentAtMs, promiseMs, freedMs }: Pe
     : 0;
 }
 
-/** Voters are told that no lease counts on them. One that needs no voter stays. */
+/** Ends the lease, unless this node is the sole voter. */
 export function endLease(s: CoreState): void {
   if (s.leaseUntilMs !== Infinity) {
     s.leaseUntilMs = 0;
@@ -40,8 +40,8 @@ export function endLease(s: CoreState): void {
 }
 
 /**
- * Looks at both clocks. When they went apart since the last look, the machine stood still, or somebody set its clock: what
- * was answered before says nothing about the time that passed.
+ * Compares the wall clock with the monotonic clock. If they diverged since the last call, the machine was
+ * suspended or its clock was set. Earlier acknowledgements then no longer bound the elapsed time.
  */
 export function compareClocks(s: CoreState, nowMs: number, wallMs: number): void {
   const apartMs = wallMs - nowMs;
@@ -57,7 +57,7 @@ export function compareClocks(s: CoreState, nowMs: number, wallMs: number): void
   endLease(s);
 }
 
-/** Leader: since when a quorum has answered messages; -1 = it has not, Infinity = it needs nobody. */
+/** Leader: returns the latest send time that a quorum acknowledged; -1 = none, Infinity = it is a quorum on its own. */
 export function quorumAckedSentMs(s: CoreState): number {
   const { peers, scratch } = s;
   for (let i = 0; i < peers.length; i++) {

@@ -1,39 +1,39 @@
 import type { NodeId } from "../message.ts";
 
 /**
- * Reads of a leader that wait for a quorum to confirm it, oldest first. Each gets a token that only
- * the leader makes and that ascends, whoever asked: a request that comes again gets another one.
+ * Reads on a leader that wait for a quorum to confirm its leadership, oldest first. The leader assigns
+ * each an increasing token, regardless of the requester. A retried request gets a new token.
  */
 export class PendingReads {
   /** The newest token ever seen on this node. */
   newestToken = 0;
-  /** The newest one in a round of heartbeats that has left, see rounds.ts. */
+  /** The newest token sent in a heartbeat round, see rounds.ts. */
   askedToken = 0;
-  /** When that round left, and whether every member was asked. */
+  /** When that round was sent, and whether it went to every member. */
   askedMs = 0;
   isAllAsked = false;
-  /** The newest one that a quorum has answered; below `askedToken` while a round is in flight. */
+  /** The newest token that a quorum acknowledged. It is below `askedToken` while a round is in flight. */
   confirmedToken = 0;
-  /** Of each of the lists. */
+  /** The length of each list. */
   count = 0;
   readonly tokens: number[] = [];
   readonly indexes: number[] = [];
-  /** What the asker calls its read. */
+  /** The requester's own token for each read. */
   readonly requests: number[] = [];
-  /** Who asked; 0 = this node's host. */
+  /** The requesting node; 0 = the local host. */
   readonly askers: NodeId[] = [];
-  /** In which of its runs, see `ReadIndex`. */
+  /** The requester's run, see `ReadIndex`. */
   readonly runs: number[] = [];
 
-  /** A token above all earlier ones; `floor` itself when it is. */
+  /** Returns a token that is above all earlier ones and at least `floor`. */
   nextToken(floor: number): number {
     this.newestToken = Math.max(this.newestToken + 1, floor);
     return this.newestToken;
   }
 
   /**
-   * Of another member at most two wait, the oldest and the newest: the answer to one is an answer to all that it
-   * asked before, and the oldest keeps its place, so that who asks all the time gets answers, too.
+   * Keeps at most two reads per remote member, the oldest and the newest, because a response covers all of its
+   * earlier requests. Keeping the oldest prevents starvation of a member that sends requests continuously.
    */
   add(token: number, index: number, request: number, asker: NodeId, run: number): void {
     if (asker !== 0) {
@@ -51,7 +51,7 @@ export class PendingReads {
     this.#drop(0, count);
   }
 
-  /** Leadership is lost: nothing waits, and no answer is waited for. */
+  /** Discards all pending reads and rounds after the loss of leadership. */
   abandon(): void {
     this.dropFirst(this.count);
     this.askedToken = this.newestToken;
@@ -74,7 +74,7 @@ export class PendingReads {
     return copy;
   }
 
-  /** Unless it is the only one. */
+  /** Drops the requester's newest read, unless it is its only one. */
   #dropNewestOf(asker: NodeId): void {
     const at = this.askers.lastIndexOf(asker);
     if (at > 0 && this.askers.indexOf(asker) < at) {

@@ -9,10 +9,9 @@ import { isReadable } from "./readable.ts";
 export { isReadable } from "./readable.ts";
 
 /**
- * Linearizable reads without a lease (Raft thesis, section 6.4): the read gets the commit index at
- * its arrival, and is granted when a quorum answered messages that left after its arrival. Every
- * message carries the newest token, so one round confirms all reads up to that token, and an answer
- * to an earlier round can confirm only earlier reads.
+ * Linearizable reads without a lease (ReadIndex, Raft thesis, section 6.4). A read records the commit index on arrival,
+ * and is granted when a quorum acknowledges messages sent after that. Every message carries the newest token, so one
+ * round confirms all reads up to that token, and a reply to an earlier round confirms only earlier reads.
  */
 export function onRead(s: CoreState, request: number, mayAskLeader: boolean): void {
   if (s.role === Role.leader) {
@@ -24,7 +23,7 @@ export function onRead(s: CoreState, request: number, mayAskLeader: boolean): vo
   }
 }
 
-/** Leader: a read of its own host or of another member waits for a round that begins after it. */
+/** Leader: queues a local or remote read until a later round confirms it. */
 export function confirm(
   s: CoreState,
   request: number,
@@ -36,7 +35,7 @@ export function confirm(
   grantReads(s);
 }
 
-/** The first commit of the own term: reads that waited for it learn what they must see. */
+/** Called at the first commit of the leader's term. Sets the read index of the reads that waited for it. */
 export function onReadable(s: CoreState): void {
   const indexes = s.reads.indexes;
   for (let i = 0; i < indexes.length; i++) {
@@ -45,7 +44,7 @@ export function onReadable(s: CoreState): void {
   grantReads(s);
 }
 
-/** Grants what a quorum, this node included, has confirmed. */
+/** Grants the reads that a quorum, including this node, has confirmed. */
 export function grantReads(s: CoreState): void {
   const reads = s.reads;
   if (reads.count === 0 || !isReadable(s)) {

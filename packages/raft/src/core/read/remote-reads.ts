@@ -6,20 +6,19 @@ import { MessageKind, type NodeId, type ReadIndexReply } from "../message.ts";
 import { DropReason } from "../output.ts";
 import type { Peer } from "../replication/progress.ts";
 
-/** The index of a `ReadIndexReply` that refuses. */
+/** The index in a `ReadIndexReply` that rejects the request. */
 export const NOT_CONFIRMED = -1;
 
 /**
- * Linearizable reads on a node that does not lead: it asks its leader up to where it has to apply
- * before it may answer (Raft thesis, section 6.4). The leader gives the request a token of its own
- * and confirms it as it does its own reads.
+ * Linearizable reads on a non-leader (Raft thesis, section 6.4). The node asks the leader for the index that it must
+ * apply before it responds. The leader assigns the request a token and confirms it like a local read.
  */
 export function askLeader(s: CoreState, token: number): void {
   s.askedReads.add(token, s.nowMs);
   sendReadIndex(s);
 }
 
-/** An answer to one request answers every earlier one: the leader confirmed itself after all of them. */
+/** A reply also covers every earlier request, because the leader confirmed its leadership after all of them. */
 export function onReadIndexReply(s: CoreState, reply: ReadIndexReply): void {
   if (reply.term !== s.term || reply.from !== s.leaderId || reply.run !== s.run) {
     return;
@@ -47,7 +46,7 @@ export function onReadIndexReply(s: CoreState, reply: ReadIndexReply): void {
   noteFreshness(s);
 }
 
-/** Follower, at every tick: asks again for what may have been lost, and gives up what waits too long. */
+/** Follower, on every tick: resends a request that may have been lost, and drops reads that timed out. */
 export function tickAskedReads(s: CoreState): void {
   const { askedReads, nowMs, options } = s;
   let count = 0;
@@ -66,17 +65,17 @@ export function tickAskedReads(s: CoreState): void {
   }
   const isTold = s.isClockHeard || s.leaderId === 0;
   if (!isTold && askedReads.count === 0 && nowMs - askedReads.sentMs >= options.heartbeatMs) {
-    // A leader of the first release gives no reading back.
+    // A leader that runs the first release does not echo clock readings.
     askLeader(s, 0);
   }
 }
 
-/** The leader that was asked is the leader no more. */
+/** Drops all forwarded reads after a leader change. */
 export function dropAskedReads(s: CoreState): void {
   drop(s, s.askedReads.count);
 }
 
-/** Leader: the read of another member may be served at `index`, or is `NOT_CONFIRMED` here any more. */
+/** Leader: responds to a forwarded read with its read `index`, or with `NOT_CONFIRMED`. */
 export function replyToReadIndex(
   s: CoreState,
   to: NodeId,
@@ -86,7 +85,7 @@ export function replyToReadIndex(
 ): void {
   const peer = s.peer(to);
   if (index !== NOT_CONFIRMED && peer !== null) {
-    // Without it the asker would learn only at the next interval that it may apply what it waits for.
+    // Otherwise the requester would learn the commit index only with the next regular heartbeat.
     sendHeartbeat(s, peer);
   }
   s.out.send({
@@ -135,7 +134,7 @@ function drop(s: CoreState, count: number): void {
   }
 }
 
-/** The newest one: its answer is one to all before it. */
+/** Sends only the newest request, because its reply covers all earlier ones. */
 function sendReadIndex(s: CoreState): void {
   s.out.send({
     kind: MessageKind.readIndex,

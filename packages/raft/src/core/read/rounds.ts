@@ -4,14 +4,14 @@ import type { HeartbeatReply } from "../message.ts";
 import type { Peer } from "../replication/progress.ts";
 import { sendHeartbeat } from "./remote-reads.ts";
 
-/** A round that is not confirmed for this long is no reason to wait with the next one, which asks every member. */
+/** If a round is unconfirmed for this long, the next one starts anyway and goes to every member. */
 const PATIENCE_MS = 2;
-/** One part in so many of an answer's time goes into what is remembered of its sender. */
+/** Each sample contributes 1/SMOOTHING to the moving average of a peer's response time. */
 const SMOOTHING = 8;
 
 /**
- * Leader: a round of heartbeats has to leave, because reads wait that none asks about. All reads that come while a round
- * is in flight share the next one, which leaves when that is confirmed: few messages, however many reads.
+ * Leader: whether pending reads need a new heartbeat round. Reads that arrive while a round is in flight share the next
+ * one, which starts when the current one is confirmed. The message count is thus independent of the read rate.
  */
 export function isRoundDue(s: CoreState): boolean {
   const { reads } = s;
@@ -26,7 +26,7 @@ export function isRoundDue(s: CoreState): boolean {
   return isRoundLate(s) && (hasNew || !reads.isAllAsked);
 }
 
-/** When a round has to leave although nothing happens until then; Infinity when none has to. */
+/** Returns when the next round is due if no input arrives; Infinity = never. */
 export function roundDueMs(s: CoreState): number {
   const { reads } = s;
   const { askedToken, confirmedToken, count } = reads;
@@ -38,8 +38,8 @@ export function roundDueMs(s: CoreState): number {
 }
 
 /**
- * Asks as many voters as a quorum needs, those that answer fastest: each message costs a wake-up at both ends. When an
- * answer is late, everybody is asked.
+ * Sends heartbeats to just enough of the fastest voters to form a quorum, because each message
+ * costs a wake-up on both sides. If a reply is late, sends them to all members.
  */
 export function startRound(s: CoreState): void {
   const { reads, peers } = s;
@@ -63,7 +63,7 @@ export function startRound(s: CoreState): void {
   }
 }
 
-/** Heartbeats leave that carry the newest token, to every member or to some. */
+/** Records that heartbeats with the newest token are being sent to some or all members. */
 export function noteRound(s: CoreState, isAllAsked: boolean): void {
   const { reads } = s;
   reads.askedToken = reads.newestToken;
@@ -71,19 +71,22 @@ export function noteRound(s: CoreState, isAllAsked: boolean): void {
   reads.isAllAsked = isAllAsked;
 }
 
-/** A heartbeat was answered: how long that takes decides who is asked first. */
+/** Updates the peer's heartbeat response time, which determines the voters that a round uses. */
 export function noteResponseTime(s: CoreState, peer: Peer, { sentAtMs }: HeartbeatReply): void {
   if (sentAtMs >= 0 && sentAtMs <= s.nowMs) {
     peer.answerMs += (s.nowMs - sentAtMs - peer.answerMs) / SMOOTHING;
   }
 }
 
-/** The same sum as in `roundDueMs`: a rounding apart, and the host would be told of a time that is never reached. */
+/**
+ * Must use the same expression as `roundDueMs`. With different rounding, the round might not be due
+ * at the reported time.
+ */
 function isRoundLate(s: CoreState): boolean {
   return s.nowMs >= s.reads.askedMs + PATIENCE_MS;
 }
 
-/** The time without an answer counts as that of an answer. */
+/** Adds the time waited so far to the response time of the peers that have not replied. */
 function blameSilent(s: CoreState): void {
   const { askedToken, askedMs } = s.reads;
   for (const peer of s.peers) {

@@ -7,9 +7,9 @@ import { onReadable } from "../read/reads.ts";
 import { advanceTransfer } from "../election/transfer.ts";
 
 /**
- * Leader: commits what a quorum has durably (in a joint configuration one of each half), if it is of the own term; entries of earlier terms are
- * committed by what follows them (Raft paper, section 5.4.2). The leader's own disk counts like any
- * other, so a group may commit before its leader's write is durable, and a lone voter never does.
+ * Leader: commits the highest index of its own term that is durable on a quorum (of each half, in a joint
+ * configuration). Entries of earlier terms are committed indirectly (Raft paper, section 5.4.2). The leader's disk
+ * counts like any other, so a group may commit before the leader's write is durable, but a sole voter never does.
  */
 export function advanceCommit(s: CoreState): void {
   const { peers, scratch } = s;
@@ -21,7 +21,7 @@ export function advanceCommit(s: CoreState): void {
     return;
   }
   const wasReadable = isReadable(s);
-  // It comes from among fractions: V8 would keep it, and every index made from it, in a box.
+  // The value comes from an array of doubles. Without truncation, V8 would box it and every index derived from it.
   s.commitIndex = Math.trunc(index);
   if (!wasReadable) {
     onReadable(s);

@@ -1,11 +1,11 @@
 import type { TermRuns } from "../log/term-runs.ts";
 
 /**
- * Search for the last entry on which two logs agree, by whole terms from both sides.
+ * Searches for the last entry on which two logs match, skipping whole terms on both sides.
  *
- * The follower, asked for (prevIndex, prevTerm), skips its entries of later terms than prevTerm: the
- * leader has none of those so far down. The leader then skips its entries of later terms than the
- * follower's there. So each answer settles at least one term on which the logs differ.
+ * Given (prevIndex, prevTerm), the follower skips its entries with terms above prevTerm, because the
+ * leader has none of those at such low indexes. The leader then skips its entries with terms above the
+ * follower's hint. Each response therefore eliminates at least one conflicting term.
  */
 export function conflictHint(
   runs: TermRuns,
@@ -13,11 +13,11 @@ export function conflictHint(
   prevTerm: number,
   commitIndex: number,
 ): number {
-  // What is committed agrees with every leader to come.
+  // Committed entries match the log of every future leader.
   return Math.max(runs.lastIndexOfTermAtMost(prevIndex, prevTerm), commitIndex);
 }
 
-/** Where a leader looks next, after the follower suggested (hintIndex, hintTerm). */
+/** Returns the leader's next index after the follower suggested (hintIndex, hintTerm). */
 export function nextAfterRejection(
   runs: TermRuns,
   refusedIndex: number,
@@ -26,7 +26,7 @@ export function nextAfterRejection(
   matchIndex: number,
 ): number {
   if (hintIndex < runs.firstIndex - 1) {
-    // The logs agree at most up to there, where this one has nothing any more.
+    // The logs match at most up to the hint, and the leader has compacted that part.
     return Math.max(hintIndex, matchIndex) + 1;
   }
   const agreed = runs.lastIndexOfTermAtMost(hintIndex, hintTerm);

@@ -210,7 +210,7 @@ describe("taking entries", () => {
       append({ term: 2, batches: [two!] }),
       append({ term: 1, batches: entries(2) }),
     ]) {
-      expect(() => new HandDriven().receive(message)).toThrow("follow each other");
+      expect(() => new HandDriven().receive(message)).toThrow("are consecutive");
     }
   });
 });
@@ -270,7 +270,7 @@ describe("the commit index of a follower", () => {
       new HandDriven(setup).receive(
         append({ term: 5, prevIndex: 1, prevTerm: 1, batches: entriesAfter(first, 5) }),
       ),
-    ).toThrow("never cut away");
+    ).toThrow("never truncated");
   });
 
   test("the hard state never vouches for more than this disk holds of the present log", () => {

@@ -13,7 +13,7 @@ import { leaderHeard, promiseMs } from "../election/timing.ts";
 
 export function onAppend(s: CoreState, append: Append): void {
   if (append.term < s.term) {
-    // Answered so that a leader of the past learns of the present.
+    // The rejection tells the stale leader the current term.
     rejectAppend(s, append, 0, 0, -1, 0);
     return;
   }
@@ -35,9 +35,9 @@ export function onAppend(s: CoreState, append: Append): void {
 }
 
 /**
- * An answer carries the term of now. To a message of an earlier term it echoes nothing: who sent that one may lead
- * again since, and would take the echo for a word of this term. It could confirm reads that nobody was asked about, as
- * the tokens of a node that has started again are those of its earlier life, and extend a lease that nobody gave.
+ * The reply carries the current term, so it echoes nothing from a heartbeat of an earlier term. That sender
+ * may be leader again and would attribute the echo to this term. It could then extend its lease without a
+ * promise, or confirm reads incorrectly, because a restarted node reuses its tokens.
  */
 export function onHeartbeat(s: CoreState, heartbeat: Heartbeat): void {
   const isOfNow = heartbeat.term >= s.term;
@@ -47,8 +47,8 @@ export function onHeartbeat(s: CoreState, heartbeat: Heartbeat): void {
     hearCommit(s, heartbeat.leaderCommitIndex, heartbeat.commitTerm);
     s.isLeaderLeaseless = heartbeat.isLeaseless === true;
     hearClock(s, heartbeat);
-    // The leader names no entry here that this node has not acknowledged to it, in this run or in an earlier one, which
-    // may have had another log.
+    // The leader sends only a commit index that this node has acknowledged. But an earlier run may
+    // have had a different log.
     const { clockRun = 0 } = heartbeat;
     if (clockRun === s.run || clockRun === 0) {
       commitTo(s, Math.min(heartbeat.commitIndex, s.log.lastIndex));
@@ -70,7 +70,7 @@ export function onHeartbeat(s: CoreState, heartbeat: Heartbeat): void {
   });
 }
 
-/** Entries that waited for their write are durable: tells the leader. */
+/** Sends the leader the acks whose writes have become durable. */
 export function releaseAcks(s: CoreState): void {
   const to = s.acks.to;
   const ack = s.acks.release(s.writes.durableSequence);
@@ -94,16 +94,19 @@ function isPrevMatching(s: CoreState, append: Append): boolean {
   if (prevIndex > s.commitIndex) {
     return ownTerm === prevTerm;
   }
-  // What is committed agrees with every leader to come, also where the log's head is gone.
+  // Committed entries match the log of every future leader, including compacted ones.
   invariant(ownTerm === prevTerm || ownTerm < 0, "a leader has every committed entry");
   return true;
 }
 
-/** Adds what is new, and cuts the log only where it contradicts. Returns the last entry verified. */
+/** Appends the new entries, truncating the log only at a conflict. Returns the last verified index. */
 function takeEntries(s: CoreState, append: Append): number {
   let next = append.prevIndex + 1;
   for (const batch of append.batches) {
-    invariant(batch.firstIndex === next && batch.term <= append.term, "entries follow each other");
+    invariant(
+      batch.firstIndex === next && batch.term <= append.term,
+      "appended entries are consecutive",
+    );
     next = batch.lastIndex + 1;
     takeBatch(s, batch);
   }
@@ -122,7 +125,7 @@ function takeBatch(s: CoreState, batch: EntryBatch): void {
   const part = sliceBatch(batch, from, batch.lastIndex);
   let isReconfigured = false;
   if (from <= log.lastIndex) {
-    invariant(from > s.commitIndex, "a committed entry is never cut away");
+    invariant(from > s.commitIndex, "a committed entry is never truncated");
     log.truncate(from, part.prevChain);
     s.writes.truncated(from);
     isReconfigured = s.configs.truncate(from);
@@ -137,8 +140,8 @@ function takeBatch(s: CoreState, batch: EntryBatch): void {
 }
 
 /**
- * The first entry of `batch` that the log does not have; above `batch.lastIndex` when it has all.
- * Equal (index, term) is an equal entry.
+ * Returns the first index of `batch` that the log lacks, or an index after `batch.lastIndex` if it
+ * has them all. Entries with the same (index, term) are identical.
  */
 function firstDifferent(s: CoreState, batch: EntryBatch): number {
   const from = Math.max(batch.firstIndex, s.log.firstIndex);
@@ -151,14 +154,14 @@ function firstDifferent(s: CoreState, batch: EntryBatch): number {
 }
 
 /**
- * Two leaders in one term, which only lost votes make possible, may have put different entries at one index. Where memory
- * holds the entry its chain tells, and the group stops here before it acknowledges what it does not have.
+ * If votes were lost, two leaders of one term may have written different entries at one index. The chain checksum
+ * detects this for entries in memory, and the group stops before it acknowledges an entry that it does not have.
  */
 function assertSame(s: CoreState, batch: EntryBatch, index: number): void {
   const own = s.log.slice(index, index, 1)?.[0];
   invariant(
     own === undefined || own.chain === sliceBatch(batch, index, index).chain,
-    "equal terms at an index mean equal entries",
+    "entries with the same index and term are identical",
   );
 }
 
@@ -168,10 +171,10 @@ function commitTo(s: CoreState, index: number): void {
   }
 }
 
-/** The ack leaves when the entries it speaks for, and the term it is given in, are durable. */
+/** Sends the ack once the entries that it covers and the current term are durable. */
 function acknowledge(s: CoreState, append: Append, verifiedIndex: number): void {
   const writes = s.writes;
-  // Committed entries agree with the leader's: an old or low append still tells it all of them.
+  // Committed entries match the leader's, so even an outdated append can acknowledge all of them.
   const index = Math.max(verifiedIndex, Math.min(s.commitIndex, writes.durableIndex));
   const sequence = Math.max(writes.sequenceCovering(index), writes.hardStateSequence);
   if (sequence <= writes.durableSequence) {
@@ -181,7 +184,7 @@ function acknowledge(s: CoreState, append: Append, verifiedIndex: number): void 
   }
 }
 
-/** Tells the leader, once it is durable, how far this node is with what is committed. */
+/** Acknowledges the committed entries to the leader once they are durable. */
 export function acknowledgeCommitted(s: CoreState, to: NodeId): void {
   if (to === 0 || to === s.id) {
     return;

@@ -1,7 +1,7 @@
 // Hot path: per message and per write. No closures, no promises.
 import type { NodeId } from "../message.ts";
 
-/** What an ack says, and the write that it waits for. */
+/** An ack and the sequence number of the write that it waits for. */
 export interface GatedAck {
   sequence: number;
   index: number;
@@ -10,13 +10,13 @@ export interface GatedAck {
 }
 
 /**
- * Acknowledgements to the leader of the present term that wait for writes. At most one per pending
- * write: an ack speaks for everything below its index, so two that wait for the same write are one.
+ * Acks to the current leader that wait for writes. Acks are cumulative, so those that wait for the
+ * same write are merged.
  */
 export class GatedAcks {
   to: NodeId = 0;
   #count = 0;
-  /** Mostly the only one: it is used again and again. */
+  /** Usually the only ack, so the object is reused. */
   readonly #first: GatedAck = { sequence: 0, index: 0, sentAtMs: 0, readToken: 0 };
   #others: GatedAck[] = [];
 
@@ -40,7 +40,10 @@ export class GatedAcks {
     }
   }
 
-  /** Takes out what waited for writes up to `sequence`, as one ack that is valid until the next `hold`; null when nothing did. */
+  /**
+   * Removes the acks for writes up to `sequence` and returns them merged, or null. The result is
+   * valid until the next `hold`.
+   */
   release(sequence: number): Readonly<GatedAck> | null {
     if (this.#count > 1) {
       return this.#releaseAmongSeveral(sequence);
@@ -52,7 +55,7 @@ export class GatedAcks {
     return this.#first;
   }
 
-  /** In the order of their coming. */
+  /** Returns the pending acks in arrival order. */
   held(): readonly GatedAck[] {
     return this.#count === 0 ? [] : [{ ...this.#first }, ...this.#others];
   }

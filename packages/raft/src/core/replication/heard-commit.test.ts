@@ -113,5 +113,5 @@ test("an entry that is not the leader's is not acknowledged, though index and te
   const again = node.persistAll();
   expect(ofKind(again.messages, MessageKind.appendReply)).toMatchObject([{ index: 4 }]);
   const other = append({ term: 2, prevIndex: 1, prevTerm: 1, batches: [theirs], commitIndex: 2 });
-  expect(() => node.receive(other)).toThrow("equal entries");
+  expect(() => node.receive(other)).toThrow("same index and term are identical");
 });

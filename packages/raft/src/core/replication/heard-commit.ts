@@ -1,12 +1,12 @@
 import type { CoreState } from "../core-state.ts";
 import { endsBefore } from "../log/log-state.ts";
 
-/** Leader: the term of the entry at its commit index, for `hearCommit`; 0 = its log does not tell. */
+/** Leader: returns the term of the entry at its commit index, for `hearCommit`; 0 = unknown. */
 export function commitTermOf(s: CoreState): number {
   return Math.max(0, s.log.termAt(s.commitIndex));
 }
 
-/** A leader has named its commit index, and the term of the entry there. */
+/** Records a leader's commit index and the term of the entry at that index. */
 export function hearCommit(s: CoreState, index: number, entryTerm = 0): void {
   if (entryTerm > s.heardEntryTerm && entryTerm <= s.term) {
     s.heardEntryTerm = entryTerm;
@@ -17,17 +17,20 @@ export function hearCommit(s: CoreState, index: number, entryTerm = 0): void {
   }
 }
 
-/** An operator has given up what this node heard to be committed and does not have. */
+/** Forgets the known commits that this node lacks, after an operator has accepted their loss. */
 export function forgetCommit(s: CoreState): void {
   s.heardCommitIndex = Math.min(s.heardCommitIndex, s.log.lastIndex);
   s.heardEntryTerm = Math.min(s.heardEntryTerm, s.log.lastTerm);
 }
 
 /**
- * Whether a log that ends like this has lost committed entries. It may have when it ends before one that this node had and
- * removed: others may have counted on that one. And it has, as that of an old copy of a data directory, when it ends before
- * what this node heard to be committed, or, however long it is, in an earlier term than that entry. A log that goes on in a later term has all that was committed before it, or an
- * operator has made it the log of the group. Where committed entries may be lost, as without syncs, nobody looks.
+ * Whether a log that ends at (index, term) may lack committed entries. That is the case if it:
+ * - ends before a log that this node deleted, because commits may have relied on that log
+ * - ends before the highest known commit index and in no later term, like an old copy of a data directory
+ * - ends in an earlier term than a known committed entry, regardless of its length
+ *
+ * A log that continues in a later term has all earlier commits, or an operator has forced it on the
+ * group. The check is skipped where committed entries may be lost, for example without syncs.
  */
 export function lacksCommitted(s: CoreState, index: number, term: number): boolean {
   const { heardCommit, removedEnd } = s.config.state;

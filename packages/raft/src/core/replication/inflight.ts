@@ -1,13 +1,13 @@
 import { invariant } from "../invariant.ts";
 
-/** Appends on their way to one follower. Mostly it is one, which takes no list. */
+/** The appends in flight to one follower. The common case of a single append needs no list. */
 export class Inflight {
   count = 0;
   bytes = 0;
-  /** Last entry and bytes of the newest one. */
+  /** Last index and size of the newest append. */
   #lastIndex = 0;
   #lastBytes = 0;
-  /** The same of the others, oldest first. */
+  /** Pairs of last index and size for the other appends, oldest first. */
   #earlier: number[] = [];
 
   add(lastIndex: number, bytes: number): void {
@@ -20,7 +20,7 @@ export class Inflight {
     this.bytes += bytes;
   }
 
-  /** An ack speaks for every append that ends at or below its index. */
+  /** Frees every append that ends at or before the acknowledged `index`. */
   freeTo(index: number): void {
     if (index >= this.#lastIndex) {
       this.clear();
@@ -40,7 +40,7 @@ export class Inflight {
     this.bytes = 0;
   }
 
-  /** Last entry and bytes of each, oldest first. */
+  /** Returns pairs of last index and size, oldest first. */
   values(): number[] {
     return this.count === 0 ? [] : [...this.#earlier, this.#lastIndex, this.#lastBytes];
   }
@@ -60,12 +60,12 @@ export class Inflight {
     let previous = matchIndex;
     for (let i = 0; i < values.length; i += 2) {
       const lastIndex = values[i] as number;
-      invariant(lastIndex > previous, "appends on their way ascend above what is matched");
-      invariant(lastIndex < nextIndex, "appends on their way end before the next one");
+      invariant(lastIndex > previous, "in-flight appends ascend above matchIndex");
+      invariant(lastIndex < nextIndex, "in-flight appends end before nextIndex");
       previous = lastIndex;
       bytes += values[i + 1] as number;
     }
-    invariant(bytes === this.bytes, "bytes on their way are counted");
-    invariant(values.length === 2 * this.count, "appends on their way are counted");
+    invariant(bytes === this.bytes, "the in-flight byte count is accurate");
+    invariant(values.length === 2 * this.count, "the in-flight append count is accurate");
   }
 }

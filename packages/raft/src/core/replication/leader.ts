@@ -23,10 +23,10 @@ import { beginWitnessing, isTakingWitness, tickWitnesses } from "../witness/witn
 import { encodeLevel, WITNESS_LEVEL } from "../../entry/level-payload.ts";
 
 const NO_PAYLOAD = Buffer.alloc(0);
-/** Heartbeats are no further apart, in intervals, however much else is sent. */
+/** The maximum number of intervals between heartbeats, even while appends are flowing. */
 export const MOST_INTERVALS = 4;
 
-/** Won the election: appends an empty entry, which also commits what came before. A new group may begin with its level instead. */
+/** Appends a no-op, whose commit also commits all earlier entries. A new group may start with a LEVEL entry instead. */
 export function becomeLeader(s: CoreState): void {
   s.role = Role.leader;
   s.leaderId = s.id;
@@ -113,8 +113,8 @@ export function tickLeader(s: CoreState, sinceLastTickMs: number): void {
 }
 
 /**
- * Appends say what heartbeats say, and are answered as well: none is due before every member's latest answer is as old as the
- * interval. Now and then one leaves all the same, for what only its answer tells.
+ * Acknowledged appends serve as heartbeats, so none is due until some member's latest response is one
+ * interval old. One is still sent occasionally, because only heartbeat replies carry certain fields.
  */
 function isHeardAnyway(s: CoreState): boolean {
   const { heartbeatMs } = s.options;
@@ -139,7 +139,7 @@ export function flushHeartbeats(s: CoreState): void {
   }
 }
 
-/** An answer of the own term: the follower is alive and took this node for its leader. */
+/** Handles a reply of the current term, which shows that the follower is alive and accepts this leader. */
 export function onFollowerReply(
   s: CoreState,
   peer: Peer,
@@ -175,15 +175,15 @@ export function onFollowerReply(
   }
   noteResponseTime(s, peer, reply);
   if (peer.isReplyDue) {
-    // Once an interval, however many rounds reads ask for in between.
+    // Runs once per interval, regardless of how many read rounds occur.
     peer.isReplyDue = false;
     onPeerAlive(s, peer);
   }
 }
 
 /**
- * Another member serves reads too. That it asks says that it followed this leader after its read began: where the two are a
- * quorum, that is all there is to know. Else its read gets a token of its own, or the word of the lease.
+ * Handles a forwarded read. The request proves that the sender followed this leader after the read started, which
+ * is sufficient if the two form a quorum. Otherwise the read needs the lease or a heartbeat round.
  */
 export function onReadIndex(s: CoreState, { from, term, run, token }: ReadIndex): void {
   if (s.role !== Role.leader || term !== s.term || s.peer(from) === null) {
@@ -195,7 +195,7 @@ export function onReadIndex(s: CoreState, { from, term, run, token }: ReadIndex)
   }
 }
 
-/** When a quorum was heard last. */
+/** Returns the time of the last contact with a quorum. */
 export function quorumHeardMs(s: CoreState): number {
   const { peers, scratch } = s;
   for (let i = 0; i < peers.length; i++) {
@@ -214,9 +214,10 @@ function hasHeardQuorum(s: CoreState): boolean {
 }
 
 /**
- * Leader, once a heartbeat: raises the level to the highest one that every member goes along with, observers and those
- * to come included. All have said so in this term, and lately: one that is down may come back as an older version. Only
- * beside a witness it may not be older than witnesses are, so the first replica that is lost can always be replaced.
+ * Leader, once per heartbeat interval: raises the feature level to the highest one that all members
+ * accept, including observers and joining members. Each must have reported it recently in this term,
+ * because a node that is down may return with an older version. In a group with a witness, a silent
+ * replica counts as `WITNESS_LEVEL`, so that the first lost replica can always be replaced.
  */
 function raiseLevel(s: CoreState): void {
   const { maxLevel = 0 } = s.options;

@@ -5,28 +5,24 @@ import type { AppendReply, HeartbeatReply, NodeId } from "../message.ts";
 import type { Witness } from "../witness/witness.ts";
 
 /**
- * How a leader feeds a follower.
+ * The leader's replication state for a follower.
  *
- * ```
- *            accepted                       probe: where the logs agree is not known, or the link is
- *   probe ------------> replicate                  in doubt; one append at a time
- *     ^                     |               replicate: appends leave ahead of their answers, as far
- *     +---------------------+                          as the window allows
- *     | refused, unreachable                snapshot: what it needs is not in the log any more;
- *     v    sent, failed                            nothing is sent until its transfer has ended
- *   snapshot ---------> probe, or replicate on an ack of what the log continues
- * ```
+ * - `probe`: the match point is unknown or the link is unreliable. One append is sent at a time. An
+ *   accepted append leads to `replicate`.
+ * - `replicate`: appends are pipelined up to the window. A rejection or an unreachable follower leads to `probe`.
+ * - `snapshot`: the required entries were compacted. No appends are sent until the transfer succeeds or fails,
+ *   which leads to `probe`. An ack of an index from which the log can continue leads to `replicate`.
  */
 export const ProgressState = {
   probe: "probe",
   replicate: "replicate",
   snapshot: "snapshot",
-  /** It has no log, see `Witness`. */
+  /** The peer has no log, see `Witness`. */
   witness: "witness",
 } as const;
 export type ProgressState = (typeof ProgressState)[keyof typeof ProgressState];
 
-/** What a leader knows about one follower, as told to the outside. */
+/** The public view of a follower's replication progress. */
 export interface ProgressView {
   readonly id: NodeId;
   readonly state: ProgressState;
@@ -36,63 +32,62 @@ export interface ProgressView {
   readonly inflightBytes: number;
 }
 
-/** Another member: its answer in an election round, and what this node knows of it while it leads. */
+/** Another member: its vote in the current election round, and its replication progress while this node is leader. */
 export class Peer {
   readonly id: NodeId;
-  /** Counts in the old half of a joint configuration, or in the only one. */
+  /** Votes in the old half of a joint configuration, or in a non-joint one. */
   isOldVoter = true;
-  /** Counts in the new half of a joint configuration. */
+  /** Votes in the new half of a joint configuration. */
   isNextVoter = false;
-  /** It granted the vote or pre-vote asked for in this round. */
+  /** Granted this round's vote or pre-vote. */
   hasGranted = false;
-  /** It answered the question of this round, and did not grant it. */
+  /** Rejected this round's vote or pre-vote. */
   hasRejected = false;
   /** Null for a replica. */
   witness: Witness | null = null;
   state: ProgressState = ProgressState.probe;
-  /** Its log equals ours up to here, durably. matchIndex < nextIndex */
+  /** Its durable log matches the leader's up to this index. matchIndex < nextIndex */
   matchIndex = 0;
-  /** It wants to hear of each commit at once, and not with the next message. */
+  /** It wants each commit notified immediately rather than with the next message. */
   isCommitAwaited = false;
-  /** The commit index that it was sent last. */
+  /** The last commit index sent to it. */
   toldIndex = 0;
   /** The next entry to send. */
   nextIndex = 1;
-  /** Probe: one is on its way; the next leaves after an answer or a heartbeat reply. */
+  /** Probe state: a probe is in flight. The next one is sent after an append or heartbeat reply. */
   isProbeSent = false;
-  /** The next probe carries no entries: they left with one that is not answered yet. */
+  /** The next probe has no entries, because an unacknowledged probe already carried them. */
   isProbeBare = false;
-  /** Replicate: appends are unanswered although the follower is alive; ask with an empty one. */
+  /** Replicate state: the follower is alive but has not acknowledged all appends, so send an empty one. */
   isProbeWanted = false;
-  /** A heartbeat interval began and no heartbeat reply came since. */
+  /** No heartbeat reply has arrived in the current interval. */
   isReplyDue = true;
   /** First index of the log read that is in flight for it; 0 = none. */
   logReadIndex = 0;
-  /** Its last log read failed: the next one waits for a heartbeat reply. */
+  /** The last log read failed. The next one waits for a heartbeat reply. */
   isLogReadHeld = false;
-  /** When the newest message that it answered had been sent; -1 = none in this term. */
+  /** Send time of the newest message that it acknowledged; -1 = none in this term. */
   ackedSentAtMs = -1;
-  /** For how long it helps no rival from then on, see `AppendReply`. */
+  /** The duration of its promise from that time, see `AppendReply.promiseMs`. */
   promiseMs = 0;
-  /** When it was last told that no lease counts on it; -1 = it was not. */
+  /** When it was last sent a heartbeat with `isLeaseless`; -1 = never. */
   freedMs = -1;
-  /** Newest read token in a message that it answered. */
+  /** The newest read token that it acknowledged. */
   ackedReadToken = 0;
-  /** Newest token that a round of reads asked it about. */
+  /** The newest token sent to it in a read round. */
   askedReadToken = 0;
-  /** How long it takes to answer a heartbeat, smoothed; it begins with a long time. */
+  /** Moving average of its heartbeat response time. The initial value is pessimistic. */
   answerMs = 2;
-  /** What its clock showed. */
   clocks: ClockReadings = new ClockReadings();
-  /** When its last answer of this term arrived. */
+  /** When its last reply of this term arrived. */
   heardMs = 0;
-  /** When it became a member again, or for the first time, in this term; -1 = it was one when the term began. */
+  /** When it joined or rejoined during this term; -1 = it was a member when the term started. */
   sinceMs = -1;
-  /** The highest level that it goes along with, as it said in this term. */
+  /** The highest feature level that it reported in this term. */
   maxLevel = 0;
   /** The highest level that it reported in a vote response while this node's log was empty; -1 = none. See `initialLevel`. */
   voteLevel = -1;
-  /** Its wall clock minus this node's monotonic one; NaN = it never said. */
+  /** Its wall clock minus this node's monotonic clock; NaN = not reported. */
   wallOffsetMs: number = NaN;
   inflight: Inflight = new Inflight();
 
@@ -100,7 +95,7 @@ export class Peer {
     this.id = id;
   }
 
-  /** Start of a leadership: nothing is known about the follower's log. */
+  /** Resets the progress when leadership starts and the follower's log is unknown. */
   reset(nextIndex: number, nowMs: number): void {
     this.state = ProgressState.probe;
     this.matchIndex = 0;
@@ -126,8 +121,8 @@ export class Peer {
   }
 
   /**
-   * An answer that came late, to a message from before it was added, or of a run that had ended when it gave its newest one:
-   * it may have deleted its log since.
+   * Whether a reply is stale: it responds to a message from before the peer was added, or comes
+   * from an earlier run. The peer may have deleted its log since.
    */
   isOfThePast({ sentAtMs, clockRun = 0 }: AppendReply | HeartbeatReply): boolean {
     const isOtherRun = clockRun !== this.clocks.run && clockRun !== 0 && this.clocks.run !== 0;
@@ -136,8 +131,8 @@ export class Peer {
   }
 
   /**
-   * It runs anew, perhaps with less on its disk than it had acknowledged, as after a power cut without syncs or from an old
-   * copy: what it has is asked anew.
+   * Probes a peer that restarted. It may have lost acknowledged entries, for example after a power
+   * failure without syncs or a restore from an old copy.
    */
   restarted(): void {
     const nextIndex = this.matchIndex === 0 ? this.nextIndex : this.matchIndex + 1;
@@ -157,7 +152,7 @@ export class Peer {
     this.inflight.clear();
   }
 
-  /** The logs are known to agree before `nextIndex`: what comes from there can be sent blindly. */
+  /** The logs match before `nextIndex`, so appends can be pipelined from there. */
   becomeReplicate(nextIndex: number): void {
     this.state = ProgressState.replicate;
     this.nextIndex = nextIndex;
@@ -166,7 +161,7 @@ export class Peer {
     this.isProbeWanted = false;
   }
 
-  /** Entries that it needs are gone: the host sends a snapshot. */
+  /** The required entries were compacted, so the host sends a snapshot. */
   becomeSnapshot(): void {
     this.state = ProgressState.snapshot;
     this.isProbeSent = false;
@@ -222,9 +217,9 @@ export class Peer {
   }
 
   assertInvariants(lastIndex: number, windowAppends: number): void {
-    invariant(this.matchIndex < this.nextIndex, "what is sent next is not known to match");
-    invariant(this.nextIndex <= lastIndex + 1, "nothing beyond the log is sent");
-    invariant(this.inflight.count <= windowAppends, "appends on their way fit the window");
+    invariant(this.matchIndex < this.nextIndex, "matchIndex is below nextIndex");
+    invariant(this.nextIndex <= lastIndex + 1, "nextIndex does not exceed lastIndex + 1");
+    invariant(this.inflight.count <= windowAppends, "in-flight appends fit the window");
     invariant(
       this.state === ProgressState.replicate || this.inflight.count === 0,
       "a probe does not use the window",

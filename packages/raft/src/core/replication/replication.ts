@@ -12,7 +12,7 @@ import { byteLength, type EntryBatch } from "../../entry/entry-batch.ts";
 
 const NO_BATCHES: readonly EntryBatch[] = Object.freeze([]);
 
-/** Leader: sends every follower what the steps since the last `take` allow, in few messages. */
+/** Leader: sends each follower what it can after the steps since the last `take`, batched into few messages. */
 export function flushAppends(s: CoreState): void {
   s.isAppendWanted = false;
   for (const peer of s.peers) {
@@ -33,7 +33,7 @@ export function onAppendReply(s: CoreState, peer: Peer, reply: AppendReply): voi
   }
 }
 
-/** Leader: those who wait for a commit hear of it now, unless what was sent to them in this turn says so. */
+/** Leader: notifies the followers that wait for commits, unless a message of this turn already did. */
 export function tellCommit(s: CoreState): void {
   for (const peer of s.peers) {
     if (peer.isCommitAwaited && peer.toldIndex < Math.min(peer.matchIndex, s.commitIndex)) {
@@ -65,9 +65,9 @@ function onAccepted(s: CoreState, peer: Peer, index: number): void {
 }
 
 /**
- * A rejection is old news when it is about an entry that matched since, or about another probe than
- * the one on its way, or when it echoes no time: an append of an earlier term is refused for its term, and
- * nothing was compared. It then changes nothing: a needless retreat sends entries twice.
+ * Ignores stale rejections, because backing up needlessly sends entries twice. A rejection is stale if
+ * its entry has matched since, or if it is not for the probe in flight. It is also stale if it echoes
+ * no send time: the append had an earlier term, and the logs were not compared.
  */
 function onRejected(s: CoreState, peer: Peer, reply: AppendReply): void {
   if (
@@ -85,14 +85,14 @@ function onRejected(s: CoreState, peer: Peer, reply: AppendReply): void {
   const wasProbe = peer.state === ProgressState.probe;
   peer.becomeProbe(next);
   if (wasProbe && next === hintIndex + 1 && s.log.termAt(hintIndex) === hintTerm) {
-    // An equal entry proves equal logs up to it, so the search is over. Not so for a follower that
-    // was fed at full rate: rejections of all it was sent may follow, and a probe ignores those.
+    // A matching entry proves that the logs match up to it, so probing is done. A follower that was in replicate
+    // state stays in probe state, which ignores the rejections of the remaining pipelined appends.
     peer.becomeReplicate(next);
   }
   s.isAppendWanted = true;
 }
 
-/** The follower is alive but not known to have everything: messages to it may have been lost. */
+/** The follower is alive but may have missed messages, so retry. */
 export function onPeerAlive(s: CoreState, peer: Peer): void {
   peer.isLogReadHeld = false;
   if (peer.state === ProgressState.probe) {
@@ -104,20 +104,20 @@ export function onPeerAlive(s: CoreState, peer: Peer): void {
   s.isAppendWanted = true;
 }
 
-/** Messages to the follower were lost: nothing sent ahead of answers can be relied on. */
+/** Messages to the follower were lost, so pipelined appends cannot be relied on. */
 export function onUnreachable(peer: Peer): void {
   if (peer.state === ProgressState.snapshot) {
-    // Its transfer hears of it, too, and ends or goes on.
+    // The snapshot transfer is notified separately, and either fails or continues.
     return;
   }
   if (peer.state === ProgressState.replicate) {
     peer.becomeProbe(peer.matchIndex + 1);
   }
-  // Trying again at once could fail at once, forever; the next heartbeat reply is soon enough.
+  // An immediate retry could fail in a tight loop, so wait for the next heartbeat reply.
   peer.isProbeSent = true;
 }
 
-/** Entries for a lagging follower came from the log. Used only if they still are what it needs. */
+/** Handles entries read from the log for a lagging follower. They are sent only if it still needs them. */
 export function onLogRead(
   s: CoreState,
   peer: Peer,
@@ -132,7 +132,7 @@ export function onLogRead(
   if (peer.state !== ProgressState.replicate || peer.nextIndex !== firstIndex) {
     return;
   }
-  // Meanwhile the head may have been dropped, and with it the entry before, which an append names.
+  // The preceding entry, whose term the append needs, may have been compacted in the meantime.
   const isHeadGone = s.log.termAt(firstIndex - 1) < 0;
   if (batches.length === 0 || isHeadGone || !isOfThisLog(s, firstIndex, batches)) {
     peer.isLogReadHeld = true;
@@ -141,7 +141,7 @@ export function onLogRead(
   sendEntries(s, peer, joinTail(s, batches));
 }
 
-/** What was read and, when it reaches that far, what follows it in memory, in one message. */
+/** Adds the entries that follow in memory, if any, so that both go in one message. */
 function joinTail(s: CoreState, batches: readonly EntryBatch[]): readonly EntryBatch[] {
   const left = s.options.maxAppendBytes - byteLength(batches);
   const next = (batches[batches.length - 1] as EntryBatch).lastIndex + 1;
@@ -149,7 +149,7 @@ function joinTail(s: CoreState, batches: readonly EntryBatch[]): readonly EntryB
   return tail === null || byteLength(tail) > left ? batches : batches.concat(tail);
 }
 
-/** A read may have been answered with entries that were cut away since. */
+/** A log read may return entries that have been truncated since. */
 function isOfThisLog(s: CoreState, firstIndex: number, batches: readonly EntryBatch[]): boolean {
   let next = firstIndex;
   for (const batch of batches) {
@@ -233,7 +233,7 @@ function sendEntries(s: CoreState, peer: Peer, batches: readonly EntryBatch[]): 
   peer.nextIndex = lastIndex + 1;
 }
 
-/** False when the entry before `nextIndex` is not in the log any more. */
+/** Returns false if the entry before `nextIndex` was compacted. */
 function sendAppend(s: CoreState, peer: Peer, batches: readonly EntryBatch[]): boolean {
   const prevIndex = peer.nextIndex - 1;
   const prevTerm = s.log.termAt(prevIndex);

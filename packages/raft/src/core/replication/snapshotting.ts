@@ -14,15 +14,14 @@ import { reconfigure } from "../membership/reconfigure.ts";
 import { becomeFollower } from "../election/role.ts";
 
 /**
- * Snapshots, as far as the algorithm is concerned: who needs one, whether a part of one comes from
- * the leader of the present term, and what becomes of the log when a whole one has arrived. The
- * bytes are the host's business.
+ * The core's part of snapshots: which follower needs one, whether a chunk comes from the current
+ * leader, and how a complete snapshot affects the log. The host handles the bytes.
  */
 
-/** A part of a snapshot, or an offer of one: goes to the host when it comes from the leader and helps. */
+/** Passes a chunk or an offer to the host if it comes from the leader and this node needs the snapshot. */
 export function onSnapshotChunk(s: CoreState, chunk: SnapshotChunk): void {
   if (chunk.term < s.term) {
-    // Answered so that a leader of the past learns of the present.
+    // The rejection tells the stale leader the current term.
     s.out.send(snapshotReply(s, chunk, SnapshotStatus.refused));
     return;
   }
@@ -52,28 +51,28 @@ export function onSnapshotReply(s: CoreState, reply: SnapshotReply): void {
   if (reply.status !== SnapshotStatus.wanted) {
     s.out.snapshots().replies.push(reply);
   } else if (peer.state !== ProgressState.snapshot) {
-    // It lost its state, whatever its log holds.
+    // The follower lost its state and needs a snapshot regardless of its log.
     peer.becomeSnapshot();
     s.out.snapshots().sends.push(peer.id);
     s.out.snapshots().replies.push(reply);
   }
 }
 
-/** The host ended a transfer. `index` is what the follower holds now; 0 when it failed. */
+/** Handles the end of a transfer. The follower has everything up to `index`; 0 = the transfer failed. */
 export function onSnapshotSent(s: CoreState, to: NodeId, index: number): void {
   const peer = s.peer(to);
   if (peer === null || s.role !== Role.leader || peer.state !== ProgressState.snapshot) {
     return;
   }
   peer.becomeProbe(Math.min(Math.max(peer.matchIndex, index), s.log.lastIndex) + 1);
-  // Trying again at once could fail at once, forever; the next heartbeat reply is soon enough.
+  // An immediate retry could fail in a tight loop, so wait for the next heartbeat reply.
   peer.isProbeSent = index === 0;
   s.isAppendWanted = true;
 }
 
 /**
- * A whole snapshot is in the store. It is of committed entries, so it may be taken whoever leads; a
- * log that agrees with it goes on as it is, any other one is replaced.
+ * Handles a complete snapshot. It covers only committed entries, so it is valid regardless of the
+ * current leader. A log that matches it is kept, and any other log is replaced.
  */
 export function onSnapshotReceived(s: CoreState, base: SnapshotBase): void {
   const isOld = base.index <= s.commitIndex && !s.isStateMissing;
@@ -104,7 +103,7 @@ function takeLevel(s: CoreState, { index, level = 0 }: SnapshotBase): void {
   s.levels.reset({ index, level });
 }
 
-/** The snapshot's configuration is older than everything that can follow it. */
+/** The log was replaced, so the snapshot's configuration is the only one. */
 function takeMembership(s: CoreState, { membership, membershipIndex, term }: SnapshotBase): void {
   const start = s.configs.list[0];
   if (membershipIndex > 0) {
@@ -116,8 +115,8 @@ function takeMembership(s: CoreState, { membership, membershipIndex, term }: Sna
 }
 
 /**
- * The log goes on, and may have lost the members' entry with its head; whoever came back without its
- * last snapshot knows only those of the group's start.
+ * The log is kept, but its configuration entry may have been compacted. A node that restarted
+ * without its last snapshot knows only the initial members.
  */
 function recoverMembership(
   s: CoreState,

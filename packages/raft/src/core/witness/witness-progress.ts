@@ -2,8 +2,8 @@ import type { CoreState } from "../core-state.ts";
 import { ProgressState } from "../replication/progress.ts";
 
 /**
- * Leader: what the quorum questions read of a witness. While it follows it has what is durable here and has just answered;
- * otherwise it has nothing.
+ * Leader: sets a witness's progress for quorum calculations. A witness that follows this leader counts as having
+ * the leader's durable entries and as having just responded. Otherwise it counts as having nothing.
  */
 export function updateWitnessProgress(s: CoreState): void {
   const { durableIndex } = s.writes;
@@ -18,7 +18,7 @@ export function updateWitnessProgress(s: CoreState): void {
     peer.heardMs = isFollowing ? Infinity : -Infinity;
     peer.ackedSentAtMs = isFollowing ? Infinity : -1;
     peer.ackedReadToken = isFollowing ? Infinity : 0;
-    // Rounds of reads pass it over.
+    // Read rounds skip the witness.
     peer.askedReadToken = Infinity;
   }
 }

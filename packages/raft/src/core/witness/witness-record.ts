@@ -1,49 +1,52 @@
-/** One run of one store: no other run has the same name, unless its directory was copied while it ran. */
+/** Identifies one run of one store. It is unique unless the data directory was copied while the store was running. */
 export interface StoreRun {
   readonly storeId: string;
-  /** Counts the starts of the store. */
+  /** The number of times that the store has been started. */
   readonly starts: number;
 }
 
 /**
- * All that a witness remembers: its last entry is that of `leader` at `index`, in `term`. It is kept elsewhere and changes only
- * by compare-and-set.
+ * The complete state of a witness: its last entry is that of `leader` at `index` in `term`. The
+ * record is kept in an external store and is changed only by compare-and-set.
  */
 export interface WitnessRecord {
   readonly term: number;
-  /** Null: it has followed nobody yet. */
+  /** Null if the witness has never followed a leader. */
   readonly leader: StoreRun | null;
-  /** Infinity: it follows, and has at every moment what the leader has durably. */
+  /** Infinity while the witness follows the leader. It then counts as having all of the leader's durable entries. */
   readonly index: number;
 }
 
-/** Index of a record by which an operator has the leader that it names go on with what that has. No other record has it. */
+/**
+ * Marks a record that an operator wrote to let the named leader continue with its current log. No
+ * other record has this index.
+ */
 export const FORCED_INDEX = 0;
 
-/** The record of a witness that is new to a group, made before the configuration that names it. */
+/** The initial record of a witness. Create it before the configuration that adds the witness. */
 export const NEW_WITNESS: WitnessRecord = Object.freeze({ term: 0, leader: null, index: Infinity });
 
-/** A record as it stands in its store. */
+/** A witness record and its version in the store. */
 export interface WitnessState {
   readonly record: WitnessRecord;
-  /** Another one after each swap, also after one that changed nothing. */
+  /** Changes with every swap, even if the record stays the same. */
   readonly version: number;
 }
 
-/** A question to the store of a witness's record. The host answers each, at the latest with an unknown outcome. */
+/** A request to the witness store. The host must respond to each, if necessary with an unknown outcome. */
 export interface WitnessCall {
-  /** Which witness; its node id. */
+  /** Node id of the witness. */
   readonly witness: number;
   readonly number: number;
-  /** Null: a read. Else the record takes the place of the state with this version, or nothing happens. */
+  /** Null for a read. Otherwise a compare-and-set: the record is stored only if the version matches. */
   readonly swap: { readonly version: number; readonly record: WitnessRecord } | null;
 }
 
 export interface WitnessResponse {
   readonly witness: number;
   readonly number: number;
-  /** What stands there now; null = not known, also whether the swap took place, or no record is there. */
+  /** The current state. Null if no record exists, or if the state and the outcome of the swap are unknown. */
   readonly state: WitnessState | null;
-  /** The swap took place, certainly. */
+  /** The swap definitely succeeded. */
   readonly isSwapped: boolean;
 }

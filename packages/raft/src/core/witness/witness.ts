@@ -1,52 +1,52 @@
 import type { WitnessCall, WitnessRecord, WitnessState } from "./witness-record.ts";
 
-/** A leader that has to take the witness back soon after it has let it go waits longer the next time, up to this. */
+/** The limit of the release delay, which doubles whenever the leader needs the witness again soon after a release. */
 const MAX_PAUSE_MS = 60_000;
 
-/** What this node wants of a witness. */
+/** The operation in progress on a witness. */
 export const WitnessAim = {
   nothing: 0,
-  /** Its pre-vote: a look at the record. */
+  /** Read the record for a pre-vote. */
   look: 1,
-  /** Its vote, or that it follows this leader. */
+  /** Get its vote, or make it follow this leader. */
   follow: 2,
-  /** That it follows no more. */
+  /** Make it stop following this leader. */
   release: 3,
 } as const;
 export type WitnessAim = (typeof WitnessAim)[keyof typeof WitnessAim];
 
-/** What a node knows of a witness of its group. */
+/** A node's local state for a witness of its group. */
 export class Witness {
   aim: WitnessAim = WitnessAim.nothing;
-  /** The last swap to this leader was proven, and it was not let go since. */
+  /** The last swap to this leader was confirmed, and no release has started since. */
   isFollowing = false;
   followingSinceMs = 0;
-  /** Of the newest call; answers to earlier ones say nothing. */
+  /** The number of the newest call. Responses to earlier calls are ignored. */
   callNumber = 0;
-  /** The newest call has no answer yet. */
+  /** The newest call is in flight. */
   isCalling = false;
-  /** What the store has said last; null = it has to be read. */
+  /** The last state that the store returned; null = it must be read. */
   seen: WitnessState | null = null;
-  /** This node has tried to make the record its own since it was opened: one with its name is its own. */
+  /** This run has tried to write the record, so a record with this store's id is its own. */
   hasClaimed = false;
-  /** Of the round before this one: nobody else had answered it in time. */
+  /** The witness granted the preceding pre-vote, in which no replica responded in time. */
   hasPreVoted = false;
-  /** It says no to this candidate, in this round. */
+  /** The witness rejected this candidate in this round. */
   hasRejected = false;
-  /** Index that it is let go with. */
+  /** The index to record when the witness is released. */
   releaseIndex = 0;
-  /** Of a former leader that still has to let it go: the term that it led in. */
+  /** Former leader with a pending release: the term in which it led. */
   releaseTerm = 0;
-  /** Leader: since when the others would do without it; -1 = they would not. */
+  /** Leader: since when the replicas have been a quorum without the witness; -1 = they are not. */
   needlessSinceMs = -1;
-  /** Leader: since when committing gets on. */
+  /** Leader: when the commit index last advanced or was up to date, and its value then. */
   progressMs = 0;
   progressIndex = 0;
-  /** How long it has to be needless before it is let go; 0 = as the options say. */
+  /** How long the witness must be unneeded before it is released; 0 = the default from the options. */
   pauseMs = 0;
   releasedMs = -Infinity;
 
-  /** Another round or term: what was asked before has no meaning any more. */
+  /** Invalidates all earlier calls when a new round or term starts. */
   forget(): void {
     this.aim = WitnessAim.nothing;
     this.isFollowing = false;
@@ -57,8 +57,8 @@ export class Witness {
   }
 
   /**
-   * A leader that cannot be elected again steps down: what it has not let go yet, it does as a follower. Its successor needs only
-   * what is committed, which ends with an entry of `term`.
+   * Called when a leader that cannot be re-elected steps down. It completes a pending release as a
+   * follower. Its successor needs only the committed entries, which end in `term`.
    */
   part(term: number, commitIndex: number): void {
     const isDue = this.isTaken || this.aim === WitnessAim.release;
@@ -70,7 +70,7 @@ export class Witness {
     }
   }
 
-  /** The next question on the way to the aim. */
+  /** Creates the next call: a swap to `record` if the version is known, and otherwise a read. */
   call(witness: number, record: WitnessRecord | null): WitnessCall {
     this.isCalling = true;
     this.callNumber++;
@@ -80,12 +80,12 @@ export class Witness {
     return { witness, number: this.callNumber, swap };
   }
 
-  /** Leader: it follows, or is asked to. */
+  /** Leader: whether the witness follows it or is being asked to. */
   get isTaken(): boolean {
     return this.isFollowing || this.aim === WitnessAim.follow;
   }
 
-  /** Leader: no other log gets its vote, or perhaps none does yet. */
+  /** Leader: whether the witness denies, or may still deny, its vote to every other replica. */
   get keepsOthersOut(): boolean {
     return this.isFollowing || this.aim === WitnessAim.release;
   }
@@ -96,10 +96,10 @@ export class Witness {
     this.needlessSinceMs = -1;
   }
 
-  /** The leader goes without it from now on. */
+  /** The leader stops counting the witness and starts to release it. */
   released(nowMs: number, lastIndex: number): void {
     if (!this.isFollowing) {
-      // It was asked to follow, and may have done so.
+      // The request to follow may have succeeded.
       this.followingSinceMs = nowMs;
     }
     this.isFollowing = false;
@@ -109,7 +109,7 @@ export class Witness {
     this.needlessSinceMs = -1;
   }
 
-  /** The leader needs it again; soon after it was let go the next pause is longer. */
+  /** The leader needs the witness again. If it was released recently, the next release delay doubles. */
   wanted(nowMs: number, firstPauseMs: number): void {
     const pauseMs = this.pauseMs === 0 ? firstPauseMs : this.pauseMs;
     const isSoon = nowMs - this.releasedMs < 2 * pauseMs;

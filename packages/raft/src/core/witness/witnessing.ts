@@ -20,14 +20,15 @@ import {
 export const NO_RUN: StoreRun = { storeId: "", starts: 0 };
 
 /*
- * A witness votes as any other voter does, and its log is what a record says, which somebody else keeps: see
- * `WitnessRecord`. While it follows a leader it has what that has durably; the others need nothing then, and the record is not
- * touched. Groups without one do not come here.
+ * A witness votes like any other voter, but its log is only a record in an external store, see `WitnessRecord`.
+ * While it follows a leader, it counts as having that leader's durable entries. The leader then commits without the
+ * other replicas and without updating the record. Groups without a witness never run this code.
  */
 
 /**
- * (Pre-)candidate: asks a witness last, when the others have refused or been silent for two heartbeats and its vote wins. A
- * leader that is cut off from this node has the time to take the witness first.
+ * (Pre-)candidate: asks the witness last, once the other voters have rejected or been silent for
+ * two heartbeats, and only if its vote would win the election. This gives a leader that is
+ * partitioned from this node time to acquire the witness first.
  */
 export function askWitnesses(s: CoreState): void {
   for (const peer of s.peers) {
@@ -38,7 +39,7 @@ export function askWitnesses(s: CoreState): void {
     if ((witness.hasPreVoted || haveOthersAnswered(s)) && wouldWin(s)) {
       witness.aim = s.role === Role.preCandidate ? WitnessAim.look : WitnessAim.follow;
       if (!witness.hasPreVoted) {
-        // What the record said in an earlier round may refuse a log that it takes by now.
+        // A record cached in an earlier round may reject a log that the current record accepts.
         witness.seen = null;
       }
       proceed(s, peer, witness);
@@ -46,12 +47,14 @@ export function askWitnesses(s: CoreState): void {
   }
 }
 
-/** Leader, at every tick: takes a witness where the others are no quorum, and lets it go when they are one again. */
+/**
+ * Leader, on every tick: acquires the witness when the replicas are no quorum, and releases it when they are one again.
+ */
 export function tickWitnesses(s: CoreState): void {
   for (const peer of s.peers) {
     const { witness } = peer;
     if (witness?.isFollowing === false) {
-      // One that is new has the time to answer that every new member has: who is alone leads on meanwhile.
+      // A new witness gets the same grace period as any new member, so a sole replica remains leader in the meantime.
       peer.heardMs = peer.sinceMs;
     }
     if (witness === null || witness.isCalling) {
@@ -69,15 +72,15 @@ export function tickWitnesses(s: CoreState): void {
       }
       proceed(s, peer, witness);
     } else if (witness.aim !== WitnessAim.nothing) {
-      // Perhaps the record says by now that it follows: then nobody else could take over.
+      // The record may already say that the witness follows, which would prevent any other replica from taking over.
       release(s, peer, witness);
     }
   }
 }
 
 /**
- * Follower, at every tick: lets go what it held as a leader that had lost its vote, until another one has led. To the store
- * that is a release of that leader which comes late.
+ * Follower, on every tick: completes the release that it owes as a removed leader, unless another
+ * leader has emerged. To the store, this looks like a delayed release by the old leader.
  */
 export function finishReleases(s: CoreState): void {
   for (const peer of s.peers) {
@@ -95,12 +98,12 @@ export function finishReleases(s: CoreState): void {
   }
 }
 
-/** Leader: while it asks a witness, it does not give up for want of a quorum. */
+/** Leader: whether it is acquiring a witness. It waits longer for a quorum in that case. */
 export function isTakingWitness(s: CoreState): boolean {
   return s.peers.some((peer) => peer.witness?.aim === WitnessAim.follow);
 }
 
-/** Start of a leadership: a witness that gave its vote follows from the first entry on. */
+/** Called when leadership starts. A witness that granted its vote follows from the first entry on. */
 export function beginWitnessing(s: CoreState): void {
   for (const peer of s.peers) {
     if (peer.witness !== null) {
@@ -110,7 +113,7 @@ export function beginWitnessing(s: CoreState): void {
       if (isFollowing) {
         peer.witness.follow(s.nowMs);
       } else if (aim === WitnessAim.follow) {
-        // Another vote was faster. The record may say all the same that it follows: the next tick lets it go.
+        // Another vote arrived first. The swap may still have succeeded, so the next tick releases the witness.
         peer.witness.aim = aim;
       }
       peer.witness.progressMs = s.nowMs;
@@ -119,7 +122,9 @@ export function beginWitnessing(s: CoreState): void {
   updateWitnessProgress(s);
 }
 
-/** Only the answer to the newest question counts. After an unknown outcome the record is read and changed anew. */
+/**
+ * Only the response to the newest call counts. After an unknown outcome, the record is read again before the next swap.
+ */
 export function onWitnessResponse(s: CoreState, answer: WitnessResponse): void {
   const peer = s.peer(answer.witness);
   const witness = peer?.witness ?? null;
@@ -135,7 +140,7 @@ export function onWitnessResponse(s: CoreState, answer: WitnessResponse): void {
     return;
   }
   if (s.role === Role.follower && witness.aim === WitnessAim.release) {
-    // The next tick goes on, see `finishReleases`.
+    // The next tick continues, see `finishReleases`.
     witness.aim = answer.isSwapped ? WitnessAim.nothing : WitnessAim.release;
     return;
   }
@@ -146,7 +151,7 @@ export function onWitnessResponse(s: CoreState, answer: WitnessResponse): void {
   }
 }
 
-/** One step closer to the aim, by what the record said last. */
+/** Performs the next step of the current operation, based on the last known record. */
 function proceed(s: CoreState, peer: Peer, witness: Witness): void {
   const { seen, aim } = witness;
   if (seen === null) {
@@ -179,7 +184,7 @@ function proceed(s: CoreState, peer: Peer, witness: Witness): void {
   }
 }
 
-/** Whether a witness with this record may vote for this node, with the log that it has. */
+/** Whether a witness with this record may vote for this node and its current log. */
 export function accepts(s: CoreState, { hasClaimed }: Witness, record: WitnessRecord): boolean {
   const { term, leader, index } = record;
   const { lastTerm, lastIndex } = s.log;
@@ -191,8 +196,8 @@ export function accepts(s: CoreState, { hasClaimed }: Witness, record: WitnessRe
 }
 
 /**
- * Who asks a witness has its own vote of the term on disk. One that was put back from before that may learn the term from the record,
- * but not the vote.
+ * A candidate persists its own vote before it asks the witness. A node restored from an older copy
+ * can learn the term from the record, but does not have that vote.
  */
 function hasVotedIn({ id, config }: CoreState, term: number): boolean {
   const { hardState } = config.state;
@@ -218,8 +223,8 @@ function ownRecord(s: CoreState, index: number): WitnessRecord {
 }
 
 /**
- * The leader counts it for nothing before it asks for the release: from then on commits need the others, and one of them may
- * take over as soon as it has what the leader had then.
+ * The leader stops counting the witness before it requests the release. Commits then need the other
+ * replicas, and one of them can take over once it has the leader's log up to the release index.
  */
 function release(s: CoreState, peer: Peer, witness: Witness): void {
   if (witness.aim !== WitnessAim.release) {
@@ -266,7 +271,7 @@ function wouldWin(s: CoreState): boolean {
   return reachedByQuorum(s, 1) === 1;
 }
 
-/** The replicas that were heard lately and lack little would be a quorum by themselves. */
+/** Whether the responsive, caught-up replicas form a quorum without the witness. */
 function isNeedless(s: CoreState): boolean {
   const { peers, scratch, options, log } = s;
   for (let i = 0; i < peers.length; i++) {
@@ -278,7 +283,10 @@ function isNeedless(s: CoreState): boolean {
   return reachedByQuorum(s, 1) === 1;
 }
 
-/** For an election timeout no quorum was heard, or an entry has waited for one; and witnesses would make one. */
+/**
+ * Whether the leader has had no quorum contact or no commit progress for an election timeout, and
+ * the witness would complete a quorum.
+ */
 function isNeeded(s: CoreState, witness: Witness): boolean {
   const { peers, scratch, options, writes } = s;
   const limitMs = options.electionTimeoutMinMs;

@@ -8,7 +8,7 @@ import { healLater } from "./link-faults.ts";
 import type { FaultContext } from "./fault-context.ts";
 import { reviveLater } from "./node-faults.ts";
 
-/** Another leader is wanted, while clients write. */
+/** Requests a leadership transfer while clients write. */
 export function handOver(nemesis: FaultContext): void {
   const { cluster, random } = nemesis;
   const { leader } = cluster;
@@ -19,7 +19,7 @@ export function handOver(nemesis: FaultContext): void {
   }
 }
 
-/** Somebody is told to campaign, whoever leads. */
+/** Asks a node to campaign, regardless of the current leader. */
 export function campaign(nemesis: FaultContext): void {
   const victim = nemesis.victim();
   if (victim !== null) {
@@ -27,7 +27,7 @@ export function campaign(nemesis: FaultContext): void {
   }
 }
 
-/** Other members are wanted; the change may end by itself, be ended, be given up, or be forgotten. */
+/** Requests a membership change, which may complete automatically, be committed, be aborted or be left pending. */
 export function changeMembers(nemesis: FaultContext): void {
   const { cluster, random, profile } = nemesis;
   const { leader } = cluster;
@@ -55,8 +55,7 @@ export function changeMembers(nemesis: FaultContext): void {
 }
 
 /**
- * One member alone is to vote; the entry that says so reaches everybody but that one, and the leader
- * loses power.
+ * Makes one member the sole voter. The final entry reaches every member except that one, and then the leader crashes.
  */
 export function endOutOfReach(nemesis: FaultContext): void {
   const { cluster, random, profile } = nemesis;
@@ -89,7 +88,7 @@ export function endOutOfReach(nemesis: FaultContext): void {
   });
 }
 
-/** A change that is due: from the leader's members, one or two go another way. */
+/** Picks the next membership by changing the roles of up to three nodes. */
 function drawMembers({ cluster, random }: FaultContext, leader: SimNode): MemberLists {
   const { configuration } = leader.core;
   const voters = new Set(configuration.voters);
@@ -99,7 +98,7 @@ function drawMembers({ cluster, random }: FaultContext, leader: SimNode): Member
     const isGone = configuration.removed.includes(id);
     if (voters.has(id)) {
       voters.delete(id);
-      // Whoever leaves never comes back, so that most only stop to vote.
+      // Removed nodes never return, so most voters are only demoted.
       if (random.chance(0.8)) {
         observers.add(id);
       }
@@ -113,7 +112,7 @@ function drawMembers({ cluster, random }: FaultContext, leader: SimNode): Member
   return { voters: [...voters], observers: [...observers] };
 }
 
-/** Ends the joint configuration that the leader is in, one way or the other. */
+/** Commits or aborts the leader's joint configuration. */
 function endChange(nemesis: FaultContext): void {
   const { leader } = nemesis.cluster;
   if (leader !== null && isJoint(leader.core.configuration)) {
@@ -123,7 +122,7 @@ function endChange(nemesis: FaultContext): void {
   }
 }
 
-/** How many of the requests were carried out. */
+/** Counts the accepted requests of one kind. */
 export function countDone(calls: readonly AdminCall[], action: "transfer" | "change"): number {
   return calls.filter(({ request, answer }) => {
     const isTransfer = request.action === "transfer";
@@ -132,7 +131,7 @@ export function countDone(calls: readonly AdminCall[], action: "transfer" | "cha
   }).length;
 }
 
-/** Voters that a run for changes of members starts with. */
+/** Returns the initial voters of a run. */
 export function startVoters(count: number): NodeId[] {
   return Array.from({ length: count }, (_, i) => i + 1);
 }

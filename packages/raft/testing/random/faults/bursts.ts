@@ -1,7 +1,7 @@
 import type { SimNode } from "../../sim/sim-node.ts";
 import type { FaultContext } from "./fault-context.ts";
 
-/** Many writes at once. */
+/** Sends a burst of writes. */
 export function burst(nemesis: FaultContext): void {
   writeToLeader(nemesis, nemesis.random.int(5, 40));
 }

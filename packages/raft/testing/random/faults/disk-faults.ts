@@ -3,7 +3,7 @@ import { writeToLeader } from "./bursts.ts";
 import type { FaultContext } from "./fault-context.ts";
 import { reviveLater } from "./node-faults.ts";
 
-/** A sync fails: the process must end without having told anybody about what was in it. */
+/** Fails a sync. The process must exit without acknowledging its contents. */
 export function failSync(nemesis: FaultContext): void {
   const victim = nemesis.victim();
   if (victim !== null) {
@@ -13,7 +13,7 @@ export function failSync(nemesis: FaultContext): void {
   }
 }
 
-/** A bit of an entry flips, and somebody has to read it. */
+/** Flips a bit in an entry and forces it to be read. */
 export function flipBit(nemesis: FaultContext): void {
   const victim = nemesis.victim();
   const lastIndex = victim?.disk.durable.lastIndex ?? 0;
@@ -23,7 +23,7 @@ export function flipBit(nemesis: FaultContext): void {
   }
 }
 
-/** A write goes to the place of another entry. */
+/** Misdirects a write to the position of another entry. */
 export function misdirect(nemesis: FaultContext): void {
   const victim = nemesis.victim();
   if (victim !== null && isSpare(nemesis)) {
@@ -33,13 +33,13 @@ export function misdirect(nemesis: FaultContext): void {
   }
 }
 
-/** Whether the others can go on when one more disk is damaged. */
+/** Whether a quorum remains if one more disk is corrupted. */
 function isSpare({ cluster }: FaultContext): boolean {
   const good = cluster.nodes.filter(({ disk }) => !disk.durable.isDamaged).length;
   return good > cluster.invariants.quorum;
 }
 
-/** The node meets its damage when it opens its log; an operator repairs it some time later. */
+/** Restarts the node, which detects the corruption when it opens its log. An operator repairs it later. */
 function restartDamaged(nemesis: FaultContext, victim: SimNode): void {
   const electionMs = nemesis.profile.core.electionTimeoutMinMs;
   nemesis.later(0.5 * electionMs, 2 * electionMs, () => {

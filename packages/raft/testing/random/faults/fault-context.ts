@@ -5,7 +5,7 @@ import type { SimNode } from "../../sim/sim-node.ts";
 import type { SimRandom } from "../../sim/runtime/sim-random.ts";
 import type { RunProfile } from "../run-profile.ts";
 
-/** What a fault needs of the `Nemesis` that injects it. */
+/** The part of `Nemesis` that faults use. */
 export interface FaultContext {
   readonly cluster: SimCluster;
   readonly random: SimRandom;

@@ -44,10 +44,10 @@ import { restartQuiescent } from "./quiescence-faults.ts";
 import { wipe, wipeHolders } from "./wipe-faults.ts";
 import { changeSides, cutStore, spoilStore } from "./witness-faults.ts";
 
-/** Something that goes wrong now, and is arranged to end later. */
+/** Injects a fault now and schedules its end. */
 export type Fault = (nemesis: FaultContext) => void;
 
-/** What happens in every run. */
+/** The faults that occur in every run. */
 export const OCCASIONAL_FAULTS: readonly Fault[] = [
   split,
   isolate,
@@ -76,7 +76,7 @@ export const OCCASIONAL_FAULTS: readonly Fault[] = [
   campaign,
 ];
 
-/** What happens as often as all the others together in a run for one kind of fault. */
+/** The faults of each focus. In a run with that focus, each is as frequent as all occasional faults together. */
 export const FAULTS_OF_FOCUS: Readonly<Record<Focus, readonly Fault[]>> = {
   loss: [],
   duplication: [haunt],

@@ -4,7 +4,7 @@ import { write } from "./bursts.ts";
 import { healLater } from "./link-faults.ts";
 import type { FaultContext } from "./fault-context.ts";
 
-/** A leader with the slowest clock, cut off from voters with the fastest: leases come to their end. */
+/** Partitions a leader with the slowest clock from voters with the fastest, to test lease expiry. */
 export function driftApart(nemesis: FaultContext): void {
   const { cluster, profile } = nemesis;
   const { leader } = cluster;
@@ -24,10 +24,7 @@ export function driftApart(nemesis: FaultContext): void {
   });
 }
 
-/**
- * A voter that answered the leader forgets it in a crash, while another node, which has not heard
- * the leader for long, asks for its vote.
- */
+/** Crashes a voter that the lease depends on, while a node that lost contact with the leader requests its vote. */
 export function forget(nemesis: FaultContext): void {
   const { cluster, profile, random } = nemesis;
   const { leader } = cluster;
@@ -52,10 +49,7 @@ export function forget(nemesis: FaultContext): void {
   });
 }
 
-/**
- * A follower that the leader's lease counts on is told to campaign when enough others have not heard
- * the leader for long.
- */
+/** Asks the followers that the lease depends on to campaign, after enough others have lost contact with the leader. */
 export function usurp(nemesis: FaultContext): void {
   const { cluster, profile } = nemesis;
   const { leader } = cluster;
@@ -77,10 +71,7 @@ export function usurp(nemesis: FaultContext): void {
   });
 }
 
-/**
- * What the followers answered is on its way for so long that another leader is elected and writes,
- * while the old one, which hears nothing, is asked to read.
- */
+/** Delays the followers' replies until a new leader is elected and writes, while the old leader receives reads. */
 export function answerLate(nemesis: FaultContext): void {
   const { cluster, profile } = nemesis;
   const { leader } = cluster;
@@ -102,8 +93,8 @@ export function answerLate(nemesis: FaultContext): void {
 }
 
 /**
- * What a leader sent in an earlier term of its own, perhaps in an earlier life, is all that the others hear from it: they
- * answer that, while they elect another leader and it writes, and the old one is asked to read.
+ * Delivers only the leader's heartbeats from an earlier term, possibly from before a restart. The followers
+ * reply to those while they elect a new leader that writes, and the old leader receives reads.
  */
 export function echoOldTerm(nemesis: FaultContext): void {
   const { cluster, profile, random } = nemesis;
@@ -112,7 +103,7 @@ export function echoOldTerm(nemesis: FaultContext): void {
     return;
   }
   const { term } = leader.core;
-  // Those that asked for the newest reads: a node that starts again counts its reads from one on.
+  // Prefer the highest read tokens, because a restarted node numbers its reads from 1 again.
   const old = (cluster.network.recorded ?? [])
     .filter((message) => message.kind === MessageKind.heartbeat)
     .filter((message) => message.from === leader.id && message.term < term)
@@ -137,7 +128,7 @@ export function echoOldTerm(nemesis: FaultContext): void {
   nemesis.later(3 * electionMs, 5 * electionMs, () => cluster.network.heal());
 }
 
-/** The leader's last answers come late: its lease began when it had asked, long before. */
+/** Delays the last replies to the leader. Its lease must count from the much earlier send time. */
 export function stretchLease(nemesis: FaultContext): void {
   const { cluster, profile } = nemesis;
   const { leader } = cluster;
@@ -165,8 +156,8 @@ export function stretchLease(nemesis: FaultContext): void {
 }
 
 /**
- * The machine of the leader stands still, its clocks included, until others have elected another one. It goes on with the
- * reads that waited for it, and gets more of them.
+ * Suspends the leader's machine, including its clocks, until another leader is elected. It then
+ * resumes with queued reads and receives more.
  */
 export function suspendLeader(nemesis: FaultContext): void {
   const { cluster, profile } = nemesis;

@@ -2,7 +2,7 @@ import { InputKind } from "../../../src/core/input.ts";
 import { write } from "./bursts.ts";
 import type { FaultContext } from "./fault-context.ts";
 
-/** Two sides that do not hear each other. */
+/** Partitions the cluster in two. */
 export function split(nemesis: FaultContext): void {
   const { cluster, random } = nemesis;
   const ids = cluster.nodes.map(({ id }) => id);
@@ -14,7 +14,7 @@ export function split(nemesis: FaultContext): void {
   healLater(nemesis);
 }
 
-/** One node that nobody hears, that hears nobody, or both. */
+/** Isolates one node in one or both directions. */
 export function isolate(nemesis: FaultContext): void {
   const victim = nemesis.victim();
   if (victim === null) {
@@ -35,7 +35,7 @@ export function isolate(nemesis: FaultContext): void {
   healLater(nemesis);
 }
 
-/** One direction of one link. */
+/** Cuts one direction of one link. */
 export function cutOneLink(nemesis: FaultContext): void {
   const { cluster, random } = nemesis;
   const from = random.pick(cluster.nodes).id;
@@ -44,7 +44,7 @@ export function cutOneLink(nemesis: FaultContext): void {
   healLater(nemesis);
 }
 
-/** Two sides that do not hear each other, and one node that hears both and is heard by both. */
+/** Partitions the cluster in two, except for one node that reaches both sides. */
 export function bridge(nemesis: FaultContext): void {
   const { cluster, random } = nemesis;
   const middle = random.pick(cluster.nodes).id;
@@ -57,7 +57,7 @@ export function bridge(nemesis: FaultContext): void {
   healLater(nemesis);
 }
 
-/** Everything between two nodes, or from one of them, waits and then comes at once. */
+/** Delays all messages between two nodes, in one or both directions, and then delivers them in a burst. */
 export function clog(nemesis: FaultContext): void {
   const { cluster, random, profile } = nemesis;
   const from = (nemesis.victim() ?? random.pick(cluster.nodes)).id;
@@ -74,7 +74,7 @@ export function clog(nemesis: FaultContext): void {
   }
 }
 
-/** One link becomes slow and loses much. */
+/** Makes one link slow and lossy. */
 export function spoilLink(nemesis: FaultContext): void {
   const { cluster, random, profile } = nemesis;
   const from = random.pick(cluster.nodes).id;
@@ -91,8 +91,8 @@ export function spoilLink(nemesis: FaultContext): void {
 }
 
 /**
- * A leader, alone or with too few followers, that goes on taking writes and reads while the others
- * elect another one and write too.
+ * Partitions the leader with a minority. It keeps accepting writes and reads while the others elect
+ * a new leader and write too.
  */
 export function strand(nemesis: FaultContext): void {
   const { cluster, profile, random } = nemesis;
@@ -117,7 +117,7 @@ export function strand(nemesis: FaultContext): void {
   nemesis.later(3 * electionMs, 6 * electionMs, () => cluster.network.heal());
 }
 
-/** A follower that misses many writes. */
+/** Makes a follower miss many writes. */
 export function lag(nemesis: FaultContext): void {
   const { cluster, random, profile } = nemesis;
   const { leader } = cluster;
@@ -138,7 +138,7 @@ export function lag(nemesis: FaultContext): void {
   healLater(nemesis);
 }
 
-/** Messages of any age arrive again, and leaders hear that some were lost. */
+/** Redelivers old messages, and reports a random peer as unreachable to the leader. */
 export function haunt({ cluster, random }: FaultContext): void {
   const { recorded } = cluster.network;
   for (let i = 0; i < 20 && recorded !== null && recorded.length > 0; i++) {

@@ -2,12 +2,12 @@ import type { SimNode } from "../../sim/sim-node.ts";
 import { writeToLeader } from "./bursts.ts";
 import type { FaultContext } from "./fault-context.ts";
 
-/** Power is cut, if possible while a write is in flight. */
+/** Cuts the power, if possible while a write is in flight. */
 export function crash(nemesis: FaultContext): void {
   const victim = nemesis.victim();
   const { cluster, random } = nemesis;
   const isQuorate = cluster.nodes.filter((node) => node.isUp).length >= cluster.invariants.quorum;
-  // A cluster that is seldom alive has nothing to lose.
+  // A cluster that rarely has a quorum commits too little to be tested.
   if (victim !== null && (isQuorate || random.chance(0.1))) {
     writeToLeader(nemesis, 3);
     crashWhen(nemesis, victim, () => victim.disk.pendingWrites > 0, 150);
@@ -34,8 +34,8 @@ function crashWhen(
 }
 
 /**
- * A leader with entries that nobody else has stands still while the others replace it; it wakes up
- * to everything at once, and loses power while it drops its entries.
+ * Pauses a leader with unreplicated entries until it is replaced. It then receives all messages in
+ * a burst and crashes during the truncation.
  */
 export function ambush(nemesis: FaultContext): void {
   const { cluster, profile } = nemesis;
@@ -79,7 +79,7 @@ export function stop(nemesis: FaultContext): void {
   }
 }
 
-/** A restart that is over before anybody notices. */
+/** Crashes a node and restarts it immediately. */
 export function flip(nemesis: FaultContext): void {
   const victim = nemesis.victim();
   if (victim !== null) {
@@ -88,10 +88,7 @@ export function flip(nemesis: FaultContext): void {
   }
 }
 
-/**
- * A process that stands still for a while, with everything that arrives waiting for it; as often its whole machine, where no
- * lease counts on clocks.
- */
+/** Pauses a process and queues its input. Without leases, suspends the whole machine half of the time. */
 export function pause(nemesis: FaultContext): void {
   if (!nemesis.profile.host.useLease && nemesis.random.chance(0.5)) {
     suspend(nemesis);
@@ -105,7 +102,7 @@ export function pause(nemesis: FaultContext): void {
   }
 }
 
-/** A machine that stands still for a while, and whose clocks show nothing of it. */
+/** Suspends a machine, including its clocks. */
 export function suspend(nemesis: FaultContext): void {
   const victim = nemesis.victim();
   if (victim !== null) {
@@ -115,7 +112,7 @@ export function suspend(nemesis: FaultContext): void {
   }
 }
 
-/** Timers of one process come to nothing for a while, and its sockets are read as ever. */
+/** Stops the ticks of a process while it continues to receive messages. */
 export function freezeTicks(nemesis: FaultContext): void {
   const victim = nemesis.victim();
   if (victim !== null) {
@@ -132,7 +129,7 @@ export function slowDisk(nemesis: FaultContext): void {
   }
 }
 
-/** The leader's disk is slower than the way to the followers and back, while clients write. */
+/** Makes the leader's disk slower than a round trip to the followers while clients write. */
 export function slowLeaderDisk(nemesis: FaultContext): void {
   const { cluster, profile } = nemesis;
   const electionMs = profile.core.electionTimeoutMinMs;

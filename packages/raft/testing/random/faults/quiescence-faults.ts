@@ -2,8 +2,8 @@ import { writeToLeader } from "./bursts.ts";
 import type { FaultContext } from "./fault-context.ts";
 
 /**
- * A leader sleeps together with as many voters as it needs, while the others are cut off. Then those voters start again, as
- * nodes that know of no sleep, and the others ask them for their votes; the leader sleeps on, and is asked to read.
+ * The leader and a minimal quorum become quiescent while the others are partitioned. Those voters then restart and
+ * forget the quiescence, and the others request their votes. The leader stays quiescent until it receives a read.
  */
 export function restartQuiescent(nemesis: FaultContext): void {
   const { cluster, profile } = nemesis;
@@ -29,7 +29,7 @@ export function restartQuiescent(nemesis: FaultContext): void {
     for (let i = 0; i < 10; i++) {
       nemesis.later(electionMs, 5 * electionMs, () => writeToLeader(nemesis, 1));
     }
-    // Only once: that wakes it.
+    // Only one read, because it wakes the leader.
     nemesis.later(2 * electionMs, 5 * electionMs, () => cluster.read(leader.id));
     nemesis.later(5 * electionMs, 6 * electionMs, () => network.heal());
   });

@@ -4,7 +4,7 @@ import { reviveLater } from "./node-faults.ts";
 import { loseHolders } from "./wipe-faults.ts";
 import { maxWiped } from "../run-profile.ts";
 
-/** A node deletes its log and takes part again. */
+/** Makes a node delete its log and rejoin. */
 export function removeLog(nemesis: FaultContext): void {
   const victim = nemesis.victim();
   if (victim === null || !isExpendable(nemesis, victim)) {
@@ -18,7 +18,7 @@ export function removeLog(nemesis: FaultContext): void {
   }
 }
 
-/** The followers that hold the last writes delete their logs. */
+/** Makes the followers that have the latest writes delete their logs. */
 export function removeHolders(nemesis: FaultContext): void {
   loseHolders(nemesis, (node) => {
     const isLost = isExpendable(nemesis, node);
@@ -29,7 +29,7 @@ export function removeHolders(nemesis: FaultContext): void {
   });
 }
 
-/** Whether a quorum of the others has all that it ever had: nobody else may lead. */
+/** Whether a quorum of the other voters has lost no entries. Only those can become leader. */
 function isExpendable({ cluster, profile }: FaultContext, node: SimNode): boolean {
   const voters = cluster.nodes.filter(({ id }) => id <= profile.voterCount);
   const behind = voters.filter((each) => each === node || each.disk.durable.isBehindRemoved);

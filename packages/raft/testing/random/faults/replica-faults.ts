@@ -12,7 +12,7 @@ import type { FaultContext } from "./fault-context.ts";
 import { reviveLater } from "./node-faults.ts";
 import { putBack } from "./wipe-faults.ts";
 
-/** Other replicas are wanted in a group with a witness, or another witness, while clients write. */
+/** Changes the replicas or the witness of a group with a witness while clients write. */
 export function changeReplicas(nemesis: FaultContext): void {
   const { cluster, random } = nemesis;
   const { leader } = cluster;
@@ -21,7 +21,7 @@ export function changeReplicas(nemesis: FaultContext): void {
   }
   const { configuration } = leader.core;
   if (isJoint(configuration)) {
-    // It ends by itself, unless it is given up.
+    // The change completes automatically unless it is aborted.
     if (random.chance(0.3)) {
       nemesis.ask(leader.id, { action: "abort", prepareIndex: configuration.index });
     }
@@ -33,7 +33,7 @@ export function changeReplicas(nemesis: FaultContext): void {
   nemesis.ask(leader.id, requestOf(cluster, configuration, draw(nemesis, configuration)));
 }
 
-/** The follower of a leader that is alone loses its disk, and comes back on an empty one or an old copy. */
+/** The follower of a degraded leader loses its disk and returns with an empty one or an old copy. */
 export function loseReplica(nemesis: FaultContext): void {
   const { cluster, random } = nemesis;
   const { leader } = cluster;
@@ -49,7 +49,7 @@ export function loseReplica(nemesis: FaultContext): void {
   reviveLater(nemesis, victim);
 }
 
-/** What an administrator asks for to have these members. */
+/** Builds the request that changes the membership to `next`. */
 export function requestOf(
   { nodes }: SimCluster,
   { voters, observers }: Configuration,
@@ -70,7 +70,7 @@ export function requestOf(
   };
 }
 
-/** One replica more, fewer or another one, of those that have their disks. */
+/** Adds, removes or replaces one replica, using only nodes with intact disks. */
 function drawReplicas({ cluster, random }: FaultContext, configuration: Configuration) {
   const { witnesses = [], removed } = configuration;
   const isIntact = (id: NodeId): boolean => id <= cluster.nodes.length && !cluster.node(id).isWiped;
@@ -89,7 +89,7 @@ function drawReplicas({ cluster, random }: FaultContext, configuration: Configur
   if (replicas.size > 2) {
     const old = random.pick([...replicas]);
     replicas.delete(old);
-    // Whoever leaves never comes back.
+    // Removed nodes never return.
     if (random.chance(0.6)) {
       observers.add(old);
     }
@@ -97,19 +97,20 @@ function drawReplicas({ cluster, random }: FaultContext, configuration: Configur
   return { voters: [...replicas, ...witnesses], observers: [...observers] };
 }
 
-/** The same replicas with another witness, or now and then with none. */
+/** Replaces the witness, or occasionally removes it. */
 function drawWitness({ cluster, random }: FaultContext, configuration: Configuration) {
   const { voters, observers, witnesses = [] } = configuration;
   const replicas = voters.filter((id) => !witnesses.includes(id));
-  // Without one the group would wait for a disk that is lost.
+  // Without a witness, the group would wait for the lost disk.
   const mayDoWithout = witnesses.length > 0 && !replicas.some((id) => cluster.node(id).isWiped);
   const next = mayDoWithout && random.chance(0.2) ? [] : [cluster.witness?.create() ?? 0];
   return { voters: [...replicas, ...next], observers, witnesses: next };
 }
 
 /**
- * The other one of two replicas, when the witness follows the leader, no change of members is in flight, and the leader would
- * know the store again: nobody misses that disk. Only once: two that come back with their ids would vote for each other.
+ * Returns the second of two replicas if its disk can be lost safely: the witness follows the leader, no
+ * membership change is in progress, and the leader has durably recorded that replica's store. Allowed
+ * only once, because two wiped nodes with their old ids would vote for each other.
  */
 function expendable({ cluster, adminCalls }: FaultContext, leader: SimNode): SimNode | null {
   const { configuration, commitIndex, term } = leader.core;

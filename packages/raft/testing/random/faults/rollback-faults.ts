@@ -5,9 +5,9 @@ import { healLater } from "./link-faults.ts";
 import type { FaultContext } from "./fault-context.ts";
 
 /**
- * A running follower's directory is copied, and the copy is put back after its next crash: its count of starts is right, and
- * what it has acknowledged since is gone. Meanwhile as many others as the leader can spare hear what is committed and do not
- * get it. Then the leader is cut off: together they could elect one of them.
+ * Copies a running follower's directory and restores the copy after a crash. Its start count is then correct, but its
+ * later acknowledged entries are lost. Meanwhile, as many followers as the leader can spare learn the commit index
+ * without receiving the entries. The leader is then partitioned, so that they could elect one of themselves.
  */
 export function rollBack(nemesis: FaultContext): void {
   const { cluster, profile, random } = nemesis;
@@ -29,7 +29,7 @@ export function rollBack(nemesis: FaultContext): void {
   });
 }
 
-/** Waits for the moment in which the group can notice it, at most nearly as long as the victim waits for its leader. */
+/** Waits until the group can detect the rollback, for at most slightly less than the victim's election timeout. */
 function rollBackSoon(
   nemesis: FaultContext,
   victim: SimNode,
@@ -63,8 +63,8 @@ function cutOffLeader({ cluster, random }: FaultContext): void {
 }
 
 /**
- * Whether the group can notice that the disk of `victim` loses what `copy` does not have: it voted for nobody since, and
- * every other node holds all its entries or has heard, for good, that they are committed; one of them holds them.
+ * Whether the group can detect that `victim` was rolled back to `copy`. The victim must not have voted since. Every
+ * other node must have its entries or durably know that they are committed, and at least one must have them.
  */
 function isNoticeable(nodes: readonly SimNode[], victim: SimNode, { log }: DirectoryCopy): boolean {
   const { durable, pendingWrites } = victim.disk;

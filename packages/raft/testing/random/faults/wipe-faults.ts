@@ -5,7 +5,7 @@ import type { FaultContext } from "./fault-context.ts";
 import { reviveLater } from "./node-faults.ts";
 import { maxWiped } from "../run-profile.ts";
 
-/** A node loses power and its disk, and comes back with its old id, on an empty disk or an old copy of its own. */
+/** A node loses power and its disk. It returns with its old id, on an empty disk or an old copy. */
 export function wipe(nemesis: FaultContext): void {
   const victim = nemesis.victim();
   if (victim === null || !isExpendable(nemesis, victim)) {
@@ -26,13 +26,13 @@ function lose({ random }: FaultContext, node: SimNode): void {
   }
 }
 
-/** An old copy takes the place of the disk that was lost. */
+/** Replaces the lost disk with an old copy. */
 export function putBack({ disk, stores }: SimNode): void {
   disk.putBack();
   stores.putBack();
 }
 
-/** The followers that hold the last writes lose their disks. */
+/** The followers that have the latest writes lose their disks. */
 export function wipeHolders(nemesis: FaultContext): void {
   loseHolders(nemesis, (node) => {
     const isLost = isExpendable(nemesis, node);
@@ -44,8 +44,8 @@ export function wipeHolders(nemesis: FaultContext): void {
 }
 
 /**
- * Writes reach the leader and just as many followers as it takes; these lose what they have by `loseOne`, if it returns
- * true, and hear, when they are back, all but the leader.
+ * Replicates writes to a minimal quorum. Those followers then lose their data through `loseOne`, if
+ * it returns true, and restart while the leader is partitioned.
  */
 export function loseHolders(nemesis: FaultContext, loseOne: (node: SimNode) => boolean): void {
   const { cluster, profile, random } = nemesis;
@@ -78,8 +78,8 @@ export function loseHolders(nemesis: FaultContext, loseOne: (node: SimNode) => b
 }
 
 /**
- * Whether the group can do without the disk. Every other voter must know its store and its present start for good: the guard
- * is for nodes that met the member before it lost its disk.
+ * Whether the disk can be lost safely. Every other voter must have durably recorded the node's store
+ * and current start, because only nodes that met the member before can detect the loss.
  */
 function isExpendable({ cluster, profile }: FaultContext, node: SimNode): boolean {
   const voters = cluster.nodes.filter(({ id }) => id <= profile.voterCount);

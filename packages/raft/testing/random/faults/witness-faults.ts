@@ -3,7 +3,7 @@ import { healLater } from "./link-faults.ts";
 import type { FaultContext } from "./fault-context.ts";
 import { reviveLater } from "./node-faults.ts";
 
-/** The store of the witness is not reached, by one node or by both. */
+/** Makes the witness store unreachable for one node or for all. */
 export function cutStore(nemesis: FaultContext): void {
   const { cluster, random, profile } = nemesis;
   const { witness, nodes } = cluster;
@@ -16,7 +16,9 @@ export function cutStore(nemesis: FaultContext): void {
   nemesis.later(0.2 * electionMs, 5 * electionMs, () => witness.heal());
 }
 
-/** Calls to the store and its answers get lost for a while, or are carried out when nobody waits for them any more. */
+/**
+ * For a while, loses requests to the witness store and their responses, or executes requests after they have timed out.
+ */
 export function spoilStore(nemesis: FaultContext): void {
   const { cluster, random, profile } = nemesis;
   const { witness } = cluster;
@@ -35,7 +37,10 @@ export function spoilStore(nemesis: FaultContext): void {
   });
 }
 
-/** The leader is left alone and goes on writing; then it fails while the other one is back, or nearly. */
+/**
+ * Partitions the leader, which continues to write in degraded mode. It then fails around the time
+ * that the other replica returns.
+ */
 export function changeSides(nemesis: FaultContext): void {
   const { cluster, random, profile } = nemesis;
   const { leader } = cluster;

@@ -5,8 +5,8 @@ import { SIM_EPOCH_MS } from "../runtime/drifting-clock.ts";
 import { StoredLog } from "./stored-log.ts";
 
 /**
- * A log with one entry per element of `terms`, in that term. Two such logs share exactly the
- * entries of their common prefix of terms. The hard state defaults to the last term and no vote.
+ * Creates a log with one entry for each element of `terms`. Two such logs share exactly the entries of
+ * their common prefix of terms. The hard state defaults to the last term and no vote.
  */
 export function preloadedLog(
   terms: readonly number[],

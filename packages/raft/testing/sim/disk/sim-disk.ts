@@ -7,21 +7,23 @@ import { ensure } from "../runtime/sim-failure.ts";
 import type { SimRandom } from "../runtime/sim-random.ts";
 import { StoredLog, writeSteps } from "./stored-log.ts";
 
+/** The latency and behavior of a `SimDisk`. */
 export interface DiskTiming {
-  /** Shortest and longest time of one sync. */
+  /** Minimum and maximum duration of a sync. */
   readonly syncMinMs: number;
   readonly syncMaxMs: number;
-  /** Shortest and longest time of one read. */
+  /** Minimum and maximum duration of a read. */
   readonly readMinMs: number;
   readonly readMaxMs: number;
-  /** One sync covers everything that is queued when it starts, else one write. */
+  /** If true, a sync covers all writes queued when it starts. Otherwise it covers one write. */
   readonly gather: boolean;
-  /** Report only the last write of a sync, which stands for the earlier ones. */
+  /** Reports only the last write of a sync, which implies the earlier ones. */
   readonly reportLast: boolean;
-  /** Part of the reads that fail. */
+  /** The fraction of reads that fail. */
   readonly readErrorRate: number;
 }
 
+/** A disk without read errors whose syncs and reads take up to 3 ms. */
 export const FAST_DISK: DiskTiming = {
   syncMinMs: 0,
   syncMaxMs: 3,
@@ -38,39 +40,39 @@ interface QueuedWrite {
 }
 
 /**
- * One node's disk. Writes become durable in order, after virtual time; a crash loses what was not
- * synced, except for a random prefix that may have reached the platter.
+ * The simulated disk of one node. Writes become durable in order after a virtual delay. A crash
+ * loses the unsynced writes, except for a random prefix.
  */
 export class SimDisk {
   timing: DiskTiming;
-  /** Everything written so far: what the operating system would answer a read with. */
+  /** Everything written so far, as the page cache would return it. */
   issued: StoredLog;
-  /** What survives a crash at this instant. */
+  /** The contents that would survive a crash now. */
   durable: StoredLog;
   readonly #queue: EventQueue;
   readonly #random: SimRandom;
-  /** Oldest first; the first `#syncing` of them are in the running sync. */
+  /** Oldest first. The first `#syncing` writes are in the current sync. */
   #writes: QueuedWrite[] = [];
   #syncing = 0;
   #syncId = 0;
   #isHeld = false;
   #isSyncFailing = false;
   #isMisdirecting = false;
-  /** Grows when the process dies: what it had in flight is never reported. */
+  /** Incremented when the process dies, so that its in-flight operations are never reported. */
   #epoch = 0;
-  /** Told when a sync failed: nothing that was written and not synced can be relied on any more. */
+  /** Called when a sync fails. Unsynced data is unreliable after that. */
   onFailure: (() => void) | null = null;
-  /** How often damaged entries were met, by a read or by opening the log. */
+  /** How often a read or an open encountered corrupt entries. */
   damageMet = 0;
-  /** The vote that was durable in each term, ever. */
+  /** The vote that became durable in each term. */
   readonly #votes = new Map<number, number>();
-  /** The same, with the votes that were wiped: the first one of a term. */
+  /** The first durable vote of each term, including wiped votes. */
   readonly #firstVotes = new Map<number, number>();
-  /** Chains of all entries that were durable, ever. */
+  /** The chain checksums of all entries that were ever durable. */
   readonly #chains = new Set<number>();
-  /** What it held when a process started last. */
+  /** The contents at the last process start. */
   #atStart: StoredLog | null = null;
-  /** What it held when it was wiped. */
+  /** The contents before each wipe. */
   readonly #wiped: StoredLog[] = [];
 
   constructor(queue: EventQueue, random: SimRandom, content: StoredLog, timing: DiskTiming) {
@@ -87,47 +89,47 @@ export class SimDisk {
     return this.#writes.length;
   }
 
-  /** A write that drops entries is not durable yet. */
+  /** Whether a write with a truncation is pending. */
   get isTruncating(): boolean {
     return this.#writes.some(({ write }) => write.truncateFrom > 0);
   }
 
-  /** The vote that this disk ever held durably for `term`, since it was wiped; 0 for none. */
+  /** Returns the vote for `term` that became durable since the last wipe; 0 = none. */
   durableVote(term: number): number {
     return this.#votes.get(term) ?? 0;
   }
 
-  /** The vote that others may count on in `term`, wiped or not; 0 for none. */
+  /** Returns the vote that others may rely on in `term`, even if it was wiped; 0 = none. */
   firstVote(term: number): number {
     return this.#firstVotes.get(term) ?? 0;
   }
 
-  /** Whether the entry is durable, or was when the disk was wiped: acknowledged, it may be counted since. */
+  /** Whether the entry is durable, or was before a wipe. A leader may still count its acknowledgement. */
   holds(index: number, chain: number): boolean {
     return [this.durable, ...this.#wiped].some(
       (log) => log.lastIndex >= index && log.chainAt(index) === chain,
     );
   }
 
-  /** True when the entry that `chain` stands for was durable here at some time. */
+  /** Whether the entry with this chain checksum was ever durable here. */
   everHeld(chain: number): boolean {
     return this.#chains.has(chain);
   }
 
-  /** Drops entries at the head at once: nobody waits for it and a crash cannot tell. */
+  /** Compacts the log immediately. Nothing waits for compaction, and its timing does not affect a crash. */
   dropHead(beforeIndex: number): void {
     this.issued.dropHead(beforeIndex);
     this.durable.dropHead(Math.min(beforeIndex, this.issued.firstIndex));
   }
 
-  /** Queues a write; `done` is called when it is durable, unless the process dies before. */
+  /** Queues a write. `done` is called when it is durable, unless the process dies first. */
   write(write: Write, done: (io: IoId) => void): void {
     this.issued.apply(write);
     this.#writes.push({ write, done });
     this.#startSync();
   }
 
-  /** Reads as the page cache would answer, now or when the time is up; empty for a failure. */
+  /** Reads the page cache, either now or at the end of the delay. The result is empty if the read fails. */
   read(
     firstIndex: number,
     lastIndex: number,
@@ -151,24 +153,24 @@ export class SimDisk {
     });
   }
 
-  /** From now on nothing becomes durable but by `flush`; a sync that runs already is stopped. */
+  /** Suspends syncs, including the current one. Only `flush` makes writes durable then. */
   hold(): void {
     this.#isHeld = true;
     this.#stopSync();
   }
 
-  /** Goes on by itself after `hold`. */
+  /** Resumes automatic syncs after `hold`. */
   unhold(): void {
     this.#isHeld = false;
     this.#startSync();
   }
 
-  /** The next sync fails, however much of it reaches the platter. */
+  /** Makes the next sync fail. Part of its data may still be stored. */
   failNextSync(): void {
     this.#isSyncFailing = true;
   }
 
-  /** One bit of the stored entry at `index` flips, found by whoever reads it. */
+  /** Flips one bit of the stored entry at `index`. The next read of it detects that. */
   flipBit(index: number): void {
     const record = this.durable.recordAt(index);
     const bytes = Buffer.from(record);
@@ -177,12 +179,12 @@ export class SimDisk {
     this.#damage(index, bytes);
   }
 
-  /** The next entries are written over another one, and nothing where they belong. */
+  /** Makes the next write overwrite another entry and leave its own position empty. */
   misdirectNextWrite(): void {
     this.#isMisdirecting = true;
   }
 
-  /** What opening the log gives after a start; null when the stored bytes are damaged. */
+  /** Returns the log state for a new process, or null if the stored bytes are corrupt. */
   open(): LogState | null {
     const state = this.durable.open();
     this.#atStart = this.durable.clone();
@@ -192,7 +194,7 @@ export class SimDisk {
     return state;
   }
 
-  /** Puts good copies in the place of what is damaged, as an operator does. */
+  /** Replaces corrupt data with good copies, as an operator would. */
   repair(): void {
     this.durable.repair();
     this.issued.repair();
@@ -200,12 +202,12 @@ export class SimDisk {
     this.#isSyncFailing = false;
   }
 
-  /** Makes the first `count` queued writes durable at once and reports them. */
+  /** Makes the first `count` queued writes durable immediately and reports them. */
   flush(count = Infinity): void {
     this.#finish(Math.min(count, this.#writes.length));
   }
 
-  /** Power is cut: returns the number of writes that were lost, wholly or in part. */
+  /** Simulates a power failure. Returns the number of writes lost in whole or in part. */
   crash(): number {
     let steps = 0;
     for (const { write } of this.#writes) {
@@ -225,7 +227,7 @@ export class SimDisk {
     return lost;
   }
 
-  /** The process dies and the machine lives: everything written is kept. */
+  /** Simulates a process exit. Everything written is kept. */
   stop(): void {
     for (const { write } of this.#writes) {
       this.#persist(write, Infinity);
@@ -233,7 +235,7 @@ export class SimDisk {
     this.#forgetProcess();
   }
 
-  /** An empty disk takes the place of this one; no process may run. */
+  /** Replaces the disk with an empty one. No process may be running. */
   wipe(): void {
     this.#wiped.push(this.durable);
     this.durable = new StoredLog();
@@ -244,14 +246,14 @@ export class SimDisk {
     this.#forgetProcess();
   }
 
-  /** The node deletes its log; no process may run. What it held before counts as acknowledged. */
+  /** Deletes the log. No process may be running. The previous contents still count as acknowledged. */
   removeLog(): void {
     this.#wiped.push(this.durable.clone());
     this.durable.remove();
     this.#forgetProcess();
   }
 
-  /** After `wipe`: holds again what it held when the last process started. */
+  /** After `wipe`: restores the contents from the last process start. */
   putBack(): void {
     if (this.#atStart !== null) {
       this.durable = this.#atStart.clone();
@@ -260,7 +262,7 @@ export class SimDisk {
     }
   }
 
-  /** After a crash: holds an older state of itself. What it held before counts as acknowledged. */
+  /** After a crash: restores an older copy. The previous contents still count as acknowledged. */
   rollBack(copy: StoredLog): void {
     this.#wiped.push(this.durable);
     this.durable = copy;
@@ -333,7 +335,7 @@ export class SimDisk {
     }
   }
 
-  /** What the platter holds is also what a reader gets, once the cache has let go of it. */
+  /** Also corrupts the cached copy, because readers see the disk once the cache is evicted. */
   #damage(index: number, bytes: Buffer): void {
     for (const log of [this.durable, this.issued]) {
       if (index <= log.lastIndex && log.chainAt(index) === this.durable.chainAt(index)) {

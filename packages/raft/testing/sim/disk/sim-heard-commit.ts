@@ -3,8 +3,9 @@ import type { HeardCommit } from "../../../src/core/log/log-state.ts";
 const NOTHING: HeardCommit = Object.freeze({ index: 0, term: 0 });
 
 /**
- * What one node keeps of the commit indexes that leaders told it, as the file of a data directory does: written over now and
- * then, and never synced. A stop of the process keeps it whole; a power cut leaves what was written before the last time.
+ * Simulates the file in which a node stores the highest commit index received from a leader. The
+ * file is overwritten periodically and never synced. A process exit keeps the latest value, and a
+ * power failure reverts to the previous write.
  */
 export class SimHeardCommit {
   readonly #intervalMs: number;
@@ -17,12 +18,12 @@ export class SimHeardCommit {
     this.#intervalMs = intervalMs;
   }
 
-  /** For the process that starts. */
+  /** The value that a new process reads. */
   get latest(): HeardCommit {
     return this.#latest;
   }
 
-  /** What the node knows after a power cut at this instant. */
+  /** The value that would survive a power failure now. */
   get synced(): HeardCommit {
     return this.#synced;
   }
@@ -43,7 +44,7 @@ export class SimHeardCommit {
     this.putBack(this.#synced);
   }
 
-  /** An old copy, or nothing, takes its place. */
+  /** Replaces the value with an old copy, or with nothing. */
   putBack(heard: HeardCommit = NOTHING): void {
     this.#latest = heard;
     this.#written = heard;

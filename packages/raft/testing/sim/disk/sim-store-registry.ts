@@ -5,8 +5,8 @@ import type { SimDisk } from "./sim-disk.ts";
 import type { SimRandom } from "../runtime/sim-random.ts";
 
 /**
- * What one node remembers of the others' stores and starts, and what its own directory says of both: as a data directory
- * keeps them. What is remembered counts at once and is durable one sync later, unless the process dies first.
+ * Simulates a data directory's record of store ids and starts, both its own and those of its peers. An
+ * update is visible immediately and durable one sync later, unless the process dies first.
  */
 export class SimStoreRegistry implements StoreRegistry {
   readonly #queue: EventQueue;
@@ -18,9 +18,9 @@ export class SimStoreRegistry implements StoreRegistry {
   #durable = new Map<NodeId, string>();
   #knownStarts = new Map<NodeId, StoreStart>();
   #durableStarts = new Map<NodeId, StoreStart>();
-  /** What was lost with the directory. */
+  /** The identity that was lost in the last wipe. */
   #lost: { readonly store: string; readonly start: StoreStart } | null = null;
-  /** Grows when the process dies: what it had in flight is lost. */
+  /** Incremented when the process dies, which discards its in-flight updates. */
   #epoch = 0;
 
   constructor(queue: EventQueue, random: SimRandom, disk: SimDisk) {
@@ -31,7 +31,7 @@ export class SimStoreRegistry implements StoreRegistry {
     this.#ownStart = { number: 1, ids: [drawId(random, 2)] };
   }
 
-  /** Of the process that runs, or of the next one. */
+  /** The start of the running process, or of the next one. */
   get ownStart(): StoreStart {
     return this.#ownStart;
   }
@@ -53,7 +53,7 @@ export class SimStoreRegistry implements StoreRegistry {
     return this.#known.get(nodeId) ?? null;
   }
 
-  /** Whether the node would know the other's store, and its present start, again after a crash at this instant. */
+  /** Whether this node's record of the peer's store and current start would survive a crash now. */
   isDurable(nodeId: NodeId, other: SimStoreRegistry): boolean {
     const start = this.#durableStarts.get(nodeId);
     return this.#durable.has(nodeId) && start?.number === other.ownStart.number;
@@ -74,7 +74,7 @@ export class SimStoreRegistry implements StoreRegistry {
     });
   }
 
-  /** The process died: the next one reads what is durable, and is counted. */
+  /** Reverts to the durable state after the process died, and counts the next start. */
   reopen(): void {
     this.#epoch++;
     this.#known = new Map(this.#durable);
@@ -82,7 +82,7 @@ export class SimStoreRegistry implements StoreRegistry {
     this.#countStart(this.#ownStart);
   }
 
-  /** The directory is gone; the next process makes another one. */
+  /** Deletes the directory. The next process creates a new one. */
   wipe(): void {
     this.#lost = { store: this.#ownStore, start: this.#ownStart };
     this.#durable.clear();
@@ -92,7 +92,7 @@ export class SimStoreRegistry implements StoreRegistry {
     this.#countStart({ number: 0, ids: [] });
   }
 
-  /** After `wipe`: the next process finds the directory as it was before the last one started. */
+  /** After `wipe`: restores the directory as it was before the last process started. */
   putBack(): void {
     if (this.#lost !== null) {
       const { store, start } = this.#lost;
@@ -107,7 +107,7 @@ export class SimStoreRegistry implements StoreRegistry {
   }
 }
 
-/** 8 hexadecimal digits for each word. */
+/** Returns 8 hexadecimal digits per word. */
 function drawId(random: SimRandom, words: number): string {
   return Array.from({ length: words }, () => random.bits().toString(16).padStart(8, "0")).join("");
 }

@@ -26,18 +26,18 @@ import { ensure } from "../runtime/sim-failure.ts";
 const HARD_STATE_BYTES = 28;
 
 /**
- * The content of one node's log: every entry as the bytes of its record, the hard state as bytes
- * with a checksum. What a restarted node gets is read back from these bytes.
+ * The contents of one node's log, as encoded records and a checksummed hard state. A restarted
+ * node's state is decoded from these bytes.
  */
 export class StoredLog {
   /** The entry before the first record. */
   #base: LogBase = LOG_START;
   /** One record per entry; the entry with index i is at i - 1 - base.index. */
   #records: Buffer[] = [];
-  /** What the records say of themselves, because everybody asks for it all the time. */
+  /** The term and chain checksum of each record, cached because they are read often. */
   #terms: number[] = [];
   #chains: number[] = [];
-  /** What a reader finds instead of a record, by index; the true one is kept for `repair`. */
+  /** The corrupt bytes that readers see, by index. The original record is kept for `repair`. */
   readonly #damaged = new Map<number, Buffer>();
   #hardState: Buffer = encodeHardState({ term: 0, vote: 0, commitIndex: 0 });
   #removedEnd: RemovedEnd = LOG_START;
@@ -46,7 +46,7 @@ export class StoredLog {
     return this.#base.index + this.#records.length;
   }
 
-  /** First index that is here; `lastIndex + 1` for none. */
+  /** The first stored index; `lastIndex + 1` if the log is empty. */
   get firstIndex(): number {
     return this.#base.index + 1;
   }
@@ -68,7 +68,7 @@ export class StoredLog {
     return index === this.#base.index ? this.#base.term : this.#known(this.#terms, index);
   }
 
-  /** The value that stands for the whole log up to `index`. */
+  /** Returns the chain checksum, which covers the whole log up to `index`. */
   chainAt(index: number): number {
     return index === this.#base.index ? this.#base.chain : this.#known(this.#chains, index);
   }
@@ -77,18 +77,18 @@ export class StoredLog {
     return this.#known(this.#records, index);
   }
 
-  /** Whether reading any of the entries gives other bytes than were written. */
+  /** Whether any entry is corrupt. */
   get isDamaged(): boolean {
     return this.#damaged.size > 0;
   }
 
-  /** From now on readers of `index` find `bytes`, until it is written again or repaired. */
+  /** Makes readers of `index` see `bytes` until the entry is overwritten or repaired. */
   damage(index: number, bytes: Buffer): void {
     this.recordAt(index);
     this.#damaged.set(index, bytes);
   }
 
-  /** Puts back what was written. */
+  /** Restores the original records. */
   repair(): void {
     this.#damaged.clear();
   }
@@ -97,7 +97,7 @@ export class StoredLog {
     this.#hardState = encodeHardState(state);
   }
 
-  /** Drops everything but what the node has promised. */
+  /** Deletes everything except term, vote and the end of the log. */
   remove(): void {
     const { term, vote } = this.hardState;
     this.#removedEnd = laterEnd(this.#removedEnd, { index: this.lastIndex, term: this.lastTerm });
@@ -105,12 +105,12 @@ export class StoredLog {
     this.setHardState({ term, vote, commitIndex: 0 });
   }
 
-  /** Whether it still lacks entries that it had when it was removed. */
+  /** Whether the log still lacks entries that it had when it was removed. */
   get isBehindRemoved(): boolean {
     return endsBefore({ index: this.lastIndex, term: this.lastTerm }, this.#removedEnd);
   }
 
-  /** Drops the entries at and above `index`. */
+  /** Removes the entries from `index` on. */
   truncateFrom(index: number): void {
     ensure(
       index >= this.firstIndex && index <= this.lastIndex + 1,
@@ -128,7 +128,7 @@ export class StoredLog {
     }
   }
 
-  /** Drops every entry and continues after `base`. */
+  /** Removes all entries and continues after `base`. */
   reset(base: LogBase): void {
     this.#base = base;
     this.#records = [];
@@ -137,7 +137,7 @@ export class StoredLog {
     this.#damaged.clear();
   }
 
-  /** Drops the entries below `beforeIndex`, none above the last. */
+  /** Removes the existing entries before `beforeIndex`. */
   dropHead(beforeIndex: number): void {
     const end = Math.min(beforeIndex - 1, this.lastIndex);
     if (end <= this.#base.index) {
@@ -176,12 +176,15 @@ export class StoredLog {
     }
   }
 
-  /** All of one write, in its order: hard state, reset, truncation, entries. */
+  /** Applies a write in order: hard state, reset, truncation, entries. */
   apply(write: Write): void {
     this.applyPart(write, Infinity);
   }
 
-  /** The first `steps` steps of a write: hard state, reset, truncation and each entry count as one. */
+  /**
+   * Applies the first `steps` steps of a write. The hard state, the reset, the truncation and each
+   * entry are one step each.
+   */
   applyPart(write: Write, steps: number): void {
     let left = steps;
     if (write.hardState !== null && left-- > 0) {
@@ -202,16 +205,16 @@ export class StoredLog {
     }
   }
 
-  /** What opening this log gives, scanned from the bytes; null when they are damaged. */
+  /** Scans the bytes and returns the log state, or null if they are corrupt. */
   open(): LogState | null {
     const batches = this.#scan(this.firstIndex, this.lastIndex);
     return batches === null ? null : this.#stateOf(batches);
   }
 
-  /** What opening this log gives; it must not be damaged. */
+  /** Like `open`, but fails if the log is corrupt. */
   state(): LogState {
     const state = this.open();
-    ensure(state !== null, "log", "stored bytes do not parse");
+    ensure(state !== null, "log", "the stored bytes are corrupt");
     return state;
   }
 
@@ -232,8 +235,8 @@ export class StoredLog {
   }
 
   /**
-   * Entries from `firstIndex`, at most to `lastIndex` and about `maxBytes`, at least one; null when
-   * one of them is damaged.
+   * Reads entries from `firstIndex` up to `lastIndex`, limited to about `maxBytes` but at least
+   * one. Returns null if one is corrupt.
    */
   read(firstIndex: number, lastIndex: number, maxBytes: number): EntryBatch[] | null {
     let end = firstIndex;
@@ -248,13 +251,13 @@ export class StoredLog {
     return this.#scan(firstIndex, end);
   }
 
-  /** First index whose entry is stamped at or after `timestampMs`; one above the last for none. */
+  /** Returns the first index with a timestamp at or after `timestampMs`, or `lastIndex + 1` if there is none. */
   firstIndexAtOrAfter(timestampMs: number): number {
     const at = this.#records.findIndex((record) => recordTimestamp(record, 0) >= timestampMs);
     return at < 0 ? this.lastIndex + 1 : this.firstIndex + at;
   }
 
-  /** A copy that changes independently. */
+  /** Returns an independent copy. */
   clone(): StoredLog {
     const copy = new StoredLog();
     copy.#base = this.#base;
@@ -290,7 +293,7 @@ export class StoredLog {
     return configs;
   }
 
-  /** Null when what is read does not parse; only damage may be the reason. */
+  /** Returns null if the records do not parse, which only injected corruption may cause. */
   #scan(firstIndex: number, lastIndex: number): EntryBatch[] | null {
     const records = this.#records.slice(firstIndex - this.firstIndex, lastIndex - this.#base.index);
     let isDamaged = false;
@@ -308,13 +311,13 @@ export class StoredLog {
     ensure(
       run.fault !== null || !isDamaged,
       "log",
-      () => `damage in ${firstIndex}.. is not noticed`,
+      () => `corruption at or after ${firstIndex} was not detected`,
     );
     return run.fault === null ? run.batches : null;
   }
 }
 
-/** Steps of a write that a crash may cut between, see `StoredLog.applyPart`. */
+/** Counts the steps of a write between which a crash can occur, see `StoredLog.applyPart`. */
 export function writeSteps(write: Write): number {
   let steps = (write.hardState === null ? 0 : 1) + (write.truncateFrom > 0 ? 1 : 0);
   steps += write.reset === null ? 0 : 1;
@@ -334,7 +337,7 @@ function encodeHardState(state: HardState): Buffer {
 }
 
 function decodeHardState(bytes: Buffer): HardState {
-  ensure(crc32(bytes, 0, 24) === bytes.readUInt32BE(24), "log", "hard state is damaged");
+  ensure(crc32(bytes, 0, 24) === bytes.readUInt32BE(24), "log", "the hard state is corrupt");
   return {
     term: readUint64(bytes, 0),
     vote: readUint64(bytes, 8),

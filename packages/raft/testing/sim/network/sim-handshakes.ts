@@ -11,12 +11,12 @@ import type { SimTrace } from "../runtime/sim-trace.ts";
 
 const CLUSTER_ID = "sim";
 
-/** Ids of simulated nodes are below. */
+/** The upper bound of simulated node ids. */
 const MAX_NODES = 1 << 16;
 
 type PeerInfo = Parameters<typeof rejectPeer>[1];
 
-/** What became of the connection between two processes. */
+/** The handshake result between two processes. */
 interface Connection {
   readonly fromStart: number;
   readonly toStart: number;
@@ -24,15 +24,15 @@ interface Connection {
 }
 
 /**
- * The connections between processes. Each is made once, by the checks of the real transport on both sides; what two
- * processes refused each other stays refused as long as both live.
+ * Runs the real transport's handshake checks on both sides, once for each pair of processes. A
+ * rejection lasts until one of them restarts.
  */
 export class SimHandshakes {
   readonly #queue: EventQueue;
   readonly #trace: SimTrace;
   /** By dialing and dialed node. */
   readonly #connections = new Map<number, Connection>();
-  /** Connections that one of the two sides refused. */
+  /** The number of connections that either side rejected. */
   refused = 0;
 
   constructor(queue: EventQueue, trace: SimTrace) {
@@ -40,7 +40,7 @@ export class SimHandshakes {
     this.#trace = trace;
   }
 
-  /** Whether messages of `from` may go to `to`; a node that is down refuses nobody. */
+  /** Whether `from` may send to `to`. A node that is down rejects nothing. */
   isOpen(from: SimNode, to: SimNode): boolean {
     if (!from.isUp || !to.isUp) {
       return true;
@@ -57,14 +57,14 @@ export class SimHandshakes {
     return isOpen;
   }
 
-  /** The side that is dialed looks first. */
+  /** The dialed side checks first. */
   #dial(from: SimNode, to: SimNode): boolean {
     const rejection =
       rejectPeer(ownIdentity(to), announced(from)) ??
       rejectMember(ownIdentity(from), to.id, announced(to));
     if (rejection !== null) {
       this.refused++;
-      this.#trace.add(this.#queue.nowMs, `refused ${from.id}>${to.id} ${rejection.code}`);
+      this.#trace.add(this.#queue.nowMs, `rejected ${from.id}>${to.id} ${rejection.code}`);
     }
     return rejection === null;
   }

@@ -6,18 +6,19 @@ import { MessageKind, type Message, type NodeId, type Append } from "../../../sr
 import { scanRecords } from "../../../src/entry/entry-batch.ts";
 import { ensure } from "../runtime/sim-failure.ts";
 
-/** How one direction of one link treats messages. */
+/** The behavior of one direction of a link. */
 export interface LinkFaults {
   readonly delayMinMs: number;
   readonly delayMaxMs: number;
-  /** Part of the messages that vanish. */
+  /** The fraction of messages that are lost. */
   readonly lossRate: number;
-  /** Part of the messages that arrive twice. */
+  /** The fraction of messages that arrive twice. */
   readonly duplicateRate: number;
-  /** Keep the order of sending, as a connection does. */
+  /** Preserves the send order, like a TCP connection. */
   readonly ordered: boolean;
 }
 
+/** An ordered, lossless link with a delay of 1 to 5 ms. */
 export const GOOD_LINK: LinkFaults = {
   delayMinMs: 1,
   delayMaxMs: 5,
@@ -26,46 +27,49 @@ export const GOOD_LINK: LinkFaults = {
   ordered: true,
 };
 
-/** Messages that a clogged link keeps; what comes on top is dropped and reported. */
+/** The capacity of a clogged link. Further messages are dropped and reported. */
 const CLOGGED_MESSAGES = 200;
 
+/** A filter that selects messages. */
 export type MessageMatch = (message: Message) => boolean;
 
+/** The message counters of a `SimNetwork`. */
 export interface NetworkCounts {
   sent: number;
   delivered: number;
   lost: number;
   duplicated: number;
   reordered: number;
-  /** Stopped by a cut link. */
+  /** Dropped by a cut link. */
   cut: number;
-  /** Kept back by a clogged link. */
+  /** Delayed by a clogged link. */
   clogged: number;
 }
 
 interface LinkState {
   faults: LinkFaults;
   isCut: boolean;
-  /** Arrivals that wait in a clogged link, oldest first; null while it flows. */
+  /** The deliveries queued in a clogged link, oldest first; null if it is not clogged. */
   waiting: (() => void)[] | null;
-  /** Arrival of the message that arrives last so far. */
+  /** The latest arrival time scheduled so far. */
   lastArrivalMs: number;
-  /** Grows when what is in flight is lost. */
+  /** Incremented to drop the messages in flight. */
   epoch: number;
 }
 
+/** Receives the messages and loss reports of a `SimNetwork`. */
 export interface NetworkPort {
   deliver(message: Message): void;
-  /** A message of `from` to `to` was lost by a cut link. */
+  /** Reports that a message from `from` to `to` was lost on a cut link. */
   unreachable(from: NodeId, to: NodeId): void;
 }
 
-/** Ids of simulated nodes are below. */
+/** The upper bound of simulated node ids. */
 const MAX_NODES = 1 << 16;
 
 /**
- * Links between all pairs of nodes, each direction with faults of its own. Messages can be held for
- * scripted delivery. What is in flight when a link is cut still arrives.
+ * Simulates the links between all pairs of nodes, with separate faults for each direction. Messages can be
+ * held for scripted delivery. Messages already in flight when a link is cut still arrive.
  */
 export class SimNetwork {
   readonly counts: NetworkCounts = {
@@ -77,7 +81,7 @@ export class SimNetwork {
     cut: 0,
     clogged: 0,
   };
-  /** Held messages in the order of sending. */
+  /** The held messages in send order. */
   held: Message[] = [];
   /** Every message sent since `record`, or null while nothing is recorded. */
   recorded: Message[] | null = null;
@@ -117,7 +121,7 @@ export class SimNetwork {
     }
   }
 
-  /** Calls `arrive` as often, and as late, as a message arrives that is sent now. False when it is lost by chance. */
+  /** Calls `arrive` with the delay, duplication and loss of a message sent now. Returns false for a random loss. */
   carry(from: NodeId, to: NodeId, arrive: () => void): boolean {
     const link = this.#link(from, to);
     if (link.isCut) {
@@ -147,31 +151,31 @@ export class SimNetwork {
     return true;
   }
 
-  /** Hands a message to its receiver now, whatever the state of the link. */
+  /** Delivers a message immediately, regardless of the state of the link. */
   inject(message: Message): void {
     this.counts.delivered++;
     this.#port.deliver(wireCopy(message));
   }
 
-  /** Starts to collect what is sent; returns the collection, which goes on growing. */
+  /** Starts to record sent messages. Returns the live list. */
   record(): Message[] {
     this.recorded = [];
     return this.recorded;
   }
 
-  /** Holds back every message that matches, from now on, instead of what was held before. */
+  /** Holds all future messages that match. Replaces the previous filter. */
   hold(matches: MessageMatch): void {
     this.#holds = matches;
   }
 
-  /** Takes the held messages that match out of the held ones. */
+  /** Removes and returns the held messages that match. */
   take(matches: MessageMatch = () => true): Message[] {
     const taken = this.held.filter(matches);
     this.held = this.held.filter((message) => !taken.includes(message));
     return taken;
   }
 
-  /** Delivers the held messages that match, in the order of sending; returns how many. */
+  /** Delivers the held messages that match in send order, and returns their number. */
   deliverHeld(matches: MessageMatch = () => true): number {
     const taken = this.take(matches);
     for (const message of taken) {
@@ -180,7 +184,7 @@ export class SimNetwork {
     return taken.length;
   }
 
-  /** Ends `hold`; what is still held stays held until delivered or taken. */
+  /** Ends `hold`. Messages that are already held stay held until they are delivered or taken. */
   unhold(): void {
     this.#holds = null;
   }
@@ -191,7 +195,7 @@ export class SimNetwork {
     link.faults = { ...link.faults, ...faults };
   }
 
-  /** Sets the faults of every link, those of links set before included. */
+  /** Sets the faults of every link, overriding earlier settings. */
   setAllLinks(faults: LinkFaults): void {
     this.#defaults = faults;
     for (const link of this.#links.values()) {
@@ -203,7 +207,7 @@ export class SimNetwork {
     return this.#link(from, to).isCut;
   }
 
-  /** Everything that was ever sent to a node is lost, also for who recorded or holds it. */
+  /** Drops every message sent to a node so far, including recorded and held ones. */
   loseAllTo(to: NodeId): void {
     this.held = this.held.filter((message) => message.to !== to);
     const others = this.recorded?.filter((message) => message.to !== to) ?? [];
@@ -231,13 +235,13 @@ export class SimNetwork {
     }
   }
 
-  /** Messages queue up in one direction, as behind a receiver that does not read, until `unclog`. */
+  /** Queues the messages in one direction until `unclog`, as if the receiver had stopped reading. */
   clog(from: NodeId, to: NodeId): void {
     this.#link(from, to).waiting ??= [];
     this.#trace.add(this.#queue.nowMs, `clog ${from}>${to}`);
   }
 
-  /** What queued up arrives at once, in its order. */
+  /** Sends the queued messages in a burst, in order. */
   unclog(from: NodeId, to: NodeId): void {
     this.#trace.add(this.#queue.nowMs, `unclog ${from}>${to}`);
     this.#flow(this.#link(from, to));
@@ -298,8 +302,8 @@ export class SimNetwork {
 }
 
 /**
- * The message as its receiver would decode it: nothing of the sender's objects is shared, and
- * batches are found again by scanning the bytes of their records.
+ * Copies a message as its receiver would decode it. It shares no objects with the sender, and
+ * batches are rebuilt by scanning their records.
  */
 function wireCopy(message: Message): Message {
   return message.kind === MessageKind.append ? copyAppend(message) : { ...message };
@@ -317,8 +321,8 @@ function copyAppend(message: Append): Append {
     run.fault === null,
     "wire",
     () =>
-      `append ${message.from}>${message.to} after ${prevTerm}:${prevIndex} carries records that ` +
-      `do not follow: ${JSON.stringify(run.fault)}`,
+      `append ${message.from}>${message.to} after ${prevTerm}:${prevIndex} has ` +
+      `invalid records: ${JSON.stringify(run.fault)}`,
   );
   return { ...message, batches: run.batches };
 }

@@ -1,17 +1,17 @@
 import type { EventQueue } from "./event-queue.ts";
 
-/** Wall clock of virtual time 0. */
+/** The wall clock time at virtual time 0. */
 export const SIM_EPOCH_MS = 1_700_000_000_000;
 
-/** What one node reads: a monotonic clock with its own origin and rate, and a wall clock. */
+/** The clocks of one node: a monotonic clock with its own origin and rate, and a wall clock. */
 export class DriftingClock {
   readonly #queue: EventQueue;
   #rate: number;
   #offsetMs: number;
   #wallOffsetMs = 0;
-  /** True time that passed while the machine stood still. */
+  /** The total simulation time that the machine was suspended. */
   #stoodMs = 0;
-  /** Since when it stands still; null while it runs. */
+  /** The start of the current suspension; null while the machine runs. */
   #standsSinceMs: number | null = null;
 
   constructor(queue: EventQueue, offsetMs: number, rate: number) {
@@ -20,27 +20,27 @@ export class DriftingClock {
     this.#offsetMs = offsetMs - queue.nowMs * rate;
   }
 
-  /** Local milliseconds per true millisecond. */
+  /** Local milliseconds per simulation millisecond. */
   get rate(): number {
     return this.#rate;
   }
 
-  /** Monotonic, fractional, with an origin that means nothing to other nodes. */
+  /** Fractional monotonic time. Its origin is unrelated to that of other nodes. */
   nowMs(): number {
     return this.#offsetMs + this.#runMs * this.#rate;
   }
 
-  /** Milliseconds since the epoch as this node believes; may jump. */
+  /** This node's wall time in milliseconds since the epoch. It may jump. */
   wallMs(): number {
     return Math.max(0, Math.floor(SIM_EPOCH_MS + this.#runMs + this.#wallOffsetMs));
   }
 
-  /** True time that passes while this clock counts `localMs`. */
+  /** Converts a local duration to simulation time. */
   trueSpan(localMs: number): number {
     return localMs / this.#rate;
   }
 
-  /** The machine stands still: both of its clocks do, and show nothing of it afterwards. */
+  /** Suspends the machine. Both clocks stop, and neither includes the gap afterwards. */
   standStill(): void {
     this.#standsSinceMs ??= this.#queue.nowMs;
   }
@@ -52,19 +52,19 @@ export class DriftingClock {
     }
   }
 
-  /** True time that the machine ran. */
+  /** The simulation time that the machine has been running. */
   get #runMs(): number {
     return (this.#standsSinceMs ?? this.#queue.nowMs) - this.#stoodMs;
   }
 
-  /** Changes the rate from now on; what the clock shows now stays. */
+  /** Changes the rate without changing the current reading. */
   setRate(rate: number): void {
     const shown = this.nowMs();
     this.#rate = rate;
     this.#offsetMs = shown - this.#runMs * rate;
   }
 
-  /** A new process: the monotonic clock starts somewhere else. */
+  /** Gives the monotonic clock a new origin for a new process. */
   restartAt(offsetMs: number): void {
     this.#offsetMs = offsetMs - this.#runMs * this.#rate;
   }

@@ -4,7 +4,7 @@ import nodeTimers from "node:timers";
 import { promiseHooks } from "node:v8";
 import { SimFailure } from "./sim-failure.ts";
 
-/** An object and those of its functions that a run must not call. */
+/** An object and the names of its functions that a run must not call. */
 interface Source {
   readonly owner: object;
   readonly label: string;
@@ -32,10 +32,9 @@ const SOURCES: readonly Source[] = [
 let depth = 0;
 
 /**
- * Runs `part` with every source of time, chance and order that a seed does not fix out of reach:
- * clocks, random numbers, timers and promise jobs. Code that asks one of them throws a
- * `SimFailure` of the rule "entropy"; a promise that was made fails the part at its end, whoever
- * made it. Nested calls trap once. `part` must be synchronous.
+ * Runs the synchronous function `part` with all sources of nondeterminism disabled: clocks, random
+ * numbers, timers and promise jobs. Using one throws a `SimFailure` with the rule "entropy". Creating
+ * any promise fails `part` when it returns. Nested calls install the traps only once.
  */
 export function withoutEntropy<T>(part: () => T): T {
   if (depth > 0) {
@@ -54,7 +53,7 @@ export function withoutEntropy<T>(part: () => T): T {
     syncBuiltinESMExports();
     const result = part();
     if (promises > 0) {
-      throw new SimFailure("entropy", `${promises} promises were made during a run`);
+      throw new SimFailure("entropy", `${promises} promises were created during a run`);
     }
     return result;
   } finally {
@@ -67,7 +66,7 @@ export function withoutEntropy<T>(part: () => T): T {
   }
 }
 
-/** Replaces the functions of one source; returns what puts them back. */
+/** Replaces the functions of one source. Returns a function that restores them. */
 function trap({ owner, label, names }: Source): () => void {
   const saved = names.map((name) => [name, Object.getOwnPropertyDescriptor(owner, name)] as const);
   for (const name of names) {

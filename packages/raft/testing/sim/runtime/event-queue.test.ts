@@ -38,7 +38,7 @@ describe("events", () => {
     const queue = new EventQueue();
     const again = (): void => void queue.after(0, again);
     again();
-    expect(() => queue.runUntil(1)).toThrow(/time stands still/);
+    expect(() => queue.runUntil(1)).toThrow(/virtual time is not advancing/);
   });
 });
 

@@ -1,9 +1,9 @@
 import { ensure } from "./sim-failure.ts";
 
-/** Events at one and the same instant after which a run counts as stuck. */
+/** A run counts as stuck after this many events at the same instant. */
 const MAX_EVENTS_AT_ONCE = 200_000;
 
-/** One scheduled action; kept by whoever may want to cancel it. */
+/** A scheduled action. Keep it to cancel the action. */
 export interface SimEvent {
   readonly atMs: number;
   readonly sequence: number;
@@ -11,8 +11,8 @@ export interface SimEvent {
 }
 
 /**
- * Virtual time. Events run in the order of (time, sequence of scheduling), one at a time, and time
- * only moves from one event to the next.
+ * The virtual time scheduler. Events run one at a time, ordered by time and then by scheduling
+ * order. Time advances only between events.
  */
 export class EventQueue {
   /** Binary min-heap. */
@@ -21,7 +21,7 @@ export class EventQueue {
   #nowMs = 0;
   #eventsNow = 0;
 
-  /** True time in virtual milliseconds since the start. */
+  /** Simulation time in milliseconds since the start. */
   get nowMs(): number {
     return this.#nowMs;
   }
@@ -60,7 +60,7 @@ export class EventQueue {
     }
     this.#removeFirst();
     this.#eventsNow = event.atMs > this.#nowMs ? 0 : this.#eventsNow + 1;
-    ensure(this.#eventsNow < MAX_EVENTS_AT_ONCE, "stuck", "time stands still");
+    ensure(this.#eventsNow < MAX_EVENTS_AT_ONCE, "stuck", "virtual time is not advancing");
     this.#nowMs = event.atMs;
     event.action?.();
     return true;

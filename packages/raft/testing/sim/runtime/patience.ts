@@ -1,14 +1,14 @@
-/** So many limits a wait takes at most. */
+/** A wait lasts at most this many times its limit. */
 const MAX_LIMITS = 10;
 
 /**
- * How long a simulated cluster may take to come to rest: members that get one entry at a time are slow, and not stuck, as
- * long as they apply more of them.
+ * The timeout for a simulated cluster to converge. It is extended while members keep applying
+ * entries, because one that receives an entry at a time is slow but not stuck.
  */
 export class Patience {
   readonly #limitMs: number;
   readonly #lastMs: number;
-  /** Entries that all members together have applied. */
+  /** Returns the total number of entries that all members have applied. */
   readonly #applied: () => number;
   #endMs: number;
   #before: number;
@@ -21,7 +21,7 @@ export class Patience {
     this.#before = applied();
   }
 
-  /** Whether nothing was applied for a whole limit, or all limits are used up. */
+  /** Whether nothing was applied for a whole limit, or all extensions are used up. */
   isOver(nowMs: number): boolean {
     if (nowMs <= this.#endMs) {
       return false;

@@ -1,9 +1,9 @@
-/** A rule of the simulated cluster that was broken, such as "I3". */
+/** The violation of a simulation rule, such as "I3". */
 export class SimFailure extends Error {
   override readonly name = "SimFailure";
   /** The invariant's or scenario rule's short name. */
   readonly rule: string;
-  /** What happened, without the rule's name. */
+  /** The description without the rule's name. */
   readonly detail: string;
 
   constructor(rule: string, detail: string, options?: ErrorOptions) {
@@ -13,15 +13,15 @@ export class SimFailure extends Error {
   }
 }
 
-/** The rule that a run breaks by doing without the fault that it is for. */
+/** The rule that a run violates if its focus fault did not occur. */
 export const REJECTED = "rejected";
 
-/** True for the failure of a run that did without its fault: it shows nothing about the code. */
+/** Whether a run failed only because its focus fault did not occur. That says nothing about the code under test. */
 export function isRejection(error: unknown): boolean {
   return error instanceof SimFailure && error.rule === REJECTED;
 }
 
-/** Throws a `SimFailure` of `rule` when `holds` is false; a text that takes work is made only then. */
+/** Throws a `SimFailure` for `rule` if `holds` is false. A `message` function is called only then. */
 export function ensure(
   holds: boolean,
   rule: string,

@@ -1,4 +1,4 @@
-/** Seeded random numbers, the only source of chance in a simulated run. */
+/** A seeded random number generator, the only source of randomness in a simulation. */
 export class SimRandom {
   #state: number;
 
@@ -39,12 +39,12 @@ export class SimRandom {
   pick<T>(items: readonly T[]): T {
     const item = items[this.int(0, items.length - 1)];
     if (item === undefined) {
-      throw new RangeError("nothing to pick from");
+      throw new RangeError("cannot pick from an empty list");
     }
     return item;
   }
 
-  /** A generator of its own, so that one part's draws do not shift another's. */
+  /** Returns an independent generator, so that one component's draws do not affect another's. */
   fork(): SimRandom {
     return new SimRandom(this.bits());
   }

@@ -1,15 +1,15 @@
 const TAIL_LINES = 400;
 
-/** Everything that happened, as a running hash of all lines and the text of the last ones. */
+/** The trace of a run: a running hash of all lines, and the text of the most recent ones. */
 export class SimTrace {
   readonly #tail: string[] = [];
-  /** Gets every line; set before the run for a whole trace. */
+  /** Receives every line. Set it before the run for a complete trace. */
   onLine: ((line: string) => void) | null = null;
   #next = 0;
   #low = 0x811c9dc5;
   #high = 0x1b873593;
 
-  /** 64 bits over all lines so far: equal for two runs exactly when they did the same. */
+  /** A 64-bit hash of all lines so far. Two runs have the same hash if they behaved identically. */
   get hash(): string {
     return hex(this.#high) + hex(this.#low);
   }
