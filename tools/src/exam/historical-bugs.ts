@@ -282,7 +282,7 @@ export const HISTORICAL_BUGS: readonly HistoricalBug[] = [
     patches: [
       {
         file: "core/replication/follower.js",
-        find: "readToken: isOfNow ? heartbeat.readToken : 0,",
+        find: "readToken: isCurrentTerm ? heartbeat.readToken : 0,",
         replace: "readToken: heartbeat.readToken,",
       },
     ],

@@ -77,7 +77,7 @@ export function digestCore(s: CoreState): string {
     s.leaseUntilMs,
     s.reportedCommitIndex,
   );
-  parts.push(s.partedMs, s.clocksApartMs, s.coveredMs, s.isClockHeard, s.isLeaderLeaseless);
+  parts.push(s.suspendedMs, s.clockOffsetMs, s.coveredMs, s.isClockHeard, s.isLeaderLeaseless);
   parts.push(s.isConfigurationSettled, s.transferTo, s.transferDeadlineMs, s.isTimeoutNowSent);
   parts.push(s.heardCommitIndex, s.heardCommitTerm, s.heardEntryTerm);
   parts.push(s.isLeaseGivenUp, s.isSuccessor, s.removedAtIndex, s.leaderCommitIndex, s.freshMs);
@@ -135,7 +135,7 @@ function digestPeer(peer: Peer, parts: (number | string | boolean)[]): void {
   parts.push("peer", peer.id, peer.isOldVoter, peer.isNextVoter, peer.hasGranted);
   parts.push(peer.hasRejected, ...(peer.witness?.values() ?? []));
   parts.push(peer.state, peer.matchIndex, peer.nextIndex);
-  parts.push(peer.isCommitAwaited ? peer.toldIndex : -1);
+  parts.push(peer.isCommitAwaited ? peer.sentCommitIndex : -1);
   parts.push(peer.isProbeSent, peer.isProbeBare, peer.isProbeWanted);
   parts.push(peer.isReplyDue, peer.logReadIndex, peer.isLogReadHeld);
   parts.push(
@@ -150,7 +150,7 @@ function digestPeer(peer: Peer, parts: (number | string | boolean)[]): void {
     peer.maxLevel,
     peer.voteLevel,
     peer.askedReadToken,
-    peer.answerMs,
+    peer.responseMs,
     ...peer.clocks.values(),
     "inflight",
     ...peer.inflight.values(),

@@ -174,9 +174,9 @@ export class CoreState {
   /** Leader: local time at which the lease expires; 0 = no lease. */
   leaseUntilMs = 0;
   /** When a machine suspension was last detected. Earlier timestamps cannot be used to measure elapsed time. */
-  partedMs = 0;
+  suspendedMs = 0;
   /** Wall time minus monotonic time at the last comparison; NaN before the first. */
-  clocksApartMs = NaN;
+  clockOffsetMs = NaN;
   readonly reads: PendingReads;
 
   readonly out: Outbox;
@@ -358,8 +358,8 @@ export class CoreState {
     this.isHeartbeatWanted = from.isHeartbeatWanted;
     this.isAppendWanted = from.isAppendWanted;
     this.leaseUntilMs = from.leaseUntilMs;
-    this.partedMs = from.partedMs;
-    this.clocksApartMs = from.clocksApartMs;
+    this.suspendedMs = from.suspendedMs;
+    this.clockOffsetMs = from.clockOffsetMs;
     this.isConfigurationSettled = from.isConfigurationSettled;
     this.transferTo = from.transferTo;
     this.transferDeadlineMs = from.transferDeadlineMs;

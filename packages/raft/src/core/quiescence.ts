@@ -21,7 +21,7 @@ export function isQuiet(s: CoreState): boolean {
     s.reads.count === 0 &&
     isDone(s) &&
     s.peers.every((peer) => hasAll(s, peer) || isAbsent(s, peer)) &&
-    hasCompany(s)
+    hasCaughtUpQuorum(s)
   );
 }
 
@@ -98,7 +98,7 @@ function isDone({ appliedIndex, commitIndex, log, writes }: CoreState): boolean 
 }
 
 /** Whether this node and the members that have the whole log form a quorum. */
-function hasCompany(s: CoreState): boolean {
+function hasCaughtUpQuorum(s: CoreState): boolean {
   const { peers, scratch } = s;
   for (let i = 0; i < peers.length; i++) {
     scratch[i] = hasAll(s, peers[i] as Peer) ? 1 : 0;

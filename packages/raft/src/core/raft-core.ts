@@ -230,17 +230,17 @@ export class RaftCore {
    * and is compared with `nowMs` to detect that the machine was suspended.
    */
   step(input: Input, nowMs: number, wallMs: number): void {
-    this.#look(nowMs, wallMs);
+    this.#updateClocks(nowMs, wallMs);
     step(this.#s, input);
   }
 
   /** Leader: returns the timestamp for the next proposed entries. */
   stampMs(nowMs: number, wallMs: number): number {
-    this.#look(nowMs, wallMs);
+    this.#updateClocks(nowMs, wallMs);
     return nextTimestamp(this.#s);
   }
 
-  #look(nowMs: number, wallMs: number): void {
+  #updateClocks(nowMs: number, wallMs: number): void {
     const s = this.#s;
     compareClocks(s, nowMs, wallMs);
     s.nowMs = Math.max(s.nowMs, nowMs);
@@ -282,7 +282,7 @@ export class RaftCore {
   /** Returns the heartbeats of a round that is due, without a `take`. Returns none if other output is pending. */
   takeRound(nowMs: number, wallMs: number): readonly Message[] {
     const s = this.#s;
-    this.#look(nowMs, wallMs);
+    this.#updateClocks(nowMs, wallMs);
     if (!s.out.isEmpty || s.isHeartbeatWanted || !isRoundDue(s)) {
       return [];
     }

@@ -1,7 +1,7 @@
 import type { CoreState } from "./core-state.ts";
 import { flushHeartbeats } from "./replication/leader.ts";
 import { type Output, Role, type Write } from "./output.ts";
-import { flushAppends, tellCommit } from "./replication/replication.ts";
+import { flushAppends, notifyCommit } from "./replication/replication.ts";
 import { isRoundDue, noteRound, startRound } from "./read/rounds.ts";
 
 export function hasOutput(s: CoreState): boolean {
@@ -30,7 +30,7 @@ export function takeOutput(s: CoreState): Output {
     flushAppends(s);
   }
   if (s.role === Role.leader) {
-    tellCommit(s);
+    notifyCommit(s);
   }
   const out = s.out;
   const output: Output = {

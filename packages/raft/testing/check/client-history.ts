@@ -43,7 +43,7 @@ export class ClientHistory {
   readonly #trace: SimTrace;
   /** Index of the entry of each applied write. */
   readonly #appliedAt = new Map<number, number>();
-  readonly #refused = new Set<number>();
+  readonly #rejected = new Set<number>();
   #floorIndex = 0;
 
   constructor(queue: EventQueue, trace: SimTrace) {
@@ -120,7 +120,7 @@ export class ClientHistory {
       () => `write ${call.id} was rejected but applied at ${String(this.#appliedAt.get(call.id))}`,
     );
     if (call.kind === "write") {
-      this.#refused.add(call.id);
+      this.#rejected.add(call.id);
     }
     this.#settle(call, "refused");
   }
@@ -139,7 +139,7 @@ export class ClientHistory {
       () => `write ${command.id} is applied at ${index} and at ${String(earlier)}`,
     );
     ensure(
-      !this.#refused.has(command.id),
+      !this.#rejected.has(command.id),
       "history",
       () => `write ${command.id} was rejected but applied at ${index}`,
     );

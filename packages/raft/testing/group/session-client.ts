@@ -44,7 +44,7 @@ export class SessionClient {
     this.#client = client;
     this.#parts = parts;
     this.#counts = counts;
-    this.#goOnLater();
+    this.#scheduleNext();
   }
 
   /** Stops new calls. The current one is retried until it gets a response. */
@@ -52,7 +52,7 @@ export class SessionClient {
     this.#isStopped = true;
   }
 
-  #goOnLater(): void {
+  #scheduleNext(): void {
     const { queue, random, electionMs } = this.#parts;
     queue.after(random.between(0, electionMs / 2), () => {
       if (this.#isStopped) {
@@ -74,7 +74,7 @@ export class SessionClient {
         isOver = true;
         this.#key = key;
         this.#sequence = 0;
-        this.#goOnLater();
+        this.#scheduleNext();
       }
     };
     guess().openSession({ succeed: end, fail: () => end(null) });
@@ -129,6 +129,6 @@ export class SessionClient {
 
   #end(): void {
     this.isBusy = false;
-    this.#goOnLater();
+    this.#scheduleNext();
   }
 }

@@ -162,16 +162,16 @@ export class SimMember {
           ),
       });
     } else if (group.canReadNow()) {
-      this.#answerRead(call);
+      this.#serveRead(call);
     } else {
       group.read({
-        ready: () => this.#answerRead(call),
+        ready: () => this.#serveRead(call),
         fail: () => this.#end(call, () => history.refuse(call)),
       });
     }
   }
 
-  #answerRead(call: ClientCall): void {
+  #serveRead(call: ClientCall): void {
     const machine = this.#machine;
     const value = machine?.values.get(call.key) ?? 0;
     this.#end(call, () => this.#parts.history.succeed(call, machine?.appliedIndex ?? 0, value));

@@ -97,12 +97,12 @@ function play(seed: number, { focus, onLine, firstLeader = 0 }: RunOptions): Run
 /** Retries rejected calls, because a leader rejects them until its transfer completes or is aborted. */
 function converge(cluster: SimCluster): void {
   cluster.settle();
-  answer(cluster, (leader) => cluster.write(leader));
-  answer(cluster, (leader) => cluster.read(leader));
+  retryUntilOk(cluster, (leader) => cluster.write(leader));
+  retryUntilOk(cluster, (leader) => cluster.read(leader));
   cluster.settle();
 }
 
-function answer(cluster: SimCluster, ask: (leader: NodeId) => ClientCall): void {
+function retryUntilOk(cluster: SimCluster, ask: (leader: NodeId) => ClientCall): void {
   let call: ClientCall | null = null;
   let askedAtMs = -Infinity;
   const isAnswered = (): boolean => {

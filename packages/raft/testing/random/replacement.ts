@@ -48,8 +48,8 @@ function changeTo(cluster: SimCluster, next: MemberLists): void {
     if (isOver && areSame(configuration, next) && configuration.index <= leader.core.commitIndex) {
       return true;
     }
-    const isRefused = (call?.answer?.refusal ?? null) !== null;
-    const pauseMs = isRefused ? cluster.electionMs / 20 : cluster.electionMs;
+    const isRejected = (call?.answer?.refusal ?? null) !== null;
+    const pauseMs = isRejected ? cluster.electionMs / 20 : cluster.electionMs;
     if (isOver && !areSame(configuration, next) && cluster.nowMs > askedAtMs + pauseMs) {
       askedAtMs = cluster.nowMs;
       call = cluster.ask(leader.id, requestOf(cluster, configuration, next));

@@ -56,7 +56,7 @@ export class SimClients {
     const key = random.int(1, keys);
     const nodeId = random.chance(strayRate) ? random.pick(this.#cluster.nodes).id : this.#lastGood;
     let isOver = false;
-    const goOn = (call: ClientCall): void => {
+    const next = (call: ClientCall): void => {
       if (call.outcome === "ok") {
         this.#lastGood = call.nodeId;
       } else if (call.nodeId === this.#lastGood) {
@@ -69,11 +69,11 @@ export class SimClients {
     };
     const isRead = random.chance(readRate);
     const call = isRead
-      ? this.#cluster.read(nodeId, key, client, goOn)
-      : this.#cluster.write(nodeId, key, client, random.int(8, payloadMaxBytes), goOn);
+      ? this.#cluster.read(nodeId, key, client, next)
+      : this.#cluster.write(nodeId, key, client, random.int(8, payloadMaxBytes), next);
     this.#cluster.queue.after(patienceMs, () => {
       if (call.outcome === "pending") {
-        goOn(call);
+        next(call);
       }
     });
   }

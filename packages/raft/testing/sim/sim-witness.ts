@@ -76,13 +76,13 @@ export class SimWitness {
   }
 
   /** Every call gets a response, if necessary with an unknown outcome. */
-  call(from: NodeId, call: WitnessCall, onAnswer: (answer: WitnessResponse) => void): void {
+  call(from: NodeId, call: WitnessCall, onResponse: (answer: WitnessResponse) => void): void {
     const { witness, number } = call;
     let isAnswered = false;
     const answer = (state: WitnessState | null, isSwapped: boolean): void => {
       if (!isAnswered) {
         isAnswered = true;
-        onAnswer({ witness, number, state, isSwapped });
+        onResponse({ witness, number, state, isSwapped });
       }
     };
     this.#queue.after(this.#timeoutMs, () => answer(null, false));

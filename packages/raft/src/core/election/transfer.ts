@@ -52,11 +52,11 @@ export function tickTransfer(s: CoreState): void {
     return;
   }
   s.transferTo = 0;
-  handOverIfDue(s);
+  transferIfLeaving(s);
 }
 
 /** Leader: if it is no longer a voter, tries to transfer leadership. Called on every tick. */
-export function handOverIfDue(s: CoreState): void {
+export function transferIfLeaving(s: CoreState): void {
   if (isLeaving(s)) {
     beginTransfer(s, 0);
   }

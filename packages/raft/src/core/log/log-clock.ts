@@ -4,31 +4,31 @@
  */
 export class LogClock {
   /** The last timestamp. */
-  #stampMs = 0;
+  #timestampMs = 0;
   /** The last timestamp taken from the wall clock, and the monotonic time at that moment. */
   #fromMs = 0;
   #fromNowMs = 0;
 
   /** Continues after an entry with this timestamp, for example at the start of a leadership. */
-  startAfter(stampMs: number, nowMs: number): void {
-    this.#stampMs = stampMs;
-    this.#fromMs = stampMs;
+  startAfter(timestampMs: number, nowMs: number): void {
+    this.#timestampMs = timestampMs;
+    this.#fromMs = timestampMs;
     this.#fromNowMs = nowMs;
   }
 
   next(wallMs: number, nowMs: number): number {
-    if (wallMs >= this.#stampMs) {
+    if (wallMs >= this.#timestampMs) {
       this.startAfter(wallMs, nowMs);
     } else {
       const slowMs = this.#fromMs + Math.floor((nowMs - this.#fromNowMs) / 2);
-      this.#stampMs = Math.max(this.#stampMs, slowMs);
+      this.#timestampMs = Math.max(this.#timestampMs, slowMs);
     }
-    return this.#stampMs;
+    return this.#timestampMs;
   }
 
   clone(): LogClock {
     const copy = new LogClock();
-    copy.#stampMs = this.#stampMs;
+    copy.#timestampMs = this.#timestampMs;
     copy.#fromMs = this.#fromMs;
     copy.#fromNowMs = this.#fromNowMs;
     return copy;

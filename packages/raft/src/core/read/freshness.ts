@@ -22,7 +22,7 @@ export function noteFreshness(s: CoreState): void {
 /** Follower: records that the leader's commit index covers everything committed by local time `clockMs`. */
 export function noteCovered(s: CoreState, clockMs: number): void {
   // The age of a reading from before a machine suspension is unknown.
-  if (clockMs <= s.nowMs && clockMs >= s.partedMs) {
+  if (clockMs <= s.nowMs && clockMs >= s.suspendedMs) {
     s.coveredMs = Math.max(s.coveredMs, clockMs);
   }
 }
@@ -59,7 +59,7 @@ export function coverClock(s: CoreState, peer: Peer): void {
 export function freshSinceMs(s: CoreState, nowMs: number): number {
   if (s.role === Role.leader && isReadable(s) && s.appliedIndex === s.commitIndex) {
     const ledMs = Math.min(quorumAckedSentMs(s), nowMs);
-    return ledMs >= s.partedMs ? Math.max(s.freshMs, ledMs) : s.freshMs;
+    return ledMs >= s.suspendedMs ? Math.max(s.freshMs, ledMs) : s.freshMs;
   }
   return s.freshMs;
 }

@@ -3,7 +3,7 @@ import type { Peer } from "../replication/progress.ts";
 import { reachedByQuorum } from "../membership/quorum.ts";
 
 /** Unless the machine was suspended, wall time and monotonic time diverge by less than this between two comparisons. */
-const MAX_PARTING_MS = 10;
+const MAX_CLOCK_JUMP_MS = 10;
 
 /**
  * Computes how long reads need no heartbeat round. A sole voter has an unlimited lease, regardless of clocks. With
@@ -26,7 +26,7 @@ export function renewLease(s: CoreState): void {
 /** The first release sends no `promiseMs`. Its promise lasts for the election timeout, which all members share. */
 function promisedUntilMs(s: CoreState, { ackedSentAtMs, promiseMs, freedMs }: Peer): number {
   const { leaseReads, checkQuorum, electionTimeoutMinMs, leaseDriftPercent } = s.options;
-  const isBound = ackedSentAtMs > freedMs && ackedSentAtMs >= Math.max(0, s.partedMs);
+  const isBound = ackedSentAtMs > freedMs && ackedSentAtMs >= Math.max(0, s.suspendedMs);
   return leaseReads && checkQuorum && isBound && promiseMs >= 0
     ? ackedSentAtMs + ((promiseMs || electionTimeoutMinMs) * (100 - leaseDriftPercent)) / 100
     : 0;
@@ -44,14 +44,14 @@ export function endLease(s: CoreState): void {
  * suspended or its clock was set. Earlier acknowledgements then no longer bound the elapsed time.
  */
 export function compareClocks(s: CoreState, nowMs: number, wallMs: number): void {
-  const apartMs = wallMs - nowMs;
-  const partedMs = apartMs - s.clocksApartMs;
-  const hasParted = Math.abs(partedMs) > MAX_PARTING_MS;
-  s.clocksApartMs = apartMs;
-  if (!hasParted) {
+  const offsetMs = wallMs - nowMs;
+  const jumpMs = offsetMs - s.clockOffsetMs;
+  const hasJumped = Math.abs(jumpMs) > MAX_CLOCK_JUMP_MS;
+  s.clockOffsetMs = offsetMs;
+  if (!hasJumped) {
     return;
   }
-  s.partedMs = nowMs;
+  s.suspendedMs = nowMs;
   s.freshMs = -1;
   s.coveredMs = -1;
   endLease(s);

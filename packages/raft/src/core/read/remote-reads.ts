@@ -63,8 +63,8 @@ export function tickAskedReads(s: CoreState): void {
     askedReads.sentMs = nowMs;
     sendReadIndex(s);
   }
-  const isTold = s.isClockHeard || s.leaderId === 0;
-  if (!isTold && askedReads.count === 0 && nowMs - askedReads.sentMs >= options.heartbeatMs) {
+  const hasClockEcho = s.isClockHeard || s.leaderId === 0;
+  if (!hasClockEcho && askedReads.count === 0 && nowMs - askedReads.sentMs >= options.heartbeatMs) {
     // A leader that runs the first release does not echo clock readings.
     askLeader(s, 0);
   }
@@ -109,13 +109,13 @@ export function sendHeartbeat(s: CoreState, peer: Peer): void {
     peer.freedMs = s.nowMs;
     endLease(s);
   }
-  peer.toldIndex = Math.min(peer.matchIndex, s.commitIndex);
+  peer.sentCommitIndex = Math.min(peer.matchIndex, s.commitIndex);
   s.out.send({
     kind: MessageKind.heartbeat,
     from: s.id,
     to: peer.id,
     term: s.term,
-    commitIndex: peer.toldIndex,
+    commitIndex: peer.sentCommitIndex,
     leaderCommitIndex: s.commitIndex,
     sentAtMs: s.nowMs,
     readToken: s.reads.newestToken,

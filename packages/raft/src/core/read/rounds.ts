@@ -5,7 +5,7 @@ import type { Peer } from "../replication/progress.ts";
 import { sendHeartbeat } from "./remote-reads.ts";
 
 /** If a round is unconfirmed for this long, the next one starts anyway and goes to every member. */
-const PATIENCE_MS = 2;
+const ROUND_TIMEOUT_MS = 2;
 /** Each sample contributes 1/SMOOTHING to the moving average of a peer's response time. */
 const SMOOTHING = 8;
 
@@ -34,7 +34,7 @@ export function roundDueMs(s: CoreState): number {
     return Infinity;
   }
   const hasNew = (reads.tokens[count - 1] as number) > askedToken;
-  return hasNew || !reads.isAllAsked ? reads.askedMs + PATIENCE_MS : Infinity;
+  return hasNew || !reads.isAllAsked ? reads.askedMs + ROUND_TIMEOUT_MS : Infinity;
 }
 
 /**
@@ -45,7 +45,7 @@ export function startRound(s: CoreState): void {
   const { reads, peers } = s;
   const isLate = reads.askedToken > reads.confirmedToken;
   if (isLate) {
-    blameSilent(s);
+    penalizeSilent(s);
   }
   noteRound(s, isLate || s.nextQuorum !== 0);
   if (reads.isAllAsked) {
@@ -74,7 +74,7 @@ export function noteRound(s: CoreState, isAllAsked: boolean): void {
 /** Updates the peer's heartbeat response time, which determines the voters that a round uses. */
 export function noteResponseTime(s: CoreState, peer: Peer, { sentAtMs }: HeartbeatReply): void {
   if (sentAtMs >= 0 && sentAtMs <= s.nowMs) {
-    peer.answerMs += (s.nowMs - sentAtMs - peer.answerMs) / SMOOTHING;
+    peer.responseMs += (s.nowMs - sentAtMs - peer.responseMs) / SMOOTHING;
   }
 }
 
@@ -83,15 +83,15 @@ export function noteResponseTime(s: CoreState, peer: Peer, { sentAtMs }: Heartbe
  * at the reported time.
  */
 function isRoundLate(s: CoreState): boolean {
-  return s.nowMs >= s.reads.askedMs + PATIENCE_MS;
+  return s.nowMs >= s.reads.askedMs + ROUND_TIMEOUT_MS;
 }
 
 /** Adds the time waited so far to the response time of the peers that have not replied. */
-function blameSilent(s: CoreState): void {
+function penalizeSilent(s: CoreState): void {
   const { askedToken, askedMs } = s.reads;
   for (const peer of s.peers) {
     if (peer.askedReadToken === askedToken && peer.ackedReadToken < askedToken) {
-      peer.answerMs += s.nowMs - askedMs;
+      peer.responseMs += s.nowMs - askedMs;
     }
   }
 }
@@ -101,7 +101,7 @@ function fastestUnasked(s: CoreState): Peer | null {
   let fastest: Peer | null = null;
   for (let i = 0; i < voterPeers; i++) {
     const peer = peers[i] as Peer;
-    const isFaster = fastest === null || peer.answerMs < fastest.answerMs;
+    const isFaster = fastest === null || peer.responseMs < fastest.responseMs;
     if (isFaster && peer.askedReadToken < reads.askedToken) {
       fastest = peer;
     }

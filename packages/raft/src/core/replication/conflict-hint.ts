@@ -20,7 +20,7 @@ export function conflictHint(
 /** Returns the leader's next index after the follower suggested (hintIndex, hintTerm). */
 export function nextAfterRejection(
   runs: TermRuns,
-  refusedIndex: number,
+  rejectedIndex: number,
   hintIndex: number,
   hintTerm: number,
   matchIndex: number,
@@ -30,5 +30,5 @@ export function nextAfterRejection(
     return Math.max(hintIndex, matchIndex) + 1;
   }
   const agreed = runs.lastIndexOfTermAtMost(hintIndex, hintTerm);
-  return Math.max(Math.min(agreed + 1, refusedIndex), matchIndex + 1);
+  return Math.max(Math.min(agreed + 1, rejectedIndex), matchIndex + 1);
 }

@@ -40,8 +40,8 @@ export function onAppend(s: CoreState, append: Append): void {
  * promise, or confirm reads incorrectly, because a restarted node reuses its tokens.
  */
 export function onHeartbeat(s: CoreState, heartbeat: Heartbeat): void {
-  const isOfNow = heartbeat.term >= s.term;
-  if (isOfNow) {
+  const isCurrentTerm = heartbeat.term >= s.term;
+  if (isCurrentTerm) {
     follow(s, heartbeat.from, heartbeat.term);
     s.leaderCommitIndex = Math.max(s.leaderCommitIndex, heartbeat.leaderCommitIndex);
     hearCommit(s, heartbeat.leaderCommitIndex, heartbeat.commitTerm);
@@ -60,8 +60,8 @@ export function onHeartbeat(s: CoreState, heartbeat: Heartbeat): void {
     from: s.id,
     to: heartbeat.from,
     term: s.term,
-    sentAtMs: isOfNow ? heartbeat.sentAtMs : -1,
-    readToken: isOfNow ? heartbeat.readToken : 0,
+    sentAtMs: isCurrentTerm ? heartbeat.sentAtMs : -1,
+    readToken: isCurrentTerm ? heartbeat.readToken : 0,
     wallMs: s.wallMs,
     clockMs: s.nowMs,
     clockRun: s.run,

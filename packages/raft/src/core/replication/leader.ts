@@ -18,7 +18,7 @@ import { noteResponseTime } from "../read/rounds.ts";
 import { nextTimestamp, noteWallClock } from "../log/timestamp.ts";
 import { awaitsRelease } from "../election/succession.ts";
 import { excuseStall } from "../election/timing.ts";
-import { advanceTransfer, handOverIfDue, tickTransfer } from "../election/transfer.ts";
+import { advanceTransfer, transferIfLeaving, tickTransfer } from "../election/transfer.ts";
 import { beginWitnessing, isTakingWitness, tickWitnesses } from "../witness/witnessing.ts";
 import { encodeLevel, WITNESS_LEVEL } from "../../entry/level-payload.ts";
 
@@ -51,11 +51,11 @@ export function becomeLeader(s: CoreState): void {
     appendLevel(s, level);
     return;
   }
-  const stampMs = nextTimestamp(s);
+  const timestampMs = nextTimestamp(s);
   const { lastChain } = s.log;
   appendOwn(
     s,
-    singleEntry(EntryType.noop, NO_PAYLOAD, s.termStartIndex, s.term, stampMs, lastChain),
+    singleEntry(EntryType.noop, NO_PAYLOAD, s.termStartIndex, s.term, timestampMs, lastChain),
   );
 }
 
@@ -84,7 +84,7 @@ export function tickLeader(s: CoreState, sinceLastTickMs: number): void {
   if (s.transferTo !== 0) {
     tickTransfer(s);
   } else {
-    handOverIfDue(s);
+    transferIfLeaving(s);
   }
   if (s.hasWitness) {
     tickWitnesses(s);
@@ -105,7 +105,7 @@ export function tickLeader(s: CoreState, sinceLastTickMs: number): void {
       peer.isReplyDue = true;
     }
     raiseLevel(s);
-    if (!isHeardAnyway(s)) {
+    if (!areAppendsSufficient(s)) {
       s.heartbeatSentMs = s.nowMs;
       s.isHeartbeatWanted = true;
     }
@@ -116,19 +116,19 @@ export function tickLeader(s: CoreState, sinceLastTickMs: number): void {
  * Acknowledged appends serve as heartbeats, so none is due until some member's latest response is one
  * interval old. One is still sent occasionally, because only heartbeat replies carry certain fields.
  */
-function isHeardAnyway(s: CoreState): boolean {
+function areAppendsSufficient(s: CoreState): boolean {
   const { heartbeatMs } = s.options;
   if (s.nowMs - s.heartbeatSentMs >= (MOST_INTERVALS - 1) * heartbeatMs || s.reads.count > 0) {
     return false;
   }
-  let answeredMs = s.nowMs;
+  let ackedMs = s.nowMs;
   for (const { ackedSentAtMs, witness } of s.peers) {
-    answeredMs = witness === null ? Math.min(answeredMs, ackedSentAtMs) : answeredMs;
+    ackedMs = witness === null ? Math.min(ackedMs, ackedSentAtMs) : ackedMs;
   }
-  if (answeredMs < 0 || s.nowMs - answeredMs >= heartbeatMs) {
+  if (ackedMs < 0 || s.nowMs - ackedMs >= heartbeatMs) {
     return false;
   }
-  s.heartbeatDueMs = answeredMs + heartbeatMs;
+  s.heartbeatDueMs = ackedMs + heartbeatMs;
   return true;
 }
 
@@ -145,7 +145,7 @@ export function onFollowerReply(
   peer: Peer,
   reply: AppendReply | HeartbeatReply,
 ): void {
-  if (peer.isOfThePast(reply)) {
+  if (peer.isStaleReply(reply)) {
     return;
   }
   peer.heardMs = s.nowMs;

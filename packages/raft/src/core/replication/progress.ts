@@ -51,7 +51,7 @@ export class Peer {
   /** It wants each commit notified immediately rather than with the next message. */
   isCommitAwaited = false;
   /** The last commit index sent to it. */
-  toldIndex = 0;
+  sentCommitIndex = 0;
   /** The next entry to send. */
   nextIndex = 1;
   /** Probe state: a probe is in flight. The next one is sent after an append or heartbeat reply. */
@@ -77,7 +77,7 @@ export class Peer {
   /** The newest token sent to it in a read round. */
   askedReadToken = 0;
   /** Moving average of its heartbeat response time. The initial value is pessimistic. */
-  answerMs = 2;
+  responseMs = 2;
   clocks: ClockReadings = new ClockReadings();
   /** When its last reply of this term arrived. */
   heardMs = 0;
@@ -100,7 +100,7 @@ export class Peer {
     this.state = ProgressState.probe;
     this.matchIndex = 0;
     this.isCommitAwaited = false;
-    this.toldIndex = 0;
+    this.sentCommitIndex = 0;
     this.nextIndex = nextIndex;
     this.isProbeSent = false;
     this.isProbeBare = false;
@@ -124,7 +124,7 @@ export class Peer {
    * Whether a reply is stale: it responds to a message from before the peer was added, or comes
    * from an earlier run. The peer may have deleted its log since.
    */
-  isOfThePast({ sentAtMs, clockRun = 0 }: AppendReply | HeartbeatReply): boolean {
+  isStaleReply({ sentAtMs, clockRun = 0 }: AppendReply | HeartbeatReply): boolean {
     const isOtherRun = clockRun !== this.clocks.run && clockRun !== 0 && this.clocks.run !== 0;
     const askedMs = sentAtMs < 0 ? this.ackedSentAtMs : sentAtMs;
     return askedMs < this.sinceMs || (isOtherRun && sentAtMs < this.ackedSentAtMs);
@@ -137,7 +137,7 @@ export class Peer {
   restarted(): void {
     const nextIndex = this.matchIndex === 0 ? this.nextIndex : this.matchIndex + 1;
     this.matchIndex = 0;
-    this.toldIndex = 0;
+    this.sentCommitIndex = 0;
     if (this.state !== ProgressState.snapshot) {
       this.becomeProbe(nextIndex);
     }
@@ -192,7 +192,7 @@ export class Peer {
     copy.state = this.state;
     copy.matchIndex = this.matchIndex;
     copy.isCommitAwaited = this.isCommitAwaited;
-    copy.toldIndex = this.toldIndex;
+    copy.sentCommitIndex = this.sentCommitIndex;
     copy.nextIndex = this.nextIndex;
     copy.isProbeSent = this.isProbeSent;
     copy.isProbeBare = this.isProbeBare;
@@ -205,7 +205,7 @@ export class Peer {
     copy.freedMs = this.freedMs;
     copy.ackedReadToken = this.ackedReadToken;
     copy.askedReadToken = this.askedReadToken;
-    copy.answerMs = this.answerMs;
+    copy.responseMs = this.responseMs;
     copy.clocks = this.clocks.clone();
     copy.heardMs = this.heardMs;
     copy.sinceMs = this.sinceMs;

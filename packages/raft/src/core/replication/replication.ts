@@ -34,9 +34,9 @@ export function onAppendReply(s: CoreState, peer: Peer, reply: AppendReply): voi
 }
 
 /** Leader: notifies the followers that wait for commits, unless a message of this turn already did. */
-export function tellCommit(s: CoreState): void {
+export function notifyCommit(s: CoreState): void {
   for (const peer of s.peers) {
-    if (peer.isCommitAwaited && peer.toldIndex < Math.min(peer.matchIndex, s.commitIndex)) {
+    if (peer.isCommitAwaited && peer.sentCommitIndex < Math.min(peer.matchIndex, s.commitIndex)) {
       sendHeartbeat(s, peer);
     }
   }
@@ -241,7 +241,7 @@ function sendAppend(s: CoreState, peer: Peer, batches: readonly EntryBatch[]): b
     return false;
   }
   coverClock(s, peer);
-  peer.toldIndex = s.commitIndex;
+  peer.sentCommitIndex = s.commitIndex;
   s.out.send({
     kind: MessageKind.append,
     from: s.id,

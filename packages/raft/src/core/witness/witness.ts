@@ -7,7 +7,7 @@ const MAX_PAUSE_MS = 60_000;
 export const WitnessAim = {
   nothing: 0,
   /** Read the record for a pre-vote. */
-  look: 1,
+  read: 1,
   /** Get its vote, or make it follow this leader. */
   follow: 2,
   /** Make it stop following this leader. */
@@ -38,7 +38,7 @@ export class Witness {
   /** Former leader with a pending release: the term in which it led. */
   releaseTerm = 0;
   /** Leader: since when the replicas have been a quorum without the witness; -1 = they are not. */
-  needlessSinceMs = -1;
+  unneededSinceMs = -1;
   /** Leader: when the commit index last advanced or was up to date, and its value then. */
   progressMs = 0;
   progressIndex = 0;
@@ -53,7 +53,7 @@ export class Witness {
     this.isCalling = false;
     this.callNumber++;
     this.hasRejected = false;
-    this.needlessSinceMs = -1;
+    this.unneededSinceMs = -1;
   }
 
   /**
@@ -93,7 +93,7 @@ export class Witness {
   follow(nowMs: number): void {
     this.isFollowing = true;
     this.followingSinceMs = nowMs;
-    this.needlessSinceMs = -1;
+    this.unneededSinceMs = -1;
   }
 
   /** The leader stops counting the witness and starts to release it. */
@@ -106,7 +106,7 @@ export class Witness {
     this.aim = WitnessAim.release;
     this.releaseIndex = lastIndex;
     this.releasedMs = nowMs;
-    this.needlessSinceMs = -1;
+    this.unneededSinceMs = -1;
   }
 
   /** The leader needs the witness again. If it was released recently, the next release delay doubles. */
@@ -126,7 +126,7 @@ export class Witness {
     const {
       followingSinceMs,
       releaseIndex,
-      needlessSinceMs,
+      unneededSinceMs,
       progressMs,
       progressIndex,
       pauseMs,
@@ -135,7 +135,7 @@ export class Witness {
     const flags = [aim, isFollowing, callNumber, isCalling, hasClaimed, hasPreVoted, hasRejected];
     const times = [
       followingSinceMs,
-      needlessSinceMs,
+      unneededSinceMs,
       progressMs,
       progressIndex,
       pauseMs,

@@ -36,8 +36,8 @@ export function askWitnesses(s: CoreState): void {
     if (witness === null || witness.isCalling || witness.hasRejected || peer.hasGranted) {
       continue;
     }
-    if ((witness.hasPreVoted || haveOthersAnswered(s)) && wouldWin(s)) {
-      witness.aim = s.role === Role.preCandidate ? WitnessAim.look : WitnessAim.follow;
+    if ((witness.hasPreVoted || haveOthersResponded(s)) && wouldWin(s)) {
+      witness.aim = s.role === Role.preCandidate ? WitnessAim.read : WitnessAim.follow;
       if (!witness.hasPreVoted) {
         // A record cached in an earlier round may reject a log that the current record accepts.
         witness.seen = null;
@@ -64,7 +64,7 @@ export function tickWitnesses(s: CoreState): void {
       if (isLeaving(s) && isSuccessorReady(s)) {
         release(s, peer, witness);
       } else {
-        releaseIfNeedless(s, peer, witness);
+        releaseIfUnneeded(s, peer, witness);
       }
     } else if ((!isLeaving(s) || s.commitIndex < s.log.lastIndex) && isNeeded(s, witness)) {
       if (witness.aim !== WitnessAim.follow) {
@@ -176,7 +176,7 @@ function proceed(s: CoreState, peer: Peer, witness: Witness): void {
     if (s.role === Role.candidate) {
       yieldElection(s);
     }
-  } else if (aim === WitnessAim.look) {
+  } else if (aim === WitnessAim.read) {
     witness.aim = WitnessAim.nothing;
     peer.hasGranted = true;
   } else {
@@ -235,21 +235,21 @@ function release(s: CoreState, peer: Peer, witness: Witness): void {
   proceed(s, peer, witness);
 }
 
-function releaseIfNeedless(s: CoreState, peer: Peer, witness: Witness): void {
-  if (!isNeedless(s)) {
-    witness.needlessSinceMs = -1;
+function releaseIfUnneeded(s: CoreState, peer: Peer, witness: Witness): void {
+  if (!isUnneeded(s)) {
+    witness.unneededSinceMs = -1;
     return;
   }
-  if (witness.needlessSinceMs < 0) {
-    witness.needlessSinceMs = s.nowMs;
+  if (witness.unneededSinceMs < 0) {
+    witness.unneededSinceMs = s.nowMs;
   }
   const pauseMs = witness.pauseMs === 0 ? s.options.electionTimeoutMaxMs : witness.pauseMs;
-  if (s.nowMs - witness.needlessSinceMs >= pauseMs) {
+  if (s.nowMs - witness.unneededSinceMs >= pauseMs) {
     release(s, peer, witness);
   }
 }
 
-function haveOthersAnswered(s: CoreState): boolean {
+function haveOthersResponded(s: CoreState): boolean {
   return (
     s.nowMs - s.askedVotesMs >= 2 * s.options.heartbeatMs ||
     s.peers.every(
@@ -272,7 +272,7 @@ function wouldWin(s: CoreState): boolean {
 }
 
 /** Whether the responsive, caught-up replicas form a quorum without the witness. */
-function isNeedless(s: CoreState): boolean {
+function isUnneeded(s: CoreState): boolean {
   const { peers, scratch, options, log } = s;
   for (let i = 0; i < peers.length; i++) {
     const { witness, heardMs, matchIndex } = peers[i] as Peer;

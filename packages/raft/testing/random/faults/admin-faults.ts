@@ -9,7 +9,7 @@ import type { FaultContext } from "./fault-context.ts";
 import { reviveLater } from "./node-faults.ts";
 
 /** Requests a leadership transfer while clients write. */
-export function handOver(nemesis: FaultContext): void {
+export function transferLeadership(nemesis: FaultContext): void {
   const { cluster, random } = nemesis;
   const { leader } = cluster;
   if (leader !== null) {

@@ -1,4 +1,4 @@
-import { campaign, changeMembers, endOutOfReach, handOver } from "./admin-faults.ts";
+import { campaign, changeMembers, endOutOfReach, transferLeadership } from "./admin-faults.ts";
 import { burst } from "./bursts.ts";
 import { failSync, flipBit, misdirect } from "./disk-faults.ts";
 import {
@@ -13,7 +13,7 @@ import {
   strand,
 } from "./link-faults.ts";
 import {
-  answerLate,
+  delayReplies,
   driftApart,
   echoOldTerm,
   forget,
@@ -72,7 +72,7 @@ export const OCCASIONAL_FAULTS: readonly Fault[] = [
   slowDisk,
   jumpWall,
   changeRate,
-  handOver,
+  transferLeadership,
   campaign,
 ];
 
@@ -82,8 +82,8 @@ export const FAULTS_OF_FOCUS: Readonly<Record<Focus, readonly Fault[]>> = {
   duplication: [haunt],
   reordering: [haunt],
   drift: [driftApart, forget, stretchLease],
-  lateAnswers: [answerLate, echoOldTerm],
-  transfer: [handOver, usurp],
+  lateAnswers: [delayReplies, echoOldTerm],
+  transfer: [transferLeadership, usurp],
   members: [changeMembers, changeMembers, endOutOfReach],
   partition: [split, isolate, bridge, cutOneLink],
   clog: [clog],
@@ -108,6 +108,6 @@ export const FAULTS_OF_FOCUS: Readonly<Record<Focus, readonly Fault[]>> = {
     changeSides,
     cutStore,
     spoilStore,
-    handOver,
+    transferLeadership,
   ],
 };

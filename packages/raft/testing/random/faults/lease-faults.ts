@@ -72,7 +72,7 @@ export function usurp(nemesis: FaultContext): void {
 }
 
 /** Delays the followers' replies until a new leader is elected and writes, while the old leader receives reads. */
-export function answerLate(nemesis: FaultContext): void {
+export function delayReplies(nemesis: FaultContext): void {
   const { cluster, profile } = nemesis;
   const { leader } = cluster;
   if (leader === null) {

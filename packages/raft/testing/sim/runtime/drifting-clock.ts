@@ -10,9 +10,9 @@ export class DriftingClock {
   #offsetMs: number;
   #wallOffsetMs = 0;
   /** The total simulation time that the machine was suspended. */
-  #stoodMs = 0;
+  #suspendedMs = 0;
   /** The start of the current suspension; null while the machine runs. */
-  #standsSinceMs: number | null = null;
+  #suspendedSinceMs: number | null = null;
 
   constructor(queue: EventQueue, offsetMs: number, rate: number) {
     this.#queue = queue;
@@ -42,19 +42,19 @@ export class DriftingClock {
 
   /** Suspends the machine. Both clocks stop, and neither includes the gap afterwards. */
   standStill(): void {
-    this.#standsSinceMs ??= this.#queue.nowMs;
+    this.#suspendedSinceMs ??= this.#queue.nowMs;
   }
 
   goOn(): void {
-    if (this.#standsSinceMs !== null) {
-      this.#stoodMs += this.#queue.nowMs - this.#standsSinceMs;
-      this.#standsSinceMs = null;
+    if (this.#suspendedSinceMs !== null) {
+      this.#suspendedMs += this.#queue.nowMs - this.#suspendedSinceMs;
+      this.#suspendedSinceMs = null;
     }
   }
 
   /** The simulation time that the machine has been running. */
   get #runMs(): number {
-    return (this.#standsSinceMs ?? this.#queue.nowMs) - this.#stoodMs;
+    return (this.#suspendedSinceMs ?? this.#queue.nowMs) - this.#suspendedMs;
   }
 
   /** Changes the rate without changing the current reading. */
