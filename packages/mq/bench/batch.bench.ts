@@ -1,4 +1,4 @@
-// What does a message cost on its way into a batch, at the check of the server, and on its way out?
+// Measures the cost per message of writing a batch, validating it on the server and reading it.
 import { BatchWriter, type RecordInput } from "../src/batch/batch-writer.ts";
 import { checkBatch } from "../src/batch/check-batch.ts";
 import { BatchCodecs } from "../src/batch/compression.ts";
@@ -12,7 +12,7 @@ const source = { topic: "bench", partition: 0 };
 const codecs = new BatchCodecs();
 const inputs: Readonly<Record<string, RecordInput>> = {
   "256 bytes": { value: Buffer.alloc(256, 7) },
-  "text of 256 characters": { value: "x".repeat(256) },
+  "string of 256 characters": { value: "x".repeat(256) },
   "key, 20 bytes, a header": { key: "order-1", value: "y".repeat(20), headers: { type: "new" } },
 };
 
@@ -36,7 +36,7 @@ for (const [name, input] of Object.entries(inputs)) {
   const batch = Buffer.from(write());
   time(`write, ${name}`, () => write().length);
   time(`check, ${name}`, () => (checkBatch(batch, 0, batch.length) === null ? 1 : 0));
-  time(`crc alone, ${name}`, () => crc32c(batch, 0, batch.length));
+  time(`crc only, ${name}`, () => crc32c(batch, 0, batch.length));
   time(`read, ${name}`, () => {
     let bytes = 0;
     for (const message of readMessages(source, batch, 0, codecs)) {

@@ -1,8 +1,8 @@
 const ROUNDS = 7;
 
 /**
- * Runs `body` a few times and prints the median and the best nanoseconds per operation. It is the time that all
- * threads of the process have used, collecting garbage included, so that other processes hardly matter.
+ * Runs `body` several times and prints the median and best nanoseconds per operation. It measures the CPU
+ * time of all threads, including garbage collection, so other processes have little effect.
  */
 export function measure(name: string, operationCount: number, body: () => void): void {
   const rounds: number[] = [];

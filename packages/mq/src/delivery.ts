@@ -1,10 +1,10 @@
-/** Where a message is. */
+/** The location of a stored message. */
 export interface Delivery {
   readonly partition: number;
   readonly offset: number;
 }
 
-/** Messages that stand one behind the other. */
+/** Messages stored at consecutive offsets. */
 export interface StoredRun extends Delivery {
   readonly count: number;
 }

@@ -1,4 +1,4 @@
-// For users: the client.
+// The client API.
 export { MqClient } from "./client/mq-client.ts";
 export type { MqClientOptions } from "./client/client-options.ts";
 export type { ChannelCallOptions, MqChannel } from "./client/channel.ts";
@@ -30,7 +30,7 @@ export type { BatchCodec } from "./batch/compression.ts";
 export { MqError, type MqFault } from "./errors.ts";
 export type { RejectionCode } from "./rejection.ts";
 
-// For servers.
+// The server API.
 export { PartitionHost, type PartitionParts } from "./server/partition-host.ts";
 export type { PartitionGroup } from "./server/partition-group.ts";
 export { DEFAULT_PARTITION_OPTIONS, resolvePartitionOptions } from "./server/partition-options.ts";
@@ -95,7 +95,7 @@ export type { PartitionSummary } from "./command/describe.ts";
 /** @internal */
 export { MqCommand } from "./command/numbers.ts";
 
-// Earlier names of the types above.
+// Aliases under the earlier names.
 export type { SeekTarget as Place } from "./command/find.ts";
 export type { RejectionCode as RefusalCode } from "./rejection.ts";
 export type { RejectedPosition as RefusedPosition } from "./client/consumer/group-consumer.ts";

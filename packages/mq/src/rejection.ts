@@ -1,47 +1,65 @@
 import { Status, type IncomingRequest } from "@dt/rpc";
 
-/** Why a request was refused. Nothing was changed by it, unless its reason says so. */
+/** The status and message of each rejection. A rejected request changes nothing, unless its message says otherwise. */
 const REJECTIONS = {
   DT_MQ_BACKLOG_FULL: [
     Status.denied,
     "the unread messages of a work queue exceed the topic's retentionBytes; start its workers, delete the queue or raise the limit",
   ],
-  DT_MQ_BATCH_MALFORMED: [Status.invalid, "the bytes are no batch of records"],
-  DT_MQ_BATCH_CRC: [Status.invalid, "the checksum of the batch is wrong"],
-  DT_MQ_BATCH_COUNT: [Status.invalid, "the batch does not hold the records that its header counts"],
+  DT_MQ_BATCH_MALFORMED: [Status.invalid, "the record batch is malformed"],
+  DT_MQ_BATCH_CRC: [Status.invalid, "the record batch failed its CRC check"],
+  DT_MQ_BATCH_COUNT: [
+    Status.invalid,
+    "the records in the batch do not match the count in its header",
+  ],
   DT_MQ_BATCH_NOT_SUPPORTED: [
     Status.notSupported,
-    "the batch is of a version or kind that is not taken here",
+    "the version or attributes of the record batch are not supported",
   ],
-  DT_MQ_BATCH_TOO_LARGE: [Status.tooLarge, "the batch is larger than the topic takes"],
-  DT_MQ_TIMESTAMP_AHEAD: [Status.invalid, "the batch is stamped with a time that is yet to come"],
-  DT_MQ_PRODUCER_FENCED: [Status.denied, "a newer producer with the same id has taken over"],
-  DT_MQ_PRODUCER_UNKNOWN: [Status.denied, "the partition knows no earlier batch of the producer"],
-  DT_MQ_SEQUENCE_GAP: [Status.denied, "a batch of the producer before this one is missing"],
-  DT_MQ_NO_SPACE: [
+  DT_MQ_BATCH_TOO_LARGE: [Status.tooLarge, "the record batch exceeds the topic's maxBatchBytes"],
+  DT_MQ_TIMESTAMP_AHEAD: [Status.invalid, "the timestamp is more than an hour in the future"],
+  DT_MQ_PRODUCER_FENCED: [
     Status.denied,
-    "the disk of a node that has the partition is to keep the space that is left",
+    "the producer was fenced by a newer producer with the same id",
   ],
-  DT_MQ_OFFSET_AHEAD: [Status.denied, "the partition has no such offset yet"],
-  DT_MQ_MEMBER_UNKNOWN: [Status.denied, "the consumer group knows no such member any more"],
-  DT_MQ_MEMBER_FENCED: [Status.denied, "a newer member with the same instance id has taken over"],
-  DT_MQ_NOT_OWNER: [Status.denied, "another member of the consumer group has the partition"],
-  DT_MQ_GENERATION: [Status.denied, "the members of the consumer group have changed since"],
-  DT_MQ_GROUP_IN_USE: [Status.denied, "the consumer group has members: they say where it stands"],
+  DT_MQ_PRODUCER_UNKNOWN: [
+    Status.denied,
+    "the partition has no record of this producer's earlier batches",
+  ],
+  DT_MQ_SEQUENCE_GAP: [
+    Status.denied,
+    "the batch is out of sequence: an earlier batch of this producer is missing",
+  ],
+  DT_MQ_NO_SPACE: [Status.denied, "a replica of the partition is low on disk space"],
+  DT_MQ_OFFSET_AHEAD: [Status.denied, "the offset is past the end of the partition"],
+  DT_MQ_MEMBER_UNKNOWN: [
+    Status.denied,
+    "the member is not in the consumer group; it may have been evicted",
+  ],
+  DT_MQ_MEMBER_FENCED: [
+    Status.denied,
+    "the member was fenced by a newer member with the same instance id",
+  ],
+  DT_MQ_NOT_OWNER: [Status.denied, "another member of the consumer group owns the partition"],
+  DT_MQ_GENERATION: [
+    Status.denied,
+    "the generation is out of date because the consumer group has rebalanced",
+  ],
+  DT_MQ_GROUP_IN_USE: [Status.denied, "the consumer group has active members; stop them first"],
   DT_MQ_GROUP_PROTOCOL: [
     Status.denied,
-    "the consumer group has members of the other kind: clients of Kafka share the partitions out among themselves, others leave that to the cluster",
+    "the consumer group has members that use the other protocol; Kafka clients and native clients cannot share a group",
   ],
-  DT_MQ_QUEUE_TAGS: [Status.denied, "the work queue is one for other tags"],
+  DT_MQ_QUEUE_TAGS: [Status.denied, "the work queue was created with different tags"],
   DT_MQ_JOBS_FULL: [
     Status.denied,
-    "the work queue has 100 000 messages of the partition that are not done, and takes no further ones",
+    "the work queue has reached the limit of 100 000 open jobs in this partition",
   ],
-  DT_MQ_QUEUES_FULL: [Status.denied, "the partition has 64 work queues already"],
-  DT_MQ_REQUEST_MALFORMED: [Status.invalid, "the request cannot be read"],
+  DT_MQ_QUEUES_FULL: [Status.denied, "the partition has reached the limit of 64 work queues"],
+  DT_MQ_REQUEST_MALFORMED: [Status.invalid, "the request is malformed"],
 } as const satisfies Readonly<Record<string, readonly [Status, string]>>;
 
-/** What callers match on. */
+/** The error codes with which a server rejects a request. */
 export type RejectionCode = keyof typeof REJECTIONS;
 
 export function isRejectionCode(code: string): code is RejectionCode {
@@ -56,7 +74,7 @@ export function rejectionReason(code: RejectionCode): string {
   return REJECTIONS[code][1];
 }
 
-/** Answers a request with a rejection. Nothing was changed. */
+/** Responds to a request with a rejection. */
 export function rejectRequest(request: IncomingRequest, code: RejectionCode): void {
   request.fail(rejectionStatus(code), code, rejectionReason(code));
 }

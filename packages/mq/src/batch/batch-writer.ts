@@ -4,32 +4,32 @@ import type { BatchCodec } from "./compression.ts";
 import { latestDueMs } from "./job-headers.ts";
 import { BATCH_HEADER_BYTES, BatchField, MAGIC, writeInt64 } from "./layout.ts";
 
-/** Text stands for its UTF-8 form. */
+/** Bytes, or a string that is encoded as UTF-8. */
 export type BytesInput = string | Uint8Array;
 
-/** What a message consists of. */
+/** The fields of a message. */
 export interface RecordInput {
-  /** Messages with the same key stay in order, and go to the same partition. Default: none. */
+  /** Messages with the same key go to the same partition and stay in order. Default: none. */
   readonly key?: BytesInput | null | undefined;
-  /** Null stands for the deletion of the key, where a reader takes it so. */
+  /** Null is a tombstone: readers may treat it as the deletion of the key. */
   readonly value: BytesInput | null;
   readonly headers?: Readonly<Record<string, BytesInput | null>> | undefined;
   /** Milliseconds since the epoch. Default: now. */
   readonly timestampMs?: number | undefined;
 }
 
-/** Who has made a batch, and which one of the partition it is, so that a repetition is known. */
+/** The producer of a batch and its sequence number in the partition, used to detect duplicates. */
 export interface ProducerSequence {
   readonly id: number;
   readonly epoch: number;
-  /** Of the first record. */
+  /** The sequence number of the first record. */
   readonly sequence: number;
 }
 
-/** A record without key, value and headers takes this much at most. */
+/** Maximum size of a record, excluding its key, value and headers. */
 const MAX_FRAME_BYTES = 40;
 
-/** Puts records into one batch. After `seal`, `reset` begins the next one in the same buffer. */
+/** Writes records into a batch. After `seal`, `reset` starts the next batch in the same buffer. */
 export class BatchWriter {
   readonly #out: ByteWriter;
   #count = 0;
@@ -41,12 +41,12 @@ export class BatchWriter {
     this.reset();
   }
 
-  /** Records so far. */
+  /** The number of records added. */
   get count(): number {
     return this.#count;
   }
 
-  /** Bytes so far, not compressed. */
+  /** The uncompressed size of the batch. */
   get byteLength(): number {
     return this.#out.pos;
   }
@@ -61,8 +61,8 @@ export class BatchWriter {
   }
 
   /**
-   * False when the batch has records and would be over `maxBytes` with this one, too. Throws DT_CODEC_UTF8 for text with a
-   * lone surrogate. In both cases the batch is as it was.
+   * Adds a record. Returns false if the batch is not empty and would exceed `maxBytes`. Throws
+   * DT_CODEC_UTF8 for a string with a lone surrogate. In both cases the batch is unchanged.
    */
   add(
     { key, value, headers, timestampMs }: RecordInput,
@@ -118,12 +118,12 @@ export class BatchWriter {
     return true;
   }
 
-  /** The finished batch: a view that is valid until `reset`. */
+  /** Returns the finished batch as a view that is valid until `reset`. */
   seal(producer: ProducerSequence | null, codec: BatchCodec | null): Buffer {
     const { buf, pos } = this.#out;
     const plain = buf.subarray(BATCH_HEADER_BYTES, pos);
     const packed = codec === null ? plain : codec.compress(plain);
-    // What does not shrink is not worth the readers' time.
+    // Store the records uncompressed if compression does not shrink them.
     const isPacked = packed.length < plain.length;
     const batch = isPacked
       ? Buffer.concat([buf.subarray(0, BATCH_HEADER_BYTES), packed])
@@ -142,7 +142,7 @@ export class BatchWriter {
   }
 }
 
-/** Says who has made a batch, in place of what it said before. */
+/** Overwrites the producer fields of a batch and updates its CRC. */
 export function setProducerSequence(batch: Buffer, producer: ProducerSequence | null): void {
   writeInt64(batch, BatchField.producerId, producer?.id ?? -1);
   batch.writeInt16BE(producer?.epoch ?? -1, BatchField.producerEpoch);
@@ -153,7 +153,7 @@ export function setProducerSequence(batch: Buffer, producer: ProducerSequence | 
 const PRODUCED_AT_BYTES = BatchField.magic;
 const NO_NAMES: readonly string[] = [];
 
-/** -1 for none. */
+/** Returns -1 for null or undefined. */
 function lengthOf(input: BytesInput | null | undefined): number {
   if (input === null || input === undefined) {
     return -1;
@@ -175,7 +175,7 @@ function headerBytes(
   return bytes;
 }
 
-/** There is room for it. */
+/** The caller has reserved the space. */
 function writeField(
   out: ByteWriter,
   input: BytesInput | null | undefined,

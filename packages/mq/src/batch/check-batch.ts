@@ -1,4 +1,4 @@
-// Hot path: per batch, and per record of one that is not compressed. Bench: bench/batch.bench.ts. No views.
+// Hot path: per batch, and per record of an uncompressed batch. Bench: bench/batch.bench.ts. No views.
 import type { RejectionCode } from "../rejection.ts";
 import { crc32c } from "@dt/codec";
 import {
@@ -11,13 +11,13 @@ import {
 } from "./layout.ts";
 import { RecordCursor } from "./record-cursor.ts";
 
-/** Bits 0 to 2. The others stand for what producers may not say, or for what this version does not know. */
+/** Bits 0 to 2. The other bits are reserved for the broker or unknown to this version. */
 const ALLOWED_ATTRIBUTES = CODEC_BITS;
 const MAX_CODEC = 4;
-/** Above what is exact as a number. */
+/** The largest high word of a safe integer. */
 const MAX_HIGH = 0x1f_ffff;
 
-/** What the check learns about a batch while it reads the records. */
+/** Information collected while the records are validated. */
 interface BatchFacts {
   /** False for a compressed batch, whose records are not read. */
   hasHeaders: boolean;
@@ -26,8 +26,8 @@ interface BatchFacts {
 const cursor = new RecordCursor();
 
 /**
- * Says why buf[start, end) is no batch that may stand in a log; null when it may. Offsets are counted from its number of
- * records, and readers trust what is stored: so all that can be checked is.
+ * Validates the batch in buf[start, end) and returns a rejection code, or null if it is valid. The check is
+ * strict because offsets are derived from the record count and consumers trust stored batches.
  */
 export function checkBatch(
   buf: Buffer,
@@ -100,12 +100,12 @@ function checkRecords(
   return baseTimestamp + maxDelta === maxTimestamp(buf, start) ? null : "DT_MQ_BATCH_MALFORMED";
 }
 
-/** From the epoch on, and exact as a number. */
+/** A timestamp must be a non-negative safe integer. */
 function isTime(buf: Buffer, at: number): boolean {
   return buf.readUInt32BE(at) <= MAX_HIGH;
 }
 
-/** Without an id the other two fields say nothing: some clients leave zeros there. */
+/** Without a producer id, the epoch and sequence are ignored. Some clients set them to zero. */
 function isProducer(buf: Buffer, start: number): boolean {
   const idHigh = buf.readInt32BE(start + BatchField.producerId);
   const epoch = buf.readInt16BE(start + BatchField.producerEpoch);

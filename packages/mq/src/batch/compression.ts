@@ -3,17 +3,18 @@ import { MqError } from "../errors.ts";
 import { readLz4 } from "./read-lz4.ts";
 import { readSnappy } from "./read-snappy.ts";
 
-/** How the records of a batch are compressed. */
+/** A compression codec for record batches. */
 export interface BatchCodec {
-  /** As in the attributes of a batch: 1 gzip, 2 snappy, 3 lz4, 4 zstd. */
+  /** The codec id in the batch attributes: 1 gzip, 2 snappy, 3 lz4, 4 zstd. */
   readonly id: 1 | 2 | 3 | 4;
+  /** The value of the producer's `compression` option that selects this codec. */
   readonly name: string;
   compress(records: Buffer): Buffer;
-  /** Throws for what is not compressed so, and for more than `maxBytes`. */
+  /** Throws if the input is invalid or decompresses to more than `maxBytes`. */
   decompress(records: Buffer, maxBytes: number): Buffer;
 }
 
-/** What a reader takes from one batch, so that a few bytes cannot fill its memory. */
+/** Maximum decompressed size of a batch. Protects consumers from decompression bombs. */
 const MAX_PLAIN_BYTES = 64 << 20;
 
 const GZIP: BatchCodec = {
@@ -31,17 +32,17 @@ const ZSTD: BatchCodec = {
     zlib.zstdDecompressSync(records, { maxOutputLength: maxBytes }),
 };
 
-/** Node has zstd from 22.15 and 23.8 on. */
+/** Node.js supports zstd since 22.15 and 23.8. */
 const BUILT_IN: readonly BatchCodec[] =
   typeof zlib.zstdCompressSync === "function" ? [GZIP, ZSTD] : [GZIP];
 
-/** Those that other clients write. */
+/** Codecs that Kafka clients write. They are supported for decompression only. */
 const ONLY_READ: ReadonlyMap<number, BatchCodec["decompress"]> = new Map([
   [2, readSnappy],
   [3, readLz4],
 ]);
 
-/** The codecs of a client: those of Node, and those that its program brings. */
+/** The codecs available to a client: those built into Node.js and those the application provides. */
 export class BatchCodecs {
   readonly #codecs: readonly BatchCodec[];
 
@@ -53,22 +54,26 @@ export class BatchCodecs {
     return this.#codecs.map(({ name }) => name);
   }
 
-  /** Null when there is none with this name. */
+  /** Returns the codec with this name, or null. */
   named(name: string): BatchCodec | null {
     return this.#codecs.find((codec) => codec.name === name) ?? null;
   }
 
-  /** Throws DT_MQ_CODEC for a codec that is not here, and for bytes that it does not take. */
+  /** Throws DT_MQ_CODEC if the codec is unknown or the input is invalid. */
   decompress(id: number, records: Buffer): Buffer {
     const codec = this.#codecs.find((each) => each.id === id);
     const decompress = codec?.decompress.bind(codec) ?? ONLY_READ.get(id);
     if (decompress === undefined) {
-      throw new MqError({ code: "DT_MQ_CODEC", codec: id, reason: "is not known here" });
+      throw new MqError({
+        code: "DT_MQ_CODEC",
+        codec: id,
+        reason: "is not supported by this client",
+      });
     }
     try {
       return decompress(records, MAX_PLAIN_BYTES);
     } catch (cause) {
-      const reason = "cannot read the batch";
+      const reason = "failed to decompress the batch";
       throw new MqError({ code: "DT_MQ_CODEC", codec: id, reason }, { cause });
     }
   }

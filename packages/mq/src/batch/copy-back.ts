@@ -1,8 +1,8 @@
-/** Repeats bytes that stand `distance` before the end at `pos`, which may reach into what is being written. Returns the new end. */
+/** Copies `count` bytes from `distance` bytes before `pos`. The ranges may overlap. Returns the new end position. */
 export function copyBack(out: Buffer, pos: number, distance: number, count: number): number {
   const end = pos + count;
   if (distance < 1 || distance > pos || end > out.length) {
-    throw new RangeError("compressed bytes point outside of the text");
+    throw new RangeError("back-reference points outside the decompressed data");
   }
   if (distance >= count) {
     out.copy(out, pos, pos - distance, pos - distance + count);
@@ -14,7 +14,7 @@ export function copyBack(out: Buffer, pos: number, distance: number, count: numb
   return end;
 }
 
-/** Copies bytes as they are. Returns the new end. */
+/** Copies literal bytes. Returns the new end position. */
 export function copyPlain(
   out: Buffer,
   pos: number,
@@ -23,7 +23,7 @@ export function copyPlain(
   count: number,
 ): number {
   if (start + count > bytes.length || pos + count > out.length) {
-    throw new RangeError("compressed bytes end too early");
+    throw new RangeError("compressed data is truncated");
   }
   return pos + bytes.copy(out, pos, start, start + count);
 }

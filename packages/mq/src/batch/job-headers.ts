@@ -2,13 +2,13 @@ import { hash } from "node:crypto";
 import { BATCH_HEADER_BYTES } from "./layout.ts";
 import { readHeaders, RecordCursor } from "./record-cursor.ts";
 
-/** Headers of a message that a work queue goes by. Others read them as any other header. */
+/** Message headers that work queues interpret. Other consumers see them as ordinary headers. */
 export const JobHeader = {
-  /** Milliseconds since the epoch: no worker gets it before. */
+  /** The earliest delivery time, in milliseconds since the epoch. */
   deliverAt: "deliver-at",
-  /** A queue may take those with some tags alone. */
+  /** A queue can be restricted to messages with certain tags. */
   tag: "tag",
-  /** A message whose id was there lately is passed over. */
+  /** A message is skipped if its id was seen recently. */
   id: "message-id",
   /** Identifies one failure. Two messages are duplicates only if this header is equal too. */
   deadLetterId: "dead-letter-id",
@@ -17,16 +17,16 @@ export const JobHeader = {
 export interface JobHeaders {
   /** When the message was sent. */
   readonly timestampMs: number;
-  /** 0 when it may be given out at once. */
+  /** 0 if the job can be delivered immediately. */
   readonly dueMs: number;
   readonly tag: string | null;
-  /** Short, whatever the id is; null without one. */
+  /** A fixed-length hash of the message id, or null if there is no id. */
   readonly idHash: string | null;
 }
 
 export const NO_JOB_HEADERS: JobHeaders = { timestampMs: 0, dueMs: 0, tag: null, idHash: null };
 
-/** Of the record that the cursor stopped at, in a batch with this time. What makes no sense is passed over. */
+/** Reads the job headers of the cursor's current record. Invalid values are ignored. */
 export function readJobHeaders(cursor: RecordCursor, baseTimestamp: number): JobHeaders {
   const { buf, headersStart, headerCount, timestampDelta } = cursor;
   if (headerCount === 0) {

@@ -1,20 +1,20 @@
 import { copyBack, copyPlain } from "./copy-back.ts";
 
 const MAGIC = 0x184d2204;
-/** In the byte behind it. */
+/** Flags in the byte after the magic number. */
 const Flag = { dictionary: 1, checksum: 4, size: 8, blockChecksum: 16 } as const;
 const STORED = 0x8000_0000;
 const MIN_MATCH = 4;
-/** A length in four bits that goes on behind them. */
+/** A 4-bit length with this value continues in the following bytes. */
 const MORE = 15;
 
-/** Reads a frame of LZ4. Throws for anything else, and for more than `maxBytes`. */
+/** Decompresses an LZ4 frame. Throws if the input is invalid or the output exceeds `maxBytes`. */
 export function readLz4(bytes: Buffer, maxBytes: number): Buffer {
   const flags = bytes.readUInt8(4);
   if (bytes.readUInt32LE(0) !== MAGIC || (flags & Flag.dictionary) !== 0) {
-    throw new RangeError("no frame of LZ4");
+    throw new RangeError("not a supported LZ4 frame");
   }
-  // 64 KiB for 4, and each further number is four times as much.
+  // The block size code 4 means 64 KiB, and each higher code quadruples it.
   const blockBytes = 2 ** (8 + 2 * ((bytes.readUInt8(5) >> 4) & 7));
   const checksumBytes = (flags & Flag.blockChecksum) === 0 ? 0 : 4;
   let at = (flags & Flag.size) === 0 ? 7 : 15;
@@ -40,7 +40,7 @@ export function readLz4(bytes: Buffer, maxBytes: number): Buffer {
   }
 }
 
-/** Returns where what is written ends. */
+/** Returns the end position of the output. */
 function readBlock(block: Buffer, out: Buffer, begin: number): number {
   let at = 0;
   let pos = begin;

@@ -1,12 +1,12 @@
 import { copyBack, copyPlain } from "./copy-back.ts";
 
-/** Clients of Java put blocks behind this head, each with its length. */
+/** Java clients write this header, followed by length-prefixed blocks. */
 const BLOCKS_MAGIC = Buffer.from("\x82SNAPPY\0", "latin1");
 const BLOCKS_HEAD_BYTES = 16;
-/** From here on, a literal has its length in the bytes behind its tag. */
+/** From this value on, the length of a literal is stored in the bytes after its tag. */
 const LONG_LITERAL = 60;
 
-/** Reads Snappy. Throws for anything else, and for more than `maxBytes`. */
+/** Decompresses Snappy data. Throws if the input is invalid or the output exceeds `maxBytes`. */
 export function readSnappy(bytes: Buffer, maxBytes: number): Buffer {
   if (!bytes.subarray(0, BLOCKS_MAGIC.length).equals(BLOCKS_MAGIC)) {
     return readBlock(bytes, maxBytes);
@@ -17,7 +17,7 @@ export function readSnappy(bytes: Buffer, maxBytes: number): Buffer {
     const start = at + 4;
     at = start + bytes.readUInt32BE(at);
     if (at > bytes.length) {
-      throw new RangeError("a block ends too early");
+      throw new RangeError("Snappy block is truncated");
     }
     const part = readBlock(bytes.subarray(start, at), left);
     left -= part.length;
@@ -37,7 +37,7 @@ function readBlock(bytes: Buffer, maxBytes: number): Buffer {
     }
   }
   if (length > maxBytes) {
-    throw new RangeError(`a text of ${length} bytes`);
+    throw new RangeError(`decompressed size of ${length} bytes exceeds the limit`);
   }
   const out = Buffer.allocUnsafe(length);
   let pos = 0;
@@ -67,7 +67,7 @@ function readBlock(bytes: Buffer, maxBytes: number): Buffer {
     }
   }
   if (pos !== length) {
-    throw new RangeError("compressed bytes end too early");
+    throw new RangeError("compressed data is truncated");
   }
   return out;
 }

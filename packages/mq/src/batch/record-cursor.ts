@@ -1,22 +1,22 @@
 // Hot path: per record. Bench: bench/batch.bench.ts. No closures, no promises, no views.
 
-/** Longest varint of 64 bits. */
+/** Maximum length of a 64-bit varint. */
 const MAX_VARINT_BYTES = 10;
 
-/** Where the last field that was read ends; beyond every buffer when it could not be read. */
+/** The end of the last field read, or `TORN` if the field was invalid. */
 let position = 0;
 const TORN = Infinity;
 
 /**
- * Walks the records of a batch that are not compressed, or no longer. The fields describe the record that `next` stopped
- * at; ranges are those of `buf`, and a start of -1 stands for null.
+ * Iterates over uncompressed records. The fields describe the current record. Ranges refer to
+ * `buf`, and a start of -1 means null.
  *
- * A record is, in zigzag varints: length, i8 attributes, timestamp delta, offset delta, key length and key, value length and
- * value, count of headers, and for each a key and a value with their lengths.
+ * Record layout, in zigzag varints: length, i8 attributes, timestamp delta, offset delta, key length and key,
+ * value length and value, header count, and a length-prefixed key and value for each header.
  */
 export class RecordCursor {
   buf: Buffer = Buffer.alloc(0);
-  /** Place in the batch. */
+  /** The position of the record in the batch. */
   offsetDelta = -1;
   timestampDelta = 0;
   keyStart = -1;
@@ -25,17 +25,17 @@ export class RecordCursor {
   valueEnd = -1;
   headerCount = 0;
   headersStart = 0;
-  /** The bytes are no records from here on: `next` gives no more. */
+  /** True after a malformed record was found. `next` then returns false. */
   isTorn = false;
   #at = 0;
   #end = 0;
 
-  /** Where the next record begins. */
+  /** The start of the next record. */
   get nextAt(): number {
     return this.#at;
   }
 
-  /** The records are buf[start, end). */
+  /** Starts iterating over the records in buf[start, end). */
   reset(buf: Buffer, start: number, end: number): void {
     this.buf = buf;
     this.offsetDelta = -1;
@@ -44,7 +44,9 @@ export class RecordCursor {
     this.#end = end;
   }
 
-  /** Moves to the next record, and checks all of it; false at the end, and when `isTorn`. */
+  /**
+   * Advances to the next record and validates it. Returns false at the end or if the record is malformed (`isTorn`).
+   */
   next(): boolean {
     const { buf } = this;
     const start = this.#at;
@@ -73,7 +75,7 @@ export class RecordCursor {
       skipHeaders(buf, headerCount, end);
     }
     this.#at = end;
-    // Whatever was wrong on the way, the fields do not end where the record does.
+    // Any malformed field leaves `position` different from the end of the record.
     return position === end && keyLength >= -1 && valueLength >= -1 ? true : this.#tear();
   }
 
@@ -84,7 +86,7 @@ export class RecordCursor {
   }
 }
 
-/** Calls `take` with the ranges of each of `count` headers that begin at `start`; a cursor has checked them before. */
+/** Calls `take` with the ranges of `count` headers from `start`. A cursor must have validated them. */
 export function readHeaders(
   buf: Buffer,
   start: number,
@@ -103,7 +105,7 @@ export function readHeaders(
   }
 }
 
-/** Stops where a header reaches beyond `end`. */
+/** Stops if a header extends past `end`. */
 function skipHeaders(buf: Buffer, count: number, end: number): void {
   if (count < 0) {
     position = TORN;
@@ -120,7 +122,7 @@ function skipHeaders(buf: Buffer, count: number, end: number): void {
   }
 }
 
-/** Reads the varint at `at` and sets `position` behind it. */
+/** Reads the varint at `at` and moves `position` past it. */
 function readZigzag(buf: Buffer, at: number): number {
   const first = buf[at] as number;
   if (first < 128) {
@@ -136,7 +138,7 @@ function readZigzag(buf: Buffer, at: number): number {
   return readLongZigzag(buf, at);
 }
 
-/** Also what does not end in time, ends behind the buffer, or is beyond 2^53: then `position` is `TORN`. */
+/** Sets `position` to `TORN` if the varint is too long, extends past the buffer or exceeds 2^53. */
 function readLongZigzag(buf: Buffer, at: number): number {
   let value = 0;
   let scale = 1;

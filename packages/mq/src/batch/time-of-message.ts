@@ -1,7 +1,9 @@
 import { BATCH_HEADER_BYTES, BatchField, CODEC_BITS, readInt64 } from "./layout.ts";
 import { RecordCursor } from "./record-cursor.ts";
 
-/** When the message at an offset is from, by its batch. A compressed batch is not opened: all of it counts as its first one. */
+/**
+ * Returns the timestamp of the message at `offset`. For a compressed batch, returns the timestamp of its first message.
+ */
 export function timeOfMessage(batch: Buffer, offset: number): number {
   const firstMs = readInt64(batch, BatchField.baseTimestamp);
   if ((batch.readUInt16BE(BatchField.attributes) & CODEC_BITS) !== 0) {
@@ -12,7 +14,7 @@ export function timeOfMessage(batch: Buffer, offset: number): number {
   cursor.reset(batch, BATCH_HEADER_BYTES, end);
   const delta = offset - readInt64(batch, 0);
   while (cursor.next() && cursor.offsetDelta < delta) {
-    // Not yet.
+    // Skip to the record.
   }
   return firstMs + cursor.timestampDelta;
 }

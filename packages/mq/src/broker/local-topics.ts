@@ -44,19 +44,19 @@ export class LocalTopics implements TopicSource {
     return found === undefined ? [] : decodeCoordinators(found.copyValue());
   }
 
-  /** The topic that a group is a partition of; empty while it is not known. */
+  /** Returns the topic of a partition's raft group, or an empty string if it is not known yet. */
   nameOf(groupId: number): string {
     this.#look();
     return this.#byGroup.get(groupId)?.info.name ?? "";
   }
 
-  /** Of the partition that a group is. */
+  /** Returns the options of the partition with this raft group id. */
   optionsOf(groupId: number): PartitionOptions {
     this.#look();
     return this.#byGroup.get(groupId)?.options ?? DEFAULT_PARTITION_OPTIONS;
   }
 
-  /** Decodes only what has changed. */
+  /** Refreshes the cache, decoding only the entries that changed. */
   #look(): void {
     const { directory } = this.#stateMachine;
     if (directory.revision === this.#seenRevision) {

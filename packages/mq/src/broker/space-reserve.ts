@@ -1,9 +1,9 @@
-// Hot path: per batch of messages. No closures, and a promise a second.
+// Hot path: per batch of messages. No closures, and one promise per second.
 import { DiskSpace, type Space } from "@dt/cluster/internal";
 import type { Logger } from "@dt/raft";
 
 const CHECK_EVERY_MS = 1000;
-/** Of the file system, but no more than the bytes. */
+/** The reserve is this fraction of the file system, up to `MAX_RESERVED_BYTES`. */
 const RESERVED_SHARE = 0.05;
 const MAX_RESERVED_BYTES = 2 ** 30;
 
@@ -17,13 +17,13 @@ export class SpaceReserve {
   #lookedMs = -Infinity;
   #isTouched = false;
 
-  /** `directory` is where the data of the node is. */
+  /** `directory` is the node's data directory. */
   constructor(directory: string, logger: Logger) {
     this.#disk = new DiskSpace(directory);
     this.#logger = logger;
   }
 
-  /** Less is free than is to be left, as of a moment ago. */
+  /** True if free space was below the reserve at the last check. */
   get isTouched(): boolean {
     const nowMs = performance.now();
     if (nowMs - this.#lookedMs > CHECK_EVERY_MS) {
@@ -45,14 +45,14 @@ export class SpaceReserve {
       this.#logger.warn(
         { freeBytes, reservedBytes: reservedBytes(space) },
         isTouched
-          ? "the disk is nearly full: partitions take no more messages"
-          : "the disk has space again: partitions take messages",
+          ? "disk is nearly full; partitions are rejecting new messages"
+          : "disk space is available again; partitions are accepting messages",
       );
     }
   }
 }
 
-/** How much is to be left free. */
+/** Returns the number of bytes to keep free on a file system. */
 export function reservedBytes({ sizeBytes }: Pick<Space, "sizeBytes">): number {
   return Math.min(sizeBytes * RESERVED_SHARE, MAX_RESERVED_BYTES);
 }

@@ -23,7 +23,7 @@ const NEEDS: readonly (readonly [command: number, right: Permission])[] = [
 
 const VERBS = { read: "read", write: "write", admin: "administrate" } as const;
 
-/** Has the commands of a partition ask who may do what with its topic. */
+/** Wraps the command handlers of a partition in permission checks for its topic. */
 export function guardTopic(table: CommandTable, guard: AclGuard, topics: LocalTopics): void {
   const allows = (request: IncomingRequest, right: Permission, groupId: number): boolean =>
     guard.allowsTopic(request.connection.peer, right, topics.nameOf(groupId));
@@ -34,12 +34,12 @@ export function guardTopic(table: CommandTable, guard: AclGuard, topics: LocalTo
         if (!guard.isOn) {
           return handler(request, body, start, end);
         }
-        // One request fetches from many partitions.
+        // One fetch request can cover many partitions.
         const parts = command === MqCommand.fetch ? readFetch(body, start, end)?.parts : undefined;
         if ((parts ?? [request]).every(({ groupId }) => allows(request, right, groupId))) {
           return handler(request, body, start, end);
         }
-        return deny(request, `may not ${VERBS[right]} the topic`);
+        return deny(request, `${VERBS[right]} the topic`);
       };
       table.off(command);
       table.on(command, guarded);
@@ -47,7 +47,7 @@ export function guardTopic(table: CommandTable, guard: AclGuard, topics: LocalTo
   }
 }
 
-/** Lets those use a consumer group who may read its topics. */
+/** A client may use a consumer group if it may read all of the group's topics. */
 export function groupGuard(guard: AclGuard): GroupGuard {
   return {
     get isOn() {
@@ -55,10 +55,10 @@ export function groupGuard(guard: AclGuard): GroupGuard {
     },
     mayRead: ({ connection }, topics) =>
       topics.every((topic) => guard.allowsTopic(connection.peer, "read", topic)),
-    refuse: (request) => deny(request, "may not read all topics of the consumer group"),
+    refuse: (request) => deny(request, "read all topics of the consumer group"),
   };
 }
 
 function deny(request: IncomingRequest, what: string): void {
-  request.fail(Status.denied, "DT_SERVER_RIGHTS_DENIED", `whoever sends this ${what}`);
+  request.fail(Status.denied, "DT_SERVER_RIGHTS_DENIED", `the client is not permitted to ${what}`);
 }

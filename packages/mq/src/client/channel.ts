@@ -1,16 +1,16 @@
 import type { Decode, Encode, RpcError } from "@dt/rpc";
 
-/** How one call is made. */
+/** Options for one call on a channel. */
 export interface ChannelCallOptions {
   readonly timeoutMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** It does no harm when it is carried out twice: repeated after a lost answer. */
+  /** The call is safe to execute twice, so it is retried if the response is lost. */
   readonly idempotent?: boolean | undefined;
-  /** Turns a coded rejection into what the promise rejects with. */
+  /** Converts a coded rejection into the error that the promise rejects with. */
   readonly toError?: ((error: RpcError) => Error) | undefined;
 }
 
-/** How calls reach the leader of a group. RaftClient of @dt/raft has it. */
+/** Sends calls to the leader of a raft group. `RaftClient` from @dt/raft implements it. */
 export interface MqChannel {
   call<A, T>(
     command: number,

@@ -3,10 +3,11 @@ import type { BatchCodec } from "../batch/compression.ts";
 import type { MqChannel } from "./channel.ts";
 import { resolveOptions } from "./check-options.ts";
 
+/** Options of an `MqClient`. */
 export interface MqClientOptions {
-  /** The group that keeps the topics. Default 1, that of a `dt` cluster. */
+  /** The raft group that stores topic metadata. Default 1, the config group of a `dt` cluster. */
   readonly groupId?: number;
-  /** Others than those of Node, gzip and zstd. */
+  /** Compression codecs in addition to the built-in gzip and zstd. */
   readonly codecs?: readonly BatchCodec[];
 }
 
@@ -17,7 +18,7 @@ const RULES = {
   codecs: is.arrayOf(is.matching("{ id, name, compress, decompress } with an id of 1..4", isCodec)),
 };
 
-/** Throws DT_MQ_OPTIONS with every problem. */
+/** Throws DT_MQ_OPTIONS, listing every problem. */
 export function resolveClientOptions(
   channel: MqChannel,
   input: MqClientOptions,

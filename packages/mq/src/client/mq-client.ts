@@ -17,13 +17,13 @@ import { TopicCache } from "./topic-cache.ts";
 import { Worker } from "./worker/worker.ts";
 import type { WorkerOptions } from "./worker/worker-options.ts";
 
-/** Sends and reads messages. All that it makes shares the connections of one channel, and is closed before that. */
+/** Creates producers, consumers and workers. They share the connections of one channel and must be closed before it. */
 export class MqClient {
   readonly #channel: MqChannel;
   readonly #topics: TopicCache;
   readonly #codecs: BatchCodecs;
 
-  /** `channel` is a `RaftClient` of @dt/raft. Throws DT_MQ_OPTIONS. */
+  /** `channel` is a `RaftClient` from @dt/raft. Throws DT_MQ_OPTIONS. */
   constructor(channel: MqChannel, options: MqClientOptions = {}) {
     const { groupId, codecs } = resolveClientOptions(channel, options);
     this.#channel = channel;
@@ -31,21 +31,19 @@ export class MqClient {
     this.#codecs = new BatchCodecs(codecs);
   }
 
-  /** Throws DT_MQ_OPTIONS. */
+  /** Creates a producer. Throws DT_MQ_OPTIONS. */
   producer(options: ProducerOptions = {}): Producer {
     const resolved = resolveProducerOptions(options, this.#codecs);
     return new Producer(this.#channel, this.#topics, resolved);
   }
 
-  /** Reads one topic or several, without a group. Throws DT_MQ_OPTIONS. */
+  /** Creates a consumer that reads one or more topics without a group. Throws DT_MQ_OPTIONS. */
   consumer(topics: string | readonly string[], options: ConsumerOptions = {}): Consumer {
     const names = [topics].flat();
     return new Consumer(this.#channel, this.#topics, this.#codecs, names, options);
   }
 
-  /**
-   * A member of a consumer group, which shares the partitions of its topics among its members. Throws DT_MQ_OPTIONS.
-   */
+  /** Creates a member of a consumer group. The members share the partitions of the topics. Throws DT_MQ_OPTIONS. */
   group(
     group: string,
     topics: string | readonly string[],
@@ -56,15 +54,15 @@ export class MqClient {
   }
 
   /**
-   * A worker of a queue: each message of the topics is given to one of the workers, and to another one when it fails. Throws
-   * DT_MQ_OPTIONS.
+   * Creates a worker for a work queue. Each message is delivered to one worker and redelivered if
+   * it fails. Throws DT_MQ_OPTIONS.
    */
   worker(queue: string, topics: string | readonly string[], options: WorkerOptions = {}): Worker {
     const names = [topics].flat();
     return new Worker(this.#channel, this.#topics, this.#codecs, queue, names, options);
   }
 
-  /** What the queues have of a topic, over all partitions. */
+  /** Returns the job counts of a topic's work queues, summed over all partitions. */
   async queues(topic: string): Promise<QueueSummary[]> {
     const { groupIds } = await this.#topics.find(topic);
     const lists = await Promise.all(
@@ -87,7 +85,10 @@ export class MqClient {
     return [...byQueue.values()];
   }
 
-  /** Forgets what a queue has done: a worker of that name begins with the oldest message. False when there was none. */
+  /**
+   * Deletes the state of a work queue, so that its next worker starts at the oldest message.
+   * Resolves with false if the queue did not exist.
+   */
   async deleteQueue(topic: string, queue: string): Promise<boolean> {
     const { groupIds } = await this.#topics.find(topic);
     const found = await Promise.all(
@@ -100,7 +101,7 @@ export class MqClient {
     return found.includes(1);
   }
 
-  /** What each partition of a topic holds, with all messages that were acknowledged before. */
+  /** Returns the offsets and size of each partition of a topic, including all previously acknowledged messages. */
   async describe(topic: string): Promise<PartitionSummary[]> {
     const { groupIds } = await this.#topics.find(topic);
     return Promise.all(
@@ -112,7 +113,7 @@ export class MqClient {
     );
   }
 
-  /** The names of all topics. */
+  /** Returns the names of all topics. */
   async topics(): Promise<string[]> {
     return (await this.#topics.all()).map(({ name }) => name);
   }

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { RaftError } from "@dt/raft";
 import { RpcError, Status } from "@dt/rpc";
 
-/** The channel has already retried for its whole timeout, so this only slows down requests that fail at once. */
+/** The channel has already retried for its whole timeout, so this only slows down requests that fail immediately. */
 const RETRY_MS = 500;
 const WARN_EVERY_MS = 60_000;
 
@@ -23,7 +23,7 @@ export function isOutage(error: unknown): boolean {
 
 let warnedMs = -Infinity;
 
-/** Reports an outage to a program that has no `onError`. */
+/** Reports an outage if the application has no `onError`. */
 export function warnOfOutage(error: unknown): void {
   const nowMs = performance.now();
   if (nowMs - warnedMs >= WARN_EVERY_MS) {
@@ -35,7 +35,7 @@ export function warnOfOutage(error: unknown): void {
   }
 }
 
-/** Carries a consumer or a worker through outages until it is closed. */
+/** Retries the requests of a consumer or worker during outages, until it is closed. */
 export class OutageRetry {
   readonly #onError: (error: unknown) => void;
   readonly #closing: AbortSignal;
@@ -61,7 +61,10 @@ export class OutageRetry {
     }
   }
 
-  /** Repeats `attempt` during an outage. Resolves with null if an attempt fails after closing began; rejects like `backOff`. */
+  /**
+   * Retries `attempt` during an outage. Resolves with null if an attempt fails after closing began;
+   * rejects like `backOff`.
+   */
   async run<T>(attempt: () => Promise<T>): Promise<T | null> {
     for (;;) {
       try {

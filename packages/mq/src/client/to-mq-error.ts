@@ -3,7 +3,7 @@ import { RpcError, Status } from "@dt/rpc";
 import { MqError } from "../errors.ts";
 import { isRejectionCode, rejectionReason } from "../rejection.ts";
 
-/** A rejection of this package as its own error; any other one stays as it is. */
+/** Converts a rejection with a code of this package to an `MqError`. Other errors are returned unchanged. */
 export function toMqError(error: RpcError): Error {
   const code = error.remoteCode ?? "";
   return isRejectionCode(code)
@@ -11,12 +11,12 @@ export function toMqError(error: RpcError): Error {
     : error;
 }
 
-/** Whoever calls may not do this. It does not help to try again. */
+/** The caller lacks permission, so a retry does not help. */
 export function isDenied(error: unknown): boolean {
   return error instanceof RpcError && error.status === Status.denied;
 }
 
-/** The cluster does not have the group any more. */
+/** The raft group no longer exists. */
 export function isGone(error: unknown): boolean {
   return error instanceof RaftError && error.code === "DT_RAFT_GROUP_NOT_FOUND";
 }

@@ -6,21 +6,21 @@ import { isNamed, isPattern } from "../group/topic-names.ts";
 import { partitionOf } from "./producer/partitioner.ts";
 import type { MqChannel } from "./channel.ts";
 
-/** Which topics there are and where their partitions live, asked once and again when that was wrong. */
+/** Caches topic metadata. An entry is fetched again after it turns out to be stale. */
 export class TopicCache {
   readonly #channel: MqChannel;
   readonly #groupId: number;
   readonly #topics = new Map<string, Promise<TopicInfo>>();
-  /** They never change. */
+  /** The coordinator groups never change. */
   #coordinators: Promise<readonly number[]> | null = null;
 
-  /** `groupId` is the group that keeps the topics. */
+  /** `groupId` is the raft group that stores topic metadata. */
   constructor(channel: MqChannel, groupId: number) {
     this.#channel = channel;
     this.#groupId = groupId;
   }
 
-  /** Rejects with DT_MQ_TOPIC_UNKNOWN, and as a call does. */
+  /** Rejects with DT_MQ_TOPIC_UNKNOWN or with the error of the call. */
   find(name: string): Promise<TopicInfo> {
     let topic = this.#topics.get(name);
     if (topic === undefined) {
@@ -31,7 +31,7 @@ export class TopicCache {
     return topic;
   }
 
-  /** Those that there are now, for names and for patterns. Rejects as `find` for a name that no topic has. */
+  /** Fetches the current topics that match names or patterns. Rejects like `find` if a named topic does not exist. */
   async named(names: readonly string[]): Promise<readonly TopicInfo[]> {
     const wanted = [...new Set(names)];
     const found = await this.#call(wanted.some(isPattern) ? [] : wanted);
@@ -43,7 +43,7 @@ export class TopicCache {
     return found.filter(({ name }) => isNamed(name, wanted));
   }
 
-  /** What is known of it is wrong: the next one who wants it asks. */
+  /** Invalidates a cached topic. */
   forget(name: string): void {
     this.#topics.delete(name);
   }
@@ -52,7 +52,10 @@ export class TopicCache {
     return this.#call([]);
   }
 
-  /** The raft groups that keep consumer groups. Rejects with DT_MQ_TOPIC_UNKNOWN as long as there is no topic at all. */
+  /**
+   * Returns the raft groups that coordinate consumer groups. Rejects with DT_MQ_TOPIC_UNKNOWN until
+   * the first topic is created.
+   */
   coordinators(): Promise<readonly number[]> {
     if (this.#coordinators === null) {
       this.#coordinators = this.#askCoordinators();
@@ -61,7 +64,7 @@ export class TopicCache {
     return this.#coordinators;
   }
 
-  /** The one that keeps a consumer group. Rejects as `coordinators`. */
+  /** Returns the coordinator of a consumer group. Rejects like `coordinators`. */
   async coordinatorOf(group: string): Promise<number> {
     const groupIds = await this.coordinators();
     return groupIds[partitionOf(Buffer.from(group), groupIds.length)] as number;

@@ -1,13 +1,13 @@
 import { readUint64, type ByteWriter } from "@dt/codec";
 import { MqError } from "../errors.ts";
 
-/** What a partition holds. */
+/** The offset range and size of a partition. */
 export interface PartitionSummary {
-  /** The first message that readers get. */
+  /** The offset of the oldest available message. */
   readonly startOffset: number;
-  /** The next message gets it. */
+  /** The offset that the next message will get. */
   readonly nextOffset: number;
-  /** About what its messages take, as they are stored. */
+  /** The approximate stored size of the messages. */
   readonly bytes: number;
 }
 

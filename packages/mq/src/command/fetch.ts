@@ -3,36 +3,36 @@ import { readUint64, type ByteWriter } from "@dt/codec";
 import { BatchField, BROKER_FIELDS_BYTES } from "../batch/layout.ts";
 import { MqError } from "../errors.ts";
 
-/** What a reader wants of one partition. */
+/** One partition of a fetch request. */
 export interface WantedPart {
   readonly groupId: number;
-  /** Of the next message. */
+  /** The offset of the first message to return. */
   readonly offset: number;
 }
 
 export interface FetchRequest {
-  /** Of batches, over all partitions; one batch comes also when it is larger. */
+  /** The size limit across all partitions. At least one batch is returned, even if it is larger. */
   readonly maxBytes: number;
-  /** Time to wait for a message when there is none. */
+  /** How long to wait if no message is available. */
   readonly waitMs: number;
-  /** The first is of the group that is asked. */
+  /** The first part belongs to the raft group that receives the request. */
   readonly parts: readonly WantedPart[];
 }
 
-/** What became of one partition of a fetch. The numbers are on the wire. */
+/** The result of a fetch for one partition. The values are part of the wire format. */
 export const PartOutcome = {
-  /** With batches, or none that are new. */
+  /** Success, possibly without new batches. */
   ok: 0,
-  /** The node does not lead it: ask for it by itself. */
+  /** The node is not the partition's leader. Fetch the partition separately. */
   elsewhere: 1,
-  /** The messages at the offset are gone: the partition begins later. */
+  /** The offset is before the start of the partition. */
   trimmed: 2,
-  /** There is no such offset yet. */
+  /** The offset is past the end of the partition. */
   ahead: 3,
 } as const;
 export type PartOutcome = (typeof PartOutcome)[keyof typeof PartOutcome];
 
-/** A batch as it is stored, and what the log says of it. */
+/** A stored batch, with its base offset and the term of its log entry. */
 export interface FoundBatch {
   readonly offset: number;
   readonly term: number;
@@ -42,7 +42,7 @@ export interface FoundBatch {
 /** Batches of one partition. */
 export interface FoundBatches {
   readonly batches: readonly FoundBatch[];
-  /** Says that nobody looks at them any more: their memory is used again. Who keeps any of them does not say it. */
+  /** Releases the memory of the batches for reuse. Do not call it while any batch is still referenced. */
   release(): void;
 }
 
@@ -55,21 +55,23 @@ export interface FoundPart {
 }
 
 export interface FetchReply {
-  /** Who has answered: partitions that one node leads can be fetched together. */
+  /** The responding node. Partitions with the same leader can be fetched together. */
   readonly nodeId: number;
   readonly parts: readonly FoundPart[];
 }
 
-/** What one answer brings, about: far below what a message between nodes may have. A reader that asks for more asks again. */
+/**
+ * The approximate size limit of a response, far below the RPC message limit. A consumer that wants more fetches again.
+ */
 const MAX_RESPONSE_BYTES = 4 << 20;
 const MAX_WAIT_MS = 60_000;
 const HEAD_BYTES = 8;
 const WANTED_BYTES = 12;
 export const MAX_FETCH_PARTS = 4096;
-/** Of a part of a reply, before its batches. */
+/** The size of a partition's header in a response. */
 const FOUND_BYTES = 25;
 
-/** `u32 max bytes · u32 milliseconds`, then of each partition `u32 group · u64 offset` */
+/** `u32 max bytes · u32 milliseconds`, then `u32 group · u64 offset` for each partition. */
 export function encodeFetch(writer: ByteWriter, { maxBytes, waitMs, parts }: FetchRequest): void {
   writer.u32(maxBytes);
   writer.u32(waitMs);
@@ -79,7 +81,7 @@ export function encodeFetch(writer: ByteWriter, { maxBytes, waitMs, parts }: Fet
   }
 }
 
-/** Null for what is no such request. Of bytes and time it gives no more than a node spends on one. */
+/** Returns null for a malformed request. The size and wait time are capped at the server's limits. */
 export function readFetch(body: Buffer, start: number, end: number): FetchRequest | null {
   const count = (end - start - HEAD_BYTES) / WANTED_BYTES;
   if (!Number.isInteger(count) || count < 1 || count > MAX_FETCH_PARTS) {
@@ -87,7 +89,7 @@ export function readFetch(body: Buffer, start: number, end: number): FetchReques
   }
   const parts: WantedPart[] = [];
   for (let at = start + HEAD_BYTES; at < end; at += WANTED_BYTES) {
-    // Above is no number that is exact.
+    // Larger values are not safe integers.
     if (body.readUInt16BE(at + 4) >= 32) {
       return null;
     }
@@ -99,8 +101,8 @@ export function readFetch(body: Buffer, start: number, end: number): FetchReques
 }
 
 /**
- * `u32 node`, then of each partition `u32 group · u8 outcome · u64 start offset · u64 next offset · u32 bytes` and its
- * batches: each with its place in the log, and else as it was produced.
+ * `u32 node`, then for each partition `u32 group · u8 outcome · u64 start offset · u64 next offset · u32 bytes`
+ * and its batches. The batches are as produced, except for their base offset and leader epoch.
  */
 export function encodeFetchReply(writer: ByteWriter, { nodeId, parts }: FetchReply): void {
   writer.u32(nodeId);
@@ -121,7 +123,7 @@ export function encodeFetchReply(writer: ByteWriter, { nodeId, parts }: FetchRep
   }
 }
 
-/** A part of a reply as a reader gets it: its batches are `bytes`, back to back. */
+/** One partition of a decoded response. `bytes` holds its batches back to back. */
 export interface FetchedPart extends Omit<FoundPart, "batches"> {
   readonly bytes: Buffer;
 }
@@ -131,9 +133,9 @@ export interface Fetched {
   readonly parts: readonly FetchedPart[];
 }
 
-/** Copies the batches once, all together. */
+/** Copies all batches in a single allocation. */
 export function decodeFetchReply(body: Buffer, start: number, end: number): Fetched {
-  // Of the pool of small buffers a reader that keeps a message would keep others, too.
+  // Avoid the buffer pool: a retained message would keep unrelated data alive.
   const copy = Buffer.allocUnsafeSlow(end - start);
   body.copy(copy, 0, start, end);
   const parts: FetchedPart[] = [];

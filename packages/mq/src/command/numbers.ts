@@ -1,4 +1,4 @@
-/** Frame commands of this package, 96 to 127. */
+/** The command numbers of the message queue, 96 to 127. */
 export const MqCommand = {
   produce: 96,
   fetch: 97,
@@ -22,7 +22,7 @@ export const MqCommand = {
 } as const;
 
 /**
- * What the payload of an entry is: a batch as its producer made it, where the partition is to begin, a `WorkChange`, or the name
- * of a work queue. A new kind, or a new meaning of one, begins with a level: see CONTRIBUTING.md.
+ * The payload of a log entry: a producer's batch, a new start offset, a `WorkChange`, or the name of a work queue
+ * to delete. A new kind, or a new meaning of one, requires a feature level: see CONTRIBUTING.md.
  */
 export const EntryKind = { batch: 1, trim: 2, work: 3, deleteQueue: 4 } as const;

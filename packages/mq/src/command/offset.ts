@@ -1,7 +1,7 @@
 import { readUint64, type ByteWriter } from "@dt/codec";
 import { MqError } from "../errors.ts";
 
-/** Of produce, the first message; of find, the message; of trim, the one that the partition begins with: `u64 offset`. */
+/** `u64 offset`: the first message for produce, the matching message for find, and the new start offset for trim. */
 export function encodeOffset(writer: ByteWriter, offset: number): void {
   writer.u64(offset);
 }

@@ -1,22 +1,22 @@
 import { ByteReader, type ByteWriter } from "@dt/codec";
 import { MqError } from "../errors.ts";
 
-/** What clients have to know of a topic. */
+/** The topic metadata that clients need. */
 export interface TopicInfo {
   readonly name: string;
-  /** The group of each partition, in their order. */
+  /** The raft group of each partition, in partition order. */
   readonly groupIds: readonly number[];
-  /** Largest batch that its partitions take. */
+  /** The largest batch that the partitions accept. */
   readonly maxBatchBytes: number;
 }
 
-/** `varint count`, then of each name `varint length · UTF-8`; none asks for all topics. */
+/** `varint count`, then for each name `varint length · UTF-8`. An empty list requests all topics. */
 export function encodeNames(writer: ByteWriter, names: readonly string[]): void {
   writer.varint(names.length);
   names.forEach((name) => writer.lenUtf8(name));
 }
 
-/** Throws a CodecError for what is no such request. */
+/** Throws a CodecError for a malformed request. */
 export function readNames(body: Buffer, start: number, end: number): string[] {
   const input = new ByteReader().attach(body, start, end);
   const names: string[] = [];
@@ -28,8 +28,8 @@ export function readNames(body: Buffer, start: number, end: number): string[] {
 }
 
 /**
- * Of each topic that there is `varint length · name · u32 largest batch · varint partitions`, then of each partition `u32
- * group`
+ * For each existing topic `varint length · name · u32 largest batch · varint
+ * partitions`, then for each partition `u32 group`
  */
 export function encodeTopics(writer: ByteWriter, topics: readonly TopicInfo[]): void {
   for (const { name, groupIds, maxBatchBytes } of topics) {

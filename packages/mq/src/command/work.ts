@@ -3,32 +3,32 @@ import { MqError } from "../errors.ts";
 
 const MAX_NAME_LENGTH = 249;
 export const MAX_TAGS = 20;
-/** Messages of one answer. */
+/** Maximum number of jobs in one response. */
 export const MAX_TAKE = 1000;
-/** Messages of one `settle`. */
+/** Maximum number of jobs in one `settle` request. */
 export const MAX_SETTLE = 10_000;
-/** Also of a lease. */
+/** Also the maximum lease. */
 export const MAX_PAUSE_MS = 366 * 24 * 3_600_000;
 
-/** What a worker asks for. */
+/** A worker's request for jobs. */
 export interface TakeRequest {
   readonly queue: string;
-  /** At most so many messages. */
+  /** The maximum number of jobs. */
   readonly count: number;
-  /** Others get them when nothing was heard of them for so long. */
+  /** The jobs are redelivered unless they are settled or renewed within this time. */
   readonly leaseMs: number;
-  /** Of the queue: it takes the messages with one of these tags; without any, all. The first worker decides. */
+  /** The queue's tag filter. An empty list matches all messages. The first worker sets it. */
   readonly tags: readonly string[];
 }
 
-/** A message that a worker has, or had. */
+/** A job that was delivered to a worker. */
 export interface GivenJob {
   readonly offset: number;
-  /** How often it was given out. */
+  /** The number of delivery attempts. */
   readonly tries: number;
 }
 
-/** What became of it: `pauseMs` until somebody may get it, or null when it is done. */
+/** The outcome of a job: `pauseMs` until it can be redelivered, or null if it is complete. */
 export interface SettledJob extends GivenJob {
   readonly pauseMs: number | null;
 }
@@ -43,16 +43,16 @@ export interface AwaitRequest {
   readonly waitMs: number;
 }
 
-/** What one queue has of a partition. */
+/** The job counts of a work queue. */
 export interface QueueSummary {
   readonly queue: string;
-  /** Messages that it has never given out. */
+  /** Messages that have never been delivered. */
   readonly left: number;
-  /** Messages that workers have, or that wait for their time. */
+  /** Jobs that are leased to a worker or waiting for their due time. */
   readonly open: number;
 }
 
-/** `queue · count · lease · tags`, in varints as everything here */
+/** `queue · count · lease · tags`. All integers in this file are varints. */
 export function encodeTake(writer: ByteWriter, { queue, count, leaseMs, tags }: TakeRequest): void {
   writer.lenUtf8(queue);
   writer.varint(count);
@@ -61,7 +61,7 @@ export function encodeTake(writer: ByteWriter, { queue, count, leaseMs, tags }: 
   tags.forEach((tag) => writer.lenUtf8(tag));
 }
 
-/** As all `read...` here, null for what is no such request. */
+/** Returns null for a malformed request, like all `read...` functions in this file. */
 export function readTake(body: Buffer, start: number, end: number): TakeRequest | null {
   return readWhole(body, start, end, (input) => {
     const queue = readName(input);
@@ -73,13 +73,13 @@ export function readTake(body: Buffer, start: number, end: number): TakeRequest 
   });
 }
 
-/** Batches are those of the messages, as `readMessages` takes them. */
+/** Delivered jobs and the batches that contain them, in the form that `readMessages` accepts. */
 export interface Given {
   readonly jobs: readonly GivenJob[];
   readonly batches: readonly Buffer[];
 }
 
-/** `count`, of each job `offset · tries`, and the batches */
+/** `count`, for each job `offset · tries`, then the batches */
 export function encodeGiven(writer: ByteWriter, { jobs, batches }: Given): void {
   writer.varint(jobs.length);
   for (const { offset, tries } of jobs) {
@@ -89,13 +89,13 @@ export function encodeGiven(writer: ByteWriter, { jobs, batches }: Given): void 
   batches.forEach((batch) => writer.bytes(batch));
 }
 
-/** As a worker gets it: the batches back to back. */
+/** The decoded form of `Given`, with the batches back to back. */
 export interface GivenBytes {
   readonly jobs: readonly GivenJob[];
   readonly bytes: Buffer;
 }
 
-/** Copies the batches once, all together. */
+/** Copies all batches in a single allocation. */
 export function decodeGiven(body: Buffer, start: number, end: number): GivenBytes {
   return decodeWhole(body, start, end, (input) => {
     const jobs = readList(input, () => ({ offset: input.varint(), tries: input.varint() }));
@@ -103,7 +103,7 @@ export function decodeGiven(body: Buffer, start: number, end: number): GivenByte
   });
 }
 
-/** `queue · count`, of each job `offset · tries · pause + 1`, or 0 for one that is done */
+/** `queue · count`, then for each job `offset · tries · pause + 1`. The last field is 0 for a completed job. */
 export function encodeSettle(writer: ByteWriter, { queue, jobs }: SettleRequest): void {
   writer.lenUtf8(queue);
   writer.varint(jobs.length);
@@ -119,7 +119,7 @@ export function readSettle(body: Buffer, start: number, end: number): SettleRequ
     const queue = readName(input);
     const jobs = readList(input, () => {
       const offset = input.varint();
-      // A message that waits for its time was given to nobody.
+      // A delayed job has 0 tries and was never delivered, so it cannot be settled.
       const tries = atLeast(input.varint(), 1);
       const pause = atMost(input.varint(), MAX_PAUSE_MS + 1);
       return { offset, tries, pauseMs: pause === 0 ? null : pause - 1 };
@@ -129,7 +129,7 @@ export function readSettle(body: Buffer, start: number, end: number): SettleRequ
   });
 }
 
-/** Of the jobs that were not the worker's any more: `count`, and of each `offset` */
+/** The jobs whose lease the worker has lost: `count`, then each `offset` */
 export function encodeLost(writer: ByteWriter, offsets: readonly number[]): void {
   writer.varint(offsets.length);
   offsets.forEach((offset) => writer.varint(offset));
@@ -192,7 +192,7 @@ function readWhole<T>(
     input.expectEnd();
     return value;
   } catch {
-    // Whatever is wrong with it, the caller gets one code.
+    // The caller reports every decoding failure with the same code.
     return null;
   }
 }

@@ -1,6 +1,6 @@
 import { isNamed } from "./topic-names.ts";
 
-/** A partition of a topic: `<topic>/<number>`. Names of topics have no slash. */
+/** `<topic>/<number>`. Topic names cannot contain a slash. */
 export type PartitionName = string;
 
 export function partitionName(topic: string, partition: number): PartitionName {
@@ -16,8 +16,8 @@ export function readPartitionName(name: PartitionName): {
 }
 
 /**
- * Says which member is to have each partition: as many for each as the topics that they want allow, and with as few changes
- * as that takes. Every replica computes the same.
+ * Assigns partitions to members as evenly as their subscriptions allow, moving as few as possible.
+ * The result is deterministic, so all replicas agree.
  */
 export function assign(
   topics: ReadonlyMap<string, number>,
@@ -49,7 +49,7 @@ export function assign(
   return next;
 }
 
-/** Moves partitions, one after the other, from members that have at least two more than somebody else who wants them. */
+/** Moves partitions one at a time from members that have at least two more than another subscribed member. */
 function level(
   members: ReadonlyMap<string, readonly string[]>,
   loads: ReadonlyMap<string, PartitionName[]>,

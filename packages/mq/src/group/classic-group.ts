@@ -1,24 +1,24 @@
 /**
- * Consumer groups whose members share out the partitions among themselves, as clients of Kafka do: everybody joins, one of them
- * is the leader and says who gets what, and the others hear it. The assignment is opaque here. A member that comes or goes has
- * all of them join again.
+ * A member of a group that uses Kafka's classic rebalance protocol. All members join, one becomes
+ * the leader and computes the assignment, and the others receive it. The assignment is opaque to
+ * the coordinator. Every membership change makes all members rejoin.
  */
 
 export interface ClassicMember {
   readonly memberId: string;
-  /** Empty for none. */
+  /** Empty for a dynamic member. */
   readonly instanceId: string;
-  /** Who had that name before, and is out since; set by the group. */
+  /** The fenced member that previously held the instance id. Set by the group. */
   readonly replacedId?: string | undefined;
   readonly clientId: string;
   readonly clientHost: string;
   readonly sessionTimeoutMs: number;
   readonly rebalanceTimeoutMs: number;
-  /** What it can do, what it likes best first: name and metadata, in base64. */
+  /** The supported protocols in order of preference: name and base64 metadata. */
   readonly protocols: readonly (readonly [string, string])[];
 }
 
-/** A generation that its leader has shared out, as the log has it. */
+/** A completed generation, as stored in the log. */
 export interface ClassicGeneration {
   readonly generation: number;
   readonly protocolType: string;
@@ -27,7 +27,7 @@ export interface ClassicGeneration {
   readonly members: readonly (ClassicMember & { readonly assignment: string })[];
 }
 
-/** The numbers are those of Kafka's protocol. */
+/** Error codes of the Kafka protocol. */
 export const ClassicError = {
   none: 0,
   illegalGeneration: 22,
@@ -46,7 +46,7 @@ export interface JoinResponse {
   readonly protocol: string;
   readonly leaderId: string;
   readonly memberId: string;
-  /** For the leader: everybody, with the metadata of the protocol. */
+  /** For the leader only: all members, with their metadata for the selected protocol. */
   readonly members: readonly (readonly [memberId: string, instanceId: string, metadata: string])[];
 }
 
@@ -59,7 +59,9 @@ export interface SyncResponse {
 
 export interface ClassicHost {
   nowMs(): number;
-  /** Puts a generation into the log; `then` is called when it is there, and not when this node leads no more. */
+  /**
+   * Writes a generation to the log. `then` is called once it is applied, and not at all if this node loses leadership.
+   */
   store(generation: ClassicGeneration, then: () => void): void;
 }
 
@@ -71,7 +73,7 @@ interface Present {
   sync: ((answer: SyncResponse) => void) | null;
 }
 
-/** Time in which others may come as well, before the first generation of a group that was empty. */
+/** How long the first rebalance of an empty group waits for more members. */
 const GATHER_MS = 300;
 
 export class ClassicGroup {
@@ -84,7 +86,7 @@ export class ClassicGroup {
   #leaderId: string;
   #joinUntilMs = 0;
 
-  /** Goes on with what the log has; every member gets its whole time. */
+  /** Resumes from the stored generation. Every member gets a full session timeout. */
   constructor(host: ClassicHost, stored: ClassicGeneration | null) {
     this.#host = host;
     this.#generation = stored?.generation ?? 0;
@@ -101,13 +103,13 @@ export class ClassicGroup {
     return this.#members.size === 0;
   }
 
-  /** As Kafka's tools name it. */
+  /** The state name that Kafka's tools use. */
   get state(): string {
     const busy = this.#phase === "joining" ? "PreparingRebalance" : "CompletingRebalance";
     return this.isEmpty ? "Empty" : this.#phase === "stable" ? "Stable" : busy;
   }
 
-  /** `answer` is called when all members have joined, or their time is over. */
+  /** `respond` is called when all members have joined or the rebalance has timed out. */
   join(
     member: ClassicMember,
     protocolType: string,
@@ -179,7 +181,10 @@ export class ClassicGroup {
       : error;
   }
 
-  /** Named by its id, or by its instance. `answer` is called when the log knows that a group is empty: it may be deleted then. */
+  /**
+   * Removes a member by member id or instance id. If the group becomes empty, `respond` is called
+   * once that is in the log, so that the group can then be deleted.
+   */
   leave(memberId: string, instanceId: string, answer: (error: ClassicError) => void): void {
     const id =
       memberId === ""
@@ -193,11 +198,11 @@ export class ClassicGroup {
     this.#remove(id, () => answer(ClassicError.none));
   }
 
-  /** Time passes: members that are silent are out, and those that are there go on without the others. */
+  /** Evicts expired members and completes a rebalance that is ready or has timed out. */
   look(): void {
     const nowMs = this.#host.nowMs();
     for (const [id, { member, heardMs, join, sync }] of this.#members) {
-      // Whoever waits for an answer cannot say anything.
+      // A member that is waiting for a response cannot send heartbeats.
       if (join === null && sync === null && nowMs - heardMs > member.sessionTimeoutMs) {
         this.#remove(id);
       }
@@ -212,7 +217,7 @@ export class ClassicGroup {
     }
   }
 
-  /** This node leads no more, or anew: whoever waits joins again. */
+  /** Called when leadership changes. Waiting members must rejoin. */
   end(): void {
     for (const id of this.#members.keys()) {
       this.#rejectWaiting(id, ClassicError.rebalancing);
@@ -244,7 +249,7 @@ export class ClassicGroup {
     return generation === this.#generation ? ClassicError.none : ClassicError.illegalGeneration;
   }
 
-  /** Everybody else can do one of the same things. */
+  /** Whether the member supports a protocol that all other members support. */
   #isShared({ memberId, protocols }: ClassicMember): boolean {
     const others = [...this.#members.values()].filter(({ member }) => member.memberId !== memberId);
     return protocols.some(([name]) =>
@@ -252,7 +257,7 @@ export class ClassicGroup {
     );
   }
 
-  /** One that comes back under its name takes the place of the one before, whose id is returned. */
+  /** A returning static member replaces its previous incarnation. Returns the replaced member id. */
   #replace(instanceId: string, memberId: string): string | undefined {
     for (const [id, { member }] of this.#members) {
       if (member.instanceId === instanceId && id !== memberId) {
@@ -336,7 +341,7 @@ export class ClassicGroup {
     }
   }
 
-  /** What everybody can do, and the first member likes best. */
+  /** Selects the first member's preferred protocol among those that all members support. */
   #choose(): string {
     const all = Array.from(this.#members.values(), ({ member }) => member.protocols);
     const isCommon = (name: string): boolean =>

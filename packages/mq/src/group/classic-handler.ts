@@ -3,22 +3,22 @@ import { ClassicError, ClassicGroup, type ClassicGeneration } from "./classic-gr
 import type { ClassicResponse, ClassicRequest } from "./classic-requests.ts";
 
 export interface ClassicHandlerHost {
-  /** What the log has of a group. */
+  /** The generation stored in the log. */
   stored(group: string): ClassicGeneration | null;
-  /** It has members of the other kind. */
+  /** Whether the group has members that use server-side assignment. */
   isOfOthers(group: string): boolean;
   store(group: string, generation: ClassicGeneration, then: () => void): void;
 }
 
-/** New members have this time to come back with the id that they got. */
+/** How long a new member has to rejoin with the id it was issued. */
 const ID_MS = 60_000;
 const NOTHING = { generation: -1, protocolType: "", protocol: "", leaderId: "", members: [] };
 
-/** The classic groups of a coordinator, while it leads. */
+/** Manages the classic groups of a coordinator while it is the leader. */
 export class ClassicHandler {
   readonly #host: ClassicHandlerHost;
   readonly #groups = new Map<string, ClassicGroup>();
-  /** Ids that were given to new members, and when. */
+  /** The ids issued to new members, with the time of issue. */
   readonly #givenMs = new Map<string, number>();
 
   constructor(host: ClassicHandlerHost) {
@@ -40,12 +40,15 @@ export class ClassicHandler {
     return stored === null ? null : this.#open(group);
   }
 
-  /** Also those that are joining. */
+  /** Includes members that are still joining. */
   hasMembers(group: string): boolean {
     return (this.find(group)?.describe().length ?? 0) > 0;
   }
 
-  /** For one without members, or one that others have taken: whoever waits joins again, and hears why not. */
+  /**
+   * Drops a group that is empty or was taken over by the other protocol. Waiting members rejoin and
+   * then receive the error.
+   */
   forget(group: string): void {
     this.#groups.get(group)?.end();
     this.#groups.delete(group);

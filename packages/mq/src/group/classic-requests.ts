@@ -1,14 +1,14 @@
 import type { ClassicMember, JoinResponse, SyncResponse } from "./classic-group.ts";
 
-/** What members of classic groups ask their coordinator: JSON, as the other commands of groups. */
+/** A request from a member of a classic group. Encoded as JSON, like the other group commands. */
 export type ClassicRequest =
   | {
       readonly ask: "join";
       readonly group: string;
       readonly protocolType: string;
-      /** With an empty id for one that is new. */
+      /** A new member has an empty id. */
       readonly member: ClassicMember;
-      /** A new member gets its id first, and joins with that. */
+      /** A new member must first obtain an id and then rejoin with it. */
       readonly needsId: boolean;
     }
   | {

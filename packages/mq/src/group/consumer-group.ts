@@ -5,35 +5,35 @@ import { isNamed } from "./topic-names.ts";
 const FORGET_AFTER_MS = 7 * 24 * 3_600_000;
 
 export interface GroupMember {
-  /** Chosen by the client, random. */
+  /** A random id chosen by the client. */
   readonly memberId: string;
-  /** What it is called across restarts; empty for a member that has no name. */
+  /** An id that survives restarts. Empty for a dynamic member. */
   readonly instanceId: string;
-  /** Who had that name before, and is out since; set by the group. */
+  /** The fenced member that previously held the instance id. Set by the group. */
   readonly replacedId?: string | undefined;
   readonly clientId: string;
-  /** Names, and patterns as `isNamed` takes them. */
+  /** Topic names and patterns, as accepted by `isNamed`. */
   readonly topics: readonly string[];
-  /** Without a word from it for so long it is gone. */
+  /** The member is evicted after this long without a heartbeat. */
   readonly sessionTimeoutMs: number;
-  /** The group is forgotten when nobody has used it for so long. Default 7 days. */
+  /** The group expires after it has been unused for this long. Default 7 days. */
   readonly forgetAfterMs?: number;
 }
 
-/** Up to where a group has read a partition. */
+/** A group's committed offset in one partition. */
 export interface GroupPosition {
   /** The next message to read. */
   readonly offset: number;
   readonly metadata: string;
-  /** As a client of Kafka has committed it, which gets it back. */
+  /** The leader epoch that a Kafka client committed. It is returned unchanged. */
   readonly leaderEpoch?: number;
-  /** The number that stood for the offset when a client of Kafka committed it: -1 for the end, -2 for the beginning. */
+  /** The special offset that a Kafka client committed: -1 for the end, -2 for the beginning. */
   readonly sentAs?: number;
-  /** The raft group that the partition was. That of a topic that was made anew is another one, and the position is worth nothing there. */
+  /** The partition's raft group. A recreated topic has different raft groups, which invalidates the position. */
   readonly groupId?: number;
 }
 
-/** As it stands in snapshots. */
+/** A consumer group as stored in snapshots. */
 export interface StoredGroup {
   readonly version: number;
   readonly usedMs: number;
@@ -47,25 +47,25 @@ export interface StoredGroup {
 }
 
 /**
- * The members of one consumer group, who of them has which partition, and up to where the group has read. A partition changes
- * hands in two steps: its owner gives it back, and only then somebody else gets it. All others read on meanwhile.
+ * The members, partition ownership and committed offsets of one consumer group. Rebalancing is cooperative: the owner
+ * releases a partition before the next member receives it, and all other partitions continue to be consumed.
  */
 export class ConsumerGroup {
   readonly members: Map<string, GroupMember>;
-  /** How many partitions the topics have that somebody wants. */
+  /** The partition count of each subscribed topic. */
   #topics: Map<string, number>;
-  /** Who is to have each partition. */
+  /** The target assignment. */
   #target: Map<PartitionName, string>;
-  /** Who has it. */
+  /** The current owners. */
   readonly #owners: Map<PartitionName, string>;
   readonly positions: Map<PartitionName, GroupPosition>;
-  /** Another one whenever somebody has other partitions than before, or is to have them. */
+  /** Incremented whenever the owners or the target assignment change. */
   version: number;
-  /** When it was last read or joined, by the stamps of the log. */
+  /** The log timestamp of the group's last use. */
   usedMs: number;
-  /** It is forgotten when nobody has used it for so long: as the last member has said that has joined. */
+  /** The group expires after it has been unused for this long. Set by the member that joined last. */
   forgetAfterMs: number;
-  /** Of a group whose members share the partitions out among themselves. */
+  /** The state of a group that uses client-side assignment. */
   classic: ClassicGeneration | null;
 
   constructor(stored: StoredGroup | null = null) {
@@ -88,12 +88,12 @@ export class ConsumerGroup {
     return this.#topics;
   }
 
-  /** What its members ask for, patterns as well. */
+  /** The topic names and patterns that the members subscribe to. */
   get wantedNames(): ReadonlySet<string> {
     return new Set([...this.members.values()].flatMap((member) => member.topics));
   }
 
-  /** Why somebody is no member who says so. */
+  /** Returns the error code for an id that is not a member. */
   whyOut(id: string): "DT_MQ_MEMBER_FENCED" | "DT_MQ_MEMBER_UNKNOWN" {
     const members = [...this.members.values(), ...(this.classic?.members ?? [])];
     const isReplaced = members.some(({ replacedId }) => replacedId === id);
@@ -104,7 +104,7 @@ export class ConsumerGroup {
     return this.#owners.get(name) ?? null;
   }
 
-  /** The partitions that a member reads, and those that it has to give back. */
+  /** Returns the partitions that a member holds and those it must release. */
   sharesOf(memberId: string): {
     readonly held: PartitionName[];
     readonly revoked: PartitionName[];
@@ -116,7 +116,7 @@ export class ConsumerGroup {
     };
   }
 
-  /** One that comes back under its name takes the place of the one before, and has its partitions at once. */
+  /** A returning static member replaces its previous incarnation and takes over its partitions immediately. */
   join(member: GroupMember, topics: ReadonlyMap<string, number>): void {
     const { memberId, instanceId } = member;
     const before =
@@ -142,7 +142,7 @@ export class ConsumerGroup {
     this.share(this.#topics);
   }
 
-  /** A member reads these no more. */
+  /** Records that a member has stopped reading these partitions. */
   release(memberId: string, names: readonly PartitionName[]): void {
     for (const name of names) {
       if (this.#owners.get(name) === memberId && this.#target.get(name) !== memberId) {
@@ -152,7 +152,7 @@ export class ConsumerGroup {
     this.#grant();
   }
 
-  /** Members or topics have changed. */
+  /** Recomputes the target assignment after members or topics have changed. */
   share(topics: ReadonlyMap<string, number>): void {
     const wanted = new Map([...this.members].map(([id, member]) => [id, member.topics]));
     const isWanted = (topic: string): boolean =>
@@ -177,7 +177,7 @@ export class ConsumerGroup {
     };
   }
 
-  /** Who is to have a partition gets it when nobody has it. */
+  /** Gives each unowned partition to its target member. */
   #grant(): void {
     for (const [name, id] of this.#target) {
       if (!this.#owners.has(name)) {

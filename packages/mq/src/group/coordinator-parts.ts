@@ -4,14 +4,14 @@ import { Coordinator, type CoordinatorGroup } from "./coordinator.ts";
 import { CoordinatorState } from "./coordinator-state.ts";
 import type { GroupGuard } from "./group-permissions.ts";
 
-/** What `addGroup` of @dt/raft takes of a coordinator of consumer groups. */
+/** The parts of a consumer group coordinator, for `addGroup` of @dt/raft. */
 export interface CoordinatorParts {
   readonly stateMachine: CoordinatorState;
   commands(table: CommandTable, group: CoordinatorGroup): void;
   onLeading(term: number | null): void;
 }
 
-/** Once for each start of a raft group that keeps consumer groups. Without a guard everybody may use them. */
+/** Call once per start of a coordinator's raft group. Without a guard, all clients may use the consumer groups. */
 export function coordinatorParts(
   topics: TopicSource,
   guard: GroupGuard | null = null,

@@ -13,7 +13,7 @@ const PROTOCOL: GroupOutcome = Object.freeze({ code: "DT_MQ_GROUP_PROTOCOL", ref
 /** The consumer groups of one coordinator. */
 export class CoordinatorState implements StateMachine<GroupOutcome> {
   readonly groups = new Map<string, ConsumerGroup>();
-  /** Called after entries were applied. It does no work itself. */
+  /** Called after entries were applied. It must only schedule work. */
   onChange: (() => void) | null = null;
 
   applyBatch(entries: EntryCursor, results: GroupOutcome[]): void {
@@ -57,13 +57,13 @@ export class CoordinatorState implements StateMachine<GroupOutcome> {
     const groups = [...this.groups].map(([name, group]) => [name, group.toStored()] as const);
     let at = 0;
     return {
-      // A line for each, so that none makes others wait.
+      // One line per group, so that serialization does not block for long.
       next: () => (at < groups.length ? Buffer.from(`${JSON.stringify(groups[at++])}\n`) : null),
       close: () => (at = groups.length),
     };
   }
 
-  /** Rejects with DT_MQ_BAD_SNAPSHOT, and then the state is as it was. */
+  /** Rejects with DT_MQ_BAD_SNAPSHOT and leaves the state unchanged if the snapshot is malformed. */
   async restoreSnapshot(chunks: AsyncIterable<Buffer>): Promise<void> {
     const parts: Buffer[] = [];
     for await (const chunk of chunks) {
@@ -76,7 +76,7 @@ export class CoordinatorState implements StateMachine<GroupOutcome> {
       this.groups.clear();
       groups.forEach(([name, group]) => this.groups.set(name, group));
     } catch (cause) {
-      const reason = "the consumer groups in it cannot be read";
+      const reason = "failed to decode the consumer groups in the snapshot";
       throw new MqError({ code: "DT_MQ_BAD_SNAPSHOT", reason }, { cause });
     }
     this.onChange?.();
@@ -154,7 +154,7 @@ export class CoordinatorState implements StateMachine<GroupOutcome> {
   }
 }
 
-/** Members of two kinds would each share out all partitions. */
+/** The two protocols cannot be mixed, because each would assign all partitions. */
 function isOfOthers(
   { members, classic }: ConsumerGroup,
   change: GroupChange & { readonly kind: "join" | "classic" },
@@ -164,7 +164,7 @@ function isOfOthers(
     : members.size > 0 && change.classic.members.length > 0;
 }
 
-/** Whoever is of the present generation says where the group stands. */
+/** Any member of the current generation may commit offsets. */
 function commitClassic(
   group: ConsumerGroup,
   memberId: string,

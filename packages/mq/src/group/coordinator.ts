@@ -23,7 +23,7 @@ import {
 import { subscribedTopics, topicsOfGroup, type GroupGuard } from "./group-permissions.ts";
 import { isNamed, isPattern } from "./topic-names.ts";
 
-/** What a coordinator needs of its group. RaftGroup of @dt/raft has it. */
+/** What a coordinator requires of its raft group. `RaftGroup` from @dt/raft implements it. */
 export interface CoordinatorGroup {
   readonly groupId: number;
   propose(
@@ -44,29 +44,29 @@ interface Waiting {
 }
 
 const LOOK_MS = 100;
-/** A member that does not give a partition back holds up the one who is to have it: no longer than this. */
+/** A member that does not release a revoked partition within this time is evicted. */
 const RELEASE_MS = 60_000;
-/** Between tries to forget a group that only the clock of this node takes for old. */
+/** The retry interval for expiring a group that only this node's clock considers old. */
 const FORGET_AGAIN_MS = 60_000;
 
 /**
- * Serves the consumer groups of one raft group, at its leader. Who was heard lately is known here alone: a new leader gives each
- * member its whole time.
+ * Serves the consumer groups of one raft group on its leader. Heartbeat times are not replicated,
+ * so a new leader gives every member a full session timeout.
  */
 export class Coordinator {
   readonly #group: CoordinatorGroup;
   readonly #state: CoordinatorState;
   readonly #topics: TopicSource;
   readonly #guard: GroupGuard | null;
-  /** When each member was heard last, by group and id. */
+  /** The time of each member's last request, by group and member id. */
   readonly #heardMs = new Map<string, number>();
-  /** Since when each member has something to give back. */
+  /** The time since which each member has had a partition to release. */
   readonly #revokedMs = new Map<string, number>();
-  /** When to try again to forget a group. */
+  /** When to retry expiring each group. */
   readonly #forgetMs = new Map<string, number>();
   readonly #classic: ClassicHandler;
   #waiting: Waiting[] = [];
-  /** In which this node leads; null while it does not. */
+  /** The term in which this node is leader, or null. */
   #term: number | null = null;
   #timer: NodeJS.Timeout | null = null;
 
@@ -121,12 +121,12 @@ export class Coordinator {
     );
     on("heartbeat", (request, heartbeat: HeartbeatRequest) => {
       const { group, memberId } = heartbeat;
-      // Whoever has lost the right is out when his time is over.
+      // A member that has lost its permission is evicted when its session times out.
       if (this.#allows(request, this.#find(group)?.members.get(memberId)?.topics ?? [])) {
         this.#onHeartbeat(request, heartbeat);
       }
     });
-    // Only the member, and who may use the group, know its id.
+    // No permission check: only the member and authorized clients know its id.
     on("leave", (request, { group, memberId }: { group: string; memberId: string }) =>
       this.#change(request, { kind: "leave", group, memberId }, () => {
         this.#heardMs.delete(`${group}/${memberId}`);
@@ -142,7 +142,7 @@ export class Coordinator {
       }
     });
     on("classic", (request, asked: ClassicRequest) =>
-      // A node that leads no more may have members that others have taken over.
+      // Confirm leadership first, because a deposed leader has stale members.
       this.#group.read({
         ready: () => {
           if (this.#allowsClassic(request, asked)) {
@@ -191,12 +191,12 @@ export class Coordinator {
       return;
     }
     for (const { request, heartbeat } of this.#waiting.splice(0)) {
-      // They are told who leads now.
+      // This redirects the members to the new leader.
       this.#onHeartbeat(request, heartbeat);
     }
   }
 
-  /** Goes on when whoever asks may read `topics` and all that the group reads. */
+  /** Calls `then` if the caller may read `topics` and all topics of the group. */
   #ifAllowed(
     request: IncomingRequest,
     group: string,
@@ -207,7 +207,7 @@ export class Coordinator {
       then();
       return;
     }
-    // A new leader may not know yet what the group reads.
+    // A new leader may not have applied the group's subscriptions yet.
     this.#group.read({
       ready: () => {
         if (this.#allows(request, [...topics, ...this.#topicsOf(group)])) {
@@ -218,7 +218,7 @@ export class Coordinator {
     });
   }
 
-  /** Refuses the request of somebody who may not read all of them. */
+  /** Rejects the request and returns false unless the caller may read all the topics. */
   #allows(request: IncomingRequest, topics: readonly string[]): boolean {
     const guard = this.#guard;
     if (guard?.isOn !== true || guard.mayRead(request, topics)) {
@@ -228,7 +228,7 @@ export class Coordinator {
     return false;
   }
 
-  /** Members are known by their ids, as others are. */
+  /** Requests that carry a member id need no check, as in the native protocol. */
   #allowsClassic(request: IncomingRequest, asked: ClassicRequest): boolean {
     if (asked.ask === "join") {
       const topics = subscribedTopics(asked.protocolType, asked.member);
@@ -243,7 +243,7 @@ export class Coordinator {
     return guard?.isOn !== true || guard.mayRead(request, topicsOfGroup(group, this.#topics));
   }
 
-  /** None while everybody may read everything. */
+  /** Returns no topics while the ACL is disabled. */
   #topicsOf(group: string): readonly string[] {
     return this.#guard?.isOn === true
       ? this.#describe(group).flatMap((each) => topicsOfGroup(each, this.#topics))
@@ -272,7 +272,7 @@ export class Coordinator {
       }
       this.#hear(group, memberId);
       const { sessionTimeoutMs } = member;
-      // One whose client is gone must not keep its place for longer than others.
+      // Cap the wait, so that a dead client does not outlive its session timeout.
       const endMs = performance.now() + Math.min(waitMs, sessionTimeoutMs);
       this.#waiting.push({ request, heartbeat, endMs });
       this.#answer();
@@ -281,12 +281,12 @@ export class Coordinator {
       const partitions = released;
       this.#change(request, { kind: "release", group, memberId, partitions }, wait);
     } else {
-      // Who leads no more may not know that the member has other partitions by now.
+      // Confirm leadership first, because a deposed leader may have a stale assignment.
       this.#group.read({ ready: wait, fail: (error) => failRequest(request, error) });
     }
   }
 
-  /** Answers the heartbeats of members whose partitions have changed, and those that have waited long enough. */
+  /** Responds to the pending heartbeats whose assignment has changed or whose wait has expired. */
   #answer(): void {
     const nowMs = performance.now();
     this.#waiting = this.#waiting.filter(({ request, heartbeat, endMs }) => {
@@ -311,7 +311,7 @@ export class Coordinator {
     const nowMs = performance.now();
     for (const [group, known] of this.#state.groups) {
       if ((known.classic?.members.length ?? 0) > 0) {
-        // Of an earlier leader, perhaps: those who are never heard of again have to be missed.
+        // Load groups from an earlier leader's term, so that their dead members expire.
         this.#classic.find(group);
       }
       const topics = this.#count(known.wantedNames);
@@ -419,13 +419,13 @@ export class Coordinator {
     }
   }
 
-  /** Undefined while the partition is not known. */
+  /** Returns undefined if the partition is unknown. */
   #groupOf(name: PartitionName): number | undefined {
     const { topic, partition } = readPartitionName(name);
     return this.#topics.find(topic)?.groupIds[partition];
   }
 
-  /** Those that there are, with their partitions. */
+  /** Returns the existing topics that match, with their partition counts. */
   #count(names: Iterable<string>): (readonly [string, number])[] {
     const wanted = [...new Set(names)];
     const topics = wanted.some(isPattern)
@@ -446,13 +446,14 @@ export class Coordinator {
     });
   }
 
-  /** What a leader does by itself is tried again when it is still due. */
+  /** Failures of the leader's own proposals are ignored. The next check proposes them again if needed. */
   #propose(
     change: GroupChange,
     proposal: Proposal<GroupOutcome> = { succeed: () => {}, fail: () => {} },
   ): void {
     const payload = Buffer.from(JSON.stringify(change));
-    // What waits while the leadership moves could undo what another leader has answered meanwhile.
+    // A proposal queued during a leadership transfer could otherwise undo a change that another
+    // leader has acknowledged.
     const onlyInTerm = this.#term ?? undefined;
     this.#group.propose(GROUP_CHANGE, payload, 0, payload.length, { ...proposal, onlyInTerm });
   }

@@ -35,7 +35,7 @@ const CHECKS: Readonly<Record<string, (asked: Fields) => boolean>> = {
   },
 };
 
-/** The request that body[start, end) is, or null for what no client of this version sends. */
+/** Parses and validates the request in body[start, end). Returns null if it is malformed. */
 export function checkRequest(
   name: string,
   body: Buffer,
@@ -46,7 +46,7 @@ export function checkRequest(
   try {
     asked = readJson(body, start, end);
   } catch {
-    // Any peer may send anything; it is refused.
+    // The caller rejects malformed input.
     return null;
   }
   return isRecord(asked) && CHECKS[name]?.(asked) === true ? asked : null;

@@ -2,12 +2,12 @@ import type { PartitionName } from "./assign.ts";
 import type { ClassicGeneration } from "./classic-group.ts";
 import type { GroupMember, GroupPosition } from "./consumer-group.ts";
 
-/** The only kind of entry: a change of a consumer group as JSON. */
+/** The only entry type: a `GroupChange` as JSON. */
 export const GROUP_CHANGE = 1;
 
 type Topics = readonly (readonly [string, number])[];
 
-/** What the log of a coordinator says, one after the other. */
+/** An entry in a coordinator's log. */
 export type GroupChange =
   | {
       readonly kind: "join";
@@ -22,19 +22,22 @@ export type GroupChange =
       readonly memberId: string;
       readonly partitions: readonly PartitionName[];
     }
-  /** Topics have other partitions than before. */
+  /** The subscribed topics or their partition counts have changed. */
   | { readonly kind: "topics"; readonly group: string; readonly topics: Topics }
   | {
       readonly kind: "commit";
       readonly group: string;
-      /** Empty for somebody who is no member: then the group must have none. */
+      /** Empty for a commit from outside the group, which requires the group to be empty. */
       readonly memberId: string;
-      /** Of a member that shares the partitions out with the others. */
+      /** Set by members of a classic group. */
       readonly generation?: number;
       readonly positions: readonly (readonly [PartitionName, GroupPosition])[];
     }
   | { readonly kind: "classic"; readonly group: string; readonly classic: ClassicGeneration }
-  /** Unless it was used since `usedMs`, or is not old enough by the stamps of the log: the clock of a leader may be wrong. */
+  /**
+   * Deletes the group unless it was used after `usedMs` or is too young by the log's timestamps.
+   * The leader's clock may be wrong.
+   */
   | {
       readonly kind: "forget";
       readonly group: string;
@@ -42,7 +45,7 @@ export type GroupChange =
       readonly unusedMs?: number;
     };
 
-/** What became of it. */
+/** The result of applying a `GroupChange`. */
 export interface GroupOutcome {
   readonly code:
     | ""
@@ -51,6 +54,6 @@ export interface GroupOutcome {
     | "DT_MQ_GROUP_IN_USE"
     | "DT_MQ_GROUP_PROTOCOL"
     | "DT_MQ_GENERATION";
-  /** Positions that were not taken: of partitions that the member has not. */
+  /** The partitions whose commit was rejected because the member does not own them. */
   readonly refused: readonly PartitionName[];
 }

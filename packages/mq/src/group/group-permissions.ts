@@ -4,21 +4,24 @@ import { readPartitionName } from "./assign.ts";
 import type { ClassicMember } from "./classic-group.ts";
 import type { GroupDescription } from "./group-request.ts";
 
-/** Decides who may use consumer groups: whoever may read all that a group reads. */
+/** Authorizes access to consumer groups. A client may use a group if it may read all of the group's topics. */
 export interface GroupGuard {
-  /** While it is not, everybody may use all of them. */
+  /** While false, all clients may use all groups. */
   readonly isOn: boolean;
-  /** Names may be patterns. */
+  /** Whether the caller may read all the topics. Names may be patterns. */
   mayRead(request: IncomingRequest, topics: readonly string[]): boolean;
-  /** Answers a request of somebody who may not. */
+  /** Rejects the request of an unauthorized caller. */
   refuse(request: IncomingRequest): void;
 }
 
-/** What members read whose subscription makes no sense: it could be anything. */
+/** A subscription that cannot be parsed is treated as a subscription to all topics. */
 const ALL = ["*"];
 const CONSUMER = "consumer";
 
-/** The topics that a group reads, patterns as well, and those where it has a position. One that is deleted has none. */
+/**
+ * Returns the topics and patterns that a group subscribes to, and the existing topics in which it
+ * has committed offsets.
+ */
 export function topicsOfGroup(
   { members, positions, classic }: GroupDescription,
   topics: TopicSource,
@@ -36,7 +39,10 @@ export function topicsOfGroup(
   ];
 }
 
-/** What a client of Kafka asks for when it joins. Groups that are no consumers share out other things than topics. */
+/**
+ * Returns the topics that a Kafka client subscribes to when it joins. Protocol types other than
+ * `consumer` have no topics.
+ */
 export function subscribedTopics(
   protocolType: string,
   { protocols }: Pick<ClassicMember, "protocols">,
@@ -46,7 +52,7 @@ export function subscribedTopics(
     : [];
 }
 
-/** The version in 2 bytes, how many names in 4, and each name behind its length in 2. */
+/** Layout: a 2-byte version, a 4-byte count, and each name with a 2-byte length prefix. */
 function readSubscription(bytes: Buffer): readonly string[] {
   const names: string[] = [];
   try {
@@ -59,7 +65,7 @@ function readSubscription(bytes: Buffer): readonly string[] {
     }
     return at > bytes.length ? ALL : names;
   } catch {
-    // The bytes end too early.
+    // The subscription is truncated.
     return ALL;
   }
 }

@@ -5,31 +5,32 @@ import type { ClassicMember } from "./classic-group.ts";
 import type { GroupMember, GroupPosition } from "./consumer-group.ts";
 
 /*
- * Bodies of the commands of consumer groups: JSON, since they are few. Every request may be repeated: members choose their ids.
+ * Group commands are infrequent, so their bodies are JSON. Every request is idempotent, because
+ * members choose their own ids.
  */
 
 export interface HeartbeatRequest {
   readonly group: string;
   readonly memberId: string;
-  /** What the member knows; it is told when that is not so any more. */
+  /** The assignment version that the member has. The coordinator responds as soon as it changes. */
   readonly version: number;
-  /** Partitions that it has given back. */
+  /** The partitions that the member has released. */
   readonly released: readonly PartitionName[];
-  /** How long the answer may wait for something new. */
+  /** How long the coordinator may wait for a change before it responds. */
   readonly waitMs: number;
 }
 
-/** What a member has. */
+/** A member's assignment. */
 export interface Shares {
   readonly version: number;
   readonly held: readonly PartitionName[];
-  /** To be given back with the next heartbeat. */
+  /** Partitions to release with the next heartbeat. */
   readonly revoked: readonly PartitionName[];
 }
 
 export interface CommitRequest {
   readonly group: string;
-  /** Empty for somebody who is no member. */
+  /** Empty for a commit from outside the group. */
   readonly memberId: string;
   readonly positions: readonly (readonly [PartitionName, GroupPosition])[];
 }
@@ -39,7 +40,7 @@ export interface CommitReply {
 }
 
 export interface DescribeRequest {
-  /** Empty for the names of all groups. */
+  /** Empty to describe all groups. */
   readonly group: string;
 }
 
@@ -48,7 +49,7 @@ export interface DeleteRequest {
 }
 
 export interface DeleteReply {
-  /** False when nobody has used such a group lately. */
+  /** False if the group did not exist. */
   readonly isDeleted: boolean;
 }
 
@@ -56,9 +57,9 @@ export interface GroupDescription {
   readonly group: string;
   readonly members: readonly (GroupMember & { readonly partitions: readonly PartitionName[] })[];
   readonly positions: readonly (readonly [PartitionName, GroupPosition])[];
-  /** Null for a group whose partitions the coordinator shares out. */
+  /** Null for a group that uses server-side assignment. */
   readonly classic: {
-    /** As Kafka's tools name it. */
+    /** The state name that Kafka's tools use. */
     readonly state: string;
     readonly protocolType: string;
     readonly protocol: string;

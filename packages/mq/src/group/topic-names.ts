@@ -1,12 +1,12 @@
-/** Stands in a name for any characters, also none. No topic has it in its own name. */
+/** The wildcard, which matches zero or more characters. Topic names cannot contain it. */
 const ANY = "*";
 
-/** Whether a topic is one of `names`. Every replica computes the same. */
+/** Whether a topic matches one of the names or patterns. Deterministic, so all replicas agree. */
 export function isNamed(topic: string, names: readonly string[]): boolean {
   return names.includes(topic) || names.some((name) => name.includes(ANY) && fits(topic, name));
 }
 
-/** Whether the name stands for all topics of a kind, also for those to come. */
+/** Whether the name is a pattern, which also matches future topics. */
 export function isPattern(name: string): boolean {
   return name.includes(ANY);
 }

@@ -1,23 +1,23 @@
-/** A place in the log: an entry, and what was counted before it. */
+/** A log entry, with the partition's counters before it. */
 export interface OffsetIndexEntry {
-  /** Of the entry's first message. */
+  /** The offset of the entry's first message. */
   readonly offset: number;
   readonly index: number;
-  /** Bytes of all batches before it. */
+  /** The total size of all earlier batches. */
   readonly bytes: number;
-  /** The highest time that a message before it has; -1 when there is none. */
+  /** The highest timestamp of all earlier messages, or -1 if there are none. */
   readonly timestampMs: number;
   /** When the leader appended the entry. */
   readonly stampMs: number;
 }
 
 const FIRST_SPACING_BYTES = 64 << 10;
-/** So that they take little in a snapshot, however large the partition is. */
+/** Bounds the size of the index in a snapshot, regardless of the size of the partition. */
 const MAX_INDEX_ENTRIES = 8192;
 
 /**
- * A sparse table from offsets and times to entries: one mark about every so many bytes. When there are too many, every
- * second one goes, and the next ones are twice as far apart. All replicas have the same ones.
+ * A sparse index from offsets and timestamps to log entries, with one entry per `spacingBytes`. When it is full,
+ * every second entry is dropped and the spacing doubles. The index is identical on all replicas.
  */
 export class OffsetIndex {
   #entries: OffsetIndexEntry[] = [];
@@ -36,7 +36,7 @@ export class OffsetIndex {
     this.#spacingBytes = spacingBytes;
   }
 
-  /** Whether the next entry, with so many bytes before it, is to have a mark. */
+  /** Whether the next log entry, which follows `bytes` bytes of batches, should be indexed. */
   isDue(bytes: number): boolean {
     const last = this.#entries.at(-1);
     return last === undefined || bytes - last.bytes >= this.#spacingBytes;
@@ -47,23 +47,23 @@ export class OffsetIndex {
     if (this.#entries.length > MAX_INDEX_ENTRIES) {
       this.#entries = this.#entries.filter((_, at) => at % 2 === 0);
       const { bytes } = this.#entries[0] ?? entry;
-      // Large batches are further apart than they have to be.
+      // Large batches can make the actual spacing wider than the nominal one.
       const meanBytes = Math.ceil((entry.bytes - bytes) / this.#entries.length);
       this.#spacingBytes = Math.max(2 * this.#spacingBytes, meanBytes);
     }
   }
 
-  /** The last one at or before an offset; null when the partition begins later. */
+  /** Returns the last entry at or before `offset`, or null if the partition starts later. */
   atOffset(offset: number): OffsetIndexEntry | null {
     return this.#last((entry) => entry.offset <= offset);
   }
 
-  /** The last one before which every message is older: the first message of that time or later is behind it. */
+  /** Returns the last entry that is preceded only by older messages. A search for the timestamp starts there. */
   beforeTime(timestampMs: number): OffsetIndexEntry | null {
     return this.#last((entry) => entry.timestampMs < timestampMs) ?? this.#entries[0] ?? null;
   }
 
-  /** The last one of which `isBefore` is true; it is for all before, too. */
+  /** Binary search for the last entry that satisfies `isBefore`, which must hold for all earlier entries too. */
   #last(isBefore: (entry: OffsetIndexEntry) => boolean): OffsetIndexEntry | null {
     let low = 0;
     let high = this.#entries.length;
@@ -78,7 +78,7 @@ export class OffsetIndex {
     return this.#entries[low - 1] ?? null;
   }
 
-  /** Forgets what is not needed to find `offset` and later ones. */
+  /** Drops the entries that are not needed to find `offset` or later offsets. */
   trim(offset: number): void {
     const first = this.#entries.findLastIndex((entry) => entry.offset <= offset);
     if (first > 0) {

@@ -28,12 +28,13 @@ interface StoredPartition {
   retainedIndex: number;
 }
 
-/** The first byte. A later format begins with a level. */
+/** The first byte of a snapshot. A new format requires a feature level. */
 const VERSION = 1;
 
 /**
- * In varints, signed ones where a value may be -1: `u8 version`, start, next, bytes, time, stamp, retained index; spacing and marks;
- * producers; work queues. Marks are differences to the one before.
+ * Layout: `u8 version`, start offset, next offset, bytes, message timestamp, append timestamp,
+ * retained index; the offset index with its spacing; producers; work queues. Integers are varints,
+ * signed where a value can be -1. Index entries are delta-encoded.
  */
 export function encodePartition(state: StoredPartition): Buffer {
   const out = new ByteWriter(4096);
@@ -81,13 +82,13 @@ export function encodePartition(state: StoredPartition): Buffer {
 
 const ORIGIN: OffsetIndexEntry = { offset: 0, index: 0, bytes: 0, timestampMs: 0, stampMs: 0 };
 
-/** Throws DT_MQ_BAD_SNAPSHOT, and then `state` is as it was. */
+/** Throws DT_MQ_BAD_SNAPSHOT and leaves `state` unchanged if the snapshot is malformed. */
 export function decodePartition(bytes: Buffer, state: StoredPartition): void {
   const input = new ByteReader().attach(bytes, 0, bytes.length);
   try {
     const version = input.u8();
     if (version !== VERSION) {
-      throw new RangeError(`version ${version}`);
+      throw new RangeError(`unsupported snapshot version ${version}`);
     }
     const startOffset = input.varint();
     const nextOffset = input.varint();
@@ -156,7 +157,7 @@ function readQueues(input: ByteReader): Map<string, WorkQueue> {
     const tags = readTexts(input);
     const version = input.varint();
     const nextOffset = input.varint();
-    // Of those that are done nothing is kept.
+    // Completed jobs are not stored.
     const open = readJobs(input) as Map<number, OpenJob>;
     const ids = new SeenIds(readIds(input));
     queues.set(name, { tags, version, nextOffset, open, ids });

@@ -1,4 +1,4 @@
-// Hot path: per batch. Bench: bench/partition.bench.ts. No closures, no promises, no views.
+// Hot path: per batch. Bench: apps/bench mq. No closures, no promises, no views.
 import { readUint64 } from "@dt/codec";
 import type { EntryCursor, SnapshotSource, StateMachine } from "@dt/raft";
 import { BatchField, maxTimestamp, readInt64, recordCount } from "../batch/layout.ts";
@@ -13,31 +13,31 @@ import { PLACEHOLDER_QUEUE, WorkQueues } from "./work-queues.ts";
 const KINDS: ReadonlySet<number> = new Set(Object.values(EntryKind));
 
 /**
- * What a partition knows of its log. The messages are in the log alone: here is only what was counted. An entry is
- * answered with the offset of its first message, or with the one that the partition begins with since; one of a work queue
- * with 1 when it counts, else 0.
+ * The state machine of a partition. It holds only metadata, because the messages stay in the log.
+ * The result of a batch entry is its first offset, and that of a trim is the new start offset. A
+ * work queue entry results in 1 if it took effect, else 0.
  */
 export class PartitionState implements StateMachine<number> {
   readonly marks: OffsetIndex = new OffsetIndex();
   readonly producers: ProducerTable = new ProducerTable();
   readonly queues: WorkQueues = new WorkQueues();
-  /** The first message that readers get. */
+  /** The offset of the oldest available message. */
   startOffset = 0;
-  /** The next message gets it. */
+  /** The offset that the next message will get. */
   nextOffset = 0;
-  /** Of all batches that there ever were. */
+  /** The total size of all batches ever appended. */
   bytes = 0;
-  /** The highest time that a message has; -1 when there was none. */
+  /** The highest message timestamp, or -1 if there has been no message. */
   timestampMs = -1;
   /** When the leader appended the last batch. */
   stampMs = 0;
-  /** Entries before it hold no message that readers get. */
+  /** Log entries before this index contain no available message. */
   retainedIndex = 1;
-  /** Called after entries were applied, or a snapshot took their place. It does no work itself. */
+  /** Called after entries were applied or a snapshot was restored. It must only schedule work. */
   onChange: (() => void) | null = null;
   readonly #hasSpace: () => boolean;
 
-  /** `hasSpace` says whether this node has room for more messages. Default: it has. */
+  /** `hasSpace` returns whether this node has disk space for more messages. Default: always true. */
   constructor(hasSpace: () => boolean = () => true) {
     this.#hasSpace = hasSpace;
   }
@@ -59,7 +59,7 @@ export class PartitionState implements StateMachine<number> {
     return KINDS.has(bizType);
   }
 
-  /** About what readers can get, in bytes. */
+  /** The approximate size of the available messages. */
   get retainedBytes(): number {
     return this.bytes - (this.marks.all[0]?.bytes ?? this.bytes);
   }
@@ -79,7 +79,7 @@ export class PartitionState implements StateMachine<number> {
     return this.retainedIndex;
   }
 
-  /** The messages are not there any more, and the log goes on behind the entry at `index`: offsets go on as well. */
+  /** Drops all messages, for a log that continues after the entry at `index`. Offsets keep increasing. */
   forget(index: number): void {
     this.#trim(this.nextOffset, index + 1);
   }
@@ -98,7 +98,7 @@ export class PartitionState implements StateMachine<number> {
     };
   }
 
-  /** Rejects with DT_MQ_BAD_SNAPSHOT, and then the state is as it was. */
+  /** Rejects with DT_MQ_BAD_SNAPSHOT and leaves the state unchanged if the snapshot is malformed. */
   async restoreSnapshot(chunks: AsyncIterable<Buffer>): Promise<void> {
     const parts: Buffer[] = [];
     for await (const chunk of chunks) {
@@ -140,7 +140,7 @@ export class PartitionState implements StateMachine<number> {
     }
   }
 
-  /** It never begins earlier than before, nor behind its last message. */
+  /** The start offset never decreases and never exceeds the next offset. */
   #trim(offset: number, index: number): number {
     this.startOffset = Math.min(Math.max(offset, this.startOffset), this.nextOffset);
     if (this.startOffset === this.nextOffset) {

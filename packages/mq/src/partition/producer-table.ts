@@ -1,16 +1,16 @@
 // Hot path: per batch. No closures, no promises.
 
-/** Batches of a producer that are known again: as many as it may have in flight. */
+/** The number of batches per producer kept for deduplication. It equals the limit of batches in flight. */
 export const REMEMBERED_BATCHES = 5;
-/** Sequences go on at 0 after the highest. */
+/** Sequence numbers wrap around to 0. */
 const SEQUENCE_MASK = 0x7fff_ffff;
 const MAX_PRODUCERS = 10_000;
-/** By the time stamps of the log. */
+/** Measured in log timestamps. */
 const MAX_IDLE_MS = 24 * 3_600_000;
 
-/** A batch that stands in the log. */
+/** A batch in the log. */
 export interface StoredBatch {
-  /** Of its first record. */
+  /** The sequence number of its first record. */
   readonly sequence: number;
   readonly count: number;
   readonly offset: number;
@@ -20,7 +20,7 @@ export interface KnownProducer {
   epoch: number;
   /** When its last batch was appended. */
   stampMs: number;
-  /** The newest last; never empty. */
+  /** Oldest first. Never empty. */
   batches: StoredBatch[];
 }
 
@@ -32,11 +32,11 @@ export function sequenceAfter({
 }
 
 /**
- * The last batches of each producer, by which a repeated one is known. The producer that has been silent for longest is
- * forgotten when there are too many, or after a day: the same on every replica.
+ * The last batches of each producer, used to detect duplicates. A producer expires after a day of
+ * inactivity, or in LRU order if the table is full. Expiry is identical on all replicas.
  */
 export class ProducerTable {
-  /** In the order of their last batches. */
+  /** Least recently active first. */
   #producers = new Map<number, KnownProducer>();
 
   get all(): ReadonlyMap<number, KnownProducer> {

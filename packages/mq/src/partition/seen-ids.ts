@@ -1,10 +1,10 @@
-/** A message with the id of one that is at most so much older is a repetition. */
+/** A message is a duplicate if its id was seen within this time. */
 const WINDOW_MS = 3_600_000;
 const MAX_IDS = 50_000;
 
-/** The ids of the messages that a queue has had lately, and the time of each message: the same on every replica. */
+/** The message ids that a queue has seen recently, with their timestamps. Identical on all replicas. */
 export class SeenIds {
-  /** In the order in which they came. */
+  /** In order of arrival. */
   readonly all: ReadonlyMap<string, number>;
   readonly #ids: Map<string, number>;
 
@@ -25,7 +25,7 @@ export class SeenIds {
   }
 }
 
-/** `beforeMs` is the time of an earlier message with the same id. */
+/** `beforeMs` is the timestamp of an earlier message with the same id. */
 export function isRepetition(beforeMs: number | undefined, timestampMs: number): boolean {
   return beforeMs !== undefined && Math.abs(timestampMs - beforeMs) < WINDOW_MS;
 }

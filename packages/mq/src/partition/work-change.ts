@@ -1,30 +1,30 @@
 import { ByteReader, ByteWriter } from "@dt/codec";
 
-/** A message that was given to a worker and is not done, or that waits for its time. */
+/** A job that is leased to a worker or waiting for its due time. */
 export interface OpenJob {
-  /** How often it was given out: so it is known whose word about it counts. */
+  /** The number of delivery attempts. It also identifies the current lease. */
   readonly tries: number;
-  /** Nobody gets it before. */
+  /** The job is not delivered before this time. */
   readonly dueMs: number;
 }
 
-/** What workers have taken and done: the payload of one entry. */
+/** A change to a work queue, stored as the payload of one log entry. */
 export interface WorkChange {
   readonly queue: string;
-  /** Of a new one. */
+  /** Used only when the queue is created. */
   readonly tags: readonly string[];
-  /** Of the queue that it was made for; 0 for a new one. */
+  /** The queue version that the change is based on, or 0 for a new queue. */
   readonly version: number;
   readonly nextOffset: number;
-  /** By offset; null for those that are done. */
+  /** The changed jobs by offset. Null marks a completed job. */
   readonly jobs: ReadonlyMap<number, OpenJob | null>;
-  /** Ids of messages that were not there before, and when they were sent. */
+  /** Newly seen message ids, with their timestamps. */
   readonly ids: ReadonlyMap<string, number>;
 }
 
 /**
- * `queue · tags · version · next offset`, of each job `offset · tries · due`, without a time when it is done, of each id `id · time`;
- * in varints, and before each list its length
+ * `queue · tags · version · next offset`, then `offset · tries · due` for each job, then `id · time` for each id. A
+ * completed job has a due time of 0. Integers are varints, and each list is prefixed with its length.
  */
 export function encodeWorkChange(change: WorkChange): Buffer {
   const { queue, tags, version, nextOffset, jobs, ids } = change;

@@ -4,20 +4,20 @@ import type { OpenJob, WorkChange } from "./work-change.ts";
 /** Holds the delayed jobs of a partition against retention while it has no active queue. */
 export const PLACEHOLDER_QUEUE = "(no worker yet)";
 
-/** What the workers of one queue have done of a partition. */
+/** The progress of one work queue in a partition. */
 export interface WorkQueue {
-  /** It takes the messages with one of these; those of an empty list, all. Never changes. */
+  /** The tag filter. An empty list matches all messages. Never changes. */
   readonly tags: readonly string[];
-  /** Changes so far: one that was made for an earlier state does not count. */
+  /** The number of changes applied. A change based on another version is ignored. */
   version: number;
-  /** Messages from here on were never looked at. */
+  /** The first message that the queue has not examined yet. */
   nextOffset: number;
-  /** Those before that are not done, by offset. */
+  /** The incomplete jobs before `nextOffset`, by offset. */
   readonly open: Map<number, OpenJob>;
   readonly ids: SeenIds;
 }
 
-/** The work queues of a partition. The leader decides who gets what; here stands what became of it, the same on every replica. */
+/** The replicated state of a partition's work queues. The leader makes the decisions, and this class applies them. */
 export class WorkQueues {
   readonly #queues = new Map<string, WorkQueue>();
 
@@ -45,7 +45,7 @@ export class WorkQueues {
     queues.forEach((queue, name) => this.#queues.set(name, queue));
   }
 
-  /** False when the queue has changed since, and then it stays as it is. */
+  /** Applies a change. Returns false and changes nothing if it is based on another version. */
   change(change: WorkChange, startOffset: number): boolean {
     const { queue: name, tags, version, nextOffset, jobs, ids } = change;
     const queue = this.#queues.get(name) ?? newQueue(tags);
@@ -70,7 +70,7 @@ export class WorkQueues {
     return this.#queues.delete(name);
   }
 
-  /** Messages before `startOffset` are gone, whether they were done or not. */
+  /** Drops the jobs before `startOffset`, whether or not they are complete. */
   trim(startOffset: number): void {
     for (const { open } of this.#queues.values()) {
       for (const offset of open.keys()) {

@@ -5,7 +5,7 @@ import { encodeOffset } from "../command/offset.ts";
 import type { BatchWaiter } from "./produce/batch-waiter.ts";
 import { rejectRequest, type RejectionCode } from "../rejection.ts";
 
-/** Answers a request with the offset that its entry results in. */
+/** Responds to a request with the offset that its log entry results in. */
 export class OffsetProposal implements BatchWaiter {
   readonly #request: IncomingRequest;
 

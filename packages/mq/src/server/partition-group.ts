@@ -1,12 +1,12 @@
 import type { GroupEntries, LeaderHint, Proposal, ReadWaiter } from "@dt/raft";
 
-/** What a partition needs of its group. RaftGroup of @dt/raft has it. */
+/** What a partition requires of its raft group. `RaftGroup` from @dt/raft implements it. */
 export interface PartitionGroup {
   readonly groupId: number;
   readonly nodeId: number;
-  /** Why the group runs no more; null while it does. */
+  /** The reason why the group stopped, or null while it runs. */
   readonly stopped: unknown;
-  /** Its entries are to take no more space, here or at a follower. */
+  /** True if this node or a follower is too low on disk space for more messages. */
   readonly lacksSpace: boolean;
   propose(
     bizType: number,
@@ -18,6 +18,6 @@ export interface PartitionGroup {
   read(waiter: ReadWaiter): void;
   entries(firstIndex: number, maxBytes: number): Promise<GroupEntries>;
   leader(): LeaderHint | null;
-  /** With the stamp of the last entry. */
+  /** Includes the timestamp of the last log entry. */
   status(): { readonly lastStampMs: number };
 }

@@ -11,7 +11,7 @@ import type { BatchWaiter } from "./produce/batch-waiter.ts";
 
 // Hot path: per batch of a caller in this process.
 
-/** Settles a promise with what becomes of a batch, or when the time is over. */
+/** Settles a promise with the outcome of a batch, or rejects it on timeout. */
 class LocalBatch implements BatchWaiter {
   readonly #resolve: (offset: number) => void;
   readonly #reject: (error: Error) => void;
@@ -47,27 +47,27 @@ function expire(batch: LocalBatch): void {
   batch.fail(new RaftError({ code: "DT_RAFT_OUTCOME_UNKNOWN", command: MqCommand.produce }));
 }
 
-/** What `addGroup` of @dt/raft takes of a partition. */
+/** The parts of a partition, for `addGroup` of @dt/raft. */
 export interface PartitionParts {
   readonly stateMachine: PartitionState;
   commands(table: CommandTable, group: PartitionGroup): void;
   onLeading(term: number | null): void;
 }
 
-/** The partitions of one server: a reader gets the messages of several with one request. */
+/** Hosts the partitions of one server, so that a consumer can fetch from several of them in one request. */
 export class PartitionHost {
   readonly #partitions = new Map<number, Partition>();
   readonly #hasSpace: () => boolean;
 
   /**
-   * While `hasSpace` says no, the partitions with a replica here refuse messages with DT_MQ_NO_SPACE, and everything else goes on.
-   * It is asked for each batch. Default: there is always space.
+   * `hasSpace` is called for each batch. While it returns false, partitions with a replica on this node
+   * reject messages with DT_MQ_NO_SPACE. Other operations continue. Default: always true.
    */
   constructor(hasSpace: () => boolean = () => true) {
     this.#hasSpace = hasSpace;
   }
 
-  /** Once for each start of a group. `options` is asked whenever they matter: they may change. */
+  /** Call once per start of a partition's raft group. `options` is called on every use, so the options may change. */
   parts(options: () => PartitionOptions = () => DEFAULT_PARTITION_OPTIONS): PartitionParts {
     const stateMachine = new PartitionState(this.#hasSpace);
     let partition: Partition | null = null;
@@ -84,9 +84,9 @@ export class PartitionHost {
   }
 
   /**
-   * Stores a batch without a call over the network, and resolves with its first offset. The bytes are copied before it returns.
-   * Null when this node does not lead the partition: then nothing has happened. Rejects with an MqError for a batch that is refused,
-   * and with a RaftError that tells whether it may be stored all the same.
+   * Stores a batch without an RPC and resolves with its first offset. The bytes are copied before this returns.
+   * Returns null and does nothing if this node is not the partition's leader. Rejects with an MqError if the
+   * batch is rejected, or with a RaftError that indicates whether it may have been stored.
    */
   produce(groupId: number, batch: Buffer, timeoutMs: number): Promise<number> | null {
     const partition = this.#find(groupId);
@@ -97,12 +97,12 @@ export class PartitionHost {
       : null;
   }
 
-  /** The first message that readers of a partition get, as far as this node knows; null for one that is not here. */
+  /** Returns the start offset of the local replica, or null if this node does not host the partition. */
   startOffset(groupId: number): number | null {
     return this.#find(groupId)?.state.startOffset ?? null;
   }
 
-  /** Lets go of the partitions whose groups have ended here. Each start of a group does it, too. */
+  /** Releases the partitions whose raft groups have stopped on this node. Also runs whenever a group starts. */
   forgetStopped(): void {
     for (const [groupId, { isStopped }] of this.#partitions) {
       if (isStopped) {

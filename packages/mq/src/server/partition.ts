@@ -19,14 +19,14 @@ import { retainedOffset } from "./retention.ts";
 import { PlaceholderQueue } from "./work/placeholder-queue.ts";
 import { WorkQueueHandler } from "./work/work-handler.ts";
 
-/** Between looks at what may go. */
+/** The interval between retention checks. */
 const RETENTION_MS = 10_000;
 
-/** One partition on this node, from when its group is open. */
+/** The local replica of a partition, created when its raft group opens. */
 export class Partition {
   readonly state: PartitionState;
   readonly nodeId: number;
-  /** Who waits for the next message, or for this node to lead no more. Each is called once. */
+  /** Callbacks waiting for new messages or a change of leadership. Each is called once. */
   readonly waiters = new Set<() => void>();
   readonly #group: PartitionGroup;
   readonly #reader: PartitionReader;
@@ -35,7 +35,7 @@ export class Partition {
   readonly #placeholder: PlaceholderQueue;
   readonly #options: () => PartitionOptions;
   #isLeading = false;
-  /** Null while this node does not lead. */
+  /** Null unless this node is the leader. */
   #retention: NodeJS.Timeout | null = null;
   #isWaking = false;
 
@@ -51,7 +51,7 @@ export class Partition {
     state.onChange = () => this.#wake();
   }
 
-  /** This node leads, and its state holds everything that was committed before. */
+  /** True if this node is the leader and has applied all entries of earlier terms. */
   get isLeading(): boolean {
     return this.#isLeading;
   }
@@ -60,7 +60,7 @@ export class Partition {
     return this.#group.stopped !== null;
   }
 
-  /** As `onLeading` of a group. */
+  /** See `onLeading` of a raft group. */
   onLeading(term: number | null): void {
     this.#isLeading = term !== null;
     this.#producer.onLeading(term);
@@ -69,30 +69,30 @@ export class Partition {
     this.#retention = term !== null ? setInterval(this.#retain, RETENTION_MS).unref() : null;
   }
 
-  /** As the command `produce`, for a caller in this process. */
+  /** Handles `produce` for a caller in this process. */
   produce(waiter: BatchWaiter, batch: Buffer): void {
     this.#producer.produce(waiter, batch, 0, batch.length);
   }
 
-  /** `then` is called when this node may be leading by now; `fail` with where to go when it does not. */
+  /** Calls `then` when this node may have become the leader, or `fail` with a redirect. */
   whenLeading(then: () => void, fail: (error: RaftError) => void): void {
-    // The partition hears after the turn of its group that the node leads.
+    // The partition is notified of leadership only after the group's current turn.
     this.#group.read({ ready: () => void setImmediate(then), fail });
   }
 
-  /** Resolves when `state` is that of the newest leader. */
+  /** Confirms leadership and resolves when `state` is up to date. */
   confirm(): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#group.read({ ready: resolve, fail: reject });
     });
   }
 
-  /** Rejects with DT_RAFT_COMPACTED when the messages are gone. */
+  /** Rejects with DT_RAFT_COMPACTED if the messages were deleted. */
   read(offset: number, maxBytes: number): Promise<FoundBatches> {
     return this.#reader.read(offset, maxBytes);
   }
 
-  /** Adds what clients may ask. `find` knows the partitions of this node. */
+  /** Registers the client commands. `find` looks up the other partitions on this node. */
   addCommands(table: CommandTable, find: FindPartition): void {
     this.#work.addCommands(table);
     table
@@ -123,7 +123,7 @@ export class Partition {
         this.#group.read({ ready, fail: (error) => failRequest(request, error) });
       })
       .on(MqCommand.trim, (request, body, start, end) => {
-        // Above is no number that is exact.
+        // Larger values are not safe integers.
         if (end - start !== 8 || body.readUInt16BE(start) >= 32) {
           rejectRequest(request, "DT_MQ_REQUEST_MALFORMED");
         } else if (readUint64(body, start) > this.state.nextOffset) {
@@ -135,8 +135,8 @@ export class Partition {
   }
 
   /**
-   * Messages may be too old. Whether they are, is for the stamps of the log to say, which are the time of most members: the clock of
-   * this node may be wrong, and one that was ahead must not keep messages until its time has come.
+   * Applies retention. The local clock only triggers the check. The decision uses log timestamps, which follow the
+   * clocks of a majority. A clock that was ahead must not keep messages until its time is reached.
    */
   readonly #retain = (): void => {
     this.#producer.checkBacklog();
@@ -148,7 +148,7 @@ export class Partition {
       this.#placeholder.isExpired(nowMs) ||
       retainedOffset(this.state, this.#options(), nowMs) > startOffset
     ) {
-      // It changes nothing, and has the stamp of now.
+      // A no-op trim, which puts a current timestamp into the log.
       this.#begin(startOffset, () => {
         const { lastStampMs } = this.#group.status();
         if (this.#placeholder.isExpired(lastStampMs)) {
@@ -163,11 +163,11 @@ export class Partition {
     }
   };
 
-  /** All replicas begin where the leader says, so that a reader gets the same answer everywhere. */
+  /** The start offset is replicated, so that all replicas give consumers the same result. */
   #begin(offset: number, succeed: () => void): void {
     const payload = Buffer.alloc(8);
     writeUint64(payload, 0, offset);
-    // What cannot be written now is tried again soon.
+    // After a failure, the next retention check retries.
     this.#group.propose(EntryKind.trim, payload, 0, 8, { succeed, fail: () => {} });
   }
 
@@ -191,7 +191,7 @@ export class Partition {
     }
   }
 
-  /** After what goes on now: the entries of a turn are applied together. */
+  /** Wakes the waiters in a microtask, after all entries of this turn were applied. */
   #wake(): void {
     if (!this.#isWaking && this.waiters.size > 0) {
       this.#isWaking = true;

@@ -2,7 +2,7 @@ import type { RaftError } from "@dt/raft";
 import type { FoundBatches } from "../command/fetch.ts";
 import type { PartitionState } from "../partition/partition-state.ts";
 
-/** What fetches and work queues need of a `Partition`. */
+/** What fetches and work queues require of a `Partition`. */
 export interface ServedPartition {
   readonly state: PartitionState;
   readonly nodeId: number;

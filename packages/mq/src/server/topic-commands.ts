@@ -4,16 +4,16 @@ import { MqCommand } from "../command/numbers.ts";
 import { encodeTopics, readNames, type TopicInfo } from "../command/topics.ts";
 import { encodeJson } from "../group/group-request.ts";
 
-/** The topics of a cluster, as this node knows them. */
+/** This node's view of the cluster's topics. */
 export interface TopicSource {
-  /** Null when there is none with this name. */
+  /** Returns null if the topic does not exist. */
   find(name: string): TopicInfo | null;
   all(): readonly TopicInfo[];
-  /** The raft groups that keep the consumer groups, always in the same order. */
+  /** The raft groups that coordinate consumer groups, always in the same order. */
   coordinators?(): readonly number[];
 }
 
-/** Lets clients ask the group that keeps the topics which ones there are, and where. */
+/** Registers the commands that list topics and coordinators on the raft group that stores topic metadata. */
 export function addTopicCommands(
   table: CommandTable,
   group: { read(waiter: ReadWaiter): void },

@@ -4,7 +4,10 @@ import * as z from "zod";
 /** The log of a coordinator is kept short, because a new leader must apply all of it. */
 export const COORDINATOR_OPTIONS: GroupOptions = { snapshotEveryBytes: 16 << 20 };
 
-/** Their key in the cluster metadata. They never change, because their count decides which one has a consumer group. */
+/**
+ * The key of the coordinator list in the cluster metadata. The list never changes, because its
+ * length determines each consumer group's coordinator.
+ */
 export const COORDINATORS = "mq/coordinators";
 
 const ENTRY = z.object({ groups: z.array(z.int().min(2)).min(1) });

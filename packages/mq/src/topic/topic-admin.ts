@@ -27,9 +27,9 @@ export interface ListedTopic {
   readonly name: string;
   /** An error if the entry is invalid. */
   readonly entry: TopicEntry | MqError;
-  /** Of the last write to the entry. */
+  /** The revision of the last write to the entry. */
   readonly revision: number;
-  /** The wanted replica count of its partitions. `entry.replicas` is what the partition with the fewest replicas has. */
+  /** The desired replica count of the partitions. `entry.replicas` is the lowest current count of any partition. */
   readonly wantedReplicas?: number;
 }
 
@@ -38,26 +38,30 @@ export interface TopicPage {
   readonly hasMore: boolean;
 }
 
-/** One whose entry makes sense. */
+/** A topic with a valid entry. */
 export interface KnownTopic extends ListedTopic {
   readonly entry: TopicEntry;
 }
 
+/** The argument of `TopicAdmin.create`. */
 export interface NewTopic {
+  /** 1 to 249 letters, digits, dots, dashes or underscores. */
   readonly name: string;
-  /** Default 1: then all of its messages are in order. */
+  /** The number of partitions. Default 1, which keeps all messages in order. */
   readonly partitions?: number | undefined;
-  /** Nodes that have each partition. Default 3: in a smaller cluster, the topic gets further replicas as nodes are added. */
+  /** The replication factor. Default 3. In a smaller cluster, the topic gains replicas as nodes are added. */
   readonly replicas?: number | undefined;
+  /** Topic settings. Omitted ones have their defaults. */
   readonly options?: Partial<PartitionOptions> | undefined;
 }
 
+/** The changes that `TopicAdmin.alter` makes to a topic. */
 export interface TopicChange {
-  /** More than there are. Keys may then belong to other partitions than before. */
+  /** The new partition count, which can only grow. Keys may map to different partitions afterwards. */
   readonly partitions?: number | undefined;
-  /** The wanted replica count of every partition, see `ClusterAdmin.setReplicas`. */
+  /** The desired replica count of every partition. See `ClusterAdmin.setReplicas`. */
   readonly replicas?: number | undefined;
-  /** Those that are left out stay. */
+  /** Omitted settings are unchanged. */
   readonly options?: Partial<PartitionOptions> | undefined;
 }
 
@@ -65,12 +69,12 @@ export interface TopicChange {
 const PAGE_SIZE = 1000;
 const MAX_PARTITIONS = 10_000;
 const COORDINATOR_COUNT = 3;
-/** What a question gets in time from a partition that has no leader yet, or from a node that has much to begin. */
+/** The errors of a partition that has no leader yet, or of a node that is busy starting groups. */
 const NOT_YET: readonly string[] = ["DT_RAFT_NO_LEADER", "DT_RAFT_OUTCOME_UNKNOWN"];
 
 /**
- * Creates, changes and removes the topics of a cluster. Everything may be repeated after an error. Rejects with DT_MQ_TOPIC_
- * codes, and as `GroupAdmin` does.
+ * Creates, alters and deletes the topics of a cluster. Every operation can be retried after an
+ * error. Rejects with DT_MQ_TOPIC_ codes and with the errors of `GroupAdmin`.
  */
 export class TopicAdmin {
   readonly #raft: RaftClient;
@@ -86,15 +90,15 @@ export class TopicAdmin {
     this.#cluster = new ClusterAdmin(raft, options);
   }
 
-  /** All of them, by name. */
+  /** Lists all topics, sorted by name. */
   async list(): Promise<ListedTopic[]> {
     return (await this.find("", Infinity)).topics;
   }
 
-  /** The first so many, by name, that have a text in their names; small letters are as good as large ones. */
+  /** Lists up to `limit` topics whose names contain `text`, ignoring case, sorted by name. */
   async find(text: string, limit: number): Promise<TopicPage> {
     const wanted = text.toLowerCase();
-    // One more than that says whether there is more.
+    // One extra entry shows whether there are more.
     const pageSize = wanted === "" && limit < PAGE_SIZE ? limit + 1 : PAGE_SIZE;
     const topics: ListedTopic[] = [];
     for (let startAfter: string | undefined; ;) {
@@ -116,7 +120,7 @@ export class TopicAdmin {
     }
   }
 
-  /** Rejects with DT_MQ_TOPIC_UNKNOWN, and with DT_MQ_TOPIC_INVALID for an invalid entry. */
+  /** Describes a topic. Rejects with DT_MQ_TOPIC_UNKNOWN, or with DT_MQ_TOPIC_INVALID if its entry is invalid. */
   async get(name: string): Promise<KnownTopic> {
     const known = await this.#get(name);
     const [counted = known] = await this.#withReplicas([known]);
@@ -151,7 +155,7 @@ export class TopicAdmin {
     });
   }
 
-  /** With the entry as it is stored. */
+  /** Returns the entry as stored. */
   async #get(name: string): Promise<KnownTopic> {
     const listed = await this.#find(name);
     if (listed === null) {
@@ -163,7 +167,7 @@ export class TopicAdmin {
     return { name, entry: listed.entry, revision: listed.revision };
   }
 
-  /** Resolves when each partition has a leader. */
+  /** Creates a topic. Resolves when every partition has a leader. */
   async create({ name, partitions = 1, replicas, options = {} }: NewTopic): Promise<TopicEntry> {
     const { nodes } = await this.#cluster.look();
     const wanted = replicas ?? DEFAULT_REPLICAS;
@@ -188,7 +192,7 @@ export class TopicAdmin {
     }
     const created = await this.#make(name, entry, revision, partitions, wanted).catch(
       async (error: unknown) => {
-        // What is left of it would be in the way of the next try. Where that fails as well, the first reason is the better one.
+        // Clean up, because leftovers would block a retry. If that fails too, the first error is the more useful one.
         await this.#discardEntry(name, entry, revision).catch(() => {});
         throw error;
       },
@@ -197,7 +201,7 @@ export class TopicAdmin {
     return created;
   }
 
-  /** `revision` is that of the entry of a topic without partitions. */
+  /** `revision` is that of the topic's entry before it has partitions. */
   async #make(
     name: string,
     entry: TopicEntry,
@@ -205,7 +209,7 @@ export class TopicAdmin {
     partitions: number,
     wantedReplicas: number,
   ): Promise<TopicEntry> {
-    // They are for all topics: the first one may be less important than those to come.
+    // Coordinators serve all topics, so they do not inherit the first topic's replica count.
     await this.#ensureCoordinators();
     const partition = { kind: PARTITION_KIND, topic: name };
     const groups = await addPlacedGroups(this.#cluster, partition, partitions, wantedReplicas);
@@ -218,7 +222,10 @@ export class TopicAdmin {
     return created;
   }
 
-  /** Other options are in force at once; further partitions and another replica count when it resolves. */
+  /**
+   * Alters a topic. New settings apply immediately. New partitions and a new replica count are in
+   * effect when this resolves.
+   */
   async alter(
     name: string,
     { partitions, replicas, options = {} }: TopicChange,
@@ -226,10 +233,10 @@ export class TopicAdmin {
     const { entry, wantedReplicas = entry.replicas } = await this.get(name);
     const missing = (partitions ?? entry.groups.length) - entry.groups.length;
     if (entry.state !== "ready") {
-      throw invalid(name, `it is ${entry.state}`);
+      throw invalid(name, `cannot be altered in state "${entry.state}"`);
     }
     if (missing < 0) {
-      throw invalid(name, `partitions: it has ${entry.groups.length}, and none can be taken away`);
+      throw invalid(name, `partitions: cannot be reduced below the current ${entry.groups.length}`);
     }
     checkTopicEntry(name, {
       ...entry,
@@ -278,7 +285,7 @@ export class TopicAdmin {
     }
   }
 
-  /** Has every node delete the messages of a topic. */
+  /** Deletes a topic and its messages on all nodes. */
   async delete(name: string): Promise<void> {
     await this.#delete(await this.#get(name));
   }
@@ -296,7 +303,7 @@ export class TopicAdmin {
     await this.#endRemoval(name, since);
   }
 
-  /** Removes what an entry stands for, unless it has changed since `revision`. */
+  /** Removes a topic, unless its entry has changed since `revision`. */
   async #discardEntry(name: string, entry: TopicEntry, revision: number): Promise<void> {
     const since = await this.#store(name, { ...entry, state: "removing" }, revision);
     if (since !== null) {
@@ -312,7 +319,7 @@ export class TopicAdmin {
     });
   }
 
-  /** Lets the messages before an offset go; resolves with the offset that the partition begins with since. */
+  /** Deletes the messages of a partition before `offset`. Resolves with the new start offset. */
   async trim(name: string, partition: number, offset: number): Promise<number> {
     const { entry } = await this.#get(name);
     const groupId = entry.groups[partition];
@@ -324,12 +331,15 @@ export class TopicAdmin {
     });
   }
 
-  /** What each partition holds, as its leader says. */
+  /** Returns the offsets and size of each partition, as reported by its leader. */
   summaries({ groups }: TopicEntry): Promise<PartitionSummary[]> {
     return Promise.all(groups.map((groupId) => this.#summary(groupId)));
   }
 
-  /** A thousand partitions take their time: as long as some more of them have a leader each time, the others are waited for. */
+  /**
+   * Waits until every partition has a leader. Large topics are slow to start, so this continues as
+   * long as each round makes progress.
+   */
   async #whenLed({ groups }: TopicEntry): Promise<void> {
     for (let waiting: readonly number[] = groups; waiting.length > 0;) {
       const asked = await Promise.allSettled(waiting.map((groupId) => this.#summary(groupId)));
@@ -351,12 +361,12 @@ export class TopicAdmin {
   }
 
   async #find(name: string): Promise<ListedTopic | null> {
-    // A name that none can have is no key.
+    // Validate the name before it is used as a key.
     checkTopicEntry(name, { groups: [], replicas: 1, state: "ready" });
     return toListed(name, await this.#tree.get(topicKey(name)));
   }
 
-  /** Those who keep the consumer groups begin with the first topic. */
+  /** The coordinators are created with the first topic. */
   async #ensureCoordinators(): Promise<void> {
     if ((await this.#tree.get(COORDINATORS)) !== null) {
       return;
@@ -380,7 +390,7 @@ export class TopicAdmin {
     return Promise.all(groups.map((groupId) => this.#cluster.groups.remove(groupId)));
   }
 
-  /** Also those that an interrupted change has left. `since` is the revision since which the topic is being removed. */
+  /** Includes groups left by an interrupted change. `since` is the revision at which the removal began. */
   async #removeGroups(name: string, since: number): Promise<void> {
     const listed = await this.#cluster.groups.list();
     if ((await this.#find(name))?.revision !== since) {
@@ -397,7 +407,7 @@ export class TopicAdmin {
     await this.#discard(own.map(({ groupId }) => groupId));
   }
 
-  /** Null when the entry has changed since `revision`; 0 = there was none. */
+  /** Returns null if the entry has changed since `revision`. Revision 0 means that it must not exist. */
   async #store(name: string, entry: TopicEntry, revision: number): Promise<number | null> {
     const result = await whenSupported(this.#timeoutMs, () =>
       this.#tree.cas(topicKey(name), { revision }, JSON.stringify(entry)),
@@ -426,7 +436,7 @@ function checkCounts(name: string, partitions: number, replicas: number, nodes: 
     throw invalid(name, `partitions: ${partitions} is not an integer within 1..${MAX_PARTITIONS}`);
   }
   if (replicas > nodes) {
-    throw invalid(name, `replicas: there are ${nodes} nodes, not ${replicas}`);
+    throw invalid(name, `replicas: ${replicas} exceeds the number of nodes (${nodes})`);
   }
 }
 

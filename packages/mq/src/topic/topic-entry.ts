@@ -3,13 +3,13 @@ import * as z from "zod";
 import { MqError } from "../errors.ts";
 import { resolvePartitionOptions, type PartitionOptions } from "../server/partition-options.ts";
 
-/** As Kafka has it, so that its clients can name every topic. */
+/** Kafka's naming rule, so that its clients can address every topic. */
 const NAME = /^[A-Za-z0-9._-]{1,249}$/u;
 
 const ENTRY = z.looseObject({
-  /** The group of each partition, in their order. */
+  /** The raft group of each partition, in partition order. */
   groups: z.array(z.int().min(2)),
-  /** The replica count at the last create or alter. The entries of the groups have the current and the wanted count. */
+  /** The replica count at the last create or alter. The entries of the groups hold the current and desired counts. */
   replicas: z.int().min(1),
   /** The topic settings, defined in server/partition-options.ts. Omitted ones have their defaults. */
   options: z.record(z.string(), z.union([z.number(), z.null()])).default({}),
@@ -28,11 +28,11 @@ function isTopicName(name: string): boolean {
   return NAME.test(name) && name !== "." && name !== "..";
 }
 
-/** Throws DT_MQ_TOPIC_INVALID with every problem. */
+/** Throws DT_MQ_TOPIC_INVALID, listing every problem. */
 export function checkTopicEntry(name: string, value: unknown): TopicEntry {
   const problems: string[] = [];
   if (!isTopicName(name)) {
-    problems.push("name: 1 to 249 letters, digits, dots, dashes, underscores");
+    problems.push("name: must be 1 to 249 letters, digits, dots, dashes or underscores");
   }
   const result = ENTRY.safeParse(value);
   if (result.success) {
@@ -56,12 +56,12 @@ export function decodeTopicEntry(name: string, bytes: Buffer): TopicEntry | MqEr
     if (cause instanceof MqError) {
       return cause;
     }
-    const problems = ["the entry is no JSON"];
+    const problems = ["the entry is not valid JSON"];
     return new MqError({ code: "DT_MQ_TOPIC_INVALID", topic: name, problems }, { cause });
   }
 }
 
-/** Those of its partitions, the defaults filled in. */
+/** Returns the topic's settings with defaults applied. */
 export function optionsOfTopic({ options }: TopicEntry): PartitionOptions {
   return resolvePartitionOptions(options as Partial<PartitionOptions>);
 }

@@ -1,16 +1,16 @@
 import { partitionName, type PartitionName } from "../../group/assign.ts";
 import { PartitionPosition } from "./partition-position.ts";
 
-/** A partition that a member of a consumer group reads, and how far its messages were dealt with. */
+/** A partition assigned to a consumer group member, with its processing progress. */
 export class AssignedPartition extends PartitionPosition {
   readonly name: PartitionName;
-  /** It belongs to somebody else soon: no further messages of it are handed out. */
+  /** The partition is moving to another member, so no more messages are delivered. */
   isRevoked = false;
-  /** As the group knows it; null for a start position that has yet to be committed. */
+  /** The last committed offset, or null for a start position that has yet to be committed. */
   committedOffset: number | null;
   /** Sent with each commit. */
   readonly metadata: string;
-  /** Offsets of messages that were handed out, ascending; those that were dealt with among them are negative, less one. */
+  /** Delivered offsets in ascending order. A processed offset is stored as `-offset - 1`. */
   #handed: number[] = [];
   #doneOffset: number;
   #running = 0;
@@ -23,17 +23,17 @@ export class AssignedPartition extends PartitionPosition {
     this.#doneOffset = offset;
   }
 
-  /** Everything before it was dealt with. */
+  /** All messages before this offset have been processed. */
   get doneOffset(): number {
     return this.#doneOffset;
   }
 
-  /** The program is at a message of it. */
+  /** The application is processing a message from this partition. */
   get isBusy(): boolean {
     return this.#running > 0;
   }
 
-  /** The program gets a message, or is going to: those behind it do not count as dealt with before it does. */
+  /** Records that a message is or will be delivered. `doneOffset` cannot pass it until it is processed. */
   hand(offset: number): void {
     this.#handed.push(offset);
   }
@@ -62,7 +62,7 @@ export class AssignedPartition extends PartitionPosition {
     handed.splice(0, count);
   }
 
-  /** A loop has ended that had the messages before `end`: those that were not dealt with come again. */
+  /** Called when a loop that held the messages before `end` exits. Unprocessed messages are redelivered. */
   takeBack(end: number): void {
     this.#running = 0;
     if (this.offset === end && this.#doneOffset < end) {

@@ -17,41 +17,45 @@ import { checkSeek } from "./partition-choice.ts";
 import { toMqError } from "../to-mq-error.ts";
 import { TopicCache } from "../topic-cache.ts";
 
-/** Where a consumer group stands in one partition. */
+/** The progress of a consumer group in one partition. */
 export interface GroupProgress {
   readonly topic: string;
   readonly partition: number;
-  /** The next message that the group reads; null before its first commit. */
+  /** The committed offset, which is the next message to read. Null before the first commit. */
   readonly offset: number | null;
-  /** Where the partition ends; null when it is gone. */
+  /** The end offset of the partition, or null if the partition was deleted. */
   readonly nextOffset: number | null;
-  /** Messages that the group has still to read; null where one of both is not known. */
+  /** The number of unread messages, or null if either offset is unknown. */
   readonly lag: number | null;
-  /** Who reads it; empty for nobody, or when the members share the partitions out themselves. */
+  /** The owner of the partition. Empty if it has none or if the members use client-side assignment. */
   readonly clientId: string;
   readonly memberId: string;
 }
 
+/** A consumer group and its progress in each partition. */
 export interface GroupOverview {
   readonly group: string;
-  /** How many there are now. */
+  /** The current number of members. */
   readonly members: number;
   readonly partitions: readonly GroupProgress[];
 }
 
-/** Looks at the consumer groups of a cluster from outside, and has them go on elsewhere. */
+/** Administers the consumer groups of a cluster: lists and describes them, resets their offsets and deletes them. */
 export class ConsumerGroups {
   readonly #channel: MqChannel;
   readonly #topics: TopicCache;
 
-  /** `channel` is a `RaftClient` of @dt/raft; `groupId` the group that keeps the topics. Throws DT_MQ_OPTIONS. */
+  /**
+   * `channel` is a `RaftClient` from @dt/raft. `groupId` is the raft group that stores topic
+   * metadata. Throws DT_MQ_OPTIONS.
+   */
   constructor(channel: MqChannel, options: { readonly groupId?: number } = {}) {
     const { groupId } = resolveClientOptions(channel, options);
     this.#channel = channel;
     this.#topics = new TopicCache(channel, groupId);
   }
 
-  /** All that somebody has used lately, by name. */
+  /** Lists all consumer groups that have not expired, sorted by name. */
   async list(): Promise<GroupOverview[]> {
     const coordinators = await this.#topics.coordinators();
     const found = await Promise.all(coordinators.map((each) => this.#describe(each, "")));
@@ -59,7 +63,7 @@ export class ConsumerGroups {
     return this.#overviews(groups);
   }
 
-  /** Rejects with DT_MQ_GROUP_UNKNOWN. */
+  /** Describes one consumer group. Rejects with DT_MQ_GROUP_UNKNOWN. */
   async describe(group: string): Promise<GroupOverview> {
     const found = await this.#describe(await this.#topics.coordinatorOf(group), group);
     const [overview] = await this.#overviews(found);
@@ -70,9 +74,9 @@ export class ConsumerGroups {
   }
 
   /**
-   * Has a group go on at another place of a topic, in all partitions or one; the group may be new. Resolves with the offsets.
-   * Rejects with DT_MQ_GROUP_IN_USE while it has members, and with DT_MQ_OFFSET_AHEAD or DT_MQ_OFFSET_TRIMMED when the partition
-   * has no such offset.
+   * Resets a group's offsets in one or all partitions of a topic, creating the group if needed.
+   * Resolves with the new offsets. Rejects with DT_MQ_GROUP_IN_USE if the group has members, and
+   * with DT_MQ_OFFSET_AHEAD or DT_MQ_OFFSET_TRIMMED if the offset is out of range.
    */
   async seek(
     group: string,
@@ -102,8 +106,8 @@ export class ConsumerGroups {
   }
 
   /**
-   * Has the cluster forget where a group stands. Rejects with DT_MQ_GROUP_IN_USE while it has members, and with
-   * DT_MQ_GROUP_UNKNOWN.
+   * Deletes a group and its committed offsets. Rejects with DT_MQ_GROUP_IN_USE if it has members,
+   * and with DT_MQ_GROUP_UNKNOWN.
    */
   async delete(group: string): Promise<void> {
     const coordinator = await this.#topics.coordinatorOf(group);
@@ -150,7 +154,7 @@ export class ConsumerGroups {
     }));
   }
 
-  /** Null for a partition that is gone. */
+  /** Returns null if the partition was deleted. */
   async #endOf(name: PartitionName): Promise<number | null> {
     const { topic, partition } = readPartitionName(name);
     try {
@@ -195,7 +199,7 @@ export class ConsumerGroups {
   }
 }
 
-/** Partitions that the group has read, or that a member has. */
+/** The partitions that have a committed offset or an owner. */
 function namesOf({ members, positions }: GroupDescription): PartitionName[] {
   const read = positions.map(([name]) => name);
   return [...new Set([...read, ...members.flatMap(({ partitions }) => partitions)])];

@@ -3,12 +3,16 @@ import type { SeekTarget } from "../../command/find.ts";
 import { FETCH_BYTES, isSeekTarget, resolveOptions } from "../check-options.ts";
 import { warnOfOutage } from "../outage.ts";
 
+/** Options of `MqClient.consumer`. */
 export interface ConsumerOptions {
-  /** Where to begin: `earliest`, `latest`, `{ offset }` or `{ timestampMs }`. Default `latest`: only what is to come. */
+  /**
+   * Where to start: `earliest`, `latest`, `{ offset }` or `{ timestampMs }`. Default `latest`,
+   * which reads only new messages.
+   */
   readonly from?: SeekTarget | { readonly offset: number };
-  /** Only these. Default: all partitions of each topic. */
+  /** The partitions to read. Default: all partitions of each topic. */
   readonly partitions?: readonly number[];
-  /** About how much a request brings, at most 4 MiB; twice that is held for each node. Default 1 MiB. */
+  /** Approximate size of a fetch response, at most 4 MiB. Up to twice this is buffered per node. Default 1 MiB. */
   readonly fetchBytes?: number;
   /**
    * Called when a request fails because the cluster is unavailable. The consumer keeps retrying until it is closed; an error thrown here
@@ -19,7 +23,7 @@ export interface ConsumerOptions {
 
 export interface ResolvedConsumerOptions {
   readonly from: SeekTarget | { readonly offset: number };
-  /** Null for all. */
+  /** Null means all partitions. */
   readonly partitions: readonly number[] | null;
   readonly fetchBytes: number;
   readonly onError: (error: unknown) => void;
@@ -39,7 +43,7 @@ const RULES = {
   onError: is.func,
 };
 
-/** Throws DT_MQ_OPTIONS with every problem. */
+/** Throws DT_MQ_OPTIONS, listing every problem. */
 export function resolveConsumerOptions(
   topics: readonly string[],
   input: ConsumerOptions,

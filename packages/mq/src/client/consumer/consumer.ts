@@ -20,12 +20,12 @@ import type { ReceivedMessage } from "./received-message.ts";
 import { toMqError } from "../to-mq-error.ts";
 import type { TopicCache } from "../topic-cache.ts";
 
-/** Partitions and topics that were added meanwhile are found after this time. */
+/** How often the consumer checks for new partitions and topics. */
 const REFRESH_MS = 30_000;
 
 /**
- * Reads topics from a place that the program chooses, without a group. Messages of a partition come in order and without gaps.
- * Iterate over it, or over its `batches`, in one loop.
+ * Reads topics from a position that the application chooses, without a consumer group. The messages of a partition
+ * arrive in order and without gaps. Use a single loop to iterate over the consumer or its `batches`.
  */
 export class Consumer implements AsyncIterable<ReceivedMessage> {
   readonly #channel: MqChannel;
@@ -37,7 +37,7 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
   readonly #retry: OutageRetry;
   #positions: PartitionPosition[] = [];
   #opening: Promise<void> | null = null;
-  /** The position that is asked first for messages, so that each has its turn. */
+  /** The next position to deliver from, in round-robin order. */
   #next = 0;
   #error: Error | null = null;
   #wake: (() => void) | null = null;
@@ -66,7 +66,10 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
     });
   }
 
-  /** Finds the partitions and where to begin. Reading does it, too, and retries during an outage; this call rejects then. */
+  /**
+   * Resolves the partitions and start offsets. Reading does this automatically and retries during
+   * an outage, whereas this call rejects.
+   */
   open(): Promise<void> {
     this.#opening ??= this.#begin().catch((error: unknown) => {
       // The next loop tries again.
@@ -79,15 +82,15 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
   async #begin(): Promise<void> {
     await this.#open(this.#options.from);
     if (!this.#isClosed) {
-      // What keeps it from looking now does not the next time.
+      // A failed refresh is retried at the next interval.
       this.#looking = setInterval(() => void this.#open("earliest").catch(() => {}), REFRESH_MS);
       this.#looking.unref();
     }
   }
 
   /**
-   * Messages as they come, always those of one partition together. The loop ends when the consumer is closed, and throws what
-   * keeps it from going on; after `seek`, another loop goes on.
+   * Yields arrays of messages, each from one partition. The loop ends when the consumer is closed
+   * and throws if it cannot continue. After `seek`, a new loop can resume.
    */
   async *batches(): AsyncGenerator<readonly ReceivedMessage[], void, void> {
     for await (const run of this.#runs()) {
@@ -101,8 +104,8 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
   }
 
   /**
-   * Calls `handle` for one message after the other, until the consumer is closed. Rejects with what it throws; that message
-   * comes again. It has no options: only groups and workers have `concurrency`.
+   * Calls `handle` for each message in turn until the consumer is closed. If `handle` throws, this rejects with the
+   * error and the message is redelivered. There are no options: only groups and workers support `concurrency`.
    */
   async run(
     handle: (message: ReceivedMessage) => Promise<void> | void,
@@ -120,23 +123,24 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
     }
   }
 
-  /** Where the consumer stands: the next offset of each partition. */
+  /** Returns the next offset of each partition. */
   positions(): { readonly topic: string; readonly partition: number; readonly offset: number }[] {
     return this.#positions.map(({ topic, partition, offset }) => ({ topic, partition, offset }));
   }
 
-  /** No messages come of these partitions until `resume`, but for those that the loop has. */
+  /** Stops delivery from these partitions until `resume`. Messages that the loop already holds are still delivered. */
   pause(choice: PartitionChoice = {}): void {
     this.#chosen(choice).forEach((position) => (position.isPaused = true));
   }
 
+  /** Resumes delivery from paused partitions. */
   resume(choice: PartitionChoice = {}): void {
     this.#chosen(choice).forEach((position) => (position.isPaused = false));
     this.#tell();
     this.#fetcher.look();
   }
 
-  /** Goes on at another place. */
+  /** Moves the read position of the chosen partitions. */
   async seek(
     to: SeekTarget | { readonly offset: number },
     choice: PartitionChoice = {},
@@ -151,7 +155,7 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
     this.#fetcher.look();
   }
 
-  /** Ends the loop. Idempotent. */
+  /** Closes the consumer and ends its loop. Idempotent. */
   close(): void {
     this.#closing.abort();
     clearInterval(this.#looking ?? undefined);
@@ -171,7 +175,7 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
     await this.#retry.runUntilClosed(async () => {
       await this.open();
       if (this.#positions.length === 0) {
-        // What there is by now was not there before.
+        // Any partition found now is new, so read it from the start.
         await this.#open("earliest");
       }
     });
@@ -196,7 +200,7 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
     }
   }
 
-  /** Adds the partitions that it does not read yet. */
+  /** Adds the partitions that the consumer is not reading yet. */
   async #open(from: ResolvedConsumerOptions["from"]): Promise<void> {
     const { partitions } = this.#options;
     const topics = await this.#topics.named(this.#names);
@@ -213,10 +217,10 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
       }),
     );
     const all = (await Promise.all(found)).flat();
-    // Another look may have found them meanwhile.
+    // A concurrent refresh may have added them.
     const added = all.filter(({ groupId }) => !isKnown(groupId));
     if (added.length > 0) {
-      // Those of a topic that was made anew take the place of the ones before.
+      // The partitions of a recreated topic replace the old ones.
       const rest = this.#positions.filter((each) => !added.some((other) => isChosen(each, other)));
       this.#positions = [...rest, ...added];
       this.#fetcher.follow(this.#positions);
@@ -265,7 +269,7 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
 
 class ConsumerRun implements MessageRun {
   readonly messages: readonly ReceivedMessage[];
-  /** Messages that the loop has got. */
+  /** The number of messages delivered to the loop. */
   count = 0;
   readonly #position: PartitionPosition;
   readonly #era: number;
@@ -276,7 +280,7 @@ class ConsumerRun implements MessageRun {
     this.#era = position.era;
   }
 
-  /** The program has gone elsewhere since. */
+  /** True if the application has called `seek` since the run began. */
   get isOver(): boolean {
     return this.#position.era !== this.#era;
   }
@@ -289,7 +293,7 @@ class ConsumerRun implements MessageRun {
     return true;
   }
 
-  /** The loop has ended: the next one goes on with the rest. */
+  /** Called when the loop exits, so that the next loop resumes at the first undelivered message. */
   keepRest(): void {
     const rest = this.messages[this.count];
     if (rest !== undefined && !this.isOver) {

@@ -16,25 +16,28 @@ import type { PartitionPosition } from "./partition-position.ts";
 import { readMessages } from "./read-messages.ts";
 import { isGone, toMqError } from "../to-mq-error.ts";
 
-/** Requests that wait for messages end together, so that the next one can be for all partitions of a node. */
+/** Long polls expire at the same time, so that the next request can cover all partitions of a node. */
 const WAIT_GRID_MS = 1000;
-/** A node has this time beyond what it waits for messages. */
+/** The response timeout, in addition to the long-poll time. */
 const RESPONSE_MS = 30_000;
 
 export interface FetcherEvents {
-  /** A partition has messages that are ready. */
+  /** A partition has messages ready for delivery. */
   readonly onReady: () => void;
   readonly onFailed: (error: Error) => void;
-  /** The messages where a position stands are gone: it is moved to the first that is left. Without it, that is a failure. */
+  /**
+   * The messages at a position were deleted. The callback moves the position to `startOffset`.
+   * Without it, the fetch fails.
+   */
   onTrimmed?(position: PartitionPosition, startOffset: number): void;
-  /** The cluster has the partition no more: its topic was deleted, and there may be another one of that name. */
+  /** The partition's topic was deleted. A new topic with the same name may exist. */
   onGone(position: PartitionPosition): void;
 }
 
-/** So much of what a request brings may wait for the program, from each node, before no more is asked for. */
+/** Fetching from a node pauses when this many responses' worth of data is buffered. */
 const HELD_REQUESTS = 2;
 
-/** Asks the nodes for the messages behind some positions: for each a little ahead of the program. */
+/** Prefetches messages for a set of partition positions. */
 export class Fetcher {
   readonly #channel: MqChannel;
   readonly #codecs: BatchCodecs;
@@ -44,7 +47,7 @@ export class Fetcher {
   readonly #closing = new AbortController();
   #positions: readonly PartitionPosition[] = [];
   #isDue = false;
-  /** Answers with messages so far. */
+  /** The number of partition responses that contained messages. */
   #served = 0;
 
   constructor(
@@ -66,11 +69,11 @@ export class Fetcher {
     this.look();
   }
 
-  /** A position has changed, or its messages were handed out. */
+  /** Schedules a fetch after a position has changed or its messages were delivered. */
   look(): void {
     if (!this.#isDue) {
       this.#isDue = true;
-      // What is answered together is asked for together.
+      // Responses that arrive together lead to one combined request.
       setImmediate(this.#ask);
     }
   }
@@ -90,7 +93,7 @@ export class Fetcher {
       if (positions.length === 0) {
         continue;
       }
-      // Of partitions whose leader is not known each is asked for by itself, and its node answers at once.
+      // A partition with an unknown leader is fetched separately and without waiting.
       const count = nodeId === 0 ? 1 : MAX_FETCH_PARTS;
       for (let at = 0; at < positions.length; at += count) {
         void this.#fetch(positions.slice(at, at + count), nodeId === 0 ? 0 : waitMs());
@@ -98,7 +101,7 @@ export class Fetcher {
     }
   };
 
-  /** None while the program has enough to do. */
+  /** Returns no positions while enough data is buffered. */
   #wantedOf(positions: readonly PartitionPosition[]): readonly PartitionPosition[] {
     const heldBytes = positions.reduce(
       (sum, { isPaused, readyBytes }) => sum + (isPaused ? 0 : readyBytes),
@@ -136,7 +139,7 @@ export class Fetcher {
       const served = this.#served;
       this.#take(positions, eras, fetched);
       if (this.#served > served) {
-        // The next ones are on their way while the program deals with these.
+        // Prefetch while the application processes these messages.
         this.#ask();
         process.nextTick(this.#events.onReady);
       } else {
@@ -152,7 +155,7 @@ export class Fetcher {
           .finally(end);
         return;
       }
-      // It goes on when the program does.
+      // Fetching resumes when the application reads again.
       end();
       const [asked] = positions;
       if (this.#closing.signal.aborted) {
@@ -202,7 +205,7 @@ export class Fetcher {
       throw new MqError(fault);
     }
     if (part.outcome === PartOutcome.ahead) {
-      const reason = `partition ${partition} of ${JSON.stringify(topic)} ends at ${part.nextOffset}, before ${offset}`;
+      const reason = `offset ${offset} is past the end offset ${part.nextOffset} of partition ${partition} of topic ${JSON.stringify(topic)}`;
       throw new MqError({ code: "DT_MQ_OFFSET_AHEAD", reason });
     }
     const messages = readMessages(position, part.bytes, offset, this.#codecs);

@@ -32,7 +32,7 @@ import type { TopicCache } from "../topic-cache.ts";
 
 const NO_SHARES: Shares = { version: 0, held: [], revoked: [] };
 const RETRY_MS = 200;
-/** For an answer, beyond what the group waits for news. */
+/** The response timeout, in addition to the long-poll time of a heartbeat. */
 const RESPONSE_MS = 10_000;
 /** How long `close()` waits for the body of a `for await` loop, which may itself be waiting for `close()`. */
 const LOOP_WAIT_MS = 10_000;
@@ -42,12 +42,13 @@ const HANDLER_WAIT_MS = 60_000;
 /** The message of the current handler of `run`. */
 const handling = new AsyncLocalStorage<ReceivedMessage>();
 
+/** Options of `GroupConsumer.run`. */
 export interface RunOptions {
-  /** Messages that are dealt with at the same time; those with the same key one after the other. Default 1. */
+  /** The number of messages processed concurrently. Messages with the same key are processed in order. Default 1. */
   readonly concurrency?: number;
 }
 
-/** Where a group does not take the word of a member. */
+/** A partition whose offset commit was rejected because another member owns it. */
 export interface RejectedPosition {
   readonly topic: string;
   readonly partition: number;
@@ -55,9 +56,9 @@ export interface RejectedPosition {
 }
 
 /**
- * One member of a consumer group: the members share the partitions of its topics among them, and the group knows up to where
- * messages were dealt with. Iterate over it in one loop, or call `run`. A message counts as dealt with when the loop asks for the
- * next one; after a crash those since the last commit come again.
+ * A member of a consumer group. The members share the partitions of the group's topics, and the group stores their
+ * committed offsets. Iterate over it in a single loop, or call `run`. A message counts as processed when the loop
+ * requests the next one. After a crash, messages since the last commit are redelivered.
  */
 export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   readonly group: string;
@@ -71,9 +72,9 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   readonly #parts = new Map<PartitionName, AssignedPartition>();
   /** Start offsets that are not committed yet, by raft group. A retry after an outage must not find later ones. */
   readonly #startOffsets = new Map<number, number>();
-  /** Aborted when a closing member has no running handler any more, which ends its heartbeats. */
+  /** Aborted when a closing member has no more running handlers. This stops its heartbeats. */
   readonly #leaving = new AbortController();
-  /** The partition of each run of messages that the program holds, even if the member has dropped it since. */
+  /** The partition of each run of messages that the application holds, even if the member has dropped it since. */
   readonly #active: AssignedPartition[] = [];
   /** Calls of `run` in progress. */
   #runCalls = 0;
@@ -87,12 +88,12 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   #shares = NO_SHARES;
   #next = 0;
   #error: Error | null = null;
-  /** Settles when it has left the group; null while it reads. */
+  /** Settles when the member has left the group. Null until `close` is called. */
   #closed: Promise<void> | null = null;
-  /** As far as this member knows. */
+  /** The member's own view, which may be stale. */
   #isMember = false;
   #following: Promise<void> | null = null;
-  /** Ends the wait for news, because there is something to tell. */
+  /** Aborts the pending heartbeat when there is something to report. */
   #waiting: AbortController | null = null;
   #commitTimer: NodeJS.Timeout | null = null;
   #wake: (() => void) | null = null;
@@ -115,29 +116,29 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     this.#fetcher = new Fetcher(channel, codecs, this.#options.fetchBytes, retry, {
       onReady: () => this.#tell(),
       onFailed: (error) => this.#fail(error),
-      // The group was away for longer than messages are kept.
+      // The group's offset is older than the retention limit.
       onTrimmed: (part, startOffset) => part.seek(startOffset),
       onGone: ({ topic, partition }) => {
         this.#topics.forget(topic);
         this.#drop([partitionName(topic, partition)]);
-        // It is looked for anew.
+        // Look up the partition again.
         this.#waiting?.abort();
       },
     });
   }
 
-  /** Another one after the group has put this member out. */
+  /** The id of this member. It changes if the group evicts the member. */
   get memberId(): string {
     return this.#memberId;
   }
 
-  /** Joins the group. Reading does it, too. */
+  /** Joins the group. Reading does this automatically. */
   open(): void {
     if (this.#following === null && !this.#isClosed) {
       this.#following = this.#follow();
       const { commitEveryMs } = this.#options;
       if (commitEveryMs > 0) {
-        // What cannot be committed now is committed with what comes next.
+        // A failed commit is covered by the next one.
         this.#commitTimer = setInterval(() => void this.commit().catch(() => {}), commitEveryMs);
         this.#commitTimer.unref();
       }
@@ -148,7 +149,10 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     return new MessageIterator(this.#runs());
   }
 
-  /** Messages as they come, always those of one partition together: the fastest way. They are dealt with when the loop goes on. */
+  /**
+   * Yields arrays of messages, each from one partition. This is the fastest way to read. An array
+   * counts as processed when the loop requests the next one.
+   */
   async *batches(): AsyncGenerator<readonly ReceivedMessage[], void, void> {
     for await (const { part, messages } of this.#runs()) {
       const last = messages.at(-1);
@@ -162,8 +166,8 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   }
 
   /**
-   * Calls `handle` for each message until the consumer is closed. Rejects with what it throws; that message was then not dealt
-   * with and comes again.
+   * Calls `handle` for each message until the consumer is closed. If `handle` throws, this rejects
+   * with the error and the message is redelivered.
    */
   async run(
     handle: (message: ReceivedMessage) => Promise<void> | void,
@@ -222,7 +226,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
         });
         lanes[at] = done.catch((error: unknown) => void (failure ??= { error }));
       }
-      // The next ones are fetched meanwhile.
+      // The fetcher prefetches the next messages in the meantime.
       await Promise.all(lanes);
       if (failure !== null) {
         throw (failure as { readonly error: unknown }).error;
@@ -250,7 +254,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     return this.#active.length === 0 || (this.#isClosedByHandler && this.#handlers.size === 0);
   }
 
-  /** The partitions that this member reads now, and up to where their messages were dealt with. */
+  /** Returns the partitions assigned to this member, each with the offset of its first unprocessed message. */
   positions(): { readonly topic: string; readonly partition: number; readonly offset: number }[] {
     return Array.from(this.#parts.values(), ({ topic, partition, doneOffset }) => ({
       topic,
@@ -260,26 +264,30 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   }
 
   /**
-   * Notes up to where messages were dealt with. Resolves with the partitions that belong to another member by now: there nothing
-   * was noted, and that member gets the messages since the last commit again.
+   * Commits the processed offsets. Resolves with the partitions whose commit was rejected because
+   * another member owns them. That member receives the messages since the last commit again.
    */
   async commit(): Promise<RejectedPosition[]> {
     const refused = await this.#commit([...this.#parts.values()]);
     return refused.map((name) => ({ ...readPartitionName(name), code: "DT_MQ_NOT_OWNER" }));
   }
 
-  /** No messages come of these partitions until `resume`, but for those that the loop has. They stay with this member. */
+  /**
+   * Stops delivery from these partitions until `resume`. They stay assigned to this member.
+   * Messages that the loop already holds are still delivered.
+   */
   pause(choice: PartitionChoice = {}): void {
     this.#chosen(choice).forEach((part) => (part.isPaused = true));
   }
 
+  /** Resumes delivery from paused partitions. */
   resume(choice: PartitionChoice = {}): void {
     this.#chosen(choice).forEach((part) => (part.isPaused = false));
     this.#tell();
     this.#fetcher.look();
   }
 
-  /** Goes on at another place in partitions that this member has. */
+  /** Moves the read position in partitions assigned to this member. */
   async seek(
     to: SeekTarget | { readonly offset: number },
     choice: PartitionChoice = {},
@@ -295,12 +303,13 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   }
 
   /**
-   * Stops delivery, waits for running handlers, commits and leaves the group, so that the others take over at once. A member with an
-   * `instanceId` does not leave: it has its partitions again when it is back within `sessionTimeoutMs`. Idempotent.
+   * Stops delivery, waits for running handlers, commits and leaves the group, so that other members
+   * take over immediately. A member with an `instanceId` does not leave, and keeps its partitions
+   * if it returns within `sessionTimeoutMs`. Idempotent.
    *
-   * It does not wait for a handler of `run` that calls it, and waits at most 60 seconds for the others. If the body of a `for await`
-   * loop is still busy after 10 seconds, the promise resolves after a commit. The member then leaves when the body ends, or after
-   * another `sessionTimeoutMs`.
+   * It does not wait for a handler of `run` that calls it, and waits at most 60 seconds for the others. If
+   * the body of a `for await` loop is still busy after 10 seconds, the promise resolves after a commit.
+   * The member then leaves when the body ends, or after another `sessionTimeoutMs`.
    */
   close(): Promise<void> {
     this.#closed ??= this.#close();
@@ -331,9 +340,9 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   }
 
   async #close(): Promise<void> {
-    // The loop ends behind the message that it has: the next member gets those behind it.
+    // The loop ends after its current message. The next owner receives the rest.
     this.#parts.forEach((part) => (part.isRevoked = true));
-    // Those who look at `#closed` find it set.
+    // Yield, so that `#closed` is set before the code below runs.
     await Promise.resolve();
     this.#fetcher.close();
     this.#tell();
@@ -391,7 +400,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
           }
           if (this.#isLoopClosing) {
             await this.#closed?.catch((error: unknown) => {
-              // The program may close its client as soon as `close()` has resolved.
+              // The application may close its client as soon as `close()` has resolved.
               if (!this.#hasClosedEarly || !isClientClosed(error)) {
                 throw error;
               }
@@ -402,7 +411,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
         await new Promise<void>((resolve) => (this.#wake = resolve));
       } else {
         const error = this.#error;
-        // Every later loop ends with that one, too.
+        // A final error also ends every later loop.
         this.#error = isFinal(error) ? error : null;
         throw error;
       }
@@ -414,7 +423,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     return [...this.#parts.values()].filter((part) => isChosen(part, choice));
   }
 
-  /** Each partition has its turn. */
+  /** Picks partitions in round-robin order. */
   #takeReady(): AssignedPartition | null {
     const parts = [...this.#parts.values()];
     for (let tried = 0; tried < parts.length; tried++) {
@@ -433,7 +442,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     }
   };
 
-  /** Stays a member, and has the partitions that the group gives. */
+  /** Maintains the membership and applies the group's assignments. */
   async #follow(): Promise<void> {
     let heardMs = performance.now();
     // A closing member keeps its partitions while its handlers run, but it does not join again.
@@ -447,7 +456,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
         const isOut = isUnknown(error);
         const isLate = performance.now() - heardMs > this.#options.sessionTimeoutMs;
         if (isOut || isFenced(error) || isLate) {
-          // Others may read the partitions by now. Whether it is still a member the group says.
+          // Other members may own the partitions by now. The coordinator decides whether this one is still a member.
           this.#shares = NO_SHARES;
           this.#drop([...this.#parts.keys()]);
           this.#fetcher.follow([]);
@@ -460,7 +469,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
         }
         if (isOut) {
           this.#isMember = false;
-          // A commit that is still in flight must not count when it has the same partition again.
+          // A commit that is still in flight must not be accepted if the member gets the same partition again.
           this.#memberId = randomUUID();
         }
         if (!isOut) {
@@ -532,7 +541,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   async #take(shares: Shares): Promise<void> {
     this.#shares = shares;
     for (const part of this.#parts.values()) {
-      // One that was to go to another member may stay after all.
+      // A revocation may have been canceled.
       part.isRevoked = this.#isClosed || shares.revoked.includes(part.name);
     }
     const isKept = (name: PartitionName): boolean =>
@@ -561,7 +570,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     return parts.filter(({ name }) => !refused.includes(name));
   }
 
-  /** Null for one of a deleted topic that only a pattern has named. */
+  /** Returns null if the topic matched only a pattern and was deleted. */
   async #openPart(
     name: PartitionName,
     committed: ReadonlyMap<PartitionName, GroupPosition>,
@@ -577,7 +586,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
       if (!isOld && !isGone(error)) {
         throw error;
       }
-      // There are more partitions by now, or another topic of that name.
+      // The topic has gained partitions or was recreated.
       this.#topics.forget(topic);
       const isDeleted = !this.#names.includes(topic) && (await this.#isDeleted(topic));
       return isDeleted ? null : this.#openPartition(topic, partition, committed);
@@ -638,7 +647,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     }
   }
 
-  /** Resolves with those that the group has refused. */
+  /** Resolves with the partitions whose commit was rejected. */
   async #commit(parts: readonly AssignedPartition[]): Promise<readonly PartitionName[]> {
     const due = parts.filter((part) => part.doneOffset !== part.committedOffset);
     if (due.length === 0) {
@@ -674,7 +683,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     own: Pick<ChannelCallOptions, "signal" | "timeoutMs"> = {},
   ): Promise<T> {
     const coordinator = await this.#topics.coordinatorOf(this.group);
-    // All of it may be repeated: see group-request.ts.
+    // All group requests are idempotent: see group-request.ts.
     const options = { idempotent: true, toError: toMqError, ...own };
     return this.#channel.call(command, coordinator, encodeJson, request, decode, options);
   }
@@ -709,8 +718,8 @@ class GroupRun implements MessageRun {
   }
 
   /**
-   * The partition was to go to another member, or the program has gone elsewhere in it. It stays so: what was left out comes
-   * again, and in order.
+   * True once the partition was revoked or the application called `seek`. It stays true, so that
+   * skipped messages are redelivered in order.
    */
   get isOver(): boolean {
     this.#isOver ||= this.part.isRevoked || this.part.era !== this.#era;
@@ -733,17 +742,19 @@ class GroupRun implements MessageRun {
   }
 }
 
-/** The group does not have the member any more. */
+/** The member is no longer in the group. */
 function isUnknown(error: unknown): boolean {
   return error instanceof MqError && error.code === "DT_MQ_MEMBER_UNKNOWN";
 }
 
-/** A newer member has its name. */
+/** A newer member has the same instance id. */
 function isFenced(error: unknown): error is MqError {
   return error instanceof MqError && error.code === "DT_MQ_MEMBER_FENCED";
 }
 
-/** The member cannot continue: its channel is closed, or joining again would fence whoever has its name by then. */
+/**
+ * The member cannot continue: its channel is closed, or rejoining would fence the current holder of its instance id.
+ */
 function isFinal(error: unknown): error is Error {
   return isFenced(error) || isClientClosed(error);
 }
@@ -752,7 +763,7 @@ function isClientClosed(error: unknown): boolean {
   return error instanceof RaftError && error.code === "DT_RAFT_CLIENT_CLOSED";
 }
 
-/** Messages with the same key of a partition share one; those without a key go anywhere. */
+/** Messages with the same key share a lane. Messages without a key are spread by offset. */
 function laneOf({ key, offset }: ReceivedMessage, count: number): number {
   let hash = key === null ? offset : 7;
   for (const byte of key ?? []) {

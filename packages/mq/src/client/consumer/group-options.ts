@@ -3,6 +3,7 @@ import type { SeekTarget } from "../../command/find.ts";
 import { FETCH_BYTES, isSeekTarget, resolveOptions, SHORT_STRING } from "../check-options.ts";
 import { warnOfOutage } from "../outage.ts";
 
+/** Options of `MqClient.group`. */
 export interface GroupConsumerOptions {
   /**
    * Where the group starts in a partition without a committed offset: `earliest`, `latest` or `{ timestampMs }`. With `latest`, a
@@ -10,19 +11,19 @@ export interface GroupConsumerOptions {
    */
   readonly from?: SeekTarget;
   /**
-   * A name that this member keeps over restarts: it has its partitions again at once when it is back within
-   * `sessionTimeoutMs`, also after `close()`. Default none.
+   * A static member id that survives restarts. The member keeps its partitions if it returns within
+   * `sessionTimeoutMs`, even after `close()`. Default: none.
    */
   readonly instanceId?: string;
-  /** For those who look at the group. Default empty. */
+  /** A label shown when the group is described. Default: empty. */
   readonly clientId?: string;
-  /** The others take over from a member that was not heard for so long. Default 10 000. */
+  /** A member is evicted after this long without a heartbeat. Default 10 000. */
   readonly sessionTimeoutMs?: number;
-  /** How often the group notes up to where messages were dealt with; 0: only by `commit()`. Default 1000. */
+  /** The auto-commit interval. With 0, offsets are not committed periodically; call `commit()`. Default 1000. */
   readonly commitEveryMs?: number;
-  /** The group forgets where it stands when it had no members for so long. Default 7 days. */
+  /** Committed offsets expire after the group has been empty for this long. Default 7 days. */
   readonly forgetAfterMs?: number;
-  /** About how much a request brings, at most 4 MiB; twice that is held for each node. Default 1 MiB. */
+  /** Approximate size of a fetch response, at most 4 MiB. Up to twice this is buffered per node. Default 1 MiB. */
   readonly fetchBytes?: number;
   /**
    * Called when a request fails because the cluster is unavailable. The consumer keeps retrying until it is closed; an error thrown here
@@ -56,7 +57,7 @@ const RULES = {
   onError: is.func,
 };
 
-/** Throws DT_MQ_OPTIONS with every problem. */
+/** Throws DT_MQ_OPTIONS, listing every problem. */
 export function resolveGroupOptions(
   group: string,
   topics: readonly string[],

@@ -1,21 +1,21 @@
-// Hot path: per message. Bench: apps/bench mq. No closures, and the one promise that a loop awaits.
+// Hot path: per message. Bench: apps/bench mq. No closures, and only the promise that a loop awaits.
 import type { ReceivedMessage } from "./received-message.ts";
 
-/** Messages that came together, and how far a loop is with them. */
+/** Messages that were fetched together, and a loop's progress through them. */
 export interface MessageRun {
   readonly messages: readonly ReceivedMessage[];
-  /** The loop is done with the messages before `at`, and asks for that one. False when it does not get it. */
+  /**
+   * Marks the messages before `at` as processed and requests the one at `at`. Returns false if it cannot be delivered.
+   */
   hand(at: number): boolean;
 }
 
-/**
- * Hands out the messages of runs one by one. An async generator would do the same, and take three times as long for each message.
- */
+/** Yields the messages of runs one at a time. An async generator takes three times as long per message. */
 export class MessageIterator implements AsyncIterableIterator<ReceivedMessage, void, void> {
   readonly #runs: AsyncGenerator<MessageRun, void, void>;
   #run: MessageRun | null = null;
   #next = 0;
-  /** Somebody has asked for a message that has not come yet. */
+  /** Set while a call of `next` waits for a message. */
   #waiting: Promise<unknown> | null = null;
 
   constructor(runs: AsyncGenerator<MessageRun, void, void>) {
@@ -41,7 +41,7 @@ export class MessageIterator implements AsyncIterableIterator<ReceivedMessage, v
     return { value: undefined, done: true };
   }
 
-  /** Null at the end of the run. */
+  /** Returns null at the end of the run. */
   #take(): ReceivedMessage | null {
     const run = this.#run;
     const at = this.#next;
@@ -63,7 +63,7 @@ export class MessageIterator implements AsyncIterableIterator<ReceivedMessage, v
     }
   }
 
-  /** Null when there are no more runs. */
+  /** Returns null when there are no more runs. */
   async #takeNext(): Promise<ReceivedMessage | null> {
     for (;;) {
       const { value: run, done } = await this.#runs.next();

@@ -4,7 +4,7 @@ import { isSeekTarget, resolveOptions } from "../check-options.ts";
 import { checker } from "../../errors.ts";
 import { ReceivedMessage } from "./received-message.ts";
 
-/** Which partitions a call is about. Default: all of the consumer. */
+/** Selects the partitions that a call applies to. Default: all partitions of the consumer. */
 export interface PartitionChoice {
   readonly topic?: string;
   readonly partition?: number;
@@ -35,7 +35,7 @@ export function checkChoice(choice: PartitionChoice): void {
   }
 }
 
-/** Throws DT_MQ_OPTIONS. The target may be a message or a position, which names its partition, if `choice` agrees with it. */
+/** Throws DT_MQ_OPTIONS. The target may be a message or a position if its partition matches `choice`. */
 export function checkSeek(
   to: SeekTarget | { readonly offset: number },
   choice: PartitionChoice,
@@ -46,7 +46,7 @@ export function checkSeek(
   }
   const { topic, partition, ...place } = Object(to) as PartitionChoice;
   if (!isSeekTarget(place)) {
-    checker.reject(["to: is none of earliest, latest, { offset }, { timestampMs }"]);
+    checker.reject(["to: must be earliest, latest, { offset } or { timestampMs }"]);
   }
   const isOtherTopic = topic !== undefined && topic !== (choice.topic ?? topic);
   if (

@@ -1,33 +1,33 @@
 import type { MessageSource, ReceivedMessage } from "./received-message.ts";
 
-/** Messages that came together. */
+/** Messages that were fetched together. */
 interface ReadyRun {
   readonly messages: readonly ReceivedMessage[];
   readonly bytes: number;
 }
 
-/** Where a consumer stands in one partition. */
+/** A consumer's position in one partition. */
 export class PartitionPosition implements MessageSource {
   readonly topic: string;
   readonly partition: number;
   readonly groupId: number;
-  /** Of the next message that the program gets. */
+  /** The offset of the next message to deliver. */
   offset: number;
-  /** Of the next message to ask for. */
+  /** The offset of the next message to fetch. */
   fetchOffset: number;
-  /** Fetched, and not handed out yet. */
+  /** Fetched but not yet delivered. */
   #ready: ReadyRun[] = [];
   readyBytes = 0;
-  /** There are more messages already: they need not wait until the program has dealt with these. */
+  /** The partition has more messages, so they can be fetched before these are processed. */
   #isBehind = false;
-  /** Which of all answers with messages its last one was: who has waited longest is served first. */
+  /** The sequence number of the last response with messages. The partition that has waited longest is fetched first. */
   servedAt = 0;
   isPaused = false;
-  /** The era that a request in flight is for; -1 when there is none. */
+  /** The era of the request in flight, or -1 if there is none. */
   askedEra = -1;
-  /** Which node leads it, as it said last; 0 while that is not known. */
+  /** The last known leader, or 0 if unknown. */
   nodeId = 0;
-  /** What was asked for before the last seek is not wanted. */
+  /** Incremented by each seek. Responses for an earlier era are discarded. */
   era = 0;
 
   constructor(topic: string, partition: number, groupId: number, offset: number) {
@@ -46,7 +46,7 @@ export class PartitionPosition implements MessageSource {
     return this.#ready.length > 0;
   }
 
-  /** Messages have come, one at least, of a partition that ends at `nextOffset`. */
+  /** Buffers one or more fetched messages. `nextOffset` is the end offset of the partition. */
   add(messages: readonly ReceivedMessage[], bytes: number, nextOffset: number): void {
     this.#ready.push({ messages, bytes });
     this.readyBytes += bytes;
@@ -54,7 +54,7 @@ export class PartitionPosition implements MessageSource {
     this.#isBehind = this.fetchOffset < nextOffset;
   }
 
-  /** Hands out the next ones that are ready; null when there are none. */
+  /** Returns the next buffered run, or null if there is none. */
   take(): readonly ReceivedMessage[] | null {
     const run = this.#ready.shift();
     if (run === undefined) {
@@ -65,7 +65,7 @@ export class PartitionPosition implements MessageSource {
     return run.messages;
   }
 
-  /** A request for the era is over. */
+  /** Records that the request for this era has completed. */
   answered(era: number): void {
     if (this.askedEra === era) {
       this.askedEra = -1;

@@ -14,8 +14,8 @@ import { ReceivedMessage, type MessageSource } from "./received-message.ts";
 const cursor = new RecordCursor();
 
 /**
- * The messages from `offset` on of the batches that `bytes` are. Throws DT_MQ_CODEC for a batch that cannot be read here, and
- * DT_MQ_BAD_REPLY for bytes that are no batches.
+ * Decodes the batches in `bytes` and returns the messages from `offset` on. Throws DT_MQ_CODEC if a
+ * batch cannot be decompressed, and DT_MQ_BAD_REPLY if the bytes are malformed.
  */
 export function readMessages(
   source: MessageSource,

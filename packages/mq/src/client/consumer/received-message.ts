@@ -1,19 +1,19 @@
 // Hot path: per message. Bench: apps/bench mq.
 import { readHeaders, type RecordCursor } from "../../batch/record-cursor.ts";
 
-/** Of whose records a message is one. */
+/** The partition that a message came from. */
 export interface MessageSource {
   readonly topic: string;
   readonly partition: number;
 }
 
 /**
- * A message as a reader gets it. Key, value and headers are views of what was fetched with it: a program that keeps some of
- * many messages for long copies what it needs.
+ * A consumed message. Its key, value and headers are views into the fetch response. Copy them if you
+ * keep a few of many messages for a long time, because a view retains the whole response.
  */
 export class ReceivedMessage {
   readonly offset: number;
-  /** Milliseconds since the epoch, as the producer says. */
+  /** The producer's timestamp, in milliseconds since the epoch. */
   readonly timestampMs: number;
   readonly #source: MessageSource;
   readonly #buf: Buffer;
@@ -45,21 +45,22 @@ export class ReceivedMessage {
     return this.#source.partition;
   }
 
-  /** Null for a message without one. */
+  /** Null if the message has no key. */
   get key(): Buffer | null {
     return this.#keyStart < 0 ? null : this.#buf.subarray(this.#keyStart, this.#keyEnd);
   }
 
+  /** Null for a tombstone. */
   get value(): Buffer | null {
     return this.#valueStart < 0 ? null : this.#buf.subarray(this.#valueStart, this.#valueEnd);
   }
 
-  /** The value as UTF-8; empty when it is null. */
+  /** Returns the value decoded as UTF-8, or an empty string if the value is null. */
   text(): string {
     return this.#valueStart < 0 ? "" : this.#buf.toString("utf8", this.#valueStart, this.#valueEnd);
   }
 
-  /** By name; of several with the same name the last one. */
+  /** The headers by name. If a name occurs more than once, the last value wins. */
   get headers(): Readonly<Record<string, Buffer | null>> {
     const headers = Object.create(null) as Record<string, Buffer | null>;
     if (this.#headerCount > 0) {
@@ -72,6 +73,7 @@ export class ReceivedMessage {
     return headers;
   }
 
+  /** Returns a plain object with the key, value and headers decoded as UTF-8. */
   toJSON(): object {
     const { topic, partition, offset, timestampMs, headers } = this;
     const texts = Object.entries(headers).map(([name, value]) => [name, value?.toString() ?? null]);

@@ -6,11 +6,14 @@ import { ReceivedMessage } from "../consumer/received-message.ts";
 
 /** A message to send. */
 export interface Message extends RecordInput {
-  /** Where it goes. Default: by its key, else by its id as a job, else where others without one go at the moment. */
+  /**
+   * The target partition. Default: chosen by the key, or else by the job id, or else the partition
+   * currently used for keyless messages.
+   */
   readonly partition?: number | undefined;
 }
 
-/** A string or bytes stand for a message with that value. */
+/** A message, or a string or bytes as shorthand for a message with that value. */
 export type MessageInput = Message | BytesInput;
 
 /** Returns DT_MQ_OPTIONS, which names the wrong field, or null for a valid message. `index` is its position in a `sendBatch`. */

@@ -2,29 +2,29 @@
 import type { BatchWriter, ProducerSequence } from "../../batch/batch-writer.ts";
 import type { Delivery, StoredRun } from "../../delivery.ts";
 
-/** Who sends several messages with one promise. */
+/** The receiver of the outcomes of one `sendBatch` call. */
 export interface BulkSend {
   stored(run: StoredRun): void;
   failed(error: Error, count: number): void;
 }
 
-/** Of the promise of one message. */
+/** Settles the promise of one message. */
 export type SettleOne = (delivery: Delivery | Promise<never>) => void;
 export type Sender = SettleOne | BulkSend;
 
-/** A batch of a producer, and who waits for it. */
+/** A producer's batch and the senders waiting for its outcome. */
 export class OutgoingBatch {
   readonly writer: BatchWriter;
-  /** Of performance.now(), before its first message. */
+  /** The `performance.now()` time before the first message was added. */
   readonly beganMs: number = performance.now();
-  /** Sealed. Null while it takes messages. */
+  /** The sealed batch, or null while it accepts messages. */
   bytes: Buffer | null = null;
   sequence: ProducerSequence | null = null;
-  /** Of performance.now(), when it was sent last. */
+  /** The `performance.now()` time of the last send. */
   calledMs = 0;
-  /** A request with it has no answer yet. */
+  /** A request with this batch is in flight. */
   isUnderWay = false;
-  /** Who waits, in the order of the messages, and for how many of them. */
+  /** The waiting senders in message order, and the number of messages of each. */
   readonly #senders: Sender[] = [];
   readonly #counts: number[] = [];
   #onEnded: (() => void)[] = [];
@@ -33,7 +33,7 @@ export class OutgoingBatch {
     this.writer = writer;
   }
 
-  /** The last message of the writer is of this sender. */
+  /** Records that the last message added to the writer belongs to `sender`. */
   added(sender: Sender): void {
     const last = this.#senders.length - 1;
     if (last >= 0 && this.#senders[last] === sender) {
@@ -44,7 +44,7 @@ export class OutgoingBatch {
     }
   }
 
-  /** Resolves when it has its outcome. */
+  /** Resolves when the batch has succeeded or failed. */
   ended(): Promise<void> {
     return new Promise((resolve) => {
       this.#onEnded.push(resolve);

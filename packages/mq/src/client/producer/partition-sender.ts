@@ -15,29 +15,32 @@ import { OutgoingBatch, type Sender } from "./outgoing-batch.ts";
 import type { ProducerParts } from "./producer-parts.ts";
 import { isGone } from "../to-mq-error.ts";
 
-/** After such a pause the partition may have forgotten the producer: it begins anew, while nothing is in flight. */
+/**
+ * After this idle time the partition may have expired the producer id, so the producer takes a new
+ * one while nothing is in flight.
+ */
 const MAX_IDLE_MS = 3_600_000;
 
 /**
- * Sends the messages of a producer to one partition, in order. What comes while a batch is in flight is put together, so a
- * busy producer makes large batches without waiting for them.
+ * Sends a producer's messages to one partition, in order. Messages accumulate while a batch is in
+ * flight, so a busy producer sends large batches without added delay.
  */
 export class PartitionSender {
   readonly groupId: number;
-  /** About what a batch may have; a message by itself may be larger. */
+  /** The approximate size limit of a batch. A single message may exceed it. */
   batchBytes: number;
   readonly #parts: ProducerParts;
   readonly #partition: number;
-  /** Takes messages; null while there is none. */
+  /** The batch that accepts messages, if any. */
   #open: OutgoingBatch | null = null;
-  /** Are full, and wait for their turn. */
+  /** Full batches waiting to be sent. */
   readonly #full: OutgoingBatch[] = [];
-  /** Were sent and have no outcome yet, in the order of their sequences. */
+  /** Batches that were sent and have no outcome yet, in sequence order. */
   #sent: OutgoingBatch[] = [];
   #producerSequence: ProducerSequence = newSequence();
-  /** Something was stored with the id of the stamp. */
+  /** The partition has stored a batch with the current producer id. */
   #isKnown = false;
-  /** A batch was given up, so the partition does not take those behind it until they begin a new sequence. */
+  /** A batch failed, so the partition rejects later batches until they start a new sequence. */
   #isBroken = false;
   #lastMs = 0;
   #isDue = false;
@@ -45,7 +48,7 @@ export class PartitionSender {
 
   readonly #onGone: () => void;
 
-  /** `onGone` is called when the cluster does not have the group any more. */
+  /** `onGone` is called when the partition's raft group no longer exists. */
   constructor(parts: ProducerParts, partition: number, groupId: number, onGone: () => void) {
     this.#onGone = onGone;
     this.#parts = parts;
@@ -54,12 +57,12 @@ export class PartitionSender {
     this.batchBytes = parts.options.batchBytes;
   }
 
-  /** Another message without a key had better come here, too. */
+  /** True while a batch is open, so that further keyless messages should go here too. */
   get isFilling(): boolean {
     return this.#open !== null;
   }
 
-  /** Throws as `BatchWriter.add`. */
+  /** Throws like `BatchWriter.add`. */
   add(message: RecordInput, sender: Sender, nowMs: number): void {
     let batch = this.#open ?? this.#begin();
     let before = batch.writer.byteLength;
@@ -74,7 +77,7 @@ export class PartitionSender {
     batch.added(sender);
   }
 
-  /** Sends what is here as soon as it can go; resolves when all of it has its outcome. */
+  /** Sends all pending batches as soon as possible and resolves when each has an outcome. */
   async flush(): Promise<void> {
     const open = this.#takeOpen();
     if (open !== null) {
@@ -93,7 +96,7 @@ export class PartitionSender {
       clearTimeout(this.#timer ?? undefined);
       this.#timer = setTimeout(this.#onDue, options.lingerMs);
     } else if (!this.#isDue) {
-      // Everything that is sent in this turn, also by those who are answered now, goes together.
+      // Batch all messages sent in this turn, including those sent by callers that are being acknowledged now.
       process.nextTick(this.#onDue);
     }
     return batch;
@@ -105,21 +108,21 @@ export class PartitionSender {
     this.#send();
   };
 
-  /** Null when it has no messages. */
+  /** Returns null if the open batch is empty. */
   #takeOpen(): OutgoingBatch | null {
     const open = this.#open;
     this.#open = null;
     clearTimeout(this.#timer ?? undefined);
     this.#timer = null;
     if (open?.writer.count === 0) {
-      // Its only message could not be written. The next one begins anew, so that it is sent in its turn.
+      // Its only message could not be written. The next message starts a new batch, which schedules a send.
       this.#parts.buffers.giveBack(open.writer);
       return null;
     }
     return open;
   }
 
-  /** Sends full batches, and the one that takes messages when there is nothing else to wait for. */
+  /** Sends the full batches, and the open batch if nothing else is in flight. */
   #send(): void {
     while (this.#sent.length < REMEMBERED_BATCHES && !this.#isBroken) {
       let next = this.#full.shift() ?? null;
@@ -189,7 +192,7 @@ export class PartitionSender {
   #onFailed(batch: OutgoingBatch, error: Error): void {
     batch.isUnderWay = false;
     const code = error instanceof MqError ? error.code : "";
-    // Of a new producer the partition knows nothing while the first batch is missing.
+    // The partition does not know a new producer until its first batch arrives.
     const isFirst = code === "DT_MQ_PRODUCER_UNKNOWN" && !this.#isKnown;
     const isGap = code === "DT_MQ_SEQUENCE_GAP" || isFirst;
     if (isGone(error)) {
@@ -201,21 +204,21 @@ export class PartitionSender {
       batch.fail(error);
       this.#failLate(batch);
     } else if (this.#sent[0] === batch) {
-      // Nothing is before it, and the partition lacks something.
+      // No earlier batch is outstanding, so the gap cannot be filled.
       this.#isBroken = true;
     }
     this.#goOn();
   }
 
   /**
-   * Nobody answered for the partition: what has waited as long does not wait for as long again, and keeps no memory from the
-   * other partitions.
+   * After a timeout, also fails the queued batches that have waited as long. Otherwise they would
+   * wait for a second timeout and hold memory that other partitions need.
    */
   #failLate({ calledMs }: OutgoingBatch): void {
     const { timeoutMs = Infinity } = this.#parts.callOptions;
     const lastMs = performance.now() - timeoutMs;
     if (calledMs > lastMs + 1) {
-      // It has failed before its time was over.
+      // The failure was not a timeout.
       return;
     }
     while (this.#full[0] !== undefined && this.#full[0].beganMs <= lastMs) {
@@ -231,7 +234,7 @@ export class PartitionSender {
     buffers.giveBack(batch.writer);
   }
 
-  /** After an outcome: first those go again that came before their turn. */
+  /** Continues after an outcome. Batches that arrived out of order are resent first. */
   #goOn(): void {
     if (this.#isBroken && !this.#sent.some(({ isUnderWay }) => isUnderWay)) {
       this.#renew();
@@ -256,7 +259,7 @@ function encodeBatch(writer: ByteWriter, bytes: Buffer): void {
   writer.bytes(bytes);
 }
 
-/** With an id that no other producer has: 53 random bits. */
+/** Creates a sequence with a unique producer id of 53 random bits. */
 function newSequence(): ProducerSequence {
   const bytes = randomBytes(8);
   const id = (bytes.readUInt32BE(0) >>> 11) * 0x1_0000_0000 + bytes.readUInt32BE(4);

@@ -4,12 +4,12 @@ import type { BytesInput } from "../../batch/batch-writer.ts";
 
 const SEED = 0x9747_b28c;
 const MULTIPLIER = 0x5bd1_e995;
-/** Of a UTF-8 character, at most. */
+/** Maximum UTF-8 bytes per UTF-16 code unit. */
 const CHAR_BYTES = 3;
 
 const scratch = Buffer.alloc(3072);
 
-/** The partition of a key: the same as that of Kafka's clients, so that both put a key in the same place. */
+/** Returns the partition for a key. The result matches the default partitioner of Kafka's clients. */
 export function partitionOf(key: BytesInput, partitionCount: number): number {
   if (typeof key !== "string") {
     return (murmur2(key, key.length) & 0x7fff_ffff) % partitionCount;

@@ -3,24 +3,25 @@ import type { BatchCodecs } from "../../batch/compression.ts";
 import { resolveOptions } from "../check-options.ts";
 import type { ResolvedProducerOptions } from "./producer-parts.ts";
 
+/** Options of `MqClient.producer`. */
 export interface ProducerOptions {
   /**
-   * Milliseconds that a message may wait for others. Default 0: what is sent in one turn of the event loop goes together,
-   * and what is sent while a batch is in flight follows it together.
+   * How long a message may wait for others to fill a batch, in milliseconds. Default 0: messages
+   * sent in one turn of the event loop, or while a batch is in flight, are batched.
    */
   readonly lingerMs?: number;
-  /** A batch is full with so many bytes before compression; a larger message travels alone. Default 512 KiB. */
+  /** The size limit of a batch before compression. A larger message is sent in its own batch. Default 512 KiB. */
   readonly batchBytes?: number;
-  /** Messages of more bytes than this wait before they are put into batches. Default 32 MiB. */
+  /** The total size of buffered batches. Further messages wait before they are added to a batch. Default 32 MiB. */
   readonly maxBufferedBytes?: number;
-  /** `gzip`, `zstd`, or a codec that the client was given. Default `none`. */
+  /** `gzip`, `zstd` or the name of a codec passed to the client. Default `none`. */
   readonly compression?: string;
   /**
-   * Each message is stored once and in the order of the calls, also when answers are lost. Default true; without it, a lost
-   * answer is an error at once.
+   * Stores each message exactly once and in call order, even if responses are lost. If false, a
+   * lost response fails the send immediately. Default true.
    */
   readonly idempotent?: boolean;
-  /** Milliseconds until a message that was not acknowledged fails. Default 30 000. */
+  /** How long to wait for an acknowledgment before a message fails, in milliseconds. Default 30 000. */
   readonly timeoutMs?: number;
 }
 
@@ -34,7 +35,6 @@ const DEFAULTS: Required<ProducerOptions> = {
 };
 
 const MAX_MS = 0x7fff_ffff;
-/** Smallest and largest of each number. */
 const RULES = {
   lingerMs: is.integer(0, MAX_MS),
   batchBytes: is.integer(1024, 1 << 30),
@@ -43,7 +43,7 @@ const RULES = {
   idempotent: is.boolean,
 };
 
-/** Throws DT_MQ_OPTIONS with every problem. */
+/** Throws DT_MQ_OPTIONS, listing every problem. */
 export function resolveProducerOptions(
   input: ProducerOptions,
   codecs: BatchCodecs,

@@ -8,14 +8,14 @@ import { BATCH_HEADER_BYTES } from "../../batch/layout.ts";
 const INITIAL_BYTES = 16 << 10;
 const MAX_SPARE = 16;
 
-/** The memory of a producer: what its batches hold, and writers that are used again. */
+/** Tracks the memory of a producer's batches and pools their writers. */
 export class SendBuffers {
   readonly #maxBytes: number;
   readonly #onRoom: () => void;
   readonly #spare: BatchWriter[] = [];
   #bytes = 0;
 
-  /** `onRoom` is called when there is room again after `isFull`. */
+  /** `onRoom` is called when the buffers are no longer full. */
   constructor(maxBytes: number, onRoom: () => void) {
     this.#maxBytes = maxBytes;
     this.#onRoom = onRoom;
@@ -33,7 +33,7 @@ export class SendBuffers {
     this.#bytes += bytes;
   }
 
-  /** Its batch has its outcome. */
+  /** Releases the writer of a batch that has an outcome. */
   giveBack(writer: BatchWriter): void {
     const wasFull = this.isFull;
     this.#bytes -= writer.byteLength - BATCH_HEADER_BYTES;
@@ -52,15 +52,15 @@ export interface ResolvedProducerOptions {
   readonly lingerMs: number;
   readonly maxBufferedBytes: number;
   readonly idempotent: boolean;
-  /** Null for none. */
+  /** Null means no compression. */
   readonly codec: BatchCodec | null;
 }
 
-/** What the parts of a producer share. */
+/** State shared by the components of a producer. */
 export interface ProducerParts {
   readonly channel: MqChannel;
   readonly buffers: SendBuffers;
   readonly options: ResolvedProducerOptions;
-  /** Of a request with a batch. */
+  /** The options of a produce request. */
   readonly callOptions: ChannelCallOptions;
 }

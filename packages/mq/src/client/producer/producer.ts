@@ -1,4 +1,4 @@
-// Hot path: per message. Bench: apps/bench mq. No closures, and the one promise that the caller wants.
+// Hot path: per message. Bench: apps/bench mq. No closures, and only the promise that the caller needs.
 import type { BytesInput } from "../../batch/batch-writer.ts";
 import type { Delivery, StoredRun } from "../../delivery.ts";
 import { MqError } from "../../errors.ts";
@@ -10,15 +10,15 @@ import { toMqError } from "../to-mq-error.ts";
 import type { TopicCache } from "../topic-cache.ts";
 import { rejectOne, TopicSender } from "./topic-sender.ts";
 
-/** Partitions that were added meanwhile get messages after this time. */
+/** How often the producer checks for new partitions. */
 const REFRESH_MS = 60_000;
 
-/** Sends messages to topics. One that is acknowledged is on the disks of a majority. */
+/** Sends messages to topics. An acknowledged message is on the disks of a majority of replicas. */
 export class Producer {
   readonly #topics: TopicCache;
   readonly #parts: ProducerParts;
   readonly #senders = new Map<string, TopicSender>();
-  /** The name of the last topic, and its sender: most producers have one. */
+  /** Caches the sender of the last topic, because most producers use only one. */
   #lastName = "";
   #last: TopicSender | null = null;
   readonly #refresh: NodeJS.Timeout;
@@ -43,9 +43,9 @@ export class Producer {
   }
 
   /**
-   * Sends one message; resolves with its place when it is stored for good. `mayHaveExecuted` of the error says whether it may
-   * be there all the same. Await it, or look at many promises together: then messages travel in batches. The message is
-   * copied before this returns. Rejects with DT_MQ_OPTIONS for input that is not a message.
+   * Sends a message and resolves with its partition and offset once it is durable. After a failure, the error's
+   * `mayHaveExecuted` indicates whether the message may have been stored. Concurrent sends are batched. The message
+   * is copied before this returns. Rejects with DT_MQ_OPTIONS if the input is not a message.
    */
   send(topic: string, message: MessageInput): Promise<Delivery> {
     const error = checkTopic(topic) ?? checkMessage(message);
@@ -58,8 +58,9 @@ export class Producer {
   }
 
   /**
-   * Sends many messages with one promise; resolves with the runs in which they are stored. When only some of them are, it
-   * rejects with DT_MQ_INCOMPLETE. If an element is not a message, it rejects with DT_MQ_OPTIONS and sends nothing.
+   * Sends many messages with one promise and resolves with the offset ranges in which they were
+   * stored. Rejects with DT_MQ_INCOMPLETE if only some were stored. If an element is not a message,
+   * it rejects with DT_MQ_OPTIONS and sends nothing.
    */
   sendBatch(topic: string, messages: readonly MessageInput[]): Promise<readonly StoredRun[]> {
     const error = checkTopic(topic) ?? checkMessages(messages);
@@ -75,12 +76,12 @@ export class Producer {
     });
   }
 
-  /** Resolves when everything that was sent before has its outcome. */
+  /** Resolves when all messages sent so far have succeeded or failed. */
   async flush(): Promise<void> {
     await Promise.all(Array.from(this.#senders.values(), (sender) => sender.flush()));
   }
 
-  /** Takes no more messages, and resolves when all have their outcome. Idempotent. */
+  /** Stops accepting messages and resolves when all pending ones have succeeded or failed. Idempotent. */
   async close(): Promise<void> {
     this.#isClosed = true;
     clearInterval(this.#refresh);
@@ -135,7 +136,7 @@ export class Producer {
       this.#topics.forget(topic);
       this.#topics.find(topic).then(
         (info) => sender.setPartitions(info),
-        () => {}, // What is sent there says so.
+        () => {}, // The next send to this topic reports the error.
       );
     }
   }
@@ -164,7 +165,7 @@ function checkMessages(messages: unknown): MqError | null {
 
 let captured: unknown;
 
-/** An executor that makes no closure for each promise. */
+/** A shared executor, which avoids a closure per promise. */
 function capture(resolve: unknown): void {
   captured = resolve;
 }
@@ -194,7 +195,7 @@ class ManyMessages implements BulkSend {
   }
 
   failed(error: Error, count: number): void {
-    // After a rejection alone, it would be safe to send the message again.
+    // Prefer an error with an unknown outcome. A definite rejection would suggest that resending is safe.
     if (this.#error === null || (mayBeStored(error) && !mayBeStored(this.#error))) {
       this.#error = error;
     }

@@ -9,7 +9,7 @@ import { partitionOf } from "./partitioner.ts";
 import { PartitionSender } from "./partition-sender.ts";
 import type { ProducerParts } from "./producer-parts.ts";
 
-/** Somebody waits until so many messages have been released. */
+/** A flush that waits until `count` messages have been released. */
 interface HeldMark {
   readonly count: number;
   readonly resolve: () => void;
@@ -26,32 +26,35 @@ interface HeldMessage {
 const MAX_HELD = 500_000;
 const MAX_HELD_BYTES = 1 << 30;
 
-/** Gives each message of a topic to the partition that it belongs to. */
+/** Routes the messages of a topic to its partitions. */
 export class TopicSender {
   readonly #parts: ProducerParts;
   readonly #name: string;
   #partitions: readonly PartitionSender[] = [];
-  /** Takes messages without a key until its batch is closed. */
+  /** The partition that receives keyless messages until its batch is closed. */
   #next = 0;
-  /** Wait until the partitions are known or there is room for them: those from `#firstHeld` on. */
+  /** Messages waiting for topic metadata or buffer space, starting at `#firstHeld`. */
   #held: HeldMessage[] = [];
   #firstHeld = 0;
   #heldBytes = 0;
-  /** What messages get that find too many waiting. One for all: a program that sends too much has no time for their stacks. */
+  /**
+   * The error for messages that find the queue full. It is shared, because capturing a stack for
+   * each would slow an overloaded application.
+   */
   #rejection: MqError | null = null;
-  /** Messages that have left `#held` so far. */
+  /** The number of messages that have left `#held`. */
   #released = 0;
   #onReleased: HeldMark[] = [];
   readonly #onGone: () => void;
 
-  /** `onGone` is called when a partition is not where it was. */
+  /** `onGone` is called when a partition's raft group no longer exists. */
   constructor(parts: ProducerParts, name: string, onGone: () => void) {
     this.#parts = parts;
     this.#name = name;
     this.#onGone = onGone;
   }
 
-  /** The partitions there are from now on: more than before, or those of a topic that was made anew. */
+  /** Updates the partitions after the topic has grown or was recreated. */
   setPartitions({ groupIds, maxBatchBytes }: TopicInfo): void {
     this.#partitions = groupIds.map((id, at) => {
       const known = this.#partitions[at];
@@ -62,7 +65,7 @@ export class TopicSender {
     this.resume();
   }
 
-  /** Messages that wait fail. */
+  /** Fails all waiting messages. */
   reject(error: Error): void {
     const held = this.#held;
     const first = this.#firstHeld;
@@ -92,7 +95,7 @@ export class TopicSender {
     }
   }
 
-  /** There is room again. */
+  /** Routes waiting messages while there is buffer space. */
   resume(): void {
     const nowMs = Date.now();
     this.#rejection = null;
@@ -106,7 +109,7 @@ export class TopicSender {
       this.#released++;
       this.#route(message, sender, nowMs);
     }
-    // A long queue is not moved each time that a few of it go.
+    // Compact the array only when half of it has been consumed.
     if (this.#firstHeld * 2 >= this.#held.length) {
       this.#held.splice(0, this.#firstHeld);
       this.#firstHeld = 0;
@@ -114,7 +117,7 @@ export class TopicSender {
     this.#tellReleased();
   }
 
-  /** Resolves when everything that is here now has its outcome. */
+  /** Resolves when all current messages have succeeded or failed. */
   async flush(): Promise<void> {
     const heldCount = this.#held.length - this.#firstHeld;
     if (heldCount > 0) {
@@ -156,7 +159,7 @@ export class TopicSender {
     if (key !== undefined && key !== null) {
       return partitionOf(key, count);
     }
-    // Work queues know an id again in the same partition alone.
+    // Work queues deduplicate ids only within a partition.
     const id = headers?.[JobHeader.id];
     if (id !== undefined && id !== null) {
       return partitionOf(id, count);

@@ -10,13 +10,13 @@ import {
 } from "../producer/message.ts";
 import { ReceivedMessage } from "../consumer/received-message.ts";
 
-/** What work queues are to know of a message. */
+/** Options that control how work queues deliver a message. */
 export interface JobOptions {
-  /** No worker gets it before so many milliseconds are over. */
+  /** The delay before the job can be delivered, in milliseconds. */
   readonly delayMs?: number;
-  /** Queues for other tags pass over it. */
+  /** Queues that filter on other tags skip the job. */
   readonly tag?: string;
-  /** Queues pass over a message when they have had one with the same id within an hour. */
+  /** A deduplication id. Queues skip the job if they have seen the same id within an hour. */
   readonly id?: string;
 }
 
@@ -29,7 +29,7 @@ const DEFAULTS: { readonly [K in keyof JobOptions]-?: Required<JobOptions>[K] | 
 const HEADER = is.nullable(is.matching("a string", isBytesInput));
 const RULES = { delayMs: is.nullable(is.integer(0, MAX_PAUSE_MS)), tag: HEADER, id: HEADER };
 
-/** The message with headers that say it. Throws DT_MQ_OPTIONS. */
+/** Returns the message with headers that carry the job options. Throws DT_MQ_OPTIONS. */
 export function asJob(input: MessageInput, options: JobOptions): Message {
   const error = checkMessage(input);
   if (error !== null) {

@@ -10,12 +10,12 @@ import type { TopicCache } from "../topic-cache.ts";
 import type { WorkerPartition } from "./worker-partition.ts";
 import type { ResolvedWorkerOptions } from "./worker-options.ts";
 
-/** Deals with one message: it is done when this returns, and comes again when it throws. */
+/** Processes one message. The job is complete when the handler returns, and is retried if it throws. */
 export type WorkHandler = (message: ReceivedMessage, job: Job) => Promise<void> | void;
 
 const MAX_RETRY_MS = 3_600_000;
 
-/** Calls the handler of a program, and decides what becomes of the message. */
+/** Calls the application's handler and decides whether to complete, retry or dead-letter the message. */
 export class JobHandler {
   readonly #handle: WorkHandler;
   readonly #options: ResolvedWorkerOptions;
@@ -37,19 +37,19 @@ export class JobHandler {
     this.#retry = retry;
   }
 
-  /** Resolves with the pause until the next try, or null when the message is done. */
+  /** Resolves with the delay before the next attempt, or null if the job is complete. */
   async handle(part: WorkerPartition, message: ReceivedMessage, job: Job): Promise<number | null> {
     const { deadLetterTopic, maxTries } = this.#options;
     const mayBury = deadLetterTopic !== null;
-    let reason = "its workers were not heard of any more";
-    // Whoever has it one time too many has got it of workers that died with it.
+    let reason = "the lease expired without a response from the worker";
+    // More than `maxTries` attempts means that earlier workers died while they held the job.
     if (!mayBury || job.tries <= maxTries) {
       try {
         await this.#handle(message, job);
         if (job.pauseMs === null) {
           return null;
         }
-        reason = "its handler has asked for another try";
+        reason = "the handler requested a retry";
       } catch (error) {
         this.#options.onError(error);
         reason = error instanceof Error ? error.message : String(error);
@@ -83,7 +83,8 @@ export class JobHandler {
   ): Promise<Delivery> {
     // The raft group distinguishes a topic from a deleted one of the same name.
     const id = `dead-letter/${from}/${partition}/${offset}/${groupId}/${queue}`;
-    // A worker may die before it can say that the message is here. Queues know the one that comes then by its id, in the same partition.
+    // A worker may die before it settles the job, which produces a second dead letter. Queues
+    // deduplicate it by id, so both must go to the same partition.
     const { groupIds } = await this.#topics.find(topic);
     const target = partitionOf(key ?? id, groupIds.length);
     const all: Record<string, BytesInput | null> = {

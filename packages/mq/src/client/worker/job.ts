@@ -4,9 +4,9 @@ import { checker } from "../../errors.ts";
 
 const PAUSE = { pauseMs: is.integer(0, MAX_PAUSE_MS) };
 
-/** What a worker can do about a message while it handles it. */
+/** Controls a job while its handler runs. */
 export class Job {
-  /** How often the message was given to a worker: 1 the first time. */
+  /** The number of delivery attempts, starting at 1. */
   readonly tries: number;
   #pauseMs: number | null = null;
   #isLost = false;
@@ -16,7 +16,7 @@ export class Job {
     this.tries = tries;
   }
 
-  /** Aborted when others may get the message, since nothing was heard of this worker for too long. */
+  /** Aborted when the lease was lost, so that other workers may receive the message. */
   get signal(): AbortSignal {
     this.#losing ??= new AbortController();
     if (this.#isLost) {
@@ -25,21 +25,21 @@ export class Job {
     return this.#losing.signal;
   }
 
-  /** Null when the handler has not asked for another try. */
+  /** The delay passed to `retryIn`, or null if no retry was requested. */
   get pauseMs(): number | null {
     return this.#pauseMs;
   }
 
   /**
-   * The message is not done when its handler returns: it comes again after `pauseMs`, and that counts as a failed try. Throws
-   * DT_MQ_OPTIONS.
+   * Requests redelivery after `pauseMs` instead of completing the job when the handler returns.
+   * This counts as a failed attempt. Throws DT_MQ_OPTIONS.
    */
   retryIn(pauseMs: number): void {
     checker.check({ pauseMs }, PAUSE);
     this.#pauseMs = pauseMs;
   }
 
-  /** Of the worker: the message is not its own any more. */
+  /** Called by the worker when it has lost the lease. */
   lose(): void {
     this.#isLost = true;
     this.#losing?.abort();

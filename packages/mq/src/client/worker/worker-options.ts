@@ -3,22 +3,23 @@ import { MAX_PAUSE_MS, MAX_TAGS } from "../../command/work.ts";
 import { resolveOptions, SHORT_STRING } from "../check-options.ts";
 import { warnOfOutage } from "../outage.ts";
 
+/** Options of `MqClient.worker`. */
 export interface WorkerOptions {
   /**
-   * Others get a message when its worker was not heard for so long. A handler may take longer: its worker goes on saying that it is
-   * there. Default 30 000.
+   * A job is redelivered if its worker does not renew the lease for this long. Leases are renewed
+   * automatically, so a handler may run longer. Default 30 000.
    */
   readonly leaseMs?: number;
   /**
-   * Only messages with one of these in their header `tag`; the partition passes over the others. All workers of a queue name the
-   * same. Default none: all messages.
+   * Delivers only messages whose `tag` header is in this list and skips the rest. All workers of a
+   * queue must use the same tags. Default: none, which delivers all messages.
    */
   readonly tags?: readonly string[];
-  /** Pause before a message that has failed comes again; twice as long each time, up to an hour. Default 1000. */
+  /** The delay before a failed job is retried. It doubles with each attempt, up to an hour. Default 1000. */
   readonly retryMs?: number;
-  /** After so many tries a message goes to `deadLetterTopic`. Default 5. */
+  /** The number of attempts before a message goes to `deadLetterTopic`. Default 5. */
   readonly maxTries?: number;
-  /** Gets the messages that failed too often. Default none: then they are tried forever. */
+  /** The topic that receives messages after `maxTries` attempts. Default: none, so jobs are retried indefinitely. */
   readonly deadLetterTopic?: string;
   /**
    * Called when a job fails, when the queue is full (DT_MQ_JOBS_FULL), and when a request fails because the cluster is unavailable.
@@ -54,7 +55,7 @@ const RULES = {
   onError: is.func,
 };
 
-/** Throws DT_MQ_OPTIONS with every problem. */
+/** Throws DT_MQ_OPTIONS, listing every problem. */
 export function resolveWorkerOptions(
   queue: string,
   topics: readonly string[],

@@ -14,7 +14,7 @@ import type { MessageSource } from "../consumer/received-message.ts";
 import { isGone, toMqError } from "../to-mq-error.ts";
 
 const WAIT_MS = 10_000;
-/** A node has this time beyond what it waits. */
+/** The response timeout, in addition to the long-poll time. */
 const RESPONSE_MS = 10_000;
 
 interface Outcome {
@@ -23,15 +23,15 @@ interface Outcome {
   readonly reject: (error: Error) => void;
 }
 
-/** One partition as the workers of a queue see it. */
+/** A worker's view of one partition. */
 export class WorkerPartition implements MessageSource {
   readonly queue: string;
   readonly topic: string;
   readonly partition: number;
   readonly groupId: number;
-  /** There may be something to take, and nobody has asked for it yet. */
+  /** Jobs may be available, and no take is in flight. */
   isReady = true;
-  /** Messages are there, and too many others have to be done first. */
+  /** The queue has too many open jobs to deliver more. */
   isFull = false;
   /** Outcomes that failed to reach the partition. A take before them could return the same jobs with an expired lease. */
   unsent = 0;
@@ -56,12 +56,12 @@ export class WorkerPartition implements MessageSource {
   take(count: number, leaseMs: number, tags: readonly string[]): Promise<GivenBytes> {
     const wanted = { queue: this.queue, count, leaseMs, tags };
     const { groupId } = this;
-    // When the answer is lost, what was given with it comes again after its lease.
+    // If the response is lost, its jobs are redelivered when their leases expire.
     const options = { idempotent: true, toError: toMqError };
     return this.#channel.call(MqCommand.take, groupId, encodeTake, wanted, decodeGiven, options);
   }
 
-  /** Resolves when there may be something to take. */
+  /** Resolves when jobs may be available. */
   async wait(signal: AbortSignal): Promise<void> {
     const asked = { queue: this.queue, waitMs: WAIT_MS };
     const timeoutMs = WAIT_MS + RESPONSE_MS;
@@ -70,7 +70,7 @@ export class WorkerPartition implements MessageSource {
     await this.#channel.call(MqCommand.awaitWork, groupId, encodeAwait, asked, () => null, options);
   }
 
-  /** Goes with the next `flush`; resolves with false when somebody else has the message. */
+  /** Queues an outcome for the next `flush`. Resolves with false if this worker no longer holds the lease. */
   settle(job: SettledJob): Promise<boolean> {
     if (this.#isGone) {
       return Promise.resolve(false);
@@ -80,7 +80,7 @@ export class WorkerPartition implements MessageSource {
     });
   }
 
-  /** The cluster does not have the partition any more: nobody has its messages. */
+  /** Called when the partition was deleted. All of its leases are lost. */
   end(): void {
     this.#isGone = true;
     this.#outcomes.splice(0).forEach(({ resolve }) => resolve(false));

@@ -22,14 +22,14 @@ import { BatchField } from "../../batch/layout.ts";
 import { readMessages } from "../consumer/read-messages.ts";
 import type { MessageSource, ReceivedMessage } from "../consumer/received-message.ts";
 
-/** The messages that a worker was given. */
+/** The messages delivered to a worker. */
 interface GivenMessages {
   readonly byOffset: ReadonlyMap<number, ReceivedMessage>;
-  /** Why some of them cannot be read here; null when all can. */
+  /** The error for batches that could not be decoded, or null. */
   readonly error: MqError | null;
 }
 
-/** One batch that cannot be read does not keep the others from being read. */
+/** A batch that cannot be decompressed does not affect the other batches. */
 function readGiven(source: MessageSource, bytes: Buffer, codecs: BatchCodecs): GivenMessages {
   const byOffset = new Map<number, ReceivedMessage>();
   let error: MqError | null = null;
@@ -50,9 +50,9 @@ function readGiven(source: MessageSource, bytes: Buffer, codecs: BatchCodecs): G
   return { byOffset, error };
 }
 
-/** Partitions that were added meanwhile are found after this time. */
+/** How often the worker checks for new partitions. */
 const REFRESH_MS = 60_000;
-/** The longest time that a timer takes. */
+/** The maximum delay of a timer. */
 const MAX_TIMER_MS = 0x7fff_ffff;
 const NOTHING: GivenBytes = { jobs: [], bytes: Buffer.alloc(0) };
 
@@ -63,8 +63,8 @@ interface Held {
 }
 
 /**
- * One of the workers of a queue: each message of the topics goes to one of them, whoever is free, and again to another one until it
- * is done. The partition keeps what was given to whom, so nothing is lost with a worker.
+ * A worker of a work queue. Each message is delivered to one free worker and redelivered until it is
+ * complete. The partition tracks the leases, so no job is lost when a worker dies.
  */
 export class Worker {
   readonly queue: string;
@@ -75,13 +75,13 @@ export class Worker {
   readonly #options: ResolvedWorkerOptions;
   readonly #parts = new Map<number, WorkerPartition>();
   readonly #held = new Set<Held>();
-  /** Takes, handlers and their outcomes. */
+  /** Takes, handlers and settlements in progress. */
   readonly #tasks = new Set<Promise<void>>();
   readonly #closing = new AbortController();
   readonly #retry: OutageRetry;
-  /** Messages that can be taken now. */
+  /** The number of free job slots. */
   #free = 0;
-  /** Null until it runs. */
+  /** Null until `run` is called. */
   #handler: JobHandler | null = null;
   #isDue = false;
   #error: Error | null = null;
@@ -126,11 +126,11 @@ export class Worker {
     await this.#running;
   }
 
-  /** Takes no more messages, and resolves when those that it has are dealt with. Idempotent. */
+  /** Stops taking jobs and resolves when the running ones have ended. Idempotent. */
   async close(): Promise<void> {
     this.#closing.abort();
     this.#stop();
-    // Whoever runs it hears of errors.
+    // Errors are reported to the caller of `run`.
     await this.#running?.catch(() => {});
   }
 
@@ -162,13 +162,13 @@ export class Worker {
     }
   }
 
-  /** Finds the partitions that there are by now. */
+  /** Discovers the current partitions. */
   async #open(): Promise<void> {
     this.#names.forEach((name) => this.#topics.forget(name));
     const { deadLetterTopic } = this.#options;
     const topics = await Promise.all(this.#names.map((name) => this.#topics.find(name)));
     if (deadLetterTopic !== null) {
-      // That it is missing is better known before the first message needs it.
+      // Detect a missing dead-letter topic before the first message needs it.
       await this.#topics.find(deadLetterTopic);
     }
     for (const { name, groupIds } of topics) {
@@ -184,7 +184,7 @@ export class Worker {
   #look(): void {
     if (!this.#isDue) {
       this.#isDue = true;
-      // What ends in one turn is told together, and then as much is taken.
+      // Report the jobs that end in one turn together, then refill their slots.
       setImmediate(this.#turn);
     }
   }
@@ -237,7 +237,7 @@ export class Worker {
     } finally {
       this.#free += count - given.jobs.length;
     }
-    // The next one to be asked is another one.
+    // Move the partition to the end of the round-robin order.
     this.#parts.delete(part.groupId);
     this.#parts.set(part.groupId, part);
     if (given.jobs.length === 0) {
@@ -255,7 +255,7 @@ export class Worker {
       await this.#retry
         .run(() => part.wait(this.#closing.signal))
         .catch((error: unknown) => {
-          // Whoever takes messages there hears that it is gone, too.
+          // The next take detects the deleted partition too.
           if (!isGone(error)) {
             throw error;
           }
@@ -269,7 +269,7 @@ export class Worker {
     }
   }
 
-  /** The topic of the partition was deleted, and there may be another one of that name. If not, the worker ends with DT_MQ_TOPIC_UNKNOWN. */
+  /** The partition's topic was deleted. Unless it was recreated, the worker ends with DT_MQ_TOPIC_UNKNOWN. */
   #lose(part: WorkerPartition): void {
     this.#parts.delete(part.groupId);
     part.end();
@@ -320,7 +320,7 @@ export class Worker {
     }
   }
 
-  /** Says that the messages of this worker are still its own. */
+  /** Renews the leases of the running jobs. */
   #keep(): void {
     const { leaseMs } = this.#options;
     for (const { part, offset, job } of this.#held) {

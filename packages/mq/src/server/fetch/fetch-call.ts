@@ -13,20 +13,20 @@ import type { ServedPartition } from "../served-partition.ts";
 
 const NONE: FoundBatches = { batches: [], release: () => {} };
 
-/** Finds a partition that this node runs; null for others. */
+/** Returns the partition if this node hosts it, else null. */
 export type FindPartition = (groupId: number) => ServedPartition | null;
 
-/** One request of a reader, from its arrival until there is something to answer it with, its time is over, or he waits no more. */
+/** One fetch request, from its arrival until data is available, its wait expires or it is canceled. */
 export class FetchCall implements CancelTarget {
   readonly #request: IncomingRequest;
   readonly #wanted: FetchRequest;
-  /** Of the group that was asked. */
+  /** The partition whose raft group received the request. */
   readonly #partition: ServedPartition;
   readonly #find: FindPartition;
   readonly #endMs: number;
   #timer: NodeJS.Timeout | null = null;
   #waitingAt: readonly ServedPartition[] = [];
-  /** What the answer is made of. */
+  /** The batches to release after responding. */
   #found: FoundBatches[] = [];
 
   constructor(
@@ -42,7 +42,7 @@ export class FetchCall implements CancelTarget {
     this.#endMs = performance.now() + wanted.waitMs;
   }
 
-  /** Answers now, or waits for a change. */
+  /** Responds immediately or waits for a change. */
   readonly run = (): void => {
     this.#unpark();
     if (this.#request.isAnswered) {
@@ -58,7 +58,7 @@ export class FetchCall implements CancelTarget {
     );
   };
 
-  /** While nothing is there for him, the reader has gone, or has got enough elsewhere. */
+  /** The consumer disconnected or canceled the request while it was waiting. */
   onCancel(): void {
     this.#unpark();
     this.#request.drop();
@@ -89,7 +89,7 @@ export class FetchCall implements CancelTarget {
     if (offset < state.startOffset) {
       outcome = PartOutcome.trimmed;
     } else if (offset > state.nextOffset) {
-      // A leader that was replaced, and does not know it, may lack what the reader has got from the next one.
+      // A deposed leader may lack messages that the consumer has received from its successor.
       await partition.confirm();
       outcome = offset > state.nextOffset ? PartOutcome.ahead : PartOutcome.ok;
     } else if (offset < state.nextOffset && maxBytes > 0) {
@@ -110,7 +110,7 @@ export class FetchCall implements CancelTarget {
     } else {
       this.#request.reply(encodeFetchReply, { nodeId: this.#partition.nodeId, parts });
     }
-    // The answer has a copy.
+    // The response holds a copy.
     this.#found.splice(0).forEach((found) => found.release());
   }
 

@@ -14,26 +14,26 @@ import type { PartitionState } from "../../partition/partition-state.ts";
 import type { PartitionGroup } from "../partition-group.ts";
 import { ReadAhead } from "./read-ahead.ts";
 
-/** An entry, and the offset that its first message has, or that of the next batch behind it. */
+/** A log index and the offset of the first message at or after it. */
 interface ReadPosition {
   readonly index: number;
   readonly offset: number;
 }
 
 interface Piece extends FoundBatches {
-  /** Where the next one begins; null when there is nothing to read. */
+  /** Where the next read starts, or null if there is nothing to read. */
   readonly next: ReadPosition | null;
 }
 
-/** Readers that go on where they were need no search. */
+/** Cached positions let sequential consumers skip the search. */
 const MAX_POSITIONS = 256;
 const SEARCH_BYTES = 1 << 20;
 
-/** Reads batches of a partition from the log of its group. */
+/** Reads the batches of a partition from its raft log. */
 export class PartitionReader {
   readonly #group: PartitionGroup;
   readonly #state: PartitionState;
-  /** Where the last reads ended, by offset. */
+  /** The end positions of recent reads, by offset. */
   readonly #positions = new Map<number, ReadPosition>();
   readonly #ahead = new ReadAhead<Piece>();
 
@@ -42,14 +42,14 @@ export class PartitionReader {
     this.#state = state;
   }
 
-  /** The first message that the partition has. */
+  /** The offset of the oldest available message. */
   get startOffset(): number {
     return this.#state.startOffset;
   }
 
   /**
-   * Committed batches from the one with `offset` on, about `maxBytes` of them and one at least; none when there is no
-   * message yet. Rejects as `entries` of the group does.
+   * Reads about `maxBytes` of committed batches, starting with the one that contains `offset`. Returns at
+   * least one batch unless the offset is at the end. Rejects like the group's `entries`.
    */
   async read(offset: number, maxBytes: number): Promise<FoundBatches> {
     const isGoingOn = this.#positions.has(offset);
@@ -62,7 +62,7 @@ export class PartitionReader {
     }
     const release = (): void => {
       piece.release();
-      // The answer is made: the disk reads on while the reader deals with it.
+      // The response has been encoded. Read ahead while the consumer processes it.
       if (isGoingOn && next !== null && next.offset < this.#state.nextOffset) {
         const { offset: nextOffset } = next;
         this.#ahead.begin(nextOffset, maxBytes, () => this.#collect(next, nextOffset, maxBytes));
@@ -72,8 +72,8 @@ export class PartitionReader {
   }
 
   /**
-   * The offset of the first message of that time or later; the next one when there is none. Of a compressed batch it is the
-   * first message.
+   * Returns the offset of the first message at or after the timestamp, or the next offset if there
+   * is none. For a compressed batch, returns the offset of its first message.
    */
   async find(timestampMs: number): Promise<number> {
     const { marks, startOffset } = this.#state;
@@ -130,7 +130,10 @@ export class PartitionReader {
     return { batches, next: position, release };
   }
 
-  /** The later one of what is remembered and the mark: the log may begin behind the other by now. */
+  /**
+   * Uses the later of the cached position and the index entry, because the log may have been
+   * compacted past the earlier one.
+   */
   #positionOf(offset: number): ReadPosition | null {
     const position = this.#positions.get(offset);
     const mark = this.#state.marks.atOffset(offset);
@@ -149,7 +152,7 @@ export class PartitionReader {
   }
 }
 
-/** Place in the batch of its first message of that time or later. */
+/** Returns the position in the batch of the first message at or after the timestamp. */
 function firstOfTime(batch: Buffer, timestampMs: number): number {
   if ((batch.readUInt16BE(BatchField.attributes) & CODEC_BITS) !== 0) {
     return 0;
@@ -158,7 +161,7 @@ function firstOfTime(batch: Buffer, timestampMs: number): number {
   const cursor = new RecordCursor();
   cursor.reset(batch, BATCH_HEADER_BYTES, batch.length);
   while (cursor.next() && cursor.timestampDelta < deltaMs) {
-    // Not yet.
+    // Skip older records.
   }
   return cursor.offsetDelta;
 }

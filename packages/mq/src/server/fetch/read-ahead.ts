@@ -1,12 +1,12 @@
 // Hot path: per fetch. Bench: apps/bench mq.
 
-/** Readers of one partition for whom it reads ahead at a time. */
+/** The number of concurrent read-aheads per partition. */
 const MAX_PIECES = 4;
-/** Larger requests leave the disk enough to do. */
+/** Larger requests keep the disk busy without read-ahead. */
 const MAX_BYTES = 2 << 20;
-/** For all partitions of the process together. */
+/** Shared by all partitions in the process. */
 const MAX_KEPT_BYTES = 64 << 20;
-/** A reader that does not come back within this time gets it read anew. */
+/** Data that is not requested within this time is discarded. */
 const KEPT_MS = 1000;
 
 interface Releasable {
@@ -19,13 +19,13 @@ interface Kept<T> {
   readonly timer: NodeJS.Timeout;
 }
 
-/** What readers of a partition are going to ask for, read while they deal with what they have got. */
+/** Reads the data that consumers are about to request while they process the previous response. */
 export class ReadAhead<T extends Releasable> {
   static #keptBytes = 0;
-  /** By the offset at which it begins. */
+  /** By start offset. */
   readonly #kept = new Map<number, Kept<T>>();
 
-  /** Reads the piece that a request for `maxBytes` at `offset` will want. Who takes it, releases it. */
+  /** Starts reading for a future request of `maxBytes` at `offset`. The caller of `take` must release the result. */
   begin(offset: number, maxBytes: number, read: () => Promise<T>): void {
     if (maxBytes > MAX_BYTES || this.#kept.has(offset)) {
       return;
@@ -39,11 +39,11 @@ export class ReadAhead<T extends Releasable> {
     }
     ReadAhead.#keptBytes += maxBytes;
     const timer = setTimeout(() => this.#drop(offset), KEPT_MS).unref();
-    // Who asks for it reads again, and hears then what is wrong.
+    // After a failure, the request reads again and reports the error.
     this.#kept.set(offset, { maxBytes, piece: read().catch(() => null), timer });
   }
 
-  /** Null when it was not read ahead, or not as much as that. */
+  /** Returns null unless a read-ahead exists for this offset and size. */
   take(offset: number, maxBytes: number): Promise<T | null> | null {
     const kept = this.#kept.get(offset);
     if (kept === undefined || kept.maxBytes !== maxBytes) {

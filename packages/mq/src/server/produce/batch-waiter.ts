@@ -1,11 +1,11 @@
 import type { RaftError } from "@dt/raft";
 import type { RejectionCode } from "../../rejection.ts";
 
-/** Who waits for a batch to be stored. Exactly one of the three is called, once. */
+/** Receives the outcome of a batch. Exactly one method is called, once. */
 export interface BatchWaiter {
   succeed(offset: number): void;
-  /** `error.mayHaveExecuted` tells whether the batch can still be stored. */
+  /** `error.mayHaveExecuted` indicates whether the batch may still be stored. */
   fail(error: RaftError): void;
-  /** The batch, or the time, is wrong: nothing was stored. */
+  /** The batch was rejected and nothing was stored. */
   reject(code: RejectionCode): void;
 }

@@ -14,14 +14,14 @@ import { isBacklogFull } from "../retention.ts";
 import { SequenceTracker } from "./sequence-tracker.ts";
 import type { PlaceholderQueue } from "../work/placeholder-queue.ts";
 
-/** Takes the batches of producers: what is checked and in order is proposed as it is. */
+/** Validates producers' batches, checks their sequence numbers and proposes them unchanged. */
 export class ProduceHandler {
   readonly #group: PartitionGroup;
   readonly #state: PartitionState;
   readonly #options: () => PartitionOptions;
   readonly #sequences: SequenceTracker;
   readonly #placeholder: PlaceholderQueue;
-  /** The term in which this node leads, when its state holds all that earlier leaders have appended; else 0. */
+  /** The term in which this node is leader and has applied all entries of earlier terms, else 0. */
   #term = 0;
   #isBacklogFull = false;
   /** Describes the batch that was checked last. */
@@ -40,7 +40,7 @@ export class ProduceHandler {
     this.#sequences = new SequenceTracker(state, this.#whyFull);
   }
 
-  /** As `onLeading` of a group. */
+  /** See `onLeading` of a raft group. */
   onLeading(term: number | null): void {
     this.#term = term ?? 0;
     if (term !== null) {
@@ -53,7 +53,7 @@ export class ProduceHandler {
     this.#isBacklogFull = isBacklogFull(this.#state, this.#options());
   }
 
-  /** The body is a batch, and is the payload of its entry. It is copied before this returns. */
+  /** The body is a batch and becomes the payload of a log entry. It is copied before this returns. */
   produce(waiter: BatchWaiter, body: Buffer, start: number, end: number): void {
     const rejection = this.#check(body, start, end);
     if (rejection === null) {
@@ -130,7 +130,7 @@ export class ProduceHandler {
   }
 }
 
-/** A batch at a node that does not lead, or has just begun to. */
+/** A batch that arrived at a node that is not the leader or has just been elected. */
 class WaitingBatch implements ReadWaiter {
   readonly #handler: ProduceHandler;
   readonly #waiter: BatchWaiter;
@@ -143,7 +143,7 @@ class WaitingBatch implements ReadWaiter {
   }
 
   ready(): void {
-    // The desk hears after this turn that the node leads.
+    // The handler is notified of leadership only after this turn.
     setImmediate(again, this.#handler, this.#waiter, this.#batch);
   }
 

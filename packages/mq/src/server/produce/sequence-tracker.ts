@@ -12,13 +12,13 @@ interface ActiveProducer {
   readonly batches: PendingBatch[];
 }
 
-/** A batch that waits to be committed, and whoever has sent it. */
+/** A batch that is waiting to be committed, and its waiters. */
 export class PendingBatch implements Proposal<number> {
-  /** In a later one, the batches that it follows may be gone. */
+  /** In a later term, the preceding batches may have been lost. */
   readonly onlyInTerm: number;
   readonly sequence: number;
   readonly count: number;
-  /** Its proposal has failed, and it may be committed all the same. */
+  /** The proposal failed, but the batch may still be committed. */
   isOrphan = false;
   readonly #tracker: SequenceTracker;
   readonly #producer: ActiveProducer;
@@ -39,7 +39,7 @@ export class PendingBatch implements Proposal<number> {
     this.#waiters = [waiter];
   }
 
-  /** The same batch has come again. */
+  /** Adds the waiter of a retry of this batch. */
   join(waiter: BatchWaiter): void {
     this.#waiters.push(waiter);
   }
@@ -52,7 +52,7 @@ export class PendingBatch implements Proposal<number> {
   }
 
   fail(error: RaftError): void {
-    // A full disk: the entry is in the log, and is committed when there is space again.
+    // With a full disk, the entry stays in the log and is committed when space is available.
     this.isOrphan = error.code === "DT_RAFT_NO_SPACE" && error.mayHaveExecuted;
     if (!this.isOrphan) {
       this.#tracker.ended(this.#producer, this);
@@ -64,8 +64,8 @@ export class PendingBatch implements Proposal<number> {
 }
 
 /**
- * Sees to it that each batch of a producer gets into the log once and in order. It asks the state and what is in flight; so it
- * must not be asked before the state holds every entry of earlier leaders.
+ * Ensures that each batch of a producer is appended once and in order. It consults the state and the
+ * batches in flight, so it must not be used until all entries of earlier terms are applied.
  */
 export class SequenceTracker {
   readonly #state: PartitionState;
@@ -80,15 +80,15 @@ export class SequenceTracker {
     this.#whyFull = whyFull;
   }
 
-  /** A new term begins: the state knows what became of all that was in flight before. */
+  /** Starts a new term. The state now reflects all batches that were in flight before. */
   clear(term: number): void {
     this.term = term;
     this.#active.clear();
   }
 
   /**
-   * The batch to propose; a code when it is refused; null when it has been there before, and its waiter is answered by
-   * that.
+   * Returns the batch to propose, a rejection code, or null for a duplicate. The waiter of a
+   * duplicate receives the outcome of the original.
    */
   admit(
     waiter: BatchWaiter,
@@ -142,7 +142,7 @@ export class SequenceTracker {
     sequence: number,
     count: number,
   ): PendingBatch | RejectionCode {
-    // Only here: what was stored before is answered all the same.
+    // Checked only for new batches, so that duplicates are still acknowledged.
     const rejection = this.#whyFull();
     if (rejection !== null) {
       return rejection;
@@ -161,7 +161,7 @@ export class SequenceTracker {
     }
   }
 
-  /** Without the orphans that are committed by now. */
+  /** Drops orphans that have been committed since. */
   #activeOf(id: number): ActiveProducer | null {
     const active = this.#active.get(id);
     if (active === undefined) {

@@ -1,31 +1,31 @@
 import type { OpenJob } from "../../partition/work-change.ts";
 
-/** Between looks at all open jobs of a queue, of which there may be many. */
+/** The minimum interval between scans of a queue's open jobs, which can be numerous. */
 const LOOK_MS = 5;
 
-/** Finds the jobs of a queue whose time has come. */
+/** Finds the jobs of a queue that are due. */
 export class DueJobs {
-  /** At the last look, the one that has waited for longest at the end. */
+  /** The due jobs of the last scan, most overdue last. */
   #found: number[] = [];
   #nextMs = 0;
 
-  /** No others than those that were found are due before. */
+  /** No job is due before this time. */
   get nextMs(): number {
     return this.#found.length > 0 ? 0 : this.#nextMs;
   }
 
-  /** Somebody else may have changed the queue. */
+  /** Call when another leader may have changed the queue. */
   reset(): void {
     this.#found = [];
     this.#nextMs = 0;
   }
 
-  /** Jobs have other times, none of them earlier than this. */
+  /** Call when due times have changed. `dueMs` is the earliest new one. */
   changed(dueMs: number): void {
     this.#nextMs = Math.min(this.#nextMs, dueMs);
   }
 
-  /** The same one until it has another time; null when none is due. */
+  /** Returns the first due job, or null. The same job is returned until its due time changes. */
   first(
     open: ReadonlyMap<number, OpenJob>,
     find: (offset: number) => OpenJob | null,
@@ -43,7 +43,7 @@ export class DueJobs {
         if (dueMs <= nowMs) {
           return offset;
         }
-        // It has another time, or the clock was set back.
+        // The job was rescheduled, or the clock was set back.
         this.#nextMs = Math.min(this.#nextMs, dueMs);
         this.#found.pop();
       }

@@ -16,14 +16,14 @@ import type { PartitionReader } from "../fetch/partition-reader.ts";
 
 const cursor = new RecordCursor();
 
-/** A stored batch whose messages go to different workers. */
+/** A stored batch, indexed so that its messages can go to different workers. */
 export class OpenBatch {
   readonly offset: number;
-  /** Behind its last message. */
+  /** The offset after its last message. */
   readonly endOffset: number;
   readonly #stored: Buffer;
   readonly #records: Buffer;
-  /** Where each record begins and the last one ends. Null for a batch that can only be given out as a whole. */
+  /** The start of each record and the end of the last. Null if the batch can only be delivered whole. */
   readonly #starts: readonly number[] | null;
 
   constructor({ offset, bytes }: FoundBatch, codecs: BatchCodecs) {
@@ -40,7 +40,7 @@ export class OpenBatch {
     return offset >= this.offset && offset < this.endOffset;
   }
 
-  /** What a message says about who is to get it, and when. */
+  /** Returns the job headers of a message. */
   headersOf(offset: number): JobHeaders {
     const at = offset - this.offset;
     if (this.#starts === null) {
@@ -52,7 +52,7 @@ export class OpenBatch {
       : NO_JOB_HEADERS;
   }
 
-  /** About what a message takes in an answer. */
+  /** The approximate size of a message in a response. */
   byteLength(offset: number): number {
     const at = offset - this.offset;
     return this.#starts === null
@@ -60,7 +60,7 @@ export class OpenBatch {
       : (this.#starts[at + 1] as number) - (this.#starts[at] as number);
   }
 
-  /** A batch of these messages alone, for `readMessages`; with others as well when it cannot be read here. */
+  /** Returns a batch with only these messages, for `readMessages`. A batch that cannot be decoded is returned whole. */
   pick(offsets: readonly number[]): Buffer {
     const starts = this.#starts;
     const parts =
@@ -81,7 +81,7 @@ export class OpenBatch {
   }
 }
 
-/** Empty when they are compressed in a way that is not known here, or damaged. */
+/** Returns an empty buffer if the codec is unsupported or the data is corrupt. */
 function recordsOf(batch: Buffer, codecs: BatchCodecs): Buffer {
   const codec = batch.readUInt16BE(BatchField.attributes) & CODEC_BITS;
   const records = batch.subarray(BATCH_HEADER_BYTES);
@@ -110,7 +110,7 @@ function startsOf(records: Buffer): readonly number[] | null {
 const READ_BYTES = 256 << 10;
 const codecs = new BatchCodecs();
 
-/** Finds the batches of messages, and keeps those that it has read last: the next message is in them as a rule. */
+/** Finds the batch that contains an offset. It caches the last read, which usually contains the next message too. */
 export class BatchFinder {
   readonly #reader: PartitionReader;
   #read: readonly FoundBatch[] = [];
@@ -120,7 +120,7 @@ export class BatchFinder {
     this.#reader = reader;
   }
 
-  /** The batch with a message that the partition has; null when the message is gone meanwhile. */
+  /** Returns null if the message has been deleted in the meantime. */
   async find(offset: number): Promise<OpenBatch | null> {
     if (this.#open?.has(offset) === true) {
       return this.#open;
@@ -134,7 +134,7 @@ export class BatchFinder {
     return this.#open;
   }
 
-  /** Gives its memory back. */
+  /** Releases the cached batches. */
   clear(): void {
     this.#read = [];
     this.#open = null;

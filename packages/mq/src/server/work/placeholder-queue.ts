@@ -68,7 +68,7 @@ export class PlaceholderQueue {
     );
   }
 
-  /** A failed removal is repeated by the next retention check. */
+  /** A failed removal is retried by the next retention check. */
   remove(): void {
     const removal = { version: 0, offset: this.#state.nextOffset, dueMs: 0 };
     this.#propose(EntryKind.deleteQueue, Buffer.from(PLACEHOLDER_QUEUE), removal);

@@ -19,22 +19,22 @@ import { BatchFinder, type OpenBatch } from "./open-batch.ts";
 import { DueJobs } from "./due-jobs.ts";
 import { WorkPlan } from "./work-plan.ts";
 
-/** Open jobs of a queue. With so many, the next messages wait until some are done. */
+/** At this many open jobs, a queue delivers no new messages until some are complete. */
 const MAX_OPEN = 100_000;
-/** Messages that are looked at for one answer: those of other tags cost time, too. */
+/** The number of messages examined per response, including those with other tags. */
 const MAX_LOOKED = 10_000;
-/** An answer with so much takes no further message. */
+/** No more messages are added to a response of this size. */
 const RESPONSE_BYTES = 1 << 20;
 
-/** A worker that waits for its answer. */
+/** A worker's pending request. */
 export interface WorkCall {
   readonly request: IncomingRequest;
   readonly asked: TakeRequest | SettleRequest;
 }
 
 /**
- * Gives the messages of a partition to the workers of one queue. What they want while an entry is in flight goes into the next
- * one, so the queue is always as the last entry has left it.
+ * Dispatches the messages of a partition to the workers of one queue. Requests that arrive while a log
+ * entry is in flight go into the next entry, so each entry is based on the applied state.
  */
 export class QueueDispatcher {
   readonly #due = new DueJobs();
@@ -45,7 +45,7 @@ export class QueueDispatcher {
   readonly #again: BatchFinder;
   #calls: WorkCall[] = [];
   #isBusy = false;
-  /** Of the queue when the desk knew it last. */
+  /** The last queue version that this dispatcher has seen. */
   #version = 0;
 
   constructor(name: string, group: PartitionGroup, state: PartitionState, reader: PartitionReader) {
@@ -56,7 +56,7 @@ export class QueueDispatcher {
     this.#again = new BatchFinder(reader);
   }
 
-  /** There are calls without an answer. */
+  /** True while requests are pending. */
   get isBusy(): boolean {
     return this.#isBusy;
   }
@@ -65,17 +65,17 @@ export class QueueDispatcher {
     this.#calls.push(call);
     if (!this.#isBusy) {
       this.#isBusy = true;
-      // What arrives in one turn goes together.
+      // Batch the requests that arrive in one turn.
       setImmediate(() => void this.#run());
     }
   }
 
-  /** Nothing that was given out, or has to wait, is due before. */
+  /** No leased or delayed job is due before this time. */
   get dueMs(): number {
     return this.#due.nextMs;
   }
 
-  /** There is something to take now. */
+  /** Whether a job can be taken now. */
   hasWork(nowMs: number): boolean {
     const queue = this.#look();
     if (queue === undefined) {
@@ -89,7 +89,7 @@ export class QueueDispatcher {
     );
   }
 
-  /** The queue as it is by now; a leader before this one may have changed it. */
+  /** Returns the current queue, which an earlier leader may have changed. */
   #look(): WorkQueue | undefined {
     const queue = this.#state.queues.all.get(this.#name);
     const version = queue?.version ?? 0;
@@ -114,7 +114,7 @@ export class QueueDispatcher {
     this.#isBusy = false;
   }
 
-  /** Leaves in `calls` those that go into one entry; the others have their turn after it. */
+  /** Leaves in `calls` the requests that fit into one entry, and requeues the rest. */
   async #serve(calls: WorkCall[]): Promise<void> {
     const { startOffset, nextOffset } = this.#state;
     const queue = this.#look();
@@ -146,7 +146,7 @@ export class QueueDispatcher {
     if (plan.nextOffset === nextOffset) {
       this.#fresh.clear();
     }
-    // Workers that take something make a queue; the late word of one does not bring back a queue that was deleted.
+    // Only a take creates a queue. A late settle must not recreate a deleted one.
     if (queue !== undefined || calls.some(({ asked }) => "tags" in asked)) {
       await this.#store(plan);
     }
@@ -172,7 +172,7 @@ export class QueueDispatcher {
     while (isOpen() && plan.openCount < MAX_OPEN && plan.nextOffset < endOffset) {
       const batch = await this.#fresh.find(plan.nextOffset);
       if (batch === null) {
-        // Its time was over meanwhile: the next look begins where the partition does.
+        // Retention deleted the message. The next scan begins at the new start offset.
         break;
       }
       while (isOpen() && plan.openCount < MAX_OPEN && plan.nextOffset < batch.endOffset) {
@@ -195,7 +195,7 @@ export class QueueDispatcher {
       const proposal = {
         succeed: (stored: number): void => {
           if (stored !== 0) {
-            // Whoever is woken by the change finds that it is the desk's own.
+            // Update the version first, so that woken waiters do not mistake this for another leader's change.
             this.#version = change.version + 1;
             this.#due.changed(plan.dueMs);
           }
@@ -206,13 +206,13 @@ export class QueueDispatcher {
       this.#group.propose(EntryKind.work, payload, 0, payload.length, proposal);
     });
     if (isStored === 0) {
-      // Another leader was faster.
+      // Another leader changed the queue first.
       throw new RaftError({ code: "DT_RAFT_NOT_READY" });
     }
   }
 }
 
-/** The messages of one answer. */
+/** The messages of one response. */
 class Parcel {
   readonly jobs: GivenJob[] = [];
   bytes = 0;

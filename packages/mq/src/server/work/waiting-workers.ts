@@ -5,11 +5,11 @@ import type { QueueDispatcher } from "./queue-dispatcher.ts";
 
 class WaitingWorker implements CancelTarget {
   readonly request: IncomingRequest;
-  /** Of performance.now(): the clock of the node may be set meanwhile. */
+  /** In `performance.now()` time, because the wall clock may be adjusted. */
   readonly endMs: number;
   readonly #all: Set<WaitingWorker>;
 
-  /** One of `all`, until it leaves them or its caller waits no more. */
+  /** Stays in `all` until `leave` is called or the request is canceled. */
   constructor(request: IncomingRequest, endMs: number, all: Set<WaitingWorker>) {
     this.request = request;
     this.endMs = endMs;
@@ -29,7 +29,7 @@ class WaitingWorker implements CancelTarget {
   }
 }
 
-/** Workers of one queue that have nothing to do: they are told when there is something, and take it then. */
+/** The idle workers of one queue. They are notified when jobs are available, and then send a take. */
 export class WaitingWorkers {
   readonly #partition: ServedPartition;
   readonly #dispatcher: QueueDispatcher;
@@ -48,7 +48,7 @@ export class WaitingWorkers {
 
   add(request: IncomingRequest, waitMs: number): void {
     new WaitingWorker(request, performance.now() + waitMs, this.#waiting);
-    // Many may come in one turn.
+    // Check once for all workers that arrive in this turn.
     if (!this.#isDue) {
       this.#isDue = true;
       queueMicrotask(this.#look);

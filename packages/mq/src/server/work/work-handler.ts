@@ -11,7 +11,7 @@ import { rejectRequest } from "../../rejection.ts";
 import { QueueDispatcher, type WorkCall } from "./queue-dispatcher.ts";
 import { WaitingWorkers } from "./waiting-workers.ts";
 
-/** Of one partition: each has its own memory of what is done. */
+/** The limit per partition, because each queue holds its own state. */
 const MAX_QUEUES = 64;
 
 interface ServedQueue {
@@ -19,12 +19,12 @@ interface ServedQueue {
   readonly waiting: WaitingWorkers;
 }
 
-/** Serves the work queues of one partition, at its leader. */
+/** Serves the work queues of one partition on its leader. */
 export class WorkQueueHandler {
   readonly #partition: ServedPartition;
   readonly #group: PartitionGroup;
   readonly #reader: PartitionReader;
-  /** Those that somebody has asked for. */
+  /** The queues that have received requests. */
   readonly #queues = new Map<string, ServedQueue>();
 
   constructor(partition: ServedPartition, group: PartitionGroup, reader: PartitionReader) {
@@ -71,7 +71,7 @@ export class WorkQueueHandler {
     }
   }
 
-  /** Null when there are too many, and then the request is refused. */
+  /** Rejects the request and returns null if the queue limit is reached. */
   #find(request: IncomingRequest, name: string): ServedQueue | null {
     let queue = this.#queues.get(name);
     if (queue === undefined) {
@@ -91,7 +91,7 @@ export class WorkQueueHandler {
     return queue;
   }
 
-  /** Names that nothing came of do not count. */
+  /** Idle queues that were never stored do not count. */
   #isFull(name: string): boolean {
     const { all: stored } = this.#partition.state.queues;
     for (const [other, { dispatcher, waiting }] of this.#queues) {

@@ -4,14 +4,14 @@ import type { OpenJob, WorkChange } from "../../partition/work-change.ts";
 import { isRepetition } from "../../partition/seen-ids.ts";
 import { newQueue, type WorkQueue } from "../../partition/work-queues.ts";
 
-/** Some hundred kilobytes: an entry takes far more. */
+/** A few hundred kilobytes, well below the size limit of an entry. */
 const MAX_CHANGES = 20_000;
 
-/** A queue as it will be when what some workers want is stored. */
+/** The pending changes to a queue, on top of its stored state. */
 export class WorkPlan {
   readonly nowMs: number;
   nextOffset: number;
-  /** Those of the queue, as they are stored. */
+  /** The stored open jobs, without the pending changes. */
   readonly open: WorkQueue["open"];
   readonly #queue: WorkQueue;
   readonly #jobs = new Map<number, OpenJob | null>();
@@ -19,7 +19,7 @@ export class WorkPlan {
   #openCount: number;
   #dueMs = Infinity;
 
-  /** `tags` are those of a new queue. */
+  /** `tags` applies only to a new queue. */
   constructor(
     known: WorkQueue | undefined,
     tags: readonly string[],
@@ -39,17 +39,17 @@ export class WorkPlan {
     return this.#queue.tags;
   }
 
-  /** Messages that are not done, of those before `nextOffset`. */
+  /** The number of incomplete jobs before `nextOffset`. */
   get openCount(): number {
     return this.#openCount;
   }
 
-  /** What it changes is enough for one entry. */
+  /** True when the changes fill one log entry. */
   get isFull(): boolean {
     return this.#jobs.size + this.#ids.size > MAX_CHANGES;
   }
 
-  /** None of the jobs that it changes is due before. */
+  /** The earliest due time of the changed jobs. */
   get dueMs(): number {
     return this.#dueMs;
   }
@@ -65,7 +65,7 @@ export class WorkPlan {
     this.#dueMs = Math.min(this.#dueMs, job?.dueMs ?? Infinity);
   }
 
-  /** Whether a message that was never looked at is to be given out now. */
+  /** Examines a new message and returns whether to deliver it now. */
   admit(offset: number, { timestampMs, dueMs, tag, idHash }: JobHeaders): boolean {
     if (this.tags.length > 0 && (tag === null || !this.tags.includes(tag))) {
       return false;
@@ -83,7 +83,7 @@ export class WorkPlan {
     return true;
   }
 
-  /** Nobody else gets it until then. */
+  /** Leases a job for `leaseMs`. */
   give(offset: number, leaseMs: number): GivenJob {
     const tries = (this.find(offset)?.tries ?? 0) + 1;
     this.set(offset, { tries, dueMs: this.nowMs + leaseMs });
@@ -91,8 +91,8 @@ export class WorkPlan {
   }
 
   /**
-   * False when the message was given to somebody else meanwhile. One that is done stays so: its worker may say it twice, since
-   * it has missed the answer.
+   * Returns false if the job was redelivered in the meantime. Completing a job twice succeeds,
+   * because a worker retries after a lost response.
    */
   settle({ offset, tries, pauseMs }: SettledJob): boolean {
     const job = this.find(offset);
@@ -106,7 +106,9 @@ export class WorkPlan {
     return true;
   }
 
-  /** Null when nothing has changed. A new queue is always stored, so that retention keeps the jobs that arrive later. */
+  /**
+   * Returns null if nothing changed. A new queue is always stored, so that retention keeps the jobs that arrive later.
+   */
   change(queue: string): WorkChange | null {
     const { nextOffset } = this;
     const { tags, version, nextOffset: before } = this.#queue;
