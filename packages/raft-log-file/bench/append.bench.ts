@@ -1,5 +1,5 @@
-// Question: what does the log cost over the disk itself? Appends 256-byte payloads at several depths
-// and measures the bare disk with writes of the same sizes, in turns, in one run.
+// Measures the overhead of the log over the raw disk. Appends 256-byte payloads at several queue
+// depths, alternating with raw writes of the same sizes.
 // Run: node dist/bench/append.bench.js [directory] [seconds per depth] [payload bytes] [depths]
 import { BatchBuilder, EntryType, type Write } from "@dt/raft";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -19,12 +19,12 @@ interface Run {
   readonly p50Us: number;
   readonly p99Us: number;
   readonly maxUs: number;
-  /** Records in one acknowledgement, on average. */
+  /** The average number of records per acknowledgment. */
   readonly group: number;
   readonly cpuSeconds: number;
 }
 
-/** Keeps `depth` entries outstanding; what is acknowledged together is proposed again together. */
+/** Keeps `depth` entries outstanding. Entries that are acknowledged together are replaced together. */
 async function append(directory: string, depth: number, forMs: number): Promise<Run> {
   const log = new FileLog({ directory, groupId: 1, storeId: Buffer.alloc(16, 1) });
   await log.open();
@@ -71,7 +71,7 @@ async function append(directory: string, depth: number, forMs: number): Promise<
         }
       });
     };
-    // Two halves, so that one collects while the other is on its way.
+    // Use two halves, so that one accumulates while the other is in flight.
     propose(Math.ceil(depth / 2));
     if (depth > 1) {
       propose(Math.floor(depth / 2));
@@ -113,7 +113,7 @@ try {
       `depth ${depth}: ${rate} records/s (${megabytes.toFixed(0)} MB/s), ` +
         `p50 ${run.p50Us.toFixed(0)} p99 ${run.p99Us.toFixed(0)} max ${run.maxUs.toFixed(0)} us, ` +
         `cpu ${((run.cpuSeconds / run.records) * 1e6).toFixed(2)} us/record\n` +
-        `  disk alone, writes of ${flushBytes} bytes: ${describe(allocated)} into allocated space, ` +
+        `  raw disk, writes of ${flushBytes} bytes: ${describe(allocated)} into allocated space, ` +
         `${describe(fresh)} into new space\n`,
     );
   }

@@ -1,5 +1,4 @@
-// Question: what does a MiB cost that is read back from old segments, in pieces of a MiB, and what do such reads cost the
-// writes beside them?
+// Measures the cost of reading old segments in 1 MiB chunks, and the effect of such reads on concurrent writes.
 // Run: node dist/bench/read.bench.js [directory] [seconds] [payload bytes]
 import { BatchBuilder, EntryType } from "@dt/raft";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -34,7 +33,7 @@ async function append(bytes: number): Promise<void> {
   });
 }
 
-/** Reads everything that is there again and again; gives the bytes. */
+/** Reads the whole log repeatedly and returns the number of bytes read. */
 async function read(end: number, until: () => boolean): Promise<number> {
   let bytes = 0;
   for (let next = 1; !until(); next = next > end ? 1 : next) {
@@ -75,12 +74,12 @@ try {
   const rate = bytes / MIB / ((performance.now() - start) / 1000);
   const cost = (user + system) / 1000 / (bytes / MIB);
   process.stdout.write(
-    `reads of ${size} bytes: ${rate.toFixed(0)} MiB/s, ${cost.toFixed(2)} ms of CPU a MiB\n`,
+    `reads of ${size} bytes: ${rate.toFixed(0)} MiB/s, ${cost.toFixed(2)} ms of CPU per MiB\n`,
   );
-  process.stdout.write(`alone: ${await appendFor(ms)}\n`);
+  process.stdout.write(`without readers: ${await appendFor(ms)}\n`);
   let isOver = false;
   const readers = Array.from({ length: READERS }, () => read(end, () => isOver));
-  process.stdout.write(`beside ${READERS} readers: ${await appendFor(ms)}\n`);
+  process.stdout.write(`with ${READERS} readers: ${await appendFor(ms)}\n`);
   isOver = true;
   await Promise.all(readers);
   await log.close();

@@ -1,6 +1,7 @@
-// Question: what does a server pay for a MiB that it replicates and stores? Three members in processes of their own, a log
-// that is the data, and one producer with so many entries in flight.
-// Run: node dist/bench/replicate.bench.js [directory] [seconds] [payload bytes] [in flight] [flags of node for the members]
+// Measures a server's cost per MiB replicated and stored. Uses three members in separate processes, a
+// log that holds the data, and one producer with a fixed number of entries in flight.
+// Run: node dist/bench/replicate.bench.js [directory] [seconds] [payload bytes] [in flight] [node
+// flags for the members]
 import { type ChildProcess, fork } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { once } from "node:events";
@@ -22,7 +23,7 @@ import { DataDirectory } from "../src/index.ts";
 const PRODUCE = 256;
 const MIB = 1 << 20;
 
-/** Counts what is in the log, of which the last GiB stays. */
+/** Counts the entries in the log and retains the last GiB. */
 class Journal implements StateMachine<number> {
   #count = 0;
   #index = 0;
@@ -53,7 +54,7 @@ class Journal implements StateMachine<number> {
 
   async restoreSnapshot(chunks: AsyncIterable<Buffer>): Promise<void> {
     for await (const _ of chunks) {
-      // Nothing is in them.
+      // Snapshots are empty.
     }
   }
 }
@@ -162,7 +163,7 @@ async function measure(): Promise<void> {
       const [cpu, gc] = [cpuMs, gcMs].map((ms) => (ms / mib).toFixed(2));
       const us = ((cpuMs * 1000) / made).toFixed(1);
       process.stdout.write(
-        `  ${role}: ${cpu} ms of CPU a MiB, ${gc} in garbage collection; ${us} us an entry; ${rssMiB} MiB\n`,
+        `  ${role}: ${cpu} ms of CPU per MiB, ${gc} in garbage collection; ${us} us per entry; ${rssMiB} MiB\n`,
       );
     }
   } finally {

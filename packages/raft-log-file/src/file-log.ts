@@ -23,7 +23,7 @@ import { SegmentList } from "./segment/segment-list.ts";
 import { type LostEnd, readMark, removeMark } from "./journal/damage-mark.ts";
 import type { SharedJournal } from "./journal/shared-journal.ts";
 
-/** Where a log is and whose it is. */
+/** The directory and identity of a log. */
 export interface FileLogLocation extends LogIdentity {
   /** The group's own directory, `<data>/<group id>`. */
   readonly directory: string;
@@ -34,7 +34,10 @@ const SYSTEM_CLOCK: LogClock = {
   wallMs: () => Date.now(),
 };
 
-/** A group's log in segment files. docs/internals/log-format.md tells what is on the disk and in which order it gets there. */
+/**
+ * A raft group's log, stored in segment files. docs/internals/log-format.md describes the layout
+ * and the order of writes.
+ */
 export class FileLog implements RaftLog {
   readonly keepsNoBatches = true;
   readonly #location: FileLogLocation;
@@ -48,11 +51,11 @@ export class FileLog implements RaftLog {
   #isClosed = false;
   #parts: LogParts | null = null;
   #recovery: RecoveryReport | null = null;
-  /** While entries are missing. */
+  /** Set while entries are missing. */
   #damaged: DamagedLog | null = null;
   #repairing: Promise<LogState> | null = null;
   #lostEnd: LostEnd | null = null;
-  /** Of the group; undefined for whichever the log has. */
+  /** The group's incarnation. Undefined accepts the stored one. */
   #incarnation: number | undefined;
 
   constructor(
@@ -69,12 +72,12 @@ export class FileLog implements RaftLog {
     this.#journal = journal;
   }
 
-  /** What `open` found and did; null before. */
+  /** The result of recovery, or null before `open`. */
   get recovery(): RecoveryReport | null {
     return this.#recovery;
   }
 
-  /** What the log has done so far; null before it is open. */
+  /** The log's counters, or null before it is open. */
   get counters(): Readonly<LogCounters> | null {
     return this.#parts?.counters ?? null;
   }
@@ -85,10 +88,14 @@ export class FileLog implements RaftLog {
   }
 
   /**
-   * Recovers what is stored, and makes it durable. Once per object. A log with acknowledged entries that
-   * cannot be read says so in `LogState.damaged`: nothing has changed then, it can be read and repaired,
-   * and writes get DT_LOG_CORRUPT. Rejects with DT_LOG_CORRUPT for damage without a known end, with DT_LOG_FORMAT or DT_LOG_FOREIGN_FILE, and then has changed nothing; with DT_LOG_POISONED
-   * when an earlier log of the group left flushes in the journal, until the data directory is opened again; with the system's error when the directory cannot be used.
+   * Recovers the stored entries and makes them durable. Call it once per instance.
+   *
+   * Acknowledged entries that cannot be read are reported in `LogState.damaged`. The files are then
+   * unchanged, the log can be read and repaired, and writes fail with DT_LOG_CORRUPT.
+   *
+   * Rejects without changing anything with DT_LOG_FORMAT, DT_LOG_FOREIGN_FILE, or DT_LOG_CORRUPT for corruption of
+   * unknown extent. Rejects with DT_LOG_POISONED if an earlier instance left flushes in the journal, until the
+   * data directory is reopened. Rejects with the system error if the directory is unusable.
    */
   open(): Promise<LogState> {
     if (this.#opening !== null || this.#closing !== null) {
@@ -103,7 +110,7 @@ export class FileLog implements RaftLog {
     this.#incarnation = incarnation;
   }
 
-  /** See `RaftLog.repair`. One call at a time. Also rejects with what `open` rejects with. */
+  /** See `RaftLog.repair`. Calls must not overlap. Also rejects with the errors of `open`. */
   repair(batches: readonly EntryBatch[]): Promise<LogState> {
     if (this.#damaged === null || this.#closing !== null) {
       return Promise.reject(this.#closed());
@@ -112,7 +119,7 @@ export class FileLog implements RaftLog {
     return this.#repairing;
   }
 
-  /** See `RaftLog.cutDamage`. Also rejects with what `open` rejects with. */
+  /** See `RaftLog.cutDamage`. Also rejects with the errors of `open`. */
   cutDamage(): Promise<LogState> {
     if (this.#damaged === null || this.#closing !== null) {
       return Promise.reject(this.#closed());
@@ -122,14 +129,14 @@ export class FileLog implements RaftLog {
   }
 
   /**
-   * Where entries behind the last one were lost that may have been acknowledged, when it is not known how many; null for a
-   * log that has all of them. The others have to be asked before it votes or acknowledges.
+   * The location at which an unknown number of possibly acknowledged entries were lost after the last entry, or null
+   * if the log is complete. The member must consult its peers before it votes or acknowledges entries.
    */
   get lostEnd(): LostEnd | null {
     return this.#lostEnd;
   }
 
-  /** The log has everything again, or what it lacks is given up: from now on `lostEnd` is null, durably. */
+  /** Durably clears `lostEnd`, once the log is complete again or the missing entries have been given up. */
   async confirmEnd(): Promise<void> {
     const { status } = this.#parts ?? this.#damaged ?? {};
     await removeMark(this.#fileSystem, this.#location.directory, status);
@@ -170,16 +177,16 @@ export class FileLog implements RaftLog {
     this.#parts?.head.allow(beforeIndex);
   }
 
-  /** Also waits for a removal that is in flight. */
+  /** Closes the log. Also waits for a removal in progress. */
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#removing?.catch(() => {}) ?? this.#closing;
   }
 
   /**
-   * See `RaftLog.remove`; the snapshots of the group go with it. Also for a log that cannot be opened. Rejects with
-   * DT_LOG_CORRUPT when term and vote are lost, and then has changed nothing; with DT_LOG_IN_USE before it is closed,
-   * and with the system's error, after which the log may be gone.
+   * See `RaftLog.remove`. Also removes the group's snapshots, and works for a log that cannot be opened.
+   * Rejects with DT_LOG_IN_USE unless the log is closed, and with DT_LOG_CORRUPT, without changing
+   * anything, if term and vote are lost. After a system error, the log may have been removed.
    */
   remove(isOnly = false): Promise<void> {
     if (!this.#isClosed && this.#removing === null) {
@@ -193,7 +200,10 @@ export class FileLog implements RaftLog {
     return this.close();
   }
 
-  /** An earlier log of the group was closed without entries that it has acknowledged: they come back with the directory. */
+  /**
+   * True if an earlier instance was closed with acknowledged entries only in the journal. Reopening
+   * the directory recovers them.
+   */
   protected isIncomplete(): boolean {
     return this.#journal?.keeps(this.#location.groupId) === true;
   }
@@ -271,8 +281,8 @@ export class FileLog implements RaftLog {
   }
 
   async #close(): Promise<void> {
-    await this.#opening?.catch(() => {}); // Whoever called `open` got its error.
-    await this.#repairing?.catch(() => {}); // So did whoever called `repair`.
+    await this.#opening?.catch(() => {}); // The caller of `open` received the error.
+    await this.#repairing?.catch(() => {}); // So did the caller of `repair`.
     const { head, appender, writer, hints, files, status } = this.#parts ?? {};
     await closeAll([
       async () => this.#damaged?.close(),
@@ -293,7 +303,7 @@ export class FileLog implements RaftLog {
     damaged: readonly DamagedRange[] = [],
   ): LogState {
     const first = (segments.all[0] as Segment).header;
-    // Without syncs a log may lose entries that are committed: then nothing that it had may hold up the group.
+    // A log without syncs may lose committed entries, so the end of a removed log must not block the group.
     const isBound = removedEnd.term > 0 && this.#options.durability !== "os";
     return {
       hardState,

@@ -24,7 +24,7 @@ export {
   type SnapshotStoreOptions,
 } from "./snapshot/snapshot-options.ts";
 
-// For operators' tools.
+// For operator tools.
 /** @internal */
 export { openReadOnly, type ReadOnlyView } from "./inspect/read-only-view.ts";
 export { inspectLog, type InspectedRecord } from "./inspect/inspect-log.ts";
@@ -48,9 +48,9 @@ export type { InspectedSnapshot, SnapshotInspection } from "./inspect/inspect-sn
 export { readIdentity } from "./directory/identity-file.ts";
 export { measureDisk, type DiskMeasurement } from "./fs/measure-disk.ts";
 
-// For tests and for other places to store files in.
+// For tests and custom storage backends.
 export type { Done, FileSystem, OpenMode, StoredFile, Transferred } from "./fs/file-system.ts";
 export { nodeFileSystem } from "./fs/node-file-system.ts";
 
-// Earlier names of the types above.
+// Aliases under the earlier names.
 export type { PeerRegistry as PeerBook } from "./directory/peer-registry.ts";

@@ -1,23 +1,23 @@
 import { OptionChecker, errorCodeOf } from "@dt/codec/internal";
-/** What went wrong, with the facts that belong to it. The README lists every code with what to do about it. */
+/** The code and details of a `LogError`. The error reference lists every code and how to handle it. */
 export type LogFault =
-  /** Stored bytes are damaged or missing although they had been acknowledged. */
+  /** Acknowledged data is corrupt or missing. */
   | {
       readonly code: "DT_LOG_CORRUPT";
       readonly file: string;
       readonly offset: number;
-      /** First entry that cannot be trusted; 0 when it is not known. */
+      /** The first entry that cannot be trusted, or 0 if unknown. */
       readonly index: number;
       readonly reason: string;
     }
-  /** A file of a newer format version. */
+  /** The file has a newer format version. */
   | {
       readonly code: "DT_LOG_FORMAT";
       readonly file: string;
       readonly version: number;
       readonly supported: number;
     }
-  /** A file that belongs to another data directory or another group. */
+  /** The file belongs to another data directory or group. */
   | {
       readonly code: "DT_LOG_FOREIGN_FILE";
       readonly file: string;
@@ -31,48 +31,48 @@ export type LogFault =
       readonly expected: string;
       readonly found: string;
     }
-  /** The directory is a copy of a node's directory: its identity stands in another file than the one it was made as. */
+  /** The directory is a copy: its identity file is not the inode that it was written to. */
   | {
       readonly code: "DT_LOG_CLONED";
       readonly directory: string;
-      /** Inodes. */
+      /** Inode numbers. */
       readonly expected: string;
       readonly found: string;
     }
-  /** Another process, or another object of this one, has the directory open. `pid` 0: not known. */
+  /** The directory is open in another process or instance. `pid` is 0 if unknown. */
   | { readonly code: "DT_LOG_IN_USE"; readonly directory: string; readonly pid: number }
-  /** The lock cannot be taken for a reason that has nothing to do with another owner. */
+  /** The lock cannot be acquired for a reason other than contention. */
   | { readonly code: "DT_LOG_LOCK"; readonly directory: string; readonly reason: string }
-  /** A write or a sync failed: what is on the disk is unknown. Final for this object. */
+  /** A write or sync failed, so the disk contents are unknown. This instance accepts no more writes. */
   | { readonly code: "DT_LOG_POISONED"; readonly file: string; readonly operation: string }
-  /** The disk is full, or the process has too many files open. Nothing of the write was stored; it may be tried again. */
+  /** The disk is full or the process has too many open files. Nothing was stored, and the write can be retried. */
   | { readonly code: "DT_LOG_NO_SPACE"; readonly file: string; readonly lacks?: "files" }
-  /** The write does not follow the last entry. */
+  /** The write does not continue the log. */
   | { readonly code: "DT_LOG_GAP"; readonly expectedIndex: number; readonly index: number }
-  /** One record does not fit into a segment. */
+  /** A record exceeds the maximum segment size. */
   | {
       readonly code: "DT_LOG_RECORD_TOO_LARGE";
       readonly index: number;
       readonly recordBytes: number;
       readonly maxRecordBytes: number;
     }
-  /** Entries that are not in the log. */
+  /** The entries are not in the log. */
   | {
       readonly code: "DT_LOG_NOT_FOUND";
       readonly wantedIndex: number;
       readonly firstIndex: number;
       readonly lastIndex: number;
     }
-  /** Entries that were there once: the head was dropped, or a snapshot took their place. */
+  /** The entries were removed by compaction or replaced by a snapshot. */
   | { readonly code: "DT_LOG_COMPACTED"; readonly wantedIndex: number; readonly firstIndex: number }
-  /** Opening, reading, listing or another operation that changes nothing failed. */
+  /** A read-only operation, such as open, read or list, failed. */
   | { readonly code: "DT_LOG_IO"; readonly file: string; readonly operation: string }
   /** The log or the directory is not open. */
   | { readonly code: "DT_LOG_CLOSED"; readonly directory: string }
-  /** Options are wrong; every problem with its path. */
+  /** The options are invalid. Lists every problem with its path. */
   | { readonly code: "DT_LOG_OPTIONS"; readonly problems: readonly string[] };
 
-/** Every error of this package. Match on `code`. */
+/** An error of a log or data directory. Match on `code`. */
 export class LogError extends Error {
   override readonly name = "LogError" as const;
   readonly code: LogFault["code"];
@@ -88,31 +88,35 @@ export class LogError extends Error {
 function describe(fault: LogFault): string {
   switch (fault.code) {
     case "DT_LOG_CORRUPT":
-      return `${fault.file} is damaged at offset ${fault.offset} (index ${fault.index}): ${fault.reason}`;
+      return `${fault.file} is corrupt at offset ${fault.offset} (index ${fault.index}): ${fault.reason}`;
     case "DT_LOG_FORMAT":
-      return `${fault.file} has format version ${fault.version}; this program knows up to ${fault.supported}`;
+      return `${fault.file} has format version ${fault.version}, but this version supports only up to ${fault.supported}`;
     case "DT_LOG_FOREIGN_FILE":
       return `${fault.file} belongs to ${fault.found}, not to ${fault.expected}`;
     case "DT_LOG_IDENTITY":
-      return `${fault.file} says ${fault.found}, this is ${fault.expected}`;
+      return `${fault.file} belongs to ${fault.found}, but expected ${fault.expected}`;
     case "DT_LOG_CLONED":
-      return `${fault.directory} is a copy of a node's directory: its identity was made as inode ${fault.expected} and is inode ${fault.found}. A copy does not know what the node has promised since: remove it and let the node join anew; or, when the original is gone for good, take it over with "dt log adopt ${fault.directory}"`;
+      return (
+        `${fault.directory} is a copy of a node's data directory: its identity file was written to inode ${fault.expected} but is now inode ${fault.found}. ` +
+        "A copy lacks the node's later votes and acknowledged writes. Remove it and let the node rejoin, or, " +
+        `if the original is permanently lost, run "dt log adopt ${fault.directory}"`
+      );
     case "DT_LOG_IN_USE":
       return `${fault.directory} is in use by process ${fault.pid}`;
     case "DT_LOG_LOCK":
       return `${fault.directory} cannot be locked: ${fault.reason}`;
     case "DT_LOG_POISONED":
-      return `${fault.operation} of ${fault.file} failed; restart to find out what is stored`;
+      return `${fault.operation} of ${fault.file} failed and the write may or may not be stored; restart to recover the log`;
     case "DT_LOG_NO_SPACE":
-      return `${fault.lacks === "files" ? "too many open files (ulimit -n)" : "no space"} for ${fault.file}; nothing of this write was stored`;
+      return `${fault.lacks === "files" ? "too many open files (ulimit -n)" : "no space"} for ${fault.file}; the write was not stored`;
     case "DT_LOG_GAP":
-      return `a write that starts at index ${fault.index} where ${fault.expectedIndex} is next`;
+      return `the write at index ${fault.index} does not continue the log, which expects index ${fault.expectedIndex}`;
     case "DT_LOG_RECORD_TOO_LARGE":
-      return `the record of index ${fault.index} takes ${fault.recordBytes} bytes, the limit is ${fault.maxRecordBytes}`;
+      return `the record at index ${fault.index} is ${fault.recordBytes} bytes, which exceeds the limit of ${fault.maxRecordBytes}`;
     case "DT_LOG_NOT_FOUND":
       return `index ${fault.wantedIndex} is not in the log, which holds ${fault.firstIndex} to ${fault.lastIndex}`;
     case "DT_LOG_COMPACTED":
-      return `index ${fault.wantedIndex} was dropped; the log starts at ${fault.firstIndex}`;
+      return `index ${fault.wantedIndex} was compacted; the log starts at ${fault.firstIndex}`;
     case "DT_LOG_IO":
       return `${fault.operation} of ${fault.file} failed`;
     case "DT_LOG_CLOSED":
@@ -122,15 +126,15 @@ function describe(fault: LogFault): string {
   }
 }
 
-/** Of the device, of a quota, or for one more open file, which only an open meets. */
+/** A full device, an exceeded quota, or the open file limit. */
 const NO_ROOM: readonly string[] = ["ENOSPC", "EDQUOT", "EMFILE", "ENFILE"];
 
-/** True for the errors that mean "no room left": nothing was done, and it may be tried again. */
+/** True for resource exhaustion errors, after which the operation can be retried. */
 export function isOutOfSpace(error: unknown): boolean {
   return NO_ROOM.includes(errorCodeOf(error));
 }
 
-/** True when no more files can be opened, by this process or by all. */
+/** True if the process or the system has reached its open file limit. */
 export function isOutOfFiles(error: unknown): boolean {
   const code = errorCodeOf(error);
   return code === "EMFILE" || code === "ENFILE";

@@ -17,7 +17,7 @@ import type { SegmentList } from "./segment/segment-list.ts";
 import { DIRECT_SYNC } from "./journal/flush-sync.ts";
 import type { SharedJournal } from "./journal/shared-journal.ts";
 
-/** What exists while a log is open. */
+/** The components of an open log. */
 export interface LogParts {
   readonly segments: SegmentList;
   readonly status: StatusFile;
@@ -30,17 +30,17 @@ export interface LogParts {
   readonly counters: LogCounters;
 }
 
-/** What the parts work with. */
+/** The dependencies of a log's components. */
 export interface LogContext extends LogIdentity {
   /** The group's own directory. */
   readonly directory: string;
   readonly fileSystem: FileSystem;
   readonly clock: LogClock;
-  /** Shared with the other logs of the data directory; null for a log on its own. */
+  /** Shared with the other logs of the data directory. Null for a standalone log. */
   readonly journal: SharedJournal | null;
 }
 
-/** Puts a recovered log's parts together; nothing is open when it throws. */
+/** Assembles the components of a recovered log. Nothing is left open if it throws. */
 export async function openParts(
   context: LogContext,
   options: ResolvedFileLogOptions,
@@ -53,7 +53,7 @@ export async function openParts(
   const isSynced = durability === "fsync";
   const files = new FileCache(fileSystem, readerFiles);
   const hints = new HintWriter(fileSystem);
-  // Without its hint the next open reads the segment whole, and has the damage repaired.
+  // Removing the hint makes the next open scan the whole segment and repair the corruption.
   const reader = new LogReader(
     segments,
     files,
@@ -115,7 +115,7 @@ export async function openParts(
   return { segments, status, files, hints, reader, writer, appender, head, counters };
 }
 
-/** Other files have these names now, or none. */
+/** These paths now refer to other files or no longer exist. */
 function dropFiles(files: FileCache, replaced: readonly Segment[]): void {
   for (const segment of replaced) {
     files.drop(segment.path);

@@ -4,36 +4,44 @@ import { FRAME_BYTES } from "./format/flush-frame.ts";
 import { SEGMENT_HEADER_BYTES } from "./format/segment-header.ts";
 import type { RecoveryProgress } from "./recover/recovery.ts";
 
-/** `fsync`: acknowledged after a sync. `os`: after the write; a power cut may take entries that were acknowledged. */
+/**
+ * `fsync`: entries are acknowledged after a sync. `os`: after the write, so a power loss may lose acknowledged entries.
+ */
 export type Durability = "fsync" | "os";
 
+/** Options of a `FileLog`. */
 export interface FileLogOptions {
   /**
-   * Size of a segment file; a multiple of 4096, from 8 KiB to 1 GiB. Default 64 MiB. Larger means
-   * fewer files. A record that does not fit gets a segment of its own size. Segments that exist keep their size.
+   * The size of a segment file: a multiple of 4096, from 8 KiB to 1 GiB. Default 64 MiB. A record
+   * that does not fit gets a larger segment. Existing segments keep their size.
    */
   readonly segmentBytes?: number;
-  /** Default "fsync". */
+  /** When entries are acknowledged. Default "fsync". */
   readonly durability?: Durability;
-  /** Open files kept for readers, 1 to 1024. Default 4. */
+  /** The number of files kept open for readers, 1 to 1024. Default 4. */
   readonly readerFiles?: number;
-  /** Bytes of segments that stay when a head may go. Default 0. */
+  /** Compaction keeps at least this many bytes of segments. Default 0. */
   readonly retainBytes?: number;
-  /** Entries younger than this stay when a head may go. Default 0. */
+  /** Compaction keeps entries younger than this. Default 0. */
   readonly retainMs?: number;
-  /** From the drop of a segment to the end of its file, for readers of other processes. Default 10 s. */
+  /**
+   * The delay before the file of a compacted segment is deleted or reused, for readers in other
+   * processes. Default 10 s.
+   */
   readonly dropDelayMs?: number;
-  /** Runs during `open` after each segment, for the log of the program. Default null. */
+  /** Called during `open` after each segment, for progress logging. Default null. */
   readonly onRecovery?: ((progress: RecoveryProgress) => void) | null;
   /**
-   * Runs after each flush that is stored, with the time of its write and sync and with the bytes of its records. It only
-   * counts: what it throws is an uncaught exception of the process. Default null.
+   * Called after each successful flush with the duration of its write and sync and the size of its records.
+   * Intended for metrics. An error that it throws becomes an uncaught exception. Default null.
    */
   readonly onFlush?: ((durationMs: number, bytes: number) => void) | null;
 }
 
+/** `FileLogOptions` with all defaults applied. */
 export type ResolvedFileLogOptions = Readonly<Required<FileLogOptions>>;
 
+/** The default log options. */
 export const DEFAULT_FILE_LOG_OPTIONS: ResolvedFileLogOptions = Object.freeze({
   segmentBytes: 64 << 20,
   durability: "fsync",
@@ -60,17 +68,17 @@ const RULES = {
   dropDelayMs: is.atLeast(0),
 };
 
-/** Checks and completes options. Throws DT_LOG_OPTIONS with every problem. */
+/** Validates the options and applies the defaults. Throws DT_LOG_OPTIONS, listing every problem. */
 export function resolveFileLogOptions(input: FileLogOptions = {}): ResolvedFileLogOptions {
   return checker.resolve(input, DEFAULT_FILE_LOG_OPTIONS, RULES);
 }
 
-/** Bytes of the largest record that a segment takes, header and padding included. */
+/** Returns the size of the largest record that fits into a segment, including header and padding. */
 export function maxRecordBytes(segmentBytes: number): number {
   return segmentBytes - SEGMENT_HEADER_BYTES - FRAME_BYTES;
 }
 
-/** Size of the smallest segment that takes a record of this size. */
+/** Returns the size of the smallest segment that holds a record of this size. */
 export function segmentBytesFor(recordBytes: number): number {
   return Math.ceil((SEGMENT_HEADER_BYTES + FRAME_BYTES + recordBytes) / 4096) * 4096;
 }

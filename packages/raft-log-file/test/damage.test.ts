@@ -150,7 +150,7 @@ describe("damage to entries that were acknowledged", () => {
       copy.lose(path);
       const { code, message } = await rejection(copy);
       expect(code).toBe("DT_LOG_CORRUPT");
-      expect(message).toMatch(path === paths[0] ? /index 1 is missing/ : /the log goes on in/);
+      expect(message).toMatch(path === paths[0] ? /index 1 is missing/ : /the log continues in/);
     }
     const empty = disk.clone();
     for (const path of paths) {

@@ -16,7 +16,7 @@ import { MAX_SEGMENT_BYTES, maxRecordBytes, type ResolvedFileLogOptions } from "
 
 const MAX_RECORD_BYTES = maxRecordBytes(MAX_SEGMENT_BYTES);
 
-/** What can be said against a write on its own. */
+/** Validates a write without reference to the state of the log. */
 function checkWrite(write: Write): LogError | null {
   const { reset, truncateFrom } = write;
   const afterReset = reset === null ? truncateFrom : reset.index + 1;
@@ -66,14 +66,13 @@ export interface AppenderContext extends LogStatusContext {
   readonly counters: LogCounters;
   readonly clock: { nowMs(): number };
   readonly onFlush: ResolvedFileLogOptions["onFlush"];
-  /** A write found no space. */
+  /** Called when a write runs out of disk space. */
   readonly onFull: () => void;
 }
 
 /**
- * Group commit: takes what is queued, stores it with one write and one sync, reports it, and starts
- * over with what was queued meanwhile. An acknowledgement becomes possible in one place, `onFlushed`,
- * after the sync.
+ * Group commit: stores the queued writes with one write and one sync, reports them, and repeats with the
+ * writes queued in the meantime. Entries are acknowledged only in `onFlushed`, after the sync.
  */
 export class Appender implements FlushListener {
   readonly #context: AppenderContext;
@@ -83,12 +82,12 @@ export class Appender implements FlushListener {
   readonly #cut: PendingCut;
   readonly #status: LogStatus;
   readonly #preparation: WritePreparation;
-  /** One operation at a time: a flush, a change of the status, a look at where to cut. */
+  /** One operation runs at a time: a flush, a status update, or the read that prepares a truncation. */
   #isBusy = false;
-  /** The flush holds only what fits into space that is there already. */
+  /** The flush is limited to space that is already allocated. */
   #isTight = false;
   #poison: LogError | null = null;
-  /** When the write of the flush began; only with `onFlush`. */
+  /** The start time of the flush. Set only with `onFlush`. */
   #flushStartMs = 0;
   readonly #reports = new Reports();
   #onIdle: (() => void) | null = null;
@@ -110,14 +109,14 @@ export class Appender implements FlushListener {
     this.#reports.runSoon();
   }
 
-  /** Refuses everything from now on: what the files hold is not known. */
+  /** Poisons the log. All further writes are rejected, because the contents of the files are unknown. */
   fail(error: LogError): void {
     this.#poison ??= error;
     this.#queue.rejectAll(this.#poison);
     this.#proceed();
   }
 
-  /** Makes it durable that no entry before `headIndex` has to be there; flushes go on meanwhile. */
+  /** Durably records that entries before `headIndex` may be deleted. Flushes continue in the meantime. */
   raiseHead(headIndex: number, done: Done): void {
     if (this.#poison !== null) {
       done(this.#poison);
@@ -131,7 +130,7 @@ export class Appender implements FlushListener {
     });
   }
 
-  /** Finishes what is queued and leaves a mark of what is stored. */
+  /** Completes the queued writes and stores the durable mark. */
   async drain(): Promise<void> {
     if (this.#isBusy || this.#queue.first !== null) {
       await new Promise<void>((resolve) => {
@@ -177,7 +176,7 @@ export class Appender implements FlushListener {
     this.#stage(writer.roomBytes, false);
     if (head.refusal !== null) {
       if (head.write.truncateFrom > 0) {
-        // Its entries cannot follow the cut, so there is no cut.
+        // Its entries do not match the truncation point, so cancel the truncation.
         this.#cut.withdraw();
       }
       return;
@@ -188,7 +187,7 @@ export class Appender implements FlushListener {
       this.#flush();
     } else if (head.batchAt < head.write.batches.length) {
       const { last } = segments;
-      // One without entries is replaced: what begins in its place is as much the base as that was.
+      // An empty segment is replaced, and its replacement inherits the base flag.
       const isBase = last.isEmpty && last.header.isBase;
       const { bytes } = head.rest ?? (head.write.batches[head.batchAt] as EntryBatch);
       const recordBytes = storedBytes(recordLength(bytes, 0));
@@ -236,7 +235,7 @@ export class Appender implements FlushListener {
     this.#proceed();
   }
 
-  /** Stores what fits into the space that is there, when that is anything. */
+  /** Retries with the writes that fit into allocated space. Returns false if there are none. */
   #tryLess(): boolean {
     const { writer } = this.#context;
     if (this.#isTight) {
@@ -251,7 +250,7 @@ export class Appender implements FlushListener {
     return true;
   }
 
-  /** Refuses everything that waits; an entry of it that is stored already is dropped. */
+  /** Rejects all queued writes. The stored part of a partially stored write is truncated. */
   #rejectForSpace(error: LogError): void {
     const head = this.#queue.first;
     const first = head?.write.batches[0];
@@ -267,7 +266,7 @@ export class Appender implements FlushListener {
     this.#context.onFull();
   }
 
-  /** Out of space, everything that waits; else everything from now on. */
+  /** Lack of space rejects the queued writes. Any other error poisons the log. */
   #reject(error: LogError): void {
     if (error.code === "DT_LOG_NO_SPACE") {
       this.#rejectAll(error);
@@ -280,7 +279,8 @@ export class Appender implements FlushListener {
   #proceed(): void {
     this.#next();
     if (this.#writer.isShared) {
-      // The others of the wave have flushes to begin first: what reports make is for the wave behind.
+      // Let the other logs of this journal batch start their flushes first. Writes triggered by the
+      // reports belong to the next batch.
       this.#reports.runSoon();
     } else {
       this.#reports.run();
@@ -288,7 +288,7 @@ export class Appender implements FlushListener {
   }
 }
 
-/** An error of the program is no failure of the log: it is thrown when the flush has been reported. */
+/** An error in the application's callback must not fail the log. It is rethrown after the flush has been reported. */
 function tell(
   onFlush: NonNullable<AppenderContext["onFlush"]>,
   durationMs: number,

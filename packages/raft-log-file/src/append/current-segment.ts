@@ -1,4 +1,4 @@
-// Hot path: per flush. Bench: bench/append.bench.ts. No promises but where the segment ends.
+// Hot path: per flush. Bench: bench/append.bench.ts. No promises except when a segment is sealed.
 import type { EntryBatch } from "@dt/raft";
 import { syncFile, writeAll } from "../fs/file-io.ts";
 import type { StoredFile, Done } from "../fs/file-system.ts";
@@ -14,9 +14,9 @@ import { noSpace, poisoned, writeFailure } from "./write-failure.ts";
 const NO_FRAME: Buffer = Buffer.alloc(FRAME_BYTES);
 
 /**
- * Writes zeros over the frame of a flush that failed for lack of space, and syncs them. Where there is no space for the
- * zeros either, nothing was left there, or the file system copies what is written over: then the frame stays until the
- * next flush takes its place, and a crash before that leaves what it would leave of a flush in flight.
+ * Zeroes and syncs the frame of a flush that ran out of space. If the zeros do not fit either, then
+ * nothing was written or the file system is copy-on-write. The frame then stays until the next
+ * flush overwrites it, and a crash treats it like a flush in flight.
  */
 function eraseFrame(file: StoredFile, at: number, done: Done): void {
   writeAll(file, NO_FRAME, 0, FRAME_BYTES, at, (error) => {
@@ -29,22 +29,22 @@ function eraseFrame(file: StoredFile, at: number, done: Done): void {
 }
 
 export interface FlushListener {
-  /** What happened to a flush: stored, or DT_LOG_NO_SPACE, or DT_LOG_POISONED. */
+  /** Reports the outcome of a flush: null, DT_LOG_NO_SPACE or DT_LOG_POISONED. */
   onFlushed(error: LogError | null): void;
 }
 
 export interface CurrentSegmentContext {
   readonly isSynced: boolean;
-  /** For flushes into the current segment; one that begins is synced by itself. */
+  /** Syncs flushes to the current segment. A new segment is always synced directly. */
   readonly sync: FlushSync;
-  /** Runs when a write that is not a flush's own, such as of zeros ahead, failed in a way that makes the files doubtful. */
+  /** Called when a background write, such as zero-filling, fails and leaves the files in an unknown state. */
   readonly onBroken: (error: LogError) => void;
 }
 
-/** Larger flushes are written by themselves. */
+/** Larger flushes bypass the tail buffer. */
 const MAX_STAGED_BYTES = 64 << 10;
 
-/** The segment that flushes go to. Each is written and made durable in one of several ways, or leaves nothing behind. */
+/** The active segment. Each flush either becomes durable or leaves nothing that recovery would accept. */
 export class CurrentSegment implements SyncListener {
   readonly segment: Segment;
   readonly file: FilledFile;
@@ -52,13 +52,13 @@ export class CurrentSegment implements SyncListener {
   readonly #isSynced: boolean;
   readonly #sync: FlushSync;
   readonly #tail: SegmentTail;
-  /** The flush that was put into the tail, and not written. */
+  /** The flush that was placed in the tail buffer instead of being written. */
   #staged: Buffer | null = null;
-  /** What the file had filled before the flush. */
+  /** The allocated size of the file before the flush. */
   #filledBefore = 0;
   #flushed: FlushListener | null = null;
 
-  /** Flushes are what `buffer` holds. */
+  /** Each flush stores the contents of `buffer`. */
   constructor(
     segment: Segment,
     file: FilledFile,
@@ -75,19 +75,19 @@ export class CurrentSegment implements SyncListener {
     });
   }
 
-  /** Record bytes that can be stored without asking the file system for space. */
+  /** The record bytes that fit into allocated space. */
   get filledRoomBytes(): number {
     return this.file.filledBytes - this.segment.endOffset - FRAME_BYTES;
   }
 
-  /** What of `[from, to)` is not in the file yet, in order. */
+  /** Returns the parts of `[from, to)` that are not in the file yet, in order. */
   pieces(from: number, to: number): TailPiece[] {
     return this.#tail.pieces(from, to);
   }
 
   /**
-   * Stores the frame and records in the buffer, so many bytes, behind the last flush. No zeros are on their way to the
-   * space behind what is filled. Whether it is filled already decides how fast the write is, not whether it happens.
+   * Appends the frame and records in the buffer, `bytes` in total. The caller ensures that no
+   * zero-fill targets that range. Preallocation affects only the speed of the write.
    */
   flush(bytes: number, flushed: FlushListener): void {
     const { segment, file } = this;
@@ -107,7 +107,9 @@ export class CurrentSegment implements SyncListener {
     }
   }
 
-  /** Makes it whole on the disk, as a segment with a successor always is. Between flushes. */
+  /**
+   * Makes the whole segment durable in its own file, as required before it gets a successor. Call it between flushes.
+   */
   async seal(): Promise<void> {
     if (!this.#isSynced) {
       await syncFile(this.#tail);
@@ -133,7 +135,7 @@ export class CurrentSegment implements SyncListener {
     this.#buffer.write(file, endOffset, false, seed, lastFlush, done);
   }
 
-  /** What stands before the flush is in the file, or the flush, which was not begun, must not be written either. */
+  /** The flush may be written only after the tail buffer that precedes it. */
   readonly #onTailWritten = (error: Error | null): void => {
     if (error === null) {
       this.#write(this.file.file, this.#onWritten);
@@ -144,7 +146,7 @@ export class CurrentSegment implements SyncListener {
     this.#end(writeFailure(this.segment.path, "write", error));
   };
 
-  /** One call has written and synced: the thread of the event loop is not needed in between. */
+  /** One call wrote and synced, without a round trip through the event loop. */
   readonly #onDurable = (error: Error | null): void => {
     this.#sync.ended();
     if (error === null) {
@@ -190,7 +192,7 @@ export class CurrentSegment implements SyncListener {
     if (error === null) {
       this.#end(null);
     } else if (isOutOfSpace(error) && this.#staged !== null && !this.#tail.isEmpty) {
-      // No journal took it, and its segment has no space for what stands before it and for it.
+      // The journal did not take the flush, and the segment has no space for the tail buffer.
       this.#tail.unstage(this.#staged.length);
       this.#takeBack(error);
     } else {
@@ -206,7 +208,7 @@ export class CurrentSegment implements SyncListener {
     }
   }
 
-  /** Makes sure that what a failed write left is never taken for stored. */
+  /** Ensures that recovery never accepts the remains of a failed write. */
   #takeBack(cause: Error): void {
     const { path, endOffset } = this.segment;
     this.file.filledBytes = this.#filledBefore;

@@ -5,14 +5,14 @@ import type { Done, StoredFile } from "../fs/file-system.ts";
 import { FRAME_BYTES, writeFrame } from "../format/flush-frame.ts";
 import { SEGMENT_HEADER_BYTES } from "../format/segment-header.ts";
 
-/** Up to this size records are copied behind their frame into one buffer; above, the system gathers them. */
+/** Up to this size, records are copied into one buffer after their frame. Larger flushes use a vectored write. */
 const COPY_LIMIT_BYTES = 64 << 10;
-/** Enough for a flush now and then: most of many logs may have no others. */
+/** Start small, because most logs of a process may be nearly idle. */
 const FIRST_BYTES = 512;
-/** Nothing is ever added to it. */
+/** Shared and never modified. */
 const NO_PARTS: EntryBatch[] = [];
 
-/** Puts together the bytes of one flush: the segment's header when it is new, the frame, the records. */
+/** Assembles the bytes of one flush: the header of a new segment, the frame and the records. */
 export class FlushBuffer {
   #kept: Buffer = Buffer.allocUnsafeSlow(FIRST_BYTES);
   #parts: EntryBatch[] = NO_PARTS;
@@ -20,7 +20,7 @@ export class FlushBuffer {
   #headBytes = 0;
   #writtenBytes = 0;
 
-  /** Runs of entries, one behind the other. */
+  /** Consecutive batches of entries. */
   get parts(): readonly EntryBatch[] {
     return this.#parts;
   }
@@ -29,7 +29,7 @@ export class FlushBuffer {
     return this.#recordBytes;
   }
 
-  /** What the last `write` wrote, unchanged until the next; null when it was gathered from several places. */
+  /** The bytes of the last `write`, valid until the next. Null if it was a vectored write. */
   get written(): Buffer | null {
     return this.#writtenBytes === 0 ? null : this.#kept.subarray(0, this.#writtenBytes);
   }
@@ -48,7 +48,7 @@ export class FlushBuffer {
     this.#recordBytes = 0;
   }
 
-  /** Where the header of a new segment is to be put, before `write`. */
+  /** The buffer in which to encode the header of a new segment before `write`. */
   get header(): Buffer {
     if (this.#kept.length < SEGMENT_HEADER_BYTES + FRAME_BYTES) {
       this.#kept = Buffer.allocUnsafeSlow(SEGMENT_HEADER_BYTES + FRAME_BYTES);
@@ -56,7 +56,7 @@ export class FlushBuffer {
     return this.#kept;
   }
 
-  /** Starts the write. With `withHeader`, what stands in `header` comes first. */
+  /** Starts the write. With `withHeader`, the contents of `header` come first. */
   write(
     file: StoredFile,
     position: number,
@@ -88,7 +88,7 @@ export class FlushBuffer {
     }
   }
 
-  /** Puts frame and records into `into`, which they fill, instead of writing them. */
+  /** Copies the frame and records into `into`, which has exactly their size, instead of writing them. */
   copyTo(into: Buffer, seed: number, flush: number): void {
     const { firstIndex, prevChain } = this.#parts[0] as EntryBatch;
     writeFrame(into, 0, seed, flush, firstIndex, prevChain, this.#recordBytes);

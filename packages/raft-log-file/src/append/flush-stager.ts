@@ -4,22 +4,22 @@ import type { FlushBuffer } from "./flush-buffer.ts";
 import { LogError } from "../log-error.ts";
 import type { QueuedWrite, WriteQueue } from "./write-queue.ts";
 
-/** Records gathered into one flush; a single larger batch still goes alone. */
+/** Maximum record bytes per flush. A single larger batch is flushed alone. */
 const MAX_FLUSH_BYTES = 4 << 20;
 
-/** Batches gathered into one flush: what systems take in one gathering write. */
+/** Maximum batches per flush, which is the operating system's limit for a vectored write. */
 const MAX_FLUSH_PARTS = 1024;
 
 /**
- * Chooses what the next flush holds: the queued writes from the first one on, up to the first that
- * has something to do before its entries. Nothing of the queue changes until `commit`.
+ * Selects the contents of the next flush: the queued writes up to the first one that needs
+ * preparation. The queue is unchanged until `commit`.
  */
 export class FlushStager {
   readonly #queue: WriteQueue;
   readonly #flush: FlushBuffer;
-  /** Writes whose last record is staged. */
+  /** The number of completely staged writes. */
   #count = 0;
-  /** How far the write behind those is staged. */
+  /** How much of the following write is staged. */
   #batchAt = 0;
   #rest: EntryBatch | null = null;
 
@@ -28,15 +28,15 @@ export class FlushStager {
     this.#flush = flush;
   }
 
-  /** Writes that are staged to their end. */
+  /** The number of completely staged writes. */
   get count(): number {
     return this.#count;
   }
 
   /**
-   * Stages what follows the entry before `nextIndex`, with this chain, in at most `room` bytes; with
-   * `wholeWrites`, no write is staged in part. A write that does not follow the one before it gets
-   * its rejection when it is the first.
+   * Stages at most `room` bytes of entries that continue the log at `nextIndex` and `chain`. With `wholeWrites`, no
+   * write is staged partially. A write that does not continue the log is rejected when it reaches the head of the
+   * queue.
    */
   stage(nextIndex: number, chain: number, room: number, wholeWrites: boolean): void {
     this.#flush.clear();
@@ -80,7 +80,7 @@ export class FlushStager {
     }
   }
 
-  /** Stages a batch; false when that ends the flush. */
+  /** Stages a batch. Returns false if the flush is full. */
   #add(batch: EntryBatch, room: number): boolean {
     const left = room - this.#flush.recordBytes;
     if (batch.bytes.length > left) {
@@ -98,7 +98,7 @@ export class FlushStager {
     return true;
   }
 
-  /** Stages the whole records at the start of a batch that fit into `room`. */
+  /** Stages as many whole records of a batch as fit into `room`. */
   #addPart(batch: EntryBatch, room: number): void {
     let lastIndex = batch.firstIndex - 1;
     for (let at = 0; at < room; lastIndex++) {

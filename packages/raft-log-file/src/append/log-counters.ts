@@ -1,12 +1,12 @@
-/** What a log has done since it was opened; plain numbers for a sampler. */
+/** Counters of a log since it was opened, for metrics. */
 export interface LogCounters {
-  /** Flushes that are stored: one write and, unless the log runs without, one sync each. */
+  /** Completed flushes. Each is one write and, unless syncs are disabled, one sync. */
   flushes: number;
-  /** Record bytes in them. */
+  /** Record bytes in those flushes. */
   flushedBytes: number;
-  /** Writes of the core that they carried to their end. */
+  /** Raft writes that those flushes completed. */
   writes: number;
-  /** Segments that were dropped at the head, and how many of their files were used again. */
+  /** Segments deleted by compaction, and how many of their files were reused. */
   droppedSegments: number;
   recycledSegments: number;
 }

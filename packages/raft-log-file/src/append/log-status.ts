@@ -6,7 +6,7 @@ import type { SegmentList } from "../segment/segment-list.ts";
 import type { PendingCut } from "./pending-cut.ts";
 import { writeFailure } from "./write-failure.ts";
 
-/** Vouches for nothing with index 0. */
+/** The durable mark: all entries up to this index were acknowledged. Index 0 asserts nothing. */
 export type Mark = Pick<Status, "markIndex" | "markChain">;
 
 export const NO_MARK: Mark = { markIndex: 0, markChain: 0 };
@@ -18,7 +18,7 @@ export interface LogStatusContext {
   readonly isSynced: boolean;
 }
 
-/** The status of a log that is appended to, with the mark that vouches for what is stored. */
+/** Updates the status file of an open log and maintains its durable mark. */
 export class LogStatus {
   readonly #context: LogStatusContext;
   readonly #cut: PendingCut;
@@ -32,12 +32,12 @@ export class LogStatus {
     return this.#context.status.status.hardState;
   }
 
-  /** Whether the mark vouches for an entry at or above `index`: it must not outlive it. */
+  /** Whether the mark covers `index`. It must be cleared before that entry is truncated. */
   isMarked(index: number): boolean {
     return this.#context.status.status.markIndex >= index;
   }
 
-  /** What may be claimed as stored and acknowledged; nothing where a power cut may take it back. */
+  /** Returns the mark for the stored entries, or no mark if they could still be lost or truncated. */
   mark(): Mark {
     const { segments, isSynced } = this.#context;
     return isSynced && !this.#cut.isPending
@@ -45,17 +45,18 @@ export class LogStatus {
       : NO_MARK;
   }
 
-  /** Writes a change. The error is DT_LOG_NO_SPACE or DT_LOG_POISONED. */
+  /** Writes a change. Fails with DT_LOG_NO_SPACE or DT_LOG_POISONED. */
   write(change: Partial<Status>, done: (error: LogError | null) => void): void {
     const { status, statusPath } = this.#context;
     const merge = (before: Status): Status => ({ ...before, ...change });
     status.update(merge, (error) => {
-      // Out of space, a slot that is torn has a twin, and one that is whole says what the next attempt says.
+      // Running out of space is safe: a torn slot has a second copy, and a complete slot holds what
+      // the retry will write.
       done(error === null ? null : writeFailure(statusPath, "write", error));
     });
   }
 
-  /** Leaves a mark of what is stored, at the end. Without it the next open knows a little less. */
+  /** Stores the mark on close. A failure only means that the next open can detect less corruption. */
   async leaveMark(): Promise<void> {
     const mark = this.mark();
     if (mark.markIndex !== this.#context.status.status.markIndex) {

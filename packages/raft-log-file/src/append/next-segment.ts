@@ -11,22 +11,22 @@ import { noSpace, poisoned } from "./write-failure.ts";
 
 export interface NextSegmentContext {
   readonly fileSystem: FileSystem;
-  /** Where the segments are. */
+  /** The directory of the segments. */
   readonly directory: string;
   readonly identity: LogIdentity;
   readonly segmentBytes: number;
   readonly isSynced: boolean;
 }
 
-/** What makes it part of a log. */
+/** The steps that add a new segment to the log. */
 export interface Succession {
-  /** Makes the segment before it whole on the disk. */
+  /** Makes the previous segment durable in its own file. */
   seal(): Promise<void>;
-  /** It has its name, durably: from here on it is part of the log. */
+  /** Called once the segment's final name is durable and it is part of the log. */
   takeOver(segment: Segment, file: FilledFile): Promise<void>;
 }
 
-/** The segment that the next flush begins, if it is to begin one: from a file with a temporary name to its place in the log. */
+/** Creates a segment with the next flush, from a temporary file to its final name. */
 export class NextSegment {
   readonly #context: NextSegmentContext;
   readonly #buffer: FlushBuffer;
@@ -36,7 +36,7 @@ export class NextSegment {
   #file: FilledFile | null = null;
   #flushed: FlushListener | null = null;
 
-  /** Its header is put into `buffer`, and what that holds is its first flush. */
+  /** The header is encoded into `buffer`, whose contents become the first flush. */
   constructor(
     context: NextSegmentContext,
     buffer: FlushBuffer,
@@ -49,12 +49,12 @@ export class NextSegment {
     this.#succession = succession;
   }
 
-  /** Null while none is to be begun. */
+  /** Null unless the next flush starts a segment. */
   get segment(): Segment | null {
     return this.#segment;
   }
 
-  /** Begins one, which takes over at `firstIndex`; as a base, from everything. */
+  /** Prepares a segment that supersedes the log from `firstIndex` on. A base segment supersedes the whole log. */
   begin(
     sequence: number,
     firstIndex: number,
@@ -64,7 +64,7 @@ export class NextSegment {
     recordBytes: number,
   ): void {
     const { identity, isSynced } = this.#context;
-    // The first record always fits: a leader with other limits may have accepted it.
+    // The first record must always fit, because a leader with other limits may have accepted it.
     const segmentBytes = Math.max(this.#context.segmentBytes, segmentBytesFor(recordBytes));
     const isRecycled = this.#file?.isRecycled ?? false;
     const before = { prevTerm, prevChain };
@@ -72,12 +72,12 @@ export class NextSegment {
     this.#begin({ ...identity, sequence, firstIndex, ...before, ...kind });
   }
 
-  /** Takes `begin` back. */
+  /** Cancels `begin`. */
   abandon(): void {
     this.#segment = null;
   }
 
-  /** Gets the file to write to; false while the filler makes one. */
+  /** Acquires the file to write to. Returns false while the filler is creating it. */
   takeFile(): boolean {
     if (this.#file !== null) {
       return true;
@@ -93,7 +93,7 @@ export class NextSegment {
     return true;
   }
 
-  /** Stores the header, and with it the frame and records in the buffer, so many bytes. After `takeFile`. */
+  /** Stores the header, followed by the `bytes` of frame and records in the buffer. Call it after `takeFile`. */
   flush(bytes: number, flushed: FlushListener): void {
     const segment = this.#segment as Segment;
     const file = this.#file as FilledFile;
@@ -106,13 +106,13 @@ export class NextSegment {
       if (error !== null) {
         this.#failed(segment, "write", error);
       } else {
-        // Also in a log without syncs: what has its name must have a header.
+        // Sync even with syncs disabled: a file with a segment name must have a header.
         file.file.sync((syncError) => this.#onSynced(segment, file, syncError));
       }
     });
   }
 
-  /** Closes the file of one whose flush failed for good. */
+  /** Closes the file of a segment whose flush failed permanently. */
   async close(): Promise<void> {
     if (this.#file !== null) {
       await this.#filler.release(this.#file);
@@ -153,7 +153,7 @@ export class NextSegment {
     this.#end(null);
   }
 
-  /** Out of space, nothing is left of it. */
+  /** If the disk is full, the file is removed. */
   #failed({ path }: Segment, operation: string, cause: Error): void {
     if (!isOutOfSpace(cause)) {
       this.#end(poisoned(path, operation, cause));

@@ -4,16 +4,16 @@ import type { SegmentList } from "../segment/segment-list.ts";
 import type { SegmentWriter } from "./segment-writer.ts";
 
 /**
- * Where a truncation cuts the log: stored entries from there on leave it when the segment that the next flush begins
- * takes over. Until then they are there, and nothing that was synced is written over.
+ * A pending truncation. It takes effect when the next flush installs a new segment at the
+ * truncation point. The entries remain until then, and synced data is never overwritten.
  */
 export class PendingCut {
   readonly #segments: SegmentList;
   readonly #reader: LogReader;
   readonly #writer: SegmentWriter;
-  /** 0 for none. */
+  /** The first index to truncate, or 0. */
   #from = 0;
-  /** What that was before the write at the head of the queue. */
+  /** The value of `#from` before the write at the head of the queue. */
   #before = 0;
 
   constructor(segments: SegmentList, reader: LogReader, writer: SegmentWriter) {
@@ -26,12 +26,12 @@ export class PendingCut {
     return this.#from > 0;
   }
 
-  /** The index after the last entry that stays. */
+  /** The index after the last remaining entry. */
   get nextIndex(): number {
     return this.isPending ? this.#from : this.#segments.nextIndex;
   }
 
-  /** For a write: entries from `index` on are to go. Those behind the last one are none. */
+  /** Requests truncation from `index` on. Has no effect past the end of the log. */
   request(index: number): void {
     const { nextIndex } = this;
     this.#before = this.#from;
@@ -41,26 +41,26 @@ export class PendingCut {
     }
   }
 
-  /** For a write that is refused and of which a part is stored: its entries, from `index` on, are to go. */
+  /** Truncates the stored part of a rejected write, from `index` on. */
   dropStored(index: number): void {
     this.#from = index;
   }
 
-  /** Takes the last `request` back. */
+  /** Cancels the last `request`. */
   withdraw(): void {
     this.#from = this.#before;
     this.#writer.abandon();
   }
 
-  /** The log is cut, or begins anew. */
+  /** Called when the log has been truncated or reset. */
   clear(): void {
     this.#from = 0;
     this.#before = 0;
   }
 
   /**
-   * Lets the next flush begin a segment at the cut: at once, which is null, or once the entry before it was read. Throws
-   * what reading throws.
+   * Makes the next flush start a segment at the truncation point. Returns null if that is done, or a
+   * promise if the preceding entry must be read first. The promise rejects with read errors.
    */
   begin(): Promise<void> | null {
     const from = this.#from;

@@ -1,14 +1,14 @@
 // Hot path: per flush. Bench: dt bench log --groups 100.
 import { WriteQueue } from "./write-queue.ts";
 
-/** Those of all logs that run when the present task has ended: a microtask for each would cost as much as its reports. */
+/** The reports of all logs share one microtask, because a microtask per log would cost as much as the reports. */
 let due: Reports[] = [];
 
-/** Finished writes. Tells their owners what became of them, in order, each with its `refusal`. */
+/** Completed writes. Calls their callbacks in order, each with its `rejection`. */
 export class Reports extends WriteQueue {
   #isRunning = false;
 
-  /** Reports everything, also what is added meanwhile. */
+  /** Reports all writes, including those added in the meantime. */
   run(): void {
     if (this.#isRunning) {
       return;
@@ -24,7 +24,7 @@ export class Reports extends WriteQueue {
     }
   }
 
-  /** Reports everything once the running task has ended. */
+  /** Reports all writes after the current task. */
   runSoon(): void {
     if (this.first !== null && due.push(this) === 1) {
       queueMicrotask(runDue);
@@ -32,7 +32,7 @@ export class Reports extends WriteQueue {
   }
 }
 
-/** An owner that throws holds up no other. */
+/** A callback that throws does not block the other logs. */
 function runDue(): void {
   const all = due;
   due = [];

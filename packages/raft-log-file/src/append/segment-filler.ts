@@ -3,46 +3,45 @@ import { closeAll, removeIfThere, syncFile, writeFrom } from "../fs/file-io.ts";
 import type { FileSystem, StoredFile } from "../fs/file-system.ts";
 import { NEXT_NAME, SPARE_NAME } from "../directory/log-directory.ts";
 
-/** Zeros written and synced at a time; small enough not to hold up the flushes beside it. */
+/** The zeros written and synced per step. Small enough not to delay concurrent flushes. */
 export const FILL_CHUNK_BYTES = 256 << 10;
 /**
- * While flushes are larger than this, nothing is filled. Such flushes are bound by the disk's throughput, of which
- * zeros would take more than the half, and writing into space that is not allocated yet costs them little.
+ * Filling pauses while flushes are larger than this. Such flushes are limited by disk throughput,
+ * more than half of which the zeros would take, and they gain little from preallocation.
  */
 const BUSY_FLUSH_BYTES = 64 << 10;
-/** A large flush counts for so many after it: under load a small one begins each burst, while the rest of it gathers. */
+/** Filling pauses for this many flushes after a large one, because under load each burst starts with a small flush. */
 const BUSY_FLUSHES = 8;
-/** Nothing is filled before this part of a segment is used: of many logs, most may hold little forever. */
+/** Filling starts when this fraction of a segment is used, because most logs may stay small. */
 const FIRST_USED_PART = 1 / 2048;
 const ZEROS: Buffer = Buffer.alloc(FILL_CHUNK_BYTES);
 
 /**
- * A segment file whose first `filledBytes` are allocated, by zeros or by flushes, so that a flush
- * into them changes no metadata and needs no space. Zeros are only written behind them.
+ * A segment file whose first `filledBytes` are allocated, so that a flush into them changes no
+ * metadata and needs no space. Zeros are written only after that range.
  */
 export interface FilledFile {
   path: string;
   /** For flushes and reads. */
   readonly file: StoredFile;
-  /** For flushes whose write is their sync. */
+  /** For flushes that are written and synced in one call. */
   readonly durable: StoredFile;
   filledBytes: number;
-  /** Behind what flushes wrote stands what an earlier life of the file left, not zeros. */
+  /** Old data follows the last flush instead of zeros. */
   readonly isRecycled: boolean;
 }
 
 export interface FillerEvents {
-  /** Room was added, or adding it failed: where nothing was written yet, the files are as they were. */
+  /** A step succeeded or failed. If `isWritten` is false, the files are unchanged. */
   onStep(error: Error | null, isWritten: boolean): void;
-  /** The spare file is in use: another one is wanted. */
+  /** The spare file was taken, so another can be kept. */
   onSpareTaken(): void;
 }
 
 /**
- * Fills segments with zeros ahead of their use, in the background, while flushes are small: they wait
- * for the disk's latency, which allocated space about halves. First the current segment while it is
- * young, then the next one, a chunk at a time and in proportion to what is used, so that the work is
- * spread evenly and an idle log takes little space.
+ * Preallocates segments with zeros in the background while flushes are small. Small flushes are limited by disk
+ * latency, which preallocation roughly halves. It fills the current segment and then the next, in chunks and in
+ * proportion to the space used. This spreads the work evenly and keeps an idle log small.
  */
 export class SegmentFiller {
   readonly #fileSystem: FileSystem;
@@ -53,12 +52,12 @@ export class SegmentFiller {
   #next: FilledFile | null = null;
   #filling: FilledFile | null = null;
   #usedBytes = 0;
-  /** Flushes until filling goes on. */
+  /** The number of flushes until filling resumes. */
   #busyFlushes = 0;
   #isNextWanted = false;
-  /** There is a file to make the next segment of. */
+  /** A spare file is available for the next segment. */
   #hasSpare = false;
-  /** The next segment is with the caller and still has its temporary name. */
+  /** The caller has taken the next segment, which still has its temporary name. */
   #isTaken = false;
   #isRunning = false;
   #isClosed = false;
@@ -78,7 +77,7 @@ export class SegmentFiller {
     this.#events = events;
   }
 
-  /** The segment that flushes go to; its own size may differ from the option's. */
+  /** Sets the active segment. Its size may differ from the configured one. */
   adopt(current: FilledFile, usedBytes: number): void {
     this.#current = current;
     this.#usedBytes = usedBytes;
@@ -86,7 +85,7 @@ export class SegmentFiller {
     this.#pump();
   }
 
-  /** Tells how far the current segment is used after a flush of this size. */
+  /** Reports the used size of the current segment after a flush of `flushBytes`. */
   advance(usedBytes: number, flushBytes: number): void {
     this.#usedBytes = usedBytes;
     this.#busyFlushes =
@@ -95,19 +94,19 @@ export class SegmentFiller {
     this.#pump();
   }
 
-  /** Whether zeros are on their way to the file: nobody else may write behind its `filledBytes` then. */
+  /** Whether a zero-fill is in flight. Nothing else may write past `filledBytes` during that time. */
   isFilling(file: FilledFile): boolean {
     return this.#filling === file;
   }
 
-  /** Asks for a next segment now; tries again after a failure. */
+  /** Requests the next segment now, retrying after a failure. */
   wantNext(): void {
     this.#isNextWanted = true;
     this.#failure = null;
     this.#pump();
   }
 
-  /** The next segment, filled or not, to be used and adopted by the caller; null until there is one. */
+  /** Returns the next segment, filled or not, for the caller to use and adopt. Returns null until it is ready. */
   takeNext(): FilledFile | null {
     const next = this.#next;
     if (next === null || this.#filling !== null) {
@@ -119,17 +118,17 @@ export class SegmentFiller {
     return next;
   }
 
-  /** Whether a dropped segment may be given to `recycle`: one is kept. */
+  /** Whether a deleted segment should be passed to `recycle`. At most one is kept. */
   get wantsSpare(): boolean {
     return !this.#hasSpare && !this.#isClosed;
   }
 
-  /** Takes note of a file at the spare name, durably there, that may be written over. */
+  /** Records that a reusable file durably exists under the spare name. */
   recycle(): void {
     this.#hasSpare = true;
   }
 
-  /** Closes a file that is not used any more, once no zeros are on their way to it. */
+  /** Closes a file that is no longer used, after any zero-fill in flight. */
   release(file: FilledFile): Promise<void> {
     const closing = this.#whenIdle().then(() => closeFilled(file));
     this.#closing.push(closing);
@@ -147,19 +146,19 @@ export class SegmentFiller {
     this.#isTaken = false;
   }
 
-  /** Stops, and removes the next segment. */
+  /** Stops filling and removes the next segment. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#whenIdle();
     const next = this.#next;
     this.#next = null;
     if (next !== null) {
-      await this.discard(next).catch(() => {}); // What stays is removed by the next open.
+      await this.discard(next).catch(() => {}); // The next open removes any leftover.
     }
     if (this.#hasSpare) {
       await removeIfThere(this.#fileSystem, join(this.#directory, SPARE_NAME)).catch(() => {});
     }
-    await Promise.allSettled(this.#closing); // Whoever released them has the errors.
+    await Promise.allSettled(this.#closing); // The callers of `release` receive the errors.
   }
 
   #whenIdle(): Promise<void> {
@@ -176,7 +175,7 @@ export class SegmentFiller {
     }
     const current = this.#current;
     const isBusy = this.#busyFlushes > 0;
-    // With the next one taken, the current segment's name may soon be that of another file.
+    // Once the next segment is taken, the current segment's name may soon refer to another file.
     const mayFillCurrent = !isBusy && !this.#isTaken && current !== null;
     if (mayFillCurrent && current.filledBytes < this.#currentGoal()) {
       void this.#fill(current);
@@ -195,7 +194,7 @@ export class SegmentFiller {
       : Math.min(this.#segmentBytes, this.#usedBytes * 2 + 4 * FILL_CHUNK_BYTES);
   }
 
-  /** Nothing until an eighth of the current segment is used, everything from five eighths on. */
+  /** Zero until an eighth of the current segment is used, and the full size from five eighths on. */
   #nextGoal(): number {
     const eighth = this.#segmentBytes / 8;
     return Math.min(this.#segmentBytes, Math.max(0, (this.#usedBytes - eighth) * 2));
@@ -220,7 +219,7 @@ export class SegmentFiller {
   }
 
   async #openNew(path: string): Promise<FilledFile> {
-    await removeIfThere(this.#fileSystem, path); // What an attempt that failed has left.
+    await removeIfThere(this.#fileSystem, path); // Left by a failed attempt.
     const file = await this.#fileSystem.open(path, "create");
     return withDurable(this.#fileSystem, path, file, false);
   }
@@ -229,7 +228,7 @@ export class SegmentFiller {
     try {
       await this.#fileSystem.rename(join(this.#directory, SPARE_NAME), path);
     } catch {
-      return this.#openNew(path); // The next open of the log removes what stands there.
+      return this.#openNew(path); // The next open of the log removes the spare.
     }
     const file = await this.#fileSystem.open(path, "write");
     return withDurable(this.#fileSystem, path, file, true);
@@ -240,10 +239,10 @@ export class SegmentFiller {
     this.#filling = target;
     let zeros: StoredFile;
     try {
-      // For zeros only: an error of a sync is reported once per open file, and must not be swallowed here.
+      // Use a separate descriptor: a sync error is reported once per open file, and a flush must not miss it.
       zeros = await this.#fileSystem.open(target.path, "write");
     } catch {
-      // Nothing was written, and flushes do without zeros: the next one has it tried again.
+      // Nothing was written, and flushes work without zeros. Retry after the next flush.
       this.#busyFlushes = 1;
       this.#ended(null, false);
       return;
@@ -257,7 +256,7 @@ export class SegmentFiller {
     } catch (error) {
       failure = error as Error;
     }
-    await zeros.close().catch(() => {}); // Its sync has told what there is to know.
+    await zeros.close().catch(() => {}); // The sync has already reported any error.
     this.#ended(failure, true);
   }
 
@@ -277,7 +276,7 @@ export class SegmentFiller {
   }
 }
 
-/** Opens a segment that exists. */
+/** Opens an existing segment. */
 export async function openFilled(fileSystem: FileSystem, path: string): Promise<FilledFile> {
   const filled = await withDurable(fileSystem, path, await fileSystem.open(path, "write"), false);
   filled.filledBytes = await filled.file.size();

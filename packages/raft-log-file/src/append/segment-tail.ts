@@ -4,13 +4,13 @@ import { writeAll } from "../fs/file-io.ts";
 import type { Done, StoredFile } from "../fs/file-system.ts";
 import { isOutOfSpace } from "../log-error.ts";
 
-/** A log that flushes a little takes a little memory: a chunk that was filled has one of twice its size behind it. */
+/** Chunks start small and double each time one fills, so that a quiet log uses little memory. */
 const MIN_CHUNK_BYTES = 4 << 10;
 const MAX_CHUNK_BYTES = 128 << 10;
-/** Full chunks that wait for their write; a flush waits for them then. */
+/** With this many full chunks waiting to be written, a flush waits for them. */
 const MAX_DUE = 2;
 
-/** Bytes that stand back to back in the file, from `position` on. */
+/** Contiguous bytes of the file, starting at `position`. */
 interface Chunk {
   readonly memory: BatchMemory;
   readonly bytes: Buffer;
@@ -18,44 +18,50 @@ interface Chunk {
   used: number;
 }
 
-/** Bytes of a segment that are not in its file yet, copied. */
+/** A copy of segment bytes that are not in the file yet. */
 export interface TailPiece {
   readonly position: number;
   readonly bytes: Buffer;
 }
 
 /**
- * The end of a segment that stands in memory, and durably in the journal, but not in the segment's file: many flushes
- * become one write. What is in the file is always a prefix of the segment. All tails together hold no more than the
- * journal's files do, since a `sync` comes before one of them is used again, and take up to four times that.
+ * The tail buffer: the end of a segment that is durable in the journal but not yet written to the
+ * segment file. It coalesces many flushes into one write. The file always holds a prefix of the
+ * segment. All tails together hold no more data than the journal files, because they are synced
+ * before a journal file is reused. They may allocate up to four times that.
  */
 export class SegmentTail {
   readonly #file: StoredFile;
   readonly #onBroken: (error: Error) => void;
-  /** Taken in full or asked for, oldest first; one of them is written at a time. */
+  /** Chunks waiting to be written, oldest first. One is written at a time. */
   #due: Chunk[] = [];
-  /** Takes the next flush. */
+  /** The chunk that receives the next flush. */
   #open: Chunk | null = null;
-  /** Of the flush that was staged last, until `endStage`: the journal may look at it after its chunk is in the file. */
+  /**
+   * The memory of the last staged flush, held until `endStage`. The journal may read it after its chunk was written.
+   */
   #staged: BatchMemory | null = null;
   #chunkBytes = MIN_CHUNK_BYTES;
   #isWriting = false;
-  /** Of the last write. Out of space, the next one to ask tries again; anything else is final. */
+  /** The error of the last write. Lack of space is retried on the next request. Any other error is final. */
   #failure: Error | null = null;
   #waiting: Done[] = [];
 
-  /** `onBroken` runs when a write failed for good: what the file holds is not known. */
+  /** `onBroken` is called when a write fails permanently and the contents of the file are unknown. */
   constructor(file: StoredFile, onBroken: (error: Error) => void) {
     this.#file = file;
     this.#onBroken = onBroken;
   }
 
-  /** Everything is in the file. */
+  /** True if all data is in the file. */
   get isEmpty(): boolean {
     return this.#open === null && this.#due.length === 0;
   }
 
-  /** Where a flush of so many bytes is to be put, which goes to `position`; null while too much waits. Valid until `endStage`. */
+  /**
+   * Reserves `length` bytes for a flush at `position`. The buffer is valid until `endStage`.
+   * Returns null while too much data is waiting.
+   */
   stage(position: number, length: number): Buffer | null {
     let chunk = this.#open;
     if (chunk !== null && chunk.used + length > chunk.bytes.length) {
@@ -76,13 +82,13 @@ export class SegmentTail {
     return chunk.bytes.subarray(from, chunk.used);
   }
 
-  /** Nobody looks at what `stage` has returned any more. */
+  /** Releases the buffer that `stage` returned. */
   endStage(): void {
     this.#staged?.release();
     this.#staged = null;
   }
 
-  /** Gives the newest bytes up, after a `writeOut` that found no space. What the file has of them stays there. */
+  /** Discards the newest bytes after `writeOut` ran out of space. Any part already in the file stays there. */
   unstage(length: number): void {
     const chunk = this.#open ?? (this.#due.at(-1) as Chunk);
     chunk.used -= length;
@@ -91,7 +97,7 @@ export class SegmentTail {
     }
   }
 
-  /** Brings everything to the file. An error of a lack of space: nothing is given up, another call tries again. */
+  /** Writes all buffered data to the file. If the disk is full, the data is kept and the next call retries. */
   writeOut(done: Done): void {
     if (this.#failure !== null && !isOutOfSpace(this.#failure)) {
       done(this.#failure);
@@ -107,7 +113,7 @@ export class SegmentTail {
     }
   }
 
-  /** Makes the whole segment durable in its own file. A lack of space is one for what is in memory, which stays there. */
+  /** Makes the whole segment durable in its own file. If the disk is full, the buffered data stays in memory. */
   sync(done: Done): void {
     if (this.isEmpty) {
       this.#syncFile(done);
@@ -122,15 +128,15 @@ export class SegmentTail {
     });
   }
 
-  /** Whatever a sync fails with is final: what it was to make durable may have left the system's cache. */
+  /** Every sync error is final, because the kernel may have dropped the dirty pages. */
   #syncFile(done: Done): void {
     this.#file.sync((error) => {
       const isFull = error !== null && isOutOfSpace(error);
-      done(isFull ? new Error("a sync found no space", { cause: error }) : error);
+      done(isFull ? new Error("sync failed because the disk is full", { cause: error }) : error);
     });
   }
 
-  /** What of `[from, to)` of the segment is not in the file, in order. */
+  /** Returns the parts of `[from, to)` that are not in the file yet, in order. */
   pieces(from: number, to: number): TailPiece[] {
     const pieces: TailPiece[] = [];
     for (const chunk of this.#open === null ? this.#due : [...this.#due, this.#open]) {
@@ -150,7 +156,7 @@ export class SegmentTail {
     return this.#open;
   }
 
-  /** Asked for before it was full: the log does not need so much, or nothing any more. */
+  /** Shrinks the chunk size if the open chunk is written out less than half full. */
   #shrink(): void {
     const chunk = this.#open;
     if (chunk !== null && chunk.used * 2 < chunk.bytes.length) {

@@ -1,4 +1,4 @@
-// Hot path: per flush. Bench: bench/append.bench.ts. No promises but where a segment begins.
+// Hot path: per flush. Bench: bench/append.bench.ts. No promises except when a segment starts.
 import { closeAll } from "../fs/file-io.ts";
 import { FRAME_BYTES } from "../format/flush-frame.ts";
 import { isOutOfSpace, type LogError } from "../log-error.ts";
@@ -18,13 +18,13 @@ import { poisoned, writeFailure } from "./write-failure.ts";
 
 export interface SegmentWriterContext extends CurrentSegmentContext, NextSegmentContext {
   readonly segments: SegmentList;
-  /** Runs when a segment took over; `sealed` was the last one, `replaced` are superseded. */
+  /** Called when a new segment is installed. `sealed` was the active one, and `replaced` are superseded. */
   readonly onInstalled: (sealed: Segment, replaced: readonly Segment[]) => void;
-  /** A dropped segment is in use again: `wantsSpare` may say something else. */
+  /** Called when the spare file is reused, so that `wantsSpare` may have changed. */
   readonly onSpareTaken: () => void;
 }
 
-/** Brings flushes to the end of the log, one at a time, and begins a new segment where asked to. */
+/** Appends flushes to the log one at a time, and starts a new segment on request. */
 export class SegmentWriter implements FlushListener {
   readonly buffer = new FlushBuffer();
   readonly #context: SegmentWriterContext;
@@ -34,7 +34,7 @@ export class SegmentWriter implements FlushListener {
   readonly #next: NextSegment;
   #current: CurrentSegment;
   #flushed: FlushListener | null = null;
-  /** For the filler: for a file, or for its zeros to be where they were on their way to. */
+  /** Waiting for the filler to provide a file or to finish a zero-fill. */
   #isWaiting = false;
 
   constructor(context: SegmentWriterContext, current: FilledFile) {
@@ -54,7 +54,7 @@ export class SegmentWriter implements FlushListener {
     this.#filler.adopt(current, segments.last.endOffset);
   }
 
-  /** Where the next flush goes. */
+  /** The segment that receives the next flush. */
   get target(): Segment {
     return this.#next.segment ?? this.#current.segment;
   }
@@ -63,19 +63,25 @@ export class SegmentWriter implements FlushListener {
     return this.#next.segment !== null;
   }
 
-  /** Record bytes that the target can still take: none where its header tells another durability, by which recovery goes. */
+  /**
+   * The record bytes that still fit into the target. Zero if its header has a different durability,
+   * because recovery relies on that flag.
+   */
   get roomBytes(): number {
     const { header, endOffset } = this.target;
     const isOther = header.isSynced !== this.#isSynced;
     return isOther ? 0 : header.segmentBytes - endOffset - FRAME_BYTES;
   }
 
-  /** Record bytes that can be stored without asking the file system for space. */
+  /** The record bytes that fit into allocated space. */
   get filledRoomBytes(): number {
     return this.isBeginning ? 0 : Math.min(this.roomBytes, this.#current.filledRoomBytes);
   }
 
-  /** Lets the next flush begin a segment, which takes over at `firstIndex`; as a base, from everything. */
+  /**
+   * Makes the next flush start a segment that supersedes the log from `firstIndex` on. A base
+   * segment supersedes the whole log.
+   */
   begin(
     firstIndex: number,
     prevTerm: number,
@@ -87,33 +93,33 @@ export class SegmentWriter implements FlushListener {
     this.#next.begin(sequence, firstIndex, prevTerm, prevChain, isBase, recordBytes);
   }
 
-  /** Takes `begin` back. */
+  /** Cancels `begin`. */
   abandon(): void {
     this.#next.abandon();
   }
 
-  /** Stores what `buffer` holds; only the header of a segment that begins when it holds nothing. */
+  /** Stores the contents of `buffer`. If it is empty, stores only the header of the new segment. */
   flush(flushed: FlushListener): void {
     this.#flushed = flushed;
     this.#writeWhenFree();
   }
 
-  /** Whether a dropped segment of this size would be made the next one. */
+  /** Whether a deleted segment would be reused as the next one. */
   wantsSpare(segment: Segment): boolean {
     return this.#filler.wantsSpare && segment.header.segmentBytes === this.#context.segmentBytes;
   }
 
-  /** Takes note of a spare file. */
+  /** Records that a spare file exists. */
   recycle(): void {
     this.#filler.recycle();
   }
 
-  /** Flushes are stored together with those of other logs at the moment. */
+  /** True while flushes go through the shared journal. */
   get isShared(): boolean {
     return this.#sync.isShared;
   }
 
-  /** What of `[from, to)` of a segment is not in its file yet, in order. */
+  /** Returns the parts of `[from, to)` of a segment that are not in its file yet, in order. */
   tailOf(segment: Segment, from: number, to: number): TailPiece[] {
     return segment === this.#current.segment ? this.#current.pieces(from, to) : [];
   }
@@ -127,7 +133,7 @@ export class SegmentWriter implements FlushListener {
     ]);
   }
 
-  /** Writes when there is a file, and no zeros are on their way to where the flush goes. */
+  /** Writes once a file is available and no zero-fill targets the range of the flush. */
   #writeWhenFree(): void {
     const { recordBytes } = this.buffer;
     const bytes = recordBytes > 0 ? FRAME_BYTES + recordBytes : 0;
@@ -170,11 +176,11 @@ export class SegmentWriter implements FlushListener {
     this.#current = new CurrentSegment(segment, file, this.buffer, this.#context);
     const replaced = segments.install(segment);
     onInstalled(sealed.segment, replaced);
-    this.#filler.release(sealed.file).catch(() => {}); // Everything in it is synced.
+    this.#filler.release(sealed.file).catch(() => {}); // All of its data is synced.
     this.#filler.adopt(file, segment.endOffset);
     for (const { path } of replaced) {
       if (path !== segment.path) {
-        // One that stays is superseded by its sequence, and the next open removes it.
+        // A leftover is superseded by its sequence number, and the next open removes it.
         await fileSystem.remove(path).catch(() => {});
       }
     }

@@ -1,17 +1,17 @@
 import { isOutOfFiles, isOutOfSpace, LogError } from "../log-error.ts";
 
-/** Nothing was stored, and it may be tried again. */
+/** Nothing was stored, and the write can be retried. */
 export function noSpace(file: string, cause: Error): LogError {
   const lacks = isOutOfFiles(cause) || isOutOfFiles(cause.cause) ? { lacks: "files" as const } : {};
   return new LogError({ code: "DT_LOG_NO_SPACE", file, ...lacks }, { cause });
 }
 
-/** What the file holds is not known. */
+/** The contents of the file are unknown. */
 export function poisoned(file: string, operation: string, cause: unknown): LogError {
   return new LogError({ code: "DT_LOG_POISONED", file, operation }, { cause });
 }
 
-/** Which of both it is, where nothing has to be taken back for a lack of space. */
+/** Classifies a failure that needs no cleanup when the disk is full. */
 export function writeFailure(file: string, operation: string, cause: Error): LogError {
   return isOutOfSpace(cause) ? noSpace(file, cause) : poisoned(file, operation, cause);
 }

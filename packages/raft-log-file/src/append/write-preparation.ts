@@ -8,10 +8,13 @@ import { noSpace } from "./write-failure.ts";
 import type { SegmentWriter } from "./segment-writer.ts";
 import type { QueuedWrite } from "./write-queue.ts";
 
-/** Called when a step is durable, or was not possible. */
+/** Called when a step is durable or has failed. */
 export type Prepared = (error: LogError | null) => void;
 
-/** What has to be done before a write's entries can be flushed: term and vote, another beginning of the log, a cut. */
+/**
+ * Runs the steps that precede the flush of a write's entries: storing term and vote, resetting the
+ * log and truncating it.
+ */
 export class WritePreparation {
   readonly #segments: SegmentList;
   readonly #writer: SegmentWriter;
@@ -25,7 +28,7 @@ export class WritePreparation {
     this.#cut = cut;
   }
 
-  /** Whether there is anything left to do for the write at the head of the queue. */
+  /** Whether the write at the head of the queue needs another step. */
   isNeeded(head: QueuedWrite): boolean {
     return (
       head.needsHardState ||
@@ -35,7 +38,10 @@ export class WritePreparation {
     );
   }
 
-  /** Takes the next step; false when that is done by now, and then `prepared` is not called. May refuse the write. */
+  /**
+   * Starts the next step, which may reject the write. Returns false if it completed synchronously,
+   * in which case `prepared` is not called.
+   */
   step(head: QueuedWrite, prepared: Prepared): boolean {
     if (head.needsHardState) {
       this.#writeHardState(head, prepared);
@@ -56,8 +62,8 @@ export class WritePreparation {
   }
 
   /**
-   * Begins a segment that no earlier one belongs to the log with. Then the status follows: until it
-   * does, the segment itself says that the log begins there.
+   * Starts a base segment, which supersedes all earlier ones, and then updates the status. Until
+   * then, the base flag marks the start of the log.
    */
   #reset(head: QueuedWrite, base: LogBase, prepared: Prepared): void {
     if (this.#status.isMarked(1)) {
@@ -100,14 +106,14 @@ export class WritePreparation {
     const beginning = this.#cut.begin();
     beginning?.then(
       () => prepared(null),
-      // Nothing is written yet: a file that cannot be opened now may be opened later.
+      // Nothing was written yet, so the write can be retried when file descriptors are available.
       (error: LogError) =>
         prepared(isOutOfFiles(error.cause) ? noSpace(this.#segments.last.path, error) : error),
     );
     return beginning !== null;
   }
 
-  /** The mark must not outlive the entries that it vouches for. */
+  /** The mark must be cleared before the entries that it covers are removed. */
   #unmark(prepared: Prepared): void {
     this.#status.write(NO_MARK, prepared);
   }

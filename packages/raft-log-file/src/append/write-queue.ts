@@ -2,20 +2,20 @@
 import type { EntryBatch, Write } from "@dt/raft";
 import type { Done } from "../fs/file-system.ts";
 
-/** A write that waits, and how much of it is done. */
+/** A queued write and its progress. */
 export interface QueuedWrite {
   readonly write: Write;
   readonly done: Done;
-  /** Set when the write is to be refused in its turn. */
+  /** Set if the write is to be rejected when its turn comes. */
   refusal: Error | null;
   needsHardState: boolean;
   needsReset: boolean;
   needsTruncation: boolean;
   /** Batches before this one are stored or in flight. */
   batchAt: number;
-  /** What is left of the batch at `batchAt` when a part of it is stored or in flight. */
+  /** The remainder of the batch at `batchAt` if part of it is stored or in flight. */
   rest: EntryBatch | null;
-  /** The one behind it in its queue. */
+  /** The next write in the queue. */
   next: QueuedWrite | null;
 }
 
@@ -33,7 +33,7 @@ export function queuedWrite(write: Write, done: Done, refusal: Error | null): Qu
   };
 }
 
-/** First in, first out. A write is in one queue at a time. */
+/** A FIFO queue. A write is in at most one queue at a time. */
 export class WriteQueue {
   #first: QueuedWrite | null = null;
   #last: QueuedWrite | null = null;
@@ -68,7 +68,7 @@ export class WriteQueue {
     }
   }
 
-  /** Marks everything that waits as refused. */
+  /** Marks all queued writes as rejected. */
   rejectAll(refusal: Error): void {
     for (let item = this.#first; item !== null; item = item.next) {
       item.refusal ??= refusal;

@@ -19,7 +19,7 @@ const ITEM_ALIGNMENT = 4;
 export interface BundledRun {
   /** Its `bytes` are empty if `isReadable` is false. */
   readonly batch: EntryBatch;
-  /** False for an entry with an intact header and a damaged payload. */
+  /** False for an entry with an intact header and a corrupt payload. */
   readonly isReadable: boolean;
   readonly incarnation: number;
   /** The run was synced and its group id is reliable. Any other run counts only where its chain continues the log. */
@@ -30,17 +30,17 @@ interface Item {
   readonly groupId: number;
   readonly end: number;
   readonly runs: readonly Omit<BundledRun, "isVerified">[];
-  /** A record header is damaged, so the last index of the item is unknown. */
+  /** A record header is corrupt, so the last index of the item is unknown. */
   readonly isCut: boolean;
 }
 
-/** The entries of bundles by group, and the groups that damage may affect. Add the bundles oldest first. */
+/** The entries of bundles by group, and the groups that corruption may affect. Add the bundles oldest first. */
 export class BundledEntries {
   readonly runs = new Map<number, BundledRun[]>();
   /** Some bytes could not be read. */
   hasUnreadable = false;
   readonly #groupIds: ReadonlySet<number>;
-  /** The latest damage with an unknown owner. */
+  /** The latest corruption with an unknown owner. */
   #sharedLoss: LostEnd | null = null;
   /** What is known about single groups since then. Null: a later entry shows whether the group lost anything. */
   readonly #losses = new Map<number, LostEnd | null>();
@@ -50,7 +50,7 @@ export class BundledEntries {
     this.#groupIds = groupIds;
   }
 
-  /** The damage that may have held entries after the group's last run; null if there is none. */
+  /** Returns the corrupt range that may have held entries after the group's last run, or null. */
   lostEndOf(groupId: number): LostEnd | null {
     const own = this.#losses.get(groupId);
     return own === undefined ? this.#sharedLoss : own;
@@ -62,7 +62,7 @@ export class BundledEntries {
     for (let item = itemAt(bytes, start, end); item !== null; item = itemAt(bytes, item.end, end)) {
       items.push(item);
     }
-    // The head of an item has no checksum. It is trusted if damaged records explain the bundle's wrong checksum.
+    // An item header has no checksum. It is trusted if corrupt records explain the bundle's wrong checksum.
     const isExplained =
       items.some(isDamaged) && items.every(({ groupId }) => this.#groupIds.has(groupId));
     const place = { file, offset: start };
@@ -92,7 +92,7 @@ export class BundledEntries {
     }
   }
 
-  /** Notes that entries of any group may be missing at this point. */
+  /** Records that entries of any group may be missing at this point. */
   addLoss(place: LostEnd): void {
     this.hasUnreadable = true;
     this.#sharedLoss = place;
@@ -110,7 +110,7 @@ function isDamaged({ runs, isCut }: Item): boolean {
   return isCut || runs.some(({ isReadable }) => !isReadable);
 }
 
-/** Returns null unless the length in the item's head is possible and ends by `limit`. */
+/** Returns null unless the length in the item's header is valid and ends by `limit`. */
 function itemAt(bytes: Buffer, at: number, limit: number): Item | null {
   const start = at + ITEM_HEAD_BYTES;
   const length = start <= limit ? bytes.readUInt32BE(at + 4) : 0;
@@ -119,7 +119,7 @@ function itemAt(bytes: Buffer, at: number, limit: number): Item | null {
     return null;
   }
   const groupId = bytes.readUInt32BE(at);
-  // Damaged fields may be outside the range that the usual readers accept.
+  // Corrupt fields may be outside the range that the usual readers accept.
   const incarnation = Number(bytes.readBigUInt64BE(at + 12));
   const runs: Omit<BundledRun, "isVerified">[] = [];
   let index = Number(bytes.readBigUInt64BE(start + RECORD_INDEX_AT)) - 1;

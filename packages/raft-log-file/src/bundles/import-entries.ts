@@ -16,7 +16,7 @@ import { corrupt } from "../recover/recover-segment.ts";
 import { newSegment, type Segment } from "../segment/segment.ts";
 import type { BundledRun } from "./bundled-entries.ts";
 
-/** Where the log ends with the bundled entries, and those of them that are readable. */
+/** The readable bundled entries to append, and the end of the log after them. */
 interface Continuation {
   readonly batches: readonly EntryBatch[];
   readonly lastIndex: number;
@@ -25,8 +25,9 @@ interface Continuation {
 }
 
 /**
- * Appends the bundled entries that a closed log lacks, durably, as one new segment. Unreadable entries become gaps, which the
- * log repairs like other damage. Resolves to true if it left a gap. Idempotent. Rejects as `FileLog.open` does.
+ * Durably appends the bundled entries that a closed log lacks, as one new segment. Unreadable entries become gaps,
+ * which the log repairs like other corruption. Resolves to true if it left a gap. Idempotent. Rejects like
+ * `FileLog.open`.
  */
 export async function importEntries(
   fileSystem: FileSystem,
@@ -48,7 +49,7 @@ export async function importEntries(
     if (lastIndex < last.nextIndex) {
       return false;
     }
-    // The last flush of a damaged log is not synced yet.
+    // The last flush of a corrupt log is not synced yet.
     await withFile(fileSystem, last.path, syncFile, "write");
     if (batches[0] !== undefined) {
       // A bundled entry is never the first of its term.
@@ -69,12 +70,12 @@ async function requireStatus(fileSystem: FileSystem, directory: string): Promise
     return (await readStatus(fileSystem, path)).status;
   } catch (error) {
     throw errorCodeOf(error) === "ENOENT"
-      ? corrupt(path, 0, 0, "the status of a group with bundled entries is missing")
+      ? corrupt(path, 0, 0, "the group has bundled entries but its status file is missing")
       : error;
   }
 }
 
-/** Leaves out what the log already has, what it has truncated, and what belongs to a removed log. */
+/** Skips entries that the log already has, has truncated, or that belong to a removed log. */
 function continuation(runs: readonly BundledRun[], last: Segment, status: Status): Continuation {
   const { removedEnd } = status;
   const batches: EntryBatch[] = [];
@@ -92,7 +93,7 @@ function continuation(runs: readonly BundledRun[], last: Segment, status: Status
       rest.term < removedEnd.term ||
       (rest.term === removedEnd.term && rest.firstIndex <= removedEnd.index);
     const followsGap = isVerified && rest.firstIndex > nextIndex && rest.term >= term;
-    // A removed log that starts anew has no entry, and the bundles never hold the first one.
+    // A log that was removed and recreated has no entries, and the bundles never hold the first one.
     if (isNext || (followsGap && !wasRemoved && nextIndex > 1)) {
       if (isReadable) {
         batches.push(rest);
@@ -105,7 +106,7 @@ function continuation(runs: readonly BundledRun[], last: Segment, status: Status
   return { batches, lastIndex: nextIndex - 1, chain, hasGap };
 }
 
-/** The segment appears whole or not at all. It replaces `last` if that is empty. */
+/** Creates the segment atomically. It replaces `last` if that is empty. */
 async function writeSuccessor(
   fileSystem: FileSystem,
   directory: string,

@@ -22,7 +22,7 @@ import { importEntries } from "./import-entries.ts";
 import { readBundleLog } from "./read-bundle-log.ts";
 
 const NAME = "bundles";
-/** Logs that import their entries concurrently. */
+/** The number of logs that import their entries concurrently. */
 const WIDTH = 16;
 
 /**
@@ -54,7 +54,7 @@ export async function migrateBundles(
     let hasGap = false;
     try {
       if (runs !== undefined) {
-        // Its entries are older, or the same.
+        // The entries in a `bundled` file are older or identical.
         await importBundledFile(fileSystem, group, { groupId, storeId });
         hasGap = await importEntries(fileSystem, group, { groupId, storeId }, runs);
       }

@@ -32,7 +32,7 @@ export interface BundleLogLocation {
   readonly isComplete: boolean;
 }
 
-/** Adds everything that can be read of the bundle log to `entries`. Writes nothing. */
+/** Adds all readable contents of the bundle log to `entries`. Writes nothing. */
 export async function readBundleLog(
   fileSystem: FileSystem,
   { directory, storeId, isComplete }: BundleLogLocation,
@@ -67,7 +67,7 @@ export async function readBundleLog(
     readSegment(segment, bytes, sites, entries);
     const torn = segment === last ? recovered.end?.torn : null;
     if (torn) {
-      // Damage to the last flush looks like a torn write, so its intact items may be acknowledged.
+      // A corrupt last flush looks like a torn write, so its intact items may have been acknowledged.
       entries.salvage(bytes, torn.offset, torn.endOffset);
     }
   }
@@ -76,7 +76,7 @@ export async function readBundleLog(
   }
 }
 
-/** Follows the chain of record headers, which leads past a damaged payload or frame. */
+/** Follows the chain of record headers, which leads past a corrupt payload or frame. */
 function readSegment(
   { path, header, nextIndex }: Segment,
   bytes: Buffer,
@@ -110,7 +110,7 @@ function readSegment(
   }
 }
 
-/** Resolves to null if a file is missing or damaged. */
+/** Resolves to null if a file is missing or corrupt. */
 async function unlessLost<T>(reading: Promise<T>): Promise<T | null> {
   try {
     return await reading;

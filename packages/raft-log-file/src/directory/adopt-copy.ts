@@ -5,10 +5,10 @@ import type { DataDirectoryDeps } from "./data-directory.ts";
 import { DirectoryLock } from "./directory-lock.ts";
 import { readStoredIdentity, type StoredIdentity, writeIdentity } from "./identity-file.ts";
 
-/** More starts than a node makes after a copy of its directory was taken. */
+/** Exceeds the number of times the node can have started since the copy was taken. */
 const ADOPTED_STARTS = 1 << 16;
 
-/** Whether a data directory is a copy; reads only. Throws DT_LOG_IO for what is no data directory. */
+/** Returns whether a data directory is a copy. Read-only. Throws DT_LOG_IO if the path is not a data directory. */
 export async function isCopy(
   dataDirectory: string,
   fileSystem: FileSystem = nodeFileSystem,
@@ -18,10 +18,10 @@ export async function isCopy(
 }
 
 /**
- * Makes a copy of a node's data directory the node's directory. Only for when the original is gone for
- * good: two of them would vote twice. What the node promised after the copy was made is forgotten, so
- * that a member of several may only be adopted where nothing was written since, or all members are
- * brought back together. Throws DT_LOG_IN_USE, DT_LOG_LOCK, DT_LOG_IO, DT_LOG_CORRUPT, DT_LOG_FORMAT.
+ * Makes a copy of a data directory usable as the node's directory. Use it only if the original is permanently
+ * gone, because two directories could vote twice. Votes and acknowledgments made after the copy are lost. In
+ * a cluster, adopt a copy only if nothing was written since, or if all members are restored together. Throws
+ * DT_LOG_IN_USE, DT_LOG_LOCK, DT_LOG_IO, DT_LOG_CORRUPT or DT_LOG_FORMAT.
  */
 export async function adoptCopy(
   dataDirectory: string,
@@ -34,7 +34,7 @@ export async function adoptCopy(
   const lock = await deps.lock(dataDirectory);
   try {
     const stored = await requireStored(dataDirectory, deps.fileSystem);
-    // Above every start that the other members may have seen.
+    // Exceed every start number that the other members may have seen.
     const starts = stored.starts + ADOPTED_STARTS;
     await writeIdentity(deps.fileSystem, dataDirectory, { ...stored, starts, startIds: [] });
   } finally {

@@ -31,6 +31,7 @@ import type { SnapshotStoreOptions } from "../snapshot/snapshot-options.ts";
 import { type JournalReport, replayJournal } from "../journal/replay-journal.ts";
 import { SharedJournal, type SharedJournalOptions } from "../journal/shared-journal.ts";
 
+/** The location and owner of a data directory. */
 export interface DataDirectoryOptions {
   readonly path: string;
   /** At most 255 bytes of UTF-8. */
@@ -38,17 +39,18 @@ export interface DataDirectoryOptions {
   /** 1 to 2^32 - 1. */
   readonly nodeId: number;
   /**
-   * The history that the directory belongs to: 16 random bytes, the same in every directory that one restore of a backup
-   * makes. Given with a new directory, and compared with that of one that is there. Default: the one that is there.
+   * Identifies a restore from backup: 16 random bytes, shared by all directories of that restore. It is
+   * stored in a new directory and checked against an existing one. Default: the stored id.
    */
   readonly historyId?: Buffer;
 }
 
+/** Replaceable dependencies of a data directory, mainly for tests. */
 export interface DataDirectoryDeps {
   readonly fileSystem: FileSystem;
-  /** Takes the directory for one owner; throws DT_LOG_IN_USE when it has one. */
+  /** Locks the directory. Throws DT_LOG_IN_USE if it is already locked. */
   readonly lock: (path: string) => Promise<{ release(): Promise<void> }>;
-  /** When flushes of several logs share a sync; the defaults where this is left out. */
+  /** Controls when the flushes of several logs share a sync. Omit it to use the defaults. */
   readonly journal?: SharedJournalOptions;
 }
 
@@ -57,17 +59,17 @@ const NODE_DEPS: DataDirectoryDeps = {
   lock: (path) => DirectoryLock.acquire(path),
 };
 
-/** A node's data directory: its identity, the lock on it, and the logs of its groups. */
+/** A node's data directory: its identity, its lock, and the logs and snapshots of its groups. */
 export class DataDirectory {
   readonly path: string;
-  /** The stores that other members came with: the `stores` of a `RaftServer`. */
+  /** The store ids of the other members. Pass it as the `stores` option of a `RaftServer`. */
   readonly peers: PeerRegistry;
   readonly #own: OwnIdentity;
   readonly #fileSystem: FileSystem;
   readonly #lock: { release(): Promise<void> };
   readonly #journal: SharedJournal;
   readonly #heardFiles: HeardCommitFiles;
-  /** What a crash had left in the journal and in bundles, and what became of it; null for nothing. */
+  /** The result of replaying the journal and bundles after a crash, or null if there was nothing to replay. */
   readonly recovered: JournalReport | null;
   readonly #logs = new Map<number, FileLog>();
   readonly #snapshots = new Map<number, FileSnapshotStore>();
@@ -93,8 +95,8 @@ export class DataDirectory {
   }
 
   /**
-   * Opens a directory, or makes it. Throws DT_LOG_IDENTITY, DT_LOG_CLONED, DT_LOG_FORMAT or DT_LOG_CORRUPT
-   * before anything is changed; DT_LOG_IN_USE, DT_LOG_LOCK, DT_LOG_OPTIONS, DT_LOG_IO.
+   * Opens or creates a data directory. Throws DT_LOG_IDENTITY, DT_LOG_CLONED, DT_LOG_FORMAT or DT_LOG_CORRUPT
+   * before changing anything. Also throws DT_LOG_IN_USE, DT_LOG_LOCK, DT_LOG_OPTIONS and DT_LOG_IO.
    */
   static async open(
     options: DataDirectoryOptions,
@@ -119,7 +121,7 @@ export class DataDirectory {
     }
     const lock = await takeLock(path);
     try {
-      // Read again: somebody may have made it before the lock was ours.
+      // Read the identity again, because another process may have created it before the lock was acquired.
       const identity = await findOrMake(fileSystem, path, options);
       const { storeId } = identity;
       const recovered = await recoverShared(fileSystem, path, storeId);
@@ -139,27 +141,30 @@ export class DataDirectory {
   }
 
   /**
-   * Notes that a group has reached a level, durably: from 1 on, programs that know no levels refuse the directory. A
-   * lower one than before changes nothing.
+   * Durably records that a group has reached a feature level. From level 1 on, versions without
+   * feature levels reject the directory. A lower level than the stored one has no effect.
    */
   raiseLevel(level: number): Promise<void> {
     return this.peers.raiseLevel(level);
   }
 
-  /** Syncs that flushes of several logs shared so far, and those flushes. */
+  /** The number of shared journal syncs so far, and the number of flushes that they covered. */
   get sharedSyncs(): { readonly syncs: number; readonly flushes: number } {
     return { syncs: this.#journal.waves, flushes: this.#journal.sharedFlushes };
   }
 
   /**
-   * The groups that have a log here, ascending; not those whose log was removed. None of them is opened. Rejects with
-   * the system's error.
+   * Returns the ids of the groups that have a log here, in ascending order, excluding removed logs.
+   * Opens no log. Rejects with the system error.
    */
   groups(): Promise<number[]> {
     return storedGroups(this.#fileSystem, this.path);
   }
 
-  /** A group's log, to be opened by its user. Throws DT_LOG_IN_USE while an earlier one is not closed, and DT_LOG_OPTIONS. */
+  /**
+   * Returns a group's log, which the caller must open. Throws DT_LOG_IN_USE if an earlier instance
+   * is not closed, and DT_LOG_OPTIONS.
+   */
   log(groupId: number, options: FileLogOptions = {}): FileLog {
     const directory = this.#directoryOf(groupId);
     const earlier = this.#logs.get(groupId);
@@ -183,7 +188,10 @@ export class DataDirectory {
     return log;
   }
 
-  /** A group's snapshots, to be opened by their user. Throws DT_LOG_IN_USE while an earlier store is not closed. */
+  /**
+   * Returns a group's snapshot store, which the caller must open. Throws DT_LOG_IN_USE if an
+   * earlier instance is not closed.
+   */
   snapshots(groupId: number, options: SnapshotStoreOptions = {}): FileSnapshotStore {
     const directory = this.#directoryOf(groupId);
     const earlier = this.#snapshots.get(groupId);
@@ -196,7 +204,7 @@ export class DataDirectory {
     return store;
   }
 
-  /** Closes the logs and snapshot stores that are open and lets go of the directory. Idempotent. */
+  /** Closes the open logs and snapshot stores and releases the lock. Idempotent. */
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;
@@ -220,7 +228,7 @@ export class DataDirectory {
   async #close(): Promise<void> {
     const users = [...this.#logs.values(), ...this.#snapshots.values()];
     const closing = users.map((user) => user.close());
-    await Promise.allSettled(closing); // All of them, before another owner may come.
+    await Promise.allSettled(closing); // Wait for all of them before the lock is released.
     await closeAll([
       ...closing.map((each) => () => each),
       () => this.#heardFiles.close(),
@@ -232,7 +240,7 @@ export class DataDirectory {
   }
 }
 
-/** The journal first: its files give back space that the bundles need. */
+/** Replays the journal first, because removing its files frees space that the bundles need. */
 async function recoverShared(
   fileSystem: FileSystem,
   path: string,
@@ -252,8 +260,8 @@ async function recoverShared(
 }
 
 /**
- * Makes the name of a directory without an identity durable: whoever made it may have died, or failed, before it was.
- * Where the directory above may be passed and not read, it was made by somebody else.
+ * Syncs the parent of a directory without an identity, because its creator may have crashed before
+ * doing so. An unreadable parent means that another user created the directory.
  */
 async function keepName(fileSystem: FileSystem, path: string): Promise<void> {
   try {
@@ -265,7 +273,7 @@ async function keepName(fileSystem: FileSystem, path: string): Promise<void> {
   }
 }
 
-/** Of a directory that is locked: what is there, or a new one. */
+/** Reads or creates the identity of a locked directory. */
 async function findOrMake(
   fileSystem: FileSystem,
   path: string,
@@ -284,14 +292,14 @@ async function findOrMake(
   return found;
 }
 
-/** A new identity would disown the data that is here. Throws DT_LOG_CORRUPT then. */
+/** Throws DT_LOG_CORRUPT if the directory has data, which a new identity would orphan. */
 async function requireNoData(fileSystem: FileSystem, path: string): Promise<void> {
   const names = await fileSystem.list(path);
   const hasData =
     names.some((name) => /^(peers|journal-(0|1|life)|bundles(-life)?)$/.test(name)) ||
     (await storedGroups(fileSystem, path)).length > 0;
   if (hasData) {
-    const reason = "the identity is missing in a directory with data";
+    const reason = "the directory contains data but its identity file is missing";
     const file = join(path, "identity");
     throw new LogError({ code: "DT_LOG_CORRUPT", file, offset: 0, index: 0, reason });
   }

@@ -8,13 +8,13 @@ import { type ShortPath, shortPathOf } from "./short-path.ts";
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 
-/** What `statfs` says of btrfs. */
+/** The `statfs` type of btrfs. */
 const BTRFS = 0x9123683e;
 
 /**
- * Has the files of a new data directory written over in place on btrfs, which copies what is written over otherwise: then a
- * full disk takes neither a vote nor the first entry of a leader, for which there is room already. Checksums are in the
- * files themselves. Where there is no `chattr`, the directory is as any other.
+ * Disables copy-on-write for a new data directory on btrfs. Otherwise a full disk rejects even a
+ * vote or a new leader's first entry, although their space is allocated. The files have their own
+ * checksums. Does nothing if `chattr` is unavailable.
  */
 async function writeInPlace(directory: string): Promise<void> {
   const { type } = await fs.statfs(directory);
@@ -23,15 +23,14 @@ async function writeInPlace(directory: string): Promise<void> {
   }
 }
 
-/** What a node makes in its data directory, and what systems put there. */
+/** The names that a node or the operating system creates in a data directory. */
 const OWN_NAME =
   /^(identity|peers|LOCK|dropped|journal-(0|1|life)|bundles(-life)?|[1-9]\d*|.*\.(tmp|broken)|lost\+found)$/;
 const OTHERS = 0o077;
 
 /**
- * Takes the rights of all other users from what a node has in its data directory, and from the directory itself unless it
- * holds other things, too: earlier programs made all of it readable for everybody. What belongs to another user stays as
- * it is.
+ * Removes group and other permissions from the node's files, because earlier versions made them world-readable. The
+ * directory itself is restricted only if it contains nothing else. Files of other users are unchanged.
  */
 async function closeToOthers(directory: string): Promise<void> {
   const names = await fs.readdir(directory);
@@ -49,31 +48,29 @@ async function closePath(path: string): Promise<void> {
       await fs.chmod(path, mode & 0o7700);
     }
   } catch {
-    // Not this user's, gone by now, or on a file system without rights.
+    // The file belongs to another user, was deleted, or is on a file system without permissions.
   }
 }
 
 const LOCK_NAME = "LOCK";
 const UNLISTED_PREFIX = "new-";
-/** Of the longest: the prefix, a process id, a hyphen, 16 digits. */
+/** The longest name: the prefix, a process id, a hyphen and 16 digits. */
 const MAX_NAME_BYTES = 4 + 10 + 1 + 16;
-/** How long to wait for another contender's decision before calling the directory in use. */
+/** How long to wait for another contender's decision before reporting the directory as in use. */
 const DECISION_MS = 800;
 const OWNED = "owned";
 
 /**
- * Holds a data directory for one owner, as long as its process lives.
+ * An exclusive lock on a data directory, held until it is released or its process exits.
  *
- * Every contender listens on a unix socket of its own inside `LOCK`, under a name that is never used
- * again, and only then looks at the others. A socket that refuses connections is that of a dead
- * process, whatever its process id is now, and is removed; a living one is the owner's or another
- * contender's. Of two that see each other the one with the lower name goes on; because each was
- * visible before it looked, no two can miss each other. Nothing has to be cleaned up after a kill,
- * and a stopped owner still owns: the kernel accepts connections for it.
+ * Each contender listens on its own uniquely named Unix socket in `LOCK` and only then probes the others. A socket that
+ * refuses connections belongs to a dead process and is removed. A live socket belongs to the owner or another
+ * contender. Between two contenders, the lower name wins. They cannot miss each other, because each is visible before
+ * it probes. A kill needs no cleanup, and a suspended owner keeps the lock because the kernel accepts connections for
+ * it.
  *
- * Plain lock files cannot tell a dead owner from a new process with its id; locks of the kernel are
- * out of reach without native code; sockets without a name in the file system are not seen from
- * another container that has the same directory mounted.
+ * A plain lock file cannot distinguish a dead owner from a new process with the same id. Kernel file locks require
+ * native code. Abstract sockets are not visible from another container that mounts the same directory.
  */
 export class DirectoryLock {
   readonly #claim: Claim;
@@ -83,8 +80,8 @@ export class DirectoryLock {
   }
 
   /**
-   * Takes the directory, also from other users of the machine: see `closeToOthers`. Throws DT_LOG_IN_USE, with the owner's
-   * process id, within a second; DT_LOG_LOCK.
+   * Locks the directory and restricts its permissions (see `closeToOthers`). Throws DT_LOG_IN_USE
+   * with the owner's process id within a second, or DT_LOG_LOCK.
    */
   static async acquire(
     directory: string,
@@ -110,7 +107,7 @@ export class DirectoryLock {
       claim = await makeClaim(lock, platform);
     }
     if (claim === null) {
-      // Somebody sweeps all the time: an owner does that once, so there were many of them.
+      // The socket was swept on every attempt. Each new owner sweeps once, so the lock is heavily contended.
       throw new LogError({ code: "DT_LOG_IN_USE", directory, pid: 0 });
     }
     const held = new DirectoryLock(claim);
@@ -134,7 +131,7 @@ export class DirectoryLock {
     }
   }
 
-  /** Lets the next one have the directory. */
+  /** Releases the lock. */
   release(): Promise<void> {
     return closeClaim(this.#claim);
   }
@@ -142,18 +139,18 @@ export class DirectoryLock {
 
 interface Claim {
   readonly server: Server;
-  /** Leads to the sockets. */
+  /** A path to the lock directory that fits into a socket address. */
   readonly short: ShortPath;
   readonly name: string;
   readonly path: string;
-  /** Contenders that wait for this one's decision. */
+  /** Contenders waiting for this claim's decision. */
   readonly waiting: Set<Socket>;
   isOwner: boolean;
 }
 
 /**
- * Listens, and becomes visible only then: a socket that does not listen yet would look dead. Null
- * when the socket was removed before it was visible.
+ * Listens under a temporary name and then renames the socket, because a socket that is not listening
+ * yet would appear dead. Returns null if the socket was removed before the rename.
  */
 async function makeClaim(lock: string, platform: NodeJS.Platform): Promise<Claim | null> {
   const name = `${process.pid}-${randomBytes(8).toString("hex")}`;
@@ -179,11 +176,11 @@ async function makeClaim(lock: string, platform: NodeJS.Platform): Promise<Claim
   }
 }
 
-/** Tells a contender that this claim owns, now or when it does. */
+/** Notifies a contender when this claim owns the lock. */
 function answer(claim: Claim, socket: Socket): void {
   claim.waiting.add(socket);
   socket.unref();
-  socket.on("error", () => socket.destroy()); // The other side is gone, and with it the question.
+  socket.on("error", () => socket.destroy()); // The contender has disconnected.
   socket.on("close", () => claim.waiting.delete(socket));
   if (claim.isOwner) {
     socket.end(OWNED);
@@ -203,7 +200,7 @@ async function closeClaim(claim: Claim): Promise<void> {
   await claim.short.close();
 }
 
-/** Resolves when no other living claim is left. Throws DT_LOG_IN_USE. */
+/** Resolves when no other live claim is left. Throws DT_LOG_IN_USE. */
 async function outlast(
   claim: Claim,
   lock: string,
@@ -224,8 +221,8 @@ async function outlast(
 }
 
 /**
- * Finds out about another claim. `mayWait`: when its owner has not decided yet, wait until it has
- * given up, or has not; else a living one is taken at its word.
+ * Probes another claim. With `mayWait`, waits for an undecided claim to win or withdraw. Otherwise
+ * any live claim counts as the owner.
  */
 function ask(
   path: string,
@@ -264,7 +261,7 @@ function ask(
           finish("gone");
           return;
         case "EAGAIN":
-          finish("alive"); // Its queue of connections is full.
+          finish("alive"); // Its connection backlog is full.
           return;
         default:
           deadline.removeEventListener("abort", expire);
@@ -274,7 +271,7 @@ function ask(
   });
 }
 
-/** Removes what contenders left that died before they were visible. */
+/** Removes the sockets of contenders that died before they became visible. */
 async function sweep(lock: string): Promise<void> {
   for (const name of await fs.readdir(lock)) {
     if (name.startsWith(UNLISTED_PREFIX)) {

@@ -9,21 +9,21 @@ import type { SharedJournal } from "../journal/shared-journal.ts";
 import { HeardCommitFile, type HeardCommitFiles } from "./heard-commit-file.ts";
 import type { PeerRegistry } from "./peer-registry.ts";
 
-/** What a directory knows of a log. */
+/** The location of a log and its callbacks into the data directory. */
 export interface DirectoryLogLocation extends FileLogLocation {
   readonly heardFiles: HeardCommitFiles;
-  /** Nothing of its group is open, and no later log of the group was handed out. */
+  /** Whether the group has nothing open and no newer log instance. */
   readonly isFree: (log: FileLog) => boolean;
-  /** The log is removed: there is nothing of the group to know. */
+  /** Called after the log was removed, so that the directory can forget the group. */
   readonly onRemoved: () => void;
 }
 
-/** A log of a data directory, which also keeps what protects the group from members that have lost their data. */
+/** A log in a data directory. It also stores the state that protects a group from members that have lost their data. */
 export class DirectoryLog extends FileLog {
   readonly stores: PeerRegistry;
   readonly #location: DirectoryLogLocation;
   readonly #fileSystem: FileSystem;
-  /** Without syncs a log may lose entries that are committed: then nothing that was heard may hold up the group. */
+  /** A log without syncs may lose committed entries, so a stored commit index could block the group. */
   readonly #keepsHeard: boolean;
   #heard: HeardCommitFile | null = null;
   #opening: Promise<LogState> | null = null;
@@ -91,12 +91,12 @@ export class DirectoryLog extends FileLog {
     this.#heard?.keep(heard);
   }
 
-  /** Closed, and so is all that it has open. */
+  /** True once the log and all its files are closed. */
   override get isClosed(): boolean {
     return super.isClosed && this.#isEnded;
   }
 
-  /** Also waits for a removal that is in flight. */
+  /** Also waits for a removal in progress. */
   override close(): Promise<void> {
     this.#ending ??= this.#end();
     return this.#ending.then(() => super.close());
@@ -115,7 +115,7 @@ export class DirectoryLog extends FileLog {
     try {
       await super.close();
     } finally {
-      await this.#opening?.catch(() => {}); // Whoever called `open` got its error.
+      await this.#opening?.catch(() => {}); // The caller of `open` received the error.
       const heard = this.#heard;
       this.#heard = null;
       await heard?.close();

@@ -14,16 +14,20 @@ const FORMAT_VERSION = 1;
 const MAGIC = "DTRFTCOM";
 const CRC_AT = FILE_BYTES - 4;
 const INTERVAL_MS = 1000;
-/** Between two writes of a data directory, on average. A thousand a second would take a tenth of a core. */
+/**
+ * The average interval between writes across a data directory. A thousand writes per second would
+ * use a tenth of a core.
+ */
 const SPACING_MS = 10;
-/** Of the groups that write, and so hear of commits, the most that need not open their file for it. */
+/** The maximum number of these files that are kept open. */
 const OPEN_FILES = 1024;
 
 const NOTHING: HeardCommit = Object.freeze({ index: 0, term: 0 });
 
 /**
- * The highest commit index that a leader told this node of a group. Written over in place once a second at most, less often
- * where more than a hundred groups hear of commits, and never synced: it costs the log nothing. One that is missing or torn says that nothing was heard. Layout in docs/internals/log-format.md.
+ * Stores the highest commit index that this node has received from a group's leader. The file is overwritten in place
+ * at most once per second, or less often with more than 100 active groups. It is never synced, so it does not slow the
+ * log. A missing or torn file means that no index is known. Layout in docs/internals/log-format.md.
  */
 export class HeardCommitFile {
   readonly #files: HeardCommitFiles;
@@ -32,7 +36,7 @@ export class HeardCommitFile {
   #written: HeardCommit;
   #latest: HeardCommit;
   #nextMs = 0;
-  /** When it may write; null unless it waits for that. */
+  /** The time of its next write slot, or null if it is not waiting for one. */
   #turnMs: number | null = null;
   #writing: Promise<void> = Promise.resolve();
 
@@ -68,7 +72,7 @@ export class HeardCommitFile {
     return this.#latest;
   }
 
-  /** Called as often as one likes. */
+  /** Records a commit index. Writes are rate-limited, so it can be called at any frequency. */
   keep(heard: HeardCommit, nowMs: number = performance.now()): void {
     this.#latest = heard;
     if (heard.index <= this.#written.index || nowMs < this.#nextMs) {
@@ -94,14 +98,14 @@ export class HeardCommitFile {
     const heard = this.#latest;
     this.#written = heard;
     const bytes = encode(this.#identity, heard);
-    // What cannot be written now is written with the next one, or heard again.
+    // A failure is harmless: the next write includes the index, or the leader sends it again.
     this.#writing = this.#writing
       .then(() => this.#files.with(this.#path, (file) => writeFrom(file, bytes, 0, FILE_BYTES, 0)))
       .catch(() => {});
   }
 }
 
-/** The open files of all groups of a data directory, which take turns to write. */
+/** Caches the open files of all groups in a data directory and schedules their writes. */
 export class HeardCommitFiles extends FileCache {
   #lastTurnMs = -Infinity;
 
@@ -109,14 +113,14 @@ export class HeardCommitFiles extends FileCache {
     super(fileSystem, OPEN_FILES, (path) => openOrCreate(fileSystem, path));
   }
 
-  /** When the group that asks may write. Turns that nobody took in the last second are still free. */
+  /** Returns the time of the next write slot. Unused slots of the last second are still available. */
   nextTurnMs(nowMs: number): number {
     this.#lastTurnMs = Math.max(this.#lastTurnMs, nowMs - INTERVAL_MS) + SPACING_MS;
     return this.#lastTurnMs;
   }
 }
 
-/** Of a group whose log is removed: it would wait for entries that nobody expects of it. */
+/** Call it when a log is removed. Otherwise the group would wait for entries that it no longer needs. */
 export function removeHeardCommit(fileSystem: FileSystem, groupDirectory: string): Promise<void> {
   return removeIfThere(fileSystem, join(groupDirectory, NAME));
 }
@@ -129,7 +133,7 @@ export async function hasHeardCommit(
   return (await readSmallFile(fileSystem, join(groupDirectory, NAME))) !== null;
 }
 
-/** See `hasHeardCommit`. A log also opens on a full disk. */
+/** See `hasHeardCommit`. A full disk is ignored, so that the log still opens. */
 async function createEmpty(fileSystem: FileSystem, groupDirectory: string): Promise<void> {
   try {
     await (await fileSystem.open(join(groupDirectory, NAME), "create")).close();
@@ -147,7 +151,7 @@ async function openOrCreate(fileSystem: FileSystem, path: string): Promise<Store
   );
 }
 
-/** Null if the file is missing. */
+/** Returns null if the file is missing. */
 async function read(
   fileSystem: FileSystem,
   path: string,

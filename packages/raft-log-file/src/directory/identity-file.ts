@@ -8,7 +8,7 @@ import { checkVersion, STORE_ID_BYTES } from "../format/log-identity.ts";
 
 const NAME = "identity";
 const FILE_BYTES = 512;
-/** Of a directory whose level is 0; a program that knows no levels opens it, too. */
+/** Written at feature level 0, so that versions without feature levels can open the directory. */
 const FIRST_VERSION = 1;
 const FORMAT_VERSION = 2;
 const MAGIC = Buffer.from("DTRFTIDN", "latin1");
@@ -22,40 +22,40 @@ const CRC_AT = FILE_BYTES - 4;
 
 export const HISTORY_ID_BYTES = 16;
 export const START_ID_BYTES = 8;
-/** Starts whose ids are kept. */
+/** The number of recent start ids that are kept. */
 export const MAX_START_IDS = 16;
 
-/** Longest cluster id, in bytes of UTF-8. */
+/** Maximum length of a cluster id, in UTF-8 bytes. */
 export const MAX_CLUSTER_ID_BYTES = 255;
 
-/** Whose directory it is. */
+/** The identity of a data directory and of the node that owns it. */
 export interface Identity {
   readonly clusterId: string;
   readonly nodeId: number;
-  /** Random, made with the directory: a directory that was wiped and made again is another store. */
+  /** A random id created with the directory. A wiped and recreated directory has a different one. */
   readonly storeId: Buffer;
-  /** How often the directory was opened; 0 when nobody counted. */
+  /** The number of times the directory was opened, or 0 if starts were not counted. */
   readonly starts: number;
-  /** What the cluster has been since a backup was restored into it: 16 random bytes; null when none was. */
+  /** The 16 random bytes that identify the cluster's last restore from backup, or null if there was none. */
   readonly historyId: Buffer | null;
-  /** The highest level of its groups. */
+  /** The highest feature level of its groups. */
   readonly level: number;
 }
 
-/** What a program is told of an identity, and the ids of the last starts, the latest first: 16 hexadecimal digits each. */
+/** An identity with the ids of its recent starts, newest first, as 16 hexadecimal digits each. */
 export interface KeptIdentity extends Identity {
   readonly startIds: readonly string[];
 }
 
-/** An identity and the file that it is in. */
+/** An identity with the inode numbers of its file. */
 export interface StoredIdentity extends KeptIdentity {
-  /** Inode of the file that it was written to; 0 for one of a program that did not note it. */
+  /** The inode that it was written to, or 0 if none was recorded. */
   readonly madeAs: bigint;
-  /** Inode of the file that it was read from. */
+  /** The inode that it was read from. */
   readonly foundAs: bigint;
 }
 
-/** Null when there is no identity yet. Throws DT_LOG_CORRUPT and DT_LOG_FORMAT. */
+/** Reads the identity of a data directory, or returns null if it has none. Throws DT_LOG_CORRUPT or DT_LOG_FORMAT. */
 export async function readIdentity(
   fileSystem: FileSystem,
   directory: string,
@@ -72,7 +72,7 @@ export function publicPart(identity: Identity): Identity {
   return { clusterId, nodeId, storeId, starts, historyId, level };
 }
 
-/** As `readIdentity`, with what tells a copy from the original. */
+/** Like `readIdentity`, but includes the inodes that distinguish a copy from the original. */
 export async function readStoredIdentity(
   fileSystem: FileSystem,
   directory: string,
@@ -95,7 +95,7 @@ export function newStartId(): string {
   return randomBytes(START_ID_BYTES).toString("hex");
 }
 
-/** The identity of a new directory, which is not written yet. */
+/** Returns the identity for a new directory, without writing it. */
 export function newIdentity(
   clusterId: string,
   nodeId: number,
@@ -106,16 +106,16 @@ export function newIdentity(
 }
 
 /**
- * Writes an identity that tells which file it is in, whole and durable or not at all, in the place of another. Where
- * the file system gives a file another inode with another name, it tells nothing, and the answer is false: it would be
- * taken for a copy. So it tells nothing either until an identity here has kept its inode.
+ * Atomically and durably replaces the identity, recording the inode of its file. Some file systems
+ * change the inode on rename, which would make the original look like a copy. The inode is therefore
+ * recorded only after one rename has preserved it. Returns false if it was not recorded.
  */
 export async function writeIdentity(
   fileSystem: FileSystem,
   directory: string,
   identity: KeptIdentity,
 ): Promise<boolean> {
-  const before = await readStoredIdentity(fileSystem, directory).catch(() => null); // It is replaced.
+  const before = await readStoredIdentity(fileSystem, directory).catch(() => null); // It is about to be replaced.
   if (before === null || before.madeAs !== before.foundAs) {
     let madeAs = 0n;
     await replaceIdentity(fileSystem, directory, identity, async (file) => {
@@ -146,12 +146,12 @@ async function replaceIdentity(
   await fileSystem.syncDirectory(directory);
 }
 
-/** Node gives one with the highest bit set, as network and union file systems make them, as a negative number. */
+/** Node.js returns a negative number if the highest bit is set, as on network and union file systems. */
 async function inodeOf(file: StoredFile): Promise<bigint> {
   return BigInt.asUintN(64, await file.fileNumber());
 }
 
-/** Throws DT_LOG_CLONED for an identity in another file than the one that it was written to. */
+/** Throws DT_LOG_CLONED if the identity is in a different inode than the one it was written to. */
 export function checkOriginal(directory: string, { madeAs, foundAs }: StoredIdentity): void {
   if (madeAs !== 0n && madeAs !== foundAs) {
     const inodes = { expected: String(madeAs), found: String(foundAs) };
@@ -159,7 +159,7 @@ export function checkOriginal(directory: string, { madeAs, foundAs }: StoredIden
   }
 }
 
-/** Throws DT_LOG_IDENTITY unless the directory belongs to this node of this cluster, and to this history where one is named. */
+/** Throws DT_LOG_IDENTITY unless the cluster id, node id and history id (if given) match. */
 export function checkOwner(
   directory: string,
   found: Identity,
@@ -205,7 +205,7 @@ function decode(bytes: Buffer, path: string): Omit<StoredIdentity, "foundAs"> {
     MAGIC.equals(bytes.subarray(0, MAGIC.length)) &&
     crc32(bytes, 0, CRC_AT) === bytes.readUInt32BE(CRC_AT);
   if (!isWhole) {
-    const reason = "the identity fails its checksum";
+    const reason = "identity file checksum mismatch";
     throw new LogError({ code: "DT_LOG_CORRUPT", file: path, offset: 0, index: 0, reason });
   }
   checkVersion(path, bytes.readUInt32BE(8), FORMAT_VERSION);

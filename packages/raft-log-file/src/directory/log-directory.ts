@@ -3,28 +3,28 @@ import { unlessMissing } from "@dt/codec/internal";
 import type { FileSystem } from "../fs/file-system.ts";
 import { isSegmentName } from "../segment/segment.ts";
 
-/** The segment that is being filled with zeros, to become the next one. */
+/** The preallocated file that becomes the next segment. */
 export const NEXT_NAME = "next.tmp";
 
-/** A segment that was dropped at the head, kept to become a next one. */
+/** A compacted segment that is kept for reuse. */
 export const SPARE_NAME = "spare.tmp";
 
 const HINT_SUFFIX = ".idx";
 export const BROKEN_SUFFIX = ".broken";
 
-/** What stands in the directory of a log's segments, by kind; names in ascending order. */
+/** The files in a log's segment directory by kind, with names in ascending order. */
 export interface DirectoryListing {
   readonly segments: readonly string[];
   readonly hints: readonly string[];
-  /** Torn ends that recovery cut off. */
+  /** Copies of data that recovery truncated. */
   readonly broken: readonly string[];
   readonly hasNext: boolean;
   readonly hasSpare: boolean;
-  /** Names that this package does not know: left alone and reported. */
+  /** Unknown names, which are reported and left unchanged. */
   readonly foreign: readonly string[];
 }
 
-/** Where the segments of the group in `directory` are. */
+/** Returns the segment directory of the group in `directory`. */
 export function segmentsPath(directory: string): string {
   return join(directory, "log");
 }
@@ -33,7 +33,7 @@ export function statusPath(directory: string): string {
   return join(directory, "status");
 }
 
-/** Where the index hint of a segment is. */
+/** Returns the path of a segment's index hint. */
 export function hintPath(segmentPath: string): string {
   return segmentPath.replace(/\.log$/, HINT_SUFFIX);
 }
@@ -66,7 +66,7 @@ export async function listSegments(
   return { segments, hints, broken, hasNext, hasSpare, foreign };
 }
 
-/** Makes a directory and its missing parents, each durable in its parent. */
+/** Creates a directory and its missing parents, and syncs the parent of each. */
 export async function ensureDirectory(fileSystem: FileSystem, path: string): Promise<void> {
   let wasMade = await unlessMissing(() => fileSystem.makeDirectory(path));
   if (wasMade === null) {

@@ -16,7 +16,7 @@ export interface MemberFileKind {
   readonly valueBytes: number;
 }
 
-/** One value of a fixed length for each of some members, in a file that is replaced as a whole. Layout in docs/internals/log-format.md. */
+/** A file with one fixed-length value per member, replaced atomically. Layout in docs/internals/log-format.md. */
 export class MemberFile {
   readonly #fileSystem: FileSystem;
   readonly #directory: string;
@@ -46,7 +46,7 @@ export class MemberFile {
     return new MemberFile(fileSystem, directory, kind, values);
   }
 
-  /** Hexadecimal digits, or null. */
+  /** Returns the value as hexadecimal digits, or null. */
   get(nodeId: number): string | null {
     return this.#values.get(nodeId) ?? null;
   }
@@ -55,14 +55,14 @@ export class MemberFile {
     return [...this.#values.keys()];
   }
 
-  /** Takes effect at once and is durable soon. */
+  /** Takes effect immediately and is persisted in the background. */
   set(nodeId: number, value: string): void {
     this.#values.set(nodeId, value);
-    // What cannot be written now goes with the next one, or is seen again after a restart.
+    // A failure is harmless: the next write includes the value, or it is learned again after a restart.
     this.#writing = this.#writing.then(() => this.#write()).catch(() => {});
   }
 
-  /** Resolves when nothing is in flight. */
+  /** Resolves when no write is in flight. */
   close(): Promise<void> {
     return this.#writing;
   }
@@ -123,7 +123,7 @@ function decode(
     bytes.toString("latin1", 0, magic.length) === magic &&
     crc32(bytes, 0, end) === bytes.readUInt32BE(end);
   if (!isWhole) {
-    const reason = "what is known of the members fails its checksum";
+    const reason = "peer file checksum mismatch";
     throw new LogError({ code: "DT_LOG_CORRUPT", file: path, offset: 0, index: 0, reason });
   }
   checkVersion(path, bytes.readUInt32BE(8), FORMAT_VERSION);

@@ -6,7 +6,7 @@ import { type KeptIdentity, MAX_START_IDS, newStartId, writeIdentity } from "./i
 import { statusPath } from "./log-directory.ts";
 import { readStatus } from "./status-file.ts";
 
-/** The identity of a directory that is open, and every change of it. */
+/** Holds the identity of an open directory and serializes changes to it. */
 export class OwnIdentity {
   readonly #fileSystem: FileSystem;
   readonly #directory: string;
@@ -21,17 +21,17 @@ export class OwnIdentity {
     this.#current = current;
   }
 
-  /** As it is on disk. */
+  /** The identity as stored on disk. */
   get current(): KeptIdentity {
     return this.#current;
   }
 
-  /** Null when there was no space to note it, or when an earlier program may forget the number. */
+  /** Null if there was no space to record the start, or if an earlier version might reset the number. */
   get start(): StoreStart | null {
     return this.#start;
   }
 
-  /** Counts this start, durably: to be called before the node shows itself to others. */
+  /** Durably counts this start. Call it before the node contacts its peers. */
   async countStart(): Promise<void> {
     const number = this.#current.starts + 1;
     const ids = [newStartId(), ...this.#current.startIds].slice(0, MAX_START_IDS);
@@ -41,7 +41,7 @@ export class OwnIdentity {
         starts: number,
         startIds: ids,
       }));
-      // Where files change their inode, a program of format version 1 writes the identity anew, without the number.
+      // If renames change the inode, a version that supports only format 1 rewrites the identity without the number.
       this.#start = isTraceable || this.#current.level > 0 ? { number, ids } : null;
     } catch (error) {
       if (!isOutOfSpace(error)) {
@@ -50,14 +50,17 @@ export class OwnIdentity {
     }
   }
 
-  /** Changes what is on disk; `current` shows it when it is durable. Whether a copy can be told from the original. */
+  /**
+   * Updates the identity. `current` reflects the change once it is durable. Resolves with whether
+   * copies can be detected.
+   */
   change(change: (identity: KeptIdentity) => KeptIdentity): Promise<boolean> {
     return this.#enqueue(() => this.#write(change(this.#current)));
   }
 
   /**
-   * Begins to take over the history of another member, unless this directory has a past: in a cluster that no backup
-   * was restored into. False when it is known to have one.
+   * Starts adopting another member's history id, which is allowed only if this directory has never
+   * been part of a cluster. Returns false if it is known to have its own history.
    */
   takeHistory(history: string): boolean {
     if (this.#history === "unknown" && this.#current.historyId === null) {
@@ -93,13 +96,13 @@ export class OwnIdentity {
     return done;
   }
 
-  /** Resolves when nothing is in flight. */
+  /** Resolves when no write is in flight. */
   close(): Promise<void> {
     return this.#changing;
   }
 }
 
-/** Whether a group of this directory has ever been in a term: a node that waits to be added has not. */
+/** Whether any group in this directory has a term above 0. A node that is waiting to be added has none. */
 async function hasPast(fileSystem: FileSystem, directory: string): Promise<boolean> {
   for (const name of await fileSystem.list(directory)) {
     if (/^[1-9]\d*$/.test(name)) {

@@ -9,11 +9,12 @@ const STORES = { name: "peers", magic: "DTRFTPEE", valueBytes: STORE_ID_BYTES };
 const STARTS = { name: "peer-starts", magic: "DTRFTPST", valueBytes: 4 + START_ID_BYTES };
 
 /**
- * What other members came with, so that one whose directory was wiped, swapped or put back from an old copy is
- * noticed, and what this directory says of itself. A `StoreRegistry` of `@dt/raft`. Layout in docs/internals/log-format.md.
+ * Records the store ids and starts of the other members, to detect a directory that was wiped,
+ * swapped or restored from an old copy. It also provides those of this directory. Implements
+ * `StoreRegistry` from `@dt/raft`. Layout in docs/internals/log-format.md.
  */
 export class PeerRegistry {
-  /** Of the directory that the book is in: 32 hexadecimal digits. */
+  /** The store id of this directory, as 32 hexadecimal digits. */
   readonly ownStore: string;
   readonly #own: OwnIdentity;
   readonly #stores: MemberFile;
@@ -37,24 +38,27 @@ export class PeerRegistry {
     return new PeerRegistry(own, stores, starts);
   }
 
-  /** This start of the node; null where the others may not compare it. */
+  /** The current start of this node, or null if peers must not compare it. */
   get ownStart(): StoreStart | null {
     return this.#own.start;
   }
 
-  /** The other nodes that this one has ever been connected to. */
+  /** The other nodes that this node has ever been connected to. */
   get knownNodes(): number[] {
     return this.#stores.nodeIds;
   }
 
+  /** Returns the recorded store id of a member, or null. */
   knownStore(nodeId: number): string | null {
     return this.#stores.get(nodeId);
   }
 
+  /** Records the store id of a member. It is persisted in the background. */
   remember(nodeId: number, store: string): void {
     this.#stores.set(nodeId, store);
   }
 
+  /** Returns the last recorded start of a member, or null. */
   knownStart(nodeId: number): StoreStart | null {
     const value = this.#starts.get(nodeId);
     return value === null
@@ -62,16 +66,17 @@ export class PeerRegistry {
       : { number: Number.parseInt(value.slice(0, 8), 16), ids: [value.slice(8)] };
   }
 
+  /** Records the start of a member. It is persisted in the background. */
   rememberStart(nodeId: number, { number, ids }: StoreStart): void {
     this.#starts.set(nodeId, `${number.toString(16).padStart(8, "0")}${ids[0]}`);
   }
 
-  /** The highest level that a group of this directory has reached. */
+  /** The highest feature level that a group in this directory has reached. */
   get level(): number {
     return this.#own.current.level;
   }
 
-  /** Notes that a group reaches a level, durably: software that knows none refuses the directory from then on. */
+  /** Durably records a feature level. Versions without feature levels reject the directory from then on. */
   async raiseLevel(level: number): Promise<void> {
     if (level > this.level) {
       await this.#own.change((identity) => ({
@@ -81,17 +86,17 @@ export class PeerRegistry {
     }
   }
 
-  /** The history that this directory belongs to: 32 hexadecimal digits; null before a backup was restored. */
+  /** The history id of this directory as 32 hexadecimal digits, or null if no backup was restored. */
   get ownHistory(): string | null {
     return this.#own.current.historyId?.toString("hex") ?? null;
   }
 
-  /** Begins to take over the history of a member, and says false when this directory has one of its own. */
+  /** Starts adopting a member's history id. Returns false if this directory has its own history. */
   takeHistory(history: string): boolean {
     return this.#own.takeHistory(history);
   }
 
-  /** Resolves when nothing is in flight. */
+  /** Resolves when no write is in flight. */
   async close(): Promise<void> {
     await this.#stores.close();
     await this.#starts.close();

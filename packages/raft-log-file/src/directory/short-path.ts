@@ -3,20 +3,20 @@ import * as fs from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 
-/** What the address of a unix socket may have on every system: 104 bytes on macOS, with a zero at its end. */
+/** The portable limit of a Unix socket address: 104 bytes on macOS, including the terminating zero. */
 const MAX_ADDRESS_BYTES = 103;
 
-/** Another path of a directory, short enough for the addresses of sockets in it. */
+/** An alternative path to a directory that is short enough for socket addresses. */
 export interface ShortPath {
   readonly path: string;
-  /** What has been bound or connected by then stays so. */
+  /** Sockets that are already bound or connected are not affected. */
   close(): Promise<void>;
 }
 
 /**
- * Finds a path for a directory in which sockets get names of so many bytes: its own, on Linux that of an open descriptor,
- * elsewhere a symbolic link in the directory for temporary files. The sockets are in the directory itself in any case, so
- * that processes which reach it in different ways see each other.
+ * Returns a path to `directory` that leaves room for socket names of `nameBytes`. It is the directory's own path, a
+ * path through an open descriptor on Linux, or a symbolic link in the temporary directory elsewhere. The sockets are
+ * always in the directory itself, so processes that use different paths still find each other.
  */
 export async function shortPathOf(
   directory: string,
@@ -40,9 +40,11 @@ async function linkTo(
   nameBytes: number,
 ): Promise<ShortPath> {
   if (base === undefined) {
-    throw new Error("its path is too long for a socket, and there is no shorter one for a link");
+    throw new Error(
+      "the path is too long for a Unix socket, and no temporary directory is short enough for a link to it",
+    );
   }
-  // Only this user may enter it: nobody else can make the link lead elsewhere.
+  // Only this user can access the directory, so nobody else can redirect the link.
   const holder = await fs.mkdtemp(join(base, "dt-")).catch(() => null);
   if (holder === null) {
     return linkTo(directory, others, nameBytes);

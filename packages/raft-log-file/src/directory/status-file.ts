@@ -20,19 +20,18 @@ interface StatusChange {
 }
 
 /**
- * Term and vote of a log, in two slots. A change is written to one slot, synced, then to the other
- * and synced: after a torn write the other slot holds what was before, and a slot that is damaged
- * later has a twin. The whole slot with the higher sequence counts. Synced also for a log that runs without syncs: it
- * could not be opened again if its status knew less than what is left of its segments. The file is open only while it
- * changes: a process may have thousands of logs.
+ * Stores a log's term and vote in two slots. A change is written and synced to one slot and then to the other, so both
+ * a torn write and later corruption leave one valid slot. The valid slot with the higher sequence number wins. The
+ * status is synced even if the log is not, because a status older than the segments would prevent the log from
+ * opening. The file is open only during changes, because a process may have thousands of logs.
  */
 export class StatusFile {
   readonly #fileSystem: FileSystem;
   readonly #path: string;
   #slot: StatusSlot;
-  /** In order; not the one in flight. */
+  /** Queued changes in order, excluding the one in flight. */
   readonly #waiting: StatusChange[] = [];
-  /** While there are changes. */
+  /** Set while changes are pending. */
   #writing: Promise<void> | null = null;
 
   private constructor(fileSystem: FileSystem, path: string, slot: StatusSlot) {
@@ -41,12 +40,12 @@ export class StatusFile {
     this.#slot = slot;
   }
 
-  /** What was last made durable. */
+  /** The last durable status. */
   get status(): Status {
     return this.#slot.status;
   }
 
-  /** Makes a new file, whole or not at all; its name is not durable yet. */
+  /** Creates the file atomically. Its directory entry is not synced yet. */
   static async create(
     fileSystem: FileSystem,
     path: string,
@@ -63,8 +62,8 @@ export class StatusFile {
   }
 
   /**
-   * Opens a file and changes nothing. Throws the system's error when there is none, DT_LOG_CORRUPT
-   * when neither slot is whole, DT_LOG_FORMAT, DT_LOG_FOREIGN_FILE.
+   * Reads the file without changing it. Throws the system error if it is missing, DT_LOG_CORRUPT if
+   * neither slot is valid, DT_LOG_FORMAT or DT_LOG_FOREIGN_FILE.
    */
   static async open(
     fileSystem: FileSystem,
@@ -82,8 +81,8 @@ export class StatusFile {
   }
 
   /**
-   * Changes the status: `change` gets what was durable before. `done` when both slots are. Changes take
-   * effect in the order of the calls, one after the other. One that the file cannot be opened for has changed nothing.
+   * Updates the status. `change` receives the last durable status, and `done` is called when both slots
+   * are synced. Updates apply in call order. If the file cannot be opened, nothing changes.
    */
   update(change: StatusChange["change"], done: Done): void {
     this.#waiting.push({ change, done });
@@ -97,11 +96,11 @@ export class StatusFile {
     this.#writing = null;
   }
 
-  /** Never rejects: what `done` throws ends no change behind it. */
+  /** Never rejects. An error thrown by `done` does not affect later changes. */
   async #writeWaiting(): Promise<void> {
     let file: StoredFile;
     try {
-      // One call writes and syncs: an election waits for it, and after the end of a node there may be hundreds.
+      // Write and sync in one call: elections wait for this, and a node failure can start hundreds of them.
       file = await this.#fileSystem.open(this.#path, "durable");
     } catch (error) {
       for (const { done } of this.#waiting.splice(0)) {
@@ -114,12 +113,12 @@ export class StatusFile {
       const error = await this.#write(file, change(this.status)).then(() => null, asError);
       queueMicrotask(() => done(error));
     }
-    await file.close().catch(() => {}); // Each write was its sync.
+    await file.close().catch(() => {}); // Each write was already synced.
   }
 
   async #write(file: StoredFile, status: Status): Promise<void> {
     const slot: StatusSlot = { ...this.#slot, sequence: this.#slot.sequence + 1, status };
-    // Made for each write: a process may have thousands of logs, and their status changes only with elections.
+    // Allocated per write, because a process may have thousands of logs and the status rarely changes.
     const block = Buffer.allocUnsafe(SLOT_BYTES);
     encodeSlot(slot, block, 0);
     const first = (slot.sequence % 2) * SLOT_BYTES;
@@ -129,9 +128,9 @@ export class StatusFile {
   }
 
   /**
-   * Notes which journal the log uses from now on, and writes what was found once more: a slot may be torn, and after an error of an earlier sync what
-   * the cache shows may not be what the disk holds. Where there is no space for that, the file system copies what is
-   * written over: what was found is synced then. The log of a removed group begins anew with it, or not at all.
+   * Records the journal id and rewrites both slots. One slot may be torn, and after a failed sync the page
+   * cache may differ from the disk. If a copy-on-write file system has no space for that, the file is only
+   * synced. For a removed group the write must succeed, because it starts the new log.
    */
   async restore(journalLife = 0): Promise<void> {
     const { isRemoved } = this.status;
@@ -150,7 +149,7 @@ export class StatusFile {
     }
   }
 
-  /** As `update`, as a promise. */
+  /** The promise form of `update`. */
   change(change: StatusChange["change"]): Promise<void> {
     return settled((done) => this.update(change, done));
   }
@@ -161,7 +160,7 @@ export class StatusFile {
   }
 }
 
-/** The status in a file that is only looked at. Throws the system's error when there is none. */
+/** Reads a status file. Throws the system error if it is missing. */
 export function readStatus(fileSystem: FileSystem, path: string): Promise<StatusSlot> {
   return withFile(fileSystem, path, (file) => readNewest(file, path));
 }
@@ -178,13 +177,13 @@ async function readNewest(file: StoredFile, path: string): Promise<StatusSlot> {
   const best = first === null || (second !== null && second.sequence > first.sequence);
   const slot = best ? second : first;
   if (slot === null) {
-    const reason = "neither slot of the status is whole";
+    const reason = "both slots of the status file are corrupt";
     throw new LogError({ code: "DT_LOG_CORRUPT", file: path, offset: 0, index: 0, reason });
   }
   return slot;
 }
 
-/** Null for a status that is missing or damaged: opening the log reports that. */
+/** Returns null if the status is missing or corrupt. Opening the log reports that. */
 export async function readableStatus(
   fileSystem: FileSystem,
   groupDirectory: string,

@@ -5,10 +5,10 @@ import { LogError } from "../log-error.ts";
 import { listSegments, segmentsPath, statusPath } from "./log-directory.ts";
 import { readStatus } from "./status-file.ts";
 
-/** Directories of groups have the group's number as their name. */
+/** A group's directory is named after its id. */
 const NAME = /^[1-9]\d{0,9}$/;
 const MAX_GROUP_ID = 0xffff_ffff;
-/** Looked at together: a data directory may have many thousands. */
+/** The number of groups checked concurrently. A data directory may have many thousands. */
 const WIDTH = 32;
 
 /** The ids of all group directories in a data directory, ascending. */
@@ -17,7 +17,7 @@ export async function groupDirectories(fileSystem: FileSystem, path: string): Pr
   return ids.filter((id) => id <= MAX_GROUP_ID).toSorted((a, b) => a - b);
 }
 
-/** The groups of a data directory whose log was made and not removed, ascending. */
+/** The ids of the groups whose log exists and was not removed, ascending. */
 export async function storedGroups(fileSystem: FileSystem, path: string): Promise<number[]> {
   const ids = await groupDirectories(fileSystem, path);
   const found: number[] = [];
@@ -34,13 +34,13 @@ async function hasLog(fileSystem: FileSystem, directory: string): Promise<boolea
     return !(await readStatus(fileSystem, statusPath(directory))).status.isRemoved;
   } catch (error) {
     if (error instanceof LogError) {
-      return true; // Opening it says what is wrong.
+      return true; // Opening the log reports the error.
     }
     if (errorCodeOf(error) !== "ENOENT") {
       throw error;
     }
   }
-  // Without a status: one that was being made, or whose status is lost.
+  // No status: either the log was being created, or its status was lost.
   const listing = await unlessMissing(() => listSegments(fileSystem, segmentsPath(directory)));
   return listing !== null && listing.segments.length > 0;
 }

@@ -2,24 +2,24 @@
 import { crc32, readUint64, writeUint64 } from "@dt/codec";
 
 /**
- * Every flush, that is one write followed by one sync, starts with a frame:
+ * Every flush, which is one write and one sync, starts with a frame:
  *
  * ```
- *  0  4  marker         a value that no record's length field can have
- *  4  4  crc            crc-32 of bytes [8,32), seeded with the crc of the segment's header
- *  8  8  flush          number of the flush in this segment, growing
- * 16  8  first index    of the first record behind the frame
- * 24  4  chain          of the entry before it
- * 28  4  record bytes   behind the frame, whole padded records
+ *  0  4  marker         a value that is not a valid record length
+ *  4  4  crc            crc-32 of bytes [8,32), seeded with the crc of the segment header
+ *  8  8  flush          flush number, increasing within the segment
+ * 16  8  first index    index of the first record after the frame
+ * 24  4  chain          chain of the preceding entry
+ * 28  4  record bytes   size of the padded records after the frame
  * ```
  *
- * One flush is in the air at a time, so a valid frame proves that every flush before it had been
- * synced: damage before it is damage to acknowledged entries, damage after the last one may be what
- * a power cut left. Bytes of an earlier life of the space have lower numbers or another seed.
+ * Only one flush is in flight at a time, so a valid frame proves that all earlier flushes were synced.
+ * Invalid data before it is corruption of acknowledged entries. Invalid data after the last frame may be a
+ * torn write. Stale frames in reused space have lower numbers or a different seed.
  */
 export const FRAME_BYTES = 32;
 
-/** Records are shorter than 2^31, so a first byte above 127 tells a frame from a record. */
+/** Records are shorter than 2^31 bytes, so a first byte above 127 identifies a frame. */
 export const FRAME_MARKER = 0xf1a5_4d7e;
 
 export function writeFrame(
@@ -39,7 +39,7 @@ export function writeFrame(
   buf.writeUInt32BE(crc32(buf, at + 8, at + FRAME_BYTES, seed), at + 4);
 }
 
-/** True for a frame of this segment whose bytes are all as they were written. */
+/** Returns true for an intact frame of this segment. */
 export function isFrame(buf: Buffer, at: number, end: number, seed: number): boolean {
   return (
     at + FRAME_BYTES <= end &&

@@ -3,7 +3,7 @@ import type { ConfigEntry, TermRun } from "@dt/raft";
 import type { IndexPoint } from "../segment/segment-index.ts";
 
 const MAGIC = Buffer.from("DTRFTIDX", "latin1");
-/** Hints of version 1 knew no times and no configurations: they are not used. */
+/** Version 1 hints lack timestamps and configurations, so they are ignored. */
 const FORMAT_VERSION = 2;
 const HEAD_BYTES = 56;
 const POINT_BYTES = 24;
@@ -11,11 +11,11 @@ const RUN_BYTES = 16;
 const CONFIG_HEAD_BYTES = 20;
 const CRC_BYTES = 4;
 
-/** What was known of a segment when it got its successor. A hint: whoever uses it checks it. */
+/** The index of a sealed segment. It is only a hint and must be verified before use. */
 export interface IndexHint {
-  /** Crc of the segment's header: a hint of another segment of this name is not used. */
+  /** The crc of the segment header. It invalidates a hint of an earlier segment with the same name. */
   readonly seed: number;
-  /** The index after the last one. */
+  /** The index after the last entry. */
   readonly nextIndex: number;
   readonly endOffset: number;
   readonly maxTimestampMs: number;
@@ -67,7 +67,7 @@ export function encodeHint(hint: IndexHint): Buffer {
   return bytes;
 }
 
-/** Null for anything but a whole hint of the segment with this seed. */
+/** Returns null unless the bytes are an intact hint for the segment with this seed. */
 export function decodeHint(bytes: Buffer, seed: number): IndexHint | null {
   const end = bytes.length - CRC_BYTES;
   const isOurs =
@@ -117,7 +117,7 @@ function decodeRuns(bytes: Buffer, start: number, end: number): TermRun[] {
   return runs;
 }
 
-/** Null when the items do not end at `end`. */
+/** Returns null if the items do not end at `end`. */
 function decodeConfigs(bytes: Buffer, start: number, end: number): ConfigEntry[] | null {
   const configs: ConfigEntry[] = [];
   let at = start;

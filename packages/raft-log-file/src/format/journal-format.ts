@@ -1,9 +1,9 @@
-// Hot path: per wave of flushes. Bench: dt bench log --groups 100.
+// Hot path: per journal batch. Bench: dt bench log --groups 100.
 import { crc32, readUint64, writeUint64 } from "@dt/codec";
 import { checkVersion, STORE_ID_BYTES } from "./log-identity.ts";
 import { SALT_BYTES } from "./segment-header.ts";
 
-/** The header's own block, and what frames are a multiple of. */
+/** The size of the header block, and the alignment of frames. */
 export const JOURNAL_BLOCK_BYTES = 4096;
 const JOURNAL_FORMAT_VERSION = 2;
 const MAGIC = Buffer.from("DTRFTJNL", "latin1");
@@ -12,9 +12,9 @@ const HEADER_CRC_AT = 60;
 /** First block of a journal file. Layout in docs/internals/log-format.md. */
 export interface JournalHeader {
   readonly storeId: Buffer;
-  /** Grows whenever a file is begun anew: the higher one continues the lower one. */
+  /** Incremented each time a file is started. The file with the higher epoch continues the other. */
   readonly epoch: number;
-  /** Frames of the file that this one continues. */
+  /** The number of frames in the previous file. */
   readonly framesBefore: number;
   readonly salt: Buffer;
 }
@@ -33,7 +33,7 @@ export function encodeJournalHeader(header: JournalHeader, into: Buffer, at: num
   return crc;
 }
 
-/** Null when there is none, or not a whole one. Throws DT_LOG_FORMAT. */
+/** Returns null if the header is missing or corrupt. Throws DT_LOG_FORMAT. */
 export function decodeJournalHeader(
   block: Buffer,
   file: string,
@@ -63,24 +63,24 @@ export function decodeJournalHeader(
   };
 }
 
-/** Whether a block begins as every header of a store does. */
+/** Whether a block starts with the journal magic and this store id. */
 export function startsHeader(block: Buffer, storeId: Buffer): boolean {
   const found = block.subarray(12, 12 + STORE_ID_BYTES);
   return block.subarray(0, MAGIC.length).equals(MAGIC) && found.equals(storeId);
 }
 
-/** Bytes of one flush in a frame. */
+/** One flush in a journal frame. */
 export interface Extent {
   readonly groupId: number;
-  /** Crc of the header of the segment that it is of, and the index in that one's name. */
+  /** Identify the target segment: the crc of its header and the index in its name. */
   readonly seed: number;
   readonly segmentFirstIndex: number;
   readonly firstIndex: number;
-  /** Where in the segment. */
+  /** The offset in the segment. */
   readonly position: number;
   readonly length: number;
   readonly crc: number;
-  /** Of the flush, and its chain; 0 in files of version 1, which do not tell. */
+  /** The last index and chain of the flush. Both are 0 in version 1 files. */
   readonly lastIndex: number;
   readonly lastChain: number;
 }
@@ -93,21 +93,21 @@ const EXTENT_BYTES_V1 = 40;
 const TRAILER_BYTES = 16;
 const CRC_POLYNOMIAL = 0xedb8_8320;
 
-/** Sizes of what tells of an extent, by version, the newest first. */
+/** The size of an extent table entry in each version, newest first. */
 export const journalExtentBytes: readonly number[] = [EXTENT_BYTES, EXTENT_BYTES_V1];
 
-/** Bytes of a frame with so many extents and so many bytes of theirs. */
+/** Returns the size of a frame. */
 export function journalFrameBytes(extentCount: number, contentBytes: number): number {
   const bytes = 2 * tableBytes(extentCount) + contentBytes + TRAILER_BYTES;
   return Math.ceil(bytes / JOURNAL_BLOCK_BYTES) * JOURNAL_BLOCK_BYTES;
 }
 
-/** Where the content of the first extent begins in a frame; the others follow. */
+/** Returns the offset of the first extent's content in a frame. */
 export function tableBytes(extentCount: number, extentBytes = EXTENT_BYTES): number {
   return HEAD_BYTES + extentCount * extentBytes;
 }
 
-/** Writes what tells of an extent, before `sealFrame`. */
+/** Writes an extent table entry. Call it before `sealFrame`. */
 export function writeExtent(
   into: Buffer,
   at: number,
@@ -129,7 +129,7 @@ export function writeExtent(
   writeUint64(into, entry + 40, extent.lastIndex);
 }
 
-/** Completes the frame around its extents: head, the copy of head and table, trailer. */
+/** Completes a frame by writing its header, the copy of header and table, and the trailer. */
 export function sealFrame(
   into: Buffer,
   at: number,
@@ -155,7 +155,7 @@ export function sealFrame(
   into.writeUInt32BE(crc32(into, end - TRAILER_BYTES, end - 4, seed), end - 4);
 }
 
-/** The seed that the trailer of the frame at `at` was written with; null if the frame's length is impossible. */
+/** Recovers the seed from the trailer of the frame at `at`. Returns null if the frame's length is invalid. */
 export function seedOfFrame(bytes: Buffer, at: number): number | null {
   const frameBytes = at + HEAD_BYTES <= bytes.length ? bytes.readUInt32BE(at + 20) : 0;
   const end = at + frameBytes;
@@ -177,12 +177,12 @@ export interface JournalFrame {
   readonly number: number;
   readonly at: number;
   readonly end: number;
-  /** Where the bytes of the first extent begin; those of the others follow. */
+  /** The offset of the first extent's content. The others follow it. */
   readonly contentAt: number;
   readonly extents: readonly Extent[];
 }
 
-/** The frame that begins at `at`; null unless its head is as it was written. */
+/** Returns the frame that starts at `at`, or null if its header is corrupt. */
 export function frameAt(
   bytes: Buffer,
   at: number,
@@ -192,7 +192,7 @@ export function frameAt(
   return readTable(bytes, at, at, seed, extentBytes);
 }
 
-/** The frame that ends at `end`, by the copy of its head; null unless that is as it was written. */
+/** Returns the frame that ends at `end`, using the copy of its header, or null if that is corrupt. */
 export function frameEndingAt(
   bytes: Buffer,
   end: number,
@@ -212,7 +212,7 @@ export function frameEndingAt(
   return at < 0 ? null : readTable(bytes, from, at, seed, extentBytes);
 }
 
-/** Reads the head and table at `from`, which are those of the frame at `at` or their copy. */
+/** Reads the header and table of the frame at `at`. `from` points to the original or the copy. */
 function readTable(
   bytes: Buffer,
   from: number,

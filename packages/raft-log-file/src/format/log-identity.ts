@@ -2,14 +2,14 @@ import { LogError } from "../log-error.ts";
 
 export const STORE_ID_BYTES = 16;
 
-/** Which log a file belongs to: stands in every file of a log. */
+/** Identifies a log. Stored in each of its files. */
 export interface LogIdentity {
   readonly groupId: number;
-  /** Identity of the data directory. */
+  /** The store id of the data directory. */
   readonly storeId: Buffer;
 }
 
-/** Throws DT_LOG_FOREIGN_FILE unless both are the same log. */
+/** Throws DT_LOG_FOREIGN_FILE unless the identities match. */
 export function checkIdentity(file: string, expected: LogIdentity, found: LogIdentity): void {
   if (found.groupId !== expected.groupId || !found.storeId.equals(expected.storeId)) {
     throw new LogError({
@@ -21,7 +21,7 @@ export function checkIdentity(file: string, expected: LogIdentity, found: LogIde
   }
 }
 
-/** Throws DT_LOG_FORMAT for a version that this program does not know. */
+/** Throws DT_LOG_FORMAT for an unsupported version. */
 export function checkVersion(file: string, version: number, supported: number): void {
   if (version > supported) {
     throw new LogError({ code: "DT_LOG_FORMAT", file, version, supported });

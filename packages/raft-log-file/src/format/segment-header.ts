@@ -2,9 +2,9 @@ import { crc32, readUint64, writeUint64 } from "@dt/codec";
 import { LogError } from "../log-error.ts";
 import { checkVersion, STORE_ID_BYTES } from "./log-identity.ts";
 
-/** The header's own block at the start of every segment; records begin behind it. */
+/** The size of the header block at the start of every segment. */
 export const SEGMENT_HEADER_BYTES = 4096;
-/** Version 2 added the flags "recycled" and "base"; files of version 1 have neither. */
+/** Version 2 added the flags "recycled" and "base". */
 const SEGMENT_FORMAT_VERSION = 2;
 export const SALT_BYTES = 16;
 
@@ -18,24 +18,24 @@ const BASE_FLAG = 4;
 /** First block of a segment. Layout in docs/internals/log-format.md. */
 export interface SegmentHeader {
   readonly groupId: number;
-  /** Identity of the data directory. */
+  /** The store id of the data directory. */
   readonly storeId: Buffer;
-  /** Grows by one with each segment of a log; of two that claim the same index, the higher is right. */
+  /** Incremented for each segment of a log. If two segments contain the same index, the higher sequence wins. */
   readonly sequence: number;
   /** Index of the first record. */
   readonly firstIndex: number;
-  /** Term and chain of the entry before it; 0 before index 1. */
+  /** The term and chain of the preceding entry, or 0 before index 1. */
   readonly prevTerm: number;
   readonly prevChain: number;
-  /** Size that the file grows to. */
+  /** The size that the file grows to. */
   readonly segmentBytes: number;
-  /** False when it was written without syncs: a power cut may then have left holes. */
+  /** False if the segment was written without syncs, so that a power loss may have left holes. */
   readonly isSynced: boolean;
-  /** Bytes of the file's earlier life may stand behind the last flush. */
+  /** Stale data from the file's previous use may follow the last flush. */
   readonly isRecycled: boolean;
-  /** The log begins here: segments of a lower sequence are no part of it, whatever they hold. */
+  /** The log starts here. Segments with a lower sequence number are not part of it. */
   readonly isBase: boolean;
-  /** Random; makes frames of another segment invalid in this one. */
+  /** A random value that makes the frames of other segments invalid in this one. */
   readonly salt: Buffer;
 }
 
@@ -64,13 +64,13 @@ export function decodeSegmentHeader(
   file: string,
 ): { readonly header: SegmentHeader; readonly crc: number } {
   if (block.length < SEGMENT_HEADER_BYTES || !block.subarray(0, 8).equals(MAGIC)) {
-    throw damaged(file, "no segment header");
+    throw damaged(file, "segment header is missing");
   }
   checkVersion(file, block.readUInt32BE(8), SEGMENT_FORMAT_VERSION);
   const flags = block.readUInt32BE(60);
   const crc = crc32(block, 0, CRC_AT);
   if (crc !== block.readUInt32BE(CRC_AT)) {
-    throw damaged(file, "segment header fails its checksum");
+    throw damaged(file, "segment header checksum mismatch");
   }
   return {
     crc,

@@ -1,16 +1,16 @@
 import { crc32, writeUint64 } from "@dt/codec";
 
-/** Content of every block of a snapshot but the last, which holds the rest. */
+/** The content size of every snapshot block except the last. */
 export const BLOCK_CONTENT_BYTES = 64 << 10;
 export const BLOCK_HEADER_BYTES = 8;
 export const BLOCK_BYTES: number = BLOCK_HEADER_BYTES + BLOCK_CONTENT_BYTES;
 
-/** What the crcs of a snapshot's blocks start from: that of its salt. */
+/** The seed of a snapshot's block checksums, which is the crc of its salt. */
 export function blockSeed(salt: Buffer): number {
   return crc32(salt, 0, salt.length);
 }
 
-/** Writes the header of the block whose `contentBytes` stand behind it. */
+/** Writes the header of a block whose `contentBytes` follow it. */
 export function sealBlock(
   into: Buffer,
   at: number,
@@ -22,7 +22,7 @@ export function sealBlock(
   into.writeUInt32BE(blockCrc(into, at, contentBytes, seed, number), at);
 }
 
-/** Whether the block at `at` is this one, whole, with that many bytes of content. */
+/** Whether the block at `at` is intact and has the expected number and size. */
 export function isBlockGood(
   bytes: Buffer,
   at: number,
@@ -36,7 +36,7 @@ export function isBlockGood(
   );
 }
 
-/** Bytes of the data file of a snapshot with so much content. */
+/** Returns the size of the data file for a snapshot of `byteLength`. */
 export function dataFileBytes(byteLength: number): number {
   return byteLength + Math.ceil(byteLength / BLOCK_CONTENT_BYTES) * BLOCK_HEADER_BYTES;
 }

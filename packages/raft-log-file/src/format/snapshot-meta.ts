@@ -7,10 +7,10 @@ const MAGIC = Buffer.from("DTRFTSNP", "latin1");
 const SNAPSHOT_FORMAT_VERSION = 1;
 const FIXED_BYTES = 112;
 
-/** What the file `meta` of a snapshot says. Layout in docs/internals/log-format.md. */
+/** The contents of a snapshot's `meta` file. Layout in docs/internals/log-format.md. */
 export interface StoredMeta extends LogIdentity {
   readonly meta: SnapshotMeta;
-  /** Random; makes blocks of another snapshot invalid in this one. */
+  /** A random value that makes the blocks of other snapshots invalid in this one. */
   readonly salt: Buffer;
 }
 
@@ -37,7 +37,7 @@ export function encodeSnapshotMeta({ groupId, storeId, meta, salt }: StoredMeta)
   return bytes;
 }
 
-/** Null when the bytes are damaged. Throws DT_LOG_FORMAT for a newer version. */
+/** Returns null if the bytes are corrupt. Throws DT_LOG_FORMAT for a newer version. */
 export function decodeSnapshotMeta(bytes: Buffer, file: string): StoredMeta | null {
   if (bytes.length < FIXED_BYTES + 4 || !bytes.subarray(0, MAGIC.length).equals(MAGIC)) {
     return null;

@@ -7,12 +7,15 @@ const STATUS_FORMAT_VERSION = 1;
 
 const MAGIC = Buffer.from("DTRFTSTA", "latin1");
 const CRC_AT = 84;
-/** Behind what the crc covers, in the same sector: programs that do not know it write zeros there. */
+/** Outside the crc but in the same sector. Versions without this field write zeros. */
 const LIFE_AT = 88;
 const LIFE_BYTES = 6;
-/** Of a group whose data is removed, the crc of [0, 94), or 1 instead of 0: no other bytes are taken for it. */
+/** For a removed group, the crc of [0, 94), with 1 in place of 0. Stray bytes therefore cannot set the flag. */
 const REMOVED_AT = LIFE_AT + LIFE_BYTES;
-/** Zeros, too, from programs that do not know the rest. It has a crc of its own, of everything before that, which is never 0. */
+/**
+ * Earlier versions write zeros here too. These fields have their own crc, which covers all
+ * preceding bytes and is never 0.
+ */
 const END_AT = REMOVED_AT + 4;
 const INCARNATION_AT = END_AT + 16;
 const LATER_CRC_AT = INCARNATION_AT + 8;
@@ -21,26 +24,28 @@ const END_LOST_AT = LATER_CRC_AT + 4;
 
 const FIRST_INCARNATION = 1;
 
-/** What a log must know before it looks at its segments. */
+/** The state that a log reads before its segments. */
 export interface Status {
   readonly hardState: HardState;
-  /** Index of the first entry that must be there; lower ones were dropped on purpose. */
+  /** The index of the first entry that must exist. Earlier entries were compacted. */
   readonly headIndex: number;
   /**
-   * Everything up to this index had been acknowledged when the status was written, and its chain is
-   * `markChain`: a log that ends before has lost entries. 0 claims nothing.
+   * The durable mark: all entries up to this index were acknowledged when the status was written, and
+   * `markChain` is the chain there. A log that ends earlier has lost entries. 0 asserts nothing.
    */
   readonly markIndex: number;
   readonly markChain: number;
-  /** Of the process that has the log open: its journal may have flushes that the segments do not have; 0 for none. */
+  /**
+   * The journal id of the process that has the log open, or 0. That journal may hold flushes that the segments lack.
+   */
   readonly journalLife: number;
-  /** Of the group only term and vote count: whatever else is there belongs to no log, and is to go. */
+  /** The group was removed. Only term and vote are valid, and all other files must be deleted. */
   readonly isRemoved: boolean;
-  /** See `LogState.removedEnd`; zeros for none. */
+  /** See `LogState.removedEnd`. Zeros if there is none. */
   readonly removedEnd: RemovedEnd;
-  /** Of the group, see `RaftLog.setIncarnation`. */
+  /** See `RaftLog.setIncarnation`. */
   readonly incarnation: number;
-  /** Repeats the `damaged` mark, so that the loss of that file does not make the log look complete. */
+  /** Duplicates the `damaged` marker, so that the loss of that file does not make the log look complete. */
   readonly isEndLost: boolean;
 }
 
@@ -58,7 +63,7 @@ export const INITIAL_STATUS: Status = {
 
 export interface StatusSlot {
   readonly identity: LogIdentity;
-  /** Grows with each change of the status. */
+  /** Incremented with each change. */
   readonly sequence: number;
   readonly status: Status;
 }
@@ -90,18 +95,18 @@ export function encodeSlot(slot: StatusSlot, into: Buffer, at: number): void {
   into.writeUInt32BE(status.isEndLost ? crcBefore(into, at, END_LOST_AT) : 0, at + END_LOST_AT);
 }
 
-/** Of a slot up to `offset`; never 0. */
+/** The crc of a slot up to `offset`. Never 0. */
 function crcBefore(slot: Buffer, at: number, offset: number): number {
   return crc32(slot, at, at + offset) || 1;
 }
 
-/** What the first release does not know is as it was written, or that release has written the slot. */
+/** True if the fields added after the first release are intact, or if that release wrote the slot. */
 function areLaterFieldsWhole(slot: Buffer, at: number): boolean {
   const crc = slot.readUInt32BE(at + LATER_CRC_AT);
   return crc === 0 || crc === crcBefore(slot, at, LATER_CRC_AT);
 }
 
-/** Null for a slot that is not whole. Throws DT_LOG_FORMAT. */
+/** Returns null for a torn or corrupt slot. Throws DT_LOG_FORMAT. */
 export function decodeSlot(bytes: Buffer, at: number, file: string): StatusSlot | null {
   const isWhole =
     MAGIC.equals(bytes.subarray(at, at + MAGIC.length)) &&

@@ -3,7 +3,7 @@ import { settled, unlessMissing } from "@dt/codec/internal";
 import type { Done, FileSystem, OpenMode, StoredFile } from "./file-system.ts";
 import { LogError } from "../log-error.ts";
 
-/** Writes `[start, end)` of `from`, going on after a short write until everything is taken. */
+/** Writes all of `[start, end)` of `from`, continuing after short writes. */
 export function writeAll(
   file: StoredFile,
   from: Buffer,
@@ -18,14 +18,14 @@ export function writeAll(
     } else if (bytes === end - start) {
       done(null);
     } else if (bytes === 0) {
-      done(new Error("a write of the file system moved nothing"));
+      done(new Error("the file system wrote 0 bytes"));
     } else {
       writeAll(file, from, start + bytes, end, position + bytes, done);
     }
   });
 }
 
-/** As `writeAll`, for several buffers back to back. */
+/** Like `writeAll`, for several consecutive buffers. */
 export function writevAll(
   file: StoredFile,
   buffers: readonly Buffer[],
@@ -39,7 +39,7 @@ export function writevAll(
     } else if (bytes === total) {
       done(null);
     } else if (bytes === 0) {
-      done(new Error("a write of the file system moved nothing"));
+      done(new Error("the file system wrote 0 bytes"));
     } else {
       writevAll(file, dropBytes(buffers, bytes), position + bytes, done);
     }
@@ -58,7 +58,7 @@ function dropBytes(buffers: readonly Buffer[], bytes: number): Buffer[] {
   return rest;
 }
 
-/** Fills `[start, end)` of `into`, or less where the file ends. Resolves to the number of bytes. */
+/** Fills `[start, end)` of `into`, stopping at the end of the file. Resolves to the number of bytes read. */
 export function readInto(
   file: StoredFile,
   into: Buffer,
@@ -86,7 +86,7 @@ export function readInto(
   });
 }
 
-/** The whole content of a small file. */
+/** Reads the whole contents of a small file. */
 export async function readToEnd(file: StoredFile): Promise<Buffer> {
   const bytes = Buffer.alloc(await file.size());
   return bytes.subarray(0, await readInto(file, bytes, 0, bytes.length, 0));
@@ -106,10 +106,7 @@ export function syncFile(file: Pick<StoredFile, "sync">): Promise<void> {
   return settled((done) => file.sync(done));
 }
 
-/**
- * Makes a file that has this content or does not exist, by way of a temporary name. Its name is
- * durable after the next sync of the directory.
- */
+/** Creates a file atomically through a temporary name. Its directory entry is durable after the next directory sync. */
 export async function createWhole(
   fileSystem: FileSystem,
   path: string,
@@ -129,7 +126,7 @@ export async function createWhole(
   }
 }
 
-/** As `createWhole`, and the file is closed and its name durable. */
+/** Like `createWhole`, but also closes the file and syncs the directory. */
 export async function writeSmallFile(
   fileSystem: FileSystem,
   directory: string,
@@ -141,7 +138,7 @@ export async function writeSmallFile(
   await fileSystem.syncDirectory(directory);
 }
 
-/** All of it; null where there is none. */
+/** Reads a whole file. Returns null if it is missing. */
 export async function readSmallFile(fileSystem: FileSystem, path: string): Promise<Buffer | null> {
   return unlessMissing(async () => {
     const file = await fileSystem.open(path, "read");
@@ -181,7 +178,7 @@ export function createSynced(
   return withFile(fileSystem, path, (file) => fill(file).then(() => syncFile(file)), "create");
 }
 
-/** Takes every step, one after the other, also behind one that fails. Throws what the first that failed has thrown. */
+/** Runs all steps in order, even if some fail, and throws the first error. */
 export async function closeAll(steps: readonly (() => Promise<void>)[]): Promise<void> {
   const failures: unknown[] = [];
   for (const step of steps) {

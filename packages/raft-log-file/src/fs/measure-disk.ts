@@ -5,11 +5,12 @@ import { syncFile, writeFrom } from "./file-io.ts";
 import type { StoredFile } from "./file-system.ts";
 import { nodeFileSystem } from "./node-file-system.ts";
 
+/** The result of `measureDisk`. */
 export interface DiskMeasurement {
-  /** Bytes of each write. */
+  /** The size of each write. */
   readonly writeBytes: number;
   readonly writes: number;
-  /** Time of one write and its sync, in microseconds. */
+  /** The latency of one write and its sync, in microseconds. */
   readonly p50Us: number;
   readonly p99Us: number;
   readonly maxUs: number;
@@ -19,10 +20,9 @@ export interface DiskMeasurement {
 const FILL_BYTES = 1 << 20;
 
 /**
- * What the disk itself can do in this directory, without a log: each write goes behind the one
- * before it and is synced (fdatasync) before the next, on Node's thread pool; into space that is
- * allocated and zeroed already, as small flushes of a log do, or with `isAllocated` false into new
- * space, as large ones do. The file is removed afterwards.
+ * Measures the raw disk in a directory with sequential writes, each followed by fdatasync on the Node.js
+ * thread pool. By default it writes into preallocated space, like a log's small flushes. With `isAllocated`
+ * false it writes into new space, like large flushes. The file is removed afterwards.
  */
 export async function measureDisk(
   directory: string,

@@ -1,4 +1,4 @@
-// Hot path: per flush. Callbacks: a promise per call costs an eighth to a third more latency.
+// Hot path: per flush. Uses callbacks, because a promise per call adds an eighth to a third to the latency.
 import * as fs from "node:fs";
 import { constants } from "node:fs";
 import { setTimeout } from "node:timers/promises";
@@ -12,7 +12,7 @@ const FLAGS: Readonly<Record<Exclude<OpenMode, "durable">, number>> = {
   create: constants.O_RDWR | constants.O_CREAT | constants.O_EXCL,
 };
 
-/** The file system of this machine. */
+/** The local file system. */
 export const nodeFileSystem: FileSystem = {
   open: async (path, mode) =>
     mode === "durable"
@@ -61,8 +61,8 @@ const FILES_RETRY_MS = 100;
 const FILES_RETRIES = 300;
 
 /**
- * Waits, up to half a minute, while no more files can be opened: for what cannot be refused and tried again later, such as
- * a read of entries to be applied, or the sync of names that have changed by then.
+ * Retries for up to 30 seconds while file descriptors are exhausted. For operations that cannot be rejected and
+ * retried later, such as reading entries to apply or syncing a directory that has already changed.
  */
 async function whenFilesAreFree<T>(open: () => Promise<T>): Promise<T> {
   for (let retries = 0; ; retries++) {
@@ -120,7 +120,7 @@ class NodeFile implements StoredFile {
   }
 }
 
-/** Writes, then syncs, where one call cannot do both. */
+/** Writes and then syncs, on platforms where one call cannot do both. */
 class SyncedFile extends NodeFile {
   override write(
     from: Buffer,
@@ -148,8 +148,8 @@ class SyncedFile extends NodeFile {
 }
 
 /**
- * A file of the mode `durable`. Only Linux is known to wait for the disk in a write with O_DSYNC: on macOS it leaves the
- * bytes in the drive's cache, which its fdatasync in libuv does not, and Windows has no such flag.
+ * Opens a file in `durable` mode. O_DSYNC is used only on Linux. On macOS it leaves data in the
+ * drive's cache, unlike libuv's fdatasync, and Windows has no such flag.
  */
 export async function openDurable(path: string, platform: NodeJS.Platform): Promise<StoredFile> {
   return platform === "linux"

@@ -1,17 +1,17 @@
 import type { FileSystem } from "./file-system.ts";
 
 /**
- * Reads in flight on one file system. Node has four threads for files: however many read old entries, half of them are
- * left to the flushes, and what was read is checked in small parts between them.
+ * Concurrent reads per file system. Node.js has four I/O threads, so two always remain for flushes.
+ * The data is also verified in small parts between flushes.
  */
 const MAX_READS = 2;
 /**
- * Status files open at a time. Enough to keep those threads busy when thousands of groups vote at once, which would
- * otherwise open a file each.
+ * Status files open at a time. Enough to keep the I/O threads busy, without opening thousands of
+ * files when all groups vote at the same time.
  */
 const MAX_STATUS_FILES = 16;
 
-/** Lets a few of those who want to do something do so at a time, in the order of their coming. */
+/** A FIFO semaphore. */
 export class Semaphore {
   #free: number;
   readonly #waiting: (() => void)[] = [];
@@ -20,7 +20,7 @@ export class Semaphore {
     this.#free = count;
   }
 
-  /** Begins before it returns when nobody has to be waited for. */
+  /** Starts `work` synchronously if a slot is free. */
   async run<T>(work: () => Promise<T>): Promise<T> {
     if (this.#free > 0) {
       this.#free--;
@@ -53,7 +53,7 @@ interface FileTurns {
 
 const TURNS = new WeakMap<FileSystem, FileTurns>();
 
-/** Those that all logs on a file system share. */
+/** Returns the semaphores that all logs on a file system share. */
 export function semaphoreOf(fileSystem: FileSystem): FileTurns {
   let turns = TURNS.get(fileSystem);
   if (turns === undefined) {

@@ -11,7 +11,7 @@ const FIRST_FILE_NUMBER = 1n << 62n;
 class Entry {
   /** Its path in the base file system; null for one that exists only in memory. */
   readonly origin: string | null;
-  /** Created under its name, or renamed to it: it exists whatever the base file system lists. */
+  /** Created under this name or renamed to it, so it exists regardless of the base file system. */
   isAdded = false;
   /** Null for a name that was removed. */
   readonly children = new Map<string, Entry | null>();
@@ -85,7 +85,7 @@ export class CopyOnWriteFileSystem implements FileSystem {
     await this.#requireExisting(path);
   }
 
-  /** False when the name is taken. */
+  /** Returns false if the name exists. */
   async #create(path: string): Promise<boolean> {
     if (await this.#exists(path)) {
       return false;
@@ -107,7 +107,7 @@ export class CopyOnWriteFileSystem implements FileSystem {
     this.#require(dirname(path)).children.set(basename(path), entry);
   }
 
-  /** Null when the changes in memory show that nothing is there. */
+  /** Returns null if the in-memory changes show that the path does not exist. */
   #find(given: string): Entry | null {
     const path = resolve(given);
     const isRoot = dirname(path) === path;
@@ -147,7 +147,7 @@ export class CopyOnWriteFileSystem implements FileSystem {
       );
       return true;
     } catch (error) {
-      // Any other error is about something that is there.
+      // Any other error implies that the path exists.
       return errorCodeOf(error) !== "ENOENT";
     }
   }

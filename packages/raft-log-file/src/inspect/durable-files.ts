@@ -15,13 +15,13 @@ export interface DurableFiles {
   readonly fileSystem: FileSystem;
   /** False while a node may be writing: its status files can name entries that reached the journal after it was read. */
   readonly isRecovered: boolean;
-  /** What recovery found wrong with a group, or with the whole directory; null for nothing. */
+  /** Returns the error that recovery found for a group or the whole directory, or null. */
   errorOf(groupId: number): LogError | null;
 }
 
 /**
- * Recovers a data directory of this machine in memory, for all groups or for one. Files of another file system, and files
- * outside a data directory, are returned as they are.
+ * Recovers a local data directory in memory, for all groups or for one. Files of another file
+ * system, and files outside a data directory, are returned unchanged.
  */
 export async function durableFiles(
   base: FileSystem,
@@ -65,7 +65,7 @@ async function recovered(
   return { fileSystem: view.fileSystem, isRecovered: true, errorOf };
 }
 
-/** Returns the first damage that opening the log finds. */
+/** Returns the first corruption that opening the log finds. */
 async function recoverLog(log: FileLog): Promise<LogError | null> {
   try {
     const { damaged: [range] = [], lastIndex } = await log.open();
@@ -86,8 +86,8 @@ async function recoverLog(log: FileLog): Promise<LogError | null> {
 }
 
 /**
- * Lays the journal of a running node over its segments. The node writes the same bytes to the same places later. A journal
- * that changes while it is read can look damaged; then only the segments are shown.
+ * Overlays the journal of a running node on its segments. The node later writes the same bytes to the same offsets. A
+ * journal that changes while it is read can appear corrupt, in which case only the segments are shown.
  */
 async function withLiveJournal(
   base: FileSystem,

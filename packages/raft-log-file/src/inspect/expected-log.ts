@@ -10,11 +10,11 @@ import { readSegmentHeader, resolve } from "../recover/recovery.ts";
 import type { Segment } from "../segment/segment.ts";
 import { markError, readMark } from "../journal/damage-mark.ts";
 
-/** What a group's own files say that its log must hold: looked at before the log is read. */
+/** What a group's log must contain according to its status. Read before the log is scanned. */
 export class ExpectedLog {
   readonly #fileSystem: FileSystem;
   readonly #directory: string;
-  /** Null for a group that has none, or a damaged one. */
+  /** Null if the status is missing or corrupt. */
   readonly #slot: StatusSlot | null;
   readonly #fault: LogFault | null;
 
@@ -45,12 +45,15 @@ export class ExpectedLog {
     }
   }
 
-  /** A lower bound; 0 when nothing is known. */
+  /** A lower bound, or 0 if unknown. */
   get commitIndex(): number {
     return this.#slot?.status.hardState.commitIndex ?? 0;
   }
 
-  /** What is missing of a log that was read without a fault up to `lastIndex`, 0 for one without entries; null for nothing. */
+  /**
+   * Returns the fault for missing entries, or null. The log was read without errors up to
+   * `lastIndex`, which is 0 if it is empty.
+   */
   async missing(
     lastIndex: number,
     mayBeInJournal: () => Promise<boolean>,
@@ -59,7 +62,7 @@ export class ExpectedLog {
       return this.#fault;
     }
     const missing = await this.#missing(lastIndex, mayBeInJournal);
-    // Of a running node: what its status said may have been changed, and with it what has to be there.
+    // A running node may have changed its status, and with it the expected entries.
     const now = missing === null ? null : await slotOf(this.#fileSystem, this.#directory);
     return missing !== null && now?.sequence === this.#slot?.sequence ? missing.fault : null;
   }
@@ -74,7 +77,7 @@ export class ExpectedLog {
     const [first] = live;
     const last = live.at(-1);
     if (status === undefined) {
-      const reason = "the status is missing beside a log with entries";
+      const reason = "the log has entries but its status file is missing";
       return lastRead > 0 ? corrupt(statusPath(this.#directory), 0, 0, reason) : null;
     }
     if (first === undefined || last === undefined) {
@@ -87,9 +90,14 @@ export class ExpectedLog {
     const lastIndex = Math.max(lastRead, last.header.firstIndex - 1);
     const known = Math.max(status.markIndex, status.hardState.commitIndex);
     if (lastIndex >= known || (await mayBeInJournal())) {
-      return null; // What a journal holds is not in the segments yet.
+      return null; // Entries in the journal are not in the segments yet.
     }
-    return corrupt(last.path, 0, lastIndex + 1, `entries up to ${known} had been acknowledged`);
+    return corrupt(
+      last.path,
+      0,
+      lastIndex + 1,
+      `the log ends early: entries up to ${known} were acknowledged`,
+    );
   }
 }
 

@@ -14,27 +14,27 @@ import { nodeFileSystem } from "../fs/node-file-system.ts";
 import { durableFiles } from "./durable-files.ts";
 import { scanLog } from "./scan-log.ts";
 
-/** One entry, as it is stored. */
+/** A stored log entry and its location. */
 export interface InspectedRecord {
   readonly file: string;
-  /** Of the record's header in the file. */
+  /** The offset of the record header in the file. */
   readonly offset: number;
   readonly index: number;
   readonly term: number;
-  /** An EntryType; kinds that this version does not know are possible. */
+  /** An `EntryType`. It may be one that this version does not know. */
   readonly type: number;
   readonly bizType: number;
-  /** Wall clock of the leader, milliseconds since the epoch. */
+  /** The leader's wall clock, in milliseconds since the epoch. */
   readonly timestampMs: number;
   readonly chain: number;
-  /** View of bytes that stay as they are. */
+  /** A view that stays valid after the iteration advances. */
   readonly payload: Buffer;
 }
 
 /**
- * Every record of the group in `directory` (`<data>/<group id>`), in order, each checked; reads only,
- * needs no lock. On this machine's file system, entries that are only in the journal or in bundles are included, with the
- * place that recovery gives them. Throws DT_LOG_CORRUPT after the last good record when later ones are damaged or missing.
+ * Yields and verifies every record of the group in `directory` (`<data>/<group id>`), in order. Read-only, and needs no
+ * lock. On the local file system, it includes entries that are only in the journal or in bundles, at the location that
+ * recovery would give them. Throws DT_LOG_CORRUPT after the last valid record if later ones are corrupt or missing.
  */
 export async function* inspectLog(
   directory: string,

@@ -13,6 +13,7 @@ import {
 import { SnapshotError, type SnapshotFault } from "../snapshot/snapshot-error.ts";
 import { FileSnapshotReader } from "../snapshot/snapshot-reader.ts";
 
+/** A stored snapshot and its location. */
 export interface InspectedSnapshot {
   readonly groupId: number;
   readonly meta: SnapshotMeta;
@@ -20,18 +21,22 @@ export interface InspectedSnapshot {
   readonly path: string;
 }
 
+/** The result of `inspectSnapshots`. */
 export interface SnapshotInspection {
   /** By group, newest first. */
   readonly snapshots: readonly InspectedSnapshot[];
-  /** Directories whose meta or size is wrong. */
+  /** Directories with an invalid `meta` file or the wrong size. */
   readonly damaged: readonly string[];
-  /** What was never finished, or was being removed; the next open removes it. */
+  /** Snapshots that were incomplete or being removed. The next open deletes them. */
   readonly leftovers: readonly string[];
 }
 
 const CHUNK_BYTES = 1 << 20;
 
-/** The snapshots of every group in a data directory; reads only, needs no lock. Throws DT_LOG_IO and what a directory is refused for. */
+/**
+ * Lists the snapshots of every group in a data directory. Read-only, and needs no lock. Throws
+ * DT_LOG_IO or the errors of `readIdentity`.
+ */
 export async function inspectSnapshots(
   dataDirectory: string,
   fileSystem: FileSystem = nodeFileSystem,
@@ -47,7 +52,7 @@ export async function inspectSnapshots(
   return { snapshots, damaged, leftovers };
 }
 
-/** Content of a snapshot, each block checked. Throws DT_SNAPSHOT_NOT_FOUND and DT_SNAPSHOT_DAMAGED. */
+/** Yields the contents of a snapshot, verifying each block. Throws DT_SNAPSHOT_NOT_FOUND or DT_SNAPSHOT_DAMAGED. */
 export async function* readStoredSnapshot(
   dataDirectory: string,
   groupId: number,
@@ -62,7 +67,7 @@ export async function* readStoredSnapshot(
   yield* contentOf(snapshot, fileSystem);
 }
 
-/** Reads a snapshot whole; null when it is good. `onBytes` gets the bytes of each step. */
+/** Reads a whole snapshot and returns its fault, or null if it is intact. `onBytes` receives the size of each chunk. */
 export async function verifySnapshot(
   dataDirectory: string,
   groupId: number,

@@ -6,12 +6,12 @@ import { errorCodeOf } from "@dt/codec/internal";
 import { shortPathOf } from "../directory/short-path.ts";
 import { LogError } from "../log-error.ts";
 
-/** Errors of a connection to a socket that nobody listens on. */
+/** Connection errors of a socket without a listener. */
 const NO_LISTENER: readonly string[] = ["ECONNREFUSED", "ECONNRESET", "ENOENT", "ENOTSOCK"];
 
 /**
- * The id of the process that holds the `DirectoryLock` of a data directory; null when none does. Unlike taking the lock, this
- * changes nothing in the directory. Throws DT_LOG_LOCK.
+ * Returns the id of the process that holds the `DirectoryLock` of a data directory, or null. Unlike
+ * taking the lock, this changes nothing in the directory. Throws DT_LOG_LOCK.
  */
 export async function lockOwner(directory: string): Promise<number | null> {
   const lock = join(directory, "LOCK");

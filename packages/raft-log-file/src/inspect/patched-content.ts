@@ -8,7 +8,7 @@ interface Patch {
   readonly bytes: Buffer | null;
 }
 
-/** The writes to one file of a copy-on-write file system, to be laid over the original content. */
+/** The writes to one file of a copy-on-write file system, overlaid on the original content. */
 export class PatchedContent {
   /** Ascending, without overlaps. */
   readonly #patches: Patch[] = [];

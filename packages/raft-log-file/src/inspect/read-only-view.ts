@@ -21,10 +21,10 @@ export interface ReadOnlyView extends AsyncDisposable {
 }
 
 /**
- * Opens the data directory of a stopped node without changing a byte of it, and without locking it. The recovery of
- * `DataDirectory.open` runs in memory, so the logs include the entries that a crash left in the journal or in bundles. Opening
- * a log checks all of its entries. A copy of a directory is accepted. Throws DT_LOG_IN_USE while the node runs, DT_LOG_IO for what is no data directory, and the
- * errors of `DataDirectory.open`.
+ * Opens the data directory of a stopped node without changing or locking it. The recovery of `DataDirectory.open`
+ * runs in memory, so the logs include the entries that a crash left in the journal or in bundles. Opening a log
+ * verifies all of its entries. A copy of a directory is accepted. Throws DT_LOG_IN_USE while the node runs,
+ * DT_LOG_IO if the path is not a data directory, and the errors of `DataDirectory.open`.
  */
 export async function openReadOnly(
   path: string,
@@ -41,7 +41,7 @@ export async function openReadOnly(
   return view;
 }
 
-/** As `openReadOnly`, but the node may run, and logs trust their index hints. */
+/** Like `openReadOnly`, but the node may be running, and logs trust their index hints. */
 export async function openInMemory(path: string, base: FileSystem): Promise<ReadOnlyView> {
   const fileSystem = new CopyOnWriteFileSystem(base);
   const deps: DataDirectoryDeps = {
@@ -57,7 +57,7 @@ export async function openInMemory(path: string, base: FileSystem): Promise<Read
   return { data, fileSystem, close, [Symbol.asyncDispose]: close };
 }
 
-/** Makes the next open of a log read every entry. It writes the index hints again unless it finds damage. */
+/** Makes the next open of a log read every entry. That open rewrites the index hints unless it finds corruption. */
 export async function removeHints(fileSystem: FileSystem, groupDirectory: string): Promise<void> {
   const path = segmentsPath(groupDirectory);
   const listing = await unlessMissing(() => listSegments(fileSystem, path));
@@ -67,7 +67,7 @@ export async function removeHints(fileSystem: FileSystem, groupDirectory: string
   }
 }
 
-/** Throws DT_LOG_IO for what is no data directory. */
+/** Throws DT_LOG_IO if the path is not a data directory. */
 export async function requireIdentity(path: string, fileSystem: FileSystem): Promise<Identity> {
   const identity = await readIdentity(fileSystem, path);
   if (identity === null) {

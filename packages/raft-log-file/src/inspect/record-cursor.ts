@@ -1,4 +1,4 @@
-// Hot path: per record of a comparison. No promises but one per flush.
+// Hot path: per record of a comparison. Only one promise per flush.
 import {
   type EntryBatch,
   RECORD_HEADER_BYTES,
@@ -10,30 +10,30 @@ import type { FileSystem } from "../fs/file-system.ts";
 import { LogError } from "../log-error.ts";
 import { type ScannedBatch, scanLog } from "./scan-log.ts";
 
-/** Steps through the records of one copy of a log. */
+/** Iterates over the records of one replica's log. */
 export class RecordCursor {
   readonly directory: string;
-  /** The record that the cursor is at; 0 before the first. */
+  /** The index of the current record, or 0 before the first. */
   index = 0;
   term = 0;
   chain = 0;
   payloadBytes = 0;
-  /** Of the copy; 0 while no record was seen. */
+  /** The replica's first index, or 0 until a record was read. */
   firstIndex = 0;
-  /** Why the copy ends where it does; null for an end that is none. */
+  /** The corruption that ended the scan, or null. */
   damage: LogError | null = null;
   readonly #batches: AsyncGenerator<ScannedBatch, void>;
   #batch: EntryBatch | null = null;
   #at = 0;
   #nextIndex = 0;
 
-  /** `onSegment` runs behind the last record of each segment. */
+  /** `onSegment` is called after the last record of each segment. */
   constructor(fileSystem: FileSystem, directory: string, onSegment?: () => void) {
     this.directory = directory;
     this.#batches = scanLog(fileSystem, directory, onSegment);
   }
 
-  /** Goes to the next record inside the batch that is loaded; false when `load` has to come first. */
+  /** Advances within the loaded batch. Returns false if `load` must be called first. */
   step(): boolean {
     const batch = this.#batch;
     if (batch === null || this.#at === batch.bytes.length) {
@@ -48,7 +48,7 @@ export class RecordCursor {
     return true;
   }
 
-  /** Loads the next batch; false at the end of the copy. */
+  /** Loads the next batch. Returns false at the end of the log. */
   async load(): Promise<boolean> {
     try {
       const next = await this.#batches.next();
@@ -66,7 +66,7 @@ export class RecordCursor {
     return this.#batch !== null;
   }
 
-  /** Lets go of the files. */
+  /** Closes the files. */
   async close(): Promise<void> {
     await this.#batches.return();
   }

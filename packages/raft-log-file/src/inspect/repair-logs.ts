@@ -12,29 +12,32 @@ import { nodeFileSystem } from "../fs/node-file-system.ts";
 import { openInMemory, removeHints, requireIdentity } from "./read-only-view.ts";
 import { type OnSegment, SegmentCounter } from "./segment-progress.ts";
 
-/** What the log of a group needs, or got. */
+/** The repairs that a group's log needs or has received. */
 export interface LogRepair {
   readonly groupId: number;
-  /** Bytes of a flush that was never acknowledged, at the end; they are kept in a `.broken` file when they are cut. */
+  /**
+   * The size of an unacknowledged torn flush at the end of the log. It is copied to a `.broken` file when truncated.
+   */
   readonly tornBytes: number;
-  /** Files that a truncation or a dropped head left behind, to be removed. */
+  /** Files left by a truncation or compaction, to be removed. */
   readonly leftovers: readonly string[];
   /**
-   * Acknowledged entries that are gone here: the node gets them from others when it starts. `lastIndex` is
-   * `Number.MAX_SAFE_INTEGER` where it is not known how many there were.
+   * Acknowledged entries that are missing locally. The node fetches them from its peers when it
+   * starts. `lastIndex` is `Number.MAX_SAFE_INTEGER` if their number is unknown.
    */
   readonly damaged: readonly { readonly firstIndex: number; readonly lastIndex: number }[];
-  /** What the log is refused for; null when it can be opened. */
+  /** The reason why the log cannot be opened, or null. */
   readonly refusal: LogFault | null;
 }
 
+/** The result of `planRepair` or `repairLogs`. */
 export interface RepairReport {
-  /** Flushes in the journal, or bundles, that are to be copied to their segments, or were. */
+  /** True if the journal or bundles hold entries that need to be, or were, copied to the segments. */
   readonly hasJournal: boolean;
   readonly groups: readonly LogRepair[];
 }
 
-/** Runs `repairLogs` in memory: reads only, needs no lock. Throws DT_LOG_IO for what is no data directory. */
+/** A dry run of `repairLogs`. Read-only, and needs no lock. Throws DT_LOG_IO if the path is not a data directory. */
 export async function planRepair(
   dataDirectory: string,
   fileSystem: FileSystem = nodeFileSystem,
@@ -45,8 +48,9 @@ export async function planRepair(
 }
 
 /**
- * Does to a data directory that nobody uses what the start of its node would do: copies the journal, cuts torn
- * ends, removes leftovers. Unlike a start, it checks every entry. Throws DT_LOG_IN_USE, and what a directory is refused for.
+ * Runs startup recovery on the data directory of a stopped node: replays the journal, truncates
+ * torn flushes and removes leftover files. Unlike a start, it verifies every entry. Throws
+ * DT_LOG_IN_USE and the other errors of `DataDirectory.open`.
  */
 export async function repairLogs(
   dataDirectory: string,
@@ -87,7 +91,7 @@ async function repairLog(
   groupDirectory: string,
 ): Promise<Omit<LogRepair, "groupId" | "refusal">> {
   if ((await statusOf(fileSystem, groupDirectory))?.isRemoved === true) {
-    // It would live again if it were opened.
+    // Opening the log would recreate it.
     await log.close();
     await log.remove();
     return { tornBytes: 0, leftovers: [], damaged: [] };
@@ -99,7 +103,7 @@ async function repairLog(
   return { tornBytes, leftovers, damaged: log.lostEnd === null ? damaged : [...damaged, lostEnd] };
 }
 
-/** Null for a group that has none. */
+/** Returns null if the status is missing. */
 async function statusOf(fileSystem: FileSystem, groupDirectory: string): Promise<Status | null> {
   const slot = await unlessMissing(() => readStatus(fileSystem, statusPath(groupDirectory)));
   return slot?.status ?? null;

@@ -10,7 +10,7 @@ import { SegmentScanner } from "../recover/segment-scanner.ts";
 import { examineTail } from "../recover/tail.ts";
 import { type Segment, segmentName } from "../segment/segment.ts";
 
-/** Entries of one flush and where they stand. */
+/** The entries of one flush and their location. */
 export interface ScannedBatch {
   readonly file: string;
   readonly offset: number;
@@ -18,10 +18,9 @@ export interface ScannedBatch {
 }
 
 /**
- * Reads every entry of the group in `directory` from the first on, checking each, and changes
- * nothing: works without the lock, also while a process appends. Throws DT_LOG_CORRUPT behind the
- * last good entry when what follows is damaged; a torn or growing end is just the end. `onSegment` runs
- * behind the last entry of each segment.
+ * Reads and verifies every entry of the group in `directory`. Read-only, so it works without the lock and while
+ * a process appends. Throws DT_LOG_CORRUPT after the last valid entry if corruption follows. A torn or growing
+ * tail simply ends the scan. `onSegment` is called after the last entry of each segment.
  */
 export async function* scanLog(
   fileSystem: FileSystem,
@@ -73,7 +72,7 @@ async function* scanSegment(
   }
 }
 
-/** A flush that was being written when the scan came by may be there now. Throws DT_LOG_CORRUPT. */
+/** Retries a flush that was being written during the scan. Throws DT_LOG_CORRUPT. */
 async function tryAgain(
   file: StoredFile,
   segment: Segment,
@@ -91,7 +90,7 @@ async function tryAgain(
   scanner.resume(fileBytes);
   const flush = await scanner.next();
   if (flush === null || flush.batches.length === 0) {
-    const reason = `no valid ${stop.missing}, and a later flush stands at offset ${tail.laterFrame.offset}`;
+    const reason = `invalid ${stop.missing} before a later flush at offset ${tail.laterFrame.offset}`;
     throw corrupt(segment.path, stop.offset, segment.nextIndex, reason);
   }
   return flush;
@@ -100,21 +99,21 @@ async function tryAgain(
 function checkEnd(segment: Segment, next: Segment, offset: number): void {
   const limit = next.header.firstIndex;
   if (segment.nextIndex < limit) {
-    const reason = `no valid record, and the log goes on in ${segmentName(limit)}`;
+    const reason = `invalid record, although the log continues in ${segmentName(limit)}`;
     throw corrupt(segment.path, offset, segment.nextIndex, reason);
   }
   if (segment.lastChain !== next.header.prevChain) {
-    const reason = `does not continue the chain of ${segmentName(segment.header.firstIndex)}`;
+    const reason = `the checksum chain does not continue from ${segmentName(segment.header.firstIndex)}`;
     throw corrupt(next.path, 0, limit, reason);
   }
 }
 
-/** First entry that must be there; 1 when nothing says so. */
+/** Returns the index of the first entry that must exist, or 1 if unknown. */
 async function headIndexOf(fileSystem: FileSystem, directory: string): Promise<number> {
   try {
     return (await readStatus(fileSystem, statusPath(directory))).status.headIndex;
   } catch {
-    return 1; // A status that is missing or damaged is for others to report.
+    return 1; // The caller reports a missing or corrupt status.
   }
 }
 

@@ -1,16 +1,17 @@
 import { listSegments, segmentsPath } from "../directory/log-directory.ts";
 import type { FileSystem } from "../fs/file-system.ts";
 
-/** How far a look at the segments of several logs is. */
+/** The progress of a scan over the segments of several logs. */
 export interface SegmentProgress {
   readonly doneSegments: number;
-  /** Those that were there when it began: some may turn out to be leftovers, which are not looked at. */
+  /** The number of segments at the start. Some may turn out to be leftovers, which are not scanned. */
   readonly segments: number;
 }
 
+/** A progress callback that is called after each segment. */
 export type OnSegment = (progress: SegmentProgress) => void;
 
-/** Counts segments that are done with, and tells after each. */
+/** Counts completed segments and reports the progress after each. */
 export class SegmentCounter {
   readonly #segments: number;
   readonly #tell: OnSegment;
@@ -21,7 +22,7 @@ export class SegmentCounter {
     this.#tell = tell;
   }
 
-  /** Of the groups with these directories; one that cannot be listed counts as empty. */
+  /** Creates a counter for these group directories. A directory that cannot be listed counts as empty. */
   static async over(
     fileSystem: FileSystem,
     groupDirectories: readonly string[],

@@ -9,19 +9,20 @@ import { ExpectedLog } from "./expected-log.ts";
 import { RecordCursor } from "./record-cursor.ts";
 import { type OnSegment, SegmentCounter } from "./segment-progress.ts";
 
-/** One copy of a group's log. */
+/** The verification result for one replica of a group's log. */
 export interface VerifiedCopy {
   /** The group's directory. */
   readonly directory: string;
-  /** 0 for an empty copy. */
+  /** 0 for an empty log. */
   readonly firstIndex: number;
   readonly lastIndex: number;
-  /** The commit index that its status knows: a lower bound, 0 when nothing is known. */
+  /** The commit index in its status: a lower bound, or 0 if unknown. */
   readonly commitIndex: number;
-  /** Why the copy cannot be read further than `lastIndex`, or what is missing of it; null for a copy that is whole. */
+  /** The corruption or missing data after `lastIndex`, or null if the replica is intact. */
   readonly damage: LogFault | null;
 }
 
+/** One replica's record at the index where the replicas differ. */
 export interface DifferingRecord {
   readonly directory: string;
   readonly term: number;
@@ -29,29 +30,34 @@ export interface DifferingRecord {
   readonly payloadBytes: number;
 }
 
-/** The first index at which the copies are not the same. */
+/** The first index at which the replicas differ. */
 export interface LogDifference {
   readonly index: number;
   /**
-   * `content`: the same term and other bytes, which never is right. `term`: entries of different
-   * leaders, which is right behind the commit index only.
+   * `content`: the terms match but the bytes differ, which is always an error. `term`: the entries
+   * are from different leaders, which is valid only after the commit index.
    */
   readonly kind: "content" | "term";
-  /** A copy's status says that the index was committed. */
+  /** True if any replica's status shows the index as committed. */
   readonly isCommitted: boolean;
   readonly records: readonly DifferingRecord[];
 }
 
+/** The result of `verifyLogs` for one group. */
 export interface LogVerification {
   readonly groupId: number;
   readonly copies: readonly VerifiedCopy[];
-  /** Entries found equal in all copies that are not damaged before; they end at `equalTo`. */
+  /**
+   * The number of entries that match in all replicas, ending at `equalTo`. A corrupt replica is
+   * compared up to its corruption.
+   */
   readonly equalEntries: number;
   readonly equalTo: number;
+  /** Null if the replicas agree. */
   readonly difference: LogDifference | null;
 }
 
-/** Where one copy of a group's log is. */
+/** The location of one replica's log. */
 interface Copy {
   readonly directory: string;
   readonly files: DurableFiles;
@@ -60,11 +66,10 @@ interface Copy {
 }
 
 /**
- * Compares the copies of every group in several data directories, record by record, as far as the
- * shortest goes. Reads only and needs no lock; directories of running nodes are read as far as their
- * logs go when they are read. On this machine's file system, entries in the journal and in bundles are included.
- * Throws DT_LOG_IO when a directory cannot be listed, and DT_LOG_IDENTITY when they are not of
- * one cluster.
+ * Compares the replicas of every group in several data directories, record by record, up to the end of the
+ * shortest. Read-only, and needs no lock. The log of a running node is read up to its end at that moment. On the
+ * local file system, entries in the journal and in bundles are included. Throws DT_LOG_IO if a directory cannot
+ * be listed, and DT_LOG_IDENTITY if the directories belong to different clusters.
  */
 export async function verifyLogs(
   directories: readonly string[],
@@ -80,7 +85,7 @@ export async function verifyLogs(
     const mayBeInJournal = async (): Promise<boolean> =>
       !files.isRecovered &&
       (await namesIn(fileSystem, directory)).some((name) => JOURNAL_NAMES.includes(name));
-    // Directories of groups have the group's number as their name.
+    // A group's directory is named after its id.
     for (const groupId of names.filter((name) => /^\d+$/.test(name)).map(Number)) {
       const group = copies.get(groupId) ?? [];
       group.push({ directory: join(directory, String(groupId)), files, mayBeInJournal });
@@ -111,7 +116,7 @@ async function verifyGroup(
   let equalTo = 0;
   let equalEntries = 0;
   let difference: LogDifference | null = null;
-  // A copy that is damaged is compared up to there, and the others further.
+  // A corrupt replica drops out of the comparison, and the others continue.
   let compared = cursors;
   while (difference === null && compared.length > 0) {
     const isAligned = await stepAll(compared, equalTo + 1);
@@ -142,7 +147,7 @@ async function verifyGroup(
   return { groupId, copies: found, equalEntries, equalTo, difference };
 }
 
-/** Brings all cursors to `index`, or to the first after it that all have; false when one has ended. */
+/** Advances all cursors to `index`, or to the first later index that all have. Returns false if one has ended. */
 async function stepAll(cursors: readonly RecordCursor[], index: number): Promise<boolean> {
   let goal = index;
   for (let i = 0; i < cursors.length; i++) {
@@ -153,7 +158,7 @@ async function stepAll(cursors: readonly RecordCursor[], index: number): Promise
       }
     }
     if (cursor.index > goal) {
-      // This copy begins later: the others have to come up to it.
+      // This replica starts later, so advance the others to it.
       goal = cursor.index;
       i = -1;
     }
@@ -168,7 +173,7 @@ async function stepOne(cursor: RecordCursor): Promise<boolean> {
 async function runToEnd(cursor: RecordCursor): Promise<void> {
   do {
     while (cursor.step()) {
-      // Only the end is of interest.
+      // Only the end matters.
     }
   } while (await cursor.load());
   await cursor.close();
@@ -190,14 +195,14 @@ function describe(cursors: readonly RecordCursor[], commitIndex: number): LogDif
   };
 }
 
-/** Throws DT_LOG_IDENTITY for directories of different clusters, or of one before and after a backup was restored into it. */
+/** Throws DT_LOG_IDENTITY if the directories differ in cluster id or history id. */
 async function requireOneCluster(
   fileSystem: FileSystem,
   directories: readonly string[],
 ): Promise<void> {
   let first: { readonly directory: string; readonly name: string } | null = null;
   for (const directory of directories) {
-    // One that is damaged is compared all the same.
+    // A directory with a corrupt identity is still compared.
     const identity = await readIdentity(fileSystem, directory).catch(() => null);
     if (identity !== null) {
       const history = identity.historyId?.toString("hex");
@@ -205,7 +210,7 @@ async function requireOneCluster(
       const name = history === undefined ? cluster : `${cluster}, history ${history}`;
       first ??= { directory, name };
       if (name !== first.name) {
-        const expected = `${first.name}, as ${first.directory}`;
+        const expected = `${first.name} (as in ${first.directory})`;
         const file = join(directory, "identity");
         throw new LogError({ code: "DT_LOG_IDENTITY", file, expected, found: name });
       }

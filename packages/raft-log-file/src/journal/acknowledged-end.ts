@@ -10,10 +10,10 @@ import { readSegmentHeader, resolve } from "../recover/recovery.ts";
 import type { Segment } from "../segment/segment.ts";
 
 /**
- * Keeps in a group's status how far its log had been acknowledged by what a journal tells of its last
- * flush, before the journal goes: without that, bytes lost at the end look like a flush that was never
- * acknowledged. The log then opens as a damaged one, to be repaired by its peers. A segment that is not
- * the last needs nothing: the next one tells where it ended. False where it cannot be kept.
+ * Stores the end of a group's last synced journal flush as its durable mark, before the journal is
+ * removed. Without the mark, lost bytes at the end would look like an unacknowledged torn flush. With it,
+ * the log opens with a gap that its peers repair. Only the last segment needs this, because a successor
+ * records the end of the others. Returns false if the mark cannot be stored.
  */
 export async function keepAcknowledgedEnd(
   fileSystem: FileSystem,
@@ -29,7 +29,7 @@ export async function keepAcknowledgedEnd(
     file = await StatusFile.open(fileSystem, statusPath(groupDirectory), identity);
   } catch (error) {
     if (errorCodeOf(error) === "ENOENT" || error instanceof LogError) {
-      return false; // The log is refused for it.
+      return false; // Opening the log reports the error.
     }
     throw error;
   }
@@ -44,7 +44,7 @@ export async function keepAcknowledgedEnd(
   }
 }
 
-/** Null where a header is damaged. */
+/** Returns null if a segment header is corrupt. */
 async function lastSegment(
   fileSystem: FileSystem,
   groupDirectory: string,

@@ -7,21 +7,21 @@ import { LogError } from "../log-error.ts";
 
 const NAME = "damaged";
 
-/** Where acknowledged bytes of a group are gone for good. */
+/** The location at which a group permanently lost acknowledged data. */
 export interface DamagedPosition {
   readonly file: string;
   readonly offset: number;
   readonly index: number;
-  /** What is left is good, and it is not known how many entries are missing behind it. */
+  /** The remaining entries are intact, and an unknown number of entries are missing after them. */
   readonly isEndLost?: boolean;
 }
 
-/** Where a log lost what stood behind its last entry. */
+/** The location at which a log lost the entries after its last one. */
 export type LostEnd = Pick<DamagedPosition, "file" | "offset">;
 
 /**
- * Marks a group whose log lacks acknowledged entries although it looks complete. The mark is a file and a flag in the status;
- * either one is enough. Pass `status` if the log is open.
+ * Marks a group whose log lacks acknowledged entries although it looks complete. The marker is both a
+ * file and a flag in the status, and either is sufficient. Pass `status` if the log is open.
  */
 export async function markDamage(
   fileSystem: FileSystem,
@@ -51,7 +51,7 @@ async function setFlag(
   }
 }
 
-/** Throws DT_LOG_CORRUPT for a group with a mark, unless it is for the end of its log. */
+/** Throws DT_LOG_CORRUPT if the group has a `damaged` marker other than a lost end. */
 export async function requireUnmarked(
   fileSystem: FileSystem,
   groupDirectory: string,
@@ -63,7 +63,7 @@ export async function requireUnmarked(
 }
 
 export function markError({ file, offset, index }: DamagedPosition): LogError {
-  const reason = "acknowledged bytes are damaged here and in the journal";
+  const reason = "acknowledged data is corrupt or missing in both the segment and the journal";
   return new LogError({ code: "DT_LOG_CORRUPT", reason, file, offset, index });
 }
 
@@ -78,7 +78,7 @@ export async function removeMark(
   await fileSystem.syncDirectory(groupDirectory);
 }
 
-/** Null for a group without one. */
+/** Returns null if the group has no marker. */
 export async function readMark(
   fileSystem: FileSystem,
   groupDirectory: string,
@@ -92,7 +92,7 @@ export async function readMark(
   return isEndLost ? { file: path, offset: 0, index: 0, isEndLost } : null;
 }
 
-/** The mark counts whatever is in it. */
+/** The marker applies even if its content is invalid. */
 function parse(text: string, path: string): DamagedPosition {
   try {
     const { file, offset, index, isEndLost } = JSON.parse(text) as Partial<DamagedPosition>;

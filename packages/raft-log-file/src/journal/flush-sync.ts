@@ -1,21 +1,21 @@
 import type { StoredFile } from "../fs/file-system.ts";
 
-/** Where a flush is to be made durable, with everything before it. */
+/** The file to sync to make a flush and all earlier ones durable. */
 export type Synced = Pick<StoredFile, "sync">;
 
-/** A flush that was written to its segment, or is kept for it, and is to be made durable. */
+/** A flush that was written to its segment or tail buffer and must be made durable. */
 export interface WrittenFlush {
-  /** The segment, which is not closed before `settle`. Its sync brings there what is in the journal only. */
+  /** The segment, which stays open until `settle`. Syncing it also writes out data that is only in the journal. */
   readonly file: Synced;
-  /** Crc of the segment's header, and the index in its name: which file this is. */
+  /** Identify the segment: the crc of its header and the index in its name. */
   readonly seed: number;
   readonly segmentFirstIndex: number;
-  /** Of the flush; and the chain of its last entry. */
+  /** The index range of the flush, and the chain of its last entry. */
   readonly firstIndex: number;
   readonly lastIndex: number;
   readonly lastChain: number;
   readonly position: number;
-  /** The bytes that were written, unchanged until they are synced; null when they are not in one piece. */
+  /** The bytes of the flush, valid until they are synced. Null if they are not contiguous. */
   readonly bytes: Buffer | null;
 }
 
@@ -23,29 +23,32 @@ export interface SyncListener {
   onSynced(error: Error | null): void;
 }
 
-/** How a log makes its flushes durable. One flush at a time. */
+/** A strategy for making a log's flushes durable, one at a time. */
 export interface FlushSync {
-  /** Flushes are stored together with those of other logs: space filled ahead is of no use. */
+  /** True while flushes go through the shared journal, which makes preallocation useless. */
   readonly isShared: boolean;
   /**
-   * Whether the flush that is about to be written, of so many bytes, is to be made durable by that write and by itself.
-   * Then `ended` follows, else `expect`.
+   * Returns true if the next flush should be written and synced directly in one call. The caller
+   * then calls `ended`, and otherwise `expect`.
    */
   begin(bytes: number): boolean;
   ended(): void;
-  /** A flush is being written; `sync` or `forgo` follows. */
+  /** Announces a flush that is being written. `sync` or `forgo` follows. */
   expect(): void;
   /** The write failed. */
   forgo(): void;
-  /** An error is final: what is on the disk is not known. But for a lack of space for what is not in the segment yet. */
+  /**
+   * Makes a flush durable. An error is final, because the disk contents are unknown. The exception
+   * is lack of space for buffered data.
+   */
   sync(flush: WrittenFlush, listener: SyncListener): void;
-  /** Everything that was flushed is in the segment itself, durably. Between flushes; before the segment is left. */
+  /** Makes all flushes durable in the segment itself. Call it between flushes, before moving to another segment. */
   settle(): Promise<void>;
-  /** As `settle`, at the end: the segment is not touched afterwards. What it cannot be brought stays where it is durable. */
+  /** Like `settle`, but on close. Data that cannot be written to the segment stays in the journal. */
   leave(): Promise<void>;
 }
 
-/** A sync of the segment for each flush: a log on its own. */
+/** Syncs the segment for each flush. Used by a log without a journal. */
 export const DIRECT_SYNC: FlushSync = {
   isShared: false,
   begin: () => true,

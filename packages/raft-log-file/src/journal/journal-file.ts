@@ -1,4 +1,4 @@
-// Hot path: per wave of flushes. Bench: dt bench log --groups 100.
+// Hot path: per journal batch. Bench: dt bench log --groups 100.
 import { crc32 } from "@dt/codec";
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
@@ -18,35 +18,35 @@ import type { WrittenFlush } from "./flush-sync.ts";
 
 export const JOURNAL_NAMES: readonly string[] = ["journal-0", "journal-1"];
 
-/** Zeros written at a time when a file is made. */
+/** The zeros written per step when a file is created. */
 const FILL_BYTES = 1 << 20;
 /**
- * Frames take one part of a file in so many. The rest is for the segments: where the disk is full after a crash, it is cut off,
- * and what the journal holds for them has space there.
+ * Frames use only one of this many parts of a file. The rest is a reserve: if the disk is full
+ * after a crash, truncating it frees space to replay the journal into the segments.
  */
 const PARTS = 2;
 
-/** A flush whose bytes are in one piece. */
+/** A flush whose bytes are contiguous. */
 export interface JournaledFlush extends WrittenFlush {
   readonly bytes: Buffer;
 }
 
 /**
- * One of the two files of a journal, written from front to end again and again. Its space is allocated and
- * synced before the first use: a sync that has to commit metadata holds up the writes of all segments.
+ * One of the two journal files, which is overwritten from the start on each use. It is
+ * preallocated, because a sync that commits metadata delays the writes of all segments.
  */
 export class JournalFile {
   readonly path: string;
-  /** One call writes and syncs: the thread of the event loop makes the next wave meanwhile. */
+  /** Writes and syncs in one call, so that the event loop can prepare the next batch in the meantime. */
   readonly #file: StoredFile;
-  /** For the header and frames. */
+  /** The capacity for the header and frames. */
   readonly #fileBytes: number;
   #staged: Buffer = Buffer.allocUnsafeSlow(64 << 10);
   #seed = 0;
   #position = JOURNAL_BLOCK_BYTES;
-  /** Where the last frame begins. */
+  /** The start of the last frame. */
   #lastPosition = JOURNAL_BLOCK_BYTES;
-  /** Bytes of the header that go in front of the next frame. */
+  /** The size of a pending header, which is written before the next frame. */
   #headerBytes = 0;
   frameCount = 0;
 
@@ -69,21 +69,21 @@ export class JournalFile {
       for (let at = 0; at < allBytes; at += zeros.length) {
         await writeFrom(file, zeros, 0, Math.min(zeros.length, allBytes - at), at);
       }
-      // From now on it always has a header: one without has lost what it held.
+      // From now on the file always has a header, so a missing one indicates data loss.
       const header = { storeId, epoch: 0, framesBefore: 0, salt: randomBytes(SALT_BYTES) };
       encodeJournalHeader(header, zeros, 0);
       await writeFrom(file, zeros, 0, JOURNAL_BLOCK_BYTES, 0);
       await syncFile(file);
     } catch (error) {
       await file.close();
-      await removeIfThere(fileSystem, path); // The logs need what space there is.
+      await removeIfThere(fileSystem, path); // The logs need the remaining space.
       throw error;
     }
     await file.close();
     return new JournalFile(path, await fileSystem.open(path, "durable"), fileBytes);
   }
 
-  /** Starts over: what stands in the file is not needed any more. */
+  /** Starts the file over. Its contents must no longer be needed. */
   begin(storeId: Buffer, epoch: number, framesBefore: number): void {
     const header = { storeId, epoch, framesBefore, salt: randomBytes(SALT_BYTES) };
     this.#seed = encodeJournalHeader(header, this.#staged, 0);
@@ -92,12 +92,12 @@ export class JournalFile {
     this.frameCount = 0;
   }
 
-  /** Whether a frame with so many flushes and so many bytes of theirs fits behind the last one. */
+  /** Whether a frame with these flushes fits after the last one. */
   hasRoom(flushCount: number, bytes: number): boolean {
     return this.#position + journalFrameBytes(flushCount, bytes) <= this.#fileBytes;
   }
 
-  /** Writes flushes as one frame and syncs it; the one before has been reported. */
+  /** Writes flushes as one frame and syncs it. The previous append must have completed. */
   append(groupIds: readonly number[], flushes: readonly JournaledFlush[], done: Done): void {
     const at = this.#headerBytes;
     let contentBytes = 0;
@@ -126,23 +126,26 @@ export class JournalFile {
       this.#writeSynced(0, end, position, done);
       return;
     }
-    // The header by itself: torn, both together may leave the old one in front of frames that are gone.
+    // Sync the header separately. A torn combined write could leave the old header before overwritten frames.
     this.#writeSynced(0, at, 0, (error) => {
       if (error === null) {
         this.#writeSynced(at, end, position, done);
       } else {
-        // What the old header stands in front of stays: the other file tells how many frames that are.
+        // Keep the old frames, because the other file records how many there must be.
         this.#lastPosition = PARTS * this.#fileBytes;
         done(error);
       }
     });
   }
 
-  /** Cuts the last frame off, whose write failed, durably: its flushes are not stored then. The file takes no more. */
+  /**
+   * Durably truncates the last frame after its write failed, so that its flushes are not stored.
+   * The file cannot be used afterwards.
+   */
   retract(done: Done): void {
     const file = this.#file;
     if (file.truncate === undefined) {
-      done(new Error("the file system cannot cut files"));
+      done(new Error("the file system does not support truncation"));
       return;
     }
     file.truncate(this.#lastPosition, (error) => {
@@ -171,7 +174,7 @@ export class JournalFile {
   }
 }
 
-/** Removes the files of a journal that nothing needs any more. */
+/** Removes a journal that is no longer needed. */
 export async function removeJournal(fileSystem: FileSystem, directory: string): Promise<void> {
   await removeJournalLife(fileSystem, directory);
   for (const name of JOURNAL_NAMES) {

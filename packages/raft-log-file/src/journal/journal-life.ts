@@ -8,15 +8,15 @@ const NAME = "journal-life";
 /** The same file for the bundles of release a21dfb20. */
 export const BUNDLES_LIFE_NAME = "bundles-life";
 
-/** What tells, beside the files of a journal, that flushes may be in them only. */
+/** The contents of `journal-life`, which shows that some flushes may exist only in the journal. */
 export interface JournalLife {
-  /** Of the process that writes them; the status of each log that it opened has the same number. Null if unknown. */
+  /** The id of the writing process, which is also in the status of each log that it opened. Null if unknown. */
   readonly id: number | null;
-  /** Files that have a header: more than that are not made yet. */
+  /** The number of journal files that have been created. */
   readonly files: number;
 }
 
-/** Notes it durably, before the first flush goes to the newest of these files. */
+/** Must be durable before the first flush goes to the newest of these files. */
 export async function writeJournalLife(
   fileSystem: FileSystem,
   directory: string,
@@ -29,7 +29,7 @@ export async function writeJournalLife(
 /** An unreadable file still shows that a journal was in use. */
 const UNREADABLE: JournalLife = { id: null, files: Infinity };
 
-/** Null where there is none, as beside a journal of an earlier program. */
+/** Returns null if the file is missing, as with a journal of an earlier version. */
 export async function readJournalLife(
   fileSystem: FileSystem,
   directory: string,
@@ -70,12 +70,12 @@ export async function groupsOpenIn(
   return matching.length > 0 ? matching : others;
 }
 
-/** 0 for a group without a readable status: its log reports the error. */
+/** Returns 0 if the status is unreadable. Opening the log reports that error. */
 async function lifeOf(fileSystem: FileSystem, groupDirectory: string): Promise<number> {
   return (await readableStatus(fileSystem, groupDirectory))?.status.journalLife ?? 0;
 }
 
-/** Before the files of the journal: without it they may be gone. */
+/** Call it before removing the journal files, or their absence would count as data loss. */
 export async function removeJournalLife(
   fileSystem: FileSystem,
   directory: string,

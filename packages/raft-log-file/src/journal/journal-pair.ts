@@ -1,4 +1,4 @@
-// Hot path: per wave of flushes. Bench: dt bench log --groups 100. No promises, but where files are begun.
+// Hot path: per journal batch. Bench: dt bench log --groups 100. No promises except when a file is started.
 import { join } from "node:path";
 import { closeAll, removeIfThere } from "../fs/file-io.ts";
 import type { Done, FileSystem } from "../fs/file-system.ts";
@@ -6,22 +6,22 @@ import { JOURNAL_NAMES, JournalFile, type JournaledFlush, removeJournal } from "
 import { writeJournalLife } from "./journal-life.ts";
 import type { Participant } from "./participant.ts";
 
-/** Segments synced at a time when a file is to be used again. */
+/** The number of segments that a checkpoint syncs concurrently. */
 const CHECKPOINT_WIDTH = 4;
-/** Between two attempts, where a segment had no space. */
+/** The delay before a checkpoint that ran out of space is retried. */
 const CHECKPOINT_RETRY_MS = 1000;
 
-/** A file, and the logs that need it: their segments were not synced since. */
+/** A journal file and the logs whose segments have not been synced since they wrote to it. */
 interface JournalPart {
   readonly file: JournalFile;
   readonly dirty: Set<Participant>;
-  /** Its segments are being synced. */
+  /** A checkpoint is in progress. */
   isBusy: boolean;
 }
 
 /**
- * The two files of a journal, which take turns: while one is written, the segments whose flushes the other holds are
- * written and synced, and then that one is begun anew.
+ * The two alternating files of a journal. While one is written, the other is checkpointed: the
+ * segments of its flushes are written and synced, so that it can be reused.
  */
 export class JournalPair {
   readonly #fileSystem: FileSystem;
@@ -30,14 +30,14 @@ export class JournalPair {
   readonly #fileBytes: number;
   /** See `JournalLife`. */
   readonly #life: number;
-  /** None until they are needed, then two; the first one is written to. */
+  /** Empty until the files are needed. The first one is active. */
   #parts: readonly JournalPart[] = [];
   #making: Promise<void> | null = null;
   #epoch = 0;
   #isBroken = false;
-  /** When segments were last synced. */
+  /** The time of the last checkpoint. */
   #checkpointMs = 0;
-  /** Runs when the segments of the other file have been synced. */
+  /** Called when the checkpoint of the other file completes. */
   #onFree: (() => void) | null = null;
 
   constructor(
@@ -54,27 +54,27 @@ export class JournalPair {
     this.#life = life;
   }
 
-  /** There is a file to write to. */
+  /** True once the files exist. */
   get isMade(): boolean {
     return this.#parts.length > 0;
   }
 
-  /** Nothing more goes there: the files could not be made, or `giveUp`. */
+  /** True if the files could not be created or `giveUp` was called. */
   get isBroken(): boolean {
     return this.#isBroken;
   }
 
-  /** Begins to make the files, unless that was begun before. */
+  /** Starts creating the files. Idempotent. */
   make(): void {
     this.#making ??= this.#make();
   }
 
-  /** After a failed write: what the file holds is not known. */
+  /** Disables the journal after a failed write, which leaves the file's contents unknown. */
   giveUp(): void {
     this.#isBroken = true;
   }
 
-  /** Whether so many flushes of so many bytes together fit, after a change to the other file where it needs one. */
+  /** Returns whether the flushes fit, switching to the other file if necessary. */
   makeRoom(flushCount: number, bytes: number): boolean {
     const [current, other] = this.#parts;
     if (current === undefined || this.#isBroken) {
@@ -87,7 +87,7 @@ export class JournalPair {
       return false;
     }
     if (other.dirty.size > 0) {
-      // A log that found no space may be idle since: nobody else brings its flushes to its segment.
+      // A log that ran out of space may be idle now, so only a new checkpoint can write out its flushes.
       if (performance.now() - this.#checkpointMs >= CHECKPOINT_RETRY_MS) {
         this.#checkpoint(other);
       }
@@ -99,14 +99,14 @@ export class JournalPair {
     return other.file.hasRoom(flushCount, bytes);
   }
 
-  /** After `makeRoom` found none: calls `then` when the other file can perhaps be used again; false when nothing is done for that. */
+  /** After `makeRoom` failed, calls `then` when the running checkpoint ends. Returns false if none is running. */
   awaitRoom(then: () => void): boolean {
     const isFreeSoon = !this.#isBroken && this.#parts[1]?.isBusy === true;
     this.#onFree = isFreeSoon ? then : null;
     return isFreeSoon;
   }
 
-  /** Makes the flushes of these logs durable with one write. After `makeRoom`, one call at a time. */
+  /** Makes the flushes of these logs durable with one write. Call it after `makeRoom`, one call at a time. */
   append(wave: readonly Participant[], done: Done): void {
     const { file, dirty } = this.#parts[0] as JournalPart;
     const groupIds: number[] = [];
@@ -120,12 +120,12 @@ export class JournalPair {
     file.append(groupIds, flushes, done);
   }
 
-  /** After `giveUp`: takes the flushes of the last `append`, which failed, out of the file. */
+  /** After `giveUp`, removes the flushes of the failed `append` from the file. */
   retract(done: Done): void {
     (this.#parts[0] as JournalPart).file.retract(done);
   }
 
-  /** Takes a log whose segment has been synced off the lists. */
+  /** Marks a log as clean after its segment was synced. */
   settled(participant: Participant): void {
     participant.isJournaled = false;
     for (const { dirty } of this.#parts) {
@@ -133,7 +133,7 @@ export class JournalPair {
     }
   }
 
-  /** Takes the closed logs of a group off the lists: nobody needs their flushes. */
+  /** Drops the closed logs of a group whose flushes are no longer needed. */
   forget(groupId: number): void {
     for (const { dirty } of this.#parts) {
       for (const participant of dirty) {
@@ -144,12 +144,12 @@ export class JournalPair {
     }
   }
 
-  /** A log of this group is on the lists. */
+  /** Whether a log of this group has flushes only in the journal. */
   keeps(groupId: number): boolean {
     return this.#parts.some(({ dirty }) => [...dirty].some((each) => each.groupId === groupId));
   }
 
-  /** Removes the files, unless a log whose segment could not be synced needs what they hold. Nothing is being written. */
+  /** Removes the files, unless a log whose segment could not be synced still needs them. No write may be in flight. */
   async close(): Promise<void> {
     await this.#making;
     const parts = this.#parts;
@@ -166,7 +166,7 @@ export class JournalPair {
     }
   }
 
-  /** None is used before both are there: where only one finds room, it gives that back to the logs. */
+  /** Both files must exist before either is used. If only one fits, it is removed to free the space. */
   async #make(): Promise<void> {
     const making = await Promise.allSettled(JOURNAL_NAMES.map((name) => this.#makeFile(name)));
     const files = making.flatMap((made) => (made.status === "fulfilled" ? made.value : []));
@@ -181,7 +181,7 @@ export class JournalPair {
       files[0]?.begin(this.#storeId, ++this.#epoch, 0);
       this.#parts = files.map((file) => ({ file, dirty: new Set<Participant>(), isBusy: false }));
     } catch {
-      // Without a journal each flush is synced by itself, which is slower and not wrong.
+      // Without a journal each flush is synced separately, which is slower but correct.
       this.#isBroken = true;
       await this.#giveBack(files);
     }
@@ -193,17 +193,17 @@ export class JournalPair {
     return JournalFile.create(this.#fileSystem, path, this.#fileBytes, this.#storeId);
   }
 
-  /** What cannot be removed now is at the next start. */
+  /** Files that cannot be removed now are removed at the next start. */
   async #giveBack(files: readonly JournalFile[]): Promise<void> {
     try {
       await closeAll(files.map((file) => () => file.close()));
       await removeJournal(this.#fileSystem, this.#directory);
     } catch {
-      // The disk has said why to whoever writes.
+      // The logs report disk errors on their own writes.
     }
   }
 
-  /** Syncs the segments whose flushes a file holds, so that it can be used again. */
+  /** Syncs the segments whose flushes a file holds, so that it can be reused. */
   #checkpoint(part: JournalPart): void {
     part.isBusy = true;
     const left = [...part.dirty];
@@ -214,7 +214,7 @@ export class JournalPair {
         }
       }
     };
-    // A log whose segment cannot be synced stays on the list: the file is kept for it, and not used again before it can.
+    // A log whose segment cannot be synced stays dirty, which prevents the file from being reused.
     void Promise.all(Array.from({ length: CHECKPOINT_WIDTH }, next)).then(() => {
       part.isBusy = false;
       this.#checkpointMs = performance.now();

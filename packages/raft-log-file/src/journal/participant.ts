@@ -3,33 +3,33 @@ import { syncFile } from "../fs/file-io.ts";
 import { isOutOfSpace } from "../log-error.ts";
 import type { FlushSync, Synced, SyncListener, WrittenFlush } from "./flush-sync.ts";
 
-/** What a participant needs of its journal. */
+/** What a participant requires of its journal. */
 export interface FlushJournal {
   readonly isHot: boolean;
   beginDirect(bytes: number): boolean;
   endDirect(): void;
   expect(): void;
   forgo(): void;
-  /** Makes the participant's `flush` durable and finishes it. */
+  /** Makes the participant's `flush` durable and then calls its `finish`. */
   submit(participant: Participant): void;
-  /** Its segment has been synced: nothing of it is in the journal only. */
+  /** The participant's segment was synced, so it no longer depends on the journal. */
   settled(participant: Participant): void;
 }
 
-/** One log's side of a journal. */
+/** One log's handle on a shared journal. */
 export class Participant implements FlushSync {
   readonly groupId: number;
   readonly #journal: FlushJournal;
   readonly #onBroken: (error: Error) => void;
   flush: WrittenFlush | null = null;
   #listener: SyncListener | null = null;
-  /** Some of its flushes are in the journal only. */
+  /** Some of its flushes are only in the journal. */
   isJournaled = false;
-  /** A sync of its segment failed: one that succeeds later does not tell that the segment has what the journal has. */
+  /** A sync of its segment failed. A later successful sync does not prove that the segment has the data. */
   #isBroken = false;
-  /** Its segment is closed soon. */
+  /** Its segment is about to be closed. */
   #hasLeft = false;
-  /** The segment that the last flush went to. */
+  /** The segment of the last flush. */
   #file: Synced | null = null;
   #syncing: Promise<unknown> = Promise.resolve();
 
@@ -43,7 +43,7 @@ export class Participant implements FlushSync {
     return this.#journal.isHot;
   }
 
-  /** Such a write makes only its own bytes durable: not while others of the segment are in the journal only. */
+  /** A direct write syncs only its own bytes, so it is not allowed while earlier flushes are only in the journal. */
   begin(bytes: number): boolean {
     return !this.isJournaled && this.#journal.beginDirect(bytes);
   }
@@ -81,11 +81,11 @@ export class Participant implements FlushSync {
 
   async leave(): Promise<void> {
     this.#hasLeft = true;
-    // The journal keeps what cannot be settled: the next open of the directory copies it to the segment.
+    // If this fails, the journal keeps the data and the next open of the directory replays it.
     await this.settle().catch(() => {});
   }
 
-  /** Its segment was synced by itself for the flush, with everything before it. */
+  /** Records the result of a direct sync of the segment, which covers all earlier flushes. */
   synced(error: Error | null): void {
     if (error !== null) {
       this.#isBroken ||= !isOutOfSpace(error);
@@ -94,13 +94,16 @@ export class Participant implements FlushSync {
     }
   }
 
-  /** Reports the flush. */
+  /** Reports the outcome of the flush. */
   finish(error: Error | null): void {
     this.flush = null;
     this.#listener?.onSynced(error);
   }
 
-  /** Syncs the segment; false when that cannot be done any more, or failed, and then the log is told. */
+  /**
+   * Syncs the segment. Returns false if that fails or is no longer possible. The log is notified of
+   * a permanent failure.
+   */
   async checkpoint(): Promise<boolean> {
     const file = this.#file;
     if (this.#hasLeft || this.#isBroken) {
@@ -110,12 +113,12 @@ export class Participant implements FlushSync {
       return true;
     }
     const syncing = syncFile(file);
-    this.#syncing = syncing.catch(() => {}); // Told to the log below.
+    this.#syncing = syncing.catch(() => {}); // Reported to the log below.
     try {
       await syncing;
       return true;
     } catch (error) {
-      // Out of space, what the journal holds for it stays there and in memory until a later flush finds some.
+      // If the disk is full, the data stays in the journal and in memory until a later flush finds space.
       if (!isOutOfSpace(error as Error)) {
         this.#isBroken = true;
         this.#onBroken(error as Error);

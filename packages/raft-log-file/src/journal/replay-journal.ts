@@ -25,7 +25,7 @@ import { type DamagedPosition, markDamage } from "./damage-mark.ts";
 import { JOURNAL_NAMES, removeJournal } from "./journal-file.ts";
 import { groupsOpenIn, readJournalLife, removeJournalLife } from "./journal-life.ts";
 
-/** A journal's header, or what is known without it. */
+/** A journal file's header, either decoded or reconstructed. */
 interface FoundHeader {
   readonly header: JournalHeader;
   readonly seed: number;
@@ -33,8 +33,8 @@ interface FoundHeader {
 }
 
 /**
- * Derives what a damaged or torn header said from the first frame; null if that frame is not intact. The frames of such a file
- * are replayed first. The order of the two files does not matter for the copy, and a repeated copy changes nothing.
+ * Reconstructs a corrupt or torn header from the first frame. Returns null if that frame is not intact. The frames of
+ * such a file are replayed first, which is safe because replay is idempotent and independent of file order.
  */
 function guessHeader(bytes: Buffer, storeId: Buffer): FoundHeader | null {
   const seed = seedOfFrame(bytes, JOURNAL_BLOCK_BYTES);
@@ -48,17 +48,17 @@ function guessHeader(bytes: Buffer, storeId: Buffer): FoundHeader | null {
   return extentBytes === undefined ? null : { header, seed, extentBytes };
 }
 
-/** What was found in a journal and done with it. */
+/** The result of replaying a journal. */
 export interface JournalReport {
-  /** Flushes that were copied to their segments. */
+  /** The number of flushes that were copied to their segments. */
   readonly copied: number;
-  /** Groups whose bytes are damaged both in the journal and in their segment: their logs open as damaged ones. */
+  /** Groups that lost data in both the journal and their segment. Their logs open with a gap or a lost end. */
   readonly damagedGroups: readonly number[];
   /** Paths of the copies of files that could not be read completely. */
   readonly brokenFiles: readonly string[];
 }
 
-/** Copies that are kept of each journal file. Every power cut can leave a torn frame. */
+/** The number of copies kept of each journal file. Every power loss can leave a torn frame. */
 const KEPT_COPIES = 4;
 
 interface StoredJournal extends FoundHeader {
@@ -67,9 +67,9 @@ interface StoredJournal extends FoundHeader {
 }
 
 /**
- * Brings the flushes that a crash left in the journal of a data directory to their segments, durably, and
- * removes it. Null when there is none. Throws DT_LOG_CORRUPT when it cannot be told which flushes a damaged
- * journal held, and then has changed nothing; again from the start after a crash in its middle.
+ * Durably copies the flushes that a crash left in the journal to their segments, and removes the
+ * journal. Returns null if there is none. Throws DT_LOG_CORRUPT, without changing anything, if it
+ * cannot determine which flushes a corrupt journal held. Safe to rerun after a crash.
  */
 export async function replayJournal(
   fileSystem: FileSystem,
@@ -122,16 +122,16 @@ export async function replayJournal(
 }
 
 interface Copied {
-  /** Flushes. */
+  /** The number of flushes. */
   readonly copied: number;
-  /** Of each group: the last flush that had been synced, and the first that is lost. */
+  /** For each group, the last synced flush and the first lost one. */
   readonly ends: ReadonlyMap<number, Extent>;
   readonly lost: ReadonlyMap<number, DamagedPosition>;
-  /** Journal files with a flush that is damaged, or whose segment has a damaged header. */
+  /** Journal files with a corrupt flush, or with a flush whose segment has a corrupt header. */
   readonly skipped: ReadonlySet<string>;
 }
 
-/** Brings what the frames of each journal hold to the segments, durably. */
+/** Durably copies the flushes of each journal file to their segments. */
 async function copyFrames(
   fileSystem: FileSystem,
   directory: string,
@@ -167,7 +167,7 @@ async function copyFrames(
             await writeFrom(segment.file, content, 0, content.length, offset);
             copied++;
           } else if (!isLast && !lost.has(groupId) && !(await holds(segment.file, extent))) {
-            // The last frame may be one that a power cut tore; those before it had been synced.
+            // The last frame may be torn by a power loss. All earlier frames were synced.
             lost.set(groupId, { file: segment.path, offset, index });
           }
         }
@@ -188,11 +188,11 @@ async function copyFrames(
   return { copied, ends, lost, skipped };
 }
 
-/** Gives back the space that a journal's file has behind its frames. */
+/** Frees the space after the frames of a journal file. */
 async function cutFile(fileSystem: FileSystem, path: string, bytes: number): Promise<void> {
   const file = await fileSystem.open(path, "write");
   try {
-    // Without effect, the copying fails again and says why.
+    // Ignore errors: if no space was freed, the next copy fails and reports it.
     await new Promise<unknown>((done) => {
       if (file.truncate === undefined) {
         done(null);
@@ -222,12 +222,12 @@ async function markEnds(
 }
 
 interface JournalFiles {
-  /** Those of this store, the older one first. */
+  /** The files of this store, oldest first. */
   readonly journals: readonly StoredJournal[];
   readonly isThere: boolean;
-  /** Paths of files that are missing, or may have lost frames. */
+  /** Paths of files that are missing or may have lost frames. */
   readonly incomplete: readonly string[];
-  /** Those of them that still have content. */
+  /** The incomplete files that still have content. */
   readonly unreadable: readonly string[];
 }
 
@@ -253,7 +253,7 @@ async function readJournals(
       journals.push({ path, bytes, ...found });
     }
     const isUnused = isZero(bytes.subarray(JOURNAL_BLOCK_BYTES));
-    // A power cut can tear the header of a file that is about to get its first frame.
+    // A power loss can tear the header of a file that is about to get its first frame.
     const hasHeader = isOwn || (isUnused && startsHeader(bytes, storeId));
     if (!hasHeader || bytes.length % JOURNAL_BLOCK_BYTES !== 0) {
       incomplete.push(path);
@@ -266,13 +266,13 @@ async function readJournals(
   return { journals, isThere, incomplete, unreadable };
 }
 
-/** Some of what a journal held had been acknowledged, and it cannot be told what. */
+/** The error for an acknowledged frame whose flushes cannot be identified. */
 function damagedFrame(file: string, offset: number): LogError {
-  const reason = "a frame of the journal that was acknowledged fails its checksum";
+  const reason = "checksum mismatch in an acknowledged journal frame";
   return new LogError({ code: "DT_LOG_CORRUPT", file, offset, index: 0, reason });
 }
 
-/** The frames of a file that were synced, and maybe one more. `next` continues it. */
+/** Returns the synced frames of a file, and possibly one unsynced frame. `next` is the file that continues it. */
 function framesOf(journal: StoredJournal, next: StoredJournal | undefined): JournalFrame[] {
   const { bytes, seed, extentBytes, path } = journal;
   const frames: JournalFrame[] = [];
@@ -288,7 +288,8 @@ function framesOf(journal: StoredJournal, next: StoredJournal | undefined): Jour
     frames.push(frame);
     at = frame.end;
   }
-  // Earlier versions cut a file that they had no space to begin anew behind its old header: its frames were not needed.
+  // When the disk was too full to reuse a file, earlier versions truncated it after its old header.
+  // Its frames were not needed.
   const isCut = bytes.length === JOURNAL_BLOCK_BYTES;
   const isContinued = next?.header.epoch === journal.header.epoch + 1;
   if (isContinued && !isCut && frames.length < next.header.framesBefore) {
@@ -298,8 +299,8 @@ function framesOf(journal: StoredJournal, next: StoredJournal | undefined): Jour
 }
 
 /**
- * The frame with this number, found by the copy of its head. Null when no frame with it or a higher number
- * stands behind `at`; throws when only a higher one does.
+ * Finds the frame with this number through the copy of its header. Returns null if neither it nor a
+ * later frame follows `at`. Throws if only a later frame does.
  */
 function frameByItsEnd(
   { bytes, seed, extentBytes, path }: StoredJournal,
@@ -326,7 +327,7 @@ interface OpenSegment {
   readonly path: string;
 }
 
-/** A segment that was dropped or replaced is "gone". One whose header cannot be read is "damaged". */
+/** A segment that was deleted or replaced is "gone". One whose header cannot be read is "damaged". */
 type FoundSegment = OpenSegment | "gone" | "damaged";
 
 async function openSegment(
@@ -357,7 +358,7 @@ async function openSegment(
   return opened;
 }
 
-/** Null for a header that is damaged: the log finds that out. */
+/** Returns null for a corrupt header. Opening the log reports that. */
 async function seedOf(file: StoredFile, path: string): Promise<number | null> {
   const block = Buffer.alloc(SEGMENT_HEADER_BYTES);
   await readInto(file, block, 0, block.length, 0);
@@ -371,7 +372,7 @@ async function seedOf(file: StoredFile, path: string): Promise<number | null> {
   }
 }
 
-/** Whether the segment has the bytes of an extent by itself. */
+/** Whether the segment already contains the bytes of an extent. */
 async function holds(file: StoredFile, { position, length, crc }: Extent): Promise<boolean> {
   const bytes = Buffer.alloc(length);
   const read = await readInto(file, bytes, 0, length, position);

@@ -8,14 +8,14 @@ import { JournalPair } from "./journal-pair.ts";
 import { type FlushJournal, Participant } from "./participant.ts";
 
 export interface SharedJournalOptions {
-  /** Flushes that wait or are being synced at the same time from which on they share a sync. */
+  /** Flushes share a sync once this many are waiting or being synced at the same time. */
   readonly hotFlushes: number;
   /**
-   * So many syncs with fewer flushes are still shared after one with enough; none when it is left out. Under load they come
-   * between the large ones, and to end the sharing would have all logs of the next write what they keep in memory, one by one.
+   * How many smaller batches still use the journal after a large one. Default: none. Under load, small batches occur
+   * between large ones, and leaving the journal would make every log write out its tail buffer separately.
    */
   readonly smallWaves?: number;
-  /** Bytes that each of the two files holds. It takes twice that on the disk. */
+  /** The capacity of each of the two files. Each takes twice this on disk. */
   readonly fileBytes: number;
 }
 
@@ -25,34 +25,34 @@ const DEFAULT_JOURNAL_OPTIONS: SharedJournalOptions = {
   fileBytes: 32 << 20,
 };
 
-/** Larger flushes are bound by the disk's throughput, which the journal would halve. */
+/** Larger flushes are limited by disk throughput, which the journal would halve. */
 const MAX_FLUSH_BYTES = 64 << 10;
 const MAX_WAVE_BYTES = 4 << 20;
 
 /**
- * Makes flushes of many logs durable with one sync. The bytes of all of them, a wave, go to one file by one durable
- * write (`JournalPair`). Each log keeps its own in memory and brings them to its segment later, many at a time. After a
- * power cut the flushes are copied from the journal to their segments before any log is opened (`replayJournal`). While
- * few flushes come together each is synced in its own segment, and the journal is neither made nor used.
+ * Makes the flushes of many logs durable with one sync. A batch of flushes (a wave) goes to the journal in one
+ * durable write (`JournalPair`). Each log keeps its flushes in memory and writes them to its segment later, in
+ * bulk. After a crash, `replayJournal` copies them to the segments before any log is opened. While few flushes are
+ * concurrent, each is synced in its own segment and the journal is not created or used.
  */
 export class SharedJournal implements FlushJournal {
-  /** Random, of this process: see `JournalLife`. */
+  /** The random journal id of this process. See `JournalLife`. */
   readonly life: number = randomInt(1, 2 ** 47);
   readonly #options: SharedJournalOptions;
-  /** Not made until it is needed. */
+  /** Created on first use. */
   readonly #files: JournalPair;
   #isClosed = false;
   #waiting: Participant[] = [];
-  /** What is in the wave that is being written. */
+  /** The participants of the batch that is being written. */
   #wave: Participant[] = [];
   #directCount = 0;
   #isHot = false;
   #smallWavesLeft = 0;
   #isPumpDue = false;
-  /** Flushes whose write has begun, and those of them whose write has ended, since the start. */
+  /** Running totals of flushes whose write has started and has completed. */
   #expectedCount = 0;
   #writtenCount = 0;
-  /** The next wave waits for so many to be written: those that were on their way when it could have begun. */
+  /** The next batch waits until `#writtenCount` reaches this, so that it includes the flushes that were in flight. */
   #waveTarget = 0;
   #onIdle: (() => void) | null = null;
 
@@ -66,22 +66,25 @@ export class SharedJournal implements FlushJournal {
     this.#files = new JournalPair(fileSystem, directory, storeId, options.fileBytes, this.life);
   }
 
-  /** Flushes share syncs at the moment. */
+  /** True while flushes share syncs. */
   get isHot(): boolean {
     return this.#isHot;
   }
 
-  /** Waves written so far: each is one sync. */
+  /** The number of batches written. Each is one sync. */
   waves = 0;
-  /** Flushes in them. */
+  /** The number of flushes in those batches. */
   sharedFlushes = 0;
 
-  /** The way of one log. `onBroken` runs when its segment cannot be synced afterwards: the log must take nothing more. */
+  /**
+   * Returns the sync strategy for one log. `onBroken` is called if its segment later fails to sync,
+   * and the log must then reject all writes.
+   */
   participant(groupId: number, onBroken: (error: Error) => void): FlushSync {
     return new Participant(this, groupId, onBroken);
   }
 
-  /** Ends what is in flight and removes the files. All logs are closed. */
+  /** Waits for writes in flight and removes the files. All logs must be closed. */
   async close(): Promise<void> {
     this.#isClosed = true;
     if (this.#wave.length > 0 || this.#directCount > 0) {
@@ -92,7 +95,7 @@ export class SharedJournal implements FlushJournal {
     await this.#files.close();
   }
 
-  /** Counts a flush that is written and synced on its own, unless flushes share syncs at the moment. */
+  /** Returns whether a flush may be written and synced directly, and counts it if so. */
   beginDirect(bytes: number): boolean {
     const isSmall = bytes <= MAX_FLUSH_BYTES;
     if (isSmall && !this.#files.isBroken && (this.#isHot || this.#wave.length > 0)) {
@@ -119,7 +122,7 @@ export class SharedJournal implements FlushJournal {
     this.#pumpSoon();
   }
 
-  /** Of the participant whose flush it is. */
+  /** Makes the participant's flush durable. */
   submit(participant: Participant): void {
     this.#writtenCount++;
     const { bytes } = participant.flush as WrittenFlush;
@@ -137,17 +140,17 @@ export class SharedJournal implements FlushJournal {
     this.#pumpSoon();
   }
 
-  /** Flushes of a group are in the journal only. */
+  /** Whether a group has flushes only in the journal. */
   keeps(groupId: number): boolean {
     return this.#files.keeps(groupId);
   }
 
-  /** What it has of a group belongs to a log that was removed. */
+  /** Discards the flushes of a group whose log was removed. */
   forget(groupId: number): void {
     this.#files.forget(groupId);
   }
 
-  /** Takes a log whose segment has been synced off the list. */
+  /** Marks a log as clean after its segment was synced. */
   settled(participant: Participant): void {
     this.#files.settled(participant);
   }
@@ -160,7 +163,7 @@ export class SharedJournal implements FlushJournal {
     }
   }
 
-  /** Lets the flushes of this turn of the event loop come together, and those on their way. */
+  /** Schedules a batch that includes the flushes of this event loop turn and those in flight. */
   #pumpSoon(): void {
     const isDue = this.#waiting.length > 0 && this.#writtenCount >= this.#waveTarget;
     if (isDue && !this.#isPumpDue && this.#wave.length === 0) {
@@ -180,14 +183,14 @@ export class SharedJournal implements FlushJournal {
     const isMany = isLarge || this.#smallWavesLeft > 0;
     this.#smallWavesLeft = isLarge ? smallWaves : Math.max(0, this.#smallWavesLeft - 1);
     const { count, bytes } = this.#nextWave();
-    // For a wave that no file holds, the two would take turns forever.
+    // A batch that fits into neither file would make them alternate forever.
     const fits = JOURNAL_BLOCK_BYTES + journalFrameBytes(count, bytes) <= this.#options.fileBytes;
     if (isMany && fits && this.#files.makeRoom(count, bytes)) {
       this.#writeWave(count);
       return;
     }
     if (isMany && fits && this.#files.awaitRoom(this.#goOn)) {
-      // A sync for each flush would hold up those of the segments that the journal waits for, and so itself.
+      // Wait, because direct syncs would delay the checkpoint that the journal is waiting for.
       return;
     }
     this.#isHot = false;
@@ -198,7 +201,7 @@ export class SharedJournal implements FlushJournal {
     }
   };
 
-  /** The waiting flushes, or the first of them. */
+  /** Returns as many waiting flushes as fit into one batch. */
   #nextWave(): { readonly count: number; readonly bytes: number } {
     let bytes = 0;
     let count = 0;
@@ -225,14 +228,14 @@ export class SharedJournal implements FlushJournal {
   readonly #onWave = (error: Error | null): void => {
     const wave = this.#wave;
     this.#wave = [];
-    this.#isPumpDue = true; // Not before all of them have begun their next one.
+    this.#isPumpDue = true; // Hold the next batch until all of these logs have started their next flush.
     if (error === null) {
       this.#finish(wave, null);
     } else {
       this.#files.giveUp();
       this.#isHot = false;
       if (isOutOfSpace(error)) {
-        // Out of the journal they can be refused, where their segments have no space for them either.
+        // Once retracted from the journal, the flushes can be rejected if their segments have no space either.
         this.#files.retract((doubt) => {
           for (const participant of wave) {
             this.#syncDirectly(participant, doubt);
@@ -242,10 +245,10 @@ export class SharedJournal implements FlushJournal {
         this.#finish(wave, error);
       }
     }
-    // Those whose flush has just ended have begun their next one: it joins the wave that waits.
+    // The logs that just completed have started their next flush, which joins the waiting batch.
     this.#waveTarget = this.#expectedCount;
     this.#isPumpDue = false;
-    // Is that most of them, they are on their way while reports make what the others and the wave behind hold.
+    // If most of them are waiting again, write now, while the reports produce the entries for the following batch.
     const isMost = this.#waiting.length * 2 >= wave.length;
     const isHot = this.#waiting.length >= this.#options.hotFlushes;
     if (isMost && isHot && this.#writtenCount >= this.#waveTarget) {
@@ -262,7 +265,7 @@ export class SharedJournal implements FlushJournal {
     }
   }
 
-  /** With the error that left it in doubt whether the journal holds the flush: it cannot be refused any more. */
+  /** `journalError` means that the journal may still hold the flush, so it can no longer be rejected cleanly. */
   #syncDirectly(participant: Participant, journalError: Error | null = null): void {
     this.#directCount++;
     (participant.flush as WrittenFlush).file.sync((error) => {
@@ -270,7 +273,9 @@ export class SharedJournal implements FlushJournal {
       participant.synced(error);
       const isDoubtful = error !== null && journalError !== null;
       participant.finish(
-        isDoubtful ? new Error("neither journal nor segment", { cause: error }) : error,
+        isDoubtful
+          ? new Error("the flush failed in both the journal and the segment", { cause: error })
+          : error,
       );
       this.#tellIdle();
     });

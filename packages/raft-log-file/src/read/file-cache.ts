@@ -8,23 +8,23 @@ interface CachedFile {
   readonly file: Promise<StoredFile>;
   users: number;
   readonly closed: PromiseWithResolvers<void>;
-  /** No longer in the cache: closed by its last user. */
+  /** Evicted from the cache. Its last user closes it. */
   isDropped: boolean;
 }
 
-/** Open files, shared by their users; keeps the `capacity` that were used last. */
+/** An LRU cache of shared open files. */
 export class FileCache {
   readonly #capacity: number;
   readonly #openFile: (path: string) => Promise<StoredFile>;
-  /** For those who read much, with all others of the file system. */
+  /** Limits concurrent bulk reads across the file system. */
   readonly turns: Semaphore;
-  /** In order of use, oldest first. */
+  /** Least recently used first. */
   readonly #files = new Map<string, CachedFile>();
-  /** Those, and what was dropped and is not closed yet. */
+  /** The cached files, and evicted files that are not closed yet. */
   readonly #open = new Set<CachedFile>();
   #isClosed = false;
 
-  /** `open`: in which way; default for reading. */
+  /** `open` opens a file. Default: read-only. */
   constructor(
     fileSystem: FileSystem,
     capacity: number,
@@ -53,7 +53,7 @@ export class FileCache {
     }
   }
 
-  /** Forgets the file at `path`: another one is there now, or none. */
+  /** Evicts the file at `path` after it was replaced or deleted. */
   drop(path: string, only?: CachedFile): void {
     const cached = this.#files.get(path);
     if (cached !== undefined && (only === undefined || cached === only)) {
@@ -63,14 +63,14 @@ export class FileCache {
     }
   }
 
-  /** As `drop`, and waits until the file is closed. */
+  /** Like `drop`, but waits until the file is closed. */
   async release(path: string): Promise<void> {
     const cached = this.#files.get(path);
     this.drop(path);
     await cached?.closed.promise;
   }
 
-  /** Closes every file, those in use after their use, and waits for it. */
+  /** Closes all files, waiting for those in use. */
   async clear(): Promise<void> {
     for (const path of this.#files.keys()) {
       this.drop(path);
@@ -78,7 +78,7 @@ export class FileCache {
     await Promise.all([...this.#open].map(({ closed }) => closed.promise));
   }
 
-  /** As `clear`, and opens none any more. */
+  /** Like `clear`, but also rejects further use. */
   close(): Promise<void> {
     this.#isClosed = true;
     return this.clear();
@@ -109,7 +109,7 @@ export class FileCache {
         this.#open.delete(cached);
         cached.closed.resolve();
       };
-      // It never opened, and its user got the error; or it is closed whatever that says, and was only read.
+      // Ignore errors: the user received an open error, and the descriptor is closed even if close fails.
       cached.file.then((file) => file.close()).then(closed, closed);
     }
   }

@@ -19,14 +19,14 @@ import type { FileCache } from "./file-cache.ts";
 import { locate, pack } from "./record-walk.ts";
 
 /**
- * Bytes that one call of `read` loads at most, whatever is asked for; one larger record still comes. More would hold up the
- * event loop for milliseconds while it is checked.
+ * The most that one `read` loads, except for a single larger record. Verifying more would block the
+ * event loop for milliseconds.
  */
 const MAX_READ_BYTES = 4 << 20;
 
 export type TailOf = (segment: Segment, from: number, to: number) => readonly TailPiece[];
 
-/** Reads entries back, as stored. Every byte that it returns has passed the chain and its checksum. */
+/** Reads stored entries. All returned data has passed the chain and checksum verification. */
 export class LogReader {
   readonly #segments: SegmentList;
   readonly #files: FileCache;
@@ -34,8 +34,8 @@ export class LogReader {
   readonly #tailOf: TailOf;
 
   /**
-   * `onDamaged` runs when a segment turned out to hold something else than what was stored. `tailOf` tells what of a
-   * segment is not in its file yet.
+   * `onDamaged` is called when a segment is found to be corrupt. `tailOf` returns the parts of a
+   * segment that are not in its file yet.
    */
   constructor(
     segments: SegmentList,
@@ -49,7 +49,7 @@ export class LogReader {
     this.#tailOf = tailOf;
   }
 
-  /** When it is the caller's turn. Throws DT_LOG_NOT_FOUND, DT_LOG_COMPACTED, DT_LOG_CORRUPT, DT_LOG_IO. */
+  /** Waits for a read slot. Throws DT_LOG_NOT_FOUND, DT_LOG_COMPACTED, DT_LOG_CORRUPT or DT_LOG_IO. */
   read(firstIndex: number, lastIndex: number, maxBytes: number): Promise<EntryBatch[]> {
     return this.#files.turns.run(() => this.#readNow(firstIndex, lastIndex, maxBytes));
   }
@@ -78,7 +78,7 @@ export class LogReader {
     return batches;
   }
 
-  /** Term and chain of an entry that is in the log. Writes wait for it: it waits for nobody's turn. */
+  /** Returns the term and chain of a stored entry. It bypasses the read limit, because writes wait for it. */
   async termAndChain(index: number): Promise<{ readonly term: number; readonly chain: number }> {
     const [batch] = await this.#readNow(index, index, 0);
     if (batch === undefined) {
@@ -87,7 +87,7 @@ export class LogReader {
     return { term: recordTerm(batch.bytes, 0), chain: recordHeaderCrc(batch.bytes, 0) };
   }
 
-  /** Reads from one segment, with fresh positions when those of a hint were wrong. */
+  /** Reads from one segment, and rebuilds its index if the hint was wrong. */
   async #readSafely(
     segment: Segment,
     firstIndex: number,
@@ -110,11 +110,11 @@ export class LogReader {
       segment.release();
     }
     const offset = segment.index.floor(firstIndex)?.offset ?? 0;
-    const reason = "a record at or behind this offset fails its checks";
+    const reason = "a record at or after this offset failed verification";
     throw this.#failure(segment, firstIndex, corrupt(segment.path, offset, firstIndex, reason));
   }
 
-  /** Null when what stands there is not what was stored. */
+  /** Returns null if the data fails verification. */
   async #readSegment(
     segment: Segment,
     firstIndex: number,
@@ -135,7 +135,7 @@ export class LogReader {
     return run.fault === null && run.batches.length > 0 ? run.batches : null;
   }
 
-  /** Loads what lies between a point and the end of what is wanted, the first entry whole. */
+  /** Loads the data from an index point to the end of the requested range, including the whole first entry. */
   #load(
     segment: Segment,
     point: IndexPoint,
@@ -147,7 +147,7 @@ export class LogReader {
     const firstEnd = index.after(firstIndex)?.offset ?? endOffset;
     const lastEnd = index.after(lastIndex)?.offset ?? endOffset;
     const bytes = Math.min(lastEnd, firstEnd + maxBytes) - point.offset;
-    // Asked before the file is read: what is written there meanwhile is the same.
+    // Copy the tail buffer before reading the file. Anything written in the meantime is identical.
     const pieces = this.#tailOf(segment, point.offset, point.offset + bytes);
     const [first] = pieces;
     if (first !== undefined && first.position === point.offset && first.bytes.length === bytes) {
@@ -173,7 +173,7 @@ export class LogReader {
     return segment;
   }
 
-  /** A truncation may have taken the entries away while they were read. */
+  /** A truncation may have removed the entries during the read. */
   #failure(segment: Segment, index: number, error: unknown): LogError {
     if (this.#segments.holding(index) !== segment) {
       return this.#notFound(index);
@@ -210,8 +210,8 @@ export class LogReader {
 const STEP_BYTES = 256 << 10;
 
 /**
- * The first readable index whose entry is stamped at or after a time; one above the last when there
- * is none. Goes by what is known of segments and of positions in them, then reads on from there.
+ * Returns the first readable index with a timestamp at or after `timestampMs`, or the index after the last
+ * entry if there is none. Uses the segment indexes to find a starting point and scans from there.
  */
 export async function firstIndexAtOrAfter(
   segments: SegmentList,
@@ -225,7 +225,7 @@ export async function firstIndexAtOrAfter(
     }
     const { nextIndex } = segment;
     for (let index = point.index; index < nextIndex;) {
-      // The head may have moved on meanwhile: what is gone is not the answer.
+      // Compaction may have advanced the first index in the meantime.
       const from = Math.max(index, segments.firstIndex);
       if (from >= nextIndex) {
         break;
@@ -242,7 +242,7 @@ export async function firstIndexAtOrAfter(
   return segments.nextIndex;
 }
 
-/** The first entry of a batch that is stamped at or after a time; 0 for none. */
+/** Returns the index of the first entry at or after the timestamp, or 0. */
 function indexIn(batch: EntryBatch, timestampMs: number): number {
   let index = batch.firstIndex;
   for (let at = 0; at < batch.bytes.length; index++) {

@@ -10,13 +10,13 @@ import {
 import { FRAME_BYTES, FRAME_MARKER } from "../format/flush-frame.ts";
 import type { IndexPoint } from "../segment/segment-index.ts";
 
-/** Where a record stands in a buffer, and the chain of the entry before it. */
+/** The position of a record in a buffer, and the chain of the preceding entry. */
 export interface RecordPosition {
   readonly at: number;
   readonly prevChain: number;
 }
 
-/** Steps over frames and records from a point to the record of `index`; null when it is not in `buf`. */
+/** Skips from an index point to the record at `index`. Returns null if it is not in `buf`. */
 export function locate(buf: Buffer, point: IndexPoint, index: number): RecordPosition | null {
   let next = point.index;
   let prevChain = point.prevChain;
@@ -39,8 +39,8 @@ export function locate(buf: Buffer, point: IndexPoint, index: number): RecordPos
 }
 
 /**
- * Moves up to `count` records, of at most `maxBytes` unless the first is larger, together from
- * `start` on, over the frames between them; returns the end of the last.
+ * Makes up to `count` records from `start` contiguous by removing the frames between them. Stops at
+ * `maxBytes`, but always includes the first record. Returns the end of the last.
  */
 export function pack(buf: Buffer, start: number, count: number, maxBytes: number): number {
   let to = start;

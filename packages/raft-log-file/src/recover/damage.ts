@@ -4,37 +4,37 @@ import type { Segment } from "../segment/segment.ts";
 import { type ScannedFlush, SegmentScanner } from "./segment-scanner.ts";
 import { examineTail, type Tail } from "./tail.ts";
 
-/** Entries of one segment that cannot be read, between two places where the chain is known. */
+/** Unreadable entries of one segment, between two points at which the chain is known. */
 export interface DamageSite extends DamagedRange {
   readonly segment: Segment;
-  /** Where good bytes begin again in the segment's file. */
+  /** The file offset at which valid data resumes. */
   readonly endOffset: number;
-  /** Nothing at all stands there. */
+  /** The range contains no data at all. */
   readonly isEmpty: boolean;
 }
 
-/** A stretch of a segment: a flush as far as it is good, or a gap up to the next good one. */
+/** A part of a segment: the valid part of a flush, or a gap up to the next valid flush. */
 export type Stretch =
   | { readonly flush: ScannedFlush; readonly gap: null }
   | { readonly flush: null; readonly gap: DamageSite };
 
-/** How a scan of a whole segment ended. */
+/** The result of scanning a whole segment. */
 export interface ScanEnd {
   readonly fileBytes: number;
-  /** What stands behind the last good record; null when nothing does. */
+  /** The data after the last valid record, or null if there is none. */
   readonly tail: Tail | null;
 }
 
-/** The entry before which a segment has to end, and the chain that leads there. */
+/** The index at which a segment must end, and the chain at that point. */
 export interface SegmentLimit {
   readonly index: number;
   readonly chain: number;
 }
 
 /**
- * Reads a segment from its first flush on, over every gap: a frame proves that what was before it had
- * been synced, and tells the index and the chain that are reached there. With a limit, the segment
- * holds entries up to it, readable or not. The caller takes over each stretch before it asks for more.
+ * Scans a segment from its first flush, skipping gaps. A valid frame proves that all earlier data was synced,
+ * and gives the index and chain at that point. With a limit, the segment holds all entries up to it, readable
+ * or not. The caller must apply each stretch to `segment` before requesting the next.
  */
 export async function* scanThrough(
   file: StoredFile,
@@ -62,11 +62,11 @@ export async function* scanThrough(
     if (later !== null && later.firstIndex < end) {
       scanner.seek(later);
       const missing = stop?.missing ?? "length";
-      const reason = `no valid ${missing}, and a later flush stands at offset ${later.offset}`;
+      const reason = `invalid ${missing} before a later flush at offset ${later.offset}`;
       const resumed = { offset, endOffset: later.offset, isEmpty: false, reason };
       yield gapTo(segment, later.firstIndex, later.prevChain, resumed);
     } else if (limit !== null) {
-      const reason = `no valid ${stop?.missing ?? "length"}, and the log goes on at index ${end}`;
+      const reason = `invalid ${stop?.missing ?? "length"}, although the log continues at index ${end}`;
       const isEmpty = tail.endOffset === offset;
       yield gapTo(segment, end, limit.chain, { offset, endOffset: fileBytes, isEmpty, reason });
     } else {

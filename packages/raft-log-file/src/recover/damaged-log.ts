@@ -14,9 +14,8 @@ import type { OpenedLog } from "./open-log.ts";
 import { type FilledGap, keepBroken, rebuildSegment } from "./rebuild-segment.ts";
 
 /**
- * A log with gaps, open for reading what is good and for getting the gaps filled. Nothing on the disk
- * changes before that. Entries that fit between the chains at both ends of a gap are those that stood
- * there, whoever sends them.
+ * A log with gaps, open for reading its intact entries and for repair. The files are unchanged until the repair.
+ * Entries that match the chains at both ends of a gap are the original ones, regardless of which member sends them.
  */
 export class DamagedLog {
   readonly status: StatusFile;
@@ -26,7 +25,7 @@ export class DamagedLog {
   readonly #files: FileCache;
   readonly #superseded: readonly string[];
   #sites: readonly DamageSite[];
-  /** What came for the gaps so far, from each one's start on. */
+  /** The entries received so far for each gap, from its start. */
   readonly #received = new Map<DamageSite, EntryBatch[]>();
 
   constructor(fileSystem: FileSystem, opened: OpenedLog, readerFiles: number) {
@@ -43,16 +42,16 @@ export class DamagedLog {
     return this.#sites;
   }
 
-  /** What any attempt to use the log as a whole one gets. */
+  /** The error for any operation that requires an intact log. */
   get error(): LogError {
     const { file, offset, firstIndex, reason } = this.#sites[0] as DamageSite;
     return new LogError({ code: "DT_LOG_CORRUPT", file, offset, index: firstIndex, reason });
   }
 
   /**
-   * Takes entries for a gap: from its start on, or behind what came before. Resolves to true when all
-   * gaps of all segments are filled and the log can be opened. Throws DT_LOG_GAP for entries that do
-   * not follow, or do not lead to what is behind the gap; what came for that gap is forgotten then.
+   * Accepts entries for a gap, either from its start or continuing earlier ones. Resolves to true
+   * when all gaps are filled and the log can be opened. Throws DT_LOG_GAP if the entries do not
+   * match the chain at either end, and then discards those received for that gap.
    */
   async fill(batches: readonly EntryBatch[]): Promise<boolean> {
     for (const batch of batches) {
@@ -70,9 +69,9 @@ export class DamagedLog {
   }
 
   /**
-   * Drops the first gap that is not filled and everything behind it: nobody else ever had it. The dropped bytes stay in
-   * `.broken` files. Gaps before it are filled. Afterwards the log can be opened. A crash on the way leaves the gap, or a log that ends before it; a
-   * gap that was filled is filled then, or still there: what follows it proves it.
+   * Truncates the log at the first unfilled gap, whose entries no other member has. The truncated data is kept in
+   * `.broken` files, and earlier gaps are filled. The log can then be opened. A crash leaves either the gap or a log
+   * that ends before it. An earlier gap is then either filled or still detectable from the data after it.
    */
   async cut(): Promise<void> {
     const at = this.#sites.findIndex((site) => this.#nextIndex(site) <= site.lastIndex);
@@ -89,7 +88,7 @@ export class DamagedLog {
       keepBroken(this.#fileSystem, file, dropped),
     );
     if (this.status.status.markIndex >= firstIndex) {
-      // The mark must not outlive the entries that it vouches for.
+      // The mark must be cleared before the entries that it covers are removed.
       await this.#clearMark();
     }
     const { all } = this.segments;
@@ -122,7 +121,7 @@ export class DamagedLog {
     await this.status.close();
   }
 
-  /** Fills these gaps, all of one segment. */
+  /** Fills gaps that are all in one segment. */
   #rebuild(gaps: readonly DamageSite[]): Promise<void> {
     return rebuildSegment(
       this.#fileSystem,
@@ -137,7 +136,7 @@ export class DamagedLog {
       (each) => batch.firstIndex >= each.firstIndex && batch.firstIndex <= each.lastIndex,
     );
     if (site !== undefined && batch.firstIndex === site.firstIndex) {
-      // From its start on once more: another peer, where the one before could not give all of it.
+      // Another peer is restarting the gap, because the previous one could not supply all of it.
       this.#received.delete(site);
     }
     const expectedIndex = site === undefined ? 0 : this.#nextIndex(site);
@@ -169,7 +168,7 @@ export class DamagedLog {
     return { site, batches: this.#received.get(site) ?? [] };
   }
 
-  /** Where the segment of these gaps has to end; null for the last one. */
+  /** Returns the required end of the segment with these gaps, or null for the last segment. */
   #limitOf([site]: readonly DamageSite[]): SegmentLimit | null {
     const { all } = this.segments;
     const next = site === undefined ? undefined : all[all.indexOf(site.segment) + 1];

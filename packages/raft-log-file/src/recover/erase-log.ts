@@ -12,8 +12,8 @@ import { removeMark } from "../journal/damage-mark.ts";
 import { firstSegment } from "./first-segment.ts";
 
 /**
- * Leaves of a group whose status says that it is removed what an empty log has, which every version opens. After a
- * crash it is called again, before anything of the group is looked at.
+ * Reduces a group that is marked as removed to an empty log, which every version can open. After a
+ * crash it runs again before the group's files are read.
  */
 export async function eraseLog(
   fileSystem: FileSystem,
@@ -27,7 +27,7 @@ export async function eraseLog(
   if (status.status.removedEnd.term === 0) {
     await removeHeardCommit(fileSystem, directory);
   }
-  // Before anything is made: the disk may be full.
+  // Delete before creating anything, because the disk may be full.
   await removeSegments(fileSystem, path);
   await firstSegment(fileSystem, path, identity, options);
   await removeMark(fileSystem, directory, status);
@@ -40,7 +40,7 @@ export async function eraseLog(
   }));
 }
 
-/** Removes what this package has put into the directory of a log's segments. */
+/** Removes this package's files from a segment directory. */
 export async function removeSegments(fileSystem: FileSystem, path: string): Promise<void> {
   const { segments, hints, broken } = await listSegments(fileSystem, path);
   for (const name of [...segments, ...hints, ...broken, NEXT_NAME, SPARE_NAME]) {

@@ -7,7 +7,7 @@ import { SEGMENT_HEADER_BYTES } from "../format/segment-header.ts";
 import type { ResolvedFileLogOptions } from "../options.ts";
 import { newSegment, type Segment } from "../segment/segment.ts";
 
-/** Makes the first segment of a new log, whole and durable or not at all. */
+/** Atomically and durably creates the first segment of a new log. */
 export async function firstSegment(
   fileSystem: FileSystem,
   path: string,

@@ -25,17 +25,17 @@ import { corrupt, type RecoveredEnd } from "./recover-segment.ts";
 import { hadSuccessor, type Recovered, recover } from "./recovery.ts";
 import { repair } from "./repair.ts";
 
-/** What `FileLog.open` found and did, for the log of the program. */
+/** What `FileLog.open` found and repaired, for logging. */
 export interface RecoveryReport {
-  /** Bytes of a flush that was never acknowledged, cut from the end. */
+  /** The size of an unacknowledged torn flush that was truncated. */
   readonly tornBytes: number;
-  /** Where those bytes are kept; null when there were none, or no space for a copy. */
+  /** The path of a copy of those bytes, or null if there were none or the disk was full. */
   readonly brokenFile: string | null;
-  /** Segments that were left of an earlier truncation, removed. */
+  /** Segments left by an earlier truncation, which were removed. */
   readonly supersededFiles: readonly string[];
-  /** Names in the log's directory that are not of this package; left alone. */
+  /** Unknown names in the log's directory, which were left unchanged. */
   readonly foreignNames: readonly string[];
-  /** Segments whose every record was read, because they had no usable index hint. */
+  /** The number of segments that were read in full because they had no usable index hint. */
   readonly scannedSegments: number;
   readonly segments: number;
 }
@@ -44,21 +44,21 @@ export interface OpenedLog {
   readonly segments: readonly Segment[];
   readonly status: StatusFile;
   readonly report: RecoveryReport;
-  /** Acknowledged entries that cannot be read; with any, nothing was changed. */
+  /** Acknowledged entries that cannot be read. If there are any, the files were not changed. */
   readonly damaged: readonly DamageSite[];
 }
 
-/** What a log is opened for. */
+/** The process and incarnation for which a log is opened. */
 export interface LogUse {
-  /** Of the process, see `Status`; 0 for none. */
+  /** The journal id of the process, or 0. See `Status`. */
   readonly journalLife: number;
-  /** Of the group; undefined for whichever it is. */
+  /** The group's incarnation. Undefined accepts the stored one. */
   readonly incarnation?: number | undefined;
 }
 
 /**
- * Recovers the log in `directory`, or makes a new one. Throws DT_LOG_CORRUPT for damage without a known
- * end, DT_LOG_FORMAT and DT_LOG_FOREIGN_FILE, and then has changed nothing.
+ * Recovers or creates the log in `directory`. Throws DT_LOG_FORMAT, DT_LOG_FOREIGN_FILE, or
+ * DT_LOG_CORRUPT for corruption of unknown extent, without changing anything.
  */
 export async function openLog(
   fileSystem: FileSystem,
@@ -116,8 +116,8 @@ export async function openLog(
 }
 
 /**
- * Throws DT_LOG_FOREIGN_FILE for a log of another incarnation of its group, unless that is an earlier one and was removed: then
- * nobody expects anything of this node any more.
+ * Throws DT_LOG_FOREIGN_FILE for a log of another incarnation. A removed log of an earlier
+ * incarnation is accepted, because no member relies on its entries.
  */
 async function takeIncarnation(
   status: StatusFile,
@@ -144,15 +144,15 @@ async function takeIncarnation(
  */
 async function requireNoState(fileSystem: FileSystem, directory: string): Promise<void> {
   if (await hasSnapshots(fileSystem, directory)) {
-    const reason = "the log is missing beside snapshots of its group";
+    const reason = "the group has snapshots but its log is missing";
     throw corrupt(statusPath(directory), 0, 0, reason);
   }
   if (await hasHeardCommit(fileSystem, directory)) {
-    throw corrupt(statusPath(directory), 0, 0, "the status of a log that was in use is missing");
+    throw corrupt(statusPath(directory), 0, 0, "the log was in use but its status file is missing");
   }
 }
 
-/** Null when there is none: of a new log, or of one whose directory was being made when the process died. */
+/** Returns null if the status is missing, as for a new log or one whose creation was interrupted. */
 export function openStatus(
   fileSystem: FileSystem,
   path: string,
@@ -161,7 +161,7 @@ export function openStatus(
   return unlessMissing(() => StatusFile.open(fileSystem, path, identity));
 }
 
-/** What the status of a group, null for none, says is missing at the end of its log. Throws DT_LOG_CORRUPT. */
+/** Returns the entries that the status shows to be missing at the end of the log, or null. Throws DT_LOG_CORRUPT. */
 export async function lostEnd(
   fileSystem: FileSystem,
   directory: string,
@@ -172,14 +172,14 @@ export async function lostEnd(
     return checkStatus(status, recovered, statusPath(directory), segmentsPath(directory));
   }
   if (!recovered.segments.every((segment) => segment.isEmpty)) {
-    const reason = "the status is missing beside a log with entries";
+    const reason = "the log has entries but its status file is missing";
     throw corrupt(statusPath(directory), 0, 0, reason);
   }
   await requireNoState(fileSystem, directory);
   return null;
 }
 
-/** Compares what the segments hold with what they must hold; returns what is missing at the end. */
+/** Checks the segments against the status and returns the entries missing at the end. */
 function checkStatus(
   status: Status,
   recovered: Recovered,
@@ -191,23 +191,28 @@ function checkStatus(
   if (first === undefined || last === undefined) {
     throw corrupt(segments, 0, status.headIndex, "all segments are missing");
   }
-  // A log that begins with its segment says so itself, before the status does.
+  // A base segment marks the start of the log before the status is updated.
   if (first.header.firstIndex > status.headIndex && !first.header.isBase) {
     const reason = `the segment with index ${status.headIndex} is missing`;
     throw corrupt(segments, 0, status.headIndex, reason);
   }
   const { markIndex, markChain, hardState } = status;
   if (markIndex > 0 && markIndex === last.nextIndex - 1 && markChain !== last.lastChain) {
-    throw corrupt(last.path, last.endOffset, markIndex, "not the entry that was acknowledged");
+    throw corrupt(
+      last.path,
+      last.endOffset,
+      markIndex,
+      "the entry differs from the one that was acknowledged",
+    );
   }
   if (hardState.term < last.lastTerm) {
-    const reason = `term ${hardState.term}, but the log has entries of term ${last.lastTerm}`;
+    const reason = `the stored term is ${hardState.term}, but the log has entries of term ${last.lastTerm}`;
     throw corrupt(path, 0, last.nextIndex - 1, reason);
   }
   return markIndex < last.nextIndex ? null : lostTail(last, recovered.end, status);
 }
 
-/** Entries that had been acknowledged and that nothing in the last segment shows any more. */
+/** Returns the gap for acknowledged entries that are missing from the last segment. */
 function lostTail(
   segment: Segment,
   end: RecoveredEnd | null,
@@ -216,7 +221,7 @@ function lostTail(
   const { path: file, nextIndex: firstIndex, lastTerm: prevTerm, lastChain: prevChain } = segment;
   const offset = end?.torn?.offset ?? segment.endOffset;
   const endOffset = end?.torn?.endOffset ?? offset;
-  const reason = `entries up to ${markIndex} had been acknowledged`;
+  const reason = `the log ends early: entries up to ${markIndex} were acknowledged`;
   const range = { firstIndex, lastIndex: markIndex, prevTerm, prevChain, chain: markChain };
   segment.skipTo(markIndex + 1, markChain, endOffset);
   return { segment, ...range, file, offset, endOffset, isEmpty: false, reason };

@@ -10,7 +10,7 @@ import { type DamageSite, scanThrough, type SegmentLimit } from "./damage.ts";
 
 const CHUNK_BYTES = 1 << 20;
 
-/** A gap of a segment and the entries that belong there. */
+/** A gap in a segment and the entries that fill it. */
 export interface FilledGap {
   readonly site: DamageSite;
   /** All entries of the gap, in order. */
@@ -18,8 +18,8 @@ export interface FilledGap {
 }
 
 /**
- * Writes a segment anew, with its gaps filled, and puts it in the place of the damaged one, at once and
- * durably. What stood in the gaps is kept beside it. A crash leaves the damaged one or the new one.
+ * Rewrites a segment with its gaps filled and replaces the corrupt one atomically and durably. The
+ * corrupt bytes are kept in `.broken` files.
  */
 export async function rebuildSegment(
   fileSystem: FileSystem,
@@ -68,7 +68,7 @@ function fillerOf(gaps: readonly FilledGap[], gap: DamageSite): readonly EntryBa
   return gaps.find(({ site }) => site.firstIndex === gap.firstIndex)?.batches;
 }
 
-/** The entries behind everything that the file shows; their place is known from the mark alone. */
+/** Returns the entries after the end of the file's data, which only the durable mark accounts for. */
 function fillerAfter(gaps: readonly FilledGap[], nextIndex: number): readonly EntryBatch[] {
   return gaps.find(({ site }) => site.firstIndex === nextIndex)?.batches ?? [];
 }
@@ -79,7 +79,7 @@ function batchesUpTo(batches: readonly EntryBatch[], limit: number): EntryBatch[
     .map((batch) => sliceBatch(batch, batch.firstIndex, Math.min(batch.lastIndex, limit - 1)));
 }
 
-/** Keeps what stands in a gap, for whoever wants to know what happened. */
+/** Copies the bytes of a gap to a `.broken` file for diagnosis. */
 export async function keepBroken(
   fileSystem: FileSystem,
   from: StoredFile,
@@ -97,7 +97,7 @@ export async function keepBroken(
   });
 }
 
-/** Writes flushes one behind the other into a new file. */
+/** Writes consecutive flushes to a new file. */
 export class FlushWriter {
   readonly header: Buffer = Buffer.alloc(SEGMENT_HEADER_BYTES);
   readonly #file: StoredFile;
@@ -114,7 +114,7 @@ export class FlushWriter {
     await writeFrom(this.#file, this.header, 0, this.header.length, 0);
   }
 
-  /** Each batch as a flush of its own. */
+  /** Writes each batch as a separate flush. */
   async write(batches: readonly EntryBatch[]): Promise<void> {
     const frame = Buffer.alloc(FRAME_BYTES);
     const seed = this.#segment?.seed ?? 0;

@@ -9,26 +9,26 @@ import { SegmentIndex } from "../segment/segment-index.ts";
 import { type DamageSite, scanThrough, type Stretch } from "./damage.ts";
 import { type ScannedFlush, SegmentScanner } from "./segment-scanner.ts";
 
-/** What the last segment's file holds behind its good records. */
+/** The result of scanning the last segment. */
 export interface RecoveredEnd {
   readonly fileBytes: number;
-  /** Offset of the last flush's frame; 0 when there is no flush. */
+  /** The offset of the last flush's frame, or 0 if there is no flush. */
   readonly lastFlushOffset: number;
-  /** What a power cut left of a flush that was never acknowledged. */
+  /** The remains of an unacknowledged flush after a power loss. */
   readonly torn: TornTail | null;
-  /** What of the acknowledged entries cannot be read. */
+  /** Acknowledged entries that cannot be read. */
   readonly damaged: readonly DamageSite[];
 }
 
-/** Bytes that are no records, the last of them not zero. */
+/** A range of invalid data that ends with a nonzero byte. */
 export interface TornTail {
   readonly offset: number;
   readonly endOffset: number;
 }
 
 /**
- * Scans a segment that has a successor: it must hold everything up to it. Returns what of that cannot
- * be read. Throws DT_LOG_CORRUPT when it leads to another successor, or one between the two is missing.
+ * Scans a sealed segment, which must hold all entries up to its successor, and returns its gaps. Throws
+ * DT_LOG_CORRUPT if its chain does not lead to the successor or a segment between them is missing.
  */
 export async function scanSealed(
   file: StoredFile,
@@ -42,19 +42,19 @@ export async function scanSealed(
   }
   const gap = damaged.at(-1);
   if (gap?.isEmpty === true && next.header.sequence > segment.header.sequence + 1) {
-    const reason = `a segment is missing: the log goes on in ${segmentName(limit)}`;
+    const reason = `a segment is missing before ${segmentName(limit)}`;
     throw corrupt(segment.path, gap.offset, gap.firstIndex, reason);
   }
   if (segment.lastChain !== prevChain) {
-    const reason = `does not continue the chain of ${segmentName(segment.header.firstIndex)}`;
+    const reason = `the checksum chain does not continue from ${segmentName(segment.header.firstIndex)}`;
     throw corrupt(next.path, 0, limit, reason);
   }
   return damaged;
 }
 
 /**
- * Takes over a hint for a segment that has a successor, when the records behind the hint's last
- * position end where the successor begins. False: the hint is wrong, and nothing was taken over.
+ * Applies the hint of a sealed segment if the records after the hint's last position lead to the
+ * successor. Otherwise returns false and changes nothing.
  */
 export async function useHint(
   file: StoredFile,
@@ -102,9 +102,8 @@ export async function useHint(
 }
 
 /**
- * Scans the last segment. Good records end where the first byte is wrong; that is a torn flush when
- * no later flush stands behind it, and damage to acknowledged entries when one does, because a flush
- * only starts after the one before it was synced.
+ * Scans the last segment. Invalid data is a torn flush if no later flush follows it. Otherwise it is
+ * corruption of acknowledged entries, because a flush starts only after the previous one was synced.
  */
 export async function scanLast(file: StoredFile, segment: Segment): Promise<RecoveredEnd> {
   const damaged: DamageSite[] = [];
@@ -120,7 +119,7 @@ export async function scanLast(file: StoredFile, segment: Segment): Promise<Reco
   return { fileBytes, lastFlushOffset, torn, damaged };
 }
 
-/** Replaces positions that came from a hint by those that the records have. Throws DT_LOG_CORRUPT. */
+/** Rebuilds an index that came from a hint by scanning the records. Throws DT_LOG_CORRUPT. */
 export async function reindex(file: StoredFile, segment: Segment): Promise<void> {
   const found = new Segment(segment.path, segment.header, segment.seed);
   const size = await file.size();
@@ -129,7 +128,7 @@ export async function reindex(file: StoredFile, segment: Segment): Promise<void>
     const flush = await scanner.next();
     if (flush === null) {
       const { offset, missing } = scanner.stop ?? { offset: size, missing: "length" };
-      throw corrupt(segment.path, offset, found.nextIndex, `no valid ${missing}`);
+      throw corrupt(segment.path, offset, found.nextIndex, `invalid ${missing}`);
     }
     extend(found, flush, segment.nextIndex);
   }
@@ -141,7 +140,7 @@ export async function reindex(file: StoredFile, segment: Segment): Promise<void>
   segment.isHinted = false;
 }
 
-/** Takes over a stretch, up to the entry before `limit`. */
+/** Adds a stretch to the segment, up to the entry before `limit`. */
 function take(segment: Segment, stretch: Stretch, limit: number, damaged: DamageSite[]): void {
   if (stretch.gap === null) {
     extend(segment, stretch.flush, limit);
@@ -154,7 +153,7 @@ function take(segment: Segment, stretch: Stretch, limit: number, damaged: Damage
   segment.skipTo(lastIndex + 1, chain, endOffset);
 }
 
-/** Takes over a flush, up to the entry before `limit`. */
+/** Adds a flush to the segment, up to the entry before `limit`. */
 function extend(segment: Segment, flush: ScannedFlush, limit: number): void {
   let offset = flush.offset;
   for (const batch of flush.batches) {

@@ -9,40 +9,40 @@ import type { DamageSite } from "./damage.ts";
 import { Segment, segmentName } from "../segment/segment.ts";
 import { corrupt, type RecoveredEnd, scanLast, scanSealed, useHint } from "./recover-segment.ts";
 
-/** What a directory holds, found without changing anything. */
+/** The result of a read-only scan of a log's directory. */
 export interface Recovered {
-  /** Segments of the log, ascending; empty for a log that has none yet. */
+  /** The segments in ascending order. Empty for a new log. */
   readonly segments: readonly Segment[];
-  /** Paths of segments that a later one replaced, or whose entries were dropped. */
+  /** Paths of segments that were superseded or compacted. */
   readonly superseded: readonly string[];
-  /** Of the last segment; null when there is none. */
+  /** The end of the last segment, or null if there is none. */
   readonly end: RecoveredEnd | null;
   /** Acknowledged entries that cannot be read, ascending. */
   readonly damaged: readonly DamageSite[];
 }
 
-/** How far a recovery is. */
+/** The progress of opening a log. */
 export interface RecoveryProgress {
   readonly doneSegments: number;
   readonly segments: number;
-  /** Segments of those done whose every record was read: they take the time. */
+  /** How many of the completed segments were read in full. These account for most of the time. */
   readonly scannedSegments: number;
-  /** Index after the last entry that was found. */
+  /** The index after the last entry found so far. */
   readonly nextIndex: number;
 }
 
 export interface RecoveryOptions {
-  /** Use index hints, where they hold, instead of reading every record. */
+  /** Use valid index hints instead of reading every record. */
   readonly useHints: boolean;
-  /** First index that must be there: segments wholly before it are leftovers of a dropped head. */
+  /** The first index that must exist. Segments that end before it are leftovers of compaction. */
   readonly headIndex: number;
-  /** Runs after each segment. */
+  /** Called after each segment. */
   readonly onProgress?: ((progress: RecoveryProgress) => void) | null;
 }
 
 /**
- * Finds the log in a directory, with what of it cannot be read. Throws DT_LOG_CORRUPT when that has no known end:
- * a header, a whole segment; DT_LOG_FORMAT and DT_LOG_FOREIGN_FILE.
+ * Scans a directory for the log and its gaps. Throws DT_LOG_FORMAT, DT_LOG_FOREIGN_FILE, or
+ * DT_LOG_CORRUPT for corruption of unknown extent, such as a corrupt header or a missing segment.
  */
 export async function recover(
   fileSystem: FileSystem,
@@ -91,7 +91,7 @@ export function readSegmentHeader(fileSystem: FileSystem, path: string): Promise
     const read = await readInto(file, block, 0, block.length, 0);
     const { header, crc } = decodeSegmentHeader(block.subarray(0, read), path);
     if (!path.endsWith(segmentName(header.firstIndex))) {
-      const reason = `named otherwise than its first index, ${header.firstIndex}`;
+      const reason = `the file name does not match the segment's first index, ${header.firstIndex}`;
       throw corrupt(path, 0, header.firstIndex, reason);
     }
     return new Segment(path, header, crc);
@@ -99,8 +99,8 @@ export function readSegmentHeader(fileSystem: FileSystem, path: string): Promise
 }
 
 /**
- * Of the segments that claim the same indexes, those with the higher sequence are the log; of a
- * lower sequence than one that the log begins with, none.
+ * Selects the segments that make up the log. Where segments overlap, the higher sequence number
+ * wins. A base segment supersedes all segments with a lower one.
  */
 export function resolve(
   all: readonly Segment[],
@@ -134,7 +134,7 @@ export async function hadSuccessor(fileSystem: FileSystem, segment: Segment): Pr
   return (await readHint(fileSystem, segment)) !== null;
 }
 
-/** Null for one that is missing, wrong, or cannot be read: the records tell the same. */
+/** Returns null if the hint is missing, invalid or unreadable. The records hold the same information. */
 async function readHint(fileSystem: FileSystem, segment: Segment): Promise<IndexHint | null> {
   try {
     return decodeHint(await withFile(fileSystem, hintPath(segment.path), readToEnd), segment.seed);

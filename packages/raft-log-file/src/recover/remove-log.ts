@@ -16,16 +16,16 @@ import { recover, hadSuccessor } from "./recovery.ts";
 import { readMark } from "../journal/damage-mark.ts";
 
 export interface KnownOfLog {
-  /** No other member has the group. */
+  /** This node is the group's only member. */
   readonly isOnly: boolean;
-  /** Its segments have all that was acknowledged, unless they are damaged. */
+  /** The segments hold all acknowledged entries, unless they are corrupt. */
   readonly isComplete: boolean;
 }
 
 /**
- * Removes everything of a group that nobody has open, but for what its node has promised: see `RaftLog.remove`. It counts as
- * removed as soon as the status says so; what is left then goes at the latest when the log is opened the next time. Rejects
- * with DT_LOG_CORRUPT when term and vote are lost, and then changes nothing.
+ * Removes the data of a closed log, except for the state that safety requires: see `RaftLog.remove`. The log
+ * counts as removed once the status is written. Any remaining files are deleted by the next open at the
+ * latest. Rejects with DT_LOG_CORRUPT, without changing anything, if term and vote are lost.
  */
 export async function removeLog(
   fileSystem: FileSystem,
@@ -59,7 +59,7 @@ export async function removeLog(
   }
 }
 
-/** Of a log whose end is not known, only an entry of a later term shows that another log has all that it had. */
+/** If the end is unknown, only an entry of a later term proves that another log has all of this log's entries. */
 function endAfter({ removedEnd, hardState }: Status, end: RemovedEnd | null): RemovedEnd {
   return laterEnd(removedEnd, end ?? { index: 0, term: hardState.term + 1 });
 }
@@ -82,8 +82,8 @@ async function removeUnopened(
 }
 
 /**
- * Where a log ends that is about to be removed: other members may count on its entries. Null where that cannot be told, since
- * the log is damaged or lacks some at its end.
+ * Returns the end of a log that is about to be removed, because other members may rely on its
+ * entries. Returns null if the log is corrupt or has a lost end.
  */
 async function findEnd(
   fileSystem: FileSystem,
@@ -105,6 +105,6 @@ async function findEnd(
       ? { index: last.nextIndex - 1, term: last.lastTerm }
       : null;
   } catch {
-    return null; // It goes whatever is wrong with it.
+    return null; // The log is removed regardless of the error.
   }
 }

@@ -16,12 +16,12 @@ import type { Recovered } from "./recovery.ts";
 
 const CHUNK_BYTES = 1 << 20;
 
-/** Torn ends that are kept; older ones are removed. */
+/** The number of torn flush copies to keep. */
 const KEPT_BROKEN_FILES = 8;
 
 /**
- * Puts a directory into the state that `recover` described, durably. Returns the path that a torn
- * end was moved to, or null.
+ * Durably brings a directory into the state that `recover` described. Returns the path of the copy
+ * of a torn flush, or null.
  */
 export async function repair(
   fileSystem: FileSystem,
@@ -62,8 +62,8 @@ export async function repair(
 }
 
 /**
- * For what is written over bytes that are there, which needs space where the file system copies: a log opens without it. What
- * is left of a torn flush has no frame that counts, and the next one is written over its beginning.
+ * Ignores a full disk, because an overwrite needs space on a copy-on-write file system and the log can open without
+ * it. The remains of a torn flush have no valid frame, and the next flush overwrites their start.
  */
 async function unlessFull(written: Promise<void>): Promise<void> {
   try {
@@ -75,7 +75,7 @@ async function unlessFull(written: Promise<void>): Promise<void> {
   }
 }
 
-/** Null on a full disk: nothing of those bytes was acknowledged, and a log whose entries are all there opens without a copy. */
+/** Returns null if the disk is full. The bytes were never acknowledged, so the log opens without a copy. */
 async function keepTornWithSpace(...tail: Parameters<typeof keepTorn>): Promise<string | null> {
   try {
     return await keepTorn(...tail);
@@ -89,7 +89,7 @@ async function keepTornWithSpace(...tail: Parameters<typeof keepTorn>): Promise<
   }
 }
 
-/** Copies the torn bytes to a file beside the segment, before they are zeroed. */
+/** Copies the torn bytes to a file next to the segment before they are zeroed. */
 async function keepTorn(
   fileSystem: FileSystem,
   path: string,
@@ -101,7 +101,7 @@ async function keepTorn(
   const name = `${basename(segment.path)}.${String(torn.offset).padStart(10, "0")}${BROKEN_SUFFIX}`;
   const brokenPath = join(path, name);
   if (listing.broken.includes(name)) {
-    return brokenPath; // The zeroing was interrupted: that copy has more in it than is left now.
+    return brokenPath; // An earlier zeroing was interrupted, so the existing copy is more complete.
   }
   const tooMany = listing.broken.length + 1 - KEPT_BROKEN_FILES;
   for (const old of listing.broken.slice(0, Math.max(0, tooMany))) {
@@ -115,8 +115,9 @@ async function keepTorn(
 }
 
 /**
- * Writes the last flush once more, with the header when it is the segment's first. When its sync had failed, the system's cache may show bytes that
- * the disk never got and that no sync would bring there; every flush before was synced without error.
+ * Rewrites the last flush, including the header if it is the segment's first. After a failed sync,
+ * the page cache may hold data that never reached the disk and that no later sync would write. All
+ * earlier flushes were synced successfully.
  */
 async function rewriteLastFlush(
   file: StoredFile,

@@ -18,22 +18,22 @@ const WINDOW_BYTES = 1 << 20;
 /** Where a scan stopped before the end of the file, and what was expected there. */
 export interface ScanStop {
   readonly offset: number;
-  /** Where the flush around `offset` ends by its frame; `offset` itself between two flushes. */
+  /** The end of the flush that contains `offset`, according to its frame. Equals `offset` between flushes. */
   readonly flushEnd: number;
   readonly missing: "frame" | "length" | "order" | "chain" | "payload";
 }
 
-/** The records of one flush, or what is left of them. */
+/** The valid records of one flush. */
 export interface ScannedFlush {
   readonly number: number;
   readonly frameOffset: number;
   /** Offset of the first record. */
   readonly offset: number;
-  /** In this order, back to back; views of bytes that stay as they are. */
+  /** Consecutive batches, as views that stay valid. */
   readonly batches: readonly EntryBatch[];
 }
 
-/** Reads a segment from its first flush on, checking every byte that means something. */
+/** Reads and verifies a segment from its first flush. */
 export class SegmentScanner {
   readonly #file: StoredFile;
   #fileBytes: number;
@@ -56,19 +56,19 @@ export class SegmentScanner {
     this.#chain = segment.header.prevChain;
   }
 
-  /** What ended the scan; null while it goes on, and when the file is full. */
+  /** The reason why the scan stopped. Null while it continues and at the end of the file. */
   get stop(): ScanStop | null {
     return this.#stop;
   }
 
-  /** Looks again at the place where the scan stopped: the file may have changed. */
+  /** Retries at the position where the scan stopped, because the file may have changed. */
   resume(fileBytes: number): void {
     this.#fileBytes = fileBytes;
     this.#window = Buffer.alloc(0);
     this.#stop = null;
   }
 
-  /** Goes on at a frame behind what cannot be read; the term there is not known. */
+  /** Continues at a frame after unreadable data. The term at that point is unknown. */
   seek(frame: LaterFrame): void {
     this.#offset = frame.offset;
     this.#flush = frame.number - 1;
@@ -78,7 +78,7 @@ export class SegmentScanner {
     this.#stop = null;
   }
 
-  /** The next flush, or null when there is none that is good. */
+  /** Returns the next flush, or null if there is no valid one. */
   async next(): Promise<ScannedFlush | null> {
     if (this.#stop !== null || this.#offset + FRAME_BYTES > this.#fileBytes) {
       return null;
@@ -104,7 +104,7 @@ export class SegmentScanner {
     }
     this.#offset = offset + (run.end - at);
     const isCut = run.fault !== null || bytes < wanted;
-    // A flush that recovery has cut off ends where the frame of the next one stands.
+    // A flush that recovery truncated ends at the frame of the next one.
     if (isCut && !this.#isNextFrame(await this.#load(this.#offset, FRAME_BYTES))) {
       const missing = run.fault?.reason ?? "length";
       this.#stop = { offset: this.#offset, flushEnd: offset + bytes, missing };
@@ -112,7 +112,7 @@ export class SegmentScanner {
     return { number: this.#flush, frameOffset, offset, batches: run.batches };
   }
 
-  /** True when the frame at `at` of the window is good and follows what was read. */
+  /** True if the frame at `at` in the window is valid and continues the log. */
   #isNextFrame(at: number): boolean {
     const window = this.#window;
     return (
@@ -123,7 +123,7 @@ export class SegmentScanner {
     );
   }
 
-  /** Brings `[offset, offset + bytes)` of the file into the window, and returns where it is there. */
+  /** Loads `[offset, offset + bytes)` of the file into the window and returns its position there. */
   async #load(offset: number, bytes: number): Promise<number> {
     const at = offset - this.#windowAt;
     if (at >= 0 && at + bytes <= this.#window.length) {

@@ -12,16 +12,16 @@ import type { Segment } from "../segment/segment.ts";
 const CHUNK_BYTES = 1 << 20;
 const ZEROS: Buffer = Buffer.alloc(CHUNK_BYTES);
 
-/** What stands behind the last good record of a segment. */
+/** The data after the last valid record of a segment. */
 export interface Tail {
   readonly offset: number;
-  /** After the last byte that is not zero, within the range looked at; `offset` when there is none. */
+  /** The offset after the last nonzero byte in the examined range, or `offset` if there is none. */
   readonly endOffset: number;
-  /** The first frame with a higher number than the last good one; null for none. */
+  /** The first frame with a higher number than the last valid one, or null. */
   readonly laterFrame: LaterFrame | null;
 }
 
-/** A frame behind a place where the log cannot be read on. */
+/** A valid frame after unreadable data. */
 export interface LaterFrame {
   readonly offset: number;
   readonly number: number;
@@ -30,8 +30,8 @@ export interface LaterFrame {
 }
 
 /**
- * Looks for later frames in every byte from `offset` to the end of the file, and up to `until` for
- * what a torn flush left: behind that, a recycled file holds bytes of its earlier life.
+ * Searches for later frames from `offset` to the end of the file, and for the remains of a torn
+ * flush up to `until`. After `until`, a recycled file holds stale data.
  */
 export async function examineTail(
   file: StoredFile,
@@ -43,7 +43,7 @@ export async function examineTail(
   const chunk = Buffer.allocUnsafeSlow(CHUNK_BYTES);
   let endOffset = offset;
   let laterFrame: LaterFrame | null = null;
-  // Chunks overlap, so that no frame is missed between two.
+  // Chunks overlap, so that no frame is missed at a boundary.
   for (let at = offset; at < fileBytes; at += CHUNK_BYTES - FRAME_BYTES) {
     const bytes = await readInto(file, chunk, 0, Math.min(CHUNK_BYTES, fileBytes - at), at);
     if (chunk.compare(ZEROS, 0, bytes, 0, bytes) === 0) {

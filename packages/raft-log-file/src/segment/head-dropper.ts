@@ -8,21 +8,21 @@ import type { FileCache } from "../read/file-cache.ts";
 import type { Segment } from "./segment.ts";
 import type { SegmentList } from "./segment-list.ts";
 
-/** What stays although it may go. */
+/** Limits on compaction. */
 interface Retention {
-  /** Bytes of segments that stay at least. */
+  /** The minimum size of the remaining segments. */
   readonly retainBytes: number;
-  /** Entries younger than this stay. */
+  /** Entries younger than this are kept. */
   readonly retainMs: number;
-  /** Time between the drop of a segment and the end of its file, for readers of other processes. */
+  /** The delay before the file of a compacted segment is deleted or reused, for readers in other processes. */
   readonly dropDelayMs: number;
 }
 
-/** Time, as a log sees it. */
+/** The clocks that a log uses. */
 export interface LogClock {
-  /** Monotonic. */
+  /** Monotonic time in milliseconds. */
   nowMs(): number;
-  /** Since the epoch: compared with the times in entries. */
+  /** Milliseconds since the epoch. Compared with entry timestamps. */
   wallMs(): number;
 }
 
@@ -32,11 +32,11 @@ export interface HeadDropperContext {
   readonly files: FileCache;
   readonly retention: Retention;
   readonly clock: LogClock;
-  /** Makes it durable that no entry before an index has to be there. */
+  /** Durably records that entries before an index may be deleted. */
   readonly raiseHead: (headIndex: number, done: Done) => void;
-  /** Whether the file of a segment would be used again. */
+  /** Whether the file of a segment would be reused. */
   readonly wantsSpare: (segment: Segment) => boolean;
-  /** A file is at the spare name, durably. */
+  /** Called when a file has durably been renamed to the spare name. */
   readonly onSpare: () => void;
   readonly counters: LogCounters;
 }
@@ -47,29 +47,29 @@ interface DroppedSegment {
 }
 
 /**
- * Writes into the space of a file that is there take half the time and less of the processor than into new space. So files
- * wait so many delays for their next use, a few of them at most.
+ * Overwriting an allocated file takes half the time and less CPU than writing new space. Up to
+ * `MAX_REUSED` files therefore wait this many additional delays to be reused.
  */
 const REUSE_DELAYS = 5;
 const MAX_REUSED = 16;
-/** The shortest pause between two looks whether a file has waited long enough. */
+/** The minimum interval between checks for expired files. */
 const MIN_PAUSE_MS = 1000;
 
 /**
- * Lets whole segments go at the head, in an order that a crash may interrupt anywhere: reads of them
- * are refused, then the head is durable, then, after the delay and when nobody reads them, the files
- * become the next segment or are removed. A file that stays for any reason is removed by the next open.
+ * Compacts a log by dropping whole segments from its head, in a crash-safe order. First, reads of
+ * them are rejected. Then the new head is made durable. After the delay, and once they have no
+ * readers, the files are recycled or removed. The next open removes any leftover file.
  */
 export class HeadDropper {
   readonly #context: HeadDropperContext;
-  /** Entries below this may go. */
+  /** Entries before this index may be dropped. */
   #beforeIndex = 0;
-  /** Out of the list, which is not durable yet; in this order. */
+  /** Removed from the segment list, but the new head is not durable yet. Oldest first. */
   #leaving: Segment[] = [];
-  /** Out of the log, durably; in this order. */
+  /** Durably removed from the log. Oldest first. */
   #dropped: DroppedSegment[] = [];
   #running: Promise<void> | null = null;
-  /** The disk is full: files that wait for their next use are what can go. */
+  /** The disk is full, so files are not kept for reuse. */
   #isFull = false;
   #timer: NodeJS.Timeout | null = null;
   #isClosed = false;
@@ -78,21 +78,21 @@ export class HeadDropper {
     this.#context = context;
   }
 
-  /** Entries below `beforeIndex` may go; never goes back. */
+  /** Allows entries before `beforeIndex` to be dropped. The limit never decreases. */
   allow(beforeIndex: number): void {
-    // Entries that come later are not meant.
+    // Entries that are appended later are not included.
     const before = Math.min(beforeIndex, this.#context.segments.nextIndex);
     this.#beforeIndex = Math.max(this.#beforeIndex, before);
     this.poke();
   }
 
-  /** The disk has no space: nothing waits for its next use. */
+  /** Called when the disk is full. Removes the files that are waiting to be reused. */
   makeSpace(): void {
     this.#isFull = true;
     this.poke();
   }
 
-  /** Looks whether something can go by now. */
+  /** Checks whether any segment can be dropped or removed now. */
   poke(): void {
     const hasWork = this.#leaving.length > 0 || this.#droppable() > 0 || this.#isDue();
     if (!hasWork && this.#running === null) {
@@ -100,7 +100,7 @@ export class HeadDropper {
     } else if (hasWork && this.#running === null && !this.#isClosed) {
       this.#running = this.#run().finally(() => {
         this.#running = null;
-        // Out of space, whoever comes next tries again.
+        // If the disk is full, the next call retries.
         if (this.#leaving.length === 0) {
           this.poke();
         }
@@ -108,7 +108,7 @@ export class HeadDropper {
     }
   }
 
-  /** Stops; what is dropped and still there is removed by the next open. */
+  /** Stops compaction. The next open removes the dropped files that remain. */
   async close(): Promise<void> {
     this.#isClosed = true;
     clearTimeout(this.#timer ?? undefined);
@@ -128,9 +128,9 @@ export class HeadDropper {
         this.#dropped.push(...this.#leaving.map((segment) => ({ segment, droppedMs })));
         this.#leaving = [];
       } else if (!isNoSpace(error)) {
-        this.#isClosed = true; // The log is poisoned: the files stay.
+        this.#isClosed = true; // The log is poisoned, so keep the files.
       }
-      // Else they stay until there is space for the status; what was dropped before may be what makes it.
+      // Otherwise keep them until the status can be written. Removing earlier files below may free the space.
     }
     while (this.#isDue() && !this.#isClosed) {
       const { segment } = this.#dropped.shift() as DroppedSegment;
@@ -139,12 +139,12 @@ export class HeadDropper {
     this.#isFull = false;
   }
 
-  /** How many segments can leave the list: all of their entries may go, and enough stays. */
+  /** Returns the number of segments that can be dropped within the retention limits. */
   #droppable(): number {
     const { segments, retention, clock } = this.#context;
     const { all } = segments;
     if ((all[0] as Segment).nextIndex > this.#beforeIndex) {
-      return 0; // Nearly always, and a log that is kept has many.
+      return 0; // The common case. Avoids scanning the many segments of a retained log.
     }
     let leftBytes = all.reduce((sum, segment) => sum + segment.endOffset, 0);
     const youngestMs = retention.retainMs > 0 ? clock.wallMs() - retention.retainMs : Infinity;
@@ -163,7 +163,7 @@ export class HeadDropper {
     return count;
   }
 
-  /** The first of those dropped is to be used again now, or has waited long enough for it. */
+  /** Whether the oldest dropped file can be reused now or has waited long enough. */
   #isDue(): boolean {
     const [next] = this.#dropped;
     return (
@@ -177,7 +177,7 @@ export class HeadDropper {
     return retention.dropDelayMs * (mayWait ? 1 + REUSE_DELAYS : 1);
   }
 
-  /** An idle log has nobody else who would look. */
+  /** An idle log needs a timer to trigger the check. */
   #lookLater(): void {
     const [next] = this.#dropped;
     if (next !== undefined && this.#timer === null && !this.#isClosed) {
@@ -202,13 +202,13 @@ export class HeadDropper {
     const { fileSystem, files, segments, wantsSpare, onSpare } = this.#context;
     const { path } = segment;
     if (segments.all.some((each) => each.path === path)) {
-      return; // A log that was reset holds another segment of this name.
+      return; // After a reset, another segment has this name.
     }
     files.drop(path);
     await segment.whenUnread();
     await removeIfThere(fileSystem, hintPath(path));
     if (wantsSpare(segment)) {
-      // Durable before anybody writes to it: under its old name it must keep its old content.
+      // Sync the rename before the file is overwritten. Under its old name it must keep its old content.
       await fileSystem.rename(path, join(dirname(path), SPARE_NAME));
       await fileSystem.syncDirectory(dirname(path));
       this.#context.counters.recycledSegments++;

@@ -5,7 +5,7 @@ import type { FileSystem } from "../fs/file-system.ts";
 import { encodeHint } from "../format/index-hint.ts";
 import type { Segment } from "./segment.ts";
 
-/** Writes the hints of segments that got a successor, one after the other, in the background. */
+/** Writes the index hints of sealed segments sequentially, in the background. */
 export class HintWriter {
   readonly #fileSystem: FileSystem;
   #last: Promise<void> = Promise.resolve();
@@ -16,7 +16,7 @@ export class HintWriter {
 
   write(segment: Segment): void {
     const hint = segment.hint();
-    // A hint that cannot be made or written is one that the next open does without.
+    // Hints are optional, so a failure is ignored.
     this.#last = this.#last
       .then(() => this.#replace(hintPath(segment.path), encodeHint(hint)))
       .catch(() => {});
@@ -29,7 +29,7 @@ export class HintWriter {
       .catch(() => {});
   }
 
-  /** Resolves when nothing is in flight. */
+  /** Resolves when no write is in flight. */
   close(): Promise<void> {
     return this.#last;
   }

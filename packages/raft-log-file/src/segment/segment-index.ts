@@ -6,23 +6,23 @@ import {
   storedBytes,
 } from "@dt/raft";
 
-/** Where an entry's record stands in a segment. */
+/** The position of an entry's record in a segment. */
 export interface IndexPoint {
   readonly index: number;
   readonly offset: number;
-  /** Chain of the entry before `index`. */
+  /** The chain of the entry before `index`. */
   readonly prevChain: number;
-  /** No entry of the segment before `index` is younger: milliseconds since the epoch; 0 for none. */
+  /** The highest timestamp of the segment's entries before `index`, or 0 if there are none. */
   readonly maxTimestampMs: number;
 }
 
-/** Bytes of log between two points: what a read of one entry may have to skip over. */
+/** The distance between index points, which bounds what a read must skip. */
 const POINT_INTERVAL_BYTES = 32 << 10;
 
-/** Sparse positions of one segment, ascending; the first is the segment's first entry. */
+/** The sparse index of one segment, in ascending order. The first point is the segment's first entry. */
 export class SegmentIndex {
   #points: IndexPoint[];
-  /** From here on the last point is far enough behind for another one. */
+  /** The offset from which the next point is added. */
   #dueOffset = 0;
 
   constructor(points: readonly IndexPoint[] = []) {
@@ -39,7 +39,7 @@ export class SegmentIndex {
     this.#noteLast();
   }
 
-  /** Notes where a batch starts when the last point is far enough behind. */
+  /** Adds a point for the start of a batch if one is due. */
   offer(batch: EntryBatch, offset: number, maxTimestampMs: number): void {
     if (offset >= this.#dueOffset) {
       const { firstIndex: index, prevChain } = batch;
@@ -47,7 +47,7 @@ export class SegmentIndex {
     }
   }
 
-  /** As `offer`, also for the records inside the batch. */
+  /** Like `offer`, but also for the records inside the batch. */
   offerRecords(batch: EntryBatch, offset: number, before: number): void {
     const { bytes } = batch;
     let { firstIndex: index, prevChain } = batch;
@@ -62,17 +62,17 @@ export class SegmentIndex {
     }
   }
 
-  /** The last point before which every entry is older than a time; the first one at least. */
+  /** Returns the last point that is preceded only by older entries, or else the first point. */
   beforeTime(timestampMs: number): IndexPoint | undefined {
     return this.#points.findLast((point) => point.maxTimestampMs < timestampMs) ?? this.#points[0];
   }
 
-  /** The last point at or before `index`; undefined before the first. */
+  /** Returns the last point at or before `index`, if any. */
   floor(index: number): IndexPoint | undefined {
     return this.#points[this.#countUpTo(index) - 1];
   }
 
-  /** The first point after `index`; undefined behind the last. */
+  /** Returns the first point after `index`, if any. */
   after(index: number): IndexPoint | undefined {
     return this.#points[this.#countUpTo(index)];
   }

@@ -1,7 +1,7 @@
 import type { ConfigEntry, TermRun } from "@dt/raft";
 import type { Segment } from "./segment.ts";
 
-/** The segments of one log in order, as far as they are durable. Never empty while the log is open. */
+/** The durable segments of one log, in order. Never empty while the log is open. */
 export class SegmentList {
   #segments: Segment[];
 
@@ -26,15 +26,15 @@ export class SegmentList {
     return this.last.nextIndex;
   }
 
-  /** The segment that holds an entry; undefined for an index that is not in the log. */
+  /** Returns the segment that holds an entry, or undefined if the index is not in the log. */
   holding(index: number): Segment | undefined {
     const segment = this.#segments.findLast((each) => each.header.firstIndex <= index);
     return segment !== undefined && index < segment.nextIndex ? segment : undefined;
   }
 
   /**
-   * Adds a segment, which takes over at its first index: segments that begin there or behind leave
-   * the list and are returned; all of them, when the log begins with it.
+   * Adds a segment that supersedes the log from its first index. Removes and returns the segments
+   * that start at or after that index, or all of them for a base segment.
    */
   install(segment: Segment): Segment[] {
     const { firstIndex, isBase } = segment.header;
@@ -48,12 +48,12 @@ export class SegmentList {
     return replaced;
   }
 
-  /** Takes the first `count` segments, never all, off the list. */
+  /** Removes the first `count` segments, but never the last one. */
   dropFirst(count: number): void {
     this.#segments = this.#segments.slice(Math.min(count, this.#segments.length - 1));
   }
 
-  /** Term of an entry or of the one before the first; null for any other index. */
+  /** Returns the term of an entry or of the entry before the first, or null for any other index. */
   termAt(index: number): number | null {
     const first = (this.#segments[0] as Segment).header;
     return index === first.firstIndex - 1

@@ -32,30 +32,32 @@ export function isSegmentName(name: string): boolean {
 }
 
 /**
- * What is known of one segment file: which entries it holds and where. Invariants:
- * header.firstIndex <= nextIndex; the record of nextIndex - 1 ends at or before endOffset; the index
- * and the term runs cover header.firstIndex to nextIndex - 1.
+ * The metadata of one segment file: which entries it holds and where. Invariants:
+ *
+ * - `header.firstIndex <= nextIndex`.
+ * - The record at `nextIndex - 1` ends at or before `endOffset`.
+ * - The index and the term runs cover `header.firstIndex` to `nextIndex - 1`.
  */
 export class Segment {
   readonly path: string;
   readonly header: SegmentHeader;
-  /** Crc of the header: seeds the frames. */
+  /** The crc of the header, which seeds the frame checksums. */
   readonly seed: number;
   index = new SegmentIndex();
   termRuns: TermRun[] = [];
   /** The CONFIG entries, ascending. */
   configs: ConfigEntry[] = [];
-  /** No entry is younger: milliseconds since the epoch; 0 for none. Not lowered by a truncation. */
+  /** The highest entry timestamp, or 0 if there is none. Truncation does not lower it. */
   maxTimestampMs = 0;
   nextIndex: number;
   lastTerm: number;
   lastChain = 0;
-  /** Number of the last flush; 0 for none. Not kept for segments with a successor. */
+  /** The number of the last flush, or 0. Not maintained for sealed segments. */
   lastFlush = 0;
   endOffset = SEGMENT_HEADER_BYTES;
-  /** The positions are from a hint, which nobody has compared with the records yet. */
+  /** The index came from a hint and has not been checked against the records. */
   isHinted = false;
-  /** Reads in flight; the file stays as it is as long as there are any. */
+  /** Reads in flight. The file is not deleted or reused while there are any. */
   readers = 0;
   #onUnread: (() => void) | null = null;
 
@@ -72,22 +74,19 @@ export class Segment {
     return this.nextIndex === this.header.firstIndex;
   }
 
-  /** Takes note of entries that stand at `offset`, behind the last ones. */
+  /** Records entries that were appended at `offset`. */
   extend(batch: EntryBatch, offset: number): void {
     this.index.offer(batch, offset, this.maxTimestampMs);
     this.#append(batch, offset);
   }
 
-  /** As `extend`, with positions inside the batch. */
+  /** Like `extend`, but also indexes positions inside the batch. */
   extendFinely(batch: EntryBatch, offset: number): void {
     this.index.offerRecords(batch, offset, this.maxTimestampMs);
     this.#append(batch, offset);
   }
 
-  /**
-   * Leaves out entries that cannot be read, or none where only their place is not the next one; those from `nextIndex` on
-   * stand at `offset`.
-   */
+  /** Skips unreadable data, which may contain no entries. The entries from `nextIndex` on start at `offset`. */
   skipTo(nextIndex: number, lastChain: number, offset: number): void {
     const maxTimestampMs = nextIndex === this.nextIndex ? this.maxTimestampMs : Infinity;
     this.index.add({ index: nextIndex, offset, prevChain: lastChain, maxTimestampMs });
@@ -96,7 +95,7 @@ export class Segment {
     this.endOffset = offset;
   }
 
-  /** Forgets the entries at and above `index`; the one before it has this term and chain. */
+  /** Drops the entries from `index` on. `lastTerm` and `lastChain` belong to the preceding entry. */
   truncateFrom(index: number, lastTerm: number, lastChain: number): void {
     this.index.truncateFrom(index);
     this.termRuns = this.termRuns.filter((run) => run.firstIndex < index);
@@ -106,19 +105,19 @@ export class Segment {
     this.lastChain = lastChain;
   }
 
-  /** What stands in the segment's hint. */
+  /** Returns the contents of the segment's index hint. */
   hint(): IndexHint {
     const { seed, nextIndex, endOffset, maxTimestampMs, termRuns, configs } = this;
     const { points } = this.index;
     return { seed, nextIndex, endOffset, maxTimestampMs, points, termRuns, configs };
   }
 
-  /** Term of an entry that the segment holds. */
+  /** Returns the term of an entry in this segment. */
   termAt(index: number): number {
     return this.termRuns.findLast((run) => run.firstIndex <= index)?.term ?? this.header.prevTerm;
   }
 
-  /** Ends a read: `readers` was raised when it began. */
+  /** Ends a read that incremented `readers`. */
   release(): void {
     this.readers--;
     if (this.readers === 0) {
@@ -167,7 +166,7 @@ export class Segment {
 
 export type NewSegmentFields = Omit<SegmentHeader, "salt">;
 
-/** A segment that begins here. Its header block is written to the start of `into`. */
+/** Creates the metadata of a new segment and encodes its header block at the start of `into`. */
 export function newSegment(directory: string, fields: NewSegmentFields, into: Buffer): Segment {
   const header: SegmentHeader = { ...fields, salt: randomBytes(SALT_BYTES) };
   const seed = encodeSegmentHeader(header, into, 0);

@@ -25,8 +25,8 @@ import { FileSnapshotReader } from "./snapshot-reader.ts";
 import { FileSnapshotWriter, snapshotError } from "./snapshot-writer.ts";
 
 /**
- * A group's snapshots, each a directory of its own. It is written under a temporary name, synced with
- * everything in it, and renamed: it is there whole or not at all. docs/internals/log-format.md has the files.
+ * Stores a group's snapshots, one directory each. A snapshot is written under a temporary name, synced
+ * and renamed, so it appears atomically. docs/internals/log-format.md describes the files.
  */
 export class FileSnapshotStore implements SnapshotStore {
   readonly #location: FileLogLocation;
@@ -40,7 +40,7 @@ export class FileSnapshotStore implements SnapshotStore {
   #generation = 0;
   #state: "new" | "open" | "closed" = "new";
   #isClosed = false;
-  /** Renames and removals, one after the other. */
+  /** Serializes renames and removals. */
   #changing: Promise<unknown> = Promise.resolve();
 
   constructor(
@@ -59,20 +59,19 @@ export class FileSnapshotStore implements SnapshotStore {
     return this.#isClosed;
   }
 
-  /**
-   * Directories that cannot be used: their meta or their size is wrong. They stay until a newer snapshot
-   * is finished.
-   */
+  /** Directories with an invalid `meta` file or the wrong size. They are kept until a newer snapshot is finished. */
   get damaged(): readonly string[] {
     return this.#damaged;
   }
 
-  /** Those that are there now, the newest first. */
+  /** The stored snapshots, newest first. */
   get finished(): readonly SnapshotMeta[] {
     return [...this.#snapshots.values()].toSorted(newestFirst).map(({ meta }) => meta);
   }
 
-  /** Once per object. Rejects with DT_LOG_FORMAT, DT_LOG_FOREIGN_FILE, DT_SNAPSHOT_IO. */
+  /**
+   * Loads the snapshots. Call it once per instance. Rejects with DT_LOG_FORMAT, DT_LOG_FOREIGN_FILE or DT_SNAPSHOT_IO.
+   */
   async open(): Promise<readonly SnapshotMeta[]> {
     if (this.#state !== "new") {
       throw this.#closed();
@@ -89,7 +88,10 @@ export class FileSnapshotStore implements SnapshotStore {
     return this.finished;
   }
 
-  /** Rejects with DT_SNAPSHOT_BUSY, DT_SNAPSHOT_NO_SPACE, DT_SNAPSHOT_IO, DT_SNAPSHOT_CLOSED; so do the writer's calls. */
+  /**
+   * Starts a snapshot. This and the writer's methods reject with DT_SNAPSHOT_BUSY,
+   * DT_SNAPSHOT_NO_SPACE, DT_SNAPSHOT_IO or DT_SNAPSHOT_CLOSED.
+   */
   async create(meta: Omit<SnapshotMeta, "byteLength">): Promise<SnapshotWriter> {
     this.#requireOpen();
     const { maxWriters } = this.#options;
@@ -169,7 +171,7 @@ export class FileSnapshotStore implements SnapshotStore {
     }
     for (const snapshot of found.finished) {
       if (this.#snapshots.has(snapshot.meta.id)) {
-        // Its replacement was finished; the removal was not.
+        // It was replaced, but its removal was interrupted.
         await this.#retire(snapshot.path);
       } else {
         this.#snapshots.set(snapshot.meta.id, snapshot);
@@ -186,7 +188,7 @@ export class FileSnapshotStore implements SnapshotStore {
       if (this.#snapshots.get(id) !== snapshot) {
         throw new SnapshotError({ code: "DT_SNAPSHOT_NOT_FOUND", id }, { cause });
       }
-      const reason = "it cannot be opened";
+      const reason = "the file cannot be opened";
       throw new SnapshotError(
         { code: "DT_SNAPSHOT_DAMAGED", id, file: path, offset: 0, reason },
         { cause },
@@ -201,17 +203,17 @@ export class FileSnapshotStore implements SnapshotStore {
     try {
       await this.#fileSystem.syncDirectory(this.#directory);
     } catch (error) {
-      // Told as not stored, it must not come back: its writer removes it under the other name.
+      // A snapshot that is reported as failed must not reappear. The writer removes it under its temporary name.
       await this.#fileSystem.rename(path, unfinishedPath(path)).catch(() => {});
       throw error;
     }
     const replaced = this.#snapshots.get(meta.id);
     this.#snapshots.set(meta.id, snapshot);
-    // The new one is there: what stands in the way of a removal is tried again at the next open.
+    // The new snapshot is stored. A failed cleanup is retried by the next open.
     await this.#tidy(replaced).catch(() => {});
   }
 
-  /** Removes what the newest snapshot makes superfluous. */
+  /** Removes the snapshots that the newest one makes obsolete. */
   async #tidy(replaced: StoredSnapshot | undefined): Promise<void> {
     if (replaced !== undefined) {
       await this.#retire(replaced.path);
@@ -227,7 +229,7 @@ export class FileSnapshotStore implements SnapshotStore {
     this.#damaged = [];
   }
 
-  /** Takes a snapshot out of the listing in one step, then removes its files. */
+  /** Unlists a snapshot atomically and then removes its files. */
   async #retire(path: string): Promise<void> {
     await this.#fileSystem.rename(path, unfinishedPath(path));
     await this.#fileSystem.syncDirectory(this.#directory);
@@ -238,7 +240,7 @@ export class FileSnapshotStore implements SnapshotStore {
     const changed = this.#changing.then(step).catch((error: unknown) => {
       throw snapshotError(error, this.#directory);
     });
-    this.#changing = changed.catch(() => {}); // Whoever asked for it has it.
+    this.#changing = changed.catch(() => {}); // The caller receives the error.
     return changed;
   }
 

@@ -11,9 +11,9 @@ import type { FileSystem, StoredFile } from "../fs/file-system.ts";
 export interface StoredSnapshot {
   readonly meta: SnapshotMeta;
   readonly path: string;
-  /** Grows with every snapshot made; of two with one id, the higher is right. */
+  /** Incremented for each snapshot. Of two snapshots with the same id, the higher generation wins. */
   readonly generation: number;
-  /** What the crcs of its blocks start from. */
+  /** The seed of its block checksums. */
   readonly seed: number;
 }
 
@@ -40,18 +40,18 @@ export function dataPath(path: string): string {
   return join(path, "data");
 }
 
-/** What stands in the directory of a group's snapshots. */
+/** The contents of a group's snapshot directory. */
 export interface SnapshotListing {
-  /** Newest first: by index, then by generation. Of one id all are here. */
+  /** Newest first, by index and then by generation. Includes duplicates of an id. */
   readonly finished: readonly StoredSnapshot[];
-  /** Paths whose meta or size is wrong: they are left alone until a newer snapshot is finished. */
+  /** Paths with an invalid `meta` file or the wrong size. They are kept until a newer snapshot is finished. */
   readonly damaged: readonly string[];
-  /** Paths of what was never finished, or was being removed. */
+  /** Paths of snapshots that were incomplete or being removed. */
   readonly leftovers: readonly string[];
   readonly highestGeneration: number;
 }
 
-/** Whether a group has finished snapshots, good or not. */
+/** Whether a group has finished snapshots, intact or not. */
 export async function hasSnapshots(
   fileSystem: FileSystem,
   groupDirectory: string,
@@ -97,7 +97,7 @@ export function newestFirst(a: StoredSnapshot, b: StoredSnapshot): number {
   return b.meta.index - a.meta.index || b.generation - a.generation;
 }
 
-/** Removes all snapshots of a group, finished or not; each is there whole or not at all. */
+/** Removes all finished and unfinished snapshots of a group. Each one disappears atomically. */
 export async function removeSnapshots(
   fileSystem: FileSystem,
   groupDirectory: string,
@@ -119,7 +119,7 @@ export async function removeSnapshots(
   }
 }
 
-/** Removes the directory of a snapshot that has its unfinished name. */
+/** Removes a snapshot directory that has its temporary name. */
 export async function removeUnfinished(fileSystem: FileSystem, path: string): Promise<void> {
   for (const name of await namesIn(fileSystem, path)) {
     await fileSystem.remove(join(path, name));
@@ -131,7 +131,7 @@ async function namesIn(fileSystem: FileSystem, path: string): Promise<string[]> 
   return (await unlessMissing(() => fileSystem.list(path))) ?? [];
 }
 
-/** Null for a snapshot that cannot be used. */
+/** Returns null for an unusable snapshot. */
 async function readStored(
   fileSystem: FileSystem,
   path: string,
@@ -148,7 +148,7 @@ async function readStored(
   return size === dataFileBytes(meta.byteLength) ? { meta, seed: blockSeed(salt) } : null;
 }
 
-/** Null when there is none. */
+/** Returns null if the file is missing. */
 function readWhole(fileSystem: FileSystem, path: string): Promise<Buffer | null> {
   return ifThere(fileSystem, path, readToEnd);
 }

@@ -1,8 +1,8 @@
-/** What went wrong with a snapshot. The README lists every code with what to do about it. */
+/** The code and details of a `SnapshotError`. The error reference lists every code and how to handle it. */
 export type SnapshotFault =
-  /** The store holds no snapshot of this id (any more). */
+  /** The store has no snapshot with this id. */
   | { readonly code: "DT_SNAPSHOT_NOT_FOUND"; readonly id: string }
-  /** Stored bytes fail their checks; nothing of them was handed out. */
+  /** The stored data is corrupt. None of the corrupt data was returned. */
   | {
       readonly code: "DT_SNAPSHOT_DAMAGED";
       readonly id: string;
@@ -10,16 +10,16 @@ export type SnapshotFault =
       readonly offset: number;
       readonly reason: string;
     }
-  /** As many snapshots are being written as the store allows at a time. */
+  /** The limit of concurrent snapshot writers is reached. */
   | { readonly code: "DT_SNAPSHOT_BUSY"; readonly directory: string; readonly maxWriters: number }
-  /** The disk is full. The snapshot is not stored, what was stored before is untouched. */
+  /** The disk is full. The snapshot was not stored, and earlier snapshots are unchanged. */
   | { readonly code: "DT_SNAPSHOT_NO_SPACE"; readonly file: string }
-  /** An operation of the file system failed. The snapshot is not stored. */
+  /** A file system operation failed. The snapshot was not stored. */
   | { readonly code: "DT_SNAPSHOT_IO"; readonly file: string; readonly operation: string }
   /** The store, the writer or the reader is not open. */
   | { readonly code: "DT_SNAPSHOT_CLOSED"; readonly directory: string };
 
-/** Errors of the snapshot store. Match on `code`; files of others end with a `LogError`. */
+/** An error of the snapshot store. Match on `code`. Foreign files and newer formats cause a `LogError` instead. */
 export class SnapshotError extends Error {
   override readonly name = "SnapshotError" as const;
   readonly code: SnapshotFault["code"];
@@ -35,13 +35,13 @@ export class SnapshotError extends Error {
 function describe(fault: SnapshotFault): string {
   switch (fault.code) {
     case "DT_SNAPSHOT_NOT_FOUND":
-      return `no snapshot ${fault.id} is stored`;
+      return `snapshot ${fault.id} does not exist`;
     case "DT_SNAPSHOT_DAMAGED":
-      return `snapshot ${fault.id}: ${fault.file} is damaged at offset ${fault.offset}: ${fault.reason}`;
+      return `snapshot ${fault.id}: ${fault.file} is corrupt at offset ${fault.offset}: ${fault.reason}`;
     case "DT_SNAPSHOT_BUSY":
-      return `${fault.maxWriters} snapshots are being written in ${fault.directory} already`;
+      return `the limit of ${fault.maxWriters} concurrent snapshot writers is reached in ${fault.directory}`;
     case "DT_SNAPSHOT_NO_SPACE":
-      return `no space for ${fault.file}; the snapshot is not stored`;
+      return `no space for ${fault.file}; the snapshot was not stored`;
     case "DT_SNAPSHOT_IO":
       return `${fault.operation} of ${fault.file} failed`;
     case "DT_SNAPSHOT_CLOSED":

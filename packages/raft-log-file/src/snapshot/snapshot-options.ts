@@ -1,15 +1,18 @@
 import { is } from "@dt/codec/internal";
 import { checker } from "../log-error.ts";
 
+/** Options of a `FileSnapshotStore`. */
 export interface SnapshotStoreOptions {
-  /** Finished snapshots that stay when another is finished, the newest; 1 to 1000000. Default 1000000: whoever uses the store removes them. */
+  /** The number of newest snapshots to keep, 1 to 1000000. Default 1000000, which leaves removal to the caller. */
   readonly retain?: number;
-  /** Snapshots that may be written at a time, 1 to 1024. Default 4. */
+  /** The maximum number of concurrent snapshot writers, 1 to 1024. Default 4. */
   readonly maxWriters?: number;
 }
 
+/** `SnapshotStoreOptions` with all defaults applied. */
 export type ResolvedSnapshotStoreOptions = Readonly<Required<SnapshotStoreOptions>>;
 
+/** The default snapshot store options. */
 export const DEFAULT_SNAPSHOT_STORE_OPTIONS: ResolvedSnapshotStoreOptions = Object.freeze({
   retain: 1_000_000,
   maxWriters: 4,
@@ -17,7 +20,7 @@ export const DEFAULT_SNAPSHOT_STORE_OPTIONS: ResolvedSnapshotStoreOptions = Obje
 
 const RULES = { retain: is.integer(1, 1_000_000), maxWriters: is.integer(1, 1024) };
 
-/** Checks and completes options. Throws DT_LOG_OPTIONS with every problem. */
+/** Validates the options and applies the defaults. Throws DT_LOG_OPTIONS, listing every problem. */
 export function resolveSnapshotStoreOptions(
   input: SnapshotStoreOptions = {},
 ): ResolvedSnapshotStoreOptions {

@@ -13,12 +13,12 @@ import { SnapshotError } from "./snapshot-error.ts";
 /** Blocks read at a time: 1 MiB. */
 const READ_BLOCKS = 16;
 
-/** Hands out the content of a snapshot, each block checked before anything of it is. */
+/** Reads a snapshot, verifying each block before returning any of it. */
 export class FileSnapshotReader implements SnapshotReader {
   readonly #snapshot: StoredSnapshot;
   readonly #file: StoredFile;
   readonly #onClosed: () => void;
-  /** The blocks read last, checked. */
+  /** The verified blocks of the last read. */
   #bytes: Buffer = Buffer.alloc(0);
   #firstBlock = 0;
   #blockCount = 0;
@@ -34,7 +34,7 @@ export class FileSnapshotReader implements SnapshotReader {
     return this.#snapshot.meta;
   }
 
-  /** One after the other. */
+  /** Calls must not overlap. */
   async read(offset: number, length: number, memory?: Buffer): Promise<Buffer> {
     const end = Math.min(this.meta.byteLength, offset + length);
     const bytesWanted = Math.max(0, end - offset);
@@ -61,7 +61,7 @@ export class FileSnapshotReader implements SnapshotReader {
     }
   }
 
-  /** Reads blocks from this one on, not beyond `endBlock`. */
+  /** Loads blocks from `block` up to at most `endBlock`. */
   async #load(block: number, endBlock: number): Promise<void> {
     if (this.#isClosed) {
       const directory = this.#snapshot.path;
@@ -80,7 +80,7 @@ export class FileSnapshotReader implements SnapshotReader {
       const isThere = i * BLOCK_BYTES + BLOCK_HEADER_BYTES + contentBytes <= read;
       const { seed } = this.#snapshot;
       if (!isThere || !isBlockGood(this.#bytes, i * BLOCK_BYTES, contentBytes, seed, block + i)) {
-        throw this.#damaged((block + i) * BLOCK_BYTES, isThere ? "wrong checksum" : "missing");
+        throw this.#damaged((block + i) * BLOCK_BYTES, isThere ? "checksum mismatch" : "missing");
       }
     }
     this.#firstBlock = block;
@@ -91,7 +91,7 @@ export class FileSnapshotReader implements SnapshotReader {
     try {
       return await readInto(this.#file, this.#bytes, 0, bytes, position);
     } catch (cause) {
-      throw this.#damaged(position, "it cannot be read", cause);
+      throw this.#damaged(position, "the file cannot be read", cause);
     }
   }
 

@@ -24,11 +24,11 @@ import {
 } from "./snapshot-directory.ts";
 import { SnapshotError } from "./snapshot-error.ts";
 
-/** Blocks written and synced at a time: 256 KiB. The logs' syncs wait behind them. */
+/** Blocks written and synced at a time: 256 KiB. Log syncs queue behind them. */
 const STAGED_BLOCKS = 4;
-/** The same for a snapshot that is urgent: 2 MiB, and no rests. */
+/** The same for an urgent snapshot: 2 MiB, without pauses. */
 const URGENT_BLOCKS = 32;
-/** For as long as the disk had to do with the snapshot, it belongs to the logs: between so many milliseconds. */
+/** The writer pauses for as long as it kept the disk busy, within these bounds, to leave time for the logs. */
 const REST_MIN_MS = 5;
 const REST_MAX_MS = 100;
 
@@ -36,12 +36,12 @@ export interface SnapshotWriterContext {
   readonly fileSystem: FileSystem;
   readonly identity: LogIdentity;
   readonly meta: Omit<SnapshotMeta, "byteLength">;
-  /** The name that it gets when it is finished. */
+  /** The path of the finished snapshot. */
   readonly path: string;
   readonly generation: number;
-  /** Makes it visible: renames it and syncs the directory above. */
+  /** Makes the snapshot visible by renaming it and syncing the parent directory. */
   readonly publish: (snapshot: StoredSnapshot) => Promise<void>;
-  /** Runs once, when nothing more is written. */
+  /** Called once, when writing has ended. */
   readonly onEnded: () => void;
 }
 
@@ -52,16 +52,16 @@ export class FileSnapshotWriter implements SnapshotWriter {
   readonly #seed: number = blockSeed(this.#salt);
   #staged: Buffer = Buffer.allocUnsafeSlow(STAGED_BLOCKS * BLOCK_BYTES);
   #file: StoredFile | null = null;
-  /** Blocks in the file already. */
+  /** Blocks already in the file. */
   #writtenBlocks = 0;
   /** Content bytes in `#staged`. */
   #stagedBytes = 0;
-  /** Milliseconds that the disk was busy since the last rest. */
+  /** Milliseconds that the disk was busy since the last pause. */
   #busyMs = 0;
   #state: "writing" | "finished" | "aborted" = "writing";
   #finishing: Promise<SnapshotMeta> | null = null;
   #aborting: Promise<void> | null = null;
-  /** The call in flight; an abort waits for it. */
+  /** The call in flight, which an abort waits for. */
   #running: Promise<unknown> = Promise.resolve();
 
   constructor(context: SnapshotWriterContext) {
@@ -72,7 +72,7 @@ export class FileSnapshotWriter implements SnapshotWriter {
     return this.#writtenBlocks * BLOCK_CONTENT_BYTES + this.#stagedBytes;
   }
 
-  /** Makes the directory and the file. */
+  /** Creates the directory and the data file. */
   open(): Promise<void> {
     return this.#guard(async (temporary) => {
       await this.#context.fileSystem.makeDirectory(temporary);
@@ -173,7 +173,7 @@ export class FileSnapshotWriter implements SnapshotWriter {
     await file?.close();
   }
 
-  /** Runs a step; a failure ends the writer and leaves nothing behind. */
+  /** Runs a step. A failure aborts the writer and removes its files. */
   #guard<T>(step: (temporary: string) => Promise<T>): Promise<T> {
     const { path } = this.#context;
     if (this.#state !== "writing") {
@@ -188,11 +188,11 @@ export class FileSnapshotWriter implements SnapshotWriter {
       }
       throw snapshotError(error, temporary);
     });
-    this.#running = running.catch(() => {}); // Whoever called has it.
+    this.#running = running.catch(() => {}); // The caller receives the error.
     return running;
   }
 
-  /** What cannot be removed now is removed at the next open. */
+  /** Files that cannot be removed now are removed by the next open. */
   async #discard(): Promise<void> {
     const temporary = unfinishedPath(this.#context.path);
     await this.#closeFile().catch(() => {});
@@ -201,7 +201,7 @@ export class FileSnapshotWriter implements SnapshotWriter {
   }
 }
 
-/** The coded error of an operation that failed in a directory; other errors as they are. */
+/** Wraps a system error in a `SnapshotError`. Other errors are returned unchanged. */
 export function snapshotError(error: unknown, directory: string): unknown {
   if (error instanceof SnapshotError || error instanceof LogError || errorCodeOf(error) === "") {
     return error;

@@ -4,7 +4,7 @@ import type { DiskInode } from "./disk-inode.ts";
 export type DiskNode = DiskInode | DiskDirectory;
 type Names = Map<string, DiskNode>;
 
-/** A directory: the names that programs see, and those on the platter. */
+/** A simulated directory with its visible and its durable entries. */
 export class DiskDirectory {
   readonly #names: Names;
   readonly #durable: Names;
@@ -19,13 +19,13 @@ export class DiskDirectory {
     return this.#names;
   }
 
-  /** Changes names; not durable before the next `sync`. */
+  /** Changes entries. The change is not durable until the next `sync`. */
   change(apply: (names: Names) => void): void {
     apply(this.#names);
     this.#changes.push(apply);
   }
 
-  /** Changes names durably, also where changes before it are not. */
+  /** Changes entries durably, even if earlier changes are not durable. */
   force(apply: (names: Names) => void): void {
     apply(this.#names);
     apply(this.#durable);
@@ -38,7 +38,7 @@ export class DiskDirectory {
     this.#changes = [];
   }
 
-  /** The directory after a power cut, with copies of everything in it. */
+  /** Returns a deep copy of the directory after a power loss. */
   afterCrash(choices: CrashChoices): DiskDirectory {
     const names = new Map(this.#durable);
     if (this.#changes.length > 0) {
@@ -49,13 +49,13 @@ export class DiskDirectory {
     return copyOf(names, (node) => node.afterCrash(choices));
   }
 
-  /** A directory with copies of everything, on which all names are durable. */
+  /** Returns a deep copy in which all entries are durable. */
   clone(): DiskDirectory {
     return copyOf(this.#names, (node) => node.clone());
   }
 }
 
-/** Two names of one file keep sharing it. */
+/** Two names for one file still share it in the copy. */
 function copyOf(names: Names, copy: (node: DiskNode) => DiskNode): DiskDirectory {
   const copies = new Map<DiskNode, DiskNode>();
   const copied: Names = new Map();

@@ -1,29 +1,30 @@
+/** The unit that a simulated disk writes atomically. */
 export const SECTOR_BYTES = 512;
-/** What a durable write brings to the platter: whole pages. */
+/** A durable write syncs whole pages. */
 const PAGE_BYTES = 4096;
 const PAGE_SECTORS = PAGE_BYTES / SECTOR_BYTES;
 
-/** What is on the platter of a sector that was written and not synced. */
+/** Decides what survives of a sector that was written but not synced. */
 export interface SectorChoices {
-  /** Whether anything of it is. */
+  /** Whether the sector survives. */
   readonly sectors: (sector: number) => boolean;
-  /** Which of its contents since the last sync is, 0 being the oldest; the newest where this is left out. */
+  /** Which version since the last sync survives, where 0 is the oldest. Default: the newest. */
   readonly version?: (count: number) => number;
 }
 
-/** The contents that a sync makes durable: those of its beginning. */
+/** The sector contents at the start of a sync, which it makes durable. */
 export type SyncedSectors = ReadonlyMap<number, Buffer>;
 
-/** Content of a file: what programs see, and what is on the platter. */
+/** A simulated file with its cached and its durable contents. */
 export class DiskInode {
   static #made = 0n;
-  /** The same after a crash and in a clone of the disk. */
+  /** Preserved across crashes and clones. */
   readonly number: bigint;
   #cached: Buffer = Buffer.alloc(0);
   #size = 0;
   #durable: Buffer = Buffer.alloc(0);
   #durableSize = 0;
-  /** Contents of each sector since it was last made durable, oldest first. */
+  /** The versions of each sector since it was last durable, oldest first. */
   readonly #dirty = new Map<number, Buffer[]>();
 
   constructor(number = ++DiskInode.#made) {
@@ -34,12 +35,12 @@ export class DiskInode {
     return this.#size;
   }
 
-  /** A view, until the next write. */
+  /** Returns a view that is valid until the next write. */
   content(): Buffer {
     return this.#cached.subarray(0, this.#size);
   }
 
-  /** Sets the content, durably. */
+  /** Replaces the contents durably. */
   replace(content: Buffer): void {
     this.#cached = Buffer.from(content);
     this.#size = content.length;
@@ -74,7 +75,7 @@ export class DiskInode {
     }
   }
 
-  /** Cuts the file to so many bytes, durably. */
+  /** Truncates the file durably. */
   truncate(bytes: number): void {
     const dirty = [...this.#dirty].filter(([sector]) => (sector + 1) * SECTOR_BYTES <= bytes);
     this.#dirty.clear();
@@ -87,7 +88,7 @@ export class DiskInode {
     this.#durableSize = Math.min(this.#durableSize, bytes);
   }
 
-  /** What a sync of the pages that hold `[start, end)`, which begins now, makes durable when it ends. */
+  /** Captures the dirty sectors of the pages that hold `[start, end)`, for `endSync`. */
   beginSync(start: number, end: number): SyncedSectors {
     const first = Math.floor(start / PAGE_BYTES) * PAGE_SECTORS;
     const behind = Math.ceil(end / PAGE_BYTES) * PAGE_SECTORS;
@@ -113,7 +114,7 @@ export class DiskInode {
     }
   }
 
-  /** The file after a power cut. It grows to the last sector that is on the platter. */
+  /** Returns the file after a power loss. It extends to the last surviving sector. */
   afterCrash(choices: SectorChoices): DiskInode {
     const inode = new DiskInode(this.number);
     inode.replace(this.#durable.subarray(0, this.#durableSize));
@@ -128,7 +129,7 @@ export class DiskInode {
     return inode;
   }
 
-  /** What was not synced stays in the cache but nothing brings it to the platter any more. */
+  /** Marks unsynced data as clean, so that it stays in the cache but never reaches the disk. */
   forgetDirtySectors(): void {
     this.#dirty.clear();
   }
@@ -152,7 +153,7 @@ export class DiskInode {
   }
 }
 
-/** A buffer of at least this size with the same content, then zeros. */
+/** Returns a buffer of at least `size` with the same contents, padded with zeros. */
 function grown(buffer: Buffer, size: number): Buffer {
   if (size <= buffer.length) {
     return buffer;

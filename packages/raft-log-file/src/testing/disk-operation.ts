@@ -1,3 +1,4 @@
+/** The file system calls into which faults can be injected. */
 export type OperationKind =
   | "open"
   | "read"
@@ -14,43 +15,45 @@ export type OperationKind =
 /** One call to a file system. */
 export interface Operation {
   readonly kind: OperationKind;
-  /** Of a rename the name before it. */
+  /** For a rename, the old path. */
   readonly path: string;
-  /** For reads and writes; 0 else. */
+  /** Set for reads and writes, otherwise 0. */
   readonly position: number;
   readonly bytes: number;
 }
 
-/** What an operation meets. */
+/** A fault to inject into an operation. */
 export type Fault =
   /**
-   * An error of the system, by the name of its number. A write may have moved some bytes before it; with `forgets`
-   * a sync gives the pages up, as Linux does: clean in the cache, not on the platter.
+   * A system error, by errno name. A write may transfer `afterBytes` first. With `forgets`, a sync
+   * drops the dirty pages as Linux does: they are clean in the cache but not on disk.
    */
   | { readonly error: string; readonly afterBytes?: number; readonly forgets?: boolean }
-  /** Fewer bytes are moved than asked for. */
+  /** A short read or write. */
   | { readonly shortTo: number }
-  /** The power goes; of a write, that many bytes reached the cache. */
+  /** A power loss. A write first transfers this many bytes to the cache. */
   | { readonly powerCutAfterBytes: number }
   /** A write or a sync that reports success and does nothing. */
   | { readonly isLost: true }
-  /** A write that lands at another place of the file. */
+  /** A write that lands at another offset of the file. */
   | { readonly misdirectedTo: number }
-  /** One bit of what is written, or of what is read, is wrong; counted from the first bit moved. */
+  /** Flips one bit of the data that is read or written, counted from the first bit transferred. */
   | { readonly flippedBit: number };
 
-/** What an open file needs of its disk. */
+/** What an open file requires of its disk. */
 export interface OperationGate {
   readonly isOff: boolean;
   readonly usedBytes: number;
   readonly capacityBytes: number;
   readonly copiesOnWrite: boolean;
   openFiles: number;
-  /** Notes an operation; resolves when it may happen, rejects with its fault, or never. */
+  /**
+   * Records an operation. Resolves when it may proceed, rejects with its fault, or never settles after a power loss.
+   */
   begin(operation: Operation): Promise<void>;
-  /** Notes an operation and tells what it meets. */
+  /** Records an operation and returns its fault. */
   enter(operation: Operation): Fault | null;
-  /** Runs `end` when the operation has taken its time; never in the running call. */
+  /** Calls `end` asynchronously, after the operation's latency. */
   complete(operation: Operation, end: () => void): void;
 }
 

@@ -11,10 +11,10 @@ import {
   type Write,
 } from "@dt/raft";
 
-/** Makes entries that follow each other, and remembers the record of each. */
+/** Generates consecutive entries and remembers their records. */
 export class EntryMaker {
   readonly #builder = new BatchBuilder(1 << 16);
-  /** Record bytes of index i at i - 1. */
+  /** The record of index i is at position i - 1. */
   readonly records: Buffer[] = [];
   #sequence = 0;
   #base: LogBase = { index: 0, term: 0, chain: INITIAL_CHAIN };
@@ -29,7 +29,7 @@ export class EntryMaker {
       : recordHeaderCrc(this.records[index - 1] as Buffer, 0);
   }
 
-  /** The next entries as one batch (or several, when they are large). */
+  /** Generates the next entries as one batch, or several if they are large. */
   entries(term: number, payloads: readonly Buffer[]): EntryBatch[] {
     const { lastIndex } = this;
     const batches = this.entriesAfter(lastIndex, this.chainAt(lastIndex), term, payloads);
@@ -39,7 +39,7 @@ export class EntryMaker {
     return batches;
   }
 
-  /** Entries behind one that this maker has not made; it does not remember them. */
+  /** Generates entries after an arbitrary entry, without remembering them. */
   entriesAfter(
     lastIndex: number,
     chain: number,
@@ -52,7 +52,7 @@ export class EntryMaker {
     return this.#builder.seal(lastIndex + 1, term, 1_700_000_000_000, chain);
   }
 
-  /** As `entries`, with `count` payloads of a size, filled with their index. */
+  /** Like `entries`, with `count` payloads of `bytes` each, filled with their index. */
   filled(term: number, count: number, bytes: number): EntryBatch[] {
     const first = this.lastIndex + 1;
     return this.entries(
@@ -61,13 +61,13 @@ export class EntryMaker {
     );
   }
 
-  /** Forgets the entries from `index` on; returns it. */
+  /** Forgets the entries from `index` on and returns `index`. */
   cutFrom(index: number): number {
     this.records.length = index - 1;
     return index;
   }
 
-  /** Goes on after an entry that it has not made, and forgets all others. */
+  /** Forgets all entries and continues after `base`. */
   resetTo(base: LogBase): LogBase {
     this.records.length = 0;
     this.records.length = base.index;
@@ -106,10 +106,10 @@ export function store(log: RaftLog, write: Write): Promise<void> {
   return settled((done) => log.write(write, done));
 }
 
-/** The records that a log holds, read in steps; each read is checked by the log itself. */
+/** Reads all records of a log in steps. The log verifies each read. */
 export async function readRecords(log: RaftLog, lastIndex: number): Promise<Buffer[]> {
   const records: Buffer[] = [];
-  records.length = log.firstIndex - 1; // Places of what the log does not hold any more.
+  records.length = log.firstIndex - 1; // Holes for compacted entries.
   while (records.length < lastIndex) {
     const batches = await log.read(records.length + 1, lastIndex, 1 << 20);
     for (const batch of batches) {

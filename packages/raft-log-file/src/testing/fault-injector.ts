@@ -1,28 +1,28 @@
 import type { Done, FileSystem, OpenMode, StoredFile, Transferred } from "../fs/file-system.ts";
 import { type Operation, type OperationKind, systemError } from "./disk-operation.ts";
 
-/** A fault at chosen calls. Plain data, so that it can be sent to another process. */
+/** A fault for selected calls. It is plain data, so it can be sent to another process. */
 export interface InjectedFault {
   readonly operation: OperationKind;
-  /** Only paths that contain this; all paths without it. */
+  /** Matches only paths that contain this string. Default: all paths. */
   readonly path?: string;
-  /** Matching calls that pass before the first that meets it. Default 0. */
+  /** The number of matching calls that succeed before the fault starts. Default 0. */
   readonly after?: number;
-  /** Calls that meet it. Default: all from then on. */
+  /** The number of affected calls. Default: all later ones. */
   readonly count?: number;
-  /** Only writes behind the end of the file, as those of a disk without space. */
+  /** Matches only writes that extend the file, to simulate a full disk. */
   readonly isGrowth?: boolean;
-  /** The call waits as long before it goes on. */
+  /** Delays the call by this many milliseconds. */
   readonly delayMs?: number;
-  /** The call waits until the faults are cleared. */
+  /** Blocks the call until the faults are cleared. */
   readonly isHeld?: boolean;
-  /** Name of the error number that the call ends with, such as EIO; nothing else is done then. */
+  /** Fails the call with this errno name, such as EIO, without executing it. */
   readonly error?: string;
-  /** A read or write moves at most so many bytes. */
+  /** Limits a read or write to this many bytes. */
   readonly shortTo?: number;
 }
 
-/** Of a file, by all who have it open. */
+/** Shared by all open handles of a file. */
 interface FileSize {
   bytes: number;
 }
@@ -32,34 +32,31 @@ interface ActiveFault {
   seen: number;
 }
 
-/**
- * A file system that fails on purpose: passes calls on to another one, except where a fault was
- * injected. For tests and benchmarks on real processes and real disks.
- */
+/** A file system wrapper that injects faults. For tests and benchmarks with real processes and disks. */
 export class FaultInjector implements FileSystem {
   readonly #inner: FileSystem;
   #active: ActiveFault[] = [];
   readonly #sizes = new Map<string, FileSize>();
   readonly #held: (() => void)[] = [];
-  /** Calls that met a fault. */
+  /** The number of calls that were affected by a fault. */
   hits = 0;
 
   constructor(inner: FileSystem) {
     this.#inner = inner;
   }
 
-  /** Adds a fault to those that are there; of two that match, the earlier one counts. */
+  /** Adds a fault. If several match a call, the earliest one applies. */
   inject(fault: InjectedFault): void {
     this.#active.push({ fault, seen: 0 });
   }
 
-  /** Everything works again, also what is held. */
+  /** Removes all faults and releases the blocked calls. */
   clear(): void {
     this.#active = [];
     this.#held.splice(0).forEach((goOn) => goOn());
   }
 
-  /** Goes on with a call when its fault lets it. */
+  /** Calls `then` after the fault's delay or hold. */
   delay(fault: InjectedFault | null, then: () => void): void {
     if (fault?.isHeld === true) {
       this.#held.push(then);
@@ -115,7 +112,7 @@ export class FaultInjector implements FileSystem {
     return this.#inner.syncDirectory(path);
   }
 
-  /** What a call meets; null for nothing. */
+  /** Returns the fault for a call, or null. */
   meet(kind: OperationKind, path: string, isGrowth = false): InjectedFault | null {
     for (const active of this.#active) {
       const { operation, path: part = "", after = 0, count = Infinity } = active.fault;
@@ -211,7 +208,7 @@ class InjectedFile implements StoredFile {
     return this.#inner.fileNumber();
   }
 
-  /** Closes also where it reports an error, as systems do. */
+  /** Closes the file even if it reports an error, as operating systems do. */
   async close(): Promise<void> {
     await this.#inner.close();
     await new Promise<void>((resolve, reject) => {
@@ -224,7 +221,7 @@ class InjectedFile implements StoredFile {
     });
   }
 
-  /** A durable write meets what is meant for writes, then what is meant for syncs. */
+  /** A durable write is subject to write faults and then to sync faults. */
   #meetWrite(end: number, done: Transferred, act: (limit: number) => void): void {
     if (this.#isDurable) {
       this.#meet("write", end, done, (limit) => this.#meet("sync", 0, done, () => act(limit)));

@@ -12,7 +12,7 @@ import {
 } from "./disk-operation.ts";
 import { FaultyFile } from "./faulty-file.ts";
 
-/** How long operations take. A `VirtualClock` of `@dt/fiber` is one; so is a simulator's. */
+/** The simulated latency of operations. `clock` can be a `VirtualClock` from `@dt/fiber` or a simulator's clock. */
 export interface DiskLatency {
   readonly clock: {
     nowMs(): number;
@@ -22,29 +22,28 @@ export interface DiskLatency {
 }
 
 /**
- * A disk with a page cache, in memory, that fails where it is told to. What is written is in the cache;
- * a sync makes durable what was written before it began; `crash` gives the disk that the machine finds
- * after a power cut. Without `latency` operations end in microtasks, in
- * the order of the calls; nothing here depends on time or chance but by `fault` and `latency`.
+ * A deterministic in-memory disk with a page cache and injectable faults. Writes go to the cache, and a
+ * sync makes durable what was written before it began. `crash` returns the disk as found after a power
+ * loss. Without `latency`, operations complete in microtasks, in call order.
  */
 export class FaultyDisk implements FileSystem, OperationGate {
-  /** Every operation, in order, for tests that look at what happened or pick a moment. */
+  /** All operations in order, for tests that inspect them or pick a crash point. */
   readonly operations: Operation[] = [];
-  /** False: `operations` stays empty, for runs that would fill the memory with it. */
+  /** Set it to false to keep `operations` empty in long runs. */
   keepsOperations = true;
-  /** Asked before every operation. */
+  /** Called before every operation. */
   fault: (operation: Operation) => Fault | null = () => null;
   latency: DiskLatency | null = null;
-  /** Bytes that files may take together. */
+  /** The limit for the total size of all files. */
   capacityBytes = Infinity;
-  /** What is written over bytes that are there needs as much space as what is new, as on btrfs and ZFS. */
+  /** Makes an overwrite need as much space as new data, as on btrfs and ZFS. */
   copiesOnWrite = false;
   openFiles = 0;
   readonly #root: DiskDirectory;
   #isOff = false;
   readonly #off = Promise.withResolvers<void>();
 
-  /** An empty disk, or one with this content. */
+  /** Creates a disk that is empty or has the given contents. */
   constructor(root: DiskDirectory = new DiskDirectory()) {
     this.#root = root;
   }
@@ -66,49 +65,49 @@ export class FaultyDisk implements FileSystem, OperationGate {
     return this.#off.promise;
   }
 
-  /** From now on no operation ends. */
+  /** Cuts the power. No operation completes afterwards. */
   cutPower(): void {
     this.#isOff = true;
     this.#off.resolve();
   }
 
-  /** The disk after a power cut at this moment. */
+  /** Cuts the power and returns the disk as found after a reboot. */
   crash(choices: CrashChoices): FaultyDisk {
     this.cutPower();
     return new FaultyDisk(this.#root.afterCrash(choices));
   }
 
-  /** The disk as another process finds it: the one that runs now is dead, the machine is not. */
+  /** Simulates a killed process and returns the disk as the next process finds it, with the page cache intact. */
   afterKill(): FaultyDisk {
     this.cutPower();
     return this.clone();
   }
 
-  /** Another disk with the same content, cached and durable; on it all names are durable. */
+  /** Returns a disk with the same cached and durable contents, on which all directory entries are durable. */
   clone(): FaultyDisk {
     return new FaultyDisk(this.#root.clone());
   }
 
-  /** Content of a file; throws when there is none. */
+  /** Returns the contents of a file. Throws if it is missing. */
   contentOf(path: string): Buffer {
     return Buffer.from(this.#inode(path).content());
   }
 
-  /** Changes a file behind everybody's back, durably. */
+  /** Corrupts a file durably, bypassing the file system API. */
   damage(path: string, change: (content: Buffer) => Buffer | void): void {
     const inode = this.#inode(path);
     const content = Buffer.from(inode.content());
     inode.replace(change(content) ?? content);
   }
 
-  /** Flips a bit of a file behind everybody's back, durably. */
+  /** Flips a bit of a file durably, bypassing the file system API. */
   flipBit(path: string, bit: number): void {
     this.damage(path, (content) => {
       content.writeUInt8(content.readUInt8(bit >> 3) ^ (1 << (bit & 7)), bit >> 3);
     });
   }
 
-  /** What was not synced stays in the cache but nothing brings it to the platter any more. */
+  /** Marks unsynced data as clean, so that it stays in the cache but never reaches the disk. */
   forgetDirtySectors(): void {
     for (const [, node] of this.#walk()) {
       if (node instanceof DiskInode) {
@@ -117,19 +116,19 @@ export class FaultyDisk implements FileSystem, OperationGate {
     }
   }
 
-  /** Removes a file behind everybody's back, durably. */
+  /** Removes a file durably, bypassing the file system API. */
   lose(path: string): void {
     this.#directory(dirname(path)).force((names) => names.delete(basename(path)));
   }
 
-  /** Adds a file behind everybody's back, durably. */
+  /** Adds a file durably, bypassing the file system API. */
   plant(path: string, content: Buffer): void {
     const inode = new DiskInode();
     inode.replace(content);
     this.#directory(dirname(path)).force((names) => names.set(basename(path), inode));
   }
 
-  /** Names of all files and directories, sorted. */
+  /** Returns the paths of all files and directories, sorted. */
   paths(): string[] {
     return [...this.#walk()].map(([path]) => path).sort();
   }
@@ -165,7 +164,7 @@ export class FaultyDisk implements FileSystem, OperationGate {
     return [...this.#directory(path).names.keys()];
   }
 
-  /** Files and directories, within one directory. */
+  /** Renames a file or directory within one directory. */
   async rename(from: string, to: string): Promise<void> {
     await this.#begin("rename", from);
     const node = this.#find(from);
@@ -282,7 +281,7 @@ export class FaultyDisk implements FileSystem, OperationGate {
     return node;
   }
 
-  /** Everything on the disk, by path. */
+  /** Yields every file and directory with its path. */
   *#walk(directory = this.#root, prefix = "/"): Generator<[path: string, node: DiskNode]> {
     yield [prefix, directory];
     for (const [name, node] of directory.names) {

@@ -2,7 +2,7 @@ import type { Done, StoredFile, Transferred } from "../fs/file-system.ts";
 import type { DiskInode } from "./disk-inode.ts";
 import { type Fault, type Operation, type OperationGate, systemError } from "./disk-operation.ts";
 
-/** An open file of a faulty disk. A write is in the cache as soon as it is called, and reported later. */
+/** An open file of a faulty disk. A write reaches the cache immediately and completes later. */
 export class FaultyFile implements StoredFile {
   readonly #disk: OperationGate;
   readonly #path: string;
@@ -54,7 +54,7 @@ export class FaultyFile implements StoredFile {
     );
   }
 
-  /** Goes on with a sync of what was written, and of nothing else: a durable write is both, and either may fail. */
+  /** Syncs only the written range. A durable write can fail in either step. */
   #thenSync(position: number, done: Transferred): Transferred {
     return (error, bytes) => {
       if (error === null) {
@@ -105,7 +105,6 @@ export class FaultyFile implements StoredFile {
     return this.#inode.size;
   }
 
-  /** Closes also where it reports an error, as systems do. */
   fileNumber(): Promise<bigint> {
     return Promise.resolve(this.#inode.number);
   }
@@ -127,7 +126,7 @@ export class FaultyFile implements StoredFile {
     return { kind, path: this.#path, position, bytes };
   }
 
-  /** What an operation meets; POWER_CUT when it will never be heard of again. */
+  /** Returns the fault for an operation, or POWER_CUT if it will never complete. */
   #enter(operation: Operation): Fault | null {
     if (!this.#isOpen) {
       throw systemError("EBADF", this.#path);
@@ -153,7 +152,7 @@ export class FaultyFile implements StoredFile {
     }
   }
 
-  /** Ends an operation in its time with its fault, or with the bytes that `act` moved. */
+  /** Completes an operation after its latency, with its fault or with the bytes that `act` transferred. */
   #report(operation: Operation, fault: Fault | null, done: Transferred, act: () => number): void {
     this.#disk.complete(operation, () => {
       if (fault === null || !("error" in fault)) {
@@ -176,7 +175,7 @@ export class FaultyFile implements StoredFile {
 
 const POWER_CUT: Fault = { powerCutAfterBytes: 0 };
 
-/** Bytes that a read or write moves. */
+/** Returns the number of bytes that a read or write transfers. */
 function limited(fault: Fault | null, wanted: number): number {
   if (fault === null) {
     return wanted;

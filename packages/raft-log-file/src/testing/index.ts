@@ -1,4 +1,4 @@
-// A disk in memory, for unit tests and simulators.
+// An in-memory disk for unit tests and simulators.
 export { FaultyDisk } from "./faulty-disk.ts";
 export type { DiskLatency } from "./faulty-disk.ts";
 export type { Fault, Operation, OperationKind } from "./disk-operation.ts";
@@ -11,6 +11,6 @@ export type { FaultRates, LatencyRange } from "./random-faults.ts";
 export { PowerLossFailure, runPowerLoss } from "./power-loss.ts";
 export type { PowerLossOptions, PowerLossReport } from "./power-loss.ts";
 
-// Faults on a real disk, for tests on real processes.
+// Fault injection on a real disk, for tests with real processes.
 export { FaultInjector } from "./fault-injector.ts";
 export type { InjectedFault } from "./fault-injector.ts";

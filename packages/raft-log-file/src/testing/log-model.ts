@@ -2,7 +2,7 @@ import type { HardState, LogState, RaftLog, Write } from "@dt/raft";
 import assert from "node:assert/strict";
 import { readRecords, recordsOf, store } from "./entry-maker.ts";
 
-/** What a log holds: the hard state, and the record of index i at i - 1, from the first index on. */
+/** The contents of a log. The record of index i is at position i - 1, from `firstIndex` on. */
 export interface LogContent {
   readonly hardState: HardState;
   readonly firstIndex: number;
@@ -15,10 +15,10 @@ const EMPTY: LogContent = {
   records: [],
 };
 
-/** What a log must hold: what it acknowledged, and what it was asked to do since. */
+/** A model of what a log must hold: its acknowledged writes and those still pending. */
 export class LogModel {
   #acked: LogContent = EMPTY;
-  /** The log may begin here, or before. */
+  /** The log may start at or before this index. */
   #headIndex = 1;
   #pending: Write[] = [];
 
@@ -26,17 +26,17 @@ export class LogModel {
     return this.#acked;
   }
 
-  /** Gives a write to the log; resolves when it is acknowledged, never when the power is cut before. */
+  /** Submits a write and resolves when it is acknowledged. Never settles if the power is cut first. */
   async write(log: RaftLog, write: Write): Promise<void> {
     this.#pending.push(write);
     await store(log, write);
-    assert.equal(this.#pending.shift(), write, "acknowledged in the order of the calls");
+    assert.equal(this.#pending.shift(), write, "writes must be acknowledged in call order");
     for (const content of steps(this.#acked, write)) {
       this.#acked = content;
     }
   }
 
-  /** Another one that must hold the same, for a log that ends in more than one way. */
+  /** Returns an independent copy, for testing several crash outcomes. */
   copy(): LogModel {
     const copy = new LogModel();
     copy.#acked = this.#acked;
@@ -45,21 +45,21 @@ export class LogModel {
     return copy;
   }
 
-  /** Lets the log drop entries. */
+  /** Allows the log to compact entries. */
   dropHead(log: RaftLog, beforeIndex: number): void {
     this.#headIndex = beforeIndex;
     log.dropHead(beforeIndex);
   }
 
-  /** Takes over what a log holds after a crash, once `check` has found it right. */
+  /** Adopts the contents that `check` has verified after a crash. */
   adopt(content: LogContent): void {
     this.#acked = content;
     this.#pending = [];
   }
 
   /**
-   * Checks that a reopened log holds what was acknowledged and, of what was not, nothing or a prefix
-   * in the order of the calls: hard state, truncation, then entry by entry.
+   * Checks that a reopened log holds all acknowledged writes and at most a prefix of the pending
+   * ones. Within a write, the order is hard state, truncation, then each entry.
    */
   async check(log: RaftLog, state: LogState): Promise<LogContent> {
     const records = await readRecords(log, state.lastIndex);
@@ -78,7 +78,7 @@ export class LogModel {
     }
     assert.fail(
       `the log holds ${describe(found)}; ${describe(this.#acked)} was acknowledged, ` +
-        `and writes up to ${describe(content)} were under way`,
+        `and writes up to ${describe(content)} were in flight`,
     );
   }
 
@@ -92,7 +92,7 @@ export class LogModel {
   }
 }
 
-/** The contents that a write leads through. */
+/** Yields the intermediate states of a write. */
 function* steps(before: LogContent, write: Write): Generator<LogContent> {
   let { hardState, firstIndex, records } = before;
   if (write.hardState !== null) {
@@ -116,7 +116,7 @@ function* steps(before: LogContent, write: Write): Generator<LogContent> {
 
 const NOTHING: Buffer = Buffer.alloc(0);
 
-/** True when the entries from the first index of `b` on are the same, and the hard state is. */
+/** True if the hard states match, and the entries from the first index of `b` on. */
 function isSame(a: LogContent, b: LogContent): boolean {
   return (
     a.records.length === b.records.length &&

@@ -10,26 +10,28 @@ import { EntryMaker } from "./entry-maker.ts";
 import { FaultyDisk } from "./faulty-disk.ts";
 import { LogModel } from "./log-model.ts";
 
+/** Options of `runPowerLoss`. */
 export interface PowerLossOptions {
   readonly rounds: number;
-  /** The same seed gives the same rounds. */
+  /** The same seed produces the same rounds. */
   readonly seed: number;
-  /** Runs after every round that found everything as it must be. */
+  /** Called after each successful round. */
   readonly onRound?: (round: number) => void;
 }
 
+/** The statistics of a successful `runPowerLoss`. */
 export interface PowerLossReport {
   readonly rounds: number;
-  /** Writes that were acknowledged, and are there byte for byte after every later power cut. */
+  /** Acknowledged writes, each verified byte for byte after every later power loss. */
   readonly acknowledged: number;
   readonly finishedSnapshots: number;
-  /** Of the power cuts, those that hit a recovery. */
+  /** The number of power losses that interrupted a recovery. */
   readonly duringRecovery: number;
-  /** Flushes that shared a sync with others. */
+  /** Flushes that went through the shared journal. */
   readonly sharedFlushes: number;
 }
 
-/** A power cut that lost something; `cause` says what. */
+/** Reports data loss in a simulated power loss. `cause` has the details. */
 export class PowerLossFailure extends Error {
   override readonly name = "PowerLossFailure" as const;
   readonly seed: number;
@@ -44,13 +46,13 @@ export class PowerLossFailure extends Error {
   }
 }
 
-/** Rounds that one disk lives through before another begins. */
+/** The number of rounds before the simulation starts over with a new disk. */
 const ROUNDS_OF_A_DISK = 12;
 
 /**
- * The real logs and snapshots of a data directory on a simulated disk, whose power is cut at a random operation, in the
- * middle of a random byte, again and again; what was not synced is lost in part, in its older or its newer content.
- * After each cut everything is opened and compared with what was acknowledged. Throws a `PowerLossFailure`.
+ * Runs the real logs and snapshot stores on a simulated disk and repeatedly cuts the power at a random operation
+ * and byte. A random subset of the unsynced data survives, in any of its versions. After each cut, the directory
+ * is reopened and compared with the acknowledged writes. Throws a `PowerLossFailure`.
  */
 export async function runPowerLoss(options: PowerLossOptions): Promise<PowerLossReport> {
   const { rounds, seed, onRound } = options;
@@ -80,7 +82,7 @@ interface Group {
   term: number;
   log: FileLog | null;
   store: FileSnapshotStore | null;
-  /** Highest index of a snapshot that was begun, and of one that was reported as finished. */
+  /** The highest snapshot index that was started, and the highest that was reported as finished. */
   snapshotIndex: number;
   finishedIndex: number;
 }
@@ -109,7 +111,7 @@ class Host {
     }));
   }
 
-  /** One life of the process, from its start to the power cut. */
+  /** Runs the process from its start to the power loss. */
   async round(): Promise<void> {
     const random = this.#random;
     this.#cutAt(random.int(0, random.chance(0.2) ? 70 : 700));
@@ -121,7 +123,7 @@ class Host {
       const failed = Promise.withResolvers<never>();
       while (!disk.isOff) {
         await Promise.race([this.#step(failed.reject), disk.whenOff, failed.promise]);
-        // Flushes that share a sync come together at the end of a turn.
+        // The journal batches flushes at the end of a turn.
         await new Promise((resolve) => setImmediate(resolve));
       }
       this.#counts.sharedFlushes += opened.sharedSyncs.flushes;
@@ -170,7 +172,7 @@ class Host {
     group.store = store;
   }
 
-  /** What every group does in one turn: most append, some wait for it. */
+  /** Runs one action per group, mostly appends, and waits for a random subset of them. */
   async #step(onFailed: (error: unknown) => void): Promise<void> {
     const waits: Promise<void>[] = [];
     for (const group of this.#groups) {
@@ -225,7 +227,7 @@ async function checkSnapshots(
   group: Group,
 ): Promise<void> {
   assert.deepEqual(store.damaged, []);
-  assert.ok((metas[0]?.index ?? 0) >= group.finishedIndex, "a finished snapshot is there");
+  assert.ok((metas[0]?.index ?? 0) >= group.finishedIndex, "a finished snapshot is missing");
   for (const meta of metas) {
     const content = contentOf(group.id, meta.index);
     const { id, index } = headOf(group.id, meta.index);

@@ -1,21 +1,21 @@
 import type { SimRandom } from "@dt/raft/testing";
 import type { Fault, Operation } from "./disk-operation.ts";
 
-/** How often, from 0 to 1, an operation of a kind meets a fault. What is left out is 0. */
+/** The probability of each fault per operation, from 0 to 1. Omitted rates are 0. */
 export interface FaultRates {
-  /** EIO of a read. */
+  /** EIO on a read. */
   readonly readError?: number;
-  /** EIO of a write, some of its bytes being in the cache. */
+  /** EIO on a write, after some bytes have reached the cache. */
   readonly writeError?: number;
-  /** EIO of a sync; the system gives the pages up. */
+  /** EIO on a sync, which drops the dirty pages. */
   readonly syncError?: number;
-  /** ENOSPC of a write, a sync, a create or a rename. */
+  /** ENOSPC on a write, an open, a rename or the creation of a directory. */
   readonly noSpace?: number;
   readonly shortRead?: number;
   readonly shortWrite?: number;
-  /** One bit of what is read is wrong, once. */
+  /** A transient bit flip in data that is read. */
   readonly flippedRead?: number;
-  /** One bit of what is stored is wrong. */
+  /** A bit flip in data that is written. */
   readonly flippedWrite?: number;
   /** A write goes to another sector of the file. */
   readonly misdirectedWrite?: number;
@@ -26,7 +26,7 @@ export interface FaultRates {
 const SECTOR_BYTES = 512;
 const GROWING: ReadonlySet<string> = new Set(["write", "open", "rename", "makeDirectory"]);
 
-/** Faults by chance, for `FaultyDisk.fault`; the same seed gives the same faults for the same operations. */
+/** Returns random faults for `FaultyDisk.fault`. The same seed and operations produce the same faults. */
 export function randomFaults(
   random: SimRandom,
   rates: FaultRates,
@@ -72,15 +72,16 @@ export function randomFaults(
   };
 }
 
+/** The range of sync latencies for `randomDelays`. */
 export interface LatencyRange {
   readonly minMs: number;
   readonly maxMs: number;
-  /** How often, from 0 to 1, a sync takes `stallMs` instead. */
+  /** The probability, from 0 to 1, that a sync takes `stallMs` instead. */
   readonly stallRate?: number;
   readonly stallMs?: number;
 }
 
-/** Delays by chance, for `DiskLatency.delayMs`. Opening, reading and writing take a tenth of a sync. */
+/** Returns random delays for `DiskLatency.delayMs`. Other operations take a tenth as long as a sync. */
 export function randomDelays(
   random: SimRandom,
   { minMs, maxMs, stallRate = 0, stallMs = 0 }: LatencyRange,
