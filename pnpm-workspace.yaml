@@ -55,6 +55,7 @@ catalog:
   strip-json-comments: 5.1.0
   ts-proto: 2.18.0
   turbo: 2.11.11
+  typedoc: 0.28.20
   typescript: 7.0.2
   uplot: 1.6.32
   vite: 8.3.8

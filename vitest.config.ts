@@ -33,7 +33,6 @@ export default defineConfig({
     // Against a test that hangs, and nothing else: a busy machine may be ten times slower.
     testTimeout: 120_000,
     hookTimeout: 120_000,
-    execArgv: ["--enable-source-maps"],
     reporters: ["default", "./scripts/tally-reporter.mjs"],
     // Tests run from the build: what is tested is what is published.
     projects: [

@@ -37,7 +37,14 @@ const build = [
 ];
 const layers = step("layers", "node", "tools/dist/src/layers/main.js");
 const formatting = step("format", "oxfmt", "--check");
-const checks = [layers, step("lint", "oxlint"), step("unused", "knip"), formatting];
+const apiReference = (...flags) => step("api", "node", "scripts/api-reference.mjs", ...flags);
+const checks = [
+  layers,
+  step("lint", "oxlint"),
+  step("unused", "knip"),
+  apiReference("--check"),
+  formatting,
+];
 // The root manifest names no workspaces, so without --skip-infer turbo sees a single package.
 const turbo = (...turboArgs) => step("turbo", "turbo", "--skip-infer", "run", ...turboArgs);
 
@@ -53,6 +60,7 @@ const commands = {
     formatting,
   ],
   lint: () => [...build, ...checks],
+  docs: () => [...build, apiReference()],
   format: () => [step("format", "oxfmt")],
   publint: () => [
     ...build,

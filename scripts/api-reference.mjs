@@ -1,0 +1,48 @@
+// Generates the API reference in docs/api from the built type declarations. Fails if a public name has no doc comment.
+// With --check, it writes nothing.
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { Application, EntryPointStrategy } from "typedoc";
+import { products, root } from "./workspaces.mjs";
+
+const manifests = products
+  .filter((workspace) => workspace.startsWith("packages") || workspace.endsWith("server"))
+  .map((workspace) => [workspace, readFileSync(join(root, workspace, "package.json"), "utf8")])
+  .map(([workspace, text]) => ({ workspace, ...JSON.parse(text) }));
+const entries = manifests.flatMap(({ workspace, name, exports }) =>
+  Object.entries(exports)
+    .filter(
+      ([path, target]) => !["./internal", "./prepare"].includes(path) && target.types !== undefined,
+    )
+    .map(([path, target]) => ({ name: join(name, path), file: join(workspace, target.types) })),
+);
+const files = entries.map(({ file }) => join(root, file));
+
+// No option readers: the repository's tsconfig.json only lists projects.
+const app = await Application.bootstrap(
+  {
+    name: "dt",
+    entryPoints: files,
+    entryPointStrategy: EntryPointStrategy.Resolve,
+    displayBasePath: root,
+    readme: "none",
+    disableSources: true,
+    excludeInternal: true,
+    excludeExternals: true,
+    skipErrorChecking: true,
+    validation: { notDocumented: true, notExported: false },
+    packagesRequiringDocumentation: manifests.map(({ name }) => name),
+    requiredToBeDocumented: ["Class", "Enum", "Function", "Interface", "TypeAlias", "Variable"],
+  },
+  [],
+);
+app.options.setCompilerOptions(files, { strict: true, types: ["node"] }, []);
+const project = await app.convert();
+for (const module of project.children) {
+  module.name = entries.find(({ file }) => file === `${module.name}/index.d.ts`).name;
+}
+app.validate(project);
+if (!process.argv.includes("--check")) {
+  await app.generateDocs(project, join(root, "docs", "api"));
+}
+process.exitCode = app.logger.hasErrors() || app.logger.validationWarningCount > 0 ? 1 : 0;
