@@ -2,7 +2,7 @@
 FROM node:26-bookworm AS build
 WORKDIR /src/dt
 COPY . .
-# Without what a checkout has installed, this builds the packages as for everybody who installs from git.
+# Without node_modules, this builds the packages in the same way as an install from git.
 RUN rm -rf node_modules && npm pack --pack-destination /src
 
 FROM node:26-bookworm-slim
@@ -11,7 +11,7 @@ RUN npm install --global --omit=dev --no-audit --no-fund /tmp/dt.tgz && rm -rf /
   && install --directory --owner=node --mode=0700 /var/lib/dt
 USER node
 VOLUME /var/lib/dt
-# Members and clients; probes and metrics.
+# 7001: members and clients. 9101: probes and metrics.
 EXPOSE 7001 9101
 ENTRYPOINT ["dt"]
 CMD ["server", "--config", "/etc/dt/server.yaml"]

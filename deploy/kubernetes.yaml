@@ -1,4 +1,4 @@
-# Three nodes of dt, one for each pod. Replace the image, and the storage where the default class does not fit.
+# Three dt nodes, one in each pod. Replace the image, and set a storage class if the default does not fit.
 apiVersion: v1
 kind: Service
 metadata:
@@ -6,7 +6,7 @@ metadata:
   labels: { app: dt }
 spec:
   clusterIP: None
-  # Nodes find each other before they are ready: that is how they become ready.
+  # Nodes must reach each other in order to become ready.
   publishNotReadyAddresses: true
   selector: { app: dt }
   ports:
@@ -22,7 +22,7 @@ data:
   server.yaml: |
     cluster:
       id: dt
-      # The founders. Pods beyond them join by themselves; the list never changes.
+      # The initial members. Further pods join automatically, so this list never changes.
       members:
         - { id: 1, host: dt-0.dt, port: 7001 }
         - { id: 2, host: dt-1.dt, port: 7001 }
@@ -52,7 +52,7 @@ metadata:
 spec:
   serviceName: dt
   replicas: 3
-  # A new cluster begins when all founders are there: they must not wait for each other.
+  # A new cluster needs all initial members to bootstrap, so the pods must start in parallel.
   podManagementPolicy: Parallel
   selector:
     matchLabels: { app: dt }
@@ -85,7 +85,7 @@ spec:
           ports:
             - { name: dt, containerPort: 7001 }
             - { name: http, containerPort: 9101 }
-          # Answered while a long log is read, but not while founders wait for each other.
+          # Passes while a long log is read, but not while the initial members wait for each other.
           startupProbe:
             httpGet: { path: /livez, port: http }
             periodSeconds: 5

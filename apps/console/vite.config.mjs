@@ -1,6 +1,6 @@
 import { defineConfig } from "vite";
 
-/** The files keep their names: the server sends them with `no-store`. */
+/** File names need no content hash, because the server sends them with `no-store`. */
 export default defineConfig({
   base: "./",
   oxc: { jsx: { runtime: "automatic", importSource: "preact" } },

@@ -11,7 +11,7 @@ import { Overview } from "./overview/overview.tsx";
 import { useRetry } from "./hooks/use-retry.ts";
 import { Queue } from "./queue/queue.tsx";
 
-/** What stands behind the # of the address. */
+/** Returns the URL fragment. */
 function useRoute(): string {
   const [route, setRoute] = useState(location.hash.slice(1));
   useEffect(() => {
@@ -25,7 +25,7 @@ function useRoute(): string {
 interface PageEntry {
   readonly title: string;
   readonly start: string;
-  /** `route` is the rest of the address. */
+  /** `route` is the rest of the fragment. */
   readonly Page: (props: { readonly route: string }) => JSX.Element;
 }
 

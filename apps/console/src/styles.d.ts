@@ -1,2 +1,2 @@
-/** Vite puts them into console.css. */
+/** Vite bundles these into console.css. */
 declare module "*.css";

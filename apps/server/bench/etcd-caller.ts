@@ -7,7 +7,10 @@ export interface EtcdCaller {
   close(): void;
 }
 
-/** Makes the same call of gRPC again and again, over some connections: as little as that needs, since a client library takes longer. */
+/**
+ * Repeats one gRPC call over a few connections. It implements only the minimum, because a client
+ * library would be slower.
+ */
 export class GrpcCaller implements EtcdCaller {
   readonly #sessions: readonly ClientHttp2Session[];
   readonly #path: string;
@@ -50,7 +53,7 @@ export class GrpcCaller implements EtcdCaller {
   }
 }
 
-/** The same in JSON: each call that is under way has a connection. */
+/** Repeats one JSON call. Each call in flight has its own connection. */
 export class JsonCaller implements EtcdCaller {
   readonly #agent = new Agent({ keepAlive: true });
   readonly #url: string;

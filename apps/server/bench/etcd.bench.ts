@@ -1,4 +1,4 @@
-// How many calls does the port for etcd's clients take, and what processor time does each cost the server, beside etcd itself?
+// Compares the etcd port with etcd itself: calls per second, and server CPU time per call.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -108,7 +108,7 @@ try {
     const share = median(rounds.map(([mine, theirs]) => mine.rate / theirs.rate));
     const [mine, theirs] = ([0, 1] as const).map((at) => {
       const rate = median(rounds.map((two) => two[at].rate));
-      return `${rate}/s, ${median(rounds.map((two) => two[at].processorUs))} us of the server each`;
+      return `${rate}/s, ${median(rounds.map((two) => two[at].processorUs))} us of server CPU per call`;
     });
     process.stdout.write(`${call}: ${mine}; etcd: ${theirs}; share ${share.toFixed(2)}\n`);
   }

@@ -4,7 +4,7 @@ import { connect, type Socket } from "node:net";
 
 const PRODUCE = 0;
 const VERSION = 7;
-/** In an answer for one partition: behind the length, the correlation, the topic and two counts. */
+/** Size of the length prefix, where the offset of a response's error code starts. */
 const ERROR_AT = 4;
 
 interface Waiting {
@@ -12,14 +12,14 @@ interface Waiting {
   readonly reject: (error: Error) => void;
 }
 
-/** Sends one batch again and again to the first partition of a topic, as much of Kafka's protocol as that needs. */
+/** Repeatedly sends one batch to the first partition of a topic, with the minimum of Kafka's protocol. */
 export class KafkaProducer {
   readonly #socket: Socket;
   readonly #head: Buffer;
   readonly #batch: Buffer;
   readonly #errorAt: number;
   #rest: Buffer = Buffer.alloc(0);
-  /** In the order in which the answers come. */
+  /** In response order. */
   readonly #waiting: Waiting[] = [];
 
   static async open(port: number, topic: string, batch: Buffer): Promise<KafkaProducer> {
@@ -37,9 +37,7 @@ export class KafkaProducer {
     socket.on("data", (chunk: Buffer) => this.#read(chunk));
     socket.on("error", () => {});
     socket.on("close", () => {
-      this.#waiting
-        .splice(0)
-        .forEach(({ reject }) => reject(new Error("the connection has ended")));
+      this.#waiting.splice(0).forEach(({ reject }) => reject(new Error("the connection closed")));
     });
   }
 
@@ -72,7 +70,7 @@ export class KafkaProducer {
   }
 }
 
-/** Everything of a request before the batch. */
+/** Encodes the part of a request that precedes the batch. */
 function headOf(topic: string, batchBytes: number): Buffer {
   const parts = [
     int16(PRODUCE),
@@ -80,7 +78,7 @@ function headOf(topic: string, batchBytes: number): Buffer {
     int32(0), // correlation
     int16(-1), // client id
     int16(-1), // transactional id
-    int16(-1), // acks of all
+    int16(-1), // acks=all
     int32(30_000),
     int32(1),
     int16(topic.length),

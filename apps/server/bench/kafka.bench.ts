@@ -1,5 +1,5 @@
-// What share of the rate of the node's own port does one producer reach through the port for Kafka's clients, and what
-// processor time does each batch cost the node? Exits with 1 when the share is too small.
+// Compares one producer's throughput on the Kafka port with that on the native port, and measures
+// the node's CPU time per batch. Exits with 1 if the ratio is too low.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -20,9 +20,9 @@ const MEASURE_MS = 1000;
 const MIN_SHARE = 0.8;
 
 interface Figures {
-  /** Messages a second. */
+  /** Messages per second. */
   readonly rate: number;
-  /** Of the node, for each batch. */
+  /** The node's CPU time per batch. */
   readonly processorMs: number;
 }
 
@@ -50,7 +50,7 @@ function median(values: readonly number[]): number {
   return values.toSorted((a, b) => a - b)[values.length >> 1] ?? 0;
 }
 
-/** A batch as it is stored, of no producer: so it may be sent again and again. */
+/** Builds a stored batch without a producer id, so that it can be sent repeatedly. */
 async function makeBatch(raft: RaftClient, groupId: number): Promise<Buffer> {
   const producer = new MqClient(raft).producer({ idempotent: false, batchBytes: 1_000_000 });
   const message = { value: Buffer.alloc(MESSAGE_BYTES, 7) };
@@ -90,7 +90,7 @@ try {
   for (let round = 0; round < ROUNDS; round++) {
     const [kafka, own] = [await measure(pid, producer.send), await measure(pid, sendHere)];
     rounds.push([kafka, own]);
-    process.stdout.write(`Kafka's port ${kafka.rate}/s, the own one ${own.rate}/s\n`);
+    process.stdout.write(`Kafka port ${kafka.rate}/s, native port ${own.rate}/s\n`);
   }
   producer.close();
   const share = median(rounds.map(([kafka, own]) => kafka.rate / own.rate));
@@ -99,9 +99,9 @@ try {
   );
   process.stdout.write(`share ${share.toFixed(3)}, the median of ${ROUNDS} rounds\n`);
   process.stdout.write(
-    `the node computes ${kafkaMs} ms for each batch, at the own port ${ownMs} ms\n`,
+    `node CPU per batch: ${kafkaMs} ms on the Kafka port, ${ownMs} ms on the native port\n`,
   );
-  // Also when nothing was sent, and it is no number.
+  // Also fails for NaN, if nothing was sent.
   if (!(share >= MIN_SHARE)) {
     process.stderr.write(`the share is below ${MIN_SHARE}\n`);
     process.exitCode = 1;

@@ -8,7 +8,7 @@ export type { ServerDeps } from "./start-server.ts";
 export { registerGroupKind } from "./registered-kinds.ts";
 export type { GroupKind } from "./registered-kinds.ts";
 
-// For programs that run a cluster on this machine.
+// For applications that run a local cluster.
 export { prepareCluster, startCluster } from "./local-cluster/start-cluster.ts";
 export type { ClusterOptions, NodeSettings } from "./local-cluster/start-cluster.ts";
 export { Cluster } from "./local-cluster/local-cluster.ts";
@@ -16,7 +16,7 @@ export { ClusterNode } from "./local-cluster/cluster-node.ts";
 export { readClusterFile } from "./local-cluster/cluster-file.ts";
 export type { ClusterDescription } from "./local-cluster/cluster-file.ts";
 
-// From the packages that a server is built on.
+// Re-exports from the underlying packages.
 export {
   ExitCode,
   formatAddress,
@@ -100,7 +100,7 @@ export {
   type TopicEntry,
 } from "@dt/mq/broker";
 
-// Earlier names.
+// Aliases under the names of earlier releases.
 export {
   CONFIG_GROUP_ID as KV_GROUP_ID,
   GroupAdmin as GroupDirectory,

@@ -3,25 +3,25 @@ import { missingNodeFlags } from "./process/node-flags.ts";
 export { serverNodeFlags } from "./process/node-flags.ts";
 
 /**
- * The first thing that a server process does, before it loads the rest of its code: from here on no SIGHUP ends it, and
- * where the system can do that, it becomes a process with the flags of `serverNodeFlags`, under the same id.
+ * Call this first in a server process, before the rest of its code loads. It stops SIGHUP from terminating the process.
+ * Where the system supports it, it re-executes the process with `serverNodeFlags`, under the same process id.
  */
 export function prepareServerProcess(): void {
-  // The files that the signal asks for have not been read yet; `ReloadSignal` listens later.
+  // The files that SIGHUP reloads have not been read yet. `ReloadSignal` handles it later.
   process.on("SIGHUP", () => undefined);
   continueWith(missingNodeFlags());
 }
 
 /**
- * For a process that will soon have thousands of calls in flight, such as the client of a bench. V8 may leave it with a small
- * new space, or give it a larger one, and a call then costs a third more or less.
+ * For a process with thousands of calls in flight, such as a benchmark client. Without this flag V8
+ * may or may not grow the new space, which changes the cost of a call by a third.
  */
 export const LARGE_NEW_SPACE = "--min-semi-space-size=16";
 
-/** Where the system can do that, begins anew with these flags of Node, unless it has them. */
+/** Re-executes the process with these Node flags, unless it has them or the system does not support that. */
 export function continueWith(wanted: readonly string[]): void {
   const flags = wanted.filter((flag) => !process.execArgv.includes(flag));
-  // A channel to a launcher would be lost, and a launcher gives the flags itself.
+  // The IPC channel to a launcher would be lost, and a launcher passes the flags itself.
   if (flags.length === 0 || process.connected || process.execve === undefined) {
     return;
   }

@@ -1,9 +1,8 @@
 import { readFileSync, statSync } from "node:fs";
 
 /**
- * The file to import for a program, given the module that it begins with, such as `dist/src/main.js`. That is its
- * bundle, `dist/bundle/main.js`, which loads in a quarter of the time of its thousand modules. It is the module itself
- * where there is no bundle, or where the compiler has written something since.
+ * Returns the file to import for an entry module such as `dist/src/main.js`. That is its bundle, `dist/bundle/main.js`,
+ * which loads in a quarter of the time, or the module itself if the bundle is missing or out of date.
  */
 export function programFile(module: URL): string {
   const bundle = new URL(module.href.replace("/dist/src/", "/dist/bundle/"));
@@ -16,7 +15,7 @@ function isCurrent(bundle: URL): boolean {
     return false;
   }
   const sources = readFileSync(new URL("sources.json", bundle), "utf8");
-  // An installed package has none of them.
+  // An installed package does not have these files.
   return (JSON.parse(sources) as readonly string[]).every(
     (source) => (modifiedAt(new URL(source, bundle)) ?? 0) <= madeAt,
   );

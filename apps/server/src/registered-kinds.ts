@@ -8,10 +8,13 @@ import {
 import { COORDINATOR_KIND, FLAT_KIND, PARTITION_KIND, TREE_KIND } from "@dt/cluster/internal";
 import type { Broker } from "@dt/mq/broker";
 
-/** What the groups of one server share. */
+/** The services that the groups of one server share. */
 type GroupNode = ClusterGroupNode & Broker;
 
-/** Called whenever a replica starts. If it throws, only that replica fails to start. */
+/**
+ * Creates the parts of a replica of a custom group kind. Called whenever a replica starts. If it
+ * throws, only that replica fails to start.
+ */
 export type GroupKind<R = unknown> = (
   groupId: number,
   entry: GroupEntry,
@@ -22,8 +25,8 @@ const BUILT_IN = [TREE_KIND, FLAT_KIND, COORDINATOR_KIND, PARTITION_KIND];
 const kinds = new Map<string, GroupKind>();
 
 /**
- * Adds a kind of groups to all servers of this process. Call it before `runServer`, on every node that is to host such groups.
- * Throws DT_SERVER_GROUP_KIND if the name is taken.
+ * Registers a custom group kind for all servers in this process. Call it before `runServer`, on every
+ * node that will host such groups. Throws DT_SERVER_GROUP_KIND if the name is taken.
  */
 export function registerGroupKind<R>(name: string, make: GroupKind<R>): void {
   const known = [...BUILT_IN, ...kinds.keys()];

@@ -17,8 +17,8 @@ import { Security } from "./security/security.ts";
 import { startServer, type ServerDeps } from "./start-server.ts";
 
 /**
- * The whole life of a server process: from its arguments to its exit code. Nothing of it is left running when
- * the promise resolves.
+ * Runs a server with the arguments of `dt server`, and resolves with its exit code. Nothing is left
+ * running when the promise resolves.
  */
 export async function runServer(argv: readonly string[], deps: ServerDeps = {}): Promise<ExitCode> {
   const command = parseServerCommand(argv);
@@ -45,12 +45,12 @@ export async function runServer(argv: readonly string[], deps: ServerDeps = {}):
     const { nodeId, clusterId, members } = config;
     const node = nodeId === 0 ? "a node" : `node ${nodeId}`;
     const ids = members.map((member) => member.nodeId).join(", ");
-    const others = ids === "" ? "to be added by its members" : `members ${ids}`;
+    const others = ids === "" ? "joining an existing cluster" : `members ${ids}`;
     const found = `${command.file} is valid: ${node} of cluster ${clusterId}, ${others}\n`;
     process.stdout.write(found);
     for (const { file, toMs } of endingSoon(new Security(config.security).validities, Date.now())) {
       const end = new Date(toMs).toISOString();
-      process.stderr.write(`dt server: warning: the certificate in ${file} is good until ${end}\n`);
+      process.stderr.write(`dt server: warning: the certificate in ${file} expires at ${end}\n`);
     }
     return ExitCode.ok;
   }
@@ -90,7 +90,7 @@ async function serve(config: ServerConfig, logger: Logger, deps: ServerDeps): Pr
   }
 }
 
-/** A stop that takes too long ends the process, also one that was asked for while the server still started. */
+/** Exits the process if a stop takes too long, including a stop requested during startup. */
 function endInTime(
   { stopTimeoutMs }: ServerConfig,
   logger: Logger,
@@ -152,7 +152,7 @@ async function serveUntilStopped(
     if (cause.kind !== "group") {
       throw error;
     }
-    // Files of a log that failed may not close either: that is no other fault.
+    // The files of a failed log may also fail to close, which is not a separate failure.
     logger.error({ error }, "closing failed");
   }
   logger.info({}, "stopped");
@@ -164,7 +164,7 @@ function describeCause(cause: StopCause): object {
     case "signal":
       return { signal: cause.signal };
     case "launcher":
-      return { reason: "the launcher is gone" };
+      return { reason: "the launcher exited" };
     case "group":
       return { reason: "a group failed", code: cause.error.code };
   }

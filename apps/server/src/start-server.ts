@@ -13,23 +13,20 @@ import { registeredKinds } from "./registered-kinds.ts";
 import { CertificateWatch } from "./security/certificate-watch.ts";
 import { Security } from "./security/security.ts";
 
-/** What a program that embeds the server may replace. */
+/** Dependencies that an application can replace when it embeds the server. */
 export interface ServerDeps {
-  /** Where the data directory is. Default: the file system of this machine. */
+  /** The file system of the data directory. Default: the local file system. */
   readonly fileSystem?: FileSystem;
 }
 
-/** A server that listens. */
+/** A running server. */
 export interface RunningServer {
   readonly port: number;
-  /**
-   * Reads certificates, users and tokens again, for the connections to come. Throws DT_SERVER_CONFIG, and then
-   * all stays as it was.
-   */
+  /** Reloads certificates, users and tokens for new connections. Throws DT_SERVER_CONFIG and then changes nothing. */
   reloadSecurity(): void;
   /**
-   * Refuses new requests, answers what waits, syncs and releases everything. Idempotent. Rejects at the end with what
-   * could not be closed.
+   * Rejects new requests, completes pending ones, syncs, and releases all resources. Idempotent.
+   * Rejects at the end if something could not be closed.
    */
   close(): Promise<void>;
 }
@@ -46,13 +43,13 @@ export async function startServer(
 ): Promise<RunningServer> {
   const security = await startStep(
     ExitCode.config,
-    "cannot use keys and credentials",
+    "cannot load keys and credentials",
     () => new Security(given.security),
   );
   if (given.http?.console === true) {
     await startStep(
       ExitCode.config,
-      "cannot show the console without the package @dt/console",
+      "cannot serve the console without the package @dt/console",
       findConsole,
     );
   }

@@ -1,6 +1,6 @@
 import { isUserActive } from "./user-activity.ts";
 
-/** What the server refuses, with its code and the next step. */
+/** An error response from the server. */
 export class ApiError extends Error {
   override readonly name = "ApiError";
   readonly code: string;
@@ -18,15 +18,15 @@ export function asApiError(error: unknown): ApiError {
 }
 
 export interface User {
-  /** Empty where nobody has to log in. */
+  /** Empty if authentication is off. */
   readonly user: string;
   readonly token: string;
 }
 
-/** What the window hears when a request was refused because nobody is logged in. */
+/** Window event for a request that was rejected because the user is not logged in. */
 export const LOGGED_OUT = "dt-logged-out";
 
-/** Shown with each request that changes something: no other page can read it. */
+/** CSRF token, sent with every request. Other origins cannot read it. */
 let token = "";
 
 export interface Request {
@@ -36,10 +36,10 @@ export interface Request {
   readonly signal?: AbortSignal;
 }
 
-/** Throws an `ApiError`. `path` begins with a slash. */
+/** Sends a request. Throws an `ApiError`. `path` starts with a slash. */
 export async function ask<T>(path: string, request: Request = {}): Promise<T> {
   const headers = {
-    // Pages ask by themselves, too: that keeps no session alive.
+    // Background polling must not keep the session alive.
     "Dt-Console": isUserActive() ? "1" : "idle",
     "Dt-Token": token,
     ...request.headers,
@@ -48,7 +48,7 @@ export async function ask<T>(path: string, request: Request = {}): Promise<T> {
     if (request.signal?.aborted === true) {
       throw cause;
     }
-    throw new ApiError(0, "DT_CONSOLE_OFFLINE", "the node does not answer");
+    throw new ApiError(0, "DT_CONSOLE_OFFLINE", "the node does not respond");
   });
   const text = await response.text();
   if (response.ok) {
@@ -93,7 +93,7 @@ function remember(user: User): User {
   return user;
 }
 
-/** The path of a key. Browsers take "." and ".." out of a path, unless the slash beside them is written as `%2F`. */
+/** Encodes a key as a URL path. Browsers remove "." and ".." segments unless the adjacent slash is written as `%2F`. */
 export function keyPath(key: string): string {
   return key
     .split("/")

@@ -1,30 +1,30 @@
-// What the server answers to these pages. Both sides go by it.
+// The server's responses to the console. Both sides use these types.
 
 export interface NodeRow {
   readonly nodeId: number;
   readonly host: string;
   readonly port: number;
-  /** In the group of the cluster itself. */
+  /** The node's role in the config group. */
   readonly role: "voter" | "observer";
-  /** Why it does not answer; empty when it does. */
+  /** Why the node does not respond. Empty if it does. */
   readonly reason: string;
-  /** It gives away the lead of its groups. */
+  /** The node transfers its leaderships away. */
   readonly isDrained: boolean;
   readonly groups: number;
   readonly leads: number;
-  /** What it says of itself; null when it says nothing. */
+  /** The node's own report, or null if it sent none. */
   readonly own: NodeFacts | null;
 }
 
-/** A node with what it means to do something to it. */
+/** A node, with the risks of maintenance on it. */
 export interface ManagedNode extends NodeRow {
-  /** When it stops for a while. */
+  /** The risk of stopping it temporarily. */
   readonly absence: Risk;
-  /** When it leaves, and no other node takes its place. */
+  /** The risk of removing it without a replacement. */
   readonly departure: Risk;
 }
 
-/** Groups that a step leaves worse off: some stand still after it, others do when one more node fails. */
+/** Groups that an operation makes unavailable (`stopped`) or unable to tolerate a failure (`fragile`). */
 export interface Risk {
   readonly stopped: SomeGroups;
   readonly fragile: SomeGroups;
@@ -32,10 +32,10 @@ export interface Risk {
 
 export interface NodeFacts {
   readonly version: string;
-  /** Of the file system with its data; 0 when that does not say. */
+  /** Free space of the data file system, or 0 if unknown. */
   readonly freeBytes: number;
   readonly sizeBytes: number;
-  /** What somebody has to see to. */
+  /** Problems that need an operator. */
   readonly alarms: readonly string[];
 }
 
@@ -46,14 +46,14 @@ export interface GroupRow {
   readonly replicas: number;
   /** The group is under-replicated while `replicas` is lower. */
   readonly wantedReplicas: number;
-  /** 0 for none that is known. */
+  /** 0 if no leader is known. */
   readonly leaderId: number;
-  /** How many of its voters may still fail; below 0 it stands still. */
+  /** Number of voter failures that the group tolerates. Negative if it is unavailable. */
   readonly spare: number;
   readonly outlook: {
-    /** Entries that the last of its nodes does not have on its disk. */
+    /** Entries that the slowest replica has not stored yet. */
     readonly lag: number;
-    /** What is wrong, and what helps; empty when it needs nobody. */
+    /** The problem and its remedy. Empty for a healthy group. */
     readonly advice: string;
   };
   readonly problems: readonly { readonly nodeId: number; readonly reason: string }[];
@@ -61,40 +61,40 @@ export interface GroupRow {
 
 export interface Cluster {
   readonly clusterId: string;
-  /** The node that answers. */
+  /** The responding node. */
   readonly nodeId: number;
   readonly nodes: readonly ManagedNode[];
-  /** The first of those that were asked for, with the least to spare before the others. */
+  /** The first matching groups, least fault tolerant first. */
   readonly groups: readonly GroupRow[];
-  /** How many of them there are. */
+  /** Total number of matching groups. */
   readonly groupCount: number;
 }
 
 export interface Overview {
   readonly clusterId: string;
-  /** The node that answers. */
+  /** The responding node. */
   readonly nodeId: number;
   readonly nodes: readonly NodeRow[];
   readonly groupCount: number;
-  /** Those that cannot write. */
+  /** Groups that cannot accept writes. */
   readonly stopped: SomeGroups;
-  /** Those that cannot when one more node fails. */
+  /** Groups that cannot tolerate another failure. */
   readonly fragile: SomeGroups;
-  /** Those that have fewer replicas than they want. */
+  /** Groups with fewer replicas than desired. */
   readonly underReplicated: SomeGroups;
-  /** Entries that the last copy of any group lacks. */
+  /** The largest replica lag of any group, in entries. */
   readonly lag: number;
-  /** Those that somebody has to see to, the worst first. */
+  /** Groups that need attention, worst first. */
   readonly needy: readonly GroupRow[];
 }
 
 export interface SomeGroups {
   readonly count: number;
-  /** The ids of a few. */
+  /** The first few group ids. */
   readonly first: readonly number[];
 }
 
-/** A step of a balance: a group gets these members, and this leader unless it is 0. */
+/** One step of a rebalance: the group's new members, and its new leader unless that is 0. */
 export interface Move {
   readonly groupId: number;
   readonly members: readonly number[];
@@ -105,16 +105,16 @@ export interface Moves {
   readonly moves: readonly Move[];
 }
 
-/** What there is to know of a key besides its value. */
+/** A key's lease and watchers. */
 export interface KeyFacts {
-  /** Null for a key that belongs to none. */
+  /** Null if the key has no lease. */
   readonly lease: { readonly remainingMs: number; readonly ttlMs: number } | null;
   readonly watchers: readonly Watcher[];
 }
 
-/** Somebody who hears of each change of a key. */
+/** A client that watches a key. */
 export interface Watcher {
-  /** Empty where nobody has to say who he is. */
+  /** Empty if authentication is off. */
   readonly user: string;
   readonly address: string;
 }
@@ -130,15 +130,15 @@ export interface LoadPoint {
   readonly at: number;
   readonly reads: KindLoad | null;
   readonly writes: KindLoad | null;
-  /** Requests with messages; one may bring many. */
+  /** Produce requests. One request may carry many messages. */
   readonly produced: KindLoad | null;
-  /** A second. */
+  /** Messages per second. */
   readonly messages: number;
 }
 
 export interface Load {
   readonly slotSeconds: number;
-  /** Seconds since the epoch, by the clock of the node: when the slot began that is not over yet. */
+  /** Start of the current slot, in seconds since the epoch on the node's clock. */
   readonly now: number;
   readonly last: number;
   readonly points: readonly LoadPoint[];
@@ -150,15 +150,15 @@ export interface Topic {
   readonly replicas?: number;
   readonly wantedReplicas?: number;
   readonly state?: string;
-  /** What makes no sense in its entry. */
+  /** Why the topic's metadata entry is invalid. */
   readonly problem?: string;
 }
 
-/** The first of those that were asked for. */
+/** The first matching topics and consumer groups. */
 export interface Queue {
   readonly topics: readonly Topic[];
   readonly hasMoreTopics: boolean;
-  /** Those that are furthest behind. */
+  /** The consumer groups with the largest lag. */
   readonly consumers: readonly Consumer[];
   readonly consumerCount: number;
 }
@@ -168,7 +168,7 @@ export interface Consumer {
   readonly group: string;
   readonly members: number;
   readonly topics: readonly string[];
-  /** Messages that it has still to read. */
+  /** Messages that the group has not consumed yet. */
   readonly lag: number;
 }
 
@@ -180,22 +180,22 @@ export interface Partition {
 
 export interface TopicView {
   readonly partitionCount: number;
-  /** The number of the first one that is here. */
+  /** Number of the first partition in `partitions`. */
   readonly from: number;
-  /** Null for one of which no node knows anything. */
+  /** Null for a partition that no node reports. */
   readonly partitions: readonly (Partition | null)[];
   readonly workQueues: readonly WorkQueue[];
 }
 
 export interface WorkQueue {
   readonly queue: string;
-  /** Messages that it has never given out. */
+  /** Messages that have never been delivered. */
   readonly left: number;
-  /** Messages that workers have, or that wait for their time. */
+  /** Messages that are being processed or are delayed. */
   readonly open: number;
 }
 
-/** How many messages consumer groups had still to read, at each time; null while nothing was known. */
+/** The lag of consumer groups over time. Null where it is unknown. */
 export interface LagHistory {
   /** Seconds since the epoch. */
   readonly times: readonly number[];
@@ -213,7 +213,7 @@ export interface Message {
   readonly key: string | null;
   readonly value: string | null;
   readonly headers: readonly (readonly [string, string | null])[];
-  /** The topic that a dead letter came from; null for any other message. */
+  /** The source topic of a dead letter. Null for other messages. */
   readonly origin: string | null;
 }
 
@@ -225,15 +225,15 @@ export interface Namespaces {
   readonly namespaces: readonly string[];
 }
 
-/** Instances that a rule selects, by their ids. */
+/** Ids of the instances that a rule selects. */
 export interface Hits {
   readonly hits: readonly string[];
 }
 
-/** Text, or how many bytes it is; null for an empty directory. */
+/** A string, the size of a binary value, or null for an empty directory. */
 export type Shown = string | { readonly bytes: number } | null;
 
-/** A key that is not in both states, or not with the same value. */
+/** A key that was added, removed or changed. */
 export interface Difference {
   readonly key: string;
   readonly before?: Shown;
@@ -250,7 +250,7 @@ export interface Target {
   readonly percent?: number | undefined;
 }
 
-/** A step in the history of a namespace. */
+/** One change in the history of a namespace. */
 export interface Change {
   readonly change: number;
   readonly kind: "publish" | "gray" | "rollback" | "promote";
@@ -262,7 +262,7 @@ export interface Change {
   readonly timeMs: number;
 }
 
-/** A program that follows a namespace. */
+/** An application instance that subscribes to a namespace. */
 export interface Instance {
   readonly id: string;
   readonly addresses: readonly string[];
@@ -274,18 +274,18 @@ export interface Instance {
 
 export interface Namespace {
   readonly namespace: string;
-  /** Names this state: what is done goes by it. */
+  /** Identifies this state. Actions are conditional on it. */
   readonly seen: string;
   readonly current: Change | null;
   readonly base: { readonly release: number } | null;
   readonly values: readonly { readonly key: string; readonly value: Shown }[];
   /** What a publish would change. */
   readonly changes: readonly Difference[];
-  /** Who has edited the draft. */
+  /** Authors of the draft. */
   readonly editors: readonly string[];
   readonly history: readonly Change[];
   readonly instances: readonly Instance[];
-  /** Records that cannot be read, each with its key. */
+  /** Unreadable records, each with its key. */
   readonly damaged: readonly string[];
 }
 
@@ -298,6 +298,6 @@ export interface Lease {
 
 export interface Leases {
   readonly count: number;
-  /** Those that end first. */
+  /** The leases that expire first. */
   readonly leases: readonly Lease[];
 }

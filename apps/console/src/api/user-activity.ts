@@ -5,7 +5,7 @@ for (const kind of ["pointerdown", "pointermove", "keydown"]) {
   window.addEventListener(kind, () => (usedMs = performance.now()), { capture: true });
 }
 
-/** Whether somebody has had his hands at the page within the last minute. */
+/** Whether the user has interacted with the page in the last minute. */
 export function isUserActive(): boolean {
   return performance.now() - usedMs < IDLE_MS;
 }

@@ -4,26 +4,26 @@ import { textField } from "../ui/text-field.ts";
 import { parseTarget } from "./releases.ts";
 import { TargetField } from "./target-field.tsx";
 
-/** Who is to get a release: all instances, or some of them. */
+/** Selects the target of a release: all instances or some. */
 export function Audience({ namespace }: { readonly namespace: Namespace }) {
   const [isForAll, setForAll] = useState(true);
   return (
     <fieldset>
-      <legend>For</legend>
+      <legend>Target</legend>
       <label>
         <input type="radio" name="for" checked={isForAll} onChange={() => setForAll(true)} /> all
         instances
       </label>{" "}
       <label>
-        <input type="radio" name="for" checked={!isForAll} onChange={() => setForAll(false)} /> some
-        of them
+        <input type="radio" name="for" checked={!isForAll} onChange={() => setForAll(false)} />{" "}
+        selected instances
       </label>
       {isForAll ? null : <TargetField namespace={namespace} />}
     </fieldset>
   );
 }
 
-/** What an action says about them; nothing for all. */
+/** Returns the action's `only` field, or nothing for all instances. */
 export function audienceOf(form: HTMLFormElement): { readonly only?: Target } {
   const only = parseTarget(textField(form, "only"));
   return only === null ? {} : { only };

@@ -7,7 +7,7 @@ import { useRetry } from "../hooks/use-retry.ts";
 import { NamespacePage } from "./namespace-page.tsx";
 import { listNamespaces } from "./releases.ts";
 
-/** `route` is the namespace behind a slash, escaped. */
+/** `route` is a slash followed by the escaped namespace. */
 export function Config({ route }: { readonly route: string }) {
   const name = decodeURIComponent(route.replace(/^\//u, ""));
   return name === "" ? <Namespaces /> : <NamespacePage key={name} name={name} />;
@@ -43,8 +43,8 @@ function Namespaces() {
       <Notice error={error} />
       {names?.length === 0 ? (
         <p>
-          Nothing was released yet. A namespace holds the settings of a program: edit them, compare,
-          and publish them together.
+          No releases yet. A namespace holds an application's settings, which you edit, compare and
+          publish together.
         </p>
       ) : null}
       <ul class="keys">

@@ -6,7 +6,7 @@ interface DifferenceTableProps {
   readonly after: string;
 }
 
-/** Two states of the settings side by side, as far as they differ. */
+/** Shows the differences between two sets of settings side by side. */
 export function DifferenceTable({ differences, before, after }: DifferenceTableProps) {
   return (
     <div class="wide">

@@ -9,7 +9,7 @@ interface DraftProps {
   readonly run: Run;
 }
 
-/** What a publish would change, side by side, and the form that does it. */
+/** Shows the draft's changes and the form that publishes them. */
 export function Draft({ namespace, run }: DraftProps) {
   const { base, changes, editors, seen } = namespace;
   if (changes.length === 0) {
@@ -23,7 +23,7 @@ export function Draft({ namespace, run }: DraftProps) {
   };
   return (
     <section class="draft">
-      <h2>Draft{editors.length === 0 ? "" : ` of ${editors.join(", ")}`}</h2>
+      <h2>Draft{editors.length === 0 ? "" : ` by ${editors.join(", ")}`}</h2>
       <DifferenceTable
         differences={changes}
         before={base === null ? "Now" : `Release ${base.release}`}
@@ -31,14 +31,14 @@ export function Draft({ namespace, run }: DraftProps) {
       />
       <form onSubmit={publish} class="stacked">
         <label>
-          Comment <input name="comment" placeholder="why" />
+          Comment <input name="comment" placeholder="reason" />
         </label>
         <Audience namespace={namespace} />
         <button type="submit" class="main">
           Publish
         </button>{" "}
         <button type="button" onClick={() => void run({ action: "discard", seen })}>
-          Discard the draft
+          Discard draft
         </button>
       </form>
     </section>

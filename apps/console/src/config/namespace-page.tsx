@@ -12,7 +12,7 @@ import { Values } from "./values.tsx";
 export function NamespacePage({ name }: { readonly name: string }) {
   const [shown, setShown] = useState<Namespace | null>(null);
   const [error, setError] = useState<ApiError | null>(null);
-  /** Counts questions: only what the last one finds is shown, whichever is answered last. */
+  /** Counts requests, so that only the latest one is shown, whatever the order of the responses. */
   const turn = useRef(0);
   const take = useCallback(async (answer: Promise<Namespace>): Promise<boolean> => {
     const own = ++turn.current;
@@ -29,7 +29,7 @@ export function NamespacePage({ name }: { readonly name: string }) {
     }
   }, []);
   const load = (): void => void take(readNamespace(name));
-  // What was refused of an action is to be read first.
+  // Do not retry after a rejected action, which would clear the error before the user reads it.
   useRetry(shown === null ? error : null, load);
   useEffect(() => {
     load();
@@ -38,7 +38,7 @@ export function NamespacePage({ name }: { readonly name: string }) {
   const run: Run = async (action) => {
     const isDone = await take(act(name, action));
     if (!isDone) {
-      // What somebody else has done meanwhile is shown beside the error.
+      // Show concurrent changes next to the error.
       await readNamespace(name).then(setShown, () => {});
     }
     return isDone;
@@ -68,7 +68,7 @@ export function NamespacePage({ name }: { readonly name: string }) {
   );
 }
 
-/** Who gets what, and whether somebody cannot use it. */
+/** Shows which instances get which release, and whether any of them fails to apply it. */
 function RolloutSummary({ namespace: { current, instances } }: { readonly namespace: Namespace }) {
   const count = instances.filter(({ problem }) => problem !== null).length;
   return (
@@ -76,14 +76,14 @@ function RolloutSummary({ namespace: { current, instances } }: { readonly namesp
       {whoRunsWhat(current)}
       {count === 0
         ? null
-        : ` ${count} of ${instances.length} instances cannot use theirs, and run what they had.`}
+        : ` ${count} of ${instances.length} instances cannot apply their release and still run the previous one.`}
     </p>
   );
 }
 
 function whoRunsWhat(current: Change | null): string {
   if (current === null) {
-    return "Nothing was released yet. Add settings to the draft, and publish it.";
+    return "No releases yet. Add settings to the draft and publish it.";
   }
   const rest = current.release === 0 ? "no release" : `release ${current.release}`;
   const parts = current.rules.map((rule) => `${targetText(rule)}: release ${rule.release}`);
@@ -96,7 +96,7 @@ function Instances({ instances }: { readonly instances: readonly Instance[] }) {
   return (
     <section>
       <h2>Instances</h2>
-      {instances.length === 0 ? <p>No program follows these settings right now.</p> : null}
+      {instances.length === 0 ? <p>No instances are subscribed to these settings.</p> : null}
       <div class="wide">
         <table>
           <tbody>
@@ -108,7 +108,7 @@ function Instances({ instances }: { readonly instances: readonly Instance[] }) {
                 </td>
                 <td>
                   runs release {release}
-                  {release === due ? "" : `, is to run ${due}`}
+                  {release === due ? "" : `, assigned ${due}`}
                   {problem === null ? "" : `: ${problem}`}
                 </td>
               </tr>

@@ -54,7 +54,7 @@ export async function compareReleases(
   return (await ask<Differences>(path)).differences;
 }
 
-/** Which of the instances that run now a rule would select, by their ids. */
+/** Returns the ids of the running instances that a rule would select. */
 export async function findHits(name: string, only: Target): Promise<readonly string[]> {
   const target = encodeURIComponent(JSON.stringify(only));
   const path = `/console/config/${keyPath(name)}?only=${target}`;
@@ -69,7 +69,7 @@ export function targetText({ labels = {}, addresses, percent }: Target): string 
   ].join(", ");
 }
 
-/** From "zone=eu 10.0.0.5 20%": labels, addresses and percent. Null for nothing. */
+/** Parses labels, addresses and a percentage, such as "zone=eu 10.0.0.5 20%". Returns null for empty input. */
 export function parseTarget(text: string): Target | null {
   const words = text.split(/[\s,]+/u).filter((word) => word !== "");
   const labels = words.filter((word) => word.includes("=")).map((word) => word.split(/=(.*)/u, 2));

@@ -3,10 +3,10 @@ import type { Instance, Namespace } from "../api/responses.ts";
 import { findHits, parseTarget } from "./releases.ts";
 
 const PAUSE_MS = 300;
-/** Instances that can be chosen by a click. */
+/** Maximum number of instances offered as buttons. */
 const MOST_OFFERED = 12;
 
-/** Some of the instances; says at once which of those that run now these are. */
+/** Input for a canary target, with a live preview of the instances that it selects. */
 export function TargetField({ namespace: { namespace, instances } }: TargetFieldProps) {
   const [text, setText] = useState("");
   const [hits, setHits] = useState<readonly string[] | null>(null);
@@ -18,7 +18,7 @@ export function TargetField({ namespace: { namespace, instances } }: TargetField
     }
     let isOver = false;
     const look = async (): Promise<void> => {
-      // What is not written to its end is no rule yet.
+      // Partial input may not be a valid rule yet.
       const found = await findHits(namespace, target).catch(() => null);
       if (!isOver) {
         setHits(found);
@@ -36,7 +36,7 @@ export function TargetField({ namespace: { namespace, instances } }: TargetField
         <input
           name="only"
           required
-          aria-label="Which instances"
+          aria-label="Target instances"
           placeholder="zone=eu, 10.0.0.5, 20%"
           list="known-targets"
           value={text}
@@ -48,10 +48,10 @@ export function TargetField({ namespace: { namespace, instances } }: TargetField
           ))}
         </datalist>
         {hits === null
-          ? "by labels, addresses or percent"
+          ? "by label, address or percentage"
           : hits.length === 0
-            ? "none of those that run now"
-            : `now ${hits.join(", ")}`}
+            ? "matches no running instance"
+            : `matches ${hits.join(", ")}`}
       </p>
       {instances.some((each) => wordsOf(each).length > 0) ? (
         <p class="row">
@@ -70,12 +70,12 @@ export function TargetField({ namespace: { namespace, instances } }: TargetField
   );
 }
 
-/** What rules can select an instance by. */
+/** Returns the labels and addresses by which rules can select an instance. */
 function wordsOf({ addresses, labels }: Instance): string[] {
   return [...Object.entries(labels).map((pair) => pair.join("=")), ...addresses];
 }
 
-/** What only this instance has; without such a thing all its labels, at its address, which others may share. */
+/** Returns a selector unique to this instance. Falls back to all its labels and its address, which others may share. */
 function textFor(instance: Instance, all: readonly Instance[]): string {
   const others = new Set(all.filter(({ id }) => id !== instance.id).flatMap(wordsOf));
   const own = wordsOf(instance).find((word) => !others.has(word));

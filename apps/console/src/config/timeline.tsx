@@ -13,17 +13,17 @@ interface TimeLineProps {
   readonly run: Run;
 }
 
-/** Who has changed what, and the way back. */
+/** Shows the history of a namespace, with rollback. */
 export function Timeline({ namespace, run }: TimeLineProps) {
   const { current, history } = namespace;
-  /** The release that somebody is about to give to others. */
+  /** The release whose assignment form is open. */
   const [chosen, setChosen] = useState(0);
   if (history.length === 0) {
     return null;
   }
   return (
     <section>
-      <h2>Time line</h2>
+      <h2>History</h2>
       <ol class="time-line">
         {history.map((change, at) => (
           <li key={change.change}>
@@ -39,7 +39,7 @@ export function Timeline({ namespace, run }: TimeLineProps) {
                 <button type="button" onClick={() => setChosen(change.newest)}>
                   {isBack(current, change.newest)
                     ? `Roll back to ${change.newest}`
-                    : `Give release ${change.newest} to others`}
+                    : `Roll out release ${change.newest}`}
                 </button>
               )}
             </div>
@@ -48,7 +48,7 @@ export function Timeline({ namespace, run }: TimeLineProps) {
                 namespace={namespace}
                 release={chosen}
                 run={run}
-                // The answer may come when somebody has chosen another one already.
+                // The user may have chosen another release before the response arrives.
                 onClose={() => setChosen((now) => (now === change.newest ? 0 : now))}
               />
             ) : (
@@ -66,7 +66,7 @@ interface AssignmentProps extends TimeLineProps {
   readonly onClose: () => void;
 }
 
-/** Says first what it changes for whom. */
+/** The form that assigns a release, with a preview of the changes. */
 function Assignment({ namespace, release, run, onClose }: AssignmentProps) {
   const { current, seen } = namespace;
   const from = current?.release === release ? latestOf(current) : (current?.release ?? 0);
@@ -84,7 +84,7 @@ function Assignment({ namespace, release, run, onClose }: AssignmentProps) {
     <form onSubmit={assign} class="stacked">
       <ReleaseDifferences name={namespace.namespace} from={from} to={release} />
       <label>
-        Comment <input name="comment" placeholder="why" />
+        Comment <input name="comment" placeholder="reason" />
       </label>
       <Audience namespace={namespace} />
       <button type="submit" class="main">
@@ -100,7 +100,7 @@ function Assignment({ namespace, release, run, onClose }: AssignmentProps) {
 interface WhatChangedProps {
   readonly name: string;
   readonly change: Change;
-  /** Undefined when it is not on the page. */
+  /** Undefined if the previous change is not on the page. */
   readonly before: Change | undefined;
 }
 
@@ -112,13 +112,13 @@ function WhatChanged({ name, change, before }: WhatChangedProps) {
   }
   return (
     <details onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
-      <summary>What changed</summary>
+      <summary>Changes</summary>
       {isOpen ? <ReleaseDifferences name={name} from={from} to={to} /> : null}
     </details>
   );
 }
 
-/** The release that was given out last: some instances may have it alone. */
+/** Returns the most recently assigned release, which may be a canary release. */
 function latestOf({ rules, release }: Change): number {
   return rules[0]?.release ?? release;
 }
@@ -139,20 +139,20 @@ function describe({ kind, newest, release, rules }: Change): string {
     case "gray":
       return `Release ${first?.release ?? release}${first === undefined ? "" : ` for ${targetText(first)}`}`;
     case "rollback":
-      return `Back to release ${release}`;
+      return `Rollback to release ${release}`;
     case "promote":
-      return `Release ${release} for all`;
+      return `Release ${release} for all instances`;
   }
 }
 
 interface ReleaseDifferencesProps {
   readonly name: string;
-  /** 0 for that before the first release. */
+  /** 0 for the state before the first release. */
   readonly from: number;
   readonly to: number;
 }
 
-/** How two releases of a namespace differ. They never change, so one look is enough. */
+/** Shows the differences between two releases. Releases are immutable, so they are loaded once. */
 function ReleaseDifferences({ name, from, to }: ReleaseDifferencesProps) {
   const [found, setFound] = useState<readonly Difference[] | null>(null);
   const [error, setError] = useState<ApiError | null>(null);
@@ -169,7 +169,7 @@ function ReleaseDifferences({ name, from, to }: ReleaseDifferencesProps) {
     };
   }, [name, from, to, tries]);
   if (found?.length === 0) {
-    return <p>The settings are the same.</p>;
+    return <p>The settings are identical.</p>;
   }
   return found === null ? (
     <Notice error={error} />

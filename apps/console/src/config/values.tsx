@@ -9,7 +9,7 @@ interface ValuesProps {
   readonly run: Run;
 }
 
-/** The settings with the draft in them. One at a time can be edited. */
+/** Shows the settings with the draft applied. One can be edited at a time. */
 export function Values({ values, run }: ValuesProps) {
   const [edited, setEdited] = useState<string | null>(null);
   const add = (event: SubmitEvent): void => {
@@ -21,7 +21,7 @@ export function Values({ values, run }: ValuesProps) {
       value: textField(form, "value"),
     } as const;
     void run({ action: "edit", edits: [edit] }).then((isDone) => {
-      // The next one may be there already.
+      // The user may have started typing the next setting.
       if (
         isDone &&
         textField(form, "key") === edit.key &&
@@ -46,7 +46,7 @@ export function Values({ values, run }: ValuesProps) {
                       name={key}
                       value={value}
                       run={run}
-                      // The answer may come when somebody edits another one already.
+                      // The user may be editing another setting before the response arrives.
                       onClose={() => setEdited((now) => (now === key ? null : now))}
                     />
                   </td>
@@ -86,7 +86,7 @@ export function Values({ values, run }: ValuesProps) {
         <label>
           Value <input name="value" />
         </label>{" "}
-        <button type="submit">Add to the draft</button>
+        <button type="submit">Add to draft</button>
       </form>
     </section>
   );
@@ -119,7 +119,7 @@ function Setting({ name, value, run, onClose }: SettingProps) {
         rows={Math.min(20, value.split("\n").length + 1)}
         defaultValue={value}
       />
-      <button type="submit">Keep in the draft</button>{" "}
+      <button type="submit">Save to draft</button>{" "}
       <button type="button" onClick={onClose}>
         Cancel
       </button>

@@ -1,6 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
 
-/** `performance.now()` of about this second, for what counts down. */
+/** Returns `performance.now()`, updated every second, for countdowns. */
 export function useClock(): number {
   const [nowMs, setNowMs] = useState(performance.now());
   useEffect(() => {

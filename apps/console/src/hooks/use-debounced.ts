@@ -2,7 +2,7 @@ import { useEffect, useState } from "preact/hooks";
 
 const PAUSE_MS = 300;
 
-/** A text once it has stayed the same for a moment: the servers need not hear of each key that is pressed. */
+/** Debounces a string, so that not every keystroke sends a request. */
 export function useDebounced(text: string): string {
   const [debounced, setDebounced] = useState(text);
   useEffect(() => {

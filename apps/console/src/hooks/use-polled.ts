@@ -3,21 +3,18 @@ import { asApiError, type ApiError } from "../api/client.ts";
 import { isUserActive } from "../api/user-activity.ts";
 
 export interface Polled<T> {
-  /** The last answer; null before the first one. */
+  /** The latest response, or null before the first one. */
   readonly value: T | null;
-  /** Why there is no newer one. */
+  /** The error of the latest request, if it failed. */
   readonly error: ApiError | null;
 }
 
-/** Pages that nobody uses ask so much less often, and least where an answer takes much work. */
+/** An idle page polls less often, especially if a request is slow. */
 const IDLE_PAUSES = 5;
 const IDLE_SHARE = 1 / 500;
 const MOST_IDLE_MS = 30_000;
 
-/**
- * Asks again and again while the page is looked at, and at once when somebody comes back to it. `load` must stay the same
- * function.
- */
+/** Polls while the page is visible, and immediately when it becomes visible again. `load` must be a stable function. */
 export function usePolled<T>(load: (last: T | null) => Promise<T>, pauseMs: number): Polled<T> {
   const [state, setState] = useState<Polled<T>>({ value: null, error: null });
   useEffect(() => {
@@ -25,7 +22,7 @@ export function usePolled<T>(load: (last: T | null) => Promise<T>, pauseMs: numb
     let isAsking = false;
     let last: T | null = null;
     let timer = 0;
-    /** Until then a page that nobody uses is quiet. */
+    /** An idle page does not poll before this time. */
     let restMs = 0;
     const look = async (): Promise<void> => {
       isAsking = true;

@@ -4,7 +4,7 @@ import type { ApiError } from "../api/client.ts";
 const FIRST_PAUSE_MS = 1000;
 const LONGEST_PAUSE_MS = 30_000;
 
-/** Asks again after an error that may pass by itself: the node did not answer, or could not, as while it starts. */
+/** Retries with backoff after a transient error: no response, or a server error such as during startup. */
 export function useRetry(error: ApiError | null, again: () => void): void {
   const pauseMs = useRef(FIRST_PAUSE_MS);
   useEffect(() => {

@@ -2,13 +2,13 @@ import { useState } from "preact/hooks";
 import { asApiError, type ApiError } from "../api/client.ts";
 
 export interface Task {
-  /** Why the last one failed. */
+  /** The error of the last run. */
   readonly error: ApiError | null;
   readonly isBusy: boolean;
   readonly run: (work: () => Promise<void>) => void;
 }
 
-/** Task that a button begins, one at a time. */
+/** Runs a task that a button starts, one at a time. */
 export function useTask(): Task {
   const [error, setError] = useState<ApiError | null>(null);
   const [isBusy, setBusy] = useState(false);

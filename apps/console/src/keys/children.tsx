@@ -10,15 +10,15 @@ interface ChildrenProps {
   readonly changes: number;
 }
 
-/** Names that are shown at once. */
+/** Number of keys on one page. */
 const SHOWN = 200;
 
-/** What is right in a directory: of a large one the beginning, until somebody wants more. */
+/** Lists the direct children of a directory, one page at a time. */
 export function Children({ directory, changes }: ChildrenProps) {
   const [page, setPage] = useState<Page | null>(null);
   const [wanted, setWanted] = useState(SHOWN);
   const [error, setError] = useState<ApiError | null>(null);
-  /** Counts up when what is under way is of no use any more. */
+  /** Incremented to invalidate the requests in flight. */
   const turn = useRef(0);
   const load = async (): Promise<void> => {
     const own = ++turn.current;
@@ -32,7 +32,7 @@ export function Children({ directory, changes }: ChildrenProps) {
         }
         found = { entries: [...found.entries, ...next.entries], hasMore: next.hasMore };
       }
-      // What was there before stays until then.
+      // The previous list stays visible until now.
       setPage(found);
       setError(null);
     } catch (failure) {
@@ -47,7 +47,7 @@ export function Children({ directory, changes }: ChildrenProps) {
     <>
       <Notice error={error} />
       <KeyList directory={directory} entries={page?.entries ?? []} />
-      {page?.entries.length === 0 ? <p>Nothing is in here.</p> : null}
+      {page?.entries.length === 0 ? <p>This directory is empty.</p> : null}
       {page?.hasMore === true ? (
         <button type="button" onClick={() => setWanted(wanted + SHOWN)}>
           Show more

@@ -3,11 +3,11 @@ interface ComparisonProps {
   readonly after: string;
 }
 
-/** More would only make the page slow. */
+/** More would slow down the page. */
 const MOST_LINES = 200;
 const SIGNS = { same: " ", removed: "-", added: "+" } as const;
 
-/** The lines in which two texts differ. */
+/** Shows a line diff of two strings. */
 export function Comparison({ before, after }: ComparisonProps) {
   const lines = compareLines(before, after);
   const rest = lines.length - MOST_LINES;
@@ -18,7 +18,7 @@ export function Comparison({ before, after }: ComparisonProps) {
           {`${SIGNS[kind]} ${text}\n`}
         </span>
       ))}
-      {rest > 0 ? `… and ${rest.toLocaleString("en")} lines more` : null}
+      {rest > 0 ? `… and ${rest.toLocaleString("en")} more lines` : null}
     </pre>
   );
 }
@@ -28,10 +28,10 @@ interface ComparedLine {
   readonly text: string;
 }
 
-/** Lines beside a change that are shown with it. */
+/** Context lines around a change. */
 const CONTEXT = 3;
 
-/** What lies between the lines that both texts begin and end with. */
+/** Treats everything between the common first and last lines as changed. */
 function compareLines(before: string, after: string): ComparedLine[] {
   const [old, now] = [linesOf(before), linesOf(after)];
   const most = Math.min(old.length, now.length);

@@ -14,8 +14,13 @@ export function Deletion({ name, isDirectory }: DeletionProps) {
   return (
     <details>
       <summary>Delete</summary>
-      <Confirmation name={name} label="Name of what is deleted" action="Delete" onConfirm={remove}>
-        <p>This deletes {isDirectory ? "the directory with everything in it" : "the key"}.</p>
+      <Confirmation
+        name={name}
+        label="Name of the key to delete"
+        action="Delete"
+        onConfirm={remove}
+      >
+        <p>This deletes {isDirectory ? "the directory and all its contents" : "the key"}.</p>
       </Confirmation>
     </details>
   );

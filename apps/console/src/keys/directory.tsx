@@ -9,7 +9,7 @@ interface DirectoryProps {
   readonly changes: number;
 }
 
-/** What is in a directory, or what is found in it and below. */
+/** Shows a directory's contents, or the results of a search below it. */
 export function Directory({ directory, changes }: DirectoryProps) {
   const [wanted, setWanted] = useState("");
   return (
@@ -17,8 +17,8 @@ export function Directory({ directory, changes }: DirectoryProps) {
       <input
         type="search"
         value={wanted}
-        placeholder="Find a name"
-        aria-label="Find a name"
+        placeholder="Search by name"
+        aria-label="Search by name"
         onInput={({ currentTarget }) => setWanted(currentTarget.value)}
       />
       {wanted === "" ? (

@@ -14,7 +14,7 @@ const PAGE_SIZE = 1000;
 const MOST_SEARCHED = 50_000;
 const MOST_SHOWN = 200;
 
-/** The keys below a directory that have a text in their names. They are read once. */
+/** Lists the keys below a directory whose names contain a string. The keys are loaded once. */
 export function Found({ directory, wanted }: FoundProps) {
   const [all, setAll] = useState<Page>({ entries: [], hasMore: true });
   const [error, setError] = useState<ApiError | null>(null);
@@ -52,8 +52,8 @@ export function Found({ directory, wanted }: FoundProps) {
       <Notice error={error} />
       <p role="status">
         {found.length.toLocaleString("en")} of {all.entries.length.toLocaleString("en")}
-        {isCut ? " that were searched: open a directory to look at the others" : ""}
-        {found.length > MOST_SHOWN ? `, the first ${MOST_SHOWN}:` : ""}
+        {isCut ? " keys searched; open a subdirectory to search the rest" : ""}
+        {found.length > MOST_SHOWN ? `, showing the first ${MOST_SHOWN}:` : ""}
       </p>
       <KeyList directory={directory} entries={found.slice(0, MOST_SHOWN)} />
     </>

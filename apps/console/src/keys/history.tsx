@@ -6,20 +6,20 @@ import { Comparison } from "./comparison.tsx";
 import { readKeyAt, timeOf, type Entry } from "./tree.ts";
 
 interface HistoryProps {
-  /** As it is now. */
+  /** The current version. */
   readonly entry: Entry;
-  /** Somebody wants to go on from an earlier value. */
+  /** Called to start an edit from an earlier value. */
   readonly onTake: (value: string) => void;
 }
 
-/** Versions that are read at once, each by a request of its own. */
+/** Versions loaded at a time. Each takes one request. */
 const PAGE_SIZE = 5;
 
-/** What the value was, as far back as the servers remember. */
+/** Shows a key's earlier values, as far back as the servers retain them. */
 export function History({ entry, onTake }: HistoryProps) {
-  /** The latest first; empty until somebody wants to see them. */
+  /** Newest first. Empty until the user opens the history. */
   const [versions, setVersions] = useState<readonly Entry[]>([]);
-  /** Why there are no more. */
+  /** Why there are no older versions. */
   const [end, setEnd] = useState("");
   const { error, isBusy, run } = useTask();
   const add = (known: readonly Entry[]): void =>
@@ -34,7 +34,7 @@ export function History({ entry, onTake }: HistoryProps) {
       <summary>History</summary>
       {isOld ? (
         <button type="button" disabled={isBusy} onClick={() => add([entry])}>
-          Show what was written since
+          Show newer versions
         </button>
       ) : null}
       <ol class="history">
@@ -47,7 +47,7 @@ export function History({ entry, onTake }: HistoryProps) {
               </span>
               {version.modRevision === entry.modRevision || version.value === undefined ? null : (
                 <button type="button" onClick={() => onTake(version.value ?? "")}>
-                  Edit from here
+                  Edit this version
                 </button>
               )}
             </p>
@@ -58,7 +58,7 @@ export function History({ entry, onTake }: HistoryProps) {
       <Notice error={error} />
       {end === "" ? (
         <button type="button" disabled={isBusy} onClick={() => add(versions)}>
-          Earlier ones
+          Show older versions
         </button>
       ) : (
         <p>{end}</p>
@@ -67,13 +67,13 @@ export function History({ entry, onTake }: HistoryProps) {
   );
 }
 
-/** What a write has changed; nothing while the version before it is not there. */
+/** Shows the diff of one write. Shows nothing until the previous version is loaded. */
 function Step({ version, before }: { readonly version: Entry; readonly before: Entry | null }) {
   if (before === null && version.version > 1) {
     return null;
   }
   return version.value === undefined || (before !== null && before.value === undefined) ? (
-    <p>The bytes are no text.</p>
+    <p>Binary value.</p>
   ) : (
     <Comparison before={before?.value ?? ""} after={version.value} />
   );
@@ -85,13 +85,13 @@ async function versionsBefore(
   const entries: Entry[] = [];
   for (let entry = last; entries.length < PAGE_SIZE;) {
     if (entry.version === 1) {
-      return { entries, end: "That is all." };
+      return { entries, end: "No older versions." };
     }
     try {
       entry = await readKeyAt(entry.key, entry.modRevision - 1);
     } catch (error) {
       if (error instanceof ApiError && error.code === "DT_KV_COMPACTED") {
-        return { entries, end: "The servers do not remember what was before." };
+        return { entries, end: "Older versions have been compacted." };
       }
       throw error;
     }

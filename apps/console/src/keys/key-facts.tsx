@@ -8,7 +8,7 @@ import { timeOf, type Entry } from "./tree.ts";
 const POLL_MS = 5000;
 const MOST_WATCHERS = 10;
 
-/** When it was written, when it goes, and who hears of its changes. */
+/** Shows when a key was written, when it expires, and who watches it. */
 export function Facts({ entry }: { readonly entry: Entry }) {
   const { key, modRevision, version, createdAt, updatedAt, lease } = entry;
   const load = useCallback(
@@ -28,12 +28,12 @@ export function Facts({ entry }: { readonly entry: Entry }) {
       </dd>
       {lease === undefined ? null : (
         <>
-          <dt>Goes</dt>
+          <dt>Expires</dt>
           <dd>
             {facts?.lease ? (
               <Countdown endMs={facts.atMs + facts.lease.remainingMs} ttlMs={facts.lease.ttlMs} />
             ) : (
-              `when lease ${lease} ends`
+              `with lease ${lease}`
             )}
           </dd>
         </>
@@ -64,6 +64,6 @@ function watchersText({ watchers }: KeyFacts): string {
     .map(({ user, address }) => (user === "" ? address : `${user} at ${address}`));
   const rest = watchers.length - names.length;
   return names.length === 0
-    ? "no program that speaks dt's own protocol"
+    ? "no client of dt's native protocol"
     : `${names.join(", ")}${rest > 0 ? ` and ${rest} more` : ""}`;
 }

@@ -5,7 +5,7 @@ interface KeyListProps {
   readonly entries: Page["entries"];
 }
 
-/** Keys by their names within a directory. */
+/** Lists keys by their names relative to a directory. */
 export function KeyList({ directory, entries }: KeyListProps) {
   return (
     <ul class="keys">

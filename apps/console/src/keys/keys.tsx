@@ -9,15 +9,15 @@ import { nameOf, parentOf, routeOf, readKey, type Entry } from "./tree.ts";
 import { Value } from "./value.tsx";
 import { watchKey } from "./watch-key.ts";
 
-/** `route` is the key behind a slash, escaped. */
+/** `route` is a slash followed by the escaped key. */
 export function Keys({ route }: { readonly route: string }) {
   const key = decodeURIComponent(route.replace(/^\//u, ""));
   const [entry, setEntry] = useState<Entry | null>(null);
   const [error, setError] = useState<ApiError | null>(null);
-  /** Counts what has changed, so that the list below is read again. */
+  /** Incremented on every change, so that the list below reloads. */
   const [changes, setChanges] = useState(0);
 
-  /** Counts looks: only the last one is shown, whichever is answered last. */
+  /** Counts requests, so that only the latest one is shown, whatever the order of the responses. */
   const turn = useRef(0);
   const load = useCallback(async (): Promise<void> => {
     const own = ++turn.current;
@@ -43,14 +43,14 @@ export function Keys({ route }: { readonly route: string }) {
     return watchKey(key, () => void load());
   }, [key, load]);
 
-  // That of another key is still there when the address has just changed.
+  // Just after navigation, the entry still belongs to the previous key.
   const shown = entry?.key === key ? entry : null;
   const isAbsent = error?.code === "DT_HTTP_KEY_ABSENT";
   return (
     <>
       <Path wanted={key} />
       <h1>{key === "" ? "All keys" : nameOf(key)}</h1>
-      {isAbsent ? <p>Nothing is stored here.</p> : <Notice error={error} />}
+      {isAbsent ? <p>This key does not exist.</p> : <Notice error={error} />}
       {isAbsent ? <NewKey directory={parentOf(key)} name={nameOf(key)} /> : null}
       {shown?.kind === "directory" ? (
         <Directory key={key} directory={key} changes={changes} />
@@ -70,7 +70,7 @@ const ROOT: Entry = {
   updatedAt: "",
 };
 
-/** The directories above, and a field for whoever knows where to go. */
+/** Breadcrumbs, and a field to jump to a key. */
 function Path({ wanted }: { readonly wanted: string }) {
   const names = wanted === "" ? [] : wanted.split("/");
   const open = (event: SubmitEvent): void => {

@@ -3,7 +3,7 @@ import { ask, keyPath } from "../api/client.ts";
 export interface Entry {
   readonly key: string;
   readonly kind: "value" | "directory";
-  /** One of both, for a value. */
+  /** A value has exactly one of these two fields. */
   readonly value?: string;
   readonly valueBase64?: string;
   readonly createRevision: number;
@@ -22,7 +22,7 @@ export interface Page {
 export interface Listing {
   readonly startAfter: string;
   readonly limit: number;
-  /** Also what is in its directories. Default false. */
+  /** Include subdirectories. Default false. */
   readonly recursive?: boolean;
 }
 
@@ -37,12 +37,12 @@ export function readKey(key: string): Promise<Entry> {
   return ask(`/v1/kv/${keyPath(key)}`);
 }
 
-/** As it was after a revision. */
+/** Reads a key as of a revision. */
 export function readKeyAt(key: string, revision: number): Promise<Entry> {
   return ask(`/v1/kv/${keyPath(key)}?revision=${revision}`);
 }
 
-/** Only if the key was last written by `ifRevision`, 0 for a new one. */
+/** Writes a key only if it was last modified at `ifRevision`, which is 0 for a new key. */
 export function writeKey(key: string, body: string, ifRevision: number): Promise<unknown> {
   return ask(`/v1/kv/${keyPath(key)}?ifRevision=${ifRevision}`, { method: "PUT", body });
 }
@@ -63,7 +63,7 @@ export function timeOf(text: string): string {
   return new Date(text).toLocaleString();
 }
 
-/** Where the console shows a key. */
+/** Returns the console's URL for a key. */
 export function routeOf(key: string): string {
   return `#/keys/${encodeURIComponent(key)}`;
 }

@@ -9,11 +9,11 @@ import { writeKey, type Entry } from "./tree.ts";
 
 interface ValueProps {
   readonly entry: Entry;
-  /** The value has been written: it has to be read again. */
+  /** Called after a write, to reload the value. */
   readonly onWritten: () => Promise<void>;
 }
 
-/** More would only make the page slow. */
+/** More would slow down the page. */
 const MOST_SHOWN = 100_000;
 
 export function Value({ entry, onWritten }: ValueProps) {
@@ -26,7 +26,7 @@ export function Value({ entry, onWritten }: ValueProps) {
       {value === undefined ? (
         <p>
           {Math.floor((valueBase64.replace(/=+$/u, "").length * 3) / 4).toLocaleString("en")} bytes
-          that are no text. <a href={rawUrl}>Download</a>
+          of binary data. <a href={rawUrl}>Download</a>
         </p>
       ) : value.length > MOST_SHOWN ? (
         <>
@@ -56,13 +56,13 @@ interface EditorProps {
   readonly entryKey: string;
   readonly value: string;
   readonly revision: number;
-  /** Null for no changes. */
+  /** Null if there are no edits. */
   readonly draft: string | null;
   readonly onDraft: Dispatch<StateUpdater<string | null>>;
   readonly onWritten: () => Promise<void>;
 }
 
-/** What somebody types stays when the value changes elsewhere; it is then compared with the new one. */
+/** Keeps the user's edits when the value changes elsewhere, and compares them with the new value. */
 function Editor({ entryKey, value, revision, draft, onDraft, onWritten }: EditorProps) {
   const [error, setError] = useState<ApiError | null>(null);
   const isChanged = draft !== null && draft !== value;
@@ -73,7 +73,7 @@ function Editor({ entryKey, value, revision, draft, onDraft, onWritten }: Editor
       async () => {
         setError(null);
         await onWritten();
-        // What was typed meanwhile stays.
+        // Keep anything typed in the meantime.
         onDraft((now) => (now === saved ? null : now));
       },
       (failure: unknown) => setError(asApiError(failure)),
@@ -90,7 +90,7 @@ function Editor({ entryKey, value, revision, draft, onDraft, onWritten }: Editor
       />
       {isChanged ? (
         <>
-          <h2>What changes</h2>
+          <h2>Changes</h2>
           <Comparison before={value} after={draft} />
           <p>
             <button type="submit" class="main">

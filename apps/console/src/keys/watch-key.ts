@@ -1,14 +1,14 @@
 import { keyPath } from "../api/client.ts";
 
-/** Between a change and the next one that a page hears of. */
+/** Minimum time between two change notifications. */
 const PAUSE_MS = 500;
-/** Until a watch that the server has refused is asked for again: at first, and at most. */
+/** Initial and maximum delay before a rejected watch is retried. */
 const RETRY_MS = 1000;
 const MAX_RETRY_MS = 60_000;
 
 /**
- * Calls `onChange` when something at the key or below it may have changed, while the page is looked at. Returns what ends that.
- * Of a busy tree a page hears now and then: after each change it does not listen for a moment.
+ * Calls `onChange` when the key or its descendants may have changed, while the page is visible. Returns a function that
+ * stops the watch. The watch pauses briefly after each change, so that a busy tree does not flood the page.
  */
 export function watchKey(key: string, onChange: () => void): () => void {
   let source: EventSource | null = null;
@@ -24,7 +24,7 @@ export function watchKey(key: string, onChange: () => void): () => void {
     source = opened;
     opened.addEventListener("open", () => {
       retryMs = RETRY_MS;
-      // Nobody has told what was written before.
+      // Changes before the watch opened were not reported.
       onChange();
     });
     opened.addEventListener("message", () => {
@@ -32,7 +32,7 @@ export function watchKey(key: string, onChange: () => void): () => void {
       timer = window.setTimeout(follow, PAUSE_MS);
     });
     opened.addEventListener("error", () => {
-      // A look says why it has ended. The browser opens it again by itself, but not when the server has refused it.
+      // The reload reveals the cause. The browser reconnects automatically, unless the server rejected the request.
       onChange();
       if (opened.readyState === EventSource.CLOSED) {
         timer = window.setTimeout(follow, retryMs);

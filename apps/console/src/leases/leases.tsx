@@ -8,15 +8,15 @@ import { useClock } from "../hooks/use-clock.ts";
 import { usePolled } from "../hooks/use-polled.ts";
 
 const POLL_MS = 5000;
-/** What stands in a queue for a lock: the name, and the id of the lease. */
+/** The key of a lock holder or waiter: the lock's name and the lease id. */
 const WAITING = /^(?<name>.+)@lock-[0-9a-f]{16}$/u;
 
 interface LeaseList extends LeasesResponse {
-  /** When it was. */
+  /** When the list was loaded. */
   readonly atMs: number;
 }
 
-/** Locks first; by name, so that they stay in their places while they are renewed. */
+/** Sorts locks first, then by name, so that rows do not move when leases are renewed. */
 async function loadLeases(): Promise<LeaseList> {
   const { count, leases } = await ask<LeasesResponse>("/console/leases/");
   const sortKeyOf = (lease: Lease): string => {
@@ -27,24 +27,24 @@ async function loadLeases(): Promise<LeaseList> {
   return { count, leases: sorted, atMs: performance.now() };
 }
 
-/** Locks, elections and temporary keys, each with the time that is left. */
+/** Shows locks, elections and leased keys with their remaining time. */
 export function Leases() {
   const { value, error } = usePolled(loadLeases, POLL_MS);
   const nowMs = useClock();
-  /** The lease that somebody is about to end. */
+  /** The lease whose revocation form is open. */
   const [chosen, setChosen] = useState("");
   const rest = (value?.count ?? 0) - (value?.leases.length ?? 0);
   return (
     <>
       <h1>Locks and leases</h1>
       <Notice error={error} />
-      {value?.count === 0 ? <p>Nobody holds one.</p> : null}
+      {value?.count === 0 ? <p>No leases.</p> : null}
       <div class="wide" hidden={value === null || value.count === 0}>
         <table>
           <thead>
             <tr>
               <th>Key</th>
-              <th class="number">Ends in</th>
+              <th class="number">Expires in</th>
               <th />
             </tr>
           </thead>
@@ -56,7 +56,7 @@ export function Leases() {
                   <td colSpan={3}>
                     <Ending
                       lease={lease}
-                      // The answer may come when somebody has chosen another one already.
+                      // The user may have chosen another lease before the response arrives.
                       onClose={() => setChosen((now) => (now === id ? "" : now))}
                     />
                   </td>
@@ -64,7 +64,7 @@ export function Leases() {
               ) : (
                 <tr key={id}>
                   <td class="setting">
-                    {keys.length === 0 ? "nothing goes with it" : null}
+                    {keys.length === 0 ? "no keys attached" : null}
                     {keys.map((key) => (
                       <div key={key}>
                         <a href={routeOf(key)}>{titleOf(key)}</a>
@@ -77,10 +77,10 @@ export function Leases() {
                   <td class="actions">
                     <button
                       type="button"
-                      aria-label={`End ${titleOf(nameOf(lease))}`}
+                      aria-label={`Revoke ${titleOf(nameOf(lease))}`}
                       onClick={() => setChosen(id)}
                     >
-                      End
+                      Revoke
                     </button>
                   </td>
                 </tr>
@@ -89,7 +89,7 @@ export function Leases() {
           </tbody>
         </table>
       </div>
-      {rest > 0 ? <p>{rest} more, which live longer.</p> : null}
+      {rest > 0 ? <p>{rest} more leases expire later.</p> : null}
     </>
   );
 }
@@ -108,14 +108,14 @@ function Ending({ lease, onClose }: EndingProps) {
   return (
     <Confirmation
       name={lockOf(name) ?? name}
-      label="Name of what is ended"
-      action="End"
+      label="Name of the lock or key to revoke"
+      action="Revoke"
       onCancel={onClose}
       onConfirm={end}
     >
       <p>
-        Whoever holds {titleOf(name)} loses it, and the next one gets it at once. The program that
-        had it may go on with its work until it hears of that.
+        The holder of {titleOf(name)} loses it, and the next waiter acquires it immediately. The
+        previous holder may keep working until it notices.
       </p>
     </Confirmation>
   );
@@ -125,7 +125,7 @@ function secondsLeft(remainingMs: number, sinceMs: number): number {
   return Math.max(0, Math.ceil((remainingMs - Math.max(0, sinceMs)) / 1000));
 }
 
-/** The first of its keys; an empty lease has only its number. */
+/** Returns the lease's first key, or its id if it has none. */
 function nameOf({ id, keys }: Lease): string {
   return keys[0] ?? id;
 }

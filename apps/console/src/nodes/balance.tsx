@@ -4,7 +4,7 @@ import { Notice } from "../ui/notice.tsx";
 import { balance } from "../overview/cluster.ts";
 import { useTask } from "../hooks/use-task.ts";
 
-/** Spreads the groups; first it says what that moves. */
+/** Rebalances the groups, with a preview of the moves. */
 export function Balance() {
   const [plan, setPlan] = useState<readonly Move[] | null>(null);
   const { error, isBusy, run } = useTask();
@@ -17,12 +17,12 @@ export function Balance() {
   return (
     <section>
       <h2>Balance</h2>
-      <p>Spreads groups and their leaders evenly over the nodes, one after the other.</p>
+      <p>Spreads groups and their leaders evenly over the nodes, one group at a time.</p>
       <button type="button" disabled={isBusy} onClick={look}>
-        Show the plan
+        Show plan
       </button>
       {plan === null ? null : plan.length === 0 ? (
-        <p>There is nothing to move.</p>
+        <p>Nothing to move.</p>
       ) : (
         <>
           <ul>
@@ -34,7 +34,7 @@ export function Balance() {
             ))}
           </ul>
           <button type="button" disabled={isBusy} onClick={carryOut}>
-            Carry it out
+            Apply plan
           </button>
         </>
       )}

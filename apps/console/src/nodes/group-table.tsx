@@ -3,7 +3,7 @@ import type { GroupRow } from "../api/responses.ts";
 
 interface GroupTableProps {
   readonly groups: readonly GroupRow[];
-  /** What can be done about one. */
+  /** Renders the actions for a group. */
   readonly actions?: (group: GroupRow) => ComponentChildren;
 }
 
@@ -18,7 +18,7 @@ export function GroupTable({ groups, actions }: GroupTableProps) {
             <th class="extra">Voters</th>
             <th>Leader</th>
             <th class="number">Lag</th>
-            <th>May still fail</th>
+            <th>Fault tolerance</th>
             {actions === undefined ? null : <th />}
           </tr>
         </thead>
@@ -31,7 +31,7 @@ export function GroupTable({ groups, actions }: GroupTableProps) {
               <td>{group.leaderId === 0 ? "none" : group.leaderId}</td>
               <td class="number">{group.outlook.lag.toLocaleString("en")}</td>
               <td class={troublesOf(group).length > 0 ? "advice" : ""}>
-                {group.spare < 0 ? "cannot write" : nodesText(group.spare)}
+                {group.spare < 0 ? "unavailable" : nodesText(group.spare)}
                 {troublesOf(group).map((text) => (
                   <div key={text}>{text}</div>
                 ))}

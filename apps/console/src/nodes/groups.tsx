@@ -6,9 +6,9 @@ import { useTask } from "../hooks/use-task.ts";
 import { GroupTable } from "./group-table.tsx";
 
 interface GroupsProps {
-  /** Those with the least to spare first. */
+  /** Least fault tolerant first. */
   readonly groups: readonly GroupRow[];
-  /** How many there are with those that are not here. */
+  /** Total number of groups, including those not shown. */
   readonly count: number;
   readonly filter: string;
   readonly onFilter: (filter: string) => void;
@@ -30,7 +30,7 @@ export function Groups({ groups, count, filter, onFilter, onMore }: GroupsProps)
         type="search"
         value={filter}
         placeholder="12, partition, node 3"
-        aria-label="Filter the groups"
+        aria-label="Filter groups"
         onInput={({ currentTarget }) => onFilter(currentTarget.value)}
       />
       <Notice error={error} />
@@ -42,7 +42,7 @@ export function Groups({ groups, count, filter, onFilter, onMore }: GroupsProps)
             return null;
           }
           return moving === groupId ? (
-            <span title="Writes wait for a moment, and none fails.">
+            <span title="Writes wait briefly during the transfer and do not fail.">
               to node{" "}
               {others.map((id) => (
                 <button
@@ -58,10 +58,10 @@ export function Groups({ groups, count, filter, onFilter, onMore }: GroupsProps)
           ) : (
             <button
               type="button"
-              aria-label={`Move the lead of group ${groupId}`}
+              aria-label={`Transfer leadership of group ${groupId}`}
               onClick={() => setMoving(groupId)}
             >
-              Move<span class="extra"> the lead</span>
+              Transfer<span class="extra"> leadership</span>
             </button>
           );
         }}

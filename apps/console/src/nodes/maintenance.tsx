@@ -5,14 +5,14 @@ import { drain, replaceNode, riskText, type Successor } from "../overview/cluste
 import { textField } from "../ui/text-field.ts";
 
 const STEPS = {
-  drain: "is going to stop for a while",
-  lead: "is back, and may lead again",
-  replace: "gives its place to another one",
-  remove: "leaves for good",
+  drain: "Drain before a stop",
+  lead: "End the drain",
+  replace: "Replace with a new node",
+  remove: "Remove permanently",
 } as const;
 type Step = keyof typeof STEPS;
 
-/** Leads through what is done to a node. Each step says first what it means. */
+/** Guides the user through maintenance on a node. Each operation explains its effect first. */
 export function Maintenance({ nodes }: { readonly nodes: readonly ManagedNode[] }) {
   const [nodeId, setNodeId] = useState(0);
   const [step, setStep] = useState<Step>("drain");
@@ -38,7 +38,7 @@ export function Maintenance({ nodes }: { readonly nodes: readonly ManagedNode[] 
         </span>
         <select
           value={step}
-          aria-label="What happens to it"
+          aria-label="Operation"
           onChange={({ currentTarget }) => setStep(currentTarget.value as Step)}
         >
           {Object.entries(STEPS).map(([name, text]) => (
@@ -55,26 +55,26 @@ export function Maintenance({ nodes }: { readonly nodes: readonly ManagedNode[] 
 
 function StepForm({ node, step }: { readonly node: ManagedNode; readonly step: Step }) {
   const { nodeId, isDrained, absence, departure } = node;
-  const confirmation = { name: String(nodeId), label: "Number of the node" };
+  const confirmation = { name: String(nodeId), label: "Node id" };
   switch (step) {
     case "drain":
       return isDrained ? (
-        <p>It leads no group any more, and can be stopped.</p>
+        <p>The node is drained and can be stopped.</p>
       ) : (
         <Confirmation {...confirmation} action="Drain" onConfirm={() => drain(nodeId, false)}>
           <p>
-            It hands the lead of its groups to others, so that you can stop it without a pause for
-            anybody. When it stops, {riskText(absence, "while it is away")}.
+            The node transfers its leaderships, so that you can stop it without interrupting
+            clients. After the stop, {riskText(absence, "while it is down")}.
           </p>
         </Confirmation>
       );
     case "lead":
       return isDrained ? (
-        <Confirmation {...confirmation} action="Let it lead" onConfirm={() => drain(nodeId, true)}>
-          <p>It may lead groups again. Balance them afterwards.</p>
+        <Confirmation {...confirmation} action="End drain" onConfirm={() => drain(nodeId, true)}>
+          <p>The node can lead groups again. Run a balance afterwards.</p>
         </Confirmation>
       ) : (
-        <p>It was not drained.</p>
+        <p>The node is not drained.</p>
       );
     case "replace":
       return (
@@ -84,8 +84,8 @@ function StepForm({ node, step }: { readonly node: ManagedNode; readonly step: S
           onConfirm={(form) => replaceNode(nodeId, parseSuccessor(textField(form, "successor")))}
         >
           <p>
-            The new node gets everything that node {nodeId} has, and then its place. No group has
-            fewer copies meanwhile. Start it before, with <code>cluster.join</code> in its
+            The new node copies all data of node {nodeId} and then replaces it. Every group keeps
+            its replication factor. Start the new node first, with <code>cluster.join</code> in its
             configuration.
           </p>
           <label>
@@ -98,15 +98,15 @@ function StepForm({ node, step }: { readonly node: ManagedNode; readonly step: S
       return (
         <Confirmation {...confirmation} action="Remove" onConfirm={() => replaceNode(nodeId, null)}>
           <p>
-            Its groups move to other nodes where there are enough. Afterwards{" "}
-            {riskText(departure, "without it")}. Its number never comes back.
+            The node's groups move to other nodes if there are enough. Afterwards,{" "}
+            {riskText(departure, "without it")}. Its id cannot be reused.
           </p>
         </Confirmation>
       );
   }
 }
 
-/** From `4=10.0.0.7:7001`; an IPv6 address stands in brackets. */
+/** Parses `4=10.0.0.7:7001`. An IPv6 address is in brackets. */
 function parseSuccessor(text: string): Successor {
   const [, nodeId = "", host = "", port = ""] = /^(\d+)=(.+):(\d+)$/u.exec(text.trim()) ?? [];
   return { nodeId: Number(nodeId), host: host.replace(/^\[(.*)\]$/u, "$1"), port: Number(port) };

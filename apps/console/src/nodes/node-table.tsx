@@ -1,7 +1,7 @@
 import type { NodeRow } from "../api/responses.ts";
 import { sizeText } from "../ui/size-text.ts";
 
-/** Below this share a disk is worth a look. */
+/** A disk with a smaller share of free space is highlighted. */
 const LITTLE_SPACE = 0.1;
 
 export function NodeTable({ nodes }: { readonly nodes: readonly NodeRow[] }) {
@@ -64,7 +64,7 @@ function Disk({ own }: Pick<NodeRow, "own">) {
 
 function stateOf({ reason, isDrained, role }: NodeRow): string {
   if (reason !== "") {
-    return `does not answer (${reason})`;
+    return `unreachable (${reason})`;
   }
   return [role, ...(isDrained ? ["drained"] : [])].join(", ");
 }

@@ -11,7 +11,7 @@ import { NodeTable } from "./node-table.tsx";
 const POLL_MS = 4000;
 const PAGE_SIZE = 100;
 
-/** Members and groups, and what can be done about them. */
+/** Shows nodes and groups, and the operations on them. */
 export function Nodes() {
   const [filter, setFilter] = useState("");
   const [limit, setLimit] = useState(PAGE_SIZE);

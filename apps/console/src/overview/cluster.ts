@@ -5,17 +5,17 @@ export function loadOverview(): Promise<Overview> {
   return ask("/console/overview");
 }
 
-/** With so many groups that `find` is about. */
+/** Loads the nodes and up to `limit` groups that match `find`. */
 export function loadCluster(find: string, limit: number): Promise<Cluster> {
   return ask(`/console/cluster?find=${encodeURIComponent(find)}&limit=${limit}`);
 }
 
-/** Moves members and leaders of groups until they are spread evenly; a trial only says which. */
+/** Spreads replicas and leaders evenly. With `isTrial`, only returns the plan. */
 export async function balance(isTrial: boolean): Promise<readonly Move[]> {
   return (await act({ action: "balance", isTrial })).moves;
 }
 
-/** Keeps the lead of all groups away from a node, or lets it lead again. */
+/** Drains a node, or ends the drain. */
 export async function drain(nodeId: number, ends: boolean): Promise<void> {
   await act({ action: "drain", nodeId, ends });
 }
@@ -26,7 +26,7 @@ export interface Successor {
   readonly port: number;
 }
 
-/** Takes a node out of the cluster for good; with null, the other nodes get its groups. */
+/** Removes a node permanently. Without a successor, its groups move to the other nodes. */
 export async function replaceNode(nodeId: number, successor: Successor | null): Promise<void> {
   await act({ action: "replace", nodeId, successor });
 }
@@ -39,13 +39,13 @@ function act(action: object): Promise<Moves> {
   return ask("/console/cluster", { method: "POST", body: JSON.stringify(action) });
 }
 
-/** What a step does to groups, as the end of a sentence; `then` says when that is. */
+/** Describes the risk of an operation as the end of a sentence. `then` says when the risk applies. */
 export function riskText({ fragile, stopped }: Risk, then: string): string {
   const parts = [
-    ...(stopped.count > 0 ? [`${groupList(stopped)} cannot write ${then}`] : []),
-    ...(fragile.count > 0 ? [`one more failure stops ${groupList(fragile)}`] : []),
+    ...(stopped.count > 0 ? [`${groupList(stopped)} will be unavailable ${then}`] : []),
+    ...(fragile.count > 0 ? [`${groupList(fragile)} cannot tolerate another failure`] : []),
   ];
-  return parts.length === 0 ? `no group is in danger ${then}` : parts.join(", and ");
+  return parts.length === 0 ? `no group is at risk ${then}` : parts.join(", and ");
 }
 
 export interface HealthSummary {
@@ -61,7 +61,7 @@ export function assessHealth(overview: Overview): HealthSummary {
     return { level, text };
   }
   const groups = groupsText("Group", underReplicated, groupCount);
-  const warning = `${groups} ${underReplicated.count === 1 ? "has" : "have"} fewer replicas than wanted.`;
+  const warning = `${groups} ${underReplicated.count === 1 ? "is" : "are"} under-replicated.`;
   return { level: level === "good" ? "warning" : level, text: `${text} ${warning}` };
 }
 
@@ -69,27 +69,27 @@ function assessFailures({ nodes, groupCount, stopped, fragile }: Overview): Heal
   const silent = nodes.filter(({ reason }) => reason !== "").map(({ nodeId }) => nodeId);
   const missing =
     silent.length === 0
-      ? "All nodes answer"
-      : `${listOf("Node", silent)} ${silent.length === 1 ? "does" : "do"} not answer`;
+      ? "All nodes are up"
+      : `${listOf("Node", silent)} ${silent.length === 1 ? "is" : "are"} unreachable`;
   if (stopped.count > 0) {
     const cause = silent.length > 0 ? "too few voters" : "no leader yet";
-    const text = `${groupsText("Group", stopped, groupCount)} cannot write: ${cause}.`;
+    const text = `${groupsText("Group", stopped, groupCount)} cannot accept writes: ${cause}.`;
     return { level: "bad", text: `${missing}. ${text}` };
   }
   if (fragile.count === groupCount && nodes.length === 1) {
-    return { level: "good", text: "The only node answers. When it stops, everything does." };
+    return { level: "good", text: "The only node is up. The cluster cannot tolerate its failure." };
   }
   if (fragile.count > 0) {
-    const text = `One more failure stops ${groupsText("group", fragile, groupCount)}.`;
+    const text = `${groupsText("Group", fragile, groupCount)} cannot tolerate another failure.`;
     return { level: silent.length > 0 ? "bad" : "warning", text: `${missing}. ${text}` };
   }
   return {
     level: silent.length > 0 ? "warning" : "good",
-    text: `${missing}. Any one node may fail.`,
+    text: `${missing}. The cluster tolerates the failure of any one node.`,
   };
 }
 
-/** Of so many groups. */
+/** Names some of `groupCount` groups. */
 function groupsText(what: "Group" | "group", some: SomeGroups, groupCount: number): string {
   const all = what === "Group" ? "All" : "all";
   return some.count === groupCount && groupCount > 1

@@ -2,15 +2,15 @@ import type { Load, LoadPoint } from "../api/responses.ts";
 import { ask } from "../api/client.ts";
 
 const HOUR_SECONDS = 3600;
-/** The nodes may be late with the last one. */
+/** The nodes may report the latest slot late. */
 const LATE_SLOTS = 1;
 
-/** What is new, behind what is known. The last slots come again: a node may have been late with its own. */
+/** Appends new points to the known ones. Reloads the last slots, because a node may have reported them late. */
 export async function loadMore(known: Load | null): Promise<Load> {
   const after = Math.max(0, (known?.last ?? 0) - 2);
   const found = await ask<Load>(`/console/load?after=${after}`);
   const { last, now, slotSeconds } = found;
-  // When the clocks of the nodes were set back, all comes again.
+  // If the nodes' clocks were set back, the response replaces all points.
   const isSetBack = last > 0 && last < after;
   const kept = (isSetBack ? [] : (known?.points ?? [])).filter(
     ({ at }) => at > now - HOUR_SECONDS && at <= after * slotSeconds,
@@ -18,12 +18,12 @@ export async function loadMore(known: Load | null): Promise<Load> {
   return { ...found, last: last || (known?.last ?? 0), points: [...kept, ...found.points] };
 }
 
-/** What a line has at a point; null for nothing. */
+/** Returns a line's value at a point, or null if it has none. */
 export type ValueOf = (point: LoadPoint) => number | null;
 
 const NOTHING: LoadPoint = { at: 0, reads: null, writes: null, produced: null, messages: 0 };
 
-/** Of each line what it had in every slot of the last hour. */
+/** Returns each line's value for every slot of the last hour. */
 export function columnsOf(
   { now, points, slotSeconds }: Load,
   values: readonly ValueOf[],

@@ -46,8 +46,8 @@ export function Overview() {
       <NodeTable nodes={cluster.nodes} />
       {load === null ? null : (
         <section class="plots">
-          <LoadPlot title="Requests and messages a second" unit="/s" load={load} lines={RATES} />
-          <LoadPlot title="Time to answer, in milliseconds" unit="ms" load={load} lines={TIMES} />
+          <LoadPlot title="Requests and messages per second" unit="/s" load={load} lines={RATES} />
+          <LoadPlot title="Latency in milliseconds" unit="ms" load={load} lines={TIMES} />
         </section>
       )}
       <Groups overview={cluster} />
@@ -68,7 +68,7 @@ function LoadPlot({ title, unit, load, lines }: LoadPlotProps) {
   return <Plot title={title} unit={unit} lines={lines} data={data} />;
 }
 
-/** Those that somebody has to see to; of the others only how many there are. */
+/** Lists the groups that need attention, and counts the others. */
 function Groups({
   overview: { groupCount, lag, needy, nodes },
 }: {
@@ -83,11 +83,13 @@ function Groups({
         {needy.length > 0
           ? ""
           : isAway
-            ? "They need nothing but the missing node. "
-            : "None needs anything. "}
-        {lag > 0 ? `The last copy is ${lag.toLocaleString("en")} entries behind. ` : ""}
+            ? "Apart from the unreachable nodes, no group needs attention. "
+            : "No group needs attention. "}
+        {lag > 0 ? `The slowest replica is ${lag.toLocaleString("en")} entries behind. ` : ""}
         <a href="#/nodes">
-          {groupCount === 1 ? "The only group" : `All ${groupCount.toLocaleString("en")} groups`}
+          {groupCount === 1
+            ? "Show the group"
+            : `Show all ${groupCount.toLocaleString("en")} groups`}
         </a>
       </p>
     </section>

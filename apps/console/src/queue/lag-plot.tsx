@@ -6,7 +6,7 @@ import { loadLag } from "./topics.ts";
 const POLL_MS = 15_000;
 const COLORS = ["#3b82f6", "#f59e0b", "#10b981", "#ef4444", "#a78bfa", "#ec4899"] as const;
 
-/** How far consumer groups were behind within the last hour: those that are furthest now. */
+/** Plots the last hour's lag of the consumer groups that currently lag most. */
 export function LagPlot({ topic }: { readonly topic: string }) {
   const load = useCallback(() => loadLag(topic), [topic]);
   const { value: history } = usePolled(load, POLL_MS);
@@ -19,9 +19,9 @@ export function LagPlot({ topic }: { readonly topic: string }) {
     .toSorted((a, b) => (a.group < b.group ? -1 : 1));
   return (
     <Plot
-      // Other lines are another plot.
+      // A different set of lines needs a new plot.
       key={shown.map(({ group }) => group).join("\n")}
-      title="Messages that consumer groups have still to read"
+      title="Consumer group lag in messages"
       unit=""
       lines={shown.map(({ group }, at) => ({ label: group, color: COLORS[at] ?? "" }))}
       data={[history.times, ...shown.map(({ lags }) => lags)]}

@@ -13,7 +13,7 @@ interface MessageListProps {
   readonly partition: number;
 }
 
-/** A page of messages from an offset or a time on, the last ones at first. */
+/** Shows a page of messages from an offset or a time, initially the latest ones. */
 export function MessageList({ topic, partition }: MessageListProps) {
   const [page, setPage] = useState<Messages | null>(null);
   const { error, isBusy, run } = useTask();
@@ -48,7 +48,7 @@ export function MessageList({ topic, partition }: MessageListProps) {
           Show
         </button>
         <button type="button" disabled={isBusy} onClick={() => show(null)}>
-          The last ones
+          Latest
         </button>
         {page !== null && next < page.nextOffset ? (
           <button type="button" disabled={isBusy} onClick={() => show({ offset: next })}>
@@ -58,7 +58,7 @@ export function MessageList({ topic, partition }: MessageListProps) {
       </form>
       <Notice error={error} />
       <DeadLetters key={messages[0]?.offset} {...{ topic, partition, messages }} />
-      {page !== null && messages.length === 0 ? <p>There are none.</p> : null}
+      {page !== null && messages.length === 0 ? <p>No messages.</p> : null}
       <ol class="messages">
         {messages.map((message) => (
           <li key={message.offset}>
@@ -70,7 +70,7 @@ export function MessageList({ topic, partition }: MessageListProps) {
   );
 }
 
-/** Gives the dead letters of a page another chance. */
+/** Resends the dead letters on a page. */
 function DeadLetters({
   topic,
   partition,
@@ -92,21 +92,22 @@ function DeadLetters({
       {sent === null ? (
         <>
           <span>
-            {letters.length} dead letters on this page. All that read {origins} get them again.
+            {letters.length} dead letters on this page. If you resend them, all consumers of{" "}
+            {origins} receive them again.
           </span>
           <button type="button" disabled={isBusy} onClick={send}>
-            Send them back
+            Resend
           </button>
         </>
       ) : (
-        `${sent} sent back to ${origins}. They stay here, too.`
+        `Resent ${sent} to ${origins}. They also remain in this topic.`
       )}
       <Notice error={error} />
     </p>
   );
 }
 
-/** A line for each message, which opens. */
+/** Shows a message as an expandable row. */
 function Shown({ message }: { readonly message: Message }) {
   const { offset, timestampMs, key, value, headers } = message;
   const reason = headers.find(([name]) => name === REASON)?.[1];
@@ -136,13 +137,13 @@ function Shown({ message }: { readonly message: Message }) {
   );
 }
 
-/** With the day, unless that is today. */
+/** Includes the date unless it is today. */
 function clockOf(time: Date): string {
   const isToday = time.toDateString() === new Date().toDateString();
   return isToday ? time.toLocaleTimeString() : time.toLocaleString();
 }
 
-/** JSON is easier to read on several lines. */
+/** Pretty-prints JSON. */
 function readable(text: string): string {
   if (!/^\s*[[{]/u.test(text)) {
     return text;

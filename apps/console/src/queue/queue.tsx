@@ -9,7 +9,7 @@ import { loadQueue } from "./topics.ts";
 const LIST_MS = 5000;
 const PAGE_SIZE = 100;
 
-/** `route` is the topic behind a slash, escaped. */
+/** `route` is a slash followed by the escaped topic. */
 export function Queue({ route }: { readonly route: string }) {
   const topic = decodeURIComponent(route.replace(/^\//u, ""));
   return topic === "" ? <Topics /> : <TopicPage key={topic} topic={topic} />;
@@ -34,14 +34,14 @@ function Topics() {
         <input
           type="search"
           value={filter}
-          placeholder="Find a name"
-          aria-label="Find a topic or a consumer group"
+          placeholder="Search by name"
+          aria-label="Search topics and consumer groups"
           onInput={({ currentTarget }) => setFilter(currentTarget.value)}
         />
       ) : null}
       {queue.topics.length === 0 && find === "" ? (
         <p>
-          There are no topics. <code>npx dt mq topic create orders</code> makes one.
+          No topics yet. <code>npx dt mq topic create orders</code> creates one.
         </p>
       ) : null}
       {queue.topics.length === 0 ? null : <TopicTable topics={queue.topics} />}
@@ -56,8 +56,8 @@ function Topics() {
           <button type="button" onClick={() => setConsumers(consumers + PAGE_SIZE)}>
             Show more groups
           </button>{" "}
-          The {queue.consumers.length} of {queue.consumerCount.toLocaleString("en")} that are
-          furthest behind
+          Showing the {queue.consumers.length} of {queue.consumerCount.toLocaleString("en")} with
+          the largest lag
         </p>
       ) : null}
     </>
@@ -107,8 +107,8 @@ function ConsumerTable({ consumers }: { readonly consumers: readonly Consumer[] 
           <tr>
             <th>Group</th>
             <th class="number">Members</th>
-            <th class="number">Still to read</th>
-            <th>Reads</th>
+            <th class="number">Lag</th>
+            <th>Topics</th>
           </tr>
         </thead>
         <tbody>

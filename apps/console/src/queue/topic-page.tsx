@@ -8,11 +8,11 @@ import { MessageList } from "./message-list.tsx";
 import { loadTopic } from "./topics.ts";
 
 const POLL_MS = 3000;
-/** As many partitions as the server shows at once. */
+/** The server's page size for partitions. */
 const PAGE_SIZE = 50;
 
 export function TopicPage({ topic }: { readonly topic: string }) {
-  /** The first partition of the table; null until somebody has turned the page. */
+  /** The first partition in the table. Null until the user changes the page. */
   const [from, setFrom] = useState<number | null>(null);
   const load = useCallback(
     (last: TopicView | null) => loadTopic(topic, from ?? last?.from ?? null),
@@ -20,7 +20,7 @@ export function TopicPage({ topic }: { readonly topic: string }) {
   );
   const { value: view, error } = usePolled(load, POLL_MS);
   const [clicked, setClicked] = useState<number | null>(null);
-  /** The first one with messages, when somebody came. */
+  /** The first partition that had messages when the page was opened. */
   const first = useRef<number | null>(null);
   if (view !== null) {
     first.current ??= view.from + Math.max(0, view.partitions.findIndex(hasMessages));
@@ -78,7 +78,7 @@ function PartitionTable({ view, chosen, onChoose }: PartitionTableProps) {
               <tr key={partition} class={known === null ? "bad" : ""}>
                 <td>{partition}</td>
                 <td class="number extra">{known?.startOffset.toLocaleString("en")}</td>
-                <td class="number">{known?.nextOffset.toLocaleString("en") ?? "not known"}</td>
+                <td class="number">{known?.nextOffset.toLocaleString("en") ?? "unknown"}</td>
                 <td class="number">{known === null ? "" : sizeText(known.bytes)}</td>
                 <td class="actions">
                   <button
@@ -112,10 +112,10 @@ function Pages({ view: { from, partitionCount, partitions }, onTurn }: PagesProp
         disabled={from === 0}
         onClick={() => onTurn(Math.max(0, from - PAGE_SIZE))}
       >
-        Earlier partitions
+        Previous partitions
       </button>
       <button type="button" disabled={next >= partitionCount} onClick={() => onTurn(next)}>
-        Later partitions
+        Next partitions
       </button>
       <label>
         from{" "}
@@ -142,8 +142,8 @@ function WorkQueues({ queues }: { readonly queues: readonly WorkQueue[] }) {
         <thead>
           <tr>
             <th>Queue</th>
-            <th class="number">Not begun</th>
-            <th class="number">In work</th>
+            <th class="number">Undelivered</th>
+            <th class="number">Unfinished</th>
           </tr>
         </thead>
         <tbody>

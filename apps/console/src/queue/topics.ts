@@ -1,13 +1,13 @@
 import type { LagHistory, Messages, Queue, TopicView } from "../api/responses.ts";
 import { ask } from "../api/client.ts";
 
-/** At most so many topics and consumer groups that have a text in their names. */
+/** Loads the topics and consumer groups whose names contain `find`, up to the given limits. */
 export function loadQueue(find: string, topics: number, consumers: number): Promise<Queue> {
   const limits = `topics=${topics}&consumers=${consumers}`;
   return ask(`/console/queue/?find=${encodeURIComponent(find)}&${limits}`);
 }
 
-/** Some partitions from one on; with null, those where the first messages are. */
+/** Loads a page of partitions. With null, loads the first page that has messages. */
 export function loadTopic(topic: string, from: number | null): Promise<TopicView> {
   return ask(`${pathOf(topic)}${from === null ? "" : `?from=${from}`}`);
 }
@@ -16,7 +16,7 @@ export function loadLag(topic: string): Promise<LagHistory> {
   return ask(`${pathOf(topic)}?lag`);
 }
 
-/** Where to begin; null for the last messages. */
+/** The start position. Null for the latest messages. */
 export type Start = { readonly offset: number } | { readonly time: number } | null;
 
 export function readMessages(topic: string, partition: number, start: Start): Promise<Messages> {
@@ -24,7 +24,7 @@ export function readMessages(topic: string, partition: number, start: Start): Pr
   return ask(`${pathOf(topic)}?partition=${partition}${from.join("")}`);
 }
 
-/** Sends dead letters to the topic that they came from. Resolves with how many. */
+/** Resends dead letters to their source topic. Resolves with their number. */
 export async function sendBack(
   topic: string,
   partition: number,

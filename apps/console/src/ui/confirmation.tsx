@@ -4,20 +4,20 @@ import { Notice } from "./notice.tsx";
 import { useTask } from "../hooks/use-task.ts";
 
 interface ConfirmationProps {
-  /** What has to be typed: nobody does this by a slip. */
+  /** The text that the user must type to confirm. */
   readonly name: string;
-  /** Of the field for it. */
+  /** Label of the input field. */
   readonly label: string;
-  /** What the button says. */
+  /** Label of the button. */
   readonly action: string;
-  /** What it means, and what else there is to fill in. */
+  /** The explanation and any further fields. */
   readonly children: ComponentChildren;
-  /** For one that a button has opened. */
+  /** Adds a cancel button. */
   readonly onCancel?: () => void;
   readonly onConfirm: (form: HTMLFormElement) => Promise<void>;
 }
 
-/** A step that cannot be taken back, or puts something at risk. */
+/** Confirms an irreversible or risky operation. */
 export function Confirmation({
   name,
   label,
@@ -40,7 +40,7 @@ export function Confirmation({
     <form onSubmit={submit} class="stacked">
       {children}
       <p>
-        Type <code>{name}</code> to go on.
+        Type <code>{name}</code> to confirm.
       </p>
       <p class="row">
         <input
@@ -50,7 +50,7 @@ export function Confirmation({
           onInput={({ currentTarget }) => setTyped(currentTarget.value)}
         />
         <button type="submit" class="danger" disabled={isBusy || typed !== name}>
-          {isBusy ? "Under way…" : action}
+          {isBusy ? "In progress…" : action}
         </button>
         {onCancel === undefined ? null : (
           <button type="button" onClick={onCancel}>

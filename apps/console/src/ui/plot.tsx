@@ -10,14 +10,14 @@ interface PlotProps {
   readonly title: string;
   readonly unit: string;
   readonly lines: readonly Line[];
-  /** Seconds since the epoch, and then what each line has at them. */
+  /** Times in seconds since the epoch, followed by the values of each line. */
   readonly data: readonly (readonly (number | null)[])[];
 }
 
 const HEIGHT = 180;
 const LEAST_SECONDS = 120;
 
-/** Times on the way to now. */
+/** A time series plot that ends at the present. */
 export function Plot({ title, unit, lines, data }: PlotProps) {
   const container = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | null>(null);
@@ -40,7 +40,7 @@ export function Plot({ title, unit, lines, data }: PlotProps) {
       observer.disconnect();
       drawn.destroy();
     };
-    // It is made once; what follows is new data.
+    // The plot is created once, and only its data changes afterwards.
   }, []);
   useEffect(() => plot.current?.setData(data as uPlot.AlignedData), [data]);
   return (
@@ -52,7 +52,7 @@ export function Plot({ title, unit, lines, data }: PlotProps) {
 }
 
 function optionsFor(element: HTMLElement, unit: string, lines: readonly Line[]): uPlot.Options {
-  // Asked for each drawing: the colors change when it gets dark.
+  // Evaluated on each redraw, because the color scheme may change.
   const color = (): string => getComputedStyle(element).color;
   const axis = { stroke: color, grid: { stroke: "#8883", width: 1 }, ticks: { show: false } };
   return {
@@ -91,14 +91,14 @@ function optionsFor(element: HTMLElement, unit: string, lines: readonly Line[]):
   };
 }
 
-/** Points without a neighbour are in no line. */
+/** Selects isolated points, which no line segment would show. */
 function alone({ data }: uPlot, line: number): number[] {
   const values = data[line] ?? [];
   const isThere = (at: number): boolean => typeof values[at] === "number";
   return [...values.keys()].filter((at) => isThere(at) && !isThere(at - 1) && !isThere(at + 1));
 }
 
-/** The first time with anything in it: servers that have just started know of no hour. */
+/** Returns the first time with data, because a server that started recently has less than an hour. */
 function beginningOf([times, ...columns]: uPlot.AlignedData): number {
   const first = times.findIndex((_, at) => columns.some((column) => (column[at] ?? 0) > 0));
   return Math.min(times[first] ?? Infinity, (times.at(-1) ?? 0) - LEAST_SECONDS);

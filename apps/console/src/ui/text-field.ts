@@ -1,4 +1,4 @@
-/** What stands in a field of a form; lines end as in files, not as forms send them. */
+/** Returns a form field's value with LF line endings instead of the CRLF that forms submit. */
 export function textField(form: HTMLFormElement, name: string): string {
   const value = new FormData(form).get(name);
   return typeof value === "string" ? value.replaceAll("\r\n", "\n") : "";

@@ -8,56 +8,57 @@ import type { ServerConfig } from "../config/server-config.ts";
 import type { Security } from "../security/security.ts";
 
 /**
- * Of the numbers for administration: a founder without data tells another one that it is there. Only one that has no data
- * either answers; a node that serves does not know the command.
+ * The administration command with which an initial member without data announces itself to another
+ * one. Only a node without data responds. A serving node does not know the command.
  */
 const DISCOVER_COMMAND = 91;
 const UNKNOWN_COMMAND = "DT_RPC_UNKNOWN_COMMAND";
 
 const PAUSE_MS = 500;
 const CALL_MS = 1000;
-/** Between lines in the log while somebody is missing. */
+/** Interval of the log line about missing members. */
 const TELL_MS = 30_000;
 
-/** What a founder without data has seen of the others since its process began. */
+/** What an initial member without data has learned about the others since its process started. */
 export class Discovery {
   readonly #others: readonly number[];
-  /** They had no data either at that time. */
+  /** Members that were seen without data. */
   readonly #met = new Set<number>();
-  /** They know of this node, or need not any more. */
+  /** Members that know about this node, or no longer need to. */
   readonly #told = new Set<number>();
 
   constructor(others: readonly number[]) {
     this.#others = others;
   }
 
-  /** It has called. */
+  /** The member called this node. */
   onCaller(nodeId: number): void {
     this.#met.add(nodeId);
   }
 
-  /** It has answered: so it has no data, and has heard of this node. */
+  /** The member responded, so it has no data and knows about this node. */
   onAnswer(nodeId: number): void {
     this.#met.add(nodeId);
     this.#told.add(nodeId);
   }
 
-  /** It has a place already. False when the cluster was there before this node, which is then none of its founders. */
+  /** The member is already serving. Returns false if the cluster existed before this node, which must then join it. */
   onServing(nodeId: number): boolean {
     this.#told.add(nodeId);
     return this.#met.has(nodeId);
   }
 
-  /** Those that this node has to hear from, or to be heard by, before it may begin the cluster with them. */
+  /** Members that must still exchange a message with this node before it may bootstrap the cluster. */
   get missing(): readonly number[] {
     return this.#others.filter((id) => !this.#met.has(id) || !this.#told.has(id));
   }
 }
 
 /**
- * Finds out whether this node, which has no data, begins a new cluster with the other founders. It does when each of them had
- * no data either while this process ran: then no cluster can have been there. A node that has lost its disk meets others that
- * serve; and as long as one is silent, nobody begins anything. Resolves with false when the cluster is there.
+ * Decides whether this node, which has no data, bootstraps a new cluster. It does so only if it has
+ * seen every other initial member without data during this process's life, which proves that no
+ * cluster existed. A node that lost its disk finds the others serving. While any member is
+ * unreachable, nobody bootstraps. Resolves with false if the cluster exists.
  */
 export async function isBootstrapping(
   config: ServerConfig,
@@ -109,7 +110,10 @@ export async function isBootstrapping(
       if (performance.now() - toldMs >= TELL_MS) {
         toldMs = performance.now();
         const names = missing.map(formatAddress);
-        logger.info({ missing: names }, "a new cluster begins when all of its members are there");
+        logger.info(
+          { missing: names },
+          "waiting for all initial members before bootstrapping the cluster",
+        );
       }
       await sleep(PAUSE_MS, null, { signal });
     }
@@ -118,7 +122,7 @@ export async function isBootstrapping(
   }
 }
 
-/** True when the cluster was there before this node. */
+/** Returns true if the cluster existed before this node. */
 async function meet(
   client: RpcClient,
   member: Member,
@@ -135,7 +139,7 @@ async function meet(
     }
     return false;
   } catch (error) {
-    // Silent, starting, or with other credentials: asked again.
+    // A member that is down, is starting or rejects the credentials is retried.
     return errorCode(error) === UNKNOWN_COMMAND && !discovery.onServing(member.nodeId);
   }
 }

@@ -10,7 +10,7 @@ import { NodeRecords } from "./node-records.ts";
 const TRY_MS = 10_000;
 const PAUSE_MS = 1000;
 
-/** Gets an id from a cluster that is there. Waits until it has a leader. */
+/** Allocates a node id from an existing cluster. Waits until the cluster has a leader. */
 export async function allocateNodeId(
   config: ServerConfig,
   security: Security,
@@ -35,7 +35,7 @@ export async function allocateNodeId(
         .filter(([, record]) => isHere(record))
         .flatMap(([id, each]) => [id, ...each.replaces]),
     ];
-    // A record has the first address of a node, which may have moved since.
+    // A record has a node's first address, and the node may have moved since.
     const elsewhere = members.filter((member) => !isHere(member)).map((member) => member.nodeId);
     const gone = replaces.filter((id) => !elsewhere.includes(id));
     const record = { host, port, replaces: [...new Set(gone)] };
@@ -44,8 +44,8 @@ export async function allocateNodeId(
 }
 
 /**
- * Has a node that got its id from the cluster take part in it, with the places of those that had its address before. Begins
- * again where an earlier start has ended. Never rejects.
+ * Adds a node with an allocated id to the cluster, and replaces the nodes that had its address
+ * before. Resumes an interrupted join. Never rejects.
  */
 export async function joinCluster(
   config: ServerConfig,
@@ -66,12 +66,12 @@ export async function joinCluster(
     });
   } catch (error) {
     if (!signal.aborted) {
-      logger.error({ error }, "this node cannot take its place in the cluster");
+      logger.error({ error }, "this node cannot join the cluster");
     }
   }
 }
 
-/** Tries until there is a number. Rejects when it is aborted, and when the cluster does not want the node any more. */
+/** Retries until `work` returns a number. Rejects if aborted, or if the cluster permanently rejects the node. */
 async function untilDone(
   config: ServerConfig,
   security: Security,
@@ -102,7 +102,7 @@ async function untilDone(
         }
         if (code !== lastCode) {
           lastCode = code;
-          logger.warn({ error }, "the cluster cannot take in this node yet");
+          logger.warn({ error }, "this node cannot join the cluster yet; retrying");
         }
       }
       await sleep(PAUSE_MS, null, { signal });

@@ -6,9 +6,9 @@ import { isBootstrapping } from "./discovery.ts";
 import { allocateNodeId } from "./join-cluster.ts";
 
 /**
- * Finds out which node this is, where the configuration leaves that open: the one whose data it has; without data, the founder
- * with its address in a new cluster, or a new node of one that is there. What it has lost nobody may expect of it, so it never
- * comes back under its old id.
+ * Resolves `node.id: auto`. A node with data keeps the id in its data. A node without data is either the
+ * initial member with its address in a new cluster, or a new node of an existing cluster. A node that
+ * lost its data never reuses its old id, because its peers would rely on that data.
  */
 export async function resolveNodeIdentity(
   config: ServerConfig,
@@ -27,15 +27,15 @@ export async function resolveNodeIdentity(
   );
   const initialId = initialMember?.nodeId ?? 0;
   if (await isBootstrapping(config, initialId, security, logger, signal)) {
-    logger.info({ nodeId: initialId }, "this node begins a new cluster with the others");
+    logger.info({ nodeId: initialId }, "bootstrapping a new cluster");
     return asNode(config, initialId);
   }
   const nodeId = await allocateNodeId(config, security, logger, signal);
-  logger.info({ nodeId }, "the cluster has given this node an id");
+  logger.info({ nodeId }, "the cluster assigned an id to this node");
   return asNode(config, nodeId);
 }
 
-/** One that is no founder waits until the others add it. */
+/** A node that is not an initial member waits to be added. */
 function asNode(config: ServerConfig, nodeId: number): ServerConfig {
   const isInitialMember = config.members.some((member) => member.nodeId === nodeId);
   return { ...config, nodeId, members: isInitialMember ? config.members : [] };

@@ -3,19 +3,19 @@ import { KvClient } from "@dt/kv";
 import type { RaftClient } from "@dt/raft";
 import * as z from "zod";
 
-/** Where the directory of the cluster has the nodes that got their id from it: `nodes/<id>`. */
+/** Allocated ids are stored in the cluster metadata as `nodes/<id>`. */
 const NODES = "nodes";
 
 const RECORD = z.object({
   host: z.string(),
   port: z.int(),
-  /** Nodes that had its address before: it takes their places. */
+  /** Nodes that had this address before, and that this node replaces. */
   replaces: z.array(z.int()),
 });
 
 export type NodeRecord = Readonly<z.output<typeof RECORD>>;
 
-/** Ids that the cluster has given away. None is given twice. */
+/** The node ids that the cluster has allocated. No id is allocated twice. */
 export class NodeRecords {
   readonly #tree: KvClient;
 
@@ -40,7 +40,7 @@ export class NodeRecords {
     }
   }
 
-  /** False when the id was given away meanwhile. */
+  /** Returns false if the id was allocated concurrently. */
   async give(nodeId: number, record: NodeRecord): Promise<boolean> {
     const { isSwapped } = await this.#tree.cas(
       `${NODES}/${nodeId}`,

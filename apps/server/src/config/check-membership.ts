@@ -1,6 +1,6 @@
 import { formatAddress, type ConfigProblem } from "@dt/cluster";
 
-/** A member as it was given, with its place in the list. */
+/** A configured member and its index in the list. */
 export interface LocatedMember {
   readonly index: number;
   readonly id: number;
@@ -9,8 +9,8 @@ export interface LocatedMember {
 }
 
 /**
- * A node starts with the members of a new cluster, or it joins one that is there: then it has none, waits at
- * `listen`, and is added by the others (`dt cluster add`).
+ * A node either lists the initial members of a new cluster or joins an existing one. A joining node
+ * lists no members, listens at `listen`, and waits for `dt cluster add`.
  */
 export function checkJoin(
   { hasMembers, joins, isAuto, hasListen, hasAdvertise }: JoinFacts,
@@ -19,43 +19,47 @@ export function checkJoin(
   if (isAuto && joins) {
     problems.push({
       path: "cluster.join",
-      message: "a node whose id is auto finds out by itself: remove it, and name cluster.members",
+      message:
+        "cannot be used with node.id auto, which joins automatically: remove it and set cluster.members",
     });
     return;
   }
   if (isAuto && !hasAdvertise) {
     problems.push({
       path: "advertise",
-      message: "missing: by its address, a node whose id is auto knows which member it is",
+      message: "missing: with node.id auto, the node identifies itself by this address",
     });
   }
   if (!hasMembers && !joins) {
     problems.push({
       path: "cluster.members",
-      message: "empty: name at least this node, or set cluster.join for a node that others add",
+      message: "empty: list at least this node, or set cluster.join to join an existing cluster",
     });
   }
   if (hasMembers && joins) {
     problems.push({
       path: "cluster.join",
-      message: "a node that joins is told the members by the others: remove cluster.members",
+      message: "a joining node learns the members from the cluster: remove cluster.members",
     });
   }
   if (joins && !hasListen) {
-    problems.push({ path: "listen", message: "missing: a node that joins has no other address" });
+    problems.push({ path: "listen", message: "missing: a joining node needs a listen address" });
   }
 }
 
 export interface JoinFacts {
   readonly hasMembers: boolean;
   readonly joins: boolean;
-  /** Its id is to be found out. */
+  /** `node.id` is `auto`. */
   readonly isAuto: boolean;
   readonly hasListen: boolean;
   readonly hasAdvertise: boolean;
 }
 
-/** Relations between the members, and of this node to them. `nodeId` null: it has been reported before. */
+/**
+ * Checks that the members are distinct and include this node. `nodeId` is null if it is `auto` or
+ * already reported as invalid.
+ */
 export function checkMembership(
   members: readonly LocatedMember[],
   nodeId: number | null,
@@ -70,7 +74,7 @@ export function checkMembership(
     if (sameId !== undefined) {
       problems.push({
         path: `${path}.id`,
-        message: `${member.id} is the id of cluster.members[${sameId}] too`,
+        message: `${member.id} is also the id of cluster.members[${sameId}]`,
       });
     }
     const address = formatAddress(member);
@@ -78,7 +82,7 @@ export function checkMembership(
     if (sameAddress !== undefined) {
       problems.push({
         path,
-        message: `${address} is the address of cluster.members[${sameAddress}] too`,
+        message: `${address} is also the address of cluster.members[${sameAddress}]`,
       });
     }
     ids.set(member.id, sameId ?? index);

@@ -4,10 +4,10 @@ import { childPath } from "./substitute.ts";
 
 type Issue = z.core.$ZodIssue;
 
-/** Turns what the schema says about one place into problems; `input` is what the schema was given. */
+/** Converts one schema issue to problems. `input` is the validated value. */
 export function describeIssue(issue: Issue, input: unknown): ConfigProblem[] {
   if (issue.code === "invalid_union") {
-    // The last of several forms is the usual one.
+    // The last alternative of a union is the usual one.
     const [usual] = issue.errors.at(-1) ?? [];
     if (usual !== undefined) {
       return describeIssue({ ...usual, path: [...issue.path, ...usual.path] }, input);
@@ -49,7 +49,7 @@ function wanted(issue: Issue): string {
 const TYPE_NAMES: Readonly<Record<string, string>> = {
   int: "an integer",
   number: "an integer",
-  string: "text",
+  string: "a string",
   boolean: "true or false",
   object: "a map",
   array: "a list",

@@ -8,14 +8,14 @@ import { substituteVariables } from "./substitute.ts";
 import { messageOf } from "@dt/codec/internal";
 import { LineCounter, isNode, parseDocument, visit, type Document } from "yaml";
 
-/** A configuration file as it was written: the values, and where each of them stands. */
+/** A parsed configuration file, with the position of each value. */
 interface ConfigDocument {
   readonly value: unknown;
   /** Line of the value at a path such as `cluster.members[1].port`; null when it is not in the file. */
   line(path: string): number | null;
 }
 
-/** Parses YAML. Everything that is wrong with its syntax goes to `problems`; the value is null then. */
+/** Parses YAML. Reports syntax errors in `problems`, and the value is then null. */
 function readDocument(text: string, problems: ConfigProblem[]): ConfigDocument {
   const lines = new LineCounter();
   const document = parseDocument(text, { lineCounter: lines, prettyErrors: false });
@@ -30,22 +30,22 @@ function readDocument(text: string, problems: ConfigProblem[]): ConfigDocument {
   };
 }
 
-/** An alias has to stand for something that ends before it. */
+/** An alias must refer to a node that ends before it. */
 function checkAliases(document: Document, lines: LineCounter, problems: ConfigProblem[]): void {
   visit(document, {
     Alias: (_key, alias, path) => {
       const node = alias.resolve(document);
       if (node === undefined || path.includes(node)) {
         const { line, col } = lines.linePos(alias.range?.[0] ?? 0);
-        const what = node === undefined ? "nothing" : "what it stands in";
-        const message = `line ${line}, column ${col}: the alias *${alias.source} stands for ${what}`;
+        const what = node === undefined ? "is not defined" : "is circular";
+        const message = `line ${line}, column ${col}: the alias *${alias.source} ${what}`;
         problems.push({ path: "", message });
       }
     },
   });
 }
 
-/** The library refuses a few lines of aliases that stand for any number of copies. */
+/** The YAML library rejects aliases that expand excessively. */
 function valuesOf(document: Document, problems: ConfigProblem[]): unknown {
   try {
     return document.toJS() as unknown;
@@ -70,15 +70,15 @@ export interface ConfigSource {
 }
 
 /**
- * Reads a configuration file: substitutes `${VARIABLE:default}`, applies what the environment and the flags
- * override, checks and completes. Throws DT_SERVER_CONFIG with everything that is wrong.
+ * Reads a configuration file, substitutes `${VARIABLE:default}`, applies overrides from the environment and
+ * the flags, validates it and fills in defaults. Throws DT_SERVER_CONFIG with all problems.
  */
 export function loadConfig(source: ConfigSource): ServerConfig {
   const file = resolve(source.file);
   return parseConfig(readText(file), file, source.flags ?? {}, source.env ?? {});
 }
 
-/** `loadConfig` for a text that is at hand; `file` is what messages and a relative `dataDir` refer to. */
+/** Like `loadConfig`, for a string. `file` is used in messages and to resolve a relative `dataDir`. */
 export function parseConfig(
   text: string,
   file: string,
@@ -102,7 +102,7 @@ export function parseConfig(
   return config;
 }
 
-/** Adds to a problem where its value comes from: the line of the file, or the flag or variable that won. */
+/** Adds the value's origin to a problem: a line of the file, or the overriding flag or variable. */
 function locate(
   problem: ConfigProblem,
   origins: ReadonlyMap<string, string>,

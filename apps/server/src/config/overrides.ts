@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { parseAddress, type ConfigProblem } from "@dt/cluster";
 
-/** Values that win over the file: a flag over its environment variable, and that over the file. */
+/** Values that override the file. A flag takes precedence over its environment variable. */
 export interface Overrides {
   readonly nodeId?: string | undefined;
   readonly dataDir?: string | undefined;
@@ -23,20 +23,20 @@ const NAMES = {
   logLevel: { path: "log.level", flag: "--log-level", variable: "DT_LOG_LEVEL" },
 } as const;
 
-/** Variables that say which node a process is: for one process, and not for those that it starts. */
+/** Variables that identify one node. Child processes must not inherit them. */
 export const NODE_VARIABLES: readonly string[] = [
   NAMES.nodeId.variable,
   NAMES.dataDir.variable,
   NAMES.listen.variable,
 ];
 
-/** A configuration with overrides applied, and which path was overridden from where. */
+/** A configuration with overrides applied, and the origin of each overridden path. */
 export interface Overridden {
   readonly value: unknown;
   readonly origins: ReadonlyMap<string, string>;
 }
 
-/** Applies flags and environment variables to what the file says, in a copy. */
+/** Returns a copy of the configuration with flags and environment variables applied. */
 export function applyOverrides(
   value: unknown,
   flags: Overrides,

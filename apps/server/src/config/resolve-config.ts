@@ -18,8 +18,8 @@ import type { EndpointConfig, ServerConfig } from "./server-config.ts";
 const EVERYWHERE: ReadonlySet<string> = new Set(["0.0.0.0", "::"]);
 
 /**
- * Checks a configuration and completes it. Every problem goes to `problems`, those of one section whatever is
- * wrong with another; null when there is one. `baseDir` is what a relative `dataDir` is relative to.
+ * Validates a configuration and fills in defaults. Reports the problems of all sections in `problems`,
+ * and returns null if there are any. A relative `dataDir` is resolved against `baseDir`.
  */
 export function resolveConfig(
   input: unknown,
@@ -50,7 +50,7 @@ export function resolveConfig(
   return problems.length > 0 ? null : config;
 }
 
-/** What the schema alone says. A path that has a problem already, such as a missing variable, gets no second. */
+/** Validates against the schema. Skips paths that already have a problem, such as a missing variable. */
 function checkShape(input: object, problems: ConfigProblem[]): void {
   const reported = new Set(problems.map(({ path }) => path));
   for (const issue of SCHEMA.safeParse(input).error?.issues ?? []) {
@@ -68,7 +68,7 @@ function complete(
   const { cluster, node, dataDir, listen, advertise, http, kafka, etcd, log, stop, compare } = raw;
   const security = resolveSecurity(raw, baseDir, problems);
   if (problems.length === 0) {
-    // What the files hold is part of what is checked.
+    // Also validate the contents of the files.
     Security.check(security, problems);
   }
   const members = cluster.members.map(({ id, host, port }) =>
@@ -82,7 +82,7 @@ function complete(
   checkHttp(raw, problems);
   checkEndpoints(raw, problems);
   if (http.listen?.port === port && http.listen.host === host) {
-    problems.push({ path: "http.listen", message: "is where the node itself listens" });
+    problems.push({ path: "http.listen", message: "must differ from the node's listen address" });
   }
   return Object.freeze({
     clusterId: cluster.id,
@@ -102,7 +102,7 @@ function complete(
   });
 }
 
-/** Who listens everywhere is found where the node is. */
+/** An endpoint that listens on all interfaces advertises the node's host. */
 function resolveEndpoint(
   { listen, advertise }: RawConfig["kafka"],
   nodeHost: string,
@@ -126,18 +126,18 @@ function checkEndpoints(raw: RawConfig, problems: ConfigProblem[]): void {
   }
 }
 
-/** What clients of other software want of the cluster, their node asks for in its own name. */
+/** The node calls the cluster under its own identity on behalf of Kafka and etcd clients. */
 function checkActing(
   name: string,
   { self, members, admins }: NonNullable<RawConfig["auth"]>,
   problems: ConfigProblem[],
 ): void {
   if (self === undefined) {
-    const message = "needs auth.self: the node logs in to the cluster for its clients";
+    const message = "needs auth.self: the node logs in to the cluster on behalf of its clients";
     problems.push({ path: `${name}.listen`, message });
   }
   if (admins !== undefined && members.some((member) => !admins.includes(member))) {
-    const message = `needs auth.members in auth.admins: nodes create what clients of ${name} need`;
+    const message = `needs auth.members in auth.admins: nodes create groups on behalf of ${name} clients`;
     problems.push({ path: `${name}.listen`, message });
   }
 }
@@ -150,13 +150,13 @@ function checkHttp({ http, auth }: RawConfig, problems: ConfigProblem[]): void {
     if (auth !== undefined && auth.self === undefined) {
       problems.push({
         path: `http.${name}`,
-        message: "needs auth.self: the node logs in to the cluster for its clients",
+        message: "needs auth.self: the node logs in to the cluster on behalf of its clients",
       });
     }
   }
 }
 
-/** The members that are right in themselves, so that they can be compared with each other. */
+/** Returns the individually valid members, so that they can be compared with each other. */
 function validMembers(input: unknown): LocatedMember[] {
   const list = property(property(input, "cluster"), "members");
   return (Array.isArray(list) ? list : []).flatMap((given: unknown, index) => {
@@ -189,7 +189,7 @@ function property(value: unknown, key: string): unknown {
     : undefined;
 }
 
-/** The keys of a section of options whose values are of the right type, so that they can be checked further. */
+/** Returns the options of a section that have the right type, for further validation. */
 function validKeys<K extends "raft" | "limits" | "storage" | "snapshot">(
   name: K,
   input: unknown,

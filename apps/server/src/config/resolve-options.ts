@@ -17,7 +17,7 @@ import { DEFAULTS, RpcError, RpcServer } from "@dt/rpc";
 import { GROUP_LIMIT_KEYS, RPC_LIMIT_KEYS, type RawConfig } from "./schema.ts";
 import type { RpcLimits } from "./server-config.ts";
 
-/** The options of the packages that this process is made of. */
+/** The resolved options of the underlying packages. */
 export interface PackageOptions {
   readonly group: ResolvedGroupOptions;
   readonly storage: ResolvedFileLogOptions;
@@ -26,12 +26,12 @@ export interface PackageOptions {
 
 const LIMIT_NAMES: ReadonlySet<string> = new Set([...GROUP_LIMIT_KEYS, ...RPC_LIMIT_KEYS]);
 
-/** Headers of a segment, of a flush and of the record in it, with room to spare. */
+/** Upper bound for the headers of a segment, a flush and one record. */
 const SEGMENT_OVERHEAD_BYTES = 8192;
 
 /**
- * Lets each package check its own options, then checks the relations between packages. Null when something is
- * wrong; everything that is goes to `problems`.
+ * Has each package validate its options, then checks the constraints between packages. Reports all
+ * problems in `problems`. Returns null if a package rejects its options.
  */
 export function resolveOptions(
   raft: RawConfig["raft"],
@@ -65,15 +65,15 @@ function checkFrames(
       path: "limits.maxFrameBytes",
       message:
         `${maxFrameBytes} is below limits.maxEntryBytes (${maxEntryBytes}) ` +
-        `and ${FRAME_OVERHEAD_BYTES} for headers`,
+        `plus ${FRAME_OVERHEAD_BYTES} for headers`,
     });
   }
   if (maxFrameBytes < maxAppendBytes + FRAME_OVERHEAD_BYTES) {
     problems.push({
       path: "raft.maxAppendBytes",
       message:
-        `${maxAppendBytes} and ${FRAME_OVERHEAD_BYTES} for headers ` +
-        `are over limits.maxFrameBytes (${maxFrameBytes})`,
+        `${maxAppendBytes} plus ${FRAME_OVERHEAD_BYTES} for headers ` +
+        `exceeds limits.maxFrameBytes (${maxFrameBytes})`,
     });
   }
 }
@@ -88,7 +88,7 @@ function checkRecords(
       path: "storage.segmentBytes",
       message:
         `${segmentBytes} is below limits.maxEntryBytes (${maxEntryBytes}) ` +
-        `and ${SEGMENT_OVERHEAD_BYTES} for headers`,
+        `plus ${SEGMENT_OVERHEAD_BYTES} for headers`,
     });
   }
 }
@@ -115,10 +115,12 @@ function resolveGroup(
   }
 }
 
-/** An entry of joined puts has 32 KiB, and so many of those would be gigabytes. */
+/**
+ * Byte budget for each tail entry. An entry of coalesced puts has 32 KiB, so a count limit alone would allow gigabytes.
+ */
 const TAIL_ENTRY_BYTES = 10 << 10;
 
-/** The ranges have been checked: what is wrong is left out here. */
+/** The schema has checked the ranges, and invalid values are absent here. */
 function snapshotOptions({
   everySeconds,
   everyBytes,
@@ -158,7 +160,7 @@ function resolveStorage(
 function resolveRpc(limits: RawConfig["limits"], problems: ConfigProblem[]): RpcLimits | null {
   const options: RpcLimits = Object.freeze(pick(limits, RPC_LIMIT_KEYS));
   try {
-    // A server checks its options when it is made; this one never listens.
+    // The server's constructor validates the options. This server never listens.
     void new RpcServer(options);
     return options;
   } catch (error) {
@@ -170,7 +172,7 @@ function resolveRpc(limits: RawConfig["limits"], problems: ConfigProblem[]): Rpc
   }
 }
 
-/** Problems of a package start with the option's name; here each gets the section that the option is in. */
+/** A package's problems start with the option name. This adds the option's section. */
 function place(found: readonly string[], section: string, problems: ConfigProblem[]): void {
   for (const text of found) {
     const colon = text.indexOf(": ");

@@ -11,10 +11,7 @@ import type { RawConfig } from "./schema.ts";
 type RawTls = NonNullable<RawConfig["tls"]>;
 type RawAuth = NonNullable<RawConfig["auth"]>;
 
-/**
- * Completes the sections `tls` and `auth` and checks what belongs together; `problems` gets everything that does
- * not. Files are not read here.
- */
+/** Resolves the `tls` and `auth` sections and checks their consistency. Reports to `problems`, and reads no files. */
 export function resolveSecurity(
   { tls, auth, cluster }: RawConfig,
   baseDir: string,
@@ -81,7 +78,7 @@ function checkAuth(
   const { usersFile, tokensFile, certificates, self, members } = auth;
   const report = (path: string, message: string): void => void problems.push({ path, message });
   if (usersFile === undefined && tokensFile === undefined && !certificates) {
-    report("auth", "names nobody: give usersFile, tokensFile or certificates");
+    report("auth", "has no login method: set usersFile, tokensFile or certificates");
   }
   if (certificates && (tls === undefined || tls.clientCertificates === "ignore")) {
     report("auth.certificates", "needs tls.clientCertificates optional or required");
@@ -90,10 +87,10 @@ function checkAuth(
     checkSelf(self, tls, report);
   }
   if (memberCount > 1 && self === undefined) {
-    report("auth.self", "missing: the other members have to know this node");
+    report("auth.self", "missing: this node must authenticate to the other members");
   }
   if (memberCount > 1 && members.length === 0) {
-    report("auth.members", "must not be empty: name who may take part as a member");
+    report("auth.members", "must not be empty: list the identities that may act as members");
   }
 }
 
@@ -110,10 +107,10 @@ function checkSelf(
   if (ways.filter((way) => way === true).length !== 1) {
     report("auth.self", "must have one of: user with passwordFile, tokenFile, certificate");
   } else if ((user === undefined) !== (passwordFile === undefined)) {
-    report("auth.self", "user and passwordFile belong together");
+    report("auth.self", "user and passwordFile must be set together");
   }
   if (tokenFile !== undefined && tls === undefined) {
-    report("auth.self.tokenFile", "needs tls: whoever listens could use the token");
+    report("auth.self.tokenFile", "needs tls: an eavesdropper could reuse the token");
   }
   if (certificate === true && tls === undefined) {
     report("auth.self.certificate", "needs tls");

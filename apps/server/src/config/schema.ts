@@ -12,7 +12,7 @@ const MAX_HTTP_CONNECTIONS = 2 ** 20;
 const MAX_LOGIN_FAILURES = 2 ** 20;
 const MAX_LOGIN_FAILURE_MS = 86_400_000;
 
-/** Environment variables and substitutions are text: text that reads as an integer counts as one. */
+/** Accepts an integer as a string too, because environment variables and substitutions are strings. */
 function integer(min = Number.MIN_SAFE_INTEGER, max = Number.MAX_SAFE_INTEGER) {
   return z.preprocess(
     (value) => (typeof value === "string" && INTEGER_TEXT.test(value) ? Number(value) : value),
@@ -33,13 +33,13 @@ const name = z
     /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/u,
     "1 to 63 letters, digits, dots, dashes, underscores",
   );
-const host = z.string().min(1, "empty").regex(/^\S*$/u, "contains white space");
-const hostName = z.string().regex(/^[^\s:/]+$/u, "not a host name, without a port");
+const host = z.string().min(1, "empty").regex(/^\S*$/u, "a host without white space");
+const hostName = z.string().regex(/^[^\s:/]+$/u, "a host name without a port");
 const port = integer(1, MAX_PORT);
 
 export const MEMBER = z.strictObject({ id: integer(1, MAX_NODE_ID), host, port });
 
-/** Options that a package checks itself: here only what they are called and of which type they are. */
+/** Options that a package validates itself. The schema only checks their names and types. */
 function numbers<K extends string>(keys: readonly K[]) {
   const shape = Object.fromEntries(keys.map((key) => [key, integer().optional()]));
   return shape as Record<K, z.ZodOptional<ReturnType<typeof integer>>>;
@@ -60,7 +60,7 @@ const RAFT_KEYS = [
   "noSpaceRetryMs",
 ] as const satisfies readonly (keyof typeof DEFAULT_GROUP_OPTIONS)[];
 
-/** Limits that belong to the options of the raft group. */
+/** Limits that are options of the raft group. */
 export const GROUP_LIMIT_KEYS = [
   "maxEntryBytes",
   "maxPendingProposals",
@@ -69,7 +69,7 @@ export const GROUP_LIMIT_KEYS = [
   "maxUnsyncedBytes",
 ] as const satisfies readonly (keyof typeof DEFAULT_GROUP_OPTIONS)[];
 
-/** Limits that belong to the options of the listening side of @dt/rpc. */
+/** Limits that are options of the @dt/rpc server. */
 export const RPC_LIMIT_KEYS = [
   "maxFrameBytes",
   "maxConnections",
@@ -114,7 +114,7 @@ const AUTH = z.strictObject({
   loginFailureMs: integer(1, MAX_LOGIN_FAILURE_MS).default(1000),
 });
 
-/** A port for clients of other software. */
+/** A Kafka or etcd endpoint. */
 const ENDPOINT = z
   .strictObject({
     listen: z.strictObject({ host: host.default("127.0.0.1"), port }).optional(),
@@ -122,10 +122,10 @@ const ENDPOINT = z
   })
   .prefault({});
 
-/** Instead of an id: the node finds out, or gets a new one. */
+/** The node determines its id from its data, or gets a new one. */
 export const AUTO = "auto";
 
-/** The sections of a configuration. Ranges and relations of the packages' own options are checked by them. */
+/** The sections of a configuration. The packages check the ranges and constraints of their own options. */
 export const SECTIONS = {
   cluster: z.strictObject({
     id: name,

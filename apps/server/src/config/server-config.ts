@@ -6,48 +6,48 @@ import type { LOG_LEVELS, RPC_LIMIT_KEYS } from "./schema.ts";
 
 type LogLevel = (typeof LOG_LEVELS)[number];
 
-/** Limits of the listening side; what is not given has the default of @dt/rpc. */
+/** Limits of the RPC server. Omitted limits use the defaults of @dt/rpc. */
 export type RpcLimits = Readonly<Partial<Record<(typeof RPC_LIMIT_KEYS)[number], number>>>;
 
-/** What is served over HTTP, besides probes and metrics. */
+/** The HTTP port. It always serves probes and metrics. */
 export interface HttpConfig {
   readonly listen: HostPort;
-  /** The configuration tree. */
+  /** Serve the configuration tree. */
   readonly api: boolean;
-  /** The pages for people, with the tree over HTTP, which they need. */
+  /** Serve the web console, and the tree API that it needs. */
   readonly console: boolean;
-  /** Names of this node that it cannot know. */
+  /** Additional names to accept in the `Host` header. */
   readonly allowedHosts: readonly string[];
   readonly maxConnections: number;
 }
 
-/** Where this node listens for clients of other software, and where they find it. */
+/** The listen and advertised addresses of a Kafka or etcd endpoint. */
 export interface EndpointConfig {
   readonly listen: HostPort;
   readonly advertise: HostPort;
 }
 
-/** Everything that one server process is told, checked and complete. */
+/** The validated and complete configuration of a server process. */
 export interface ServerConfig {
   readonly clusterId: string;
-  /** 0 where it has to be found out before the node can start: see bootstrap/node-identity.ts. */
+  /** 0 if the id must be determined at startup: see bootstrap/node-identity.ts. */
   readonly nodeId: number;
-  /** The voters that a new cluster starts with, this node included; empty for a node that waits to be added. */
+  /** The initial voters of a new cluster, including this node. Empty for a joining node. */
   readonly members: readonly Member[];
-  /** Absolute. */
+  /** An absolute path. */
   readonly dataDir: string;
   readonly listen: HostPort;
-  /** Where others reach this node. */
+  /** The address at which others reach this node. */
   readonly advertise: HostPort;
-  /** Null for no HTTP at all. */
+  /** Null if HTTP is disabled. */
   readonly http: HttpConfig | null;
-  /** For clients of Kafka and of etcd; null for none. */
+  /** The Kafka and etcd endpoints. Null if disabled. */
   readonly kafka: EndpointConfig | null;
   readonly etcd: EndpointConfig | null;
   readonly logLevel: LogLevel;
-  /** Milliseconds that a stop may take before the process ends all the same. */
+  /** Time limit for a graceful stop, after which the process exits anyway. */
   readonly stopTimeoutMs: number;
-  /** Milliseconds between two comparisons of all replicas; 0 for none. */
+  /** Interval of the replica consistency check. 0 disables it. */
   readonly compareEveryMs: number;
   readonly group: ResolvedGroupOptions;
   readonly storage: ResolvedFileLogOptions;

@@ -1,6 +1,6 @@
 import type { ConfigProblem } from "@dt/cluster";
 
-/** Adds a step to the path of a value: `.name` into a map, `[3]` into a list. */
+/** Appends a step to a path: `.name` for a map, `[3]` for a list. */
 export function childPath(parent: string, step: string | number): string {
   if (typeof step === "number") {
     return `${parent}[${step}]`;
@@ -13,8 +13,8 @@ const REFERENCE = /\$\$\{|\$\{([^}:]*)(?::([^}]*))?\}/gu;
 const VARIABLE_NAME = /^[A-Za-z_][A-Za-z0-9_]*$/u;
 
 /**
- * Replaces references to environment variables in every string below `value`, in a copy. A variable that is
- * not set, or set to nothing, gives its default; without a default it is a problem.
+ * Returns a copy of `value` with environment variables substituted in every string. An unset or
+ * empty variable yields its default, or a problem if it has none.
  */
 export function substituteVariables(
   value: unknown,
@@ -51,7 +51,7 @@ function substituteText(
       return "${";
     }
     if (!VARIABLE_NAME.test(name)) {
-      report(`${reference} does not name an environment variable`);
+      report(`${reference} is not a valid environment variable reference`);
       return reference;
     }
     const value = env[name];

@@ -12,7 +12,7 @@ import type { AuthIdentity, ScramSecret, ServerMechanism, ServerTls } from "@dt/
 import { ClientLogins, isPrivate, LoginRejection } from "../security/client-logins.ts";
 import type { Security } from "../security/security.ts";
 
-/** Who clients of other software are, and what they may do: the same as at the node's own port. */
+/** Authenticates and authorizes Kafka and etcd clients by the same rules as the native port. */
 export class ClientAccess implements KafkaAccess {
   readonly logins: ClientLogins;
   readonly guard: AclGuard;
@@ -26,17 +26,17 @@ export class ClientAccess implements KafkaAccess {
     this.#denials = denials;
   }
 
-  /** Undefined where the ports of this node speak without. */
+  /** Undefined if the node does not use TLS. */
   get tls(): ServerTls | undefined {
     return this.#security.serverOptions.tls;
   }
 
-  /** Of those who log in by password. */
+  /** The users who log in with a password. */
   get userNames(): readonly string[] {
     return this.#security.userNames;
   }
 
-  /** What the password of a user is checked with; null for somebody who is not known. */
+  /** Returns a user's SCRAM secret, or null for an unknown user. */
   secretOf(user: string): ScramSecret | null {
     return this.#security.secretOf(user);
   }
@@ -65,12 +65,12 @@ export class ClientAccess implements KafkaAccess {
       : this.guard.allowsTopic(caller, right, topic);
   }
 
-  /** The right to a topic is enough, as at the node's own port. */
+  /** The admin permission on the topic suffices, as on the native port. */
   mayTrim(caller: Caller, topic: string): boolean {
     return this.guard.allowsTopic(caller, "admin", topic);
   }
 
-  /** Whether somebody may change what there is. What is denied is written down. */
+  /** Whether the caller is an administrator. Logs a denial. */
   administrates({ identity, address }: Caller, key: string, groupId: number): boolean {
     const isAllowed = this.#security.isAdmin(identity);
     if (!isAllowed) {
@@ -80,7 +80,7 @@ export class ClientAccess implements KafkaAccess {
   }
 }
 
-/** Name and password in one message (RFC 4616). Only for connections that nobody else can read. */
+/** SASL PLAIN (RFC 4616). Only offered on TLS and loopback connections. */
 function plainMechanism(logins: ClientLogins): ServerMechanism {
   return {
     name: "PLAIN",
@@ -88,16 +88,19 @@ function plainMechanism(logins: ClientLogins): ServerMechanism {
       step: async (data) => {
         const [actsAs = "", user = "", password = "", ...more] = data.toString("utf8").split("\0");
         if (more.length > 0 || (actsAs !== "" && actsAs !== user)) {
-          return { kind: "reject", reason: "a malformed message, or one in the name of another" };
+          return {
+            kind: "reject",
+            reason: "malformed message, or an attempt to act as another user",
+          };
         }
         try {
           const identity = await logins.byPassword(socket, user, password);
           return identity === null
-            ? { kind: "reject", reason: `wrong password of "${user}", or no such user` }
+            ? { kind: "reject", reason: `wrong password for "${user}", or no such user` }
             : { kind: "accept", identity, data: Buffer.alloc(0) };
         } catch (error) {
           if (error instanceof LoginRejection) {
-            return { kind: "reject", reason: `${error.message} of "${user}"` };
+            return { kind: "reject", reason: `${error.message} for "${user}"` };
           }
           throw error;
         }

@@ -6,11 +6,11 @@ import type { ServerConfig } from "../config/server-config.ts";
 import type { ClientAccess } from "./client-access.ts";
 import type { PeerEndpoints } from "./peer-endpoints.ts";
 
-/** What the endpoints of a node share. */
+/** Dependencies shared by a node's endpoints. */
 export interface EndpointNode {
   readonly config: ServerConfig;
   readonly raft: RaftServer;
-  /** Calls the cluster in the name of this node. */
+  /** Calls the cluster under this node's identity. */
   readonly client: () => RaftClient;
   readonly topics: LocalTopics;
   readonly partitions: PartitionHost;

@@ -15,12 +15,12 @@ interface Endpoint {
   close(): Promise<void>;
 }
 
-/** The ports of a node for clients of other software. Their code is read only where they are wanted. */
+/** A node's Kafka and etcd ports. Their code is loaded only if they are enabled. */
 export class Endpoints {
   readonly #open: Endpoint[] = [];
   #access: ClientAccess | null = null;
 
-  /** Rejects with DT_SERVER_START; then nothing listens. */
+  /** Rejects with DT_SERVER_START if a port cannot be opened. */
   async start(parts: Omit<EndpointNode, "peers">): Promise<void> {
     const { raft, client, config } = parts;
     const { kafka, etcd } = config;
@@ -49,7 +49,7 @@ export class Endpoints {
       if (isOutOfReach(kafka.advertise, raft.nodeId, members())) {
         parts.logger.warn(
           { address: formatAddress(kafka.advertise) },
-          "clients of Kafka on other machines cannot reach this node: name a host in kafka.listen or kafka.advertise",
+          "Kafka clients on other machines cannot reach this node: set a host in kafka.listen or kafka.advertise",
         );
       }
     }
@@ -59,7 +59,7 @@ export class Endpoints {
     }
   }
 
-  /** Keys, certificates, users and tokens have been read again. */
+  /** Applies reloaded keys, certificates, users and tokens. */
   reload(): void {
     const { tls } = this.#access ?? {};
     this.#access?.logins.reload();
@@ -73,7 +73,7 @@ export class Endpoints {
   }
 
   async #listen(endpoint: Endpoint, address: HostPort, name: string): Promise<void> {
-    const action = `cannot listen for clients of ${name} on ${formatAddress(address)}`;
+    const action = `cannot listen for ${name} clients on ${formatAddress(address)}`;
     await startStep(ExitCode.listen, action, () => endpoint.listen(address));
     this.#open.push(endpoint);
   }

@@ -4,13 +4,13 @@ import { KvClient, KvError } from "@dt/kv";
 import type { RaftClient } from "@dt/raft";
 import * as z from "zod";
 
-/** Where the directory of the cluster names the group whose keys clients of etcd see. */
+/** The cluster metadata key that names the group of the etcd store. */
 const PLACE = "etcd/store";
 const ENTRY = z.object({ group: z.int().min(2) });
 const BEGIN_MS = 10_000;
 const LOOK_MS = 20;
 
-/** Finds the group of the store that clients of etcd use. It is made for the first of them. */
+/** Finds the group of the etcd store, and creates it on first use. */
 export class EtcdGroup {
   readonly #client: () => RaftClient;
   #found: Promise<number> | null = null;
@@ -21,7 +21,7 @@ export class EtcdGroup {
     this.#client = client;
   }
 
-  /** Rejects while the cluster cannot be asked. */
+  /** Rejects while the cluster is unavailable. */
   async find(): Promise<number> {
     this.#found ??= this.#look();
     try {
@@ -45,7 +45,7 @@ export class EtcdGroup {
     try {
       await this.#begin(raft, group);
     } catch (error) {
-      // Each client that tries again would leave another one.
+      // Otherwise every client retry would leak a group.
       await cluster.groups.remove(group);
       throw error;
     }

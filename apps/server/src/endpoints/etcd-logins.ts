@@ -15,7 +15,7 @@ import type { EtcdGroup } from "./etcd-group.ts";
 import { ClusterRoles } from "./etcd-roles.ts";
 import { LoginTokens } from "./login-tokens.ts";
 
-/** Logins and rights of this server for clients of etcd, whose keys are in a group of their own. */
+/** Authenticates and authorizes etcd clients, whose keys are in a separate group. */
 export class EtcdLogins implements EtcdAccess {
   readonly onChange: Set<() => void>;
   readonly roles: EtcdRoles;
@@ -41,7 +41,7 @@ export class EtcdLogins implements EtcdAccess {
 
   async logIn(socket: Socket, user: string, password: string): Promise<string | null> {
     if (!isPrivate(socket)) {
-      const message = "etcdserver: passwords are taken over TLS only";
+      const message = "etcdserver: passwords are only accepted over TLS";
       throw new EtcdError(GrpcStatus.precondition, message);
     }
     const identity = await this.#access.logins.byPassword(socket, user, password);

@@ -3,10 +3,10 @@ import { EtcdError, GrpcStatus, type EtcdRole, type EtcdRoles, type EtcdUser } f
 import type { RaftClient } from "@dt/raft";
 import type { ClientAccess } from "./client-access.ts";
 
-/** Users who log in by password. */
+/** Identity prefix of users who log in with a password. */
 const KIND = "scram:";
 
-/** The roles of the cluster, as far as they are about the keys of etcd's clients. Changed in the name of the node. */
+/** The cluster's roles, restricted to the etcd store. Changes use the node's identity. */
 export class ClusterRoles implements EtcdRoles {
   readonly #access: ClientAccess;
   readonly #client: () => RaftClient;

@@ -1,21 +1,21 @@
-// Hot path while logins are on: `find`, per request of a client of etcd.
+// Hot path while authentication is on: `find`, per etcd request.
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
 import { CONFIG_GROUP_ID } from "@dt/cluster";
 import { KvClient } from "@dt/kv";
 import type { RaftClient } from "@dt/raft";
 import type { AuthIdentity, ScramSecret } from "@dt/rpc";
 
-/** Where the directory of the cluster keeps what tokens are signed with. */
+/** The cluster metadata key that holds the token signing key. */
 const PLACE = "etcd/tokens";
 const KEY_BYTES = 32;
-/** Clients log in again when a token has ended. */
+/** Token lifetime. Clients log in again when a token expires. */
 const GOOD_FOR_MS = 3_600_000;
 
 const TOKEN = /^(?<body>(?<name>[\w-]+)\.(?<endMs>\d{1,16}))\.(?<signature>[\w-]+)$/u;
 
 /**
- * Tokens that stand for a user, that every node understands, and that none has to keep. One is good until it ends, or until the
- * password of the user changes: whoever forges one needs the directory of the cluster as well as the file with the users.
+ * Stateless login tokens that every node accepts. A token is valid until it expires or the user's
+ * password changes. Forging one requires both the cluster metadata and the users file.
  */
 export class LoginTokens {
   readonly #client: () => RaftClient;
@@ -27,14 +27,14 @@ export class LoginTokens {
     this.#secretOf = secretOf;
   }
 
-  /** Null for a user who is gone. */
+  /** Returns null if the user no longer exists. */
   async make(user: string): Promise<string | null> {
     const secret = this.#secretOf(user);
     const body = `${Buffer.from(user).toString("base64url")}.${Date.now() + GOOD_FOR_MS}`;
     return secret === null ? null : `${body}.${sign(await this.#findKey(), secret, body)}`;
   }
 
-  /** Null for a token that is not good, or not any more. */
+  /** Returns null for an invalid or expired token. */
   async find(token: string): Promise<AuthIdentity | null> {
     const {
       body = "",
@@ -63,7 +63,7 @@ export class LoginTokens {
     }
   }
 
-  /** It is made for the first login. */
+  /** Creates the key on the first login. */
   async #readKey(): Promise<Buffer> {
     const directory = new KvClient(this.#client(), { groupId: CONFIG_GROUP_ID, tree: "directory" });
     const node = await directory.get(PLACE);

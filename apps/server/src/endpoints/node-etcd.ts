@@ -21,10 +21,10 @@ import { EtcdGroup } from "./etcd-group.ts";
 import { EtcdLogins } from "./etcd-logins.ts";
 import { StoreStatus } from "./store-status.ts";
 
-/** Unit in which the system counts what a file takes. */
+/** The unit of `stat.blocks`. */
 const BLOCK_BYTES = 512;
 
-/** Serves clients of etcd on this node, wherever the group of their store is. */
+/** Serves etcd clients on this node, whichever nodes host the store's group. */
 export class NodeEtcd implements EtcdHost {
   readonly clusterId: string;
   readonly nodeId: number;
@@ -34,7 +34,7 @@ export class NodeEtcd implements EtcdHost {
   readonly #status: StoreStatus;
   readonly #port: EtcdPort;
   #raft: RaftClient | null = null;
-  /** Calls by `#raft`. */
+  /** Uses `#raft` for its calls. */
   #store: KvClient | null = null;
 
   constructor(node: EndpointNode) {
@@ -48,7 +48,7 @@ export class NodeEtcd implements EtcdHost {
     const { tls } = node.access;
     this.#port = new EtcdPort(this, {
       tls: tls === undefined ? undefined : tlsOptions(tls),
-      onError: (error) => node.logger.error({ err: error }, "a call of an etcd client failed"),
+      onError: (error) => node.logger.error({ err: error }, "an etcd request failed"),
       refusal: (headers) => {
         try {
           guard.check({ headers });
@@ -64,10 +64,10 @@ export class NodeEtcd implements EtcdHost {
   async store(): Promise<KvClient> {
     const groupId = await this.#group.find();
     if (this.term() === 0) {
-      // Every answer has it.
+      // Every response includes the term.
       await this.#status.look(groupId);
     }
-    // With other credentials the node has another one, and closes this.
+    // When its credentials change, the node replaces its client and closes the old one.
     const raft = this.#node.client();
     if (this.#store === null || raft !== this.#raft) {
       this.#raft = raft;
@@ -80,12 +80,12 @@ export class NodeEtcd implements EtcdHost {
     try {
       return await this.#status.look(await this.#group.find());
     } catch {
-      // Nobody can say where the store is.
+      // The store's group cannot be located.
       return { leaderId: 0, term: 0, index: 0 };
     }
   }
 
-  /** Of the files with the log and the snapshots, also where these are allocated and not written yet. */
+  /** Returns the disk usage of the log and snapshots, including preallocated space. */
   async diskBytes(): Promise<number> {
     try {
       const directory = join(this.#node.config.dataDir, String(await this.#group.find()));
@@ -117,7 +117,7 @@ export class NodeEtcd implements EtcdHost {
     }));
   }
 
-  /** Rejects with the system's error. */
+  /** Rejects with the system error. */
   async listen({ host, port }: HostPort): Promise<void> {
     await this.#port.listen(host, port);
   }
@@ -135,7 +135,7 @@ export class NodeEtcd implements EtcdHost {
   }
 }
 
-/** What this node is called by those who may know it. */
+/** Returns the host names under which clients may address this node. */
 function namesOf({ listen, advertise, etcd, http }: ServerConfig): string[] {
   const own = [listen, advertise, ...(etcd === null ? [] : [etcd.listen, etcd.advertise])];
   return [hostname(), ...own.map(({ host }) => host), ...(http?.allowedHosts ?? [])];

@@ -16,11 +16,11 @@ import { tlsOptions } from "../security/tls-options.ts";
 import type { EndpointNode } from "./endpoint-node.ts";
 import { oneForEachAddress } from "./shared-addresses.ts";
 
-/** Until this node knows what has become of a topic. */
+/** How long to wait for a topic change to reach this node. */
 const KNOWN_MS = 5000;
 const LOOK_MS = 20;
 
-/** Serves clients of Kafka on this node, and hands on what other nodes have to answer. */
+/** Serves Kafka clients on this node, and forwards requests that belong to other nodes. */
 export class NodeKafka implements KafkaHost {
   readonly clusterId: string;
   readonly nodeId: number;
@@ -41,7 +41,7 @@ export class NodeKafka implements KafkaHost {
     this.#port = new KafkaPort(this, {
       tls: tls === undefined ? undefined : tlsOptions(tls),
       onError: (error) =>
-        node.logger.warn({ err: error }, "a connection of a Kafka client was ended"),
+        node.logger.warn({ err: error }, "closed a Kafka connection after an error"),
     });
   }
 
@@ -88,7 +88,7 @@ export class NodeKafka implements KafkaHost {
     await this.#until(() => this.topics.find(name) === null);
   }
 
-  /** Rejects with the system's error. */
+  /** Rejects with the system error. */
   async listen({ host, port }: HostPort): Promise<void> {
     await this.#port.listen(host, port);
   }
@@ -105,7 +105,7 @@ export class NodeKafka implements KafkaHost {
     return this.topics.find(name)?.groupIds.length ?? 0;
   }
 
-  /** Clients ask next who leads the partitions, and remember it for minutes. */
+  /** Waits for leaders, because clients fetch metadata next and cache it for minutes. */
   async #untilLed(name: string, groupIds: readonly number[]): Promise<void> {
     await this.#until(() => this.#countOf(name) >= groupIds.length);
     await this.#until(async () => {
@@ -113,7 +113,7 @@ export class NodeKafka implements KafkaHost {
         return true;
       }
       const nodes = await this.#node.peers.renew();
-      // One that does not answer may lead what is missing.
+      // An unresponsive node may lead the remaining groups.
       return this.#areLed(groupIds) || nodes.some(({ endpoints }) => endpoints === null);
     });
   }

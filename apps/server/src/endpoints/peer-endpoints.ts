@@ -3,21 +3,21 @@ import type { Member, RaftClient } from "@dt/raft";
 import { addService, createClient, type CommandTable } from "@dt/rpc";
 import { EndpointsDefinition, type NodeEndpoints } from "../gen/endpoints.ts";
 
-/** Of the numbers for administration, which members of the cluster may send, too. */
+/** An administration command, which cluster members may also send. */
 const ENDPOINT_COMMANDS = { find: 93 } as const;
 
-/** What the others have said is good for so long. */
+/** How long the peers' responses are cached. */
 const FRESH_MS = 2000;
-/** A node that does not answer by then is not told of now. */
+/** A node that does not respond in this time is not advertised to clients. */
 const RESPONSE_MS = 500;
 
-/** A node, and where clients of Kafka and etcd find it; null for a node that does not say so. */
+/** A node and its Kafka and etcd endpoints, which are null if it does not report them. */
 export interface PeerEndpoint {
   readonly member: Member;
   readonly endpoints: NodeEndpoints | null;
 }
 
-/** Lets the other nodes ask where clients find this one. */
+/** Lets other nodes query this node's endpoints. */
 export function addEndpointService(table: CommandTable, own: () => NodeEndpoints): void {
   addService(
     table,
@@ -27,18 +27,18 @@ export function addEndpointService(table: CommandTable, own: () => NodeEndpoints
   );
 }
 
-/** All nodes of the cluster, with where clients find those that answer at this time. */
+/** Lists the cluster's nodes, with the endpoints of those that currently respond. */
 export class PeerEndpoints {
   readonly #nodeId: number;
   readonly #own: () => NodeEndpoints;
   readonly #client: () => RaftClient;
   readonly #members: () => readonly Member[];
   #known: Promise<readonly PeerEndpoint[]> | null = null;
-  /** While the others are asked. */
+  /** The query in flight. */
   #asking: Promise<readonly PeerEndpoint[]> | null = null;
   #next: Promise<readonly PeerEndpoint[]> | null = null;
   #askedMs = 0;
-  /** Who leads each group, as the leaders said last. */
+  /** The leader of each group, as of the last query. */
   #leaders: ReadonlyMap<number, number> = new Map();
 
   constructor(
@@ -53,14 +53,14 @@ export class PeerEndpoints {
     this.#members = members;
   }
 
-  /** By their ids. Never rejects. */
+  /** Returns the nodes sorted by id. Never rejects. */
   all(): Promise<readonly PeerEndpoint[]> {
     return this.#known === null || performance.now() - this.#askedMs > FRESH_MS
       ? this.renew()
       : this.#known;
   }
 
-  /** As `all`, with what the others say from now on. Those who want that at the same time share the answers. */
+  /** Like `all`, but only uses responses to a query sent after this call. Concurrent callers share one query. */
   renew(): Promise<readonly PeerEndpoint[]> {
     if (this.#asking === null) {
       this.#askedMs = performance.now();
@@ -68,7 +68,7 @@ export class PeerEndpoints {
       this.#known = this.#asking;
       return this.#asking;
     }
-    // Some may have answered already, before the group had a leader that somebody looks for.
+    // Some peers may have responded before the group in question had a leader.
     this.#next ??= this.#asking.then(() => {
       this.#next = null;
       return this.renew();
@@ -76,7 +76,7 @@ export class PeerEndpoints {
     return this.#next;
   }
 
-  /** 0 for a group that nobody was known to lead when the others were asked. */
+  /** Returns 0 if the group had no known leader at the last query. */
   leaderOf(groupId: number): number {
     return this.#leaders.get(groupId) ?? 0;
   }

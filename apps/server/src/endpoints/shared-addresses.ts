@@ -6,8 +6,8 @@ interface Place extends HostPort {
 }
 
 /**
- * One node for each address, and at its own address always `nodeId`. Clients take two nodes with one address for one, and wait
- * forever for what the other one has.
+ * Keeps one node for each address, and prefers `nodeId`. Clients treat two nodes with the same
+ * address as one, and wait forever for the other one's partitions.
  */
 export function oneForEachAddress<T extends Place>(places: readonly T[], nodeId: number): T[] {
   const isOwn = (place: T): boolean => place.nodeId === nodeId;
@@ -22,7 +22,7 @@ export function oneForEachAddress<T extends Place>(places: readonly T[], nodeId:
   return places.filter((place) => named.get(formatAddress(place)) === place);
 }
 
-/** Whether only clients on the machine of `nodeId` find its endpoint, though the cluster has nodes on others. */
+/** Whether the endpoint of `nodeId` is on loopback although the cluster has nodes on other machines. */
 export function isOutOfReach(
   endpoint: HostPort,
   nodeId: number,

@@ -1,14 +1,14 @@
 import type { EtcdStatus } from "@dt/kv-etcd";
 import { RaftAdmin, type RaftClient, type RaftServer } from "@dt/raft";
 
-/** What the leader has said is good for so long: everybody who wants to know shares one question. */
+/** How long the leader's status is cached, so that callers share one request. */
 const FRESH_MS = 1000;
-/** A leader that does not answer by then is none for this node. */
+/** A leader that does not respond in this time counts as absent. */
 const RESPONSE_MS = 2000;
 
 const NO_LEADER: EtcdStatus = { leaderId: 0, term: 0, index: 0 };
 
-/** How a group stands, at nodes without a replica of it, too: these ask its leader. */
+/** Provides a group's status. A node without a replica asks the leader. */
 export class StoreStatus {
   readonly #raft: RaftServer;
   readonly #client: () => RaftClient;
@@ -21,12 +21,12 @@ export class StoreStatus {
     this.#client = client;
   }
 
-  /** Never rejects. Without a leader that can be reached, it has the newest term and index that were heard of. */
+  /** Never rejects. Without a reachable leader, returns the last known term and index. */
   async look(groupId: number): Promise<EtcdStatus> {
     return this.#own(groupId) ?? this.#ask(groupId);
   }
 
-  /** The newest term that this node has heard of; 0 for none. */
+  /** Returns the last known term, or 0. */
   termOf(groupId: number): number {
     return (this.#own(groupId) ?? this.#heard).term;
   }

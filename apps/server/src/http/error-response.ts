@@ -7,7 +7,7 @@ import type { Logger } from "pino";
 import { HttpError } from "./http-error.ts";
 import { jsonResponse, type JsonResponse } from "./response.ts";
 
-/** Where the status of a refusal by the cluster is not that of "come back later". */
+/** HTTP statuses of the cluster errors that do not mean "retry later". */
 const STATUSES: Readonly<Record<string, number>> = {
   DT_KV_KEY_EMPTY_SEGMENT: 400,
   DT_KV_KEY_TOO_LONG: 400,
@@ -39,12 +39,12 @@ const STATUSES: Readonly<Record<string, number>> = {
   DT_RAFT_NO_SPACE: 507,
   DT_MQ_TOPIC_UNKNOWN: 404,
 };
-/** Where what is asked for does not fit the queue or the cluster as they are. */
+/** The request conflicts with the state of the queue or the cluster. */
 const CONFLICT = 409;
 const UNAVAILABLE = 503;
 const GATEWAY_TIMEOUT = 504;
 
-/** What a client is told about an error. One that is no refusal is logged, and the client reads no more than that. */
+/** Converts an error to a response. An unexpected error is logged, and its details are not sent to the client. */
 export function failureOf(error: unknown, isRead: boolean, logger: Logger): JsonResponse {
   if (error instanceof HttpError) {
     return error.answer();
@@ -72,11 +72,11 @@ export function failureOf(error: unknown, isRead: boolean, logger: Logger): Json
     return jsonResponse(STATUSES[code] ?? CONFLICT, { code, message, mayHaveExecuted });
   }
   logger.error({ error }, "an HTTP request failed");
-  const message = "this failed; the log of the node says why";
+  const message = "internal error; see the node's log";
   return jsonResponse(500, { code: "DT_HTTP_FAILED", message, mayHaveExecuted: !isRead });
 }
 
-/** The code that the cluster gave, which for a refusal is inside of the error of the connection. */
+/** Returns the cluster's code and message, unwrapping a remote error from its RPC error. */
 function nameOf(error: KvError | RaftError | RpcError): {
   readonly code: string;
   readonly message: string;

@@ -1,12 +1,12 @@
 import type { GroupStatus, RaftGroup } from "@dt/raft";
 
-/** One thing that has to be so; null for what is, else why not. */
+/** One health check. `problem` is null if it passed. */
 export interface Check {
   readonly name: string;
   readonly problem: string | null;
 }
 
-/** What a probe is told. `isVerbose` lists the checks that have passed, too, as components of Kubernetes do. */
+/** Formats a probe response. `isVerbose` also lists the passed checks, as Kubernetes components do. */
 export function describeChecks(
   probe: string,
   checks: readonly Check[],
@@ -23,15 +23,18 @@ export function describeChecks(
 }
 
 /**
- * Whether this node can serve the group of the configuration tree, also as a follower: it knows who leads, and its state
- * machine has nearly everything that it heard to be committed. `group` is null while the log is recovered.
+ * Checks whether this node can serve the config group, as leader or follower: it knows the leader, and has
+ * applied nearly all entries that it knows to be committed. `group` is null during log recovery.
  */
 export function readiness(group: ServingGroup | null, isStopping: boolean): Check[] {
   const status = group?.status() ?? null;
   return [
-    { name: "running", problem: isStopping ? "the node stops" : null },
+    { name: "running", problem: isStopping ? "the node is stopping" : null },
     { name: "group", problem: groupProblem(status) },
-    { name: "leader", problem: status === null || status.leaderId === 0 ? "not known" : null },
+    {
+      name: "leader",
+      problem: status === null || status.leaderId === 0 ? "no known leader" : null,
+    },
     { name: "applied", problem: lagProblem(status, group?.options.catchUpEntries ?? 0) },
   ];
 }
@@ -40,19 +43,19 @@ export type ServingGroup = Pick<RaftGroup<never>, "status" | "options">;
 
 function groupProblem(status: GroupStatus | null): string | null {
   if (status === null) {
-    return "its log is not open";
+    return "the log is not open";
   }
   const { stoppedCode, isRemoved } = status;
   if (stoppedCode !== "") {
     return `stopped with ${stoppedCode}`;
   }
-  return isRemoved ? "this node is no member any more" : null;
+  return isRemoved ? "this node is no longer a member" : null;
 }
 
-/** `maxLag` is how close a node has to be to become a voter. */
+/** `maxLag` is the lag at which a node may become a voter. */
 function lagProblem(status: GroupStatus | null, maxLag: number): string | null {
   if (status === null) {
-    return "nothing yet";
+    return "nothing applied yet";
   }
   const { commitIndex, heardCommitIndex, appliedIndex } = status;
   const lag = Math.max(commitIndex, heardCommitIndex) - appliedIndex;

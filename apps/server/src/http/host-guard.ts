@@ -3,17 +3,17 @@ import { isIP } from "node:net";
 import { HttpError } from "./http-error.ts";
 
 const WITH_PORT = /^(?<name>\[[^\]]*\]|[^:]*)(?::(?<port>\d*))?$/u;
-/** What browsers leave out. */
+/** Ports that browsers omit. */
 const DEFAULT_PORTS: ReadonlySet<string> = new Set(["80", "443"]);
 
 /**
- * Keeps away what web pages make a browser send. A page whose name leads to this machine (DNS rebinding) is known by the
- * `Host` that it asks for, any other page by its `Origin`. An address in `Host` is safe: no page has one of ours.
+ * Rejects requests that foreign web pages make a browser send. The `Host` header reveals DNS rebinding, and `Origin`
+ * reveals other pages. An IP address in `Host` is safe, because no foreign page is served from this node's address.
  */
 export class HostGuard {
   /** In lower case. */
   readonly #names: ReadonlySet<string>;
-  /** Whether the certificate of this port is for the name. */
+  /** Whether this port's certificate covers the name. */
   readonly #isCertified: (name: string) => boolean;
 
   constructor(names: Iterable<string>, isCertified: (name: string) => boolean) {
@@ -23,13 +23,13 @@ export class HostGuard {
 
   /** Throws DT_HTTP_HOST or DT_HTTP_ORIGIN. */
   check({ headers: { host, origin } }: Pick<IncomingMessage, "headers">): void {
-    // Browsers always name one.
+    // Browsers always send a host.
     if (host !== undefined && !this.#knows(host)) {
-      const advice = "add it to http.allowedHosts in the configuration of the node";
-      throw new HttpError("DT_HTTP_HOST", `this node is not known as ${host}: ${advice}`);
+      const advice = "add it to http.allowedHosts in the node's configuration";
+      throw new HttpError("DT_HTTP_HOST", `the host ${host} is not allowed: ${advice}`);
     }
     if (origin !== undefined && !isSameSite(origin, host ?? "")) {
-      const message = `a page of ${origin} may not send requests to ${host ?? "this node"}`;
+      const message = `a page from ${origin} may not send requests to ${host ?? "this node"}`;
       throw new HttpError("DT_HTTP_ORIGIN", message);
     }
   }
@@ -46,7 +46,7 @@ export class HostGuard {
   }
 }
 
-/** Name and port have to be the same; a proxy in front may have taken the TLS away. */
+/** Compares name and port but not the scheme, because a proxy may terminate TLS. */
 function isSameSite(origin: string, host: string): boolean {
   const [, address = ""] = /^https?:\/\/(.*)$/u.exec(origin) ?? [];
   const [page, asked] = [splitHost(address), splitHost(host)];

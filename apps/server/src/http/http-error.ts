@@ -1,6 +1,6 @@
 import { jsonResponse, type JsonResponse } from "./response.ts";
 
-/** Why a request is refused before anything of the cluster was asked, and the status that goes with it. */
+/** The codes of the HTTP layer's own rejections, and their statuses. */
 export const HTTP_REJECTIONS = {
   DT_HTTP_REQUEST: 400,
   DT_HTTP_LOGIN: 401,
@@ -24,12 +24,12 @@ export const HTTP_REJECTIONS = {
 
 export type HttpRejection = keyof typeof HTTP_REJECTIONS;
 
-/** Thrown by what answers a request: its client is told everything that is in it. */
+/** An error thrown by a request handler. All its contents are sent to the client. */
 export class HttpError extends Error {
   override readonly name = "HttpError" as const;
   readonly code: HttpRejection;
   readonly headers: Readonly<Record<string, string>>;
-  /** More for programs, beside `code` and `message`. */
+  /** Additional fields of the JSON body, besides `code` and `message`. */
   readonly facts: object;
 
   constructor(

@@ -12,8 +12,8 @@ const AUTHORIZATION = /^(?<scheme>basic|bearer) +(?<value>\S+)$/iu;
 const BASIC = /^(?<user>[^:]*):(?<password>.*)$/su;
 
 /**
- * Lets in whom the node's own port lets in: by password (`Basic`), token (`Bearer`) or certificate, or without any of
- * these where that is allowed.
+ * Authenticates by the same rules as the native port: by password (`Basic`), token (`Bearer`) or
+ * certificate, or anonymously if that is allowed.
  */
 export class HttpLogin {
   readonly #logins: ClientLogins;
@@ -22,16 +22,16 @@ export class HttpLogin {
     this.#logins = new ClientLogins(security);
   }
 
-  /** Other users and tokens count from now on. */
+  /** Applies reloaded users and tokens. */
   reload(): void {
     this.#logins.reload();
   }
 
-  /** Who asks. Rejects with an `HttpError` for whom the node's own port would not let in. */
+  /** Returns the caller's identity. Rejects with an `HttpError` if the native port would reject the caller. */
   async identify({ socket, headers }: IncomingMessage): Promise<AuthIdentity> {
     const logins = this.#logins;
     if (logins.lacksCertificate(socket)) {
-      const message = "this needs a client certificate that the node trusts";
+      const message = "a trusted client certificate is required";
       throw new HttpError("DT_HTTP_CERTIFICATE", message);
     }
     const { authorization } = headers;
@@ -39,7 +39,7 @@ export class HttpLogin {
       return known(await logins.withoutLogin(socket));
     }
     if (!isPrivate(socket)) {
-      throw new HttpError("DT_HTTP_NOT_PRIVATE", "passwords and tokens are taken over TLS only");
+      throw new HttpError("DT_HTTP_NOT_PRIVATE", "passwords and tokens are only accepted over TLS");
     }
     const { scheme = "", value = "" } = AUTHORIZATION.exec(authorization)?.groups ?? {};
     if (scheme.toLowerCase() === "bearer") {
@@ -62,7 +62,7 @@ function refuse(error: unknown): never {
 
 function known(identity: AuthIdentity | null): AuthIdentity {
   if (identity === null) {
-    const message = "this needs a user and password, or a token, of the node";
+    const message = "a valid user and password, or a token, is required";
     const headers = { "WWW-Authenticate": 'Basic realm="dt", charset="UTF-8"' };
     throw new HttpError("DT_HTTP_LOGIN", message, headers);
   }

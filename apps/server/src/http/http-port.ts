@@ -23,13 +23,10 @@ import { Routes, type Route } from "./route.ts";
 const MESSAGES = {
   HPE_HEADER_OVERFLOW: ["DT_HTTP_HEADERS_TOO_LARGE", "the headers are too large"],
   ERR_HTTP_REQUEST_TIMEOUT: ["DT_HTTP_TOO_SLOW", "the request did not arrive in time"],
-  HPE_INVALID_URL: [
-    "DT_HTTP_REQUEST",
-    "characters beyond ASCII stand in a path as % and two digits for each byte",
-  ],
+  HPE_INVALID_URL: ["DT_HTTP_REQUEST", "non-ASCII characters in a path must be percent-encoded"],
 } as const;
 
-/** Answers what Node cannot read as a request, and ends its connection. */
+/** Responds to a request that Node cannot parse, and closes its connection. */
 function rejectUnreadable(error: Error & { readonly code?: string }, socket: Duplex): void {
   if (!socket.writable || error.code === "ECONNRESET") {
     socket.destroy();
@@ -37,7 +34,7 @@ function rejectUnreadable(error: Error & { readonly code?: string }, socket: Dup
   }
   const [code, message] = MESSAGES[error.code as keyof typeof MESSAGES] ?? [
     "DT_HTTP_REQUEST",
-    "this is no HTTP/1.1 request",
+    "not a valid HTTP/1.1 request",
   ];
   const { status, body, contentType } = new HttpError(code, message).answer();
   socket.end(
@@ -47,14 +44,14 @@ function rejectUnreadable(error: Error & { readonly code?: string }, socket: Dup
 }
 
 const LIMITS: ServerOptions = {
-  // With the path, which may have a key of 8 KiB, three characters for each byte.
+  // Includes the path, which may hold an 8 KiB key with three characters for each byte.
   maxHeaderSize: 32 << 10,
   headersTimeout: 5000,
   requestTimeout: 10_000,
   keepAliveTimeout: 30_000,
   connectionsCheckingInterval: 5000,
 };
-/** A client that reads nothing for so long is gone. */
+/** A client that reads nothing for this long is disconnected. */
 const IDLE_MS = 30_000;
 
 const CLIENT_GONE: HttpResponse = { status: 400, body: "" };
@@ -64,21 +61,21 @@ export interface HttpPortParts {
   readonly guard: HostGuard;
   /** Null for plain HTTP. */
   readonly tls: ServerTls | null;
-  /** Beyond it, the connection that has been silent for longest makes room. */
+  /** Beyond this, the connection that has been idle longest is closed. */
   readonly maxConnections: number;
   readonly logger: Logger;
 }
 
-/** An HTTP server for a few paths, with TLS where there are keys. */
+/** A small HTTP server with optional TLS. */
 export class HttpPort {
   readonly #routes: Routes;
   readonly #parts: HttpPortParts;
   readonly #server: Server;
   /** Null without TLS. */
   readonly #tlsServer: TlsServer | null;
-  /** By the address of the other side; those that were busy last at the end. */
+  /** By remote address, most recently used last. */
   readonly #sockets = new Map<string, Socket>();
-  /** Those with a request under way. */
+  /** Connections with a request in flight. */
   readonly #busy = new Set<string>();
 
   constructor(parts: HttpPortParts) {
@@ -93,7 +90,7 @@ export class HttpPort {
     this.#server.on("connection", (socket) => this.#onConnection(socket));
     this.#server.on("clientError", (error, socket) => {
       if (this.#busy.has(nameOf(socket as Socket))) {
-        socket.destroy(); // Its answer may be on the way.
+        socket.destroy(); // A response may be in flight.
       } else {
         rejectUnreadable(error, socket);
       }
@@ -101,19 +98,19 @@ export class HttpPort {
     this.#server.setTimeout(IDLE_MS);
   }
 
-  /** Rejects with the system's error. */
+  /** Rejects with the system error. */
   async listen({ host, port }: HostPort): Promise<void> {
     await once(this.#server.listen({ host, port }), "listening");
     const { logger } = this.#parts;
     this.#server.on("error", (error) => logger.error({ error }, "the HTTP port failed"));
   }
 
-  /** For the connections to come. */
+  /** Applies to new connections. */
   reloadTls(tls: ServerTls): void {
     this.#tlsServer?.setSecureContext(tlsMaterial(tls));
   }
 
-  /** Ends the connections, too. Idempotent. */
+  /** Also closes the connections. Idempotent. */
   async close(): Promise<void> {
     if (this.#server.listening) {
       const closed = new Promise((resolve) => this.#server.close(resolve));
@@ -122,7 +119,7 @@ export class HttpPort {
     }
   }
 
-  /** New ones are never turned away: a probe that fails would have the node restarted. */
+  /** Never rejects a new connection, because a failed probe would get the node restarted. */
   #onConnection(socket: Socket): void {
     const name = nameOf(socket);
     this.#sockets.set(name, socket);
@@ -134,7 +131,7 @@ export class HttpPort {
     }
   }
 
-  /** Returns what ends it. */
+  /** Marks the connection as busy, and returns a function that marks it as idle. */
   #begin(socket: Socket): () => void {
     const name = nameOf(socket);
     this.#busy.add(name);
@@ -155,11 +152,11 @@ export class HttpPort {
       end();
       gone.abort();
     });
-    // Work for the cluster may take minutes, in which the connection is silent.
+    // A cluster operation may take minutes, during which the connection is silent.
     request.socket.setTimeout(0);
     const answer = await this.#find(request, gone.signal);
     if (response.destroyed) {
-      return; // The client has gone.
+      return; // The client has disconnected.
     }
     request.socket.setTimeout(IDLE_MS);
     const { status, body, contentType = "text/plain; charset=utf-8", headers } = answer;
@@ -191,15 +188,20 @@ export class HttpPort {
       const [path = "", ...query] = (request.url ?? "").split("?");
       const found = this.#routes.find(path);
       if (found === null) {
-        throw new HttpError("DT_HTTP_PATH", `there are ${this.#routes.paths.join(", ")}`);
+        throw new HttpError(
+          "DT_HTTP_PATH",
+          `unknown path; the paths are ${this.#routes.paths.join(", ")}`,
+        );
       }
       const { route, rest } = found;
       const handle = route[(request.method === "HEAD" ? "GET" : request.method) as keyof Route];
       if (handle === undefined) {
         const methods = Object.keys(route).join(", ");
-        throw new HttpError("DT_HTTP_METHOD", `only ${methods}`, { Allow: methods });
+        throw new HttpError("DT_HTTP_METHOD", `the allowed methods are ${methods}`, {
+          Allow: methods,
+        });
       }
-      // Node gives bytes as characters.
+      // Node decodes the URL's bytes as Latin-1.
       const text = Buffer.from(query.join("?"), "latin1").toString();
       const parameters = new URLSearchParams(text);
       return await handle({ request, rest, parameters, signal });
@@ -227,11 +229,11 @@ async function sendPieces(
     }
     response.end();
   } catch {
-    response.destroy(); // The client has gone.
+    response.destroy(); // The client has disconnected.
   }
 }
 
-/** The same for a socket and for the TLS in it. */
+/** The name is the same for a TCP socket and the TLS socket that wraps it. */
 function nameOf({ remoteAddress, remotePort }: Socket): string {
   return `${remoteAddress} ${remotePort}`;
 }

@@ -20,16 +20,16 @@ import { lookAt, partitionsOf } from "./node-view.ts";
 import type { HttpResponse } from "./response.ts";
 import type { Query, Route } from "./route.ts";
 
-/** What a node shows of itself over HTTP: whether it runs, whether it can serve, and its metrics. */
+/** Serves a node's liveness and readiness probes and its metrics. */
 export class Monitor {
   readonly #metrics = new NodeMetrics();
   readonly #login: Login;
   /** Null while the console is off. */
   readonly #load: LoadHistory | null;
-  /** What other nodes have answered; null while the console is off. */
+  /** Copies of the other nodes' load. Null while the console is off. */
   copies: LoadCopies | null = null;
   #offsets: OffsetHistory | null = null;
-  /** The group that clients of this node want. */
+  /** The group that determines readiness. */
   readonly #groupId: number;
   #sources: MetricSources | null = null;
   #isStopping = false;
@@ -48,14 +48,14 @@ export class Monitor {
     ];
   }
 
-  /** For the server that is watched. */
+  /** Dependencies that make a raft server report to this monitor. */
   get raftDeps(): Pick<RaftServerDeps, "interceptors" | "meter"> {
     const { calls, meter } = this.#metrics;
     const load = this.#load === null ? [] : [this.#load];
     return { interceptors: [calls, meter, ...load], meter };
   }
 
-  /** The same configuration, with logs that report. */
+  /** Returns the configuration with log flushes reported to this monitor. */
   measured(config: ServerConfig): ServerConfig {
     const { onFlush } = this.#metrics.meter;
     return { ...config, storage: { ...config.storage, onFlush } };
@@ -91,7 +91,7 @@ export class Monitor {
     addService(raft.rpc.commands, MonitorDefinition, handlers, { commands: MONITOR_COMMANDS });
   }
 
-  /** The node is no longer ready; it goes on answering until `close`. */
+  /** Marks the node as not ready. It keeps responding until `close`. */
   stopping(): void {
     this.#isStopping = true;
   }
@@ -112,7 +112,7 @@ export class Monitor {
   async #serveMetrics({ request }: Query): Promise<HttpResponse> {
     await this.#login.identify(request);
     if (this.#sources === null) {
-      throw new HttpError("DT_HTTP_STARTING", "the node starts");
+      throw new HttpError("DT_HTTP_STARTING", "the node is starting");
     }
     const format = negotiate(request.headers.accept);
     const families = await this.#metrics.collect(this.#sources);
@@ -120,7 +120,7 @@ export class Monitor {
   }
 }
 
-/** That this answers says it all. */
+/** Any response proves that the process is alive. */
 const RUNNING: Check = { name: "process", problem: null };
 
 function probe(name: string, checks: readonly Check[], parameters: URLSearchParams): HttpResponse {

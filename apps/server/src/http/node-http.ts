@@ -23,7 +23,7 @@ import { Monitor } from "./monitor.ts";
 import type { Route } from "./route.ts";
 import { TreeRoutes } from "./tree/tree-routes.ts";
 
-/** What a node offers over HTTP: probes and metrics, and where it is wanted the configuration tree. */
+/** A node's HTTP port: probes, metrics, and optionally the tree API and the console. */
 export class NodeHttp {
   readonly monitor: Monitor;
   readonly #http: HttpConfig;
@@ -51,7 +51,7 @@ export class NodeHttp {
     this.#admission = new Admission(this.#sessions);
   }
 
-  /** Rejects with the system's error. */
+  /** Rejects with the system error. */
   async listen({ raft, directory, check, client }: StartingNode): Promise<void> {
     const [http, config, security, logger] = [
       this.#http,
@@ -84,14 +84,14 @@ export class NodeHttp {
     await this.#port.listen(this.#http.listen);
   }
 
-  /** This node knows who may do what: it can serve the tree. */
+  /** Starts serving the tree, once the ACL is loaded. */
   open(rights: FreshAcl, underReplicated: MetricSources["underReplicated"]): void {
     this.#underReplicated = underReplicated;
     this.#tree?.open(rights);
     this.#admission.open(rights);
   }
 
-  /** The files of `security` have been read again. */
+  /** Applies the reloaded files of `security`. */
   reload(): void {
     const { tls } = this.#security.serverOptions;
     this.#login.reload();
@@ -121,7 +121,7 @@ export class NodeHttp {
   }
 }
 
-/** What this node is called by those who may know it. */
+/** Returns the host names under which clients may address this node. */
 function namesOf({ listen, allowedHosts }: HttpConfig, config: ServerConfig): string[] {
   const own = config.members.filter(({ nodeId }) => nodeId === config.nodeId);
   return [
@@ -131,7 +131,7 @@ function namesOf({ listen, allowedHosts }: HttpConfig, config: ServerConfig): st
   ];
 }
 
-/** Whoever checks the certificate of this port has to use one of its names. */
+/** A client that verifies this port's certificate must use one of its names. */
 function isCertified(security: Security, name: string): boolean {
   const { tls } = security.serverOptions;
   const [own] = tls?.cert === undefined ? [] : readCertificates(tls.cert);

@@ -22,7 +22,7 @@ interface Sources extends Pick<MetricSources, "validities" | "check"> {
   readonly directory: Pick<MetricSources["directory"], "path">;
 }
 
-/** What only this node knows of itself. */
+/** Returns the handler that reports this node's local state. */
 export function lookAt(
   { raft, directory, validities, check }: Sources,
   history: OffsetHistory | null,
@@ -44,7 +44,7 @@ export function lookAt(
   return async ({ watchedKey, topic, partitionGroups }) => {
     const space = await disk.read();
     const certificates = endingSoon(validities(), Date.now()).map(
-      ({ file, toMs }) => `${file} ends on ${new Date(toMs).toISOString().slice(0, 10)}`,
+      ({ file, toMs }) => `${file} expires on ${new Date(toMs).toISOString().slice(0, 10)}`,
     );
     const isFull = space !== null && space.freeBytes < reservedBytes(space);
     return {
@@ -52,7 +52,7 @@ export function lookAt(
       freeBytes: space?.freeBytes ?? 0,
       sizeBytes: space?.sizeBytes ?? 0,
       alarms: [
-        ...(isFull ? ["its disk is full: messages are refused"] : []),
+        ...(isFull ? ["the disk is full: messages are rejected"] : []),
         ...check.differences.map(describeDifference),
         ...certificates,
       ],
@@ -67,7 +67,7 @@ function versionOfPackage(): string {
   return (JSON.parse(readFileSync(file, "utf8")) as { readonly version: string }).version;
 }
 
-/** What this node's replicas know of partitions: one answer for all, however many are asked for. */
+/** Returns the handler that reports any number of local partition replicas in one response. */
 export function partitionsOf(
   raft: Pick<RaftServer, "groups">,
 ): (request: PartitionsRequest) => Promise<PartitionsReply> {

@@ -1,6 +1,8 @@
 import { HttpError } from "./http-error.ts";
 
-/** The parameters of a request, each of which has to be known: one that is misspelt would be a condition less. */
+/**
+ * A request's query parameters. Unknown ones are rejected, because a misspelled name would silently drop a condition.
+ */
 export class Parameters {
   readonly #given: URLSearchParams;
   readonly #unknown: Set<string>;
@@ -10,11 +12,11 @@ export class Parameters {
     this.#unknown = new Set(given.keys());
   }
 
-  /** `?name` and `?name=true`. */
+  /** Accepts `?name` and `?name=true`. */
   flag(name: string): boolean {
     const text = this.text(name);
     if (text !== null && !["", "true", "false"].includes(text)) {
-      throw new HttpError("DT_HTTP_REQUEST", `${name}: neither true nor false`);
+      throw new HttpError("DT_HTTP_REQUEST", `${name}: must be true or false`);
     }
     return text !== null && text !== "false";
   }
@@ -23,7 +25,7 @@ export class Parameters {
     const text = this.text(name);
     const value = Number(text);
     if (text !== null && !(/^\d+$/u.test(text) && Number.isSafeInteger(value))) {
-      throw new HttpError("DT_HTTP_REQUEST", `${name}: not an integer from 0 on`);
+      throw new HttpError("DT_HTTP_REQUEST", `${name}: must be a non-negative integer`);
     }
     return text === null ? null : value;
   }
@@ -37,11 +39,11 @@ export class Parameters {
     return text;
   }
 
-  /** After the last one was asked for. */
+  /** Rejects unknown parameters. Call it after all parameters have been read. */
   finish(): void {
     const [first] = this.#unknown;
     if (first !== undefined) {
-      throw new HttpError("DT_HTTP_REQUEST", `${first}: there is no such parameter`);
+      throw new HttpError("DT_HTTP_REQUEST", `${first}: unknown parameter`);
     }
   }
 }

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import { HttpError } from "./http-error.ts";
 
-/** The whole body, as it was sent. Throws `tooLarge` for one of more than `maxBytes`, which is not kept. */
+/** Reads the whole body. Throws `tooLarge()` and discards the body if it exceeds `maxBytes`. */
 export async function readBody(
   request: IncomingMessage,
   maxBytes: number,
@@ -9,7 +9,7 @@ export async function readBody(
 ): Promise<Buffer> {
   const encoding = request.headers["content-encoding"] ?? "identity";
   if (encoding !== "identity") {
-    throw new HttpError("DT_HTTP_ENCODING", `a body is taken as it is, not as ${encoding}`);
+    throw new HttpError("DT_HTTP_ENCODING", `the content encoding ${encoding} is not supported`);
   }
   const chunks: Buffer[] = [];
   let bytes = 0;
@@ -19,7 +19,7 @@ export async function readBody(
   for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
     bytes += chunk.length;
     if (bytes > maxBytes) {
-      // The answer can be read when the rest has been taken.
+      // Drain the rest, so that the client can read the response.
       request.resume();
       throw tooLarge();
     }

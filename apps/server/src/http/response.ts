@@ -1,7 +1,6 @@
-/** What a client gets. */
 export interface HttpResponse {
   readonly status: number;
-  /** What comes in pieces is sent as fast as the client reads. */
+  /** An iterable is streamed with backpressure. */
   readonly body: string | Uint8Array | AsyncIterable<string>;
   /** Default: plain text. */
   readonly contentType?: string;

@@ -3,22 +3,22 @@ import type { HttpResponse } from "./response.ts";
 
 export interface Query {
   readonly request: IncomingMessage;
-  /** What follows the path of the route, as it came. */
+  /** The undecoded remainder of the path after the route's prefix. */
   readonly rest: string;
   readonly parameters: URLSearchParams;
-  /** Aborted when the client has gone. */
+  /** Aborted when the client disconnects. */
   readonly signal: AbortSignal;
 }
 
-/** What it throws is the answer, too: see `HttpError`. */
+/** A thrown error also becomes a response: see `HttpError`. */
 export type Handle = (query: Query) => HttpResponse | Promise<HttpResponse>;
 
 export type Method = "GET" | "PUT" | "POST" | "DELETE";
 
-/** What is done at one path, by method. HEAD is answered as GET. */
+/** The handlers of one path, by method. HEAD uses the GET handler. */
 export type Route = Readonly<Partial<Record<Method, Handle>>>;
 
-/** Routes by path. One that ends with a slash, the root apart, is for everything that begins with it. */
+/** Routes by path. A path that ends with a slash matches as a prefix, except for the root. */
 export class Routes {
   readonly #routes: ReadonlyMap<string, Route>;
   readonly #open: readonly string[];

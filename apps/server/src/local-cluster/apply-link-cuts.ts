@@ -2,15 +2,15 @@ import { subscribe } from "node:diagnostics_channel";
 import type { Socket } from "node:net";
 import { onLauncherMessage } from "../process/launcher.ts";
 
-/** From the launcher: what this process sends to these ports does not arrive until it is told others. */
+/** From the launcher: hold back all traffic to these ports until the next such message. */
 export interface CutMessage {
   readonly type: "cut";
   readonly ports: readonly number[];
 }
 
 /**
- * Lets the launcher of a local cluster cut the links between its nodes. Every node dials the others to send to them; what it
- * sends is held back without an error, as when a network loses everything. Connections with TLS are not seen.
+ * Lets the launcher of a local cluster cut links between its nodes. Each node sends over connections that it dialed.
+ * Its writes are held back without an error, as in a network partition. TLS connections are not affected.
  */
 export function applyLinkCuts(): void {
   const sockets = new Set<Socket>();
@@ -19,7 +19,7 @@ export function applyLinkCuts(): void {
     const isCut = ports.includes(socket.remotePort ?? 0);
     if (isCut && socket.writableCorked === 0) {
       socket.cork();
-      // It would send what was held back.
+      // `end` would flush the held data.
       socket.end = () => socket.destroy();
     } else if (!isCut && Object.hasOwn(socket, "end")) {
       Reflect.deleteProperty(socket, "end");

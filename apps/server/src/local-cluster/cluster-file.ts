@@ -14,19 +14,22 @@ const SCHEMA = z.object({
         nodeId: z.int().min(1),
         host: z.string().min(1),
         port: z.int().min(1),
-        /** It was added later. */
+        /** The node was added after the cluster was created. */
         joins: z.boolean().optional(),
       }),
     )
     .min(1),
-  /** The highest id that any node has had: none comes back. Default: the highest of `nodes`. */
+  /** The highest node id ever used, because ids are never reused. Default: the highest in `nodes`. */
   lastNodeId: z.int().min(1).optional(),
 });
 
-/** What a launcher leaves in the directory of its cluster: whose it is, and where its nodes were last. */
+/** The file that a launcher writes to its cluster's directory: the cluster id, and the nodes' last addresses. */
 export type ClusterDescription = z.output<typeof SCHEMA>;
 
-/** Null when there is no cluster in the directory. Throws DT_SERVER_CLUSTER_FILE. */
+/**
+ * Reads the description of the local cluster in a directory. Returns null if there is none. Throws
+ * DT_SERVER_CLUSTER_FILE.
+ */
 export function readClusterFile(directory: string): ClusterDescription | null {
   const file = join(directory, NAME);
   let text: string;

@@ -8,23 +8,23 @@ export interface ClusterNodeOptions {
   readonly host: string;
   readonly port: number;
   readonly httpPort?: number;
-  /** The node's own part of the cluster's directory. */
+  /** The node's subdirectory of the cluster's directory. */
   readonly directory: string;
   readonly nodeFlags: readonly string[];
   readonly program?: string | undefined;
   readonly onExit: (node: ClusterNode, exit: NodeExit) => void;
 }
 
-/** One node of a local cluster, whose process can be ended and started again. */
+/** One node of a local cluster. Its process can be stopped and restarted. */
 export class ClusterNode implements HostPort {
   readonly nodeId: number;
   readonly host: string;
   readonly port: number;
-  /** Null for a node that has none. */
+  /** Null if the node has no HTTP port. */
   readonly httpPort: number | null;
   readonly configFile: string;
   readonly logFile: string;
-  /** What `dt log` reads. */
+  /** The data directory, as `dt log` expects it. */
   readonly dataDir: string;
   readonly #nodeFlags: readonly string[];
   readonly #program: string | undefined;
@@ -51,7 +51,7 @@ export class ClusterNode implements HostPort {
     return this.#process !== null && this.#process.isRunning;
   }
 
-  /** Its process stands still. */
+  /** Whether the process is suspended. */
   get isPaused(): boolean {
     return this.isRunning && this.#isPaused;
   }
@@ -61,17 +61,17 @@ export class ClusterNode implements HostPort {
     return this.#process?.pid ?? 0;
   }
 
-  /** Resolves when the process that was started last has ended; null when there was none. */
+  /** Resolves when the most recently started process exits. Null if none was started. */
   get exited(): Promise<NodeExit> | null {
     return this.#process?.exited ?? null;
   }
 
-  /** Rejects with DT_SERVER_NODE_EXITED when the process that runs now has ended; until then it waits. */
+  /** Rejects with DT_SERVER_NODE_EXITED when the current process exits. Never resolves. */
   untilExited(): Promise<never> {
     return this.#process?.untilExited() ?? Promise.reject(new Error("the node was never started"));
   }
 
-  /** Starts the process unless it runs; resolves when it listens. Rejects with DT_SERVER_NODE_EXITED. */
+  /** Starts the process unless it is running, and resolves when it listens. Rejects with DT_SERVER_NODE_EXITED. */
   async start(): Promise<void> {
     if (this.isRunning) {
       return;
@@ -92,12 +92,12 @@ export class ClusterNode implements HostPort {
     await started.listening;
   }
 
-  /** Gives the running process a message. */
+  /** Sends an IPC message to the running process. */
   send(message: object): void {
     this.#process?.send(message);
   }
 
-  /** Lets the process stand still; its connections stay open, and it notices nothing but the time. */
+  /** Suspends the process. Its connections stay open. */
   pause(): void {
     if (this.isRunning) {
       this.#process?.pause();
@@ -105,12 +105,13 @@ export class ClusterNode implements HostPort {
     }
   }
 
+  /** Resumes a suspended process. */
   resume(): void {
     this.#process?.resume();
     this.#isPaused = false;
   }
 
-  /** What it sends to nodes at these ports is held back from now on, also after a restart. */
+  /** Holds back the node's traffic to these ports, also after a restart. */
   cutFrom(ports: readonly number[]): void {
     this.#cutPorts = ports;
     if (this.isRunning && this.#process !== null) {
@@ -123,17 +124,17 @@ export class ClusterNode implements HostPort {
     process.send(cut);
   }
 
-  /** Sends a signal and waits until the process has ended. */
+  /** Sends a signal and waits for the process to exit. */
   async kill(signal: NodeJS.Signals = "SIGKILL"): Promise<NodeExit | null> {
     return this.#process === null ? null : this.#process.kill(signal);
   }
 
-  /** Stops the process gracefully, and after `timeoutMs` by force. */
+  /** Stops the process gracefully, and kills it after `timeoutMs`. */
   async stop(timeoutMs: number): Promise<NodeExit | null> {
     return this.#process === null ? null : this.#process.stop(timeoutMs);
   }
 
-  /** Ends the process, if it runs, with `signal` and starts it again. */
+  /** Stops the process with `signal` if it is running, and starts it again. */
   async restart(signal: NodeJS.Signals = "SIGTERM"): Promise<void> {
     if (this.isRunning) {
       await this.kill(signal);

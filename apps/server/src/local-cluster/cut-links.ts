@@ -1,6 +1,6 @@
 import type { ClusterNode } from "./cluster-node.ts";
 
-/** Which nodes of a local cluster are cut off from each other. */
+/** The cut links of a local cluster. */
 export class CutLinks {
   readonly #links = new Map<string, readonly [one: number, other: number]>();
 
@@ -14,7 +14,7 @@ export class CutLinks {
     }
   }
 
-  /** All of them when no node is named, all of one when only that is. */
+  /** Restores one link, all links of one node, or, without arguments, all links. */
   end(one?: number, other?: number): void {
     for (const [name, pair] of this.#links) {
       const isMeant = [one, other].every((id) => id === undefined || pair.includes(id));
@@ -24,7 +24,7 @@ export class CutLinks {
     }
   }
 
-  /** Each node holds back what it sends. */
+  /** Sends each node the ports to which it must hold back traffic. */
   tell(nodes: readonly ClusterNode[]): void {
     for (const node of nodes) {
       const others = nodes.filter(({ nodeId }) => this.#links.has(nameOf(node.nodeId, nodeId)));

@@ -3,7 +3,7 @@ import { ServerError } from "@dt/cluster";
 
 const LAST_PORT = 0xffff;
 
-/** The first port from `from` on that nobody listens on and that is not in `except`. */
+/** Returns the first free port from `from` on that is not in `except`. */
 export async function findFreePort(
   host: string,
   from: number,

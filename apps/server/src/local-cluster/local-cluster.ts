@@ -6,7 +6,7 @@ import { CutLinks } from "./cut-links.ts";
 import { findFreePort } from "./free-port.ts";
 import { findLeader, waitUntilServing, type ConnectOptions } from "./serving.ts";
 
-/** Which node, and where it listens. */
+/** A node's id and listen address. */
 export interface NodeAddress {
   readonly nodeId: number;
   readonly host: string;
@@ -17,7 +17,7 @@ export interface NodeAddress {
 export const HOST = "127.0.0.1";
 const STOP_TIMEOUT_MS = 15_000;
 
-/** A cluster of real server processes on this machine. */
+/** A cluster of server processes on this machine. Create one with `startCluster` or `prepareCluster`. */
 export class Cluster {
   readonly clusterId: string;
   readonly directory: string;
@@ -26,7 +26,7 @@ export class Cluster {
   readonly #readyTimeoutMs: number;
   readonly #connect: ConnectOptions;
   readonly #cuts = new CutLinks();
-  /** Nodes that the directory knows. */
+  /** The contents of the cluster file. */
   #remembered: ClusterDescription;
   #closing: Promise<void> | null = null;
 
@@ -48,13 +48,14 @@ export class Cluster {
     this.#connect = connect ?? {};
   }
 
+  /** All nodes, running or not. */
   get nodes(): readonly ClusterNode[] {
     return this.#nodes;
   }
 
   /**
-   * Starts one more node, which has nothing and waits to be added to the group; resolves when it listens. The
-   * directory does not remember it: a cluster that is started again has the nodes that it began with.
+   * Starts an empty node that waits to be added to the cluster, and resolves when it listens. The node
+   * is not recorded in the cluster file, so a restarted cluster does not include it.
    */
   startJoining(): Promise<ClusterNode> {
     return this.#startAfter(0);
@@ -71,11 +72,14 @@ export class Cluster {
     return node;
   }
 
-  /** Adds a node while the others run; resolves when it votes and has the missing replicas of groups. The directory remembers it. */
+  /**
+   * Adds a node to the running cluster, and records it in the cluster file. Resolves when it votes
+   * and has received the missing replicas.
+   */
   async addNode(): Promise<ClusterNode> {
     let highestId = 0;
     await this.#administrate(async (_, raft) => {
-      // Somebody may have added and removed nodes by other means: their ids never come back.
+      // Nodes may have been added and removed by other means, and their ids cannot be reused.
       const { configuration } = await new RaftAdmin(raft, CONFIG_GROUP_ID).status();
       const { members = [], removed = [] } = configuration ?? {};
       highestId = Math.max(0, ...members.map(idOf), ...removed);
@@ -90,7 +94,7 @@ export class Cluster {
     return node;
   }
 
-  /** Has the others take over what a node has, takes it out of the cluster and stops it. Its id never comes back. */
+  /** Moves a node's groups to the other nodes, removes it from the cluster and stops it. Its id is never reused. */
   async removeNode(nodeId: number): Promise<void> {
     const node = this.node(nodeId);
     await this.#administrate((admin) => admin.replaceNode(nodeId, null));
@@ -99,7 +103,7 @@ export class Cluster {
     await node.stop(STOP_TIMEOUT_MS);
   }
 
-  /** Throws DT_SERVER_NO_NODE. */
+  /** Returns the node with this id. Throws DT_SERVER_NO_NODE. */
   node(nodeId: number): ClusterNode {
     const node = this.#nodes.find((each) => each.nodeId === nodeId);
     if (node === undefined) {
@@ -110,15 +114,15 @@ export class Cluster {
   }
 
   /**
-   * From now on nothing arrives that two nodes send to each other, and neither is told, as when a network loses everything.
-   * Clients are not cut off, and connections with TLS never are.
+   * Silently blocks all traffic between two nodes, as in a network partition. Client connections
+   * and TLS connections are not affected.
    */
   cut(one: number, other: number): void {
     this.#cuts.add(this.node(one), this.node(other));
     this.#cuts.tell(this.#nodes);
   }
 
-  /** Ends one cut, or without arguments all of them. What was held back arrives. */
+  /** Restores one link, all links of one node, or, without arguments, all links. The held traffic is delivered. */
   heal(one?: number, other?: number): void {
     this.#cuts.end(one, other);
     this.#cuts.tell(this.#nodes);
@@ -147,12 +151,12 @@ export class Cluster {
     }
   }
 
-  /** Addresses of all nodes as `--endpoints` takes them. */
+  /** The addresses of all nodes, in the format of `--endpoints`. */
   get endpoints(): string {
     return this.nodes.map(formatAddress).join(",");
   }
 
-  /** Starts every node that does not run; resolves when all of them listen. */
+  /** Starts all stopped nodes, and resolves when they listen. */
   async start(): Promise<void> {
     await this.#closing;
     this.#closing = null;
@@ -160,8 +164,8 @@ export class Cluster {
   }
 
   /**
-   * Resolves when the nodes that run serve reads and, in a new cluster, everything else. Rejects with DT_SERVER_NOT_SERVING, or with
-   * DT_SERVER_NODE_EXITED as soon as one of them ends.
+   * Resolves when the running nodes serve reads and, in a new cluster, all other requests. Rejects with
+   * DT_SERVER_NOT_SERVING, or with DT_SERVER_NODE_EXITED as soon as one of them exits.
    */
   async waitUntilServing(timeoutMs: number = this.#readyTimeoutMs): Promise<void> {
     const running = this.nodes.filter((node) => node.isRunning);
@@ -176,14 +180,14 @@ export class Cluster {
     }
   }
 
-  /** The node that leads; null when none does right now. */
+  /** Returns the leader of the config group, or null if there is none. */
   async leader(): Promise<ClusterNode | null> {
     const running = this.nodes.filter((node) => node.isRunning);
     const leaderId = running.length === 0 ? 0 : await findLeader(running, this.#connect);
     return this.nodes.find((node) => node.nodeId === leaderId) ?? null;
   }
 
-  /** Stops every process, gracefully first. Idempotent; `start` may follow. */
+  /** Stops all processes, gracefully if possible. Idempotent. `start` may be called afterwards. */
   close(): Promise<void> {
     this.#closing ??= Promise.all(this.nodes.map((node) => node.stop(STOP_TIMEOUT_MS))).then(
       () => undefined,

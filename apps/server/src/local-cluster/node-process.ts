@@ -13,23 +13,23 @@ const COMMAND_NOT_RUN = 127;
 export interface NodeProcessOptions {
   readonly nodeId: number;
   readonly configFile: string;
-  /** What the process prints is appended to this file. */
+  /** The process's output is appended to this file. */
   readonly logFile: string;
-  /** The program; it runs `runServer`. Default: this package's own. */
+  /** The script to run, which must call `runServer`. Default: this package's server. */
   readonly program?: string;
-  /** Flags for Node itself, such as `--cpu-prof`, behind those of `serverNodeFlags`. */
+  /** Node flags, such as `--cpu-prof`. They follow those of `serverNodeFlags`. */
   readonly nodeFlags?: readonly string[];
 }
 
 /**
- * A server process of its own. It stops by itself when this process ends, however that happens, and does not
- * get the signals of this process's terminal.
+ * A server child process. It stops automatically when its parent exits for any reason, and does not
+ * receive the terminal's signals.
  */
 export class NodeProcess {
   readonly pid: number;
-  /** Resolves when the process has ended. */
+  /** Resolves when the process exits. */
   readonly exited: Promise<NodeExit>;
-  /** Resolves when the process listens. Rejects with DT_SERVER_NODE_EXITED when it ends instead. */
+  /** Resolves when the process listens. Rejects with DT_SERVER_NODE_EXITED if it exits first. */
   readonly listening: Promise<void>;
   readonly #child: ChildProcess;
   readonly #options: NodeProcessOptions;
@@ -51,7 +51,7 @@ export class NodeProcess {
     this.exited = exitOf(this.#child);
     this.#options = options;
     this.listening = Promise.race([servingMessage(this.#child), this.untilExited()]);
-    // Whoever waits for it gets the rejection; nobody has to.
+    // Awaiting it is optional, so avoid an unhandled rejection.
     this.listening.catch(() => undefined);
   }
 
@@ -59,7 +59,7 @@ export class NodeProcess {
     return this.#child.exitCode === null && this.#child.signalCode === null;
   }
 
-  /** Rejects with DT_SERVER_NODE_EXITED when the process has ended. */
+  /** Rejects with DT_SERVER_NODE_EXITED when the process exits. */
   async untilExited(): Promise<never> {
     const { nodeId, logFile } = this.#options;
     const exit = await this.exited;
@@ -67,12 +67,12 @@ export class NodeProcess {
     throw new ServerError({ code: "DT_SERVER_NODE_EXITED", nodeId, exit, logFile, lastWords });
   }
 
-  /** Gives the program a message. */
+  /** Sends an IPC message. */
   send(message: object): void {
     this.#child.send(message);
   }
 
-  /** Stands still, without an end of its connections. */
+  /** Suspends the process without closing its connections. */
   pause(): void {
     this.#child.kill("SIGSTOP");
   }
@@ -81,15 +81,15 @@ export class NodeProcess {
     this.#child.kill("SIGCONT");
   }
 
-  /** Sends a signal; resolves when the process has ended. */
+  /** Sends a signal, and resolves when the process exits. */
   kill(signal: NodeJS.Signals): Promise<NodeExit> {
     this.#child.kill(signal);
-    // One that is paused would not hear of it.
+    // A suspended process would not handle the signal.
     this.resume();
     return this.exited;
   }
 
-  /** Asks the process to stop, and after `timeoutMs` ends it. */
+  /** Stops the process gracefully, and kills it after `timeoutMs`. */
   async stop(timeoutMs: number): Promise<NodeExit> {
     const timer = setTimeout(() => this.#child.kill("SIGKILL"), timeoutMs);
     const exit = await this.kill("SIGTERM");
@@ -98,7 +98,9 @@ export class NodeProcess {
   }
 }
 
-/** What this process has, but for what says which node it is: its configuration says so for each of the nodes. */
+/**
+ * Inherits the environment, except for the variables that identify a node. Each node has its own configuration file.
+ */
 function environmentOf(own: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const env = { ...own, [LAUNCHED_VARIABLE]: "1" };
   for (const name of NODE_VARIABLES) {
@@ -107,7 +109,7 @@ function environmentOf(own: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return env;
 }
 
-/** A program that cannot be run at all counts as one that ended at once. */
+/** A failed spawn counts as an immediate exit. */
 function exitOf(child: ChildProcess): Promise<NodeExit> {
   return new Promise((resolve) => {
     child.once("error", () => resolve({ code: COMMAND_NOT_RUN, signal: null }));

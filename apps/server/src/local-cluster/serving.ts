@@ -5,17 +5,19 @@ import { KNOWN_LEVEL, RaftClient, type RaftClientOptions, type StatusReply } fro
 
 const STATUS_TIMEOUT_MS = 1000;
 const PAUSE_MS = 20;
-/** For all nodes to apply the feature level. A member with `maxLevel` or an earlier version keeps the level lower. */
+/**
+ * Time for all nodes to apply the feature level. A member with `maxLevel` or an earlier version keeps the level lower.
+ */
 const LEVEL_MS = 5000;
-/** Somebody else may listen at an address and never answer. */
+/** Another process may listen at an address and never respond. */
 const RPC: ConnectOptions = { connectTimeoutMs: STATUS_TIMEOUT_MS };
 
-/** For the connections to the nodes, such as `tls` and `auth`; see @dt/rpc. */
+/** Options for the connections to the nodes, such as `tls` and `auth`. See @dt/rpc. */
 export type ConnectOptions = NonNullable<RaftClientOptions["rpc"]>;
 
 /**
- * Resolves when the cluster answers a linearizable read, every one of these nodes knows the leader, and the tree keeps its
- * history. Rejects with DT_SERVER_NOT_SERVING, at once when `signal` is aborted.
+ * Resolves when the cluster serves a linearizable read, all these nodes know the leader, and the tree
+ * keeps its history. Rejects with DT_SERVER_NOT_SERVING, immediately if `signal` is aborted.
  */
 export async function waitUntilServing(
   addresses: readonly HostPort[],
@@ -53,7 +55,7 @@ export async function waitUntilServing(
   }
 }
 
-/** Id of the node that leads the tree's group; 0 when nobody who answers leads. */
+/** Returns the id of the config group's leader, or 0 if no responding node is the leader. */
 export async function findLeader(
   addresses: readonly HostPort[],
   options: ConnectOptions = {},
@@ -67,7 +69,7 @@ export async function findLeader(
   }
 }
 
-/** Of several that say they lead, the one of the highest term does. */
+/** If several nodes claim leadership, the one with the highest term wins. */
 function newestLeader(replies: readonly (StatusReply | null)[]): number {
   let leaderId = 0;
   let term = 0;
@@ -89,12 +91,12 @@ function groupOf(reply: StatusReply | null) {
   return reply?.groups.find(({ groupId }) => groupId === CONFIG_GROUP_ID) ?? null;
 }
 
-/** Null for a node that does not answer. */
+/** Returns null if the node does not respond. */
 async function readStatus(client: RaftClient, address: HostPort): Promise<StatusReply | null> {
   try {
     return await client.status(address, STATUS_TIMEOUT_MS);
   } catch {
-    // Unreachable, starting or stopping: the caller asks again or counts it as no leader.
+    // The node is unreachable, starting or stopping. The caller retries or ignores it.
     return null;
   }
 }
@@ -110,7 +112,7 @@ function notServing(
   );
 }
 
-/** Whether a node of this cluster answers at an address. */
+/** Whether a node of this cluster responds at an address. */
 export async function isClusterAt(
   address: HostPort,
   clusterId: string,

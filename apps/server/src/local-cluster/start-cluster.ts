@@ -9,34 +9,36 @@ import { findFreePort } from "./free-port.ts";
 import { Cluster, HOST, type NodeAddress } from "./local-cluster.ts";
 import { isClusterAt, type ConnectOptions } from "./serving.ts";
 
+/** Options of `startCluster` and `prepareCluster`. */
 export interface ClusterOptions {
-  /** Holds everything of the cluster; made when it is missing. A cluster that is in it is started again. */
+  /** The directory for all of the cluster's files, created if necessary. An existing cluster in it is restarted. */
   readonly directory: string;
-  /** Default: as many as the directory holds, else 3. */
+  /** Number of nodes. Default: as in the existing cluster, otherwise 3. */
   readonly nodeCount?: number;
   /**
-   * First port; the nodes get the next free ones from here on. Default: the ports of the last time where they
-   * are free, else some below the range from which outgoing connections take theirs.
+   * The nodes get the first free ports from this one on. Default: the previous ports if they are
+   * free, otherwise random ports below the ephemeral range.
    */
   readonly basePort?: number;
-  /** Sections of every node's configuration: all but `cluster`, `node`, `dataDir` and `listen`. */
+  /** Configuration sections for every node, other than `cluster`, `node`, `dataDir` and `listen`. */
   readonly settings?: NodeSettings;
-  /** Every node also has an HTTP port, with probes, metrics, the tree and the console: `httpPort` of the node. Default false. */
+  /** Gives every node an HTTP port (`httpPort`) with probes, metrics, the tree API and the console. Default false. */
   readonly http?: boolean;
-  /** How to connect to the nodes that `settings` makes: `tls` and `auth` of @dt/rpc. */
+  /** The `tls` and `auth` options of @dt/rpc that are needed to connect to nodes with these `settings`. */
   readonly connect?: ConnectOptions;
-  /** Flags for Node itself in every server process. */
+  /** Node flags for every server process. */
   readonly nodeFlags?: readonly string[];
-  /** The program of the server processes, which runs `runServer`. Default: this package's own. */
+  /** The script that the server processes run, which must call `runServer`. Default: this package's server. */
   readonly program?: string;
-  /** Milliseconds until the cluster must serve. Default 30 000. */
+  /** Milliseconds to wait for the cluster to become ready. Default 30,000. */
   readonly readyTimeoutMs?: number;
-  /** Gives up starting when it is aborted. */
+  /** Aborts the start. */
   readonly signal?: AbortSignal;
-  /** Called whenever a process ends, asked for or not. */
+  /** Called whenever a process exits, expectedly or not. */
   readonly onExit?: (node: ClusterNode, exit: NodeExit) => void;
 }
 
+/** Sections of the server configuration that are written to the file of every node. */
 export interface NodeSettings {
   readonly raft?: Readonly<Record<string, number | boolean>>;
   readonly storage?: Readonly<Record<string, number | string>>;
@@ -45,7 +47,7 @@ export interface NodeSettings {
   readonly limits?: Readonly<Record<string, number>>;
   readonly log?: { readonly level: string };
   readonly stop?: { readonly timeoutMs: number };
-  /** For a cluster of one node: others would want the same port. */
+  /** Only for a single-node cluster, because all nodes would use the same port. */
   readonly kafka?: { readonly listen: { readonly port: number } };
   readonly etcd?: { readonly listen: { readonly port: number } };
   readonly tls?: Readonly<Record<string, string>>;
@@ -53,18 +55,18 @@ export interface NodeSettings {
 }
 
 const DEFAULT_NODE_COUNT = 3;
-/** Processes that one machine may be asked for. */
+/** Maximum number of processes on one machine. */
 const MAX_NODE_COUNT = 99;
 const READY_TIMEOUT_MS = 30_000;
-/** Below what Linux, macOS and Windows hand out to outgoing connections. */
+/** Below the ephemeral port ranges of Linux, macOS and Windows. */
 const RANDOM_PORTS = { from: 12_000, to: 30_000 } as const;
 const PORT_ATTEMPTS = 3;
-/** From the port of a node to its HTTP port, where that one is free. */
+/** Offset from a node's port to its preferred HTTP port. */
 const HTTP_DISTANCE = 100;
 
 /**
- * Starts a cluster and resolves when it serves. Rejects with a `ServerError`, or with the reason of `signal`, and
- * then no process of it is left.
+ * Starts a local cluster, and resolves when it is ready. Rejects with a `ServerError` or the reason
+ * of `signal`, and then leaves no process running.
  */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
   const { signal } = options;
@@ -90,8 +92,8 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
 }
 
 /**
- * Writes the configuration of every node, without starting any. Rejects with DT_SERVER_OPTION, DT_SERVER_NODE_COUNT,
- * DT_SERVER_RUNNING, DT_SERVER_CLUSTER_FILE or DT_SERVER_NO_PORT before anything is changed.
+ * Writes every node's configuration without starting it. Rejects with DT_SERVER_OPTION, DT_SERVER_NODE_COUNT,
+ * DT_SERVER_RUNNING, DT_SERVER_CLUSTER_FILE or DT_SERVER_NO_PORT before it changes anything.
  */
 export async function prepareCluster(options: ClusterOptions): Promise<Cluster> {
   const directory = resolve(options.directory);
@@ -163,7 +165,7 @@ export async function prepareCluster(options: ClusterOptions): Promise<Cluster> 
 }
 
 function ignoreExit(): void {
-  // Whoever does not ask sees it in `ClusterNode.exited`.
+  // The exit is still available as `ClusterNode.exited`.
 }
 
 async function checkReuse(
@@ -207,7 +209,7 @@ async function choosePorts(
   return [...ports];
 }
 
-/** Those that were added later have asked the others who the members are. */
+/** Nodes that were added later learn the members from the cluster. */
 function nodeSections(node: ClusterNode, { clusterId, nodes }: ClusterDescription): object {
   const { nodeId } = node;
   const founders = nodes.filter(({ joins = false }) => !joins);
@@ -218,7 +220,7 @@ function nodeSections(node: ClusterNode, { clusterId, nodes }: ClusterDescriptio
   return { cluster: { id: clusterId, members }, node: { id: nodeId } };
 }
 
-/** Of a node that waits to be added. */
+/** Returns the sections for a joining node. */
 function joinSections({ nodeId, host, port }: ClusterNode, clusterId: string): object {
   return {
     cluster: { id: clusterId, join: true },
@@ -238,7 +240,7 @@ function writeNodeConfig(node: ClusterNode, sections: object, settings: NodeSett
   );
 }
 
-/** Somebody else took a port after it had been found free. */
+/** Another process took a port after it was found to be free. */
 function isPortTaken(error: unknown): boolean {
   return (
     error instanceof ServerError &&

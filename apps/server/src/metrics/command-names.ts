@@ -1,7 +1,7 @@
 import { directoryCommand, KvCommand } from "@dt/kv";
 import { MessageKind } from "@dt/raft";
 
-/** Of messages between members: 16 and their kind. */
+/** The command of a raft message is 16 plus its kind. */
 const MESSAGES = 16;
 
 const NAMES: ReadonlyMap<number, string> = new Map([
@@ -31,7 +31,7 @@ const NAMES: ReadonlyMap<number, string> = new Map([
   [95, "groups.takeOver"],
 ]);
 
-/** The value of the label `command`: what a command of this node is called, else its number. */
+/** Returns the value of the `command` label: the command's name, or its number if it is unknown. */
 export function commandName(command: number): string {
   return NAMES.get(command) ?? String(command);
 }

@@ -1,9 +1,8 @@
 import type { Family, Labels, Sample } from "./family.ts";
 
 /**
- * Writes metrics in the text formats of Prometheus. Every value is a plain number that something else keeps, and is read
- * when it is asked for: of a library such as prom-client this program would use these lines only, and everybody who
- * installs it would get the library.
+ * A Prometheus text format. Every value is a plain number that is kept elsewhere and read on a
+ * scrape, so a library such as prom-client would add a dependency only for this formatting.
  */
 export interface Exposition {
   readonly contentType: string;
@@ -29,7 +28,7 @@ export const OPEN_METRICS: Exposition = {
 
 const MEDIA_TYPE = /^\s*(?<type>[^\s;]+)(?:.*;\s*q=(?<weight>[\d.]+))?/u;
 
-/** The format that a client asks for by its header `Accept`: plain text, unless it likes OpenMetrics as much. */
+/** Selects the format by the `Accept` header: plain text, unless OpenMetrics has at least the same weight. */
 export function negotiate(accept: string | undefined): Exposition {
   let [openMetrics, plainText] = [0, 0];
   for (const range of accept?.split(",") ?? []) {
@@ -75,7 +74,7 @@ function writeNumber(value: number): string {
   return Number.isFinite(value) ? String(value) : value > 0 ? "+Inf" : value < 0 ? "-Inf" : "NaN";
 }
 
-/** OpenMetrics writes the bound of a bucket as a decimal number: 1.0 and not 1. */
+/** OpenMetrics writes a bucket bound as a decimal: 1.0, not 1. */
 function decimal(bound: number): string {
   return Number.isInteger(bound) ? `${bound}.0` : String(bound);
 }

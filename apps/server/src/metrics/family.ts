@@ -4,13 +4,13 @@ export type Labels = Readonly<Record<string, string | number>>;
 
 /** One line of a metric. */
 export interface Sample {
-  /** The name of the metric, or of the series of a histogram that it belongs to. */
+  /** The metric's name, or that of a histogram's series. */
   readonly name: string;
   readonly labels: Labels;
   readonly value: number;
 }
 
-/** A metric with all its values at one moment. The name of a counter ends in `_total`. */
+/** A metric with all its current samples. A counter's name ends in `_total`. */
 export interface Family {
   readonly name: string;
   readonly type: Metric["type"];
@@ -20,7 +20,7 @@ export interface Family {
 
 const NO_LABELS: Labels = {};
 
-/** A value that only grows, until the process ends. */
+/** A value that only increases during the life of the process. */
 export function counter(name: string, help: string, value: number | readonly Value[]): Family {
   return { name, type: "counter", help, samples: samplesOf(name, value) };
 }
@@ -40,7 +40,7 @@ export function histogram(name: string, help: string, times: LatencyHistogram): 
   return { name, type: "histogram", help, samples: [...buckets, sum, count] };
 }
 
-/** What a metric of @dt/rpc says. */
+/** Converts a metric of @dt/rpc. */
 export async function familyOf(metric: Metric): Promise<Family> {
   const { name, type, help, values } = await metric.get();
   const samples = values.map(({ metricName = name, labels, value }) => {
@@ -54,7 +54,7 @@ export async function familyOf(metric: Metric): Promise<Family> {
   return { name, type, help, samples };
 }
 
-/** One of several values of a metric. */
+/** One labeled value of a metric. */
 export interface Value {
   readonly labels: Labels;
   readonly value: number;

@@ -1,16 +1,16 @@
-// Hot path where metrics are switched on: per turn of a group, per flush, per refusal. No closures, no promises.
+// Hot path while metrics are on: per turn of a group, per flush, per error response. No closures, no promises.
 import type { RaftServerDeps } from "@dt/raft";
 import { LatencyHistogram, type IncomingRequest, type Interceptor, type Status } from "@dt/rpc";
 
 type GroupMeter = NonNullable<RaftServerDeps["meter"]>;
 type FailureCode = Parameters<GroupMeter["failed"]>[1];
 
-/** Codes come from the handlers of the program: this many are told apart. */
+/** Maximum number of distinct codes. Application handlers may return arbitrary ones. */
 const MAX_CODES = 100;
 
 /**
- * Counts what nobody else does. Histograms are of the whole node: with one for each group, a thousand groups would have
- * 36,000 lines.
+ * Collects the measurements that no other layer keeps. Histograms cover the whole node, because
+ * per-group histograms would take 36,000 lines for 1,000 groups.
  */
 export class NodeMeter implements GroupMeter, Interceptor {
   readonly commits = new LatencyHistogram();
@@ -19,9 +19,9 @@ export class NodeMeter implements GroupMeter, Interceptor {
   flushedBytes = 0;
   /** By group. */
   readonly leaderChanges = new Map<number, number>();
-  /** Groups that stopped by themselves, by code. */
+  /** Failed groups, by code. */
   readonly groupFailures = new Map<string, number>();
-  /** Error answers, by code. */
+  /** Error responses, by code. */
   readonly refusals = new Map<string, number>();
 
   committed(_groupId: number, durationMs: number): void {

@@ -12,7 +12,7 @@ import { raftMetrics } from "./raft-metrics.ts";
 
 type Ports = Pick<RaftServer, "rpc" | "transport">;
 
-/** What the node's port has to do, and the connections to other members. Calls by it are none: their metrics would be empty. */
+/** Metrics of the native port and of the connections to peers. Omits the client call metrics, which would be empty. */
 async function rpcMetrics(
   { rpc: { connections, counters }, transport: { dialed } }: Ports,
   calls: RpcMetrics,
@@ -25,18 +25,18 @@ async function rpcMetrics(
     ...(await Promise.all(own.map(familyOf))),
     counter(
       "dt_rpc_refusals_total",
-      "Requests answered with an error, by its code.",
+      "Requests that received an error response, by code.",
       Array.from(refusals, ([code, value]) => ({ labels: { code }, value })),
     ),
-    gauge("dt_rpc_connections", "Open connections of clients and members.", connections.size),
+    gauge("dt_rpc_connections", "Open connections from clients and members.", connections.size),
     counter(
       "dt_rpc_connections_opened_total",
-      "Connections whose handshake was through.",
+      "Connections that completed the handshake.",
       counters.connectionsOpened,
     ),
     counter(
       "dt_rpc_handshakes_failed_total",
-      "Connections that ended before that, as by a wrong password.",
+      "Connections that closed during the handshake, for example after a wrong password.",
       counters.handshakesFailed,
     ),
     counter("dt_rpc_received_bytes_total", "Bytes of all frames received.", received),
@@ -44,7 +44,7 @@ async function rpcMetrics(
   ];
 }
 
-/** Mistakes of the program, each of which the log has with its stack. Zero in a healthy node. */
+/** Counts bugs, each of which is logged with its stack. Zero on a healthy node. */
 function internalErrors(
   { rpc: { counters }, transport: { dialed } }: Ports,
   groups: ReturnType<RaftServer["groups"]>,
@@ -60,12 +60,12 @@ function internalErrors(
   };
   return counter(
     "dt_internal_errors_total",
-    "Errors that cannot happen, by where they did; the log has their stacks.",
+    "Unexpected internal errors, by source. The log has their stack traces.",
     Object.entries(bySource).map(([source, value]) => ({ labels: { source }, value })),
   );
 }
 
-/** What is asked when metrics are read. */
+/** The sources that a scrape reads. */
 export interface MetricSources {
   readonly raft: RaftServer;
   readonly directory: Pick<DataDirectory, "path" | "sharedSyncs">;
@@ -75,8 +75,8 @@ export interface MetricSources {
 }
 
 /**
- * The one place where every layer reports. Most values are counters that the layers keep anyway, and are read only here;
- * `calls` and `meter` are told the rest.
+ * Collects the metrics of all layers. Most values are counters that the layers keep anyway. `calls`
+ * and `meter` record the rest.
  */
 export class NodeMetrics {
   readonly calls = new RpcMetrics({ commandName });
@@ -114,7 +114,7 @@ function replicaMetrics(groups: readonly UnderReplicatedGroup[]): Family[] {
   return [
     gauge(
       "dt_cluster_under_replicated_groups",
-      "Groups of the cluster that have fewer replicas than they want.",
+      "Groups in the cluster that have fewer replicas than desired.",
       [{ labels: {}, value: groups.length }],
     ),
     gauge(
@@ -128,7 +128,7 @@ function replicaMetrics(groups: readonly UnderReplicatedGroup[]): Family[] {
   ];
 }
 
-/** What the logs of all groups do to the disk, and what is left of it. */
+/** Disk metrics of all groups' logs, and the free space. */
 async function logMetrics(
   { sharedSyncs }: Pick<DataDirectory, "sharedSyncs">,
   { flushes, flushedBytes }: NodeMeter,
@@ -136,30 +136,26 @@ async function logMetrics(
 ): Promise<Family[]> {
   const space = await disk.read();
   return [
-    histogram(
-      "dt_log_flush_seconds",
-      "Time until a flush of a log is on the disk: one write and one sync.",
-      flushes,
-    ),
-    counter("dt_log_flushed_bytes_total", "Bytes of the entries in them.", flushedBytes),
+    histogram("dt_log_flush_seconds", "Duration of a log flush: one write and one sync.", flushes),
+    counter("dt_log_flushed_bytes_total", "Bytes of log entries flushed.", flushedBytes),
     counter(
       "dt_log_shared_syncs_total",
-      "Syncs that flushes of several groups shared.",
+      "Syncs shared by the flushes of several groups.",
       sharedSyncs.syncs,
     ),
     counter(
       "dt_log_shared_flushes_total",
-      "Flushes that were made durable by them.",
+      "Flushes made durable by a shared sync.",
       sharedSyncs.flushes,
     ),
     gauge(
       "dt_disk_free_bytes",
-      "Space that this process may still use where the data directory is.",
+      "Space available to this process on the data directory's file system.",
       space === null ? [] : [{ labels: {}, value: space.freeBytes }],
     ),
     gauge(
       "dt_disk_size_bytes",
-      "Size of that file system.",
+      "Size of the data directory's file system.",
       space === null ? [] : [{ labels: {}, value: space.sizeBytes }],
     ),
   ];

@@ -5,7 +5,7 @@ import { LatencyHistogram } from "@dt/rpc";
 
 const INTERVAL_MS = 100;
 
-/** How late a timer runs: as long waits everything else that arrives at this process. */
+/** Measures the event loop delay as the lateness of a timer. */
 export class LoopDelay {
   readonly delays = new LatencyHistogram();
   readonly #timer: NodeJS.Timeout;
@@ -25,7 +25,7 @@ export class LoopDelay {
   }
 }
 
-/** The process and its certificates. Names that begin with `process_` are those that all clients of Prometheus use. */
+/** Metrics of the process and its certificates. The `process_` names are the Prometheus standard ones. */
 export function processMetrics(
   validities: readonly CertificateValidity[],
   { delays }: LoopDelay,
@@ -35,29 +35,29 @@ export function processMetrics(
   return [
     gauge(
       "dt_certificate_end_timestamp_seconds",
-      "When a certificate in use ends, in seconds since 1970, by the option that names it.",
+      "Expiry of a certificate in use, in seconds since the epoch, by configuration option.",
       validities.map(({ path, toMs }) => ({ labels: { option: path }, value: toMs / 1000 })),
     ),
     histogram(
       "dt_event_loop_delay_seconds",
-      "How late timers run: so long waits everything that arrives.",
+      "Event loop delay, which every request also waits for.",
       delays,
     ),
-    gauge("dt_heap_used_bytes", "Memory that objects of the program take.", usedBytes),
-    gauge("dt_heap_limit_bytes", "At this size of the heap the process ends.", limitBytes),
+    gauge("dt_heap_used_bytes", "JavaScript heap in use.", usedBytes),
+    gauge("dt_heap_limit_bytes", "Heap size limit, at which the process exits.", limitBytes),
     counter(
       "process_cpu_seconds_total",
-      "Time on a processor, in all threads.",
+      "User and system CPU time of all threads.",
       (user + system) / 1e6,
     ),
     gauge(
       "process_resident_memory_bytes",
-      "Memory of the process, buffers included.",
+      "Resident memory, including buffers.",
       process.memoryUsage.rss(),
     ),
     gauge(
       "process_start_time_seconds",
-      "When the process began, in seconds since 1970.",
+      "Start time of the process, in seconds since the epoch.",
       performance.timeOrigin / 1000,
     ),
   ];

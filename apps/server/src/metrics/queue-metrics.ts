@@ -7,9 +7,9 @@ import { counter, gauge, type Family, type Labels, type Value } from "./family.t
 
 type Groups = ReturnType<RaftServer["groups"]>;
 
-/** What this node's replicas of partitions and consumer groups say: all replicas of one count the same. */
+/** Metrics of this node's partition and coordinator replicas. All replicas of a group report the same values. */
 export class QueueMetrics {
-  /** Made from the directory of the cluster, and kept for what it has decoded. */
+  /** Built from the cluster metadata, and kept because it caches decoded entries. */
   #topics: LocalTopics | null = null;
 
   collect(groups: Groups): Family[] {
@@ -22,27 +22,27 @@ export class QueueMetrics {
     return [
       counter(
         "dt_mq_messages_total",
-        "Messages that a partition ever got.",
+        "Messages appended to a partition.",
         of(({ nextOffset }) => nextOffset),
       ),
       counter(
         "dt_mq_message_bytes_total",
-        "Bytes of them, as they are stored.",
+        "Stored bytes of the messages appended to a partition.",
         of(({ bytes }) => bytes),
       ),
       gauge(
         "dt_mq_retained_messages",
-        "Messages that readers can get.",
+        "Messages that consumers can still read.",
         of(({ startOffset, nextOffset }) => nextOffset - startOffset),
       ),
       gauge(
         "dt_mq_retained_bytes",
-        "About what they take on the disk.",
+        "Approximate disk usage of the retained messages.",
         of(({ retainedBytes }) => retainedBytes),
       ),
       gauge(
         "dt_mq_consumer_offset",
-        "Messages of a partition that a consumer group has behind it.",
+        "Committed offset of a consumer group in a partition.",
         consumers.flatMap(([name, { positions }]) =>
           Array.from(positions, ([partition, { offset }]) => ({
             labels: { consumer_group: name, ...readPartitionName(partition) },
@@ -69,7 +69,7 @@ export class QueueMetrics {
     const topics = this.#topics;
     return groups.flatMap(({ groupId, stateMachine: state }) => {
       const topic = topics?.find(topics.nameOf(groupId)) ?? null;
-      // One that was just deleted is still here for a moment.
+      // The replica of a deleted topic remains for a moment.
       return topic === null || !(state instanceof PartitionState)
         ? []
         : [{ labels: { topic: topic.name, partition: topic.groupIds.indexOf(groupId) }, state }];

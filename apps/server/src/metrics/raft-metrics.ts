@@ -4,7 +4,7 @@ import type { GroupStatus, RaftServer } from "@dt/raft";
 import { counter, gauge, histogram, type Family, type Value } from "./family.ts";
 import type { NodeMeter } from "./node-meter.ts";
 
-/** What the groups of this node say of themselves. */
+/** Metrics of this node's groups. */
 export function raftMetrics({ groups, transport, check }: RaftSources, meter: NodeMeter): Family[] {
   const statuses = groups.map((group) => group.status());
   const of = (value: (status: GroupStatus) => number): Value[] =>
@@ -22,81 +22,81 @@ export function raftMetrics({ groups, transport, check }: RaftSources, meter: No
   return [
     gauge(
       "dt_raft_leader_known",
-      "1 while this node knows who leads the group.",
+      "1 if this node knows the group's leader.",
       of(({ leaderId }) => Number(leaderId !== 0)),
     ),
     gauge(
       "dt_raft_leading",
-      "1 while this node leads the group.",
+      "1 if this node is the group's leader.",
       of(({ role }) => Number(role === "leader")),
     ),
     counter(
       "dt_raft_leader_changes_total",
-      "Leaders that this node has seen take over.",
+      "Leader changes seen by this node.",
       of(({ groupId }) => meter.leaderChanges.get(groupId) ?? 0),
     ),
     gauge(
       "dt_raft_term",
-      "Term of the group, which grows with each election.",
+      "Current term of the group, which increases with each election.",
       of(({ term }) => term),
     ),
     gauge(
       "dt_raft_last_index",
-      "Last entry in the log of this node.",
+      "Index of the last entry in this node's log.",
       of(({ lastIndex }) => lastIndex),
     ),
     gauge(
       "dt_raft_commit_index",
-      "Last entry that this node knows to be committed.",
+      "Index of the last entry that this node knows to be committed.",
       of(({ commitIndex }) => commitIndex),
     ),
     gauge(
       "dt_raft_applied_index",
-      "Last entry that the state machine of this node has.",
+      "Index of the last entry applied on this node.",
       of(({ appliedIndex }) => appliedIndex),
     ),
     gauge(
       "dt_raft_follower_lag_entries",
-      "At the leader: entries that a member does not have on its disk yet.",
+      "On the leader: entries that a member has not stored durably yet.",
       statuses.flatMap(lagsOf),
     ),
     gauge(
       "dt_raft_alone_seconds",
-      "At the leader: how long it has had the only copy of new entries, as one of two replicas may; 0 = others have them.",
+      "On the leader of a two-replica group: time in degraded mode, with the only copy of new entries; otherwise 0.",
       statuses
         .filter(({ role }) => role === "leader")
         .map(({ groupId, aloneMs }) => ({ labels: { group: groupId }, value: aloneMs / 1000 })),
     ),
     gauge(
       "dt_raft_pending_proposals",
-      "Writes that wait to be committed and applied.",
+      "Writes waiting to be committed and applied.",
       of(({ pendingProposals }) => pendingProposals),
     ),
     gauge(
       "dt_raft_pending_reads",
-      "Linearizable reads that wait to be confirmed.",
+      "Linearizable reads waiting to be confirmed.",
       of(({ pendingReads }) => pendingReads),
     ),
     gauge(
       "dt_raft_snapshot_index",
-      "Last entry in the newest snapshot on this node.",
+      "Index of the last entry in this node's newest snapshot.",
       snapshots.map(({ labels, index }) => ({ labels, value: index })),
     ),
     gauge(
       "dt_raft_snapshot_timestamp_seconds",
-      "When that entry was written, in seconds since 1970.",
+      "Time of the last entry in this node's newest snapshot, in seconds since the epoch.",
       snapshots
-        .filter(({ timestampMs }) => timestampMs > 0) // One without any write has no time.
+        .filter(({ timestampMs }) => timestampMs > 0) // A snapshot without writes has no timestamp.
         .map(({ labels, timestampMs }) => ({ labels, value: timestampMs / 1000 })),
     ),
     histogram(
       "dt_raft_commit_seconds",
-      "At the leader: time until the writes of one turn are committed.",
+      "On the leader: time to commit one batch of writes.",
       meter.commits,
     ),
     histogram(
       "dt_raft_apply_seconds",
-      "Time in which the state machine takes the entries of one turn.",
+      "Time for the state machine to apply one batch of entries.",
       meter.applies,
     ),
     counter(
@@ -106,7 +106,7 @@ export function raftMetrics({ groups, transport, check }: RaftSources, meter: No
     ),
     counter(
       "dt_raft_messages_refused_total",
-      "Messages that no member of the group has sent, or that are damaged.",
+      "Rejected messages that came from a non-member or were malformed.",
       [
         { labels: { reason: "foreign" }, value: foreign },
         { labels: { reason: "malformed" }, value: malformed },
@@ -114,27 +114,27 @@ export function raftMetrics({ groups, transport, check }: RaftSources, meter: No
     ),
     gauge(
       "dt_raft_refused_members",
-      "Members without a connection because one of both refuses the other.",
+      "Members without a connection because one side rejects the other.",
       transport.refusals().length,
     ),
     gauge(
       "dt_kv_nodes",
-      "Keys and directories in the tree of a group.",
+      "Keys and directories in a group's tree.",
       ofTrees((tree) => tree.nodeCount),
     ),
     gauge(
       "dt_kv_revision",
-      "Revision of the last write to the tree of a group. It counts writes, however many a request brings.",
+      "Current revision of a group's tree. It counts writes, not requests.",
       ofTrees((tree) => tree.revision),
     ),
     gauge(
       "dt_kv_history_bytes",
-      "Memory that the history of a group's tree takes, as its limit counts it.",
+      "Memory used by the history of a group's tree, as counted against its limit.",
       ofTrees((tree) => tree.history.bytes),
     ),
     gauge(
       "dt_kv_replica_differs",
-      "At the leader: 1 for a member whose keys are not those of the leader, as of the last comparison.",
+      "On the leader: 1 for a member whose keys differed from the leader's in the last consistency check.",
       groups.flatMap((group) =>
         group.stateMachine instanceof KvStateMachine
           ? differencesOf(group.status(), check.differences)
@@ -166,7 +166,7 @@ function differencesOf(status: GroupStatus, differences: readonly ReplicaDiffere
   }));
 }
 
-/** Those that the leader sends entries to. A witness has no log. */
+/** Returns the members that the leader replicates to. A witness has no log. */
 function othersOf({ nodeId, progress, configuration }: GroupStatus): GroupStatus["progress"] {
   return progress.filter(
     (member) =>

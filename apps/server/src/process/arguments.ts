@@ -2,7 +2,7 @@ import { parseArgs } from "node:util";
 import { messageOf } from "@dt/codec/internal";
 import type { Overrides } from "../config/overrides.ts";
 
-/** What a command line of the server asks for. */
+/** A parsed server command line. */
 export type ServerCommand =
   | { readonly kind: "help" }
   | { readonly kind: "wrong"; readonly message: string }
@@ -16,18 +16,18 @@ export type ServerCommand =
 
 export const USAGE = `usage: dt server --config FILE [options]
 
-Runs one node until it is told to stop (SIGTERM or SIGINT).
+Runs one node until it receives SIGTERM or SIGINT.
 
-  --config FILE      configuration in YAML
+  --config FILE      configuration file in YAML
   --check            check the configuration and exit
   --node-id ID       overrides node.id (also DT_NODE_ID)
   --data-dir DIR     overrides dataDir (also DT_DATA_DIR)
   --listen HOST:PORT overrides listen (also DT_LISTEN)
   --log-level LEVEL  overrides log.level (also DT_LOG_LEVEL)
-  --help             print this
+  --help             print this help
 
-exit codes: 0 stopped, 1 unexpected error, 2 wrong arguments or configuration, 3 data directory refused,
-4 a group cannot be served, 5 cannot listen, 6 stopping took too long
+exit codes: 0 stopped, 1 unexpected error, 2 invalid arguments or configuration, 3 data directory rejected,
+4 a group failed, 5 cannot listen, 6 stop timed out
 `;
 
 const OPTIONS = {

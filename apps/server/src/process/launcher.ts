@@ -1,10 +1,10 @@
 /**
- * The side of the server towards the program that launched it, when there is one: `startNode` sets the variable
- * and opens a channel. The channel closes with the launcher however that ends, and then the server stops too.
+ * Set by the process that launches a server with an IPC channel. The channel closes when the
+ * launcher exits for any reason, and the server then stops too.
  */
 export const LAUNCHED_VARIABLE = "DT_LAUNCHED";
 
-/** What the server tells its launcher. */
+/** The message that the server sends to its launcher. */
 export interface ServingMessage {
   readonly type: "serving";
   readonly port: number;
@@ -27,19 +27,19 @@ export function isLaunched(): boolean {
 
 export function tellLauncher(message: ServingMessage): void {
   if (isLaunched()) {
-    // A launcher that is gone shows itself as a disconnection; the message has nobody to reach then.
+    // Ignore errors: a launcher that has exited is detected by the disconnect.
     process.send?.(message, undefined, undefined, () => undefined);
   }
 }
 
-/** Calls back with what the launcher says from the start on. */
+/** Calls back with every message from the launcher. */
 export function onLauncherMessage(listener: (message: unknown) => void): void {
   if (isLaunched()) {
     process.on("message", listener);
   }
 }
 
-/** Calls back when the launcher has ended or closed the channel, at once when it has done so before. */
+/** Calls back when the launcher exits or closes the channel, immediately if that has already happened. */
 export function onLauncherGone(listener: () => void): void {
   if (process.env[LAUNCHED_VARIABLE] !== "1") {
     return;
@@ -51,7 +51,7 @@ export function onLauncherGone(listener: () => void): void {
   }
 }
 
-/** Lets the process end: an open channel would keep it alive. */
+/** Closes the channel, which would keep the process alive. */
 export function leaveLauncher(): void {
   if (isLaunched()) {
     process.disconnect?.();

@@ -5,18 +5,17 @@ import type { ServerConfig } from "../config/server-config.ts";
 const STDOUT = 1;
 
 /**
- * Lines for the standard output that never hold up the process: what a pipe or terminal does not take at once, because
- * its reader stands still, is dropped and counted. Where the output can be written, each line is written before the
- * call returns, so that the last ones before an exit are there.
+ * Writes lines to stdout without ever blocking the process. Lines that a stalled pipe or terminal does not accept
+ * are dropped and counted. Writes are synchronous, so the last lines before an exit are not lost.
  */
 class LogOutput {
   readonly #fd: number;
   readonly #onDropped: (lines: number) => void;
   #dropped = 0;
-  /** Of a line that was begun; the next one follows it. */
+  /** The rest of a partially written line, which must precede the next line. */
   #rest: Buffer | null = null;
 
-  /** `onDropped` is told how many lines are missing, when lines can be written again. */
+  /** `onDropped` receives the number of dropped lines once writing works again. */
   constructor(onDropped: (lines: number) => void, fd: number = openStdout()) {
     this.#fd = fd;
     this.#onDropped = onDropped;
@@ -38,20 +37,20 @@ class LogOutput {
     return this.#rest === null || (this.#put(this.#rest) && this.#rest === null);
   }
 
-  /** False when nothing of it was written. */
+  /** Returns false if nothing was written. */
   #put(bytes: Buffer): boolean {
     try {
       const written = writeSync(this.#fd, bytes);
       this.#rest = written < bytes.length ? bytes.subarray(written) : null;
       return true;
     } catch {
-      // EAGAIN, a full disk, a reader that is gone: no reason to stop a server.
+      // EAGAIN, a full disk or a closed pipe must not stop the server.
       return false;
     }
   }
 }
 
-/** Opened again, the other programs that write to the same pipe or terminal keep theirs as it is. */
+/** Reopens stdout, so that non-blocking mode does not affect other writers to the same pipe or terminal. */
 function openStdout(): number {
   if (fstatSync(STDOUT).isFile()) {
     return STDOUT;
@@ -66,18 +65,18 @@ function openStdout(): number {
   }
 }
 
-/** The logger that all others descend from: one JSON object per line on the standard output, none per message. */
+/** Creates the root logger, which writes one JSON object per line to stdout. Nothing is logged per message. */
 export function createRootLogger({ clusterId, nodeId, logLevel }: ServerConfig): Logger {
   const logger = pino(
     {
       level: logLevel,
-      // A node that has to find its id adds it then.
+      // A node with an automatic id adds it later.
       base: { cluster: clusterId, ...(nodeId === 0 ? {} : { node: nodeId }), pid: process.pid },
       timestamp: stdTimeFunctions.isoTime,
       serializers: { error: stdSerializers.errWithCause, err: stdSerializers.errWithCause },
     },
     new LogOutput((lines) =>
-      logger.warn({ lines }, "lines of this log are missing, nobody read it"),
+      logger.warn({ lines }, "log lines were dropped because the output was not being read"),
     ),
   );
   return logger;

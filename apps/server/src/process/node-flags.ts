@@ -7,13 +7,13 @@ const HEAP = {
   maxMiB: 1024,
   shareOfMemory: 1 / 8,
 } as const;
-/** Young objects get twice this. Beside a large heap V8 would take twice as much again; beside a small one no more. */
+/** The young generation gets twice this size. V8 would double that for a large heap, but not for a small one. */
 const SEMI_SPACE = { flag: "--max-semi-space-size=16", fromHeapMiB: 256 } as const;
 
 /**
- * Flags of Node for a server process. With a large heap from the start, garbage is collected less often while a server
- * warms up; the memory is taken only when it is used. Without SIGUSR1 no other program of this user can open Node's
- * debugger, which listens for every local user.
+ * Returns the Node flags for a server process. A large initial heap reduces garbage collection
+ * during warm-up, and its memory is only committed when used. SIGUSR1 is disabled because it would
+ * let another process of this user open Node's debugger to every local user.
  */
 export function serverNodeFlags(): string[] {
   const heapMiB = initialHeapMiB();
@@ -21,14 +21,14 @@ export function serverNodeFlags(): string[] {
   return [`${HEAP.name}=${heapMiB}`, ...young, "--disable-sigusr1"];
 }
 
-/** Those of `serverNodeFlags` that this process was not started with. */
+/** Returns the `serverNodeFlags` that this process was not started with. */
 export function missingNodeFlags(): string[] {
   const given = [...process.execArgv, process.env["NODE_OPTIONS"] ?? ""].join(" ");
   return serverNodeFlags().filter((flag) => !given.includes(flag.split("=", 1)[0] ?? flag));
 }
 
 function initialHeapMiB(): number {
-  // What a container may use; 0 or more than there is when nothing limits it.
+  // The container's memory limit. Without a limit, it is 0 or exceeds the total memory.
   const limit = process.constrainedMemory();
   const memory = limit > 0 ? Math.min(limit, totalmem()) : totalmem();
   const share = Math.floor((memory * HEAP.shareOfMemory) / MIB);

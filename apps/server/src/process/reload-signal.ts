@@ -2,8 +2,8 @@ import type { Logger } from "pino";
 import type { RunningServer } from "../start-server.ts";
 
 /**
- * SIGHUP, for the whole life of the process: it never ends it. One that comes before the server serves is kept until
- * then, because files may have changed since they were read.
+ * Handles SIGHUP for the life of the process, so that it never terminates it. A signal during
+ * startup is deferred, because files may have changed since they were read.
  */
 export class ReloadSignal {
   readonly #logger: Logger;
@@ -15,7 +15,7 @@ export class ReloadSignal {
     process.on("SIGHUP", this.#onSignal);
   }
 
-  /** From now on `server` reads its files again. */
+  /** From now on, SIGHUP makes `server` reload its files. */
   serve(server: RunningServer): void {
     this.#server = server;
     if (this.#isKept) {
@@ -23,7 +23,7 @@ export class ReloadSignal {
     }
   }
 
-  /** Gives the signal back its usual meaning. */
+  /** Restores the default signal handling. */
   release(): void {
     process.off("SIGHUP", this.#onSignal);
   }
@@ -36,13 +36,16 @@ export class ReloadSignal {
     }
   };
 
-  /** What is wrong with the files leaves the node as it was. */
+  /** Invalid files leave the node unchanged. */
   #reload(server: RunningServer): void {
     try {
       server.reloadSecurity();
-      this.#logger.info({}, "read certificates, users and tokens again");
+      this.#logger.info({}, "reloaded certificates, users and tokens");
     } catch (error) {
-      this.#logger.error({ error }, "certificates, users and tokens stay as they were");
+      this.#logger.error(
+        { error },
+        "reload failed; keeping the previous certificates, users and tokens",
+      );
     }
   }
 }

@@ -9,19 +9,19 @@ export type StopCause =
 
 const SIGNALS = ["SIGTERM", "SIGINT"] as const;
 
-/** One Ctrl-C may arrive twice, from the terminal and from the program that started this one. */
+/** One Ctrl-C may arrive twice: from the terminal and from the parent process. */
 const REPEATED_SIGNAL_MS = 1000;
 
 /**
- * Collects the reasons to stop. The first one resolves `cause`; a signal that comes a while after it calls
- * `onForced`, because whoever sends another one does not want to wait.
+ * Collects stop requests. The first one resolves `cause`. A later signal calls `onForced`, because
+ * its sender does not want to wait.
  */
 export class StopRequest {
   readonly cause: Promise<StopCause>;
   readonly #resolve: (cause: StopCause) => void;
   readonly #onForced: (signal: NodeJS.Signals) => void;
   readonly #nowMs: () => number;
-  /** When the first reason came up; null before. */
+  /** Time of the first request, or null. */
   #requestedAtMs: number | null = null;
 
   constructor(
@@ -44,7 +44,7 @@ export class StopRequest {
     this.#resolve(cause);
   }
 
-  /** Gives the signals back their usual meaning. */
+  /** Restores the default signal handling. */
   release(): void {
     for (const signal of SIGNALS) {
       process.off(signal, this.#onSignal);

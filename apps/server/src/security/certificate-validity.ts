@@ -2,7 +2,7 @@ import type { X509Certificate } from "node:crypto";
 import { readCertificates, type ServerTls } from "@dt/rpc";
 import type { TlsConfig } from "./security-config.ts";
 
-/** From when to when a certificate is good, in milliseconds since 1970. */
+/** A certificate's validity period, in milliseconds since the epoch. */
 export interface CertificateValidity {
   /** The option that names its file. */
   readonly path: "tls.certFile" | "tls.caFile";
@@ -14,12 +14,12 @@ export interface CertificateValidity {
 
 const DAY_MS = 86_400_000;
 const NOTICE_DAYS = 21;
-/** What lives for days or hours is renewed late on purpose. */
+/** A short-lived certificate is deliberately renewed late. */
 const NOTICE_SHARE = 0.25;
 
 /**
- * Of the node's own certificate, and of the authority that it depends on: of several that fit, as while one
- * replaces another, the one that is good for longest.
+ * Returns the validity of the node's certificate and of its CA. If several CAs match, as during a
+ * rotation, uses the one that expires last.
  */
 export function validitiesOf(
   { certFile, caFile }: TlsConfig,
@@ -46,7 +46,10 @@ function validityOf(
   return { path, file, subject: subject.replaceAll("\n", ", "), fromMs, toMs };
 }
 
-/** Those to be renewed: they end within weeks, or are in the last quarter of a short life, or have ended. */
+/**
+ * Returns the certificates that are due for renewal: expired, or expiring within three weeks or the
+ * last quarter of a short lifetime.
+ */
 export function endingSoon(
   validities: readonly CertificateValidity[],
   nowMs: number,
@@ -57,10 +60,10 @@ export function endingSoon(
   );
 }
 
-/** What keeps others from trusting it at the moment; null for nothing. */
+/** Returns why a certificate is not valid now, or null if it is. */
 export function invalidity({ fromMs, toMs }: CertificateValidity, nowMs: number): string | null {
   if (nowMs > toMs) {
-    return `ended at ${new Date(toMs).toISOString()}`;
+    return `expired at ${new Date(toMs).toISOString()}`;
   }
-  return nowMs < fromMs ? `does not begin before ${new Date(fromMs).toISOString()}` : null;
+  return nowMs < fromMs ? `is not valid before ${new Date(fromMs).toISOString()}` : null;
 }

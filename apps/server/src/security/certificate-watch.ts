@@ -4,12 +4,12 @@ import { endingSoon, invalidity, type CertificateValidity } from "./certificate-
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 
-/** Logs, once a day, which of the certificates in use end soon or have ended. */
+/** Logs once a day which certificates in use have expired or expire soon. */
 export class CertificateWatch {
   readonly #validities: () => readonly CertificateValidity[];
   readonly #logger: Logger;
   readonly #timer: NodeJS.Timeout;
-  /** When each certificate was last reported, by its state then. */
+  /** When each certificate was last reported, by its state at that time. */
   readonly #reported = new Map<string, number>();
 
   constructor(validities: () => readonly CertificateValidity[], logger: Logger) {
@@ -30,9 +30,9 @@ export class CertificateWatch {
       this.#reported.set(key, nowMs);
       const facts = { file, subject, endsAt: new Date(toMs).toISOString() };
       if (isValid) {
-        this.#logger.warn(facts, "a certificate ends soon");
+        this.#logger.warn(facts, "a certificate expires soon");
       } else {
-        this.#logger.error(facts, "a certificate is not valid: others refuse this node");
+        this.#logger.error(facts, "a certificate is not valid: peers and clients reject this node");
       }
     }
   }

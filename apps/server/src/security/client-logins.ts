@@ -10,18 +10,18 @@ import {
   type ServerOptions,
 } from "@dt/rpc";
 
-/** Passwords are salted by threads that the logs need: one at a time, and few may wait. */
+/** Passwords are hashed on the thread pool that the logs need, so only one runs at a time and few may wait. */
 const MAX_WAITING = 8;
-/** Credentials that are known to be good: salting them for each request would take all the time there is. */
+/** Size of the cache of verified credentials. Hashing on every request would be too slow. */
 const MAX_PROVED = 1000;
 const MAX_ADDRESSES = 4096;
 
 const SCRAM = "SCRAM-SHA-256";
 
-/** What the port of the node asks of its clients. */
+/** The TLS and authentication options of the native port. */
 export type NodeSecurity = Pick<ServerOptions, "tls" | "auth">;
 
-/** A password that was not looked at: too many failures before it, or too many logins at the same time. */
+/** A login that was rejected without checking the password, after too many failures or concurrent logins. */
 export class LoginRejection extends Error {
   override readonly name = "LoginRefusal";
   readonly isBusy: boolean;
@@ -34,12 +34,12 @@ export class LoginRejection extends Error {
   }
 }
 
-/** Lets in at other ports whom the node's own port lets in. */
+/** Authenticates clients on other ports by the same rules as the native port. */
 export class ClientLogins {
   readonly #security: () => NodeSecurity;
   readonly #limit: LoginLimit;
   readonly #cacheKey = randomBytes(32);
-  /** Whose they are, by a digest of them. */
+  /** Verified identities, by a digest of their credentials. */
   #proved = new Map<string, AuthIdentity>();
   #waiting = 0;
   #last: Promise<unknown> = Promise.resolve();
@@ -54,22 +54,22 @@ export class ClientLogins {
     });
   }
 
-  /** Whether anybody has to prove anything. */
+  /** Whether authentication is on. */
   get areNeeded(): boolean {
     return this.#security().auth !== undefined;
   }
 
-  /** Other users and tokens count from now on. */
+  /** Applies reloaded users and tokens. */
   reload(): void {
-    this.#proved = new Map(); // A login that is under way adds to the old one.
+    this.#proved = new Map(); // A login in flight adds to the old map.
   }
 
-  /** The node's port takes nobody without a certificate, and this connection has none. */
+  /** Whether a client certificate is required and this connection has none. */
   lacksCertificate(socket: Socket): boolean {
     return this.#security().tls?.clientCertificate === "required" && !hasCertificate(socket);
   }
 
-  /** Who is at a connection without a word: by certificate, or anonymously. Null for whoever has to log in. */
+  /** Identifies a client without credentials: by certificate, or anonymously. Returns null if it must log in. */
   async withoutLogin(socket: Socket): Promise<AuthIdentity | null> {
     return this.areNeeded
       ? ((await this.#accepts("EXTERNAL", socket, "")) ??
@@ -77,12 +77,12 @@ export class ClientLogins {
       : NOBODY;
   }
 
-  /** Null for a token that nobody has. */
+  /** Returns null for an unknown token. */
   byToken(socket: Socket, token: string): Promise<AuthIdentity | null> {
     return this.#accepts("TOKEN", socket, token);
   }
 
-  /** Null for a wrong one. Rejects with a LoginRejection. */
+  /** Returns null for a wrong password. Rejects with a LoginRejection. */
   async byPassword(socket: Socket, user: string, password: string): Promise<AuthIdentity | null> {
     const mechanism = this.#find(SCRAM);
     if (mechanism === null || user === "" || password === "") {
@@ -114,7 +114,7 @@ export class ClientLogins {
     return identity;
   }
 
-  /** For protocols that have SCRAM-SHA-256 themselves; null where there are no passwords. */
+  /** For protocols with native SCRAM-SHA-256 support. Returns null if password logins are off. */
   scram(): ServerMechanism | null {
     const mechanism = this.#find(SCRAM);
     return mechanism === null
@@ -134,7 +134,7 @@ export class ClientLogins {
           return step;
         }
         if (this.#limit.waitMs(remoteAddress, user, performance.now()) > 0) {
-          return { kind: "reject", reason: `too many failures of "${user}"` };
+          return { kind: "reject", reason: `too many failures for "${user}"` };
         }
         if (step.kind === "reject") {
           this.#limit.failed(remoteAddress, user, performance.now());
@@ -149,7 +149,7 @@ export class ClientLogins {
     return auth?.mechanisms.find((mechanism) => mechanism.name === name) ?? null;
   }
 
-  /** Of mechanisms with a single message. */
+  /** Runs a single-message mechanism. */
   async #accepts(name: string, socket: Socket, message: string): Promise<AuthIdentity | null> {
     const step = await this.#find(name)?.start({ socket }).step(Buffer.from(message));
     return step?.kind === "accept" ? step.identity : null;
@@ -158,7 +158,7 @@ export class ClientLogins {
   async #inTurn<T>(check: () => Promise<T>): Promise<T> {
     this.#waiting++;
     const result = this.#last.then(check);
-    this.#last = result.catch(() => {}); // Whoever asked hears of it.
+    this.#last = result.catch(() => {}); // The caller receives the error.
     try {
       return await result;
     } finally {
@@ -167,10 +167,12 @@ export class ClientLogins {
   }
 }
 
-/** Of a node where nobody has to prove anything. */
+/** The identity of every client if authentication is off. */
 const NOBODY: AuthIdentity = { kind: "anonymous", name: "" };
 
-/** Plays the client of the mechanism, too: so a password counts here exactly when it counts there. */
+/**
+ * Runs both sides of the SCRAM exchange, so that a password is accepted here exactly when the native port accepts it.
+ */
 async function byPassword(
   mechanism: ServerMechanism,
   socket: Socket,
@@ -188,12 +190,12 @@ async function byPassword(
     const last = await server.step(Buffer.from(proof));
     return last.kind === "accept" ? last.identity : null;
   } catch {
-    // A name or password that none can have.
+    // The name or password is malformed.
     return null;
   }
 }
 
-/** Some supported versions of Node call a resumed session authorized in which no certificate was ever shown. */
+/** Some supported Node versions report a resumed session as authorized although it never presented a certificate. */
 function hasCertificate(socket: Socket): boolean {
   return (
     socket instanceof TLSSocket &&
@@ -202,7 +204,7 @@ function hasCertificate(socket: Socket): boolean {
   );
 }
 
-/** Nobody else can read what is sent. */
+/** Whether the connection is safe from eavesdropping: TLS or loopback. */
 export function isPrivate(socket: Socket): boolean {
   const address = (socket.remoteAddress ?? "").replace(/^::ffff:/u, "");
   const isLocal = address === "::1" || (isIP(address) === 4 && address.startsWith("127."));

@@ -6,7 +6,7 @@ import {
   type TokenEntry,
 } from "@dt/rpc";
 
-/** One line of such a file: a name, white space, a value. */
+/** One line of a users or tokens file: a name, white space and a value. */
 interface Line {
   readonly number: number;
   readonly name: string;
@@ -18,8 +18,8 @@ const DIGEST = /^[0-9a-f]{64}$/u;
 const DIGEST_OF_NOTHING = tokenDigest("");
 
 /**
- * Reads `name SCRAM-SHA-256$...` lines; what is wrong goes to `problems`. The keys are the names in the form in which
- * clients send them.
+ * Parses `name SCRAM-SHA-256$...` lines, and reports errors in `problems`. The map's keys are the
+ * names after SASLprep, as clients send them.
  */
 export function parseUsers(text: string, problems: string[]): ReadonlyMap<string, ScramSecret> {
   const users = new Map<string, ScramSecret>();
@@ -27,9 +27,9 @@ export function parseUsers(text: string, problems: string[]): ReadonlyMap<string
     const name = saslPrep(written) ?? written;
     const secret = parseScramSecret(value);
     if (secret === null) {
-      problems.push(`line ${number}: not a secret as dt auth secret prints it`);
+      problems.push(`line ${number}: expected a secret as printed by dt auth secret`);
     } else if (users.has(name)) {
-      problems.push(`line ${number}: ${name} is there twice`);
+      problems.push(`line ${number}: duplicate user ${name}`);
     } else {
       users.set(name, secret);
     }
@@ -37,7 +37,7 @@ export function parseUsers(text: string, problems: string[]): ReadonlyMap<string
   return users;
 }
 
-/** Reads `name digest` lines; what is wrong goes to `problems`. A name may have several tokens. */
+/** Parses `name digest` lines, and reports errors in `problems`. A name may have several tokens. */
 export function parseTokens(text: string, problems: string[]): readonly TokenEntry[] {
   const tokens: TokenEntry[] = [];
   for (const { number, name, value } of parseLines(text, problems)) {
@@ -46,13 +46,13 @@ export function parseTokens(text: string, problems: string[]): readonly TokenEnt
     } else if (DIGEST.test(value)) {
       tokens.push({ name, sha256: value });
     } else {
-      problems.push(`line ${number}: not the SHA-256 of a token as 64 hexadecimal digits`);
+      problems.push(`line ${number}: expected the SHA-256 of a token as 64 hexadecimal digits`);
     }
   }
   return tokens;
 }
 
-/** Empty lines and those that begin with # say nothing. Messages quote no line: it may hold a secret. */
+/** Skips empty lines and comments. Messages never quote a line, because it may contain a secret. */
 function parseLines(text: string, problems: string[]): Line[] {
   return text.split("\n").flatMap((raw, index): Line[] => {
     const line = raw.trim();
@@ -62,7 +62,7 @@ function parseLines(text: string, problems: string[]): Line[] {
     const groups = LINE.exec(line)?.groups;
     const number = index + 1;
     if (groups === undefined) {
-      problems.push(`line ${number}: not a name and a value`);
+      problems.push(`line ${number}: expected a name and a value`);
       return [];
     }
     return [{ number, name: groups["name"] ?? "", value: groups["value"] ?? "" }];

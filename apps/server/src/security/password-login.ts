@@ -1,17 +1,16 @@
 import { scramCredentials, type ClientCredentials } from "@dt/rpc";
 
-/** The first line, without tabs and the like at its end: no password has control characters. */
+/** The first line without trailing control characters, which a password cannot contain. */
 const FIRST_LINE = /^(?<password>[^\n]*?)\p{Cc}*(?:\n|$)/u;
 
-/** The password in a text that was typed or read from a file. Blanks at its end belong to it. */
+/** Extracts the password from typed input or a file: the first line, including trailing spaces. */
 export function passwordIn(text: string): string {
   return FIRST_LINE.exec(text)?.groups?.["password"] ?? "";
 }
 
 /**
- * Logs in with the password in `text`. Blanks at its end may also be there by accident: after a refusal the next
- * connection tries it without them, and so in turn until one is accepted. Throws a RangeError as `scramCredentials`
- * does.
+ * Returns credentials for the password in `text`. Trailing spaces may be accidental, so rejected connections alternate
+ * between the password with and without them until one is accepted. Throws a RangeError as `scramCredentials` does.
  */
 export function passwordLogin(user: string, text: string): ClientCredentials {
   const password = passwordIn(text);

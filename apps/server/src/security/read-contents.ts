@@ -17,24 +17,24 @@ import { parseTokens, parseUsers } from "./credential-file.ts";
 import { passwordLogin } from "./password-login.ts";
 import type { SecurityConfig, SelfConfig, TlsConfig } from "./security-config.ts";
 
-/** What the files of a configuration hold. */
+/** The contents of the `tls` and `auth` files. */
 export interface Contents {
   readonly serverTls: ServerTls | null;
   readonly clientTls: ClientTls | null;
-  /** Of the node's own certificate and of the authority; empty without TLS. */
+  /** For the node's certificate and its CA. Empty without TLS. */
   readonly validities: readonly CertificateValidity[];
   readonly users: ReadonlyMap<string, ScramSecret>;
   readonly tokens: readonly TokenEntry[];
   readonly credentials: ClientCredentials | null;
 }
 
-/** The option of @dt/rpc that a file becomes. */
+/** Maps each @dt/rpc option to the setting that names its file. */
 const FILE_OF = { cert: "certFile", key: "keyFile", ca: "caFile" } as const;
 const TLS_PROBLEM = /^tls(?:\.(?<option>cert|key|ca))?[^:]*: /u;
 
 /**
- * Reads every file that `tls` and `auth` name; what is wrong goes to `problems`. A file of `tls` without anything of what
- * it is for is an error: it never stands for a default. Users and tokens may come later.
+ * Reads all files named in `tls` and `auth`, and reports errors in `problems`. An empty `tls` file
+ * is an error, and never selects a default. The users and tokens files may be empty.
  */
 export function readContents({ tls, auth }: SecurityConfig, problems: ConfigProblem[]): Contents {
   const self = auth?.self ?? null;
@@ -68,7 +68,7 @@ function readServerTls(tls: TlsConfig, problems: ConfigProblem[]): ServerTls {
   };
 }
 
-/** A node shows its certificate to the other members where they ask for one. */
+/** A node presents its certificate to peers only if they need it. */
 function toClientTls(
   { clientCertificates, serverName, minVersion }: TlsConfig,
   server: ServerTls | null,
@@ -87,7 +87,7 @@ function toClientTls(
   };
 }
 
-/** A server and a client check their options when they are made; these are never used. */
+/** The constructors validate the options. These instances are never used. */
 function checkTls(
   config: TlsConfig,
   server: ServerTls,
@@ -136,7 +136,7 @@ function readSelf(self: SelfConfig, problems: ConfigProblem[]): ClientCredential
   try {
     return passwordLogin(self.user, text);
   } catch {
-    // The only reason there is; its text would not name the file.
+    // This is the only possible cause, and the original message would not name the file.
     problems.push({ path, message: "user or password is empty or has control characters" });
     return null;
   }

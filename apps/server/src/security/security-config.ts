@@ -1,17 +1,16 @@
-/** The sections `tls` and `auth` of a configuration, with absolute paths. */
+/** The `tls` and `auth` sections of a configuration, with absolute paths. */
 export interface SecurityConfig {
   readonly tls: TlsConfig | null;
   readonly auth: AuthConfig | null;
 }
 
-/** Where keys and certificates are. */
 export interface TlsConfig {
   readonly certFile: string;
   readonly keyFile: string;
-  /** Whose certificates are trusted, those of members and of clients. */
+  /** The CAs that are trusted for both members and clients. */
   readonly caFile: string;
   readonly clientCertificates: "ignore" | "optional" | "required";
-  /** The name that the certificates of members have; null for the host of each. */
+  /** The name to expect in the members' certificates. Null uses each member's host. */
   readonly serverName: string | null;
   readonly minVersion: "TLSv1.2" | "TLSv1.3";
 }
@@ -21,19 +20,19 @@ export interface AuthConfig {
   readonly usersFile: string | null;
   /** Lines of `name digest`; null for none. */
   readonly tokensFile: string | null;
-  /** Certificates prove who a client is. */
+  /** Accept a client certificate as an identity. */
   readonly certificates: boolean;
-  /** Clients without credentials are let in, too. */
+  /** Also accept clients without credentials. */
   readonly anonymous: boolean;
-  /** How this node proves who it is to the other members; null for a cluster of one. */
+  /** How this node authenticates to the other members. Null for a single-node cluster. */
   readonly self: SelfConfig | null;
-  /** Who may take part as a member, as `kind:name`. */
+  /** The identities that may act as members, as `kind:name`. */
   readonly members: readonly string[];
-  /** Who may administrate, as `kind:name`; null for everybody who is not anonymous. */
+  /** The administrators, as `kind:name`. Null means every authenticated user. */
   readonly admins: readonly string[] | null;
-  /** Failed logins of a user at one address before the next one has to wait; 0 for no limit. */
+  /** Failed logins for one user and address before further attempts are throttled. 0 for no limit. */
   readonly maxLoginFailures: number;
-  /** One of them is forgotten after so many milliseconds. */
+  /** One failure is forgotten after this many milliseconds. */
   readonly loginFailureMs: number;
 }
 

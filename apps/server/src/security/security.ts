@@ -22,7 +22,7 @@ interface Switch {
   readonly isOn: boolean;
 }
 
-/** Who may connect to a node and how, from the files that its configuration names. */
+/** A node's TLS, authentication and authorization, from the files named in its configuration. */
 export class Security {
   readonly #config: SecurityConfig;
   readonly #named: Trusted;
@@ -32,7 +32,7 @@ export class Security {
   #tokenMechanism: ServerMechanism;
   #userMechanism: ServerMechanism;
 
-  /** Throws DT_SERVER_CONFIG with everything that is wrong with the files. */
+  /** Throws DT_SERVER_CONFIG with all problems in the files. */
   constructor(config: SecurityConfig) {
     const problems: ConfigProblem[] = [];
     this.#config = config;
@@ -46,13 +46,13 @@ export class Security {
     this.#userMechanism = userAuth(this.#contents.users);
   }
 
-  /** From now on it matters who has which rights, and denied commands are written down. */
+  /** Starts using the ACL's state and logging denied commands. */
   useAcl(rights: Switch, denials: DenialLog): void {
     this.#rights = rights;
     this.#denials = denials;
   }
 
-  /** Whether somebody may do everything with the keys of users. */
+  /** Whether the identity bypasses the ACL. */
   hasAllPermissions(identity: AuthIdentity): boolean {
     const name = `${identity.kind}:${identity.name}`;
     return (
@@ -60,7 +60,7 @@ export class Security {
     );
   }
 
-  /** Whether the configuration says that somebody administrates, by name or because it names nobody. */
+  /** Whether the identity is an administrator, either by name or because the configuration lists none. */
   isAdmin({ kind, name }: AuthIdentity): boolean {
     const { auth } = this.#config;
     const isOpen = auth?.admins === null && !this.#rights.isOn;
@@ -69,17 +69,17 @@ export class Security {
     );
   }
 
-  /** Whether the configuration names administrators, so that others can be kept from being one. */
+  /** Whether the configuration lists administrators. */
   get namesAdmins(): boolean {
     return this.#named.admins.size > 0;
   }
 
-  /** Adds what is wrong with the files to `problems`. */
+  /** Validates the files, and reports errors in `problems`. */
   static check(config: SecurityConfig, problems: ConfigProblem[]): void {
     readContents(config, problems);
   }
 
-  /** For the listening side. */
+  /** The options for the listening port. */
   get serverOptions(): Pick<ServerOptions, "tls" | "auth" | "authorize"> {
     const { auth } = this.#config;
     const { serverTls } = this.#contents;
@@ -89,7 +89,7 @@ export class Security {
     };
   }
 
-  /** For connections to other members. */
+  /** The options for connections to other members. */
   get clientOptions(): Pick<ClientOptions, "tls" | "auth"> {
     const { clientTls, credentials } = this.#contents;
     return {
@@ -98,22 +98,22 @@ export class Security {
     };
   }
 
-  /** Of the certificates in use. */
+  /** The validity of the certificates in use. */
   get validities(): readonly CertificateValidity[] {
     return this.#contents.validities;
   }
 
-  /** In the file with the users. */
+  /** The names in the users file. */
   get userNames(): readonly string[] {
     return [...this.#contents.users.keys()];
   }
 
-  /** What the password of a user is checked with; null for somebody who is not in the file. */
+  /** Returns a user's SCRAM secret, or null for an unknown user. */
   secretOf(user: string): ScramSecret | null {
     return this.#contents.users.get(user) ?? null;
   }
 
-  /** Undefined where nobody has to prove anything. */
+  /** Undefined if authentication is off. */
   get isMember(): ((identity: AuthIdentity) => boolean) | undefined {
     const { auth } = this.#config;
     if (auth === null) {
@@ -124,9 +124,9 @@ export class Security {
   }
 
   /**
-   * Reads the files again; new connections are judged by what they hold, save for the node's own password or
-   * token. Throws DT_SERVER_CONFIG, and then all stays as it was: also for a certificate that is not valid today, and
-   * for a file that has lost all its users or tokens.
+   * Reloads the files for new connections, except for the node's own password or token. Throws
+   * DT_SERVER_CONFIG and changes nothing if a file is invalid, a certificate is not currently
+   * valid, or a file has lost all its users or tokens.
    */
   reload(raft: RaftServer): void {
     const problems: ConfigProblem[] = [];
@@ -148,7 +148,7 @@ export class Security {
     this.#userMechanism = userAuth(contents.users);
   }
 
-  /** While rights are on, a configuration without administrators makes nobody one. */
+  /** While permissions are enforced, a configuration without `admins` has no administrators. */
   readonly #authorize: Authorize = (identity, command, groupId) => {
     const isOpen = this.#config.auth?.admins === null && !this.#rights.isOn;
     const isAllowed = mayUse(identity, command, isOpen ? null : this.#named);
@@ -164,10 +164,10 @@ export class Security {
     const before = this.#contents;
     const problems: ConfigProblem[] = [];
     if (before.users.size > 0 && users.size === 0) {
-      problems.push({ path: "auth.usersFile", message: `${usersFile}: no user in it` });
+      problems.push({ path: "auth.usersFile", message: `${usersFile}: the file has no users` });
     }
     if (before.tokens.length > 0 && tokens.length === 0) {
-      problems.push({ path: "auth.tokensFile", message: `${tokensFile}: no token in it` });
+      problems.push({ path: "auth.tokensFile", message: `${tokensFile}: the file has no tokens` });
     }
     return problems;
   }

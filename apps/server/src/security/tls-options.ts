@@ -3,18 +3,18 @@ import type { ServerTls } from "@dt/rpc";
 
 const HANDSHAKE_MS = 5000;
 
-/** For ports that node:tls or node:https listen on. */
+/** Returns the options for a node:tls or node:https server. */
 export function tlsOptions(tls: ServerTls): TlsOptions {
   return {
     ...tlsMaterial(tls),
     handshakeTimeout: HANDSHAKE_MS,
     requestCert: (tls.clientCertificate ?? "ignore") !== "ignore",
-    // Not all who come need one, and the others are told so: what needs one looks for it.
+    // Not every request needs a certificate. Those that do check for it, and return a proper error.
     rejectUnauthorized: false,
   };
 }
 
-/** What may change while a port is open. */
+/** Returns the options that can be reloaded while a port is open. */
 export function tlsMaterial({
   ca,
   cert,

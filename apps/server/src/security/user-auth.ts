@@ -2,8 +2,9 @@ import { createHash } from "node:crypto";
 import { scramAuth, type ScramAuthOptions, type ScramSecret, type ServerMechanism } from "@dt/rpc";
 
 /**
- * Takes the users of a file. Nodes with the same file show the same salt for a user that does not exist, also
- * after a restart, and as many iterations as most users have: otherwise asking two nodes would tell who exists.
+ * Creates the SCRAM mechanism for a users file. For an unknown user, all nodes with the same file
+ * return the same salt, also after a restart, and the most common iteration count. Otherwise,
+ * comparing two nodes would reveal which users exist.
  */
 export function userAuth(users: ReadonlyMap<string, ScramSecret>): ServerMechanism {
   return scramAuth((name) => users.get(name) ?? null, users.size === 0 ? {} : decoysFor(users));

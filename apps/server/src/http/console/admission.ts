@@ -3,16 +3,16 @@ import type { FreshAcl, Caller } from "@dt/cluster/internal";
 import { HttpError } from "../http-error.ts";
 import type { Login } from "./session-login.ts";
 
-/** Somebody who asks, and what decides what he may. */
+/** An authenticated caller and the ACL that applies to it. */
 export interface Admitted {
   readonly caller: Caller;
   readonly rights: FreshAcl;
 }
 
-/** Says who asks for something of the configuration tree. */
+/** Authenticates requests for the configuration tree. */
 export class Admission {
   readonly #login: Login;
-  /** Null until this node knows who has which. */
+  /** Null until the node has loaded the ACL. */
   #rights: FreshAcl | null = null;
 
   constructor(login: Login) {
@@ -27,7 +27,7 @@ export class Admission {
     const identity = await this.#login.identify(request);
     const rights = this.#rights;
     if (rights === null) {
-      throw new HttpError("DT_HTTP_STARTING", "the node starts", { "Retry-After": "1" });
+      throw new HttpError("DT_HTTP_STARTING", "the node is starting", { "Retry-After": "1" });
     }
     await rights.renew();
     const { remoteAddress, remotePort } = request.socket;

@@ -3,15 +3,15 @@ import type { Member } from "@dt/raft";
 import { createClient, type ServiceClient } from "@dt/rpc";
 import { MonitorDefinition } from "../../gen/monitor.ts";
 
-/** Administration commands: only nodes and administrators may send them. */
+/** The command numbers of the monitor service, for `createClient`. Only nodes and administrators may call it. */
 export const MONITOR_COMMANDS = { metrics: 92, load: 94, look: 70, partitions: 71 } as const;
 
-/** For one look of a page. */
+/** Timeout of one query to a node. */
 export const LOOK_MS = 3000;
 
 type Monitor = ServiceClient<typeof MonitorDefinition>;
 
-/** What each node says of itself; null for one that does not answer, or is of an earlier version. */
+/** Queries each node. Yields null for a node that does not respond or runs an older version. */
 export function askEach<T>(
   client: Pick<NodeClient, "raft">,
   nodes: readonly Pick<Member, "host" | "port">[],
@@ -24,7 +24,7 @@ export function askEach<T>(
         const options = { groupId: 0, commands: MONITOR_COMMANDS, timeoutMs: LOOK_MS };
         return await question(createClient(MonitorDefinition, channel, options));
       } catch {
-        // The picture of the cluster says which nodes are silent, and why.
+        // The cluster status reports which nodes are unreachable, and why.
         return null;
       }
     }),

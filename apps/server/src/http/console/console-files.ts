@@ -11,7 +11,7 @@ const TYPES: Readonly<Record<string, string>> = {
   ".js": "text/javascript; charset=utf-8",
   ".css": "text/css; charset=utf-8",
 };
-/** Only what this node sends itself is run, shown or called, and no other page shows it. */
+/** Allows only resources and requests of this origin, and forbids framing. */
 const POLICY = [
   "default-src 'none'",
   "script-src 'self'",
@@ -24,12 +24,12 @@ const POLICY = [
 ].join("; ");
 const HEADERS = { "Content-Security-Policy": POLICY, "Referrer-Policy": "no-referrer" };
 
-/** Where the page is. Throws when `@dt/console` is not installed, which only nodes with a console need. */
+/** Returns the path of the page. Throws if `@dt/console` is not installed. Only nodes with the console need it. */
 export function findConsole(): string {
   return fileURLToPath(import.meta.resolve("@dt/console/page"));
 }
 
-/** The files of `@dt/console`, which are read once. */
+/** Serves the files of `@dt/console`, which are read once. */
 export function consoleFiles(): Route {
   const page = findConsole();
   const answers = new Map<string, HttpResponse>();

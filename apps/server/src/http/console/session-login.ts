@@ -7,14 +7,14 @@ import { jsonResponse, type HttpResponse } from "../response.ts";
 import type { Method, Query, Route } from "../route.ts";
 import { cookieName, Sessions, type Session } from "./sessions.ts";
 
-/** What says who asks. */
+/** Authenticates a request. */
 export type Login = Pick<HttpLogin, "identify">;
 
-/** The console names itself: its own form asks for passwords, not that of the browser. */
+/** Marks the console's requests, so that its own form asks for the password instead of the browser's dialog. */
 const CONSOLE_HEADER = "dt-console";
 const TOKEN_HEADER = "dt-token";
 
-/** Adds the sessions of browsers to the other ways to log in. */
+/** Adds browser sessions to the other login methods. */
 export class SessionLogin implements Login {
   readonly #login: Login;
   readonly #sessions = new Sessions();
@@ -40,15 +40,12 @@ export class SessionLogin implements Login {
     this.#sessions.endAll();
   }
 
-  /** Throws DT_HTTP_TOKEN for a change that the session's own page did not ask for. */
+  /** Throws DT_HTTP_TOKEN for a write without the session's CSRF token. */
   #find(request: IncomingMessage): Session | null {
     const session = this.#sessions.find(request);
     const isRead = request.method === "GET" || request.method === "HEAD";
     if (session !== null && !isRead && request.headers[TOKEN_HEADER] !== session.token) {
-      throw new HttpError(
-        "DT_HTTP_TOKEN",
-        "the token of the session is missing: load the page again",
-      );
+      throw new HttpError("DT_HTTP_TOKEN", "the session token is missing: reload the page");
     }
     return session;
   }
@@ -71,7 +68,7 @@ export class SessionLogin implements Login {
     return jsonResponse(200, { user: name, token: session?.token ?? "" });
   }
 
-  /** For the password or token in `Authorization`. */
+  /** Starts a session for the password or token in `Authorization`. */
   async #begin(request: IncomingMessage): Promise<HttpResponse> {
     const session = this.#sessions.begin(await this.#identifyAnew(request));
     const { identity, token } = session;
@@ -93,7 +90,7 @@ function cookie(request: IncomingMessage, value: string, more = ""): Record<stri
   return { "Set-Cookie": `${cookieName(request)}=${value}; ${rules}` };
 }
 
-/** A method of a route that only those may use who pass `isAllowed`. */
+/** Restricts a route's method to the identities that pass `isAllowed`. */
 export function guarded(
   login: Login,
   isAllowed: (identity: AuthIdentity) => boolean,
@@ -103,7 +100,7 @@ export function guarded(
   return {
     [method]: async (query: Query) => {
       if (!isAllowed(await login.identify(query.request))) {
-        throw new HttpError("DT_HTTP_DENIED", "this is for administrators of the cluster");
+        throw new HttpError("DT_HTTP_DENIED", "this requires a cluster administrator");
       }
       return handle(query);
     },

@@ -4,14 +4,14 @@ import type { AuthIdentity } from "@dt/rpc";
 
 const IDLE_MS = 30 * 60_000;
 const LONGEST_MS = 12 * 60 * 60_000;
-/** Beyond it, the one that was silent for longest ends. */
+/** Beyond this, the least recently used session ends. */
 const MAX_SESSIONS = 1000;
 
-/** Somebody who has logged in with a browser. */
+/** A browser login. */
 export interface Session {
   readonly id: string;
   readonly identity: AuthIdentity;
-  /** Whatever changes something has to show it: a page of somebody else cannot read it. */
+  /** CSRF token that every write must send. Other origins cannot read it. */
   readonly token: string;
   readonly endMs: number;
 }
@@ -21,9 +21,9 @@ interface Entry {
   seenMs: number;
 }
 
-/** Who is logged in, in the memory of this node: a login ends with the process, and after a time without use. */
+/** The browser sessions, in this node's memory. A session ends with the process, or after an idle timeout. */
 export class Sessions {
-  /** The one that was used last stands last. */
+  /** In order of use, most recent last. */
   #entries = new Map<string, Entry>();
   readonly #nowMs: () => number;
 
@@ -43,7 +43,7 @@ export class Sessions {
     return session;
   }
 
-  /** Null for one that is over. */
+  /** Returns null if the session does not exist or has expired. */
   find(request: IncomingMessage): Session | null {
     const id = readCookie(request);
     const entry = this.#entries.get(id);
@@ -67,13 +67,13 @@ export class Sessions {
     this.#entries.delete(id);
   }
 
-  /** Other users count from now on. */
+  /** Ends all sessions, for when the users have been reloaded. */
   endAll(): void {
     this.#entries = new Map();
   }
 }
 
-/** An open page asks by itself, also when nobody sits before it. */
+/** An open page also polls while the user is away, which does not count as use. */
 function isUse({ headers }: IncomingMessage): boolean {
   return headers["dt-console"] !== "idle" && headers.accept !== "text/event-stream";
 }
@@ -82,7 +82,7 @@ function newSecret(): string {
   return randomBytes(24).toString("base64url");
 }
 
-/** Browsers send a cookie to every port of a host: nodes on one machine need names of their own. */
+/** Browsers send a cookie to every port of a host, so each node on a machine needs its own cookie name. */
 export function cookieName({ socket }: IncomingMessage): string {
   return `dt-session-${socket.localPort}`;
 }

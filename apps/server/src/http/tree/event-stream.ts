@@ -4,18 +4,18 @@ import { failureOf } from "../error-response.ts";
 import { nodeOrNull } from "./node-json.ts";
 import type { ServedWatch } from "./open-watches.ts";
 
-/** So that proxies and clients know that the connection lives. */
+/** Keepalive interval, for proxies and clients. */
 const SILENCE_MS = 15_000;
-/** Text that is given at once. */
+/** Size of one chunk. */
 const PIECE_CHARACTERS = 64 << 10;
 const NOTHING = ":\n\n";
 
-/** Rejects when whoever follows the watch is not let in any more. */
+/** Rejects if the watcher is no longer authenticated. */
 export type Admit = () => Promise<void>;
 
 /**
- * What a watch brings as server-sent events. The id of each is its revision, with which a client comes back: it also moves on
- * when nothing has changed that is watched.
+ * Streams a watch as server-sent events. An event's id is its revision, from which a client can
+ * resume. The id also advances when no watched key has changed.
  */
 export async function* eventStream(
   served: Pick<ServedWatch, "watch" | "refusal">,
@@ -53,7 +53,7 @@ export async function* eventStream(
   }
 }
 
-/** A state may be larger than any text: it comes in pieces. */
+/** Yields chunks, because an initial state may exceed the maximum string length. */
 function* eventText(
   { kind, revision, events }: KvChange,
   wantsPrevious: boolean,

@@ -4,8 +4,7 @@ import { KvError } from "@dt/kv";
 const ESCAPED = /%(?<hex>[0-9a-f]{2})/giu;
 
 /**
- * The key in a path, whose bytes may stand there as they are or as `%` and two digits: so a slash between names may be
- * `%2F`. Throws DT_KV_KEY_UTF8.
+ * Decodes the key in a path. Any byte may be percent-encoded, including a separator as `%2F`. Throws DT_KV_KEY_UTF8.
  */
 export function keyOf(rest: string): string {
   const bytes = Buffer.from(

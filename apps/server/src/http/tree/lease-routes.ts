@@ -8,7 +8,7 @@ import type { OwnOptions } from "./response-header.ts";
 /** Throws DT_KV_DENIED for a key that the caller may not write. */
 type CheckWrite = (key: string) => void;
 
-/** A lease for `ttlMs`, which the cluster judges: what is no time that a lease can live is refused by its own code. */
+/** Grants a lease. The cluster validates `ttlMs`, and rejects an invalid one with its own code. */
 export async function grantLease(
   tree: KvClient,
   query: Query,
@@ -21,7 +21,7 @@ export async function grantLease(
   return jsonResponse(200, { lease: String(lease), ttlMs });
 }
 
-/** The id alone is enough, as it is for other clients. */
+/** Knowing the id suffices, as for other clients. */
 export async function renewLease(
   tree: KvClient,
   query: Query,
@@ -30,13 +30,13 @@ export async function renewLease(
   const id = leaseIn(query);
   const [remainingMs = 0] = await tree.leases.renew([id], own);
   if (remainingMs === 0) {
-    const reason = "there is no such lease, or no longer";
+    const reason = "the lease does not exist or has expired";
     throw new KvError({ code: "DT_KV_LEASE_UNKNOWN", reason });
   }
   return jsonResponse(200, { lease: String(id), remainingMs });
 }
 
-/** Whoever ends a lease deletes its keys. */
+/** Revoking a lease deletes its keys, so it needs write permission for them. */
 export async function revokeLease(
   tree: KvClient,
   query: Query,
@@ -54,7 +54,7 @@ export async function revokeLease(
 function leaseIn({ rest, parameters }: Query): bigint {
   new Parameters(parameters).finish();
   if (!/^\d{1,20}$/u.test(rest)) {
-    throw new HttpError("DT_HTTP_REQUEST", "the path ends with the digits of a lease");
+    throw new HttpError("DT_HTTP_REQUEST", "the path must end with a lease id");
   }
   return BigInt(rest);
 }

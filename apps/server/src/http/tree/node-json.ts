@@ -1,7 +1,9 @@
 import { isUtf8 } from "node:buffer";
 import type { KvNode } from "@dt/kv";
 
-/** A node as programs read it. Its value is `value` when it is text, else `valueBase64`. */
+/**
+ * Converts a node of the tree to the JSON of the HTTP API. A UTF-8 value is in `value`, and any other in `valueBase64`.
+ */
 export function nodeJson(key: string, node: KvNode): object {
   const { kind, createRevision, modRevision, version, createdMs, updatedMs, lease } = node;
   return {
@@ -13,12 +15,12 @@ export function nodeJson(key: string, node: KvNode): object {
     version,
     createdAt: new Date(createdMs).toISOString(),
     updatedAt: new Date(updatedMs).toISOString(),
-    // 64 bits, which numbers of JSON do not have.
+    // A string, because JSON numbers cannot hold 64 bits.
     ...(lease === undefined ? {} : { lease: String(lease) }),
   };
 }
 
-/** Null for a key that holds nothing. */
+/** Returns null for a missing key. */
 export function nodeOrNull(key: string, node: KvNode | null): object | null {
   return node === null ? null : nodeJson(key, node);
 }

@@ -2,13 +2,13 @@ import type { FreshAcl, Caller } from "@dt/cluster/internal";
 import { KvError, type KvWatch } from "@dt/kv";
 import { HttpError } from "../http-error.ts";
 
-/** A watch of somebody whose rights may change. */
+/** An open watch, whose caller may lose the permission for it. */
 export interface ServedWatch {
   readonly caller: Caller;
   readonly key: string;
   readonly isPrefix: boolean;
   readonly watch: KvWatch;
-  /** Why this side has ended it. */
+  /** Why the server closed the watch. */
   refusal: Error | null;
 }
 
@@ -22,7 +22,7 @@ export class OpenWatches {
     this.#max = max;
   }
 
-  /** Takes a place until the client has gone. Throws DT_HTTP_BUSY. */
+  /** Reserves a slot until the client disconnects. Throws DT_HTTP_BUSY. */
   take(gone: AbortSignal): void {
     gone.throwIfAborted();
     if (this.#count >= this.#max) {
@@ -37,13 +37,13 @@ export class OpenWatches {
     gone.addEventListener("abort", () => this.#watches.delete(served), { once: true });
   }
 
-  /** Ends those of whom may not read any more what they follow. */
+  /** Closes the watches whose callers have lost the read permission. */
   review(rights: FreshAcl): void {
     for (const served of this.#watches) {
       const { caller, key, isPrefix, watch } = served;
       if (!rights.allows(caller, "read", key, isPrefix)) {
         this.#watches.delete(served);
-        const reason = "whoever follows this has no right to it any more";
+        const reason = "the permission to watch this key was revoked";
         served.refusal = new KvError({ code: "DT_KV_DENIED", reason, key });
         watch.close();
       }

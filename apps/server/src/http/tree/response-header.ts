@@ -2,10 +2,10 @@ import type { KvCallOptions, KvHeader } from "@dt/kv";
 import type { HttpResponse } from "../response.ts";
 import type { Query } from "../route.ts";
 
-/** What every call to the tree is made with, for one request. */
+/** The options for every tree call of one request. */
 export type OwnOptions = Required<Pick<KvCallOptions, "signal" | "onHeader">>;
 
-/** Answers with what `run` makes of the request, and in its headers which member of the cluster that comes from. */
+/** Runs a handler, and adds headers that identify the cluster member that served the call. */
 export async function withHeader(
   { signal }: Query,
   run: (own: OwnOptions) => Promise<HttpResponse>,

@@ -17,19 +17,19 @@ import { withHeader, type OwnOptions } from "./response-header.ts";
 import { parseTxn, txnJson } from "./txn-json.ts";
 import { permissionsFor } from "./txn-keys.ts";
 
-/** What a request for a watch says. */
+/** The parsed options of a watch request. */
 interface WatchChoice {
   readonly options: WatchOptions;
-  /** For a client that comes back too late for what it has missed, and that also takes the state; null for others. */
+  /** Used if a client with `initial` resumes after its revision was compacted. Null for other clients. */
   readonly fallback: WatchOptions | null;
 }
 
-/** `lastId` is what the client has had before a break: it goes on behind that. */
+/** `lastId` is the last event that the client received. The watch resumes after it. */
 function watchOptions(parameters: Parameters, lastId: string | string[] = ""): WatchChoice {
   const from = parameters.integer("from");
   const only = parameters.text("only");
   if (only !== null && only !== "puts" && only !== "deletes") {
-    throw new HttpError("DT_HTTP_REQUEST", "only: neither puts nor deletes");
+    throw new HttpError("DT_HTTP_REQUEST", "only: must be puts or deletes");
   }
   const latest = parameters.flag("latest");
   const options: WatchOptions = {
@@ -53,19 +53,19 @@ function watchOptions(parameters: Parameters, lastId: string | string[] = ""): W
   };
 }
 
-/** Requests under way at a time: each may hold a value. */
+/** Maximum number of requests in flight, each of which may hold a value in memory. */
 const MAX_REQUESTS = 256;
 const WATCHES_SHARE = 0.9;
 /** An entry of 2 MiB, with room for base64 and names. */
 const MAX_TXN_BYTES = 4 << 20;
 
-/** Who asks, and what decides what he may. */
+/** An authenticated caller and the ACL that applies to it. */
 interface Admitted {
   readonly caller: Caller;
   readonly rights: FreshAcl;
 }
 
-/** A request of somebody who has the right to the key. */
+/** An authorized request for one key. */
 interface TreeCall extends Admitted {
   readonly tree: KvClient;
   readonly own: OwnOptions;
@@ -74,17 +74,17 @@ interface TreeCall extends Admitted {
   readonly query: Query;
 }
 
-/** The configuration tree over HTTP, for clients that speak nothing else. */
+/** The HTTP API of the configuration tree. */
 export class TreeRoutes {
   readonly #login: Login;
   readonly #client: NodeClient;
   readonly #logger: Logger;
   readonly #watches: OpenWatches;
-  /** Null until this node knows who has which. */
+  /** Null until the node has loaded the ACL. */
   #rights: FreshAcl | null = null;
   #requests = 0;
 
-  /** Watches leave some of the `connections` to others. */
+  /** Watches may use only a share of `connections`. */
   constructor(login: Login, client: NodeClient, connections: number, logger: Logger) {
     this.#login = login;
     this.#client = client;
@@ -116,7 +116,7 @@ export class TreeRoutes {
     ];
   }
 
-  /** From now on requests are answered. */
+  /** Starts serving requests. */
   open(rights: FreshAcl): void {
     this.#rights = rights;
     rights.guard.onChange.add(() => this.#watches.review(rights));
@@ -147,16 +147,16 @@ export class TreeRoutes {
         this.#logger,
       ),
       contentType: "text/event-stream",
-      headers: { "X-Accel-Buffering": "no" }, // nginx would keep events back.
+      headers: { "X-Accel-Buffering": "no" }, // Otherwise nginx buffers the events.
     };
   }
 
-  /** A session may have ended meanwhile, or its user may have gone. */
+  /** The session may have ended, or its user may have been removed. */
   async #readmit(request: IncomingMessage): Promise<void> {
     try {
       await this.#login.identify(request);
     } catch (error) {
-      // Whoever was let in and only has to wait for his turn stays.
+      // A caller that is only throttled keeps its watch.
       if (!(error instanceof HttpError) || error.code === "DT_HTTP_LOGIN") {
         throw error;
       }
@@ -190,12 +190,12 @@ export class TreeRoutes {
     );
   }
 
-  /** Answers about the key in the path, for whoever has the right to it. */
+  /** Wraps a handler for the key in the path with a permission check. */
   #call(right: KvRight, run: (call: TreeCall) => Promise<HttpResponse>): Handle {
     return this.#admit(async (query, { caller, rights }) => {
       const key = keyOf(query.rest);
       const parameters = new Parameters(query.parameters);
-      // What may be old is given by rights that may be old.
+      // A stale read may use a stale ACL.
       const isStale = new Parameters(query.parameters).flag("stale");
       await (isStale ? rights.catchUp(caller) : rights.renew());
       rights.check(caller, right, key);
@@ -211,7 +211,7 @@ export class TreeRoutes {
       const caller = { identity, address: `${socket.remoteAddress}:${socket.remotePort}` };
       const rights = this.#rights;
       if (rights === null) {
-        throw new HttpError("DT_HTTP_STARTING", "the node starts", { "Retry-After": "1" });
+        throw new HttpError("DT_HTTP_STARTING", "the node is starting", { "Retry-After": "1" });
       }
       if (this.#requests >= MAX_REQUESTS) {
         throw new HttpError("DT_HTTP_BUSY", "too many requests", { "Retry-After": "1" });
@@ -227,7 +227,7 @@ export class TreeRoutes {
 }
 
 function txnTooLarge(): Error {
-  const reason = `the transaction has more than ${MAX_TXN_BYTES} bytes`;
+  const reason = `the transaction is larger than ${MAX_TXN_BYTES} bytes`;
   return new KvError({ code: "DT_KV_BATCH_TOO_LARGE", reason });
 }
 

@@ -10,10 +10,10 @@ import * as z from "zod";
 import { nodeJson, nodeOrNull } from "./node-json.ts";
 
 const revision = z.int().min(0).optional();
-/** 64 bits, which numbers of JSON do not have. */
+/** A string, because JSON numbers cannot hold 64 bits. */
 const lease = z
   .string()
-  .regex(/^\d{1,20}$/u, "not the digits of a lease")
+  .regex(/^\d{1,20}$/u, "must be a lease id in decimal digits")
   .transform(BigInt)
   .optional();
 const flag = z.boolean().optional();
@@ -25,7 +25,7 @@ const targetFields = {
   from: text.optional(),
   to: text.optional(),
 };
-const ONE_TARGET = "has to have one of key, prefix and from";
+const ONE_TARGET = "must have exactly one of key, prefix and from";
 
 const COMPARE = z
   .strictObject({
@@ -39,7 +39,7 @@ const COMPARE = z
     lease,
   })
   .refine(hasOneTarget, ONE_TARGET)
-  .refine(hasOneOperand, "has to compare with one thing")
+  .refine(hasOneOperand, "must compare exactly one field")
   .transform((given) => withBytes(given) as TxnCompare);
 
 const RANGE = z.union([
@@ -60,7 +60,10 @@ const OPERATION: z.ZodType<TxnOperation> = z.lazy(() =>
         ifAbsent: flag,
         previous: flag,
       })
-      .refine((given) => !("value" in given && "valueBase64" in given), "has two values")
+      .refine(
+        (given) => !("value" in given && "valueBase64" in given),
+        "cannot have both value and valueBase64",
+      )
       .transform(withBytes),
     z.strictObject({ op: z.literal("mkdir"), key: text, lease }),
     z
@@ -94,13 +97,13 @@ interface GivenTarget {
   readonly to?: unknown;
 }
 
-/** `to` goes with `from`. */
+/** `to` requires `from`. */
 function hasOneTarget({ key, prefix, from, to }: GivenTarget): boolean {
   const count = [key, prefix, from].filter((given) => given !== undefined).length;
   return count === 1 && (to === undefined || from !== undefined);
 }
 
-/** Besides the target and the relation. */
+/** The operand is any field other than the target and the relation. */
 function hasOneOperand(given: object): boolean {
   const names = Object.keys(given).filter((name) => name !== "is" && !(name in targetFields));
   return names.length === 1;
@@ -115,19 +118,19 @@ function withBytes<T extends { readonly valueBase64?: string | undefined }>({
     : { ...others, value: Buffer.from(valueBase64, "base64") };
 }
 
-/** A transaction from the JSON that people and programs write, or everything that is wrong with it. */
+/** Parses a transaction in the JSON format of the HTTP API. Returns a description of all problems if it is invalid. */
 export function parseTxn(json: Uint8Array): Txn | string {
   let given: unknown;
   try {
     given = JSON.parse(new TextDecoder("utf8", { fatal: true }).decode(json));
   } catch (cause) {
-    return `no JSON: ${String(cause)}`;
+    return `not valid JSON: ${String(cause)}`;
   }
   const result = TXN.safeParse(given);
   return result.success ? result.data : z.prettifyError(result.error);
 }
 
-/** What became of it, with values as `nodeJson` has them. */
+/** Converts a transaction's result to the JSON of the HTTP API. Nodes are formatted as by `nodeJson`. */
 export function txnJson(txn: Txn, { isSuccess, revision: at, results }: TxnResult): object {
   return { isSuccess, revision: at, results: resultsJson(txn, isSuccess, results) };
 }

@@ -1,14 +1,14 @@
 import type { KvRight, Txn, TxnOperation, TxnTarget } from "@dt/kv";
 
-/** A right that somebody needs for a transaction. */
+/** A permission that a transaction requires. */
 export interface RequiredPermission {
   readonly right: KvRight;
   readonly key: string;
-  /** To every key that begins like this. */
+  /** The permission must cover every key with this prefix. */
   readonly isPrefix: boolean;
 }
 
-/** For everything that any branch may do, and for each comparison: its outcome tells what the key holds. */
+/** Yields the permissions for both branches and for each comparison, whose outcome reveals the key's contents. */
 export function* permissionsFor({
   compare = [],
   success = [],
@@ -46,7 +46,7 @@ function target(right: KvRight, given: TxnTarget): RequiredPermission {
     : { right, key: given.prefix, isPrefix: true };
 }
 
-/** What all keys between two have in common. */
+/** Returns the common prefix of all keys in a range. */
 function commonBegin(from: string, to: string): string {
   let length = 0;
   while (length < from.length && from[length] === to[length]) {

@@ -26,7 +26,7 @@ import { guarded, type Login } from "../session-login.ts";
 import { pageOf } from "./group-page.ts";
 import { nameSome, overviewOf } from "./overview.ts";
 
-/** Without progress; a browser waits longer. */
+/** Timeout without progress. Browsers wait longer than this. */
 const ACTION_TIMEOUT_MS = 20_000;
 
 const id = z.int().positive();
@@ -35,7 +35,7 @@ const CLUSTER_ACTION = z.discriminatedUnion("action", [
   z.strictObject({ action: z.literal("drain"), nodeId: id, ends: z.boolean() }),
   z.strictObject({ action: z.literal("balance"), isTrial: z.boolean() }),
   z.strictObject({ action: z.literal("transfer"), groupId: id, leaderId: id }),
-  /** With null for the successor, its groups go to the other nodes. */
+  /** With a null successor, the node's groups move to the other nodes. */
   z.strictObject({
     action: z.literal("replace"),
     nodeId: id,
@@ -45,7 +45,7 @@ const CLUSTER_ACTION = z.discriminatedUnion("action", [
   }),
 ]);
 
-/** Resolves with the moves of a balance, and for others when it is done. */
+/** Resolves when the action is complete. Only a balance returns moves. */
 async function administrate(
   action: z.infer<typeof CLUSTER_ACTION>,
   { raft }: NodeClient,
@@ -70,7 +70,7 @@ const MAX_ACTION_BYTES = 10_000;
 const SHOWN_GROUPS = 100;
 type Names = Pick<Cluster, "clusterId" | "nodeId">;
 
-/** What the console shows of the whole cluster, whichever node is asked. */
+/** The console's cluster-wide routes. Any node can serve them. */
 export function clusterRoutes(
   names: Names,
   client: NodeClient,
@@ -150,12 +150,12 @@ async function look({ raft }: NodeClient): Promise<Look> {
   };
 }
 
-/** The group of the cluster itself: others get a leader as soon as they have the voters. */
+/** Only applies to the config group. Other groups elect a leader as soon as they have enough voters. */
 function isLeaderless({ groupId, leaderId }: Pick<GroupRow, "groupId" | "leaderId">): boolean {
   return groupId === CONFIG_GROUP_ID && leaderId === 0;
 }
 
-/** The one that has looked before: it knows what has not changed. */
+/** A `ClusterAdmin` is reused because it caches what has not changed. */
 const admins = new WeakMap<RaftClient, ClusterAdmin>();
 
 function adminOf(raft: RaftClient): ClusterAdmin {
@@ -165,7 +165,7 @@ function adminOf(raft: RaftClient): ClusterAdmin {
 }
 
 async function act({ request }: Query, client: NodeClient): Promise<HttpResponse> {
-  const tooLarge = (): Error => new HttpError("DT_HTTP_REQUEST", "too much for an action");
+  const tooLarge = (): Error => new HttpError("DT_HTTP_REQUEST", "the request body is too large");
   const body = await readBody(request, MAX_ACTION_BYTES, tooLarge);
   return jsonResponse(200, await administrate(parseBody(CLUSTER_ACTION, body), client));
 }

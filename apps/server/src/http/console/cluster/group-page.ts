@@ -1,12 +1,12 @@
 import type { Cluster, GroupRow } from "@dt/console/answers";
 
 export interface WantedGroups {
-  /** By number, `node 3`, or a part of the kind or of a problem; empty for all. */
+  /** A group id, `node 3`, or a substring of the kind or of a problem. Empty matches all groups. */
   readonly find: string;
   readonly limit: number;
 }
 
-/** What a page shows of many groups. */
+/** Filters, sorts and limits the groups for one page. */
 export function pageOf(
   groups: readonly GroupRow[],
   { find, limit }: WantedGroups,

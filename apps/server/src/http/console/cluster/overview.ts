@@ -2,10 +2,10 @@ import type { Cluster, GroupRow, NodeRow, Overview, SomeGroups } from "@dt/conso
 
 const MOST_NAMED = 5;
 const MOST_SHOWN = 20;
-/** Entries that the last node of a group lacks: it takes a while to catch up. */
+/** A replica that lags by this many entries needs a while to catch up. */
 const FAR_BEHIND = 10_000;
 
-/** What somebody has to know at once. It stays small, however many groups there are. */
+/** Builds the overview. Its size does not depend on the number of groups. */
 export function overviewOf(
   names: Pick<Cluster, "clusterId" | "nodeId">,
   nodes: readonly NodeRow[],
@@ -17,7 +17,7 @@ export function overviewOf(
       spare < 0 ||
       outlook.advice !== "" ||
       problems.length > 0 ||
-      // While a node is away, this is so of all its groups, and it is the node that needs something.
+      // While a node is down, this holds for all its groups, and it is the node that needs attention.
       (isWhole && (spare === 0 || outlook.lag >= FAR_BEHIND)),
   );
   return {

@@ -3,14 +3,14 @@ import { z } from "zod";
 const text = z.string();
 const seen = z.string();
 const comment = z.string().default("");
-/** Some of the instances, as a gray rule names them. */
+/** The instances that a canary rule selects. */
 export const CANARY_TARGET = z.strictObject({
   labels: z.record(text, text).optional(),
   addresses: z.array(text).optional(),
   percent: z.number().optional(),
 });
 
-/** What the console does with a namespace. `seen` names the state that somebody has looked at. */
+/** The console's actions on a namespace. `seen` identifies the state that the user saw. */
 export const CONFIG_ACTION = z.discriminatedUnion("action", [
   z.strictObject({
     action: z.literal("edit"),

@@ -21,10 +21,10 @@ import type { Admission } from "../admission.ts";
 import { parseBody } from "../parse-body.ts";
 import { CONFIG_ACTION, CANARY_TARGET, type ConfigAction } from "./config-action.ts";
 
-/** Steps of the time line that a page has. */
+/** Number of history entries on a page. */
 const SHOWN_CHANGES = 30;
 
-/** What the console shows of a namespace. */
+/** Builds the console's view of a namespace. */
 async function viewNamespace(releases: Releases, state: ReleaseState): Promise<Namespace> {
   const [history, instances] = await Promise.all([
     releases.history(SHOWN_CHANGES),
@@ -59,7 +59,7 @@ function isRead<T>(record: T | KvError): record is T {
   return !(record instanceof KvError);
 }
 
-/** Other states have other names. */
+/** Returns an id that is unique to this state. */
 function nameOf({ currentRevision, draftRevision }: ReleaseState): string {
   return `${currentRevision}.${draftRevision}`;
 }
@@ -71,13 +71,13 @@ function show(value: Buffer | null): Shown {
   return isUtf8(value) ? value.toString("utf8") : { bytes: value.length };
 }
 
-/** Where @dt/kv keeps releases. */
+/** The directory in which @dt/kv stores releases. */
 const ROOT = "config";
 const MAX_BODY_BYTES = 2 << 20;
-/** States that pages have in front of them: what is done there goes by them. */
+/** Number of recently served states to cache. An action is conditional on the state that its page shows. */
 const MAX_STATES = 200;
 
-/** Releases of configuration for the console: one path for each namespace. */
+/** The console's routes for configuration releases, with one path for each namespace. */
 export class ConfigRoutes {
   readonly #admission: Admission;
   readonly #client: NodeClient;
@@ -112,7 +112,7 @@ export class ConfigRoutes {
       : jsonResponse(200, { hits: await this.#findHits(namespace, only) });
   }
 
-  /** Two releases; 0 stands for no settings. */
+  /** Compares two releases. Release 0 has no settings. */
   async #compare(namespace: string, from: number, to: number): Promise<Difference[]> {
     const releases = new Releases(this.#client.tree, namespace);
     const [before, after] = await Promise.all(
@@ -123,7 +123,7 @@ export class ConfigRoutes {
     return viewDifferences(before ?? new Map(), after ?? new Map());
   }
 
-  /** Which of the instances that run now a rule would select. */
+  /** Returns the running instances that a rule would select. */
   async #findHits(namespace: string, only: string): Promise<string[]> {
     const rules = [{ ...parseBody(CANARY_TARGET, Buffer.from(only)), release: 1 }];
     const releases = new Releases(this.#client.tree, namespace);
@@ -159,7 +159,7 @@ export class ConfigRoutes {
     }
     const seen = this.#states.get(`${releases.namespace} ${action.seen}`);
     if (seen === undefined) {
-      throw new HttpError("DT_HTTP_CHANGED", "the page is old: load it again");
+      throw new HttpError("DT_HTTP_CHANGED", "the page is out of date: reload it");
     }
     if (action.action === "discard") {
       await releases.discard(seen);
@@ -191,7 +191,7 @@ export class ConfigRoutes {
   }
 }
 
-/** One release is tried by one choice of instances. */
+/** A canary release has at most one rule. */
 function withTrial(rules: readonly GrayRule[], next: GrayRule): GrayRule[] {
   return [next, ...rules.filter(({ release }) => release !== next.release)];
 }

@@ -6,7 +6,7 @@ import { keyOf } from "../../tree/key-path.ts";
 import type { Admission } from "../admission.ts";
 import { askEach } from "../ask-nodes.ts";
 
-/** What the console shows of a key besides its value, for whoever may read that. */
+/** Serves a key's lease and watchers to callers who may read the key. */
 export function keyRoute(client: NodeClient, admission: Admission): Route {
   return { GET: (query) => showKey(query, client, admission) };
 }

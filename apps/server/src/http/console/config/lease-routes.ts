@@ -6,10 +6,10 @@ import { jsonResponse, type HttpResponse } from "../../response.ts";
 import type { Query, Route } from "../../route.ts";
 import { guarded, type Login } from "../session-login.ts";
 
-/** Leases that are shown with their keys, those that end first. */
+/** Number of leases to show with their keys, earliest expiry first. */
 const SHOWN_LEASES = 200;
 
-/** Leases, and with them locks and elections, for the console. */
+/** The console's routes for leases, which include locks and elections. */
 export function leaseRoutes(
   client: NodeClient,
   login: Login,
@@ -34,7 +34,7 @@ async function showLeases({ tree }: NodeClient): Promise<HttpResponse> {
 
 async function endLease({ rest }: Query, { tree }: NodeClient): Promise<HttpResponse> {
   if (!/^\d{1,20}$/u.test(rest)) {
-    throw new HttpError("DT_HTTP_REQUEST", "the path ends with the id of a lease");
+    throw new HttpError("DT_HTTP_REQUEST", "the path must end with a lease id");
   }
   return jsonResponse(200, { revision: await tree.leases.revoke(BigInt(rest)) });
 }

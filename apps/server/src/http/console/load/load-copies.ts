@@ -5,19 +5,19 @@ import type { LoadSlot } from "../../../gen/monitor.ts";
 import { askEach } from "../ask-nodes.ts";
 import { currentSlot, KEPT_SLOTS } from "./load-history.ts";
 
-/** What a node has answered right before it failed is what somebody wants to see. */
+/** Poll often, because a node's load just before a failure is the most interesting. */
 const LOOK_MS = 10_000;
-/** A node may be late with its last slots. */
+/** A node may report its last slots late. */
 const SEEN_AGAIN = 2;
 
-/** What the other nodes have answered within the last hour: it is still here when they are not. */
+/** Copies of the other nodes' load history for the last hour, which remain available when those nodes are down. */
 export class LoadCopies {
   readonly #nodeId: number;
   readonly #client: NodeClient;
   readonly #raft: RaftServer;
   readonly #timer: NodeJS.Timeout;
   readonly #slots = new Map<number, readonly LoadSlot[]>();
-  /** Where the next look begins; 0 before the first one, which also takes the copies of the others. */
+  /** The slot at which the next poll starts. 0 before the first poll, which also fetches the peers' copies. */
   #seen = 0;
   #isLooking = false;
 
@@ -29,12 +29,12 @@ export class LoadCopies {
     this.#timer.unref();
   }
 
-  /** Each with the node that it is of. */
+  /** All slots, each with its node id. */
   get all(): LoadSlot[] {
     return [...this.#slots.values()].flat();
   }
 
-  /** What a node says of itself, with what it has forgotten or cannot say. */
+  /** Fills the gaps in a node's own report from the copies. */
   complete(nodeId: number, said: readonly LoadSlot[], afterSlot: number): LoadSlot[] {
     const known = new Set(said.map(({ slot }) => slot));
     const copies = this.#slots.get(nodeId) ?? [];
@@ -65,7 +65,7 @@ export class LoadCopies {
     this.#isLooking = false;
   }
 
-  /** Those that come again, or all when a clock was set back, take the place of what is here. */
+  /** New slots replace the stored ones from the same slot on, which also handles a clock that was set back. */
   #add(nodeId: number, slots: readonly LoadSlot[]): void {
     const [first] = slots;
     const oldest = currentSlot() - KEPT_SLOTS;

@@ -9,14 +9,14 @@ type Groups = ReturnType<RaftServer["groups"]>;
 /** Counts the messages of the partitions that this node leads. */
 export class MessageCount {
   readonly #groups: () => Groups;
-  /** Where each replica ended the last time, also of those that another node leads: it may hand them over. */
+  /** Each replica's previous end offset. Includes followers, which may become leaders. */
   #ends = new Map<number, number>();
 
   constructor(groups: () => Groups) {
     this.#groups = groups;
   }
 
-  /** Those since the last time. */
+  /** Returns the count since the previous call. */
   take(): number {
     const before = this.#ends;
     this.#ends = new Map();
@@ -35,7 +35,7 @@ export class MessageCount {
   }
 }
 
-/** Seconds of one slot, and how many are kept: those of an hour. */
+/** The length of a slot, and the number of slots in an hour. */
 export const SLOT_SECONDS = 5;
 export const KEPT_SLOTS = 720;
 const SESSION_CALL = 67;
@@ -43,11 +43,11 @@ const SESSION_CALL = 67;
 export const LOAD_KINDS = ["reads", "writes", "produced"] as const;
 export type LoadKind = (typeof LOAD_KINDS)[number];
 
-/** How many requests of each kind took how long: counts by the bounds of `LatencyHistogram`. */
+/** Request counts of each kind, by the buckets of `LatencyHistogram`. */
 export interface LoadSlot extends Readonly<Record<LoadKind, readonly number[]>> {
-  /** Since the epoch, in units of SLOT_SECONDS: nodes count alike. */
+  /** In units of SLOT_SECONDS since the epoch, so that slots align across nodes. */
   readonly slot: number;
-  /** A request may bring many of them. */
+  /** One request may carry many messages. */
   readonly messages: number;
 }
 
@@ -75,11 +75,11 @@ const KINDS: ReadonlyMap<number, LoadKind> = new Map(
   ),
 );
 
-/** What this node has answered within the last hour, so that a page that is opened after an incident shows it. */
+/** Records this node's load for the last hour, so that a page opened after an incident can show it. */
 export class LoadHistory implements Interceptor {
   readonly #slots: LoadSlot[] = [];
   readonly #timer: NodeJS.Timeout;
-  /** Messages that this node has got since the last time. */
+  /** Returns the number of messages appended since the previous call. */
   countMessages: () => number = () => 0;
   #slot = currentSlot();
   #work = newWork();
@@ -101,7 +101,10 @@ export class LoadHistory implements Interceptor {
     }
   }
 
-  /** Those after `slot` that are over and had something in them; all when the clock has been set back behind it. */
+  /**
+   * Returns the completed, non-empty slots after `slot`. Returns all of them if the clock was set
+   * back to before `slot`.
+   */
   after(slot: number): LoadSlot[] {
     return this.#slots.filter((each) => each.slot > slot || slot > this.#slot);
   }
@@ -129,7 +132,7 @@ export class LoadHistory implements Interceptor {
       this.#work = newWork();
     }
     this.#slot = slot;
-    // A clock that was set back leaves none of what is to come.
+    // After the clock was set back, drop the slots that are in the future.
     while ((this.#slots.at(-1)?.slot ?? 0) > slot) {
       this.#slots.pop();
     }
@@ -151,7 +154,7 @@ function newWork(): Record<LoadKind, LatencyHistogram> {
   };
 }
 
-/** By bucket, not summed up. Nothing for nothing. */
+/** Returns non-cumulative bucket counts, or an empty array for an empty histogram. */
 function countsOf(histogram: LatencyHistogram): number[] {
   const sums = histogram.count === 0 ? [] : histogram.cumulative();
   return sums.map((sum, at) => sum - (sums[at - 1] ?? 0));

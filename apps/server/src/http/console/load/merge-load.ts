@@ -2,7 +2,7 @@ import type { KindLoad, Load, LoadPoint } from "@dt/console/answers";
 import { BUCKET_SECONDS } from "@dt/rpc";
 import { LOAD_KINDS, SLOT_SECONDS, type LoadSlot } from "./load-history.ts";
 
-/** Adds up what the nodes have counted in the same seconds. `now` is the slot that is not over yet. */
+/** Sums the nodes' counts for each slot. `now` is the current, incomplete slot. */
 export function mergeLoad(slots: readonly LoadSlot[], now: number): Load {
   const bySlot = [...Map.groupBy(slots, ({ slot }) => slot)].toSorted(([a], [b]) => a - b);
   const points = bySlot.map(([slot, parts]): LoadPoint => {
@@ -30,13 +30,13 @@ function kindLoad(parts: readonly (readonly number[])[]): KindLoad | null {
       };
 }
 
-/** So many took at most as long: in the middle of a bucket as if its requests were spread evenly. */
+/** Returns the latency at rank `wanted`, interpolated linearly within its bucket. */
 function quantileMs(counts: readonly number[], wanted: number): number {
   let below = 0;
   for (const [bucket, count] of counts.entries()) {
     const lower = BUCKET_SECONDS[bucket - 1] ?? 0;
     if (count > 0 && below + count >= wanted) {
-      // Of what lies above the last bound nobody knows more.
+      // The last bucket has no upper bound to interpolate to.
       const upper = BUCKET_SECONDS[bucket] ?? lower;
       return Math.round((lower + ((upper - lower) * (wanted - below)) / count) * 1e6) / 1000;
     }

@@ -4,14 +4,12 @@ import type { PartitionSummary } from "@dt/mq";
 import { askEach } from "../ask-nodes.ts";
 
 export interface PartitionResponses {
-  /** By group; those that no node knows are not there. */
+  /** By group id. Omits partitions that no node reports. */
   readonly summaries: ReadonlyMap<number, PartitionSummary>;
   readonly workQueues: readonly WorkQueue[];
 }
 
-/**
- * What the nodes know of partitions, one question to each node. `worked` are those whose work queues are wanted, all together.
- */
+/** Queries the partitions with one request to each node. The work queues of the `worked` partitions are summed. */
 export async function askPartitions(
   { known, raft }: NodeClient,
   groupIds: readonly number[],
@@ -26,7 +24,7 @@ export async function askPartitions(
       : await askEach({ raft }, known.members, (monitor) => monitor.partitions(question));
   for (const reply of replies) {
     for (const { groupId, ...summary } of reply?.replicas ?? []) {
-      // A replica may be behind.
+      // A replica may lag.
       if (summary.nextOffset >= (summaries.get(groupId)?.nextOffset ?? 0)) {
         summaries.set(groupId, summary);
       }

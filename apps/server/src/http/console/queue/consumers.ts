@@ -10,7 +10,7 @@ import {
 } from "@dt/mq";
 import { askPartitions } from "./ask-partitions.ts";
 
-/** All consumer groups: a call for each of the groups that keep them, and one for each node. */
+/** Lists all consumer groups, with one call to each coordinator group and one to each node. */
 export async function listConsumers(client: NodeClient): Promise<Consumer[]> {
   const { raft } = client;
   const options = { idempotent: true };
@@ -54,7 +54,7 @@ export async function listConsumers(client: NodeClient): Promise<Consumer[]> {
   });
 }
 
-/** The `limit` that are furthest behind, by name, so that they stay in their places. */
+/** Returns the `limit` consumer groups with the largest lag, sorted by name so that rows do not move. */
 export function furthestBehind(consumers: readonly Consumer[], limit: number): Consumer[] {
   return consumers
     .toSorted((a, b) => b.lag - a.lag || (a.group < b.group ? -1 : 1))

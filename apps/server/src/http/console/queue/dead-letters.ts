@@ -1,7 +1,7 @@
 import { asJob, type MqClient, type ReceivedMessage } from "@dt/mq";
 import { readMessages } from "./read-messages.ts";
 
-/** What workers add to a message that has failed too often. */
+/** The headers that workers add to a dead letter. */
 const FROM = "dead-letter-from";
 const ADDED = new Set([
   FROM,
@@ -13,14 +13,14 @@ const ADDED = new Set([
 ]);
 const PLACE = /^(?<topic>.+)\/\d+\/\d+$/u;
 
-/** The topic that a dead letter came from; null for any other message. */
+/** Returns the source topic of a dead letter, or null for other messages. */
 export function originOf({ headers }: Pick<ReceivedMessage, "headers">): string | null {
   return PLACE.exec(headers[FROM]?.toString() ?? "")?.groups?.["topic"] ?? null;
 }
 
 /**
- * Sends dead letters back to where they came from. Resolves with how many they were. Work queues pass over one that comes back
- * twice within an hour.
+ * Resends dead letters to their source topics, and resolves with their number. Work queues skip a
+ * letter that is resent twice within an hour.
  */
 export async function sendBack(
   mq: MqClient,

@@ -3,8 +3,7 @@ import type { OffsetSeries } from "../../../gen/monitor.ts";
 import { LOOK_SECONDS } from "./offset-history.ts";
 
 /**
- * How many messages of a topic each consumer group had still to read, by what the nodes have seen. `groupIds` are the topic's
- * partitions.
+ * Computes each consumer group's lag on a topic from the nodes' offset series. `groupIds` are the topic's partitions.
  */
 export function lagOverTime(
   series: readonly OffsetSeries[],
@@ -13,7 +12,7 @@ export function lagOverTime(
   to: number,
 ): LagHistory {
   const looks = Array.from({ length: Math.max(0, to - from) }, (_, at) => from + at);
-  /** A replica may be behind: the highest offset counts. */
+  /** A replica may lag, so the highest offset wins. */
   const offsetsOf = (same: readonly OffsetSeries[]): (number | null)[] =>
     same
       .map((each) => valuesAt(each, looks))
@@ -27,7 +26,7 @@ export function lagOverTime(
     ({ partition }) => numbers.get(partition) ?? -1,
   );
   const ends = new Map<number, (number | null)[]>();
-  /** Of those that somebody reads. */
+  /** Computed lazily, only for partitions that have consumers. */
   const endsOf = (partition: number): (number | null)[] => {
     const known = ends.get(partition) ?? offsetsOf(byPartition.get(partition) ?? []);
     ends.set(partition, known);
@@ -50,7 +49,7 @@ export function lagOverTime(
   };
 }
 
-/** What was last seen at each of these looks; null before the first time. */
+/** Returns the last known offset at each sample time, or null before the first one. */
 function valuesAt({ looks, offsets }: OffsetSeries, wanted: readonly number[]): (number | null)[] {
   let next = 0;
   return wanted.map((look) => {
@@ -69,7 +68,7 @@ function lagOf(offset: number | null, end: number | null): number | null {
   return offset === null || end === null ? null : Math.max(0, end - offset);
 }
 
-/** Null when nothing is known. */
+/** Returns null if no lag is known. */
 function total(lags: readonly (number | null)[]): number | null {
   const known = lags.filter((lag) => lag !== null);
   return known.length === 0 ? null : known.reduce((sum, lag) => sum + lag, 0);

@@ -2,15 +2,15 @@ import { CoordinatorState, PartitionState, readPartitionName } from "@dt/mq";
 import type { RaftServer } from "@dt/raft";
 import type { OffsetSeries } from "../../../gen/monitor.ts";
 
-/** Seconds between looks, and how many of them are an hour. */
+/** The sampling interval, and the number of samples in an hour. */
 export const LOOK_SECONDS = 15;
 const KEPT_LOOKS = 240;
 
 type Groups = ReturnType<RaftServer["groups"]>;
 
-/** Where partitions ended and how far consumer groups had read within the last hour, by this node's replicas. */
+/** Records the last hour's partition end offsets and consumer group offsets from this node's replicas. */
 export class OffsetHistory {
-  /** An offset is kept when it has changed: what stands still costs nothing. */
+  /** Only changes are stored, so an idle partition costs nothing. */
   #series = new Map<string, OffsetSeries>();
   readonly #groups: () => Groups;
   readonly #timer: NodeJS.Timeout;
@@ -25,7 +25,7 @@ export class OffsetHistory {
     clearInterval(this.#timer);
   }
 
-  /** What there is of a topic, whose partitions are these groups. */
+  /** Returns the series of a topic whose partitions are these groups. */
   of(topic: string, groupIds: readonly number[]): OffsetSeries[] {
     return [...this.#series.values()].filter(({ consumerGroup, topic: of, partition }) =>
       consumerGroup === "" ? groupIds.includes(partition) : of === topic,
@@ -34,7 +34,7 @@ export class OffsetHistory {
 
   look(now: number): void {
     const before = this.#series;
-    // What this node has no more is forgotten.
+    // Drop the series of replicas that this node no longer hosts.
     this.#series = new Map();
     const note = (
       consumerGroup: string,
@@ -73,14 +73,14 @@ function add({ looks, offsets }: OffsetSeries, now: number, offset: number): voi
     looks.push(now);
     offsets.push(offset);
   }
-  // The last one from before the hour says where it began.
+  // Keep the last sample before the hour as the starting value.
   while ((looks[1] ?? now) < now - KEPT_LOOKS) {
     looks.shift();
     offsets.shift();
   }
 }
 
-/** Since the epoch, in units of LOOK_SECONDS: nodes count alike. */
+/** In units of LOOK_SECONDS since the epoch, so that samples align across nodes. */
 export function currentLook(): number {
   return Math.floor(Date.now() / 1000 / LOOK_SECONDS);
 }

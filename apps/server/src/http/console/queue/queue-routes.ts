@@ -29,16 +29,16 @@ import { lagOverTime } from "./lag-over-time.ts";
 import { currentLook, LOOK_SECONDS } from "./offset-history.ts";
 import { readMessages, type Start } from "./read-messages.ts";
 
-/** Messages of one page, and how much of a long one is shown. */
+/** Messages on one page, and characters shown of a long message. */
 const SHOWN_MESSAGES = 50;
 const SHOWN_CHARACTERS = 2000;
 const SHOWN_SECONDS = 3600;
 const SHOWN_PARTITIONS = 50;
-/** Of topics, and of consumer groups, unless somebody wants more. */
+/** Default limit for topics and for consumer groups. */
 const SHOWN_NAMES = 100;
 const MAX_ACTION_BYTES = 10_000;
 
-/** Topics and their messages for the console. */
+/** The console's routes for topics and messages. */
 export function queueRoutes(
   client: NodeClient,
   login: Login,
@@ -87,13 +87,13 @@ async function showQueue({ rest, parameters }: Query, client: NodeClient): Promi
   return jsonResponse(200, { ...summary, messages: messages.map(show) } satisfies Messages);
 }
 
-/** With all messages that were acknowledged before. */
+/** The summary includes all previously acknowledged messages. */
 function describePartition(raft: RaftClient, groupId: number): Promise<PartitionSummary> {
   const options = { idempotent: true };
   return raft.call(MqCommand.describe, groupId, () => {}, null, decodeSummary, options);
 }
 
-/** So many partitions from one on; with null, those where the first messages are. */
+/** Returns a page of partitions. With null, returns the first page that has messages. */
 async function showTopic(
   client: NodeClient,
   groupIds: readonly number[],
@@ -113,7 +113,7 @@ async function showTopic(
   };
 }
 
-/** Without an offset the last messages. */
+/** Without an offset, starts at the latest messages. */
 function startOf({ startOffset, nextOffset }: PartitionSummary, offset: number | null): number {
   return Math.max(startOffset, offset ?? nextOffset - SHOWN_MESSAGES);
 }
@@ -123,9 +123,9 @@ function countFrom({ nextOffset }: PartitionSummary, start: Start): number {
 }
 
 interface WantedNames {
-  /** A part of the name of a topic or a consumer group. */
+  /** A substring of the name of a topic or consumer group. */
   readonly find: string;
-  /** At most so many of each. */
+  /** The limit for each list. */
   readonly topics: number;
   readonly consumers: number;
 }
@@ -178,7 +178,7 @@ const ACTION = z.strictObject({
 });
 
 async function act({ request, rest }: Query, { raft }: NodeClient): Promise<HttpResponse> {
-  const tooLarge = (): Error => new HttpError("DT_HTTP_REQUEST", "too much for an action");
+  const tooLarge = (): Error => new HttpError("DT_HTTP_REQUEST", "the request body is too large");
   const body = await readBody(request, MAX_ACTION_BYTES, tooLarge);
   const { partition, offset, count } = parseBody(ACTION, body);
   const sent = await sendBack(new MqClient(raft), keyOf(rest), partition, offset, count);
@@ -202,9 +202,9 @@ function textOf(bytes: Buffer | null): string | null {
     return null;
   }
   if (!isUtf8(bytes)) {
-    return `${bytes.length} bytes that are no text`;
+    return `${bytes.length} bytes of binary data`;
   }
   const text = bytes.toString("utf8");
   const rest = text.length - SHOWN_CHARACTERS;
-  return rest > 0 ? `${text.slice(0, SHOWN_CHARACTERS)}… and ${rest} characters more` : text;
+  return rest > 0 ? `${text.slice(0, SHOWN_CHARACTERS)}… and ${rest} more characters` : text;
 }

@@ -2,10 +2,10 @@ import type { MqClient, ReceivedMessage } from "@dt/mq";
 
 const READ_MS = 5000;
 
-/** Where to begin in one partition. */
+/** The start position in a partition. */
 export type Start = { readonly offset: number } | { readonly timestampMs: number };
 
-/** So many messages of a partition; fewer when the rest does not come in time. */
+/** Reads `count` messages from a partition, or fewer if the rest does not arrive in time. */
 export async function readMessages(
   mq: MqClient,
   topic: string,
