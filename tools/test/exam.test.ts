@@ -16,6 +16,8 @@ describe("V1 mistakes of other implementations, planted in the built code, are f
       const finding = await searchFor(bug, "guided", bug.seed, TRIES);
       expect(finding).not.toBeNull();
       expect(finding?.problem).not.toMatch(/^rejected/u);
+      // A patch that uses a renamed identifier crashes the run instead of violating a rule.
+      expect(finding?.problem).not.toMatch(/ReferenceError|TypeError|SyntaxError/u);
     },
     0,
   );

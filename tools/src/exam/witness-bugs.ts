@@ -6,7 +6,7 @@ export const WITNESS_BUGS: readonly HistoricalBug[] = [
     witnessing(
       "witness.wanted(s.nowMs, s.options.electionTimeoutMaxMs);",
       "witness.wanted(s.nowMs, s.options.electionTimeoutMaxMs);\n" +
-        "witness.isFollowing = true; showWitnesses(s); advanceCommit(s);",
+        "witness.isFollowing = true; updateWitnessProgress(s); advanceCommit(s);",
     ),
   ]),
   bug("lost answer", "a lost response from the witness store counts as success", [
@@ -31,7 +31,7 @@ export const WITNESS_BUGS: readonly HistoricalBug[] = [
       ),
       witnessing(
         "witness.aim = WitnessAim.nothing;\n    if (s.role !== Role.leader) {",
-        "witness.aim = WitnessAim.nothing;\n    witness.isFollowing = false;\n    showWitnesses(s);\n" +
+        "witness.aim = WitnessAim.nothing;\n    witness.isFollowing = false;\n    updateWitnessProgress(s);\n" +
           "    if (s.role !== Role.leader) {",
       ),
     ],
@@ -47,7 +47,7 @@ export const WITNESS_BUGS: readonly HistoricalBug[] = [
       "    else {\n        proceed(s, peer, witness);\n    }\n}\n/** Performs the next step",
       "    else if (witness.aim === WitnessAim.release && s.role === Role.leader) {\n" +
         "        witness.aim = WitnessAim.nothing;\n        witness.follow(s.nowMs);\n" +
-        "        showWitnesses(s);\n    }\n" +
+        "        updateWitnessProgress(s);\n    }\n" +
         "    else {\n        proceed(s, peer, witness);\n    }\n}\n/** Performs the next step",
     ),
   ]),
