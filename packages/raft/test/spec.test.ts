@@ -6,7 +6,7 @@ import { describe, expect, test } from "vitest";
 const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
 const SPEC = readFileSync(join(ROOT, "docs/internals/raft.md"), "utf8");
 
-/** Id of a scenario and what the list says about it. */
+/** The description and test files of each scenario in the specification, by id. */
 const LISTED = new Map(
   [...SPEC.matchAll(/^\| ([ERQSMTBNCGXV]\d+) \| (.+) \|$/gmu)].map(([, id = "", where = ""]) => [
     id,
@@ -14,7 +14,7 @@ const LISTED = new Map(
   ]),
 );
 
-/** Files whose tests, or which as scripts, are named by an id. */
+/** Finds the test files and scripts of each scenario id. */
 function filesById(): Map<string, Set<string>> {
   const found = new Map<string, Set<string>>();
   const note = (id: string, file: string): void => {
@@ -36,7 +36,7 @@ function filesById(): Map<string, Set<string>> {
   return found;
 }
 
-/** The path that the list writes short. */
+/** Expands a path in the specification to one relative to the repository root. */
 function fullPath(name: string): string {
   if (/^(?:packages|apps|tools)\//u.test(name)) {
     return name;
@@ -48,14 +48,14 @@ function fullPath(name: string): string {
 describe("docs/internals/raft.md", () => {
   const found = filesById();
 
-  test("lists every scenario that a test is named by", () => {
+  test("lists every scenario id that a test uses", () => {
     expect([...found.keys()].filter((id) => !LISTED.has(id))).toEqual([]);
     expect(LISTED.size).toBeGreaterThan(100);
   });
 
-  test.each([...LISTED])("%s is where it says", (id, where) => {
+  test.each([...LISTED])("%s is tested in the listed files", (id, where) => {
     const files = found.get(id) ?? new Set();
-    if (where.startsWith("outside: ")) {
+    if (where.startsWith("Out of scope: ")) {
       expect([...files]).toEqual([]);
     } else if (!where.startsWith("open: ")) {
       const named = [...where.matchAll(/`([^`]+)`/gu)].map(([, name = ""]) => fullPath(name));
@@ -64,7 +64,7 @@ describe("docs/internals/raft.md", () => {
     }
   });
 
-  test("names only files that there are", () => {
+  test("refers only to files that exist", () => {
     const names = [...SPEC.matchAll(/`((?:src|test|tools|packages)\/[\w./-]+\.(?:ts|txt))`/gu)];
     const missing = names
       .map(([, name = ""]) => fullPath(name))
