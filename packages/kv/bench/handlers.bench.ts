@@ -1,4 +1,4 @@
-// What does the server side of a put and a get cost in this package: handler, apply and reply, without socket and log?
+// Measures the server-side cost of a put and a get: handler, apply and response, without the socket and the log.
 // Run: node dist/bench/handlers.bench.js [keys] [depth]
 import { ByteWriter } from "@dt/codec";
 import type { Freshness, Proposal, ReadWaiter } from "@dt/raft";
@@ -18,10 +18,10 @@ const REQUEST_COUNT = 1 << 14;
 const OPERATIONS = DEPTH * Math.ceil(1_000_000 / DEPTH);
 const REPLY_BYTES = 1 << 20;
 
-/** All replies go to one buffer, which starts again when it is full. */
+/** All responses go to one buffer, which is reset when it is full. */
 const replies = new ByteWriter(REPLY_BYTES);
 
-/** A request whose reply is encoded and then forgotten; it has no connection, which the handlers never ask for. */
+/** A request whose response is encoded and discarded. It has no connection, which the handlers never use. */
 class UnconnectedRequest extends IncomingRequest {
   constructor(command: number) {
     super(undefined as never, undefined as never, null, command, 0, 0, false, 0, 0);
@@ -35,11 +35,11 @@ class UnconnectedRequest extends IncomingRequest {
   }
 
   override fail(_status: number, code: string): void {
-    throw new Error(`a request was refused: ${code}`);
+    throw new Error(`a request was rejected: ${code}`);
   }
 }
 
-/** Gathers proposals as a group does and applies them together. */
+/** Collects proposals like a group and applies them together. */
 class GatheringGroup implements GroupHandle {
   readonly stateMachine: KvStateMachine = new KvStateMachine();
   readonly #writer = new ByteWriter(1 << 20);
@@ -87,7 +87,7 @@ class GatheringGroup implements GroupHandle {
   }
 }
 
-/** Bodies of requests, one after the other in one buffer as in a chunk from a socket. */
+/** Request bodies, concatenated in one buffer like a chunk from a socket. */
 class Requests {
   readonly #command: number;
   readonly #handler: Handler;

@@ -1,4 +1,4 @@
-// What does finding a key cost, by its bytes in the index and by a string in a Map?
+// Compares a key lookup by bytes in KeyIndex with a lookup by string in a Map.
 // Run: node dist/bench/key-index.bench.js [keys]
 import { readKey, toByteKey, type ByteKey } from "../src/store/byte-key.ts";
 import { KeyIndex } from "../src/store/key-index.ts";

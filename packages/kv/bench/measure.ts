@@ -3,8 +3,8 @@ import { cpus } from "node:os";
 const ROUNDS = 5;
 
 /**
- * Runs `body` a few times and prints the median and the best nanoseconds per operation. It is the time that all
- * threads of the process have used, collecting garbage included, so that other processes hardly matter.
+ * Runs `body` several times and prints the median and best time per operation in nanoseconds. It measures the
+ * CPU time of all threads, including garbage collection, so other processes have little effect.
  */
 export function measure(name: string, operationCount: number, body: () => void): void {
   const rounds: number[] = [];
@@ -28,7 +28,7 @@ export function print(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
-/** The same sequence in every run: a linear congruential generator. */
+/** A linear congruential generator, so that every run uses the same sequence. */
 export function pseudoRandom(seed: number): (limit: number) => number {
   let state = seed;
   return (limit) => {

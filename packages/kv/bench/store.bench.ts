@@ -1,4 +1,4 @@
-// What does applying one entry cost, and looking a key up?
+// Measures the cost of applying one entry and of looking up a key.
 // Run: node dist/bench/store.bench.js [keys]
 import { ByteWriter } from "@dt/codec";
 import { EntryKind } from "../src/command/numbers.ts";
@@ -40,7 +40,7 @@ class Payloads {
       TIMESTAMP_MS,
     );
     if (typeof outcome !== "number" || outcome <= 0) {
-      throw new Error("a put was refused");
+      throw new Error("a put was rejected");
     }
   }
 }
@@ -113,7 +113,7 @@ function list(): void {
   const { tree } = filled(KEY_COUNT);
   const directory = tree.find(toByteKey("services/dir-7"));
   if (!(directory instanceof DirectoryNode)) {
-    throw new Error("the directory is not there");
+    throw new Error("the directory does not exist");
   }
   const request = { isRecursive: false, startAfter: null, limit: 1000, maxBytes: 1 << 30 };
   const size = listPage(tree, directory, { ...request, isKeysOnly: false }).nodes.length;

@@ -1,5 +1,5 @@
-// In what form should values be kept? Time of puts and gets, and memory, for each form; decisions/0001-records-in-slabs.md has the answer.
-// Run: node dist/bench/values.bench.js [keys] [value bytes] [puts]; each form gets a process of its own.
+// Compares value representations by put time, get time and memory. See docs/internals/decisions/kv-records-in-slabs.md.
+// Run: node dist/bench/values.bench.js [keys] [value bytes] [puts]. Each representation runs in its own process.
 import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { print, printEnvironment, pseudoRandom } from "./measure.ts";
@@ -21,7 +21,7 @@ function repeated<T>(value: T): T[] {
   return new Array<T>(KEY_COUNT).fill(value);
 }
 
-/** One buffer per value, of exactly its size. */
+/** One exactly sized buffer per value. */
 class OwnBuffer implements Form {
   readonly values = repeated<Buffer | null>(null);
 
@@ -36,7 +36,7 @@ class OwnBuffer implements Form {
   }
 }
 
-/** Views of slabs that are filled in the order of the puts; a slab lives as long as any of its values. */
+/** Views into slabs that are filled in put order. A slab stays alive while any of its values does. */
 class SlabView implements Form {
   readonly values = repeated<Buffer | null>(null);
   #slab = Buffer.allocUnsafeSlow(SLAB_BYTES);
@@ -57,7 +57,7 @@ class SlabView implements Form {
   }
 }
 
-/** Places of fixed size in slabs that are never given back, as an allocator of our own would have them. */
+/** Fixed-size slots in slabs that are never freed, as in a custom allocator. */
 class OwnPlaces implements Form {
   readonly slabs: Buffer[] = [];
   readonly #perSlab: number = Math.floor(SLAB_BYTES / VALUE_BYTES);
@@ -77,7 +77,7 @@ class OwnPlaces implements Form {
   }
 }
 
-/** One string per value, one character per byte, on the heap of V8. */
+/** One latin1 string per value, on the V8 heap. */
 class Latin1String implements Form {
   readonly values = repeated("");
 
@@ -91,9 +91,9 @@ class Latin1String implements Form {
 }
 
 const FORMS: Readonly<Record<string, () => Form>> = {
-  "a buffer of its own": () => new OwnBuffer(),
+  "a separate buffer": () => new OwnBuffer(),
   "a view of a slab": () => new SlabView(),
-  "a place in our slabs": () => new OwnPlaces(),
+  "a slot in a slab": () => new OwnPlaces(),
   "a latin1 string": () => new Latin1String(),
 };
 
@@ -140,7 +140,7 @@ if (only === undefined) {
 } else {
   const form = FORMS[only]?.();
   if (form === undefined) {
-    throw new Error(`no form is called ${only}`);
+    throw new Error(`unknown form ${only}`);
   }
   runForm(only, form);
 }

@@ -1,5 +1,5 @@
-// What does it cost that somebody watches? Puts on one node in memory, over loopback, with client and server in this process:
-// the difference to the first line is that of the watches, at both ends.
+// Measures the cost of watches. Puts go over loopback to one in-memory node, with client and server in this
+// process. The difference from the first line of output is the cost of the watches on both sides.
 // Run: node dist/bench/watch.bench.js
 import { MemoryLog, RaftClient, RaftServer } from "@dt/raft";
 import { freePorts } from "@dt/raft/testing";
@@ -30,7 +30,7 @@ async function follow(key: string, recursive: boolean): Promise<KvWatch> {
   return watch.onEnd(() => {}).onChange(({ events }) => (seen += events.length));
 }
 
-/** Processor time of a put, and of `eventsEach` events that it causes. */
+/** Measures the CPU time of a put and of the `eventsEach` events that it causes. */
 async function measurePuts(name: string, eventsEach: number): Promise<void> {
   const rounds: number[] = [];
   for (let round = 0; round < ROUNDS; round++) {
@@ -57,11 +57,11 @@ async function measurePuts(name: string, eventsEach: number): Promise<void> {
 }
 
 printEnvironment();
-await measurePuts("put, nobody watches", 0);
+await measurePuts("put without watches", 0);
 const others = await Promise.all(
   Array.from({ length: 100_000 }, (_, i) => follow(`other/${i % 100}/${i}`, false)),
 );
-await measurePuts("put, beside 100 000 watches of other keys", 0);
+await measurePuts("put with 100 000 watches on other keys", 0);
 others.splice(0).forEach((watch) => watch.close());
 const one = await follow("dir", true);
 await measurePuts("put with one event", 1);

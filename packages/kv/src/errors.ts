@@ -2,11 +2,11 @@ import { OptionChecker } from "@dt/codec/internal";
 import { quote } from "./client/describe-argument.ts";
 import type { RejectionCode } from "./rejection.ts";
 
-/** What went wrong, with the facts that belong to it. The README lists every code with what to do about it. */
+/** The code and details of a `KvError`. The error reference lists every code and how to handle it. */
 export type KvFault =
   /**
-   * The store refused the request; nothing was changed. `key` is there when the request was about one, `oldestRevision` with
-   * DT_KV_COMPACTED: the history begins there.
+   * The store rejected the request and changed nothing. `key` is set for a single-key request. With
+   * DT_KV_COMPACTED, `oldestRevision` is the oldest revision in the history.
    */
   | {
       readonly code: RejectionCode;
@@ -14,34 +14,35 @@ export type KvFault =
       readonly key?: string | undefined;
       readonly oldestRevision?: number | undefined;
     }
-  /** The answer makes no sense to this client; a write may have been carried out. */
+  /** The response could not be decoded. A write may have been applied. */
   | { readonly code: "DT_KV_BAD_REPLY" }
-  /** The bytes are no snapshot of a tree; the tree is as it was. */
+  /** The snapshot is invalid. The tree is unchanged. */
   | { readonly code: "DT_KV_BAD_SNAPSHOT"; readonly reason: string }
-  /** Options are wrong; every problem with its path. */
+  /** The options are invalid. Each problem includes the option's path. */
   | { readonly code: "DT_KV_OPTIONS"; readonly problems: readonly string[] }
-  /** This client does not have the lock any more, or lead: another one may. */
+  /** This client no longer holds the lock or leads the election. Another client may. */
   | { readonly code: "DT_KV_LOCK_LOST"; readonly key: string }
   /**
-   * Releases: somebody was faster, there is none with this number, or what is stored was not written by this version. Nothing
-   * was changed.
+   * A release operation conflicted with a concurrent change, found a record that this version
+   * cannot read, or named an unknown release. Nothing was changed.
    */
   | {
       readonly code: "DT_KV_RELEASE_CONFLICT" | "DT_KV_RELEASE_DAMAGED" | "DT_KV_RELEASE_UNKNOWN";
       readonly problems: readonly string[];
     }
-  /** Settings that their schema refuses, that are not those of the server, or whose local file cannot be used. */
+  /** The local settings file is unusable, the settings fail their schema, or they did not come from the server. */
   | {
       readonly code: "DT_KV_SETTINGS_FILE" | "DT_KV_SETTINGS_INVALID" | "DT_KV_SETTINGS_LOCAL";
       readonly problems: readonly string[];
     };
 
-/** Every error of this package. Match on `code`. */
+/** The error class of this package. Match on `code`. */
 export class KvError extends Error {
   override readonly name = "KvError" as const;
   readonly code: KvFault["code"];
+  /** The details of the error, which depend on its code. */
   readonly fault: KvFault;
-  /** False when the request was certainly not carried out and never will be. */
+  /** False if the request was certainly not executed and never will be. */
   readonly mayHaveExecuted: boolean;
 
   constructor(fault: KvFault, options?: ErrorOptions) {
@@ -63,12 +64,13 @@ function describe(fault: KvFault): string {
     return fault.problems.join("; ");
   }
   if (fault.code === "DT_KV_LOCK_LOST") {
-    return `somebody else may have it now (${quote(fault.key)})`;
+    return `the lock was lost, and another client may hold it (${quote(fault.key)})`;
   }
   if (!("reason" in fault)) {
-    return "the reply could not be decoded";
+    return "the response could not be decoded";
   }
   const { key, oldestRevision } = { key: undefined, oldestRevision: undefined, ...fault };
-  const oldest = oldestRevision === undefined ? "" : `; the oldest one is ${oldestRevision}`;
+  const oldest =
+    oldestRevision === undefined ? "" : `; the oldest available revision is ${oldestRevision}`;
   return `${fault.reason}${oldest}${key === undefined ? "" : ` (${quote(key)})`}`;
 }

@@ -1,4 +1,4 @@
-// For users: the client, and the store for a server.
+// The client, and the store that a server embeds.
 export { KvClient } from "./client/kv-client.ts";
 export type { Replaced } from "./client/kv-client.ts";
 export type {
@@ -97,7 +97,7 @@ export { MAX_VALUE_BYTES } from "./store/record.ts";
 export { MAX_NODES } from "./store/tree.ts";
 export { MAX_BATCH_BYTES, MAX_BATCH_KEYS } from "./command/write/batch-put.ts";
 
-// For programs that speak the wire format themselves, such as benchmarks and log dumps.
+// For programs that use the wire format directly, such as benchmarks and log dumps.
 export { EntryKind, KvCommand } from "./command/numbers.ts";
 /** @internal */
 export { DIRECTORY_KINDS, directoryCommand } from "./command/numbers.ts";
@@ -107,14 +107,14 @@ export { decodeRevision, encodePut } from "./command/write/put.ts";
 export { decodeGetReply, encodeGet } from "./command/read/get.ts";
 export type { GetRequest } from "./command/read/get.ts";
 
-// For operators' tools.
+// For operational tools.
 export { digestNext, digestPart } from "./store/part-digest.ts";
 export type { PartDigest, TreePart } from "./store/part-digest.ts";
 /** @internal */
 export { moveRevisions, surveyTree } from "./snapshot/revisions.ts";
 /** @internal */
 export type { TreeSurvey } from "./snapshot/revisions.ts";
-// Earlier names of the types above.
+// Aliases that keep the previous type names working.
 export type { CanaryRule as GrayRule, CanaryTarget as GrayTarget } from "./releases/canary-rule.ts";
 export type { RejectionCode as RefusalCode } from "./rejection.ts";
 export type { KvPermission as KvRight } from "./server/guard.ts";

@@ -11,35 +11,36 @@ import { MAX_NODES } from "./store/tree.ts";
 import { MAX_VALUE_BYTES } from "./store/record.ts";
 
 const REASONS: Readonly<Record<Rejection, string>> = {
-  [Rejection.keyEmptySegment]: "the key has an empty segment; a slash only separates names",
+  [Rejection.keyEmptySegment]:
+    "the key has an empty segment; remove the repeated or trailing slash",
   [Rejection.keyTooLong]: `the key is longer than ${MAX_KEY_BYTES} bytes`,
   [Rejection.keyNotUtf8]: "the key is not well-formed UTF-8",
   [Rejection.valueTooLarge]: `the value is larger than ${MAX_VALUE_BYTES} bytes`,
-  [Rejection.requestMalformed]: "the request is not laid out as its command says",
-  [Rejection.batchTooLarge]: `a batch is at most ${MAX_BATCH_KEYS} keys and ${MAX_BATCH_BYTES} bytes`,
+  [Rejection.requestMalformed]: "the request is malformed",
+  [Rejection.batchTooLarge]: `the batch exceeds ${MAX_BATCH_KEYS} keys or ${MAX_BATCH_BYTES} bytes`,
   [Rejection.unknownCommand]:
-    "this node does not know the command; it may be older than the client",
+    "this node does not support the command; it may be older than the client",
   [Rejection.isDirectory]: "the key is a directory, which has no value",
   [Rejection.notDirectory]: "the key is a value, not a directory",
-  [Rejection.parentIsValue]: "a part of the path is a value, so nothing can be below it",
-  [Rejection.notEmpty]: "the directory is not empty; delete it recursively to remove what is in it",
+  [Rejection.parentIsValue]: "a parent of the key is a value, not a directory",
+  [Rejection.notEmpty]: "the directory is not empty; delete it recursively to remove its contents",
   [Rejection.isRoot]: "the root cannot be deleted",
-  [Rejection.storeFull]: `the store holds at most ${MAX_NODES} nodes`,
-  [Rejection.compacted]: "the history does not go back to this revision any more",
-  [Rejection.tooManyWatches]: "this node serves as many watches as it may",
-  [Rejection.denied]: "whoever sends this has no right to do it with this key",
-  [Rejection.keyUnknown]: "nothing is under the key that could be kept",
-  [Rejection.keyWrittenTwice]: "a transaction writes each key once at most",
-  [Rejection.tooManyOperations]: `a transaction has at most ${MAX_TXN_OPERATIONS} operations, and as many comparisons`,
-  [Rejection.answerTooLarge]: `the answer would have more than ${MAX_TXN_ANSWER_BYTES} bytes, or ${MAX_TXN_ENTRIES} keys of a range`,
-  [Rejection.leaseUnknown]: "there is no such lease; it may have expired",
-  [Rejection.leaseExists]: "there is a lease with this id already",
-  [Rejection.leaseTtl]: `a lease lives from ${MIN_TTL_MS} to ${MAX_TTL_MS} ms`,
-  [Rejection.futureRevision]: "the store has not come to this revision yet",
-  [Rejection.quota]: "the quota of a directory above the key is exhausted",
+  [Rejection.storeFull]: `the store has reached its limit of ${MAX_NODES} nodes`,
+  [Rejection.compacted]: "the requested revision has been compacted",
+  [Rejection.tooManyWatches]: "this node has reached its limit of watches",
+  [Rejection.denied]: "permission denied for this key",
+  [Rejection.keyUnknown]: "the key does not exist, so its value or lease cannot be kept",
+  [Rejection.keyWrittenTwice]: "the transaction writes a key more than once",
+  [Rejection.tooManyOperations]: `the transaction exceeds ${MAX_TXN_OPERATIONS} operations or comparisons`,
+  [Rejection.answerTooLarge]: `the response would exceed ${MAX_TXN_ANSWER_BYTES} bytes, or ${MAX_TXN_ENTRIES} keys in one range`,
+  [Rejection.leaseUnknown]: "the lease does not exist; it may have expired",
+  [Rejection.leaseExists]: "a lease with this ID already exists",
+  [Rejection.leaseTtl]: `the lease TTL must be between ${MIN_TTL_MS} and ${MAX_TTL_MS} ms`,
+  [Rejection.futureRevision]: "the requested revision is a future revision",
+  [Rejection.quota]: "the write would exceed the quota of a parent directory",
 };
 
-/** What a refusal says to people. */
+/** Returns the human-readable reason for a rejection. */
 export function rejectionReason(rejection: Rejection): string {
   return REASONS[rejection];
 }

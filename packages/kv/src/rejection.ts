@@ -1,6 +1,6 @@
 /**
- * Why a command was not carried out. Negative, so that one number can hold a revision or a refusal. The numbers
- * are the results of log entries and, negated, on the wire of batch replies: they never change.
+ * The reasons for rejecting a command. They are negative, so one number can hold either a revision or a rejection.
+ * They are results of log entries and appear negated in batch responses, so they must never change.
  */
 export const Rejection = {
   keyEmptySegment: -1,
@@ -32,7 +32,7 @@ export const Rejection = {
 
 export type Rejection = (typeof Rejection)[keyof typeof Rejection];
 
-/** What callers match on. */
+/** The error codes with which the store rejects a request. */
 export type RejectionCode =
   | "DT_KV_KEY_EMPTY_SEGMENT"
   | "DT_KV_KEY_TOO_LONG"
@@ -99,11 +99,11 @@ export function rejectionWithCode(code: RejectionCode): Rejection {
   return VALUES.find((value) => CODES[value] === code) as Rejection;
 }
 
-/** The refusal with this negated number. Throws a RangeError for one of a later version. */
+/** Returns the rejection for a negated wire value. Throws a RangeError for an unknown value from a newer version. */
 export function rejectionFromWire(negated: number): Rejection {
   const rejection = VALUES.find((value) => value === -negated);
   if (rejection === undefined) {
-    throw new RangeError(`no refusal has the number ${-negated}`);
+    throw new RangeError(`unknown rejection number ${-negated}`);
   }
   return rejection;
 }

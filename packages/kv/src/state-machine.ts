@@ -16,7 +16,7 @@ import { FLAT_KEYS } from "./store/key-rules.ts";
 import { MAX_NODES, Tree } from "./store/tree.ts";
 import { TreeWriter, type KvResult } from "./apply/tree-writer.ts";
 
-/** One snapshot right behind the other. Both are of the moment when they were made. */
+/** Concatenates two snapshots, each taken when it was created. */
 class TwoTrees implements SnapshotSource {
   readonly #first: SnapshotSource;
   readonly #second: SnapshotSource;
@@ -41,14 +41,15 @@ export type { KvResult } from "./apply/tree-writer.ts";
 const KINDS: ReadonlySet<number> = new Set(Object.values(EntryKind));
 
 /**
- * The tree as a state machine. Entries may hold anything: what cannot be carried out is refused by a result, the
- * same on every replica, and changes nothing.
+ * The raft state machine of the key-value store. It tolerates any payload: an invalid entry changes
+ * nothing and returns the same rejection on every replica.
  */
 export class KvStateMachine implements StateMachine<KvResult> {
   readonly copiesChunks = true;
+  /** The tree of user keys. */
   readonly tree: Tree;
   readonly #writer: TreeWriter;
-  /** Null until it is needed: most groups have none, and an empty tree takes memory, too. */
+  /** Created lazily, because most groups have no cluster metadata and even an empty tree uses memory. */
   #directory: TreeWriter | null = null;
 
   constructor(tree: Tree = new Tree()) {
@@ -57,25 +58,25 @@ export class KvStateMachine implements StateMachine<KvResult> {
   }
 
   /**
-   * A store without directories, where any text is a key. A `KvClient` has to know of it: `flat`. Lists of directories
-   * and batches are refused.
+   * Creates a store without directories, in which any string is a key. Clients must set the `flat`
+   * option. Directory listings and batches are rejected.
    */
   static flat(): KvStateMachine {
     const tree = new Tree(MAX_NODES, FLAT_KEYS);
-    // To programs that expect such a store, 0 says that there is no revision.
+    // Clients of such stores, like etcd's, treat revision 0 as "no revision".
     tree.startAt(1);
     return new KvStateMachine(tree);
   }
 
   /**
-   * A second tree with revisions of its own, apart from the keys of users: what a cluster knows of itself, such as its
-   * groups. Its commands are added by `addDirectoryCommands`.
+   * The cluster metadata, such as the list of groups. It is a second tree with its own revisions,
+   * separate from user keys. `addDirectoryCommands` registers its commands.
    */
   get directory(): Tree {
     return this.#directoryWriter().tree;
   }
 
-  /** Somebody watches the tree at this replica. */
+  /** Whether this replica serves any watches. */
   get isAwaited(): boolean {
     return (
       this.tree.history.listener?.isUrgent === true ||
@@ -100,18 +101,21 @@ export class KvStateMachine implements StateMachine<KvResult> {
     this.#directory?.tree.history.listener?.changed();
   }
 
-  /** Kinds that are not here are those of later versions: a replica must not answer them and go on. */
+  /**
+   * Whether this version can apply an entry kind. A replica must not skip an unknown kind from a
+   * newer version and continue.
+   */
   accepts(kind: number, level: number = 0): boolean {
     const plain = kind > DIRECTORY_KINDS ? kind - DIRECTORY_KINDS : kind;
     const isLater = kind > DIRECTORY_KINDS ? level < DIRECTORY_LEVEL : false;
-    // The first kinds are about trees.
+    // The kinds before `txn` require a store with directories.
     const isFitting = plain < EntryKind.txn ? this.tree.rules.hasDirectories : level >= TXN_LEVEL;
     return KINDS.has(plain) && !isLater && isFitting;
   }
 
   /**
-   * Applies one command; `kind` is an EntryKind, with DIRECTORY_KINDS added for one on the directory, `level` that of the
-   * group at this entry, and `term` the entry's own.
+   * Applies one command. `kind` is an `EntryKind`, plus 16 for the cluster metadata. `level` is the
+   * group's feature level at the entry, and `term` is the entry's term.
    */
   apply(
     kind: number,
@@ -135,7 +139,7 @@ export class KvStateMachine implements StateMachine<KvResult> {
       : this.#writer.apply(kind, buf, start, end, timestampMs, level, term);
   }
 
-  /** The state as it is now, in the format of `snapshot/format.ts`; the directory is in it from its level on. */
+  /** Takes a point-in-time snapshot. From feature level 1 on, it includes the history and the cluster metadata. */
   takeSnapshot(level: number = 0): SnapshotSource {
     const hasHistory = level >= HISTORY_LEVEL;
     const users = new TreeSnapshot(this.tree, hasHistory);
@@ -145,7 +149,10 @@ export class KvStateMachine implements StateMachine<KvResult> {
     return new TwoTrees(users, new TreeSnapshot(this.#directory?.tree ?? new Tree(), hasHistory));
   }
 
-  /** Rejects with DT_KV_BAD_SNAPSHOT, and then the state is as it was. */
+  /**
+   * Replaces the state with a snapshot. If it is invalid, rejects with DT_KV_BAD_SNAPSHOT and
+   * leaves the state unchanged.
+   */
   async restoreSnapshot(chunks: AsyncIterable<Buffer>, level: number = 0): Promise<void> {
     const tree = new Tree(MAX_NODES, this.tree.rules);
     const directory = new Tree();
@@ -173,7 +180,7 @@ export class KvStateMachine implements StateMachine<KvResult> {
     return decodeResult(bytes);
   }
 
-  /** SHA-256 of the whole state: equal on replicas that have applied the same entries. */
+  /** Returns the SHA-256 hash of the whole state. It is equal on replicas that have applied the same entries. */
   digest(): string {
     return digestTrees(this.tree, this.#directory?.tree ?? null);
   }

@@ -96,7 +96,9 @@ test("a snapshot that ends before or in the directory, or behind it, is refused 
     });
   }
   const longer = pieces(Buffer.concat([whole, Buffer.alloc(1)]), 30);
-  await expect(copy.restoreSnapshot(longer, DIRECTORY_LEVEL)).rejects.toThrow("follows its end");
+  await expect(copy.restoreSnapshot(longer, DIRECTORY_LEVEL)).rejects.toThrow(
+    "the snapshot has trailing data",
+  );
   expect(copy.digest()).toBe(before);
 });
 
@@ -189,5 +191,7 @@ test("a tree that is none, and sessions in the directory, are refused", () => {
   const wrong = { groupId: 1, tree: "tree" } as unknown as KvClientOptions;
   expect(() => new KvClient(client, wrong)).toThrow('tree: "tree" is not one of users, directory');
   const inSession: KvClientOptions = { groupId: 1, tree: "directory", session: true };
-  expect(() => new KvClient(client, inSession)).toThrow("session: the directory takes none");
+  expect(() => new KvClient(client, inSession)).toThrow(
+    'session: not supported with tree "directory"',
+  );
 });

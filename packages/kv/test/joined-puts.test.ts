@@ -328,7 +328,7 @@ test("a session takes no joined puts", async () => {
   const raft = new RaftClient({ endpoints: (await startCluster()).addresses });
   onTestFinished(() => raft.close());
   const options = { groupId: GROUP_ID, joinPuts: true, session: true };
-  expect(() => new KvClient(raft, options)).toThrow("joinPuts: a session");
+  expect(() => new KvClient(raft, options)).toThrow("joinPuts: cannot be combined with session");
 });
 
 test("a body that is no batch is refused", async () => {

@@ -217,7 +217,7 @@ describe("of two people at once", () => {
     await Promise.all(edits);
     expect((await releases.state()).values.size).toBe(20);
     await expect(releases.publish(seen, { author: "ann" })).rejects.toThrow(
-      /"author-\d+".* edited the draft meanwhile, which changes "key-0", .* and 10 more/u,
+      /"author-\d+".* edited the draft concurrently, which changes "key-0", .* and 10 more/u,
     );
     expect((await releases.state()).current).toBeNull();
     await expect(releases.discard(seen)).rejects.toThrow("DT_KV_RELEASE_CONFLICT");

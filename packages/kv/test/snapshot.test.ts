@@ -164,10 +164,12 @@ describe("a snapshot of the tree", () => {
       });
     }
     const longer = Buffer.concat([whole, Buffer.alloc(1)]);
-    await expect(target.restoreSnapshot(pieces(longer, 64))).rejects.toThrow("follows its end");
+    await expect(target.restoreSnapshot(pieces(longer, 64))).rejects.toThrow(
+      "the snapshot has trailing data",
+    );
     const other = Buffer.from(whole);
     other[0] = 0;
-    await expect(target.restoreSnapshot(pieces(other, 64))).rejects.toThrow("not a snapshot");
+    await expect(target.restoreSnapshot(pieces(other, 64))).rejects.toThrow("not a tree snapshot");
     expect(target.digest()).toBe(machine.digest());
   });
 

@@ -7,8 +7,8 @@ import { Scope, walkSelection } from "../store/query/selection.ts";
 import type { TreeReader } from "../store/tree-reader.ts";
 
 /**
- * Whether a comparison of a transaction holds, of every value that it selects; where there is none, of a key that is absent.
- * Values to compare with are in `buf`.
+ * Evaluates a transaction comparison against every selected value. An empty selection is compared
+ * as one absent key. Value operands are in `buf`.
  */
 export function holds(tree: TreeReader, compare: CompareFields, buf: Buffer): boolean {
   const { selection } = compare;
@@ -44,7 +44,7 @@ function holdsOf(node: Node | null, compare: CompareFields, buf: Buffer): boolea
       return matches(relation, compareIds(held ?? NO_LEASE, lease));
     }
     default:
-      // What is not there, or a directory, has no value that could be another one.
+      // Absent keys and directories have no value, so every value comparison fails.
       return (
         node instanceof ValueNode &&
         matches(
@@ -65,7 +65,7 @@ function compareIds(a: bigint, b: bigint): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** `order` is below 0 when the key has less than what it is compared with. */
+/** `order` is negative if the key's field is less than the operand. */
 function matches(relation: number, order: number): boolean {
   switch (relation) {
     case Relation["="]:

@@ -4,8 +4,8 @@ import { Lease } from "../store/leases.ts";
 import type { Tree } from "../store/tree.ts";
 
 /**
- * Carries out an entry about leases. Returns the revision of what it deleted, 0 for nothing, or a Refusal. `term` is that of
- * the entry.
+ * Applies a lease entry. Returns the revision of the deletion, 0 if nothing was deleted, or a
+ * Rejection. `term` is the entry's term.
  */
 export function writeLease(
   tree: Tree,
@@ -51,7 +51,10 @@ export function writeLease(
   }
 }
 
-/** The leases that are as their leader saw them; none when it does not lead any more, whatever it has decided. */
+/**
+ * Returns the leases that are unchanged since the leader observed them. Returns none if the term
+ * has changed since then.
+ */
 function seen(tree: Tree, notes: readonly LeaseNote[], seenTerm: number, term: number): Lease[] {
   return seenTerm === term
     ? notes.flatMap(({ id, generation }) => {

@@ -1,12 +1,13 @@
 import type { KvResult } from "./tree-writer.ts";
 
 /**
- * A result as a session keeps it: u8 kind, then numbers as big-endian doubles, because refusals are below 0.
+ * A result as stored in a session: a u8 kind, then numbers. They are big-endian doubles because
+ * rejections are negative.
  *
  * ```
- * 0 revision or refusal: 1 number      1 swapped: revision
+ * 0 revision or rejection: 1 number    1 swapped: revision
  * 2 not swapped: mod revision          3 batch: 1 number per put
- * 4 transactions: the answer as it is
+ * 4 transactions: the response body
  * ```
  */
 const Kind = { number: 0, swapped: 1, notSwapped: 2, batch: 3, answer: 4 } as const;

@@ -19,22 +19,25 @@ import type { Tree } from "../store/tree.ts";
 import { TxnRunner } from "./txn-runner.ts";
 
 /**
- * What became of an entry. For put, delete and mkdir a revision, 0 when there was nothing to do, or a Refusal; for
- * cas its result or a Refusal; for a batch one such number per put, or a Refusal of all. For transactions the body of the
- * answer, or a Refusal of all; also for a change of what the history keeps.
+ * The result of applying an entry. A negative number is a rejection of the whole entry. Otherwise:
+ *
+ * - put, delete and mkdir: the revision, or 0 if nothing changed
+ * - compare-and-swap: a `CasResult`
+ * - batch put: one revision or rejection per put
+ * - transactions and changes of the history limits: the encoded response body
  */
 export type KvResult = number | CasResult | readonly number[] | Buffer;
 
-/** Of the keys that are fetched ahead. */
+/** Start and end offsets of the prefetched keys. */
 const bounds = new Int32Array(2 * PREFETCH_KEYS);
 const NO_NODES: readonly (Node | null)[] = [];
 
-/** Carries out entries on one tree. What cannot be carried out is refused by a result and changes nothing. */
+/** Applies entries to one tree. An entry that cannot be applied returns a rejection and changes nothing. */
 export class TreeWriter {
   readonly tree: Tree;
-  /** Of the entry that is being carried out. */
+  /** The limit for the current entry. */
   #maxValueBytes: number = MAX_VALUE_BYTES;
-  /** What the next puts will probably find, from `#aheadAt` on, in the tree as of `#aheadEra`. */
+  /** Prefetched nodes for the next puts, starting at `#aheadAt`. Valid while the tree's era is `#aheadEra`. */
   #ahead = NO_NODES;
   #aheadAt = 0;
   #aheadEra = 0;
@@ -43,7 +46,7 @@ export class TreeWriter {
     this.tree = tree;
   }
 
-  /** Applies one command; `kind` is an EntryKind, `level` that of the group at the entry. */
+  /** Applies one command. `kind` is an EntryKind, and `level` is the group's feature level at the entry. */
   apply(
     kind: number,
     buf: Buffer,
@@ -77,9 +80,9 @@ export class TreeWriter {
     }
   }
 
-  /** `entries` stands at a put. Prepares for it and the puts right behind it, and returns how many these are. */
+  /** Prefetches the keys of the put at `entries` and of the puts directly after it. Returns their number. */
   prefetchPuts(entries: EntryCursor): number {
-    // A program may hand in a cursor of its own, or have an earlier version of the raft package.
+    // The cursor may come from the application or from an older version of @dt/raft.
     if (this.tree.nodeCount < PREFETCH_MIN_NODES || typeof entries.lookAhead !== "function") {
       return PREFETCH_KEYS;
     }
@@ -87,7 +90,7 @@ export class TreeWriter {
     const count = entries.lookAhead(bounds);
     for (let i = 0; i < 2 * count; i += 2) {
       const start = bounds[i] as number;
-      // What is malformed has no key.
+      // A malformed entry counts as an empty key.
       const keyEnd = Math.max(start, keyFieldEnd(buf, start, bounds[i + 1] as number));
       bounds[i] = keyStart(buf, Math.min(start + KEY_LENGTH_BYTES, keyEnd), keyEnd);
       bounds[i + 1] = keyEnd;
@@ -98,7 +101,7 @@ export class TreeWriter {
     return count;
   }
 
-  /** What begins with TXN_LEVEL. */
+  /** Applies the entry kinds that require TXN_LEVEL. */
   #applyLater(
     kind: number,
     buf: Buffer,
@@ -128,14 +131,14 @@ export class TreeWriter {
     }
   }
 
-  /** Returns the floor of the history. */
+  /** Returns the oldest revision left in the history. */
   #compact(buf: Buffer, start: number, end: number): number {
     const { history, rules } = this.tree;
     const revision = readRequest(buf, start, end, rules, ({ bytes }) => ({ floor: bytes.u64() }));
     if (typeof revision === "number") {
       return revision;
     }
-    // One above the last write is to forget everything before now.
+    // Compacting at the current revision + 1 discards the whole history.
     if (revision.floor > this.tree.revision + 1) {
       return Rejection.futureRevision;
     }
@@ -157,7 +160,7 @@ export class TreeWriter {
     const keyFrom = keyStart(buf, keyFieldStart, keyEnd);
     const node = this.#find(buf, keyFrom, keyEnd);
     if (node === null) {
-      // A key that is there has been checked when it was created.
+      // An existing key was validated when it was created.
       const rejection = checkKey(buf, keyFrom, keyEnd);
       return rejection === 0
         ? this.tree.create(readKey(buf, keyFrom, keyEnd), buf, valueStart, valueEnd, timestampMs)
@@ -261,7 +264,7 @@ export class TreeWriter {
     this.#aheadEra = this.tree.era;
   }
 
-  /** The node of the next put. */
+  /** Finds the node for the next put, using the prefetched one if it is still valid. */
   #find(buf: Buffer, start: number, end: number): Node | null {
     const ahead = this.#ahead;
     const isAhead = ahead.length > 0 && this.#aheadEra === this.tree.era;

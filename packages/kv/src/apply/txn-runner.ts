@@ -23,12 +23,12 @@ type PutFields = Extract<OperationFields, { readonly kind: typeof OperationKind.
 type DeleteFields = Extract<OperationFields, { readonly kind: typeof OperationKind.delete }>;
 
 /**
- * Carries out transactions and writes the answers, which every replica makes alike. Each is one change of the tree, or none
- * when it is refused: what it has done until then is taken back.
+ * Executes transactions and encodes their responses, identically on every replica. Each transaction
+ * is one change of the tree. A rejected transaction is rolled back.
  */
 export class TxnRunner {
   readonly #tree: Tree;
-  /** Where values are. */
+  /** The request that holds the values. */
   readonly #buf: Buffer;
   readonly #timestampMs: number;
   readonly #writer = new ByteWriter(256);
@@ -39,7 +39,7 @@ export class TxnRunner {
     this.#timestampMs = timestampMs;
   }
 
-  /** `u16 count`, then for each `u8 outcome · u64 revision · results`, or when it is refused the negated refusal as u8. */
+  /** `u16 count`, then per transaction `u8 outcome · u64 revision · results`, or `u8 0 · u8 negated rejection`. */
   run(txns: readonly TxnFields[]): Buffer {
     this.#writer.u16(txns.length);
     for (const txn of txns) {
@@ -67,7 +67,7 @@ export class TxnRunner {
     writeUint64(writer.buf, begin + 1, tree.revision);
   }
 
-  /** `u8 operations`, then the result of each: `u8 kind` and what is said below. The outcome is written at `outcomeAt`. */
+  /** `u8 operations`, then per operation `u8 kind` and its result. Writes the outcome at `outcomeAt`. */
   #carryOut({ compare, success, failure }: TxnFields, outcomeAt: number): Rejection | 0 {
     const isHeld = compare.every((each) => holds(this.#tree, each, this.#buf));
     const operations = isHeld ? success : failure;
@@ -97,7 +97,7 @@ export class TxnRunner {
       case OperationKind.put:
         return this.#put(operation);
       case OperationKind.mkdir: {
-        // `u8 made`
+        // Result: `u8 created`.
         const lease = operation.lease === NO_LEASE ? null : operation.lease;
         if (lease !== null && tree.leases.find(lease) === null) {
           return Rejection.leaseUnknown;
@@ -112,15 +112,15 @@ export class TxnRunner {
         writeNode(writer, tree.find(operation.key));
         return 0;
       case OperationKind.list: {
-        // As `encodeRangePage` says.
+        // See `encodeRangePage`.
         const { query } = operation;
         const page = readPage(tree, query, MAX_TXN_ENTRIES, MAX_TXN_ANSWER_BYTES - writer.pos);
         encodeRangePage(writer, page, query.isKeysOnly);
-        // There is no next page of the same moment for whoever has named more.
+        // A transaction cannot be paged, so reject it if the result stops short of an explicit limit.
         return page.hasMore && page.nodes.length < query.limit ? Rejection.answerTooLarge : 0;
       }
       case OperationKind.txn: {
-        // `u8 outcome`, and its own results
+        // `u8 outcome`, then the nested results.
         const outcomeAt = writer.pos;
         writer.u8(0);
         return this.#carryOut(operation.txn, outcomeAt);
@@ -128,7 +128,7 @@ export class TxnRunner {
     }
   }
 
-  /** `u8 flags (1 stored, 2 the node of before follows)` */
+  /** Result: `u8 flags (1 stored, 2 the previous node follows)`. */
   #put({ key, lease, value, flags }: PutFields): Rejection | 0 {
     const tree = this.#tree;
     const writer = this.#writer;
@@ -174,7 +174,7 @@ export class TxnRunner {
     return refusalOf(outcome);
   }
 
-  /** Null for no lease, undefined for one that is not there. */
+  /** Returns null for no lease and undefined for an unknown lease. */
   #leaseOf(id: bigint): bigint | null | undefined {
     if (id === NO_LEASE) {
       return null;
@@ -182,7 +182,7 @@ export class TxnRunner {
     return this.#tree.leases.find(id) === null ? undefined : id;
   }
 
-  /** `u64 deleted · u32 entries`, and these when they were asked for. */
+  /** `u64 deleted · u32 entries`, then the entries if they were requested. */
   #delete({ selection, flags }: DeleteFields): Rejection | 0 {
     const tree = this.#tree;
     const writer = this.#writer;
@@ -210,7 +210,7 @@ export class TxnRunner {
       }
     } else {
       for (const node of nodes) {
-        // What was in a directory went with it.
+        // Skip nodes that were already deleted with their directory.
         if (node.isInTree) {
           tree.remove(node.key, true, this.#timestampMs);
         }
@@ -221,7 +221,9 @@ export class TxnRunner {
   }
 }
 
-/** With what is below a directory. A range takes values only: a directory may reach beyond its end. */
+/**
+ * Includes the descendants of a directory. A range selects only values, because a directory may extend past its end.
+ */
 function selectedForDelete(tree: Tree, selection: Selection): readonly Node[] {
   const { scope, key } = selection;
   const nodes: Node[] = [];

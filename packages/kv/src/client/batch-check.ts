@@ -4,27 +4,24 @@ import type { KvError } from "../errors.ts";
 import { Rejection, rejectionCode, type RejectionCode } from "../rejection.ts";
 import { badKey, badValue, malformed, rejection } from "./client-check.ts";
 
-/**
- * A batch without the items that no store can take. They have their refusals, and the others are sent: each item has an
- * outcome of its own.
- */
+/** A batch after client-side validation. Invalid items are rejected individually, and the others are sent. */
 export interface CheckedBatch<T> {
   readonly items: readonly T[];
-  /** Of all items, in their order; null for those that are sent. Null when that is all of them. */
+  /** One element per original item, null for an item that is sent. The field is null if all items are sent. */
   readonly rejections: readonly (RejectionCode | null)[] | null;
 }
 
-/** An error for what is no batch at all; it names the item. */
+/** Returns an error that names the offending item if the batch as a whole is malformed. */
 export function checkPuts(puts: readonly PutRequest[]): CheckedBatch<PutRequest> | KvError {
   const batch = checkItems("puts", puts, (put) =>
     typeof put === "object" && put !== null
       ? (badKey(put.key) ?? badValue(put.key, put.value))
-      : malformed("it is no object with a key and a value"),
+      : malformed("expected an object with a key and a value"),
   );
   if (!("items" in batch)) {
     return batch;
   }
-  // A character is a byte at least: what is over the limit by that is not even encoded.
+  // A character takes at least one byte, so an oversized batch can be rejected before it is encoded.
   let bytes = 0;
   for (const { key, value } of batch.items) {
     bytes += key.length + value.length;
@@ -32,7 +29,7 @@ export function checkPuts(puts: readonly PutRequest[]): CheckedBatch<PutRequest>
   return bytes > MAX_BATCH_BYTES ? rejection(Rejection.batchTooLarge) : batch;
 }
 
-/** As `checkPuts`. */
+/** See `checkPuts`. */
 export function checkKeys(keys: readonly string[]): CheckedBatch<string> | KvError {
   return checkItems("keys", keys, badKey);
 }
@@ -43,7 +40,7 @@ function checkItems<T>(
   check: (item: T) => KvError | null,
 ): CheckedBatch<T> | KvError {
   if (!Array.isArray(items)) {
-    return malformed(`${name} is not an array`);
+    return malformed(`${name} must be an array`);
   }
   if (items.length > MAX_BATCH_KEYS) {
     return rejection(Rejection.batchTooLarge);
@@ -65,7 +62,7 @@ function checkItems<T>(
   return { items: sent, rejections };
 }
 
-/** The outcomes of all items: those of the items that were sent, and the refusals of the others. */
+/** Merges the server's results with the client-side rejections, in the original order. */
 export function mergeResults<R>(
   { rejections }: CheckedBatch<unknown>,
   results: readonly R[],

@@ -3,40 +3,46 @@ import type { Decode, Encode, Responses, RpcError } from "@dt/rpc";
 import type { WatchOp } from "../command/watch/watch-request.ts";
 import type { WATCH_SERVICE } from "../command/watch/watch-service.ts";
 
+/** Options of `KvChannel.call`. */
 export interface ChannelCallOptions {
+  /** Time limit of the call in milliseconds, including retries. */
   readonly timeoutMs?: number | undefined;
-  /** Ends the call when it is aborted. */
+  /** Cancels the call when aborted. */
   readonly signal?: AbortSignal | undefined;
-  /** The call may be carried out more than once without harm. */
+  /** The call is safe to execute more than once. */
   readonly idempotent?: boolean | undefined;
-  /** Any member may answer, not the leader alone. */
+  /** Any member may respond, not only the leader. */
   readonly anyMember?: boolean | undefined;
-  /** Carried out once and answered with the first result, however often it is repeated. */
+  /** Executes the call once. Retries return the first result. */
   readonly session?: boolean | undefined;
-  /** Told who gives the answer, just before the call resolves; `note` is what `addKvCommands` has put beside it. */
+  /**
+   * Called with the responding node just before the call resolves. Its `note` is the header data from `addKvCommands`.
+   */
   readonly onAnswer?: ((answerer: Answerer) => void) | undefined;
-  /** Turns a coded refusal into what the promise rejects with; the second argument is that of the call. */
+  /** Converts a coded rejection to the error that the call rejects with. Also receives the call's argument. */
   readonly toError?: ((error: RpcError, argument?: unknown) => Error) | undefined;
-  /** Names the call in the messages of the channel's errors. */
+  /** Describes the call in the channel's error messages. */
   readonly describe?: ((argument: unknown) => string) | undefined;
 }
 
-/** The stream of watches, by the number of its command. */
+/** Identifies the watch stream by its command number. */
 export interface WatchMethod {
   readonly service: typeof WATCH_SERVICE;
   readonly method: "watch";
   readonly command: number;
 }
 
+/** Options of `KvChannel.stream`. */
 export interface ChannelStreamOptions {
-  /** Milliseconds until a member must have taken the stream. */
+  /** Time limit in milliseconds for a member to accept the stream. */
   readonly timeoutMs?: number | undefined;
-  /** Any member may serve it, not the leader alone. */
+  /** Any member may serve the stream, not only the leader. */
   readonly anyMember?: boolean | undefined;
 }
 
-/** How calls reach the group. RaftClient of @dt/raft has it, and finds the leader. */
+/** The transport from a `KvClient` to its group. `RaftClient` from `@dt/raft` implements it and finds the leader. */
 export interface KvChannel {
+  /** Sends a command to a group and resolves with the decoded response. */
   call<A, T>(
     command: number,
     groupId: number,
@@ -47,14 +53,14 @@ export interface KvChannel {
   ): Promise<T>;
 
   /**
-   * Whether calls to the group may be gathered now. Then it runs `send` once, before the next call to the group, whoever makes it,
-   * and before it closes. Without it each put is a request of its own.
+   * Returns whether calls to the group may be batched now. If so, the channel runs `send` once, before the next call to
+   * the group from any caller and before it closes. Without this method, each put is a separate request.
    */
   gather?(groupId: number, send: () => void): boolean;
 
   /**
-   * Opens a stream, and opens it again after a break: `request` gives the messages that it begins with each time. Without
-   * it there are no watches.
+   * Opens a stream and reopens it after a failure. `request` supplies the messages for each
+   * attempt. Watches require this method.
    */
   stream?(
     method: WatchMethod,

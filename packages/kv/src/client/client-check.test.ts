@@ -95,7 +95,7 @@ describe("the error of a wrong argument", () => {
     const error = await kv.put("app/port", 8080 as never).catch((reason: Error) => reason);
     expect(error).toMatchObject({
       message:
-        'DT_KV_REQUEST_MALFORMED: the value is neither a string nor a Uint8Array but 8080 (key "app/port")',
+        'DT_KV_REQUEST_MALFORMED: the value must be a string or a Uint8Array, but is 8080 (key "app/port")',
       fault: { key: "app/port" },
     });
     expect(String((error as Error).stack).split("\n")[1]).toMatch(/put/);

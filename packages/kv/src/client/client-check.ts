@@ -1,4 +1,4 @@
-// Hot path: per call. What can be refused without asking the server, and its answers as errors of this package.
+// Hot path: per call. Client-side validation, and conversion of server rejections to KvError.
 import { readUint64 } from "@dt/codec";
 import type { RpcError } from "@dt/rpc";
 import type { CasExpectation } from "../command/write/cas.ts";
@@ -18,35 +18,35 @@ import { keyOf } from "./describe-argument.ts";
 
 const UINT32_LIMIT = 0x1_0000_0000;
 
-/** Whether the key can be encoded at all; the server checks the rest. */
+/** Checks that the key can be encoded. The server does the remaining checks. */
 export function badKey(key: string): KvError | null {
   if (typeof key !== "string") {
-    return malformed(`the key is not a string but ${nameOf(key)}`);
+    return malformed(`the key must be a string, but is ${nameOf(key)}`);
   }
-  // A character is a byte at least, and the leading slash does not count.
+  // A character takes at least one byte, and a leading slash does not count.
   if (key.length > MAX_KEY_BYTES + 1) {
     return rejection(Rejection.keyTooLong, key);
   }
   return key.isWellFormed() ? null : rejection(Rejection.keyNotUtf8, key);
 }
 
-/** Anything but text and bytes has no length that could be trusted when it is copied into a frame. */
+/** Only strings and byte arrays have a length that can be trusted when they are copied into a frame. */
 export function badValue(key: string, value: ValueInput): KvError | null {
   if (typeof value !== "string" && !(value instanceof Uint8Array)) {
-    return malformed(`the value is neither a string nor a Uint8Array but ${nameOf(value)}`, key);
+    return malformed(`the value must be a string or a Uint8Array, but is ${nameOf(value)}`, key);
   }
   if (value.length > MAX_VALUE_BYTES) {
     return rejection(Rejection.valueTooLarge, key);
   }
   return typeof value === "string" && !value.isWellFormed()
-    ? malformed("the value has a lone surrogate, which UTF-8 cannot carry", key)
+    ? malformed("the value contains a lone surrogate, which cannot be encoded as UTF-8", key)
     : null;
 }
 
 export function badLimit(limit: number): KvError | null {
   return Number.isInteger(limit) && limit >= 0 && limit < UINT32_LIMIT
     ? null
-    : malformed(`limit ${nameOf(limit)} is not an integer in 0..${UINT32_LIMIT - 1}`);
+    : malformed(`limit must be an integer in 0..${UINT32_LIMIT - 1}, but is ${nameOf(limit)}`);
 }
 
 export function badLimits(limits: Partial<HistoryLimits>): KvError | null {
@@ -61,47 +61,47 @@ export function badLimits(limits: Partial<HistoryLimits>): KvError | null {
   return wrong === undefined
     ? null
     : malformed(
-        `${wrong[0]} ${nameOf(wrong[1])} is no limit of a history: revisions and ageMs are integers from 0 on, and bytes ` +
-          `one in 0..${MAX_HISTORY_BYTES}`,
+        `invalid history limit ${wrong[0]} (${nameOf(wrong[1])}): revisions and ageMs must be non-negative integers, ` +
+          `and bytes must be an integer in 0..${MAX_HISTORY_BYTES}`,
       );
 }
 
-/** Exactly one of the two is there: a swap that looked at one alone would not be what was asked for. */
+/** Requires exactly one of `revision` and `value`. Given both, the swap would silently ignore one. */
 export function badExpectation(key: string, expected: CasExpectation): KvError | null {
   const { revision, value }: Partial<Record<"revision", number> & Record<"value", unknown>> =
     expected ?? {};
   if ((revision === undefined) === (value === undefined)) {
-    return malformed("expected is either a revision or a value", key);
+    return malformed("expected must have exactly one of revision and value", key);
   }
   if (revision === undefined) {
     return value === null ? null : badValue(key, value as ValueInput);
   }
   return Number.isSafeInteger(revision) && revision >= 0
     ? null
-    : malformed(`revision ${nameOf(revision)} is not an integer in 0..2^53-1`, key);
+    : malformed(`revision must be an integer in 0..2^53-1, but is ${nameOf(revision)}`, key);
 }
 
-/** What a caller without types may have put where the options belong. */
+/** Validates the options of untyped callers. */
 export function badOptions(options: KvCallOptions | null | undefined): KvError | null {
   if (options === undefined || options === null) {
     return null;
   }
   if (typeof options !== "object") {
-    return malformed(`the options are no object but ${nameOf(options)}`);
+    return malformed(`options must be an object, but is ${nameOf(options)}`);
   }
   const { timeoutMs, signal, onHeader } = options;
   if (timeoutMs !== undefined && !(typeof timeoutMs === "number" && timeoutMs > 0)) {
-    return malformed(`timeoutMs ${nameOf(timeoutMs)} is not a number above 0`);
+    return malformed(`timeoutMs must be a number above 0, but is ${nameOf(timeoutMs)}`);
   }
   if (onHeader !== undefined && typeof onHeader !== "function") {
-    return malformed(`onHeader is no function but ${nameOf(onHeader)}`);
+    return malformed(`onHeader must be a function, but is ${nameOf(onHeader)}`);
   }
   return signal === undefined || signal instanceof AbortSignal
     ? null
-    : malformed(`the signal is not an AbortSignal but ${nameOf(signal)}`);
+    : malformed(`signal must be an AbortSignal, but is ${nameOf(signal)}`);
 }
 
-/** The refusal in an answer; any other answer is left as it is. */
+/** Converts a rejection by the store to a KvError. Returns any other error unchanged. */
 export function toKvError(error: RpcError, argument?: unknown): Error {
   const { fault } = error;
   if (fault.code !== "DT_RPC_REMOTE" || !isRejectionCode(fault.remoteCode ?? "")) {
@@ -123,12 +123,12 @@ export function malformed(reason: string, key?: string): KvError {
   return new KvError({ code: rejectionCode(Rejection.requestMalformed), reason, key });
 }
 
-/** A wrong argument in a message: what it is, not all that is in it. */
+/** Describes an invalid argument for an error message without printing all of its contents. */
 function nameOf(value: unknown): string {
   if (typeof value === "object" && value !== null) {
-    return `of the class ${value.constructor?.name ?? "null"}`;
+    return `an instance of ${value.constructor?.name ?? "null"}`;
   }
   return typeof value === "string"
-    ? `the text ${JSON.stringify(value.slice(0, 50))}`
+    ? `the string ${JSON.stringify(value.slice(0, 50))}`
     : String(value);
 }

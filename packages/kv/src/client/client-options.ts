@@ -4,108 +4,114 @@ import { FLAG_LEASES, FLAG_REPLICA, FLAG_STALE } from "../command/numbers.ts";
 import type { SortField } from "../command/read/range.ts";
 import type { ChannelCallOptions } from "./channel.ts";
 
+/** Options of the `KvClient` constructor. */
 export interface KvClientOptions {
   /** The raft group that holds the tree. */
   readonly groupId: number;
-  /** Milliseconds that a call may take, retries included. Default: what the channel has. */
+  /** Time limit of a call in milliseconds, including retries. Default: the channel's timeout. */
   readonly timeoutMs?: number | undefined;
   /**
-   * Make every write in a session: it is carried out once and answered with its first result, so a lost answer is
-   * repeated until the deadline instead of reported. Default false.
+   * Sends every write in a session. The write is executed once and retries return its first result, so the
+   * client retries after a lost response until the deadline instead of failing. Default false.
    */
   readonly session?: boolean | undefined;
   /**
-   * Send the puts without options that are made in one turn of the event loop with one request, where the group takes that: a
-   * busy program stores a good deal more. Each keeps its place in the order of the calls, its revision and its error. Default
-   * true; never with `session`, or in the directory.
+   * Sends the puts without options from one event loop turn in a single request, if the group supports it.
+   * This raises the throughput of a busy client. Each put keeps its order, its own revision and its own
+   * error. Default true. Not available with `session` or for the cluster metadata.
    */
   readonly joinPuts?: boolean | undefined;
   /**
-   * `directory`: not the keys of users but what the cluster knows of itself, which administrators may read and write. It
-   * takes no sessions: repeat a `cas` instead. Default `users`.
+   * The tree to access. `users` holds user keys. `directory` holds the cluster metadata, which administrators may
+   * read and write. It does not support sessions, so retry with `cas` instead. Default `users`.
    */
   readonly tree?: "users" | "directory" | undefined;
   /**
-   * The group's store is a flat one, see `KvStateMachine.flat`: any text is a key, and there are no directories. Default
-   * false.
+   * Set this if the group's store is flat (see `KvStateMachine.flat`): any string is a key, and
+   * there are no directories. Default false.
    */
   readonly flat?: boolean | undefined;
 }
 
-/** What every call takes. */
+/** Options that every call accepts. */
 export interface KvCallOptions {
-  /** Milliseconds that this call may take, retries included. Default: the client's. */
+  /** Time limit of this call in milliseconds, including retries. Default: the client's timeout. */
   readonly timeoutMs?: number | undefined;
-  /** Ends the call as soon as it is aborted; `mayHaveExecuted` of the error tells whether a write may have been carried out. */
+  /** Cancels the call when aborted. The error's `mayHaveExecuted` reports whether a write may have been applied. */
   readonly signal?: AbortSignal | undefined;
   /**
-   * Told which member of which cluster gives the answer, at which revision and in which term, just before the call resolves. A
-   * call that takes several requests tells it of each. Costs an answer 23 bytes.
+   * Called just before the call resolves, with the cluster, member, revision and term of the response. A
+   * call that needs several requests invokes it for each. Adds 23 bytes to a response.
    */
   readonly onHeader?: ((header: KvHeader) => void) | undefined;
 }
 
+/** Options that control the consistency of a read. */
 export interface ReadOptions extends KvCallOptions {
   /**
-   * Answer from what the asked replica has applied, without asking whether that is the latest. Default false: a
-   * read reflects every write that was acknowledged before it began.
+   * Reads the state that the contacted replica has applied, which may be out of date. Default
+   * false: a read reflects every write that was acknowledged before it began.
    */
   readonly stale?: boolean | undefined;
   /**
-   * Let any replica answer, followers and observers too: one that does not lead asks the leader up to where it has to
-   * apply first. The answer is as fresh as the leader's. Default false: the leader answers.
+   * Lets any replica respond, including followers and observers. The replica gets a read index from the leader and
+   * waits until it has applied it, so the read is still linearizable. Default false: the leader responds.
    */
   readonly replica?: boolean | undefined;
   /**
-   * A revision that this program has seen, such as `seenRevision` of its client: the answer reflects it, also when `stale` lets
-   * any replica answer. Default 0.
+   * The response reflects at least this revision, even with `stale`. Pass a revision that the
+   * application has seen, such as the client's `seenRevision`. Default 0.
    */
   readonly minRevision?: number | undefined;
 }
 
-/** What a read of a key or a range may ask for besides. */
+/** Options for reading a key or a range. */
 export interface RevisionOptions extends ReadOptions {
-  /** Read what was there after this revision. Default: what is there now. */
+  /** Reads the state as of this revision. Default: the current state. */
   readonly revision?: number | undefined;
 }
 
+/** Options of `KvClient.list` and `KvClient.listKeys`. */
 export interface ListOptions extends RevisionOptions {
-  /** Everything below the directory, each directory before what is in it. Default false: its children. */
+  /** Lists all descendants, each directory before its contents. Default false: only the direct children. */
   readonly recursive?: boolean | undefined;
-  /** Continue behind this key, usually the last one of the page before. It need not exist any more. */
+  /** Continues after this key, usually the last key of the previous page. The key does not have to exist. */
   readonly startAfter?: string | undefined;
-  /** Entries on the page, at most. Default, and largest: what the server gives at once, 1000. */
+  /** Maximum number of entries on the page. The default and upper bound is the server's page size, 1000. */
   readonly limit?: number | undefined;
-  /** Default `key`. By anything else there is one page only, and the server goes through all that is there. */
+  /** Default `key`. Any other field returns a single page and makes the server scan the whole range. */
   readonly sortBy?: SortField | undefined;
-  /** The largest first. Default false. */
+  /** Sorts in descending order. Default false. */
   readonly descending?: boolean | undefined;
 }
 
+/** Options of `KvClient.count`. */
 export type CountOptions = Omit<ListOptions, "startAfter" | "limit" | "sortBy" | "descending">;
 
+/** Options of `KvClient.delete`. */
 export interface DeleteOptions extends KvCallOptions {
-  /** Delete a directory with everything in it. Default false: a directory that is not empty is refused. */
+  /** Deletes a directory with its contents. Default false: deleting a non-empty directory is rejected. */
   readonly recursive?: boolean | undefined;
 }
 
-/** What goes with a lease goes when that ends. */
+/** Attaches a key to a lease. The key is deleted when the lease expires or is revoked. */
 export interface LeaseOption extends KvCallOptions {
-  /** The id of a lease. Default: the key belongs to none, also when it did before. */
+  /** The lease ID. Default: no lease, which also detaches the key from its previous lease. */
   readonly lease?: bigint | undefined;
 }
 
+/** Options of `KvClient.put`. */
 export interface PutOptions extends LeaseOption {
-  /** Leave a key as it is that is there already; the call resolves with 0 then. Default false. */
+  /** Leaves an existing key unchanged, in which case the call resolves with 0. Default false. */
   readonly ifAbsent?: boolean | undefined;
 }
 
-/** Asks a `put` or `delete` for what was there before. */
+/** Makes a `put` or `delete` return the previous state. */
 export interface PreviousOption {
   readonly previous: true;
 }
 
-/** `kind` with what the call itself asks for. */
+/** Merges the options of one call into the defaults in `kind`. */
 export function withOwn(
   kind: ChannelCallOptions,
   own: KvCallOptions | null | undefined,

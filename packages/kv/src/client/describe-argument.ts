@@ -1,14 +1,14 @@
 const MAX_LENGTH = 200;
 
-/** Names the keys of a call for the message of its error, whichever command it is. */
+/** Describes the keys of any command for an error message. */
 export function describeArgument(argument: unknown): string {
   const keys = keysOf(argument);
   return keys === null
     ? quote(keyOf(argument) ?? "")
-    : `${keys.length} keys from ${quote(keys[0] ?? "")}`;
+    : `${keys.length} keys starting with ${quote(keys[0] ?? "")}`;
 }
 
-/** The only key that the argument of a command is about. */
+/** Returns the key of a single-key command. */
 export function keyOf(argument: unknown): string | undefined {
   if (typeof argument === "string") {
     return argument;
@@ -20,12 +20,12 @@ export function keyOf(argument: unknown): string | undefined {
   return key ?? directory;
 }
 
-/** A key as it stands in a message. */
+/** Formats a key for an error message. */
 export function quote(key: string): string {
   return `key ${JSON.stringify(key.length > MAX_LENGTH ? `${key.slice(0, MAX_LENGTH)}...` : key)}`;
 }
 
-/** The keys of a batch; null for a command with one. */
+/** Returns the keys of a batch, or null for a single-key command. */
 function keysOf(argument: unknown): readonly string[] | null {
   if (Array.isArray(argument)) {
     return argument.map(({ key }: { readonly key: string }) => key);

@@ -13,7 +13,7 @@ import {
 } from "./client-options.ts";
 import { describeArgument } from "./describe-argument.ts";
 
-/** How each kind of call is made when it has no options of its own. */
+/** The default channel options for each kind of call. */
 export interface CallKinds {
   readonly write: ChannelCallOptions;
   readonly read: ChannelCallOptions;
@@ -31,7 +31,7 @@ function callKinds({ timeoutMs, session = false }: KvClientOptions): CallKinds {
   };
 }
 
-/** Makes the calls of a client to the tree that its options name. */
+/** Sends a client's calls to the tree selected by its options. */
 export class GroupCalls {
   readonly kinds: CallKinds;
   readonly responses: ResponseDecoder = new ResponseDecoder();
@@ -50,18 +50,18 @@ export class GroupCalls {
     return this.#isDirectory ? directoryCommand(command) : command;
   }
 
-  /** As `KvChannel.gather`. */
+  /** See `KvChannel.gather`. */
   gather(send: () => void): boolean {
     return this.#channel.gather?.(this.#groupId, send) ?? false;
   }
 
-  /** How a read with these options is made. */
+  /** Returns the channel options for a read. */
   readOf(options: ReadOptions | undefined): ChannelCallOptions {
     const isAnywhere = options?.stale === true || options?.replica === true;
     return isAnywhere ? this.kinds.readAnywhere : this.kinds.read;
   }
 
-  /** Rejects with `wrong`, if there is something, without asking anybody. */
+  /** If `wrong` is set, rejects with it without sending a request. */
   call<A, T>(
     wrong: KvError | null,
     command: number,
@@ -77,7 +77,7 @@ export class GroupCalls {
       const number = this.numberOf(command);
       return this.#channel.call(number, this.#groupId, encode, argument, decode, options);
     }
-    // The stack begins at the method that was called, and the line that called it.
+    // Start the stack trace at the client method that was called.
     // oxlint-disable-next-line typescript/unbound-method -- it is only named, not called
     Error.captureStackTrace(error, this.call);
     return Promise.reject(error);

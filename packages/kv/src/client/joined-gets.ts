@@ -7,35 +7,35 @@ import { rejectionWithCode } from "../rejection.ts";
 import { rejection } from "./client-check.ts";
 import { ownError } from "./own-error.ts";
 
-/** Gets in one request, at most: the server works on them while the next ones come. */
+/** Maximum gets per request. Small requests let the server work while the next ones arrive. */
 const MAX_KEYS = 128;
-/** Characters in one request. */
+/** Maximum total key length per request, in characters. */
 const MAX_LENGTH = 32 << 10;
 
-/** How gets reach the store. */
+/** Sends gets to the store. */
 export interface GetCalls {
-  /** In this time; in that of any other call when it is undefined. */
+  /** An undefined `timeoutMs` means the client's default. */
   one(key: string, timeoutMs: number | undefined): Promise<KvNode | null>;
-  /** The answer may have no room for the last ones. */
+  /** The response may omit the last keys if they do not fit. */
   many(keys: readonly string[]): Promise<{ readonly results: readonly BatchGetResult[] }>;
 }
 
 type Resolve = (node: KvNode | null | Promise<KvNode | null>) => void;
 
 /**
- * Sends the gets of one turn of the event loop with one request, and settles each by itself. Where the turn before had only
- * one, the first one goes at once, as it is. What is refused as a whole is sent again one by one.
+ * Sends the gets of one event loop turn in a single request and settles each individually. If the previous turn had
+ * only one get, the first get is sent immediately. If the whole request is rejected, its gets are retried one by one.
  */
 export class JoinedGets {
   readonly #calls: GetCalls;
-  /** Of a get; Infinity where the channel alone knows. */
+  /** Timeout of a get, or Infinity if only the channel knows it. */
   readonly #timeoutMs: number;
   #keys: string[] = [];
   #waiting: Resolve[] = [];
   #length = 0;
-  /** Of this turn. */
+  /** Number of gets in this turn. */
   #gets = 0;
-  /** The turn before had more than one. */
+  /** The previous turn had more than one get. */
   #isBusy = false;
 
   constructor(calls: GetCalls, timeoutMs: number) {
@@ -45,7 +45,7 @@ export class JoinedGets {
 
   get(key: string): Promise<KvNode | null> {
     if (this.#gets++ === 0) {
-      // Before the connection's own, so that one write takes all.
+      // Runs before the connection flushes, so that one socket write carries everything.
       process.nextTick(this.#onTurnEnd);
       if (!this.#isBusy) {
         return this.#calls.one(key, undefined);
@@ -78,7 +78,7 @@ export class JoinedGets {
     this.#calls.many(keys).then(
       ({ results }) => this.#settle(keys, waiting, results, deadlineMs),
       (error: Error) => {
-        // A RaftError may say that the time is over.
+        // A RaftError may mean that the channel's timeout has expired.
         const hasTime =
           deadlineMs === Infinity
             ? !(error instanceof RaftError)
@@ -98,7 +98,7 @@ export class JoinedGets {
     this.#send();
   };
 
-  /** Those without a result are asked for by themselves. */
+  /** Keys without a result are requested individually. */
   #settle(
     keys: readonly string[],
     waiting: readonly Resolve[],

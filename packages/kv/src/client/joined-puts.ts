@@ -15,18 +15,23 @@ import { rejectionReason } from "../rejection-reason.ts";
 import type { GroupCalls } from "./group-calls.ts";
 import { ownError } from "./own-error.ts";
 
-/** A request leaves with so many puts or bytes: the server works on them while the next ones come. */
+/** A request is sent when it reaches this many puts or bytes, so the server works while the next ones arrive. */
 const FULL_PUTS = 128;
 const FULL_BYTES = 32 << 10;
-/** Of key and value, with three bytes to a character. A longer put goes alone. */
+/** Maximum length of key plus value, allowing three bytes per character. A longer put is sent separately. */
 const MAX_LENGTH = (MAX_JOINED_BYTES - FULL_BYTES) / 4;
-/** With so many under way, further puts go alone: the limits on calls that wait count each of them. */
+/**
+ * With this many puts in flight, further puts are sent separately, so that each counts against the pending call limits.
+ */
 const MAX_OPEN_PUTS = 50_000;
-/** A group that has not said yes is asked again, after pauses that double: it may have been starting, or upgraded since. */
+/**
+ * If the group does not confirm support, it is probed again with exponential backoff. It may have
+ * been starting, or may have been upgraded since.
+ */
 const FIRST_PAUSE_MS = 50;
 const LONGEST_PAUSE_MS = 60_000;
 
-/** Batches that were answered, for the next requests of this process. */
+/** Completed batches, reused by later requests in this process. */
 const SPARE: PutBatch[] = [];
 const MAX_SPARE = 32;
 
@@ -40,20 +45,20 @@ interface Request {
 }
 
 /**
- * Sends the puts of one turn of the event loop with one request, and settles each by itself. It does so only where the group has
- * said that it takes them, so none has to be sent again behind later writes.
+ * Sends the puts of one event loop turn in a single request and settles each individually. Puts are joined
+ * only after the group has confirmed support, so no put has to be resent after later writes.
  */
 export class JoinedPuts {
   readonly #calls: GroupCalls;
   #gathered: Request | null = null;
   #openPuts = 0;
-  /** Of this turn. */
+  /** Number of puts in this turn. */
   #puts = 0;
-  /** The turn before had more than one. */
+  /** The previous turn had more than one put. */
   #isBusy = false;
-  /** The group has said yes. */
+  /** The group has confirmed that it supports joined puts. */
   #isTaken = false;
-  /** When it may be asked, of performance.now(). */
+  /** Earliest time of the next probe, by performance.now(). */
   #askMs = 0;
   #pauseMs = FIRST_PAUSE_MS;
 
@@ -61,10 +66,10 @@ export class JoinedPuts {
     this.#calls = calls;
   }
 
-  /** Copies the value. Null when the put has to go alone: the first one of a client that is not busy does, at once. */
+  /** Copies the value. Returns null if the put must be sent separately, such as the first put of an idle client. */
   join(key: string, value: ValueInput): Promise<number> | null {
     if (this.#puts++ === 0) {
-      // Before the connection's own, so that one write takes all.
+      // Runs before the connection flushes, so that one socket write carries everything.
       process.nextTick(this.#onTurnEnd);
       if (!this.#isBusy) {
         return null;
@@ -121,7 +126,7 @@ export class JoinedPuts {
         waiting[i]?.(typeof outcome === "number" ? outcome : refused(outcome, keys[i] as string));
       }
     } catch (error) {
-      // The yes may be out of date: the group's entries can have been made smaller.
+      // Probe again: the group's maximum entry size may have been lowered.
       this.#isTaken = false;
       keys.forEach((key, i) =>
         waiting[i]?.(rejectAtCaller(ownError(error as Error, request, key))),
@@ -151,7 +156,7 @@ export class JoinedPuts {
     return outcomes;
   }
 
-  /** Whatever else than a yes comes of it is a no: the puts themselves tell their callers what is wrong. */
+  /** Probes for support with an empty request. Any failure counts as unsupported; the puts report their own errors. */
   async #ask(): Promise<void> {
     this.#askMs = Infinity;
     const question = { batch: new PutBatch(), keys: [], waiting: [] };

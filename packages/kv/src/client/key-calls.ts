@@ -17,14 +17,14 @@ import type { GroupCalls } from "./group-calls.ts";
 import { JoinedGets } from "./joined-gets.ts";
 import { JoinedPuts } from "./joined-puts.ts";
 
-/** Puts and gets of single keys and of batches. Those of single keys without options may share a request. */
+/** Puts and gets of single keys and batches. Single-key calls without options may share a request. */
 export class KeyCalls {
   readonly #calls: GroupCalls;
   readonly #gets: JoinedGets;
-  /** Null where each put is a request of its own. */
+  /** Null if each put is a separate request. */
   readonly #puts: JoinedPuts | null;
 
-  /** `patienceMs` is what a call without a time of its own may take; Infinity where the channel alone knows. */
+  /** `patienceMs` is the default timeout of a call, or Infinity if only the channel knows it. */
   constructor(calls: GroupCalls, patienceMs: number, joinsPuts: boolean) {
     this.#calls = calls;
     this.#gets = new JoinedGets(
@@ -62,7 +62,7 @@ export class KeyCalls {
       : this.#get(error, key, options);
   }
 
-  /** Of each put what became of it. */
+  /** Resolves with one result per put. */
   async batchPut(
     puts: readonly PutRequest[],
     options: KvCallOptions | undefined,

@@ -61,30 +61,31 @@ import { ClientWatches } from "./watch/client-watches.ts";
 import type { KvWatch } from "./watch/kv-watch.ts";
 import { badWatch, type WatchOptions } from "./watch/watch-options.ts";
 
-/** What a write with `previous: true` resolves with. */
+/** The result of a write with `previous: true`. */
 export interface Replaced<T> {
-  /** Of the write; 0 when it has changed nothing. */
+  /** The revision of the write, or 0 if it changed nothing. */
   readonly revision: number;
-  /** What it found: for a `delete`, everything that it has deleted. */
+  /** The state before the write. For a `delete`, all deleted entries. */
   readonly previous: T;
 }
 
 /**
- * A tree of keys held by a raft group. Keys are `/`-separated text; a leading slash is ignored and "" is the root.
+ * A client for a tree of keys that a raft group replicates. Keys are `/`-separated strings. A
+ * leading slash is ignored, and "" is the root.
  *
- * Every call rejects with a `KvError` when the store refuses it, and otherwise with an error of the channel
- * (`RaftError`, `RpcError`), whose `mayHaveExecuted` tells whether a write may have been carried out. Reads are
- * repeated until the deadline; writes only when they certainly were not carried out.
+ * A call rejects with a `KvError` if the store rejects it. Other failures are channel errors (`RaftError`,
+ * `RpcError`), whose `mayHaveExecuted` reports whether a write may have been applied. Reads are retried until
+ * the deadline. Without `session`, a write is retried only if it was certainly not applied.
  */
 export class KvClient {
-  /** Leases, which keys go with. */
+  /** Grants, renews and revokes leases. */
   readonly leases: KvLeases;
   readonly #calls: GroupCalls;
   readonly #watches: ClientWatches;
   readonly #rules: KeyRules;
   readonly #keys: KeyCalls;
 
-  /** Throws DT_KV_OPTIONS. */
+  /** Throws DT_KV_OPTIONS if the options are invalid. */
   constructor(channel: KvChannel, options: KvClientOptions) {
     checkClient(channel, options);
     this.#rules = options.flat === true ? FLAT_KEYS : TREE_KEYS;
@@ -104,14 +105,14 @@ export class KvClient {
   }
 
   /**
-   * The highest revision that this client has seen, in answers and in watches. As `minRevision` it has reads by any replica
-   * reflect all of that: they never go back.
+   * The highest revision that this client has seen in responses and watches. Pass it as
+   * `minRevision` to get monotonic reads from any replica.
    */
   get seenRevision(): number {
     return this.#calls.responses.revision;
   }
 
-  /** Stores a value, creating the directories above it. Resolves with the revision of the write. */
+  /** Stores a value and creates missing parent directories. Resolves with the revision of the write. */
   put(
     key: string,
     value: ValueInput,
@@ -135,7 +136,7 @@ export class KvClient {
     return this.#keys.put(key, value, options);
   }
 
-  /** Null when nothing is there. */
+  /** Reads a key. Resolves with null if it does not exist. */
   get(key: string, options?: RevisionOptions): Promise<KvNode | null> {
     if (needsRange(options) || this.#isFlat) {
       return readRange(
@@ -149,7 +150,7 @@ export class KvClient {
     return this.#keys.get(key, unlessIndex(options));
   }
 
-  /** What the next replica has applied, with how far and how old that is. */
+  /** Reads a key from any replica's local state. Also returns the replica's applied index and the age of its data. */
   getStale(key: string, options?: KvCallOptions): Promise<StaleNode> {
     return this.#calls.call(
       badKey(key),
@@ -162,7 +163,7 @@ export class KvClient {
     );
   }
 
-  /** Resolves with the revision of the write, 0 when nothing was there. */
+  /** Deletes a key. Resolves with the revision of the write, or 0 if the key did not exist. */
   delete(
     key: string,
     options: DeleteOptions & PreviousOption,
@@ -191,7 +192,7 @@ export class KvClient {
     );
   }
 
-  /** Creates a directory and those above it. Resolves with the revision of the write, 0 when it was there. */
+  /** Creates a directory and its parents. Resolves with the revision of the write, or 0 if it already existed. */
   mkdir(key: string, options?: LeaseOption): Promise<number> {
     if (options?.lease !== undefined) {
       return this.#write({ op: "mkdir", key, lease: options.lease }, options);
@@ -207,7 +208,7 @@ export class KvClient {
     );
   }
 
-  /** Stores a value if the key holds what is expected. That it holds something else is not an error. */
+  /** Compare-and-swap: stores the value if the key matches `expected`. A mismatch is a result, not an error. */
   cas(
     key: string,
     expected: CasExpectation,
@@ -226,8 +227,8 @@ export class KvClient {
   }
 
   /**
-   * Carries out `success` if everything in `compare` holds, else `failure`: as one change with one revision, or not at all.
-   * That the comparisons fail is not an error.
+   * Executes `success` if all comparisons hold, and `failure` otherwise. The transaction is atomic
+   * and has one revision. A failed comparison is a result, not an error.
    */
   async txn(txn: Txn, options?: KvCallOptions): Promise<TxnResult> {
     const [result] = await this.batch([txn], options);
@@ -242,8 +243,8 @@ export class KvClient {
   }
 
   /**
-   * Carries out transactions with one log entry, in the order given, each on its own: one that is refused does not keep the
-   * others from being carried out. At most 1024, and 2 MiB.
+   * Executes transactions in order, in one log entry. They are independent: a rejected transaction
+   * does not affect the others. The limits are 1024 transactions and 2 MiB.
    */
   batch(txns: readonly Txn[], options?: KvCallOptions): Promise<readonly BatchResult[]> {
     const made = makeTxns(txns, this.#rules);
@@ -260,8 +261,8 @@ export class KvClient {
   }
 
   /**
-   * Stores many values with one log entry, in the order given, each on its own: one that is refused does not keep
-   * the others from being stored. At most 1024 values and 2 MiB.
+   * Stores values in order, in one log entry. The puts are independent: a rejected put does not
+   * affect the others. The limits are 1024 values and 2 MiB.
    */
   async batchPut(
     puts: readonly PutRequest[],
@@ -278,8 +279,8 @@ export class KvClient {
   }
 
   /**
-   * Reads many keys, at most 1024. Values of more than about 1 MiB together take further reads, which may see
-   * later writes.
+   * Reads up to 1024 keys. If the values exceed about 1 MiB in total, the client sends further
+   * requests, which may see later writes.
    */
   async batchGet(
     keys: readonly string[],
@@ -300,7 +301,7 @@ export class KvClient {
         if ((flags & FLAG_STALE) === 0) {
           throw rejection(Rejection.futureRevision);
         }
-        // A replica that has not come so far asks the leader.
+        // The replica is behind `minRevision`, so retry as a linearizable read.
         flags = (flags & ~FLAG_STALE) | FLAG_REPLICA;
         continue;
       }
@@ -314,8 +315,8 @@ export class KvClient {
   }
 
   /**
-   * One page of what is in a directory, of what begins with a prefix, or of what is between two keys; an empty one where
-   * nothing is. Give the `revision` of the first page to the next ones to read all of one state.
+   * Reads one page of a directory, a prefix or a key range. The page is empty if nothing matches. For a
+   * consistent view, pass the `revision` of the first page when reading the following pages.
    */
   list(range: string | KeyRange, options?: ListOptions): Promise<KvPage<KvEntry>> {
     return typeof range !== "object" && !needsRange(options)
@@ -323,7 +324,7 @@ export class KvClient {
       : this.#page(rangeOf(range, options), options, "entries", this.#calls.responses.entries);
   }
 
-  /** As `list`, without what the nodes hold. */
+  /** Like `list`, but returns only keys and their kinds. */
   listKeys(range: string | KeyRange, options?: ListOptions): Promise<KvPage<KvKey>> {
     return typeof range !== "object" && !needsRange(options)
       ? this.#list(
@@ -334,7 +335,7 @@ export class KvClient {
       : this.#page(rangeOf(range, options), options, "keys", this.#calls.responses.keys);
   }
 
-  /** How many nodes there are. The server goes through them, unless they are right in one directory. */
+  /** Counts the nodes in a range. The server scans the range, unless it is the direct children of one directory. */
   count(range: string | KeyRange, options?: CountOptions): Promise<CountResponse> {
     if (typeof range !== "object" && !needsRange(options)) {
       return this.#list(
@@ -350,13 +351,16 @@ export class KvClient {
   }
 
   /**
-   * Forgets the history before a revision, in memory and for everybody. Resolves with the oldest revision whose changes can
-   * still be read. Not for the directory. Rejects with DT_KV_FUTURE_REVISION above the one after the last write.
+   * Discards the in-memory history before a revision, for all clients. Resolves with the oldest
+   * revision whose changes can still be read. Rejects with DT_KV_FUTURE_REVISION if `revision`
+   * exceeds the current revision + 1. Not available for the cluster metadata.
    */
   compact(revision: number, options?: KvCallOptions): Promise<number> {
     const isRevision = Number.isSafeInteger(revision) && revision >= 0;
     return this.#calls.call(
-      isRevision ? null : malformed(`revision ${String(revision)} is not an integer in 0..2^53-1`),
+      isRevision
+        ? null
+        : malformed(`revision must be an integer in 0..2^53-1, but is ${String(revision)}`),
       KvCommand.compact,
       (writer, floor: number) => writer.u64(floor),
       revision,
@@ -367,8 +371,8 @@ export class KvClient {
   }
 
   /**
-   * Has the history kept for longer, or for less, from now on, at every replica; limits that are left out stay. Resolves with
-   * all of them, and with how far the history goes back. Not for the directory.
+   * Changes the history retention limits on all replicas. Omitted limits are unchanged. Resolves with
+   * all limits and the oldest retained revision. Not available for the cluster metadata.
    */
   keepHistory(limits: Partial<HistoryLimits> = {}, options?: KvCallOptions): Promise<KeptHistory> {
     return this.#calls.call(
@@ -383,9 +387,9 @@ export class KvClient {
   }
 
   /**
-   * Follows a key, a directory or a prefix. Resolves when a member has taken the watch: what is written from then on will come.
-   * `timeoutMs` is the time for that; `signal` ends the watch, also later. Rejects with DT_KV_COMPACTED, which has the
-   * `oldestRevision`, when the history does not go back to `from`.
+   * Watches a key, a directory or a prefix. Resolves when a member has accepted the watch; all later writes
+   * are delivered. `timeoutMs` limits only this setup, while `signal` cancels the watch at any time. Rejects
+   * with DT_KV_COMPACTED, which includes `oldestRevision`, if `from` has been compacted.
    */
   watch(key: string, options?: WatchOptions): Promise<KvWatch> {
     const error = badWatch(key, options);
@@ -397,7 +401,10 @@ export class KvClient {
     return Promise.reject(error);
   }
 
-  /** One operation with what only a transaction has. Resolves with the revision, 0 when there was nothing to do. */
+  /**
+   * Runs one operation as a transaction, for features that only transactions have. Resolves with
+   * the revision, or 0 if nothing changed.
+   */
   async #write(
     operation: TxnPut | TxnMkdir | TxnDelete,
     options: KvCallOptions | undefined,
@@ -406,7 +413,7 @@ export class KvClient {
     return isDone(results[0]) ? revision : 0;
   }
 
-  /** A write that tells what it found; `nothing` stands for a key that was not there. */
+  /** Runs a write that returns the previous state. `nothing` is returned for an absent key. */
   async #replace<T>(
     operation: TxnPut | TxnDelete,
     options: KvCallOptions,
@@ -452,25 +459,25 @@ const RULES = {
   tree: is.optional(is.oneOf("users", "directory")),
 };
 
-/** Throws DT_KV_OPTIONS with every problem. */
+/** Throws DT_KV_OPTIONS with all problems found. */
 function checkClient(channel: KvChannel, options: KvClientOptions): void {
   const problems: string[] = [];
   if (typeof channel?.call !== "function") {
-    problems.push("channel: has no call(), as the RaftClient of @dt/raft does");
+    problems.push("channel: must have a call() method, like RaftClient from @dt/raft");
   }
   const { tree, session, joinPuts } = options ?? {};
   if (joinPuts === true && session === true) {
-    problems.push("joinPuts: a session carries out each put once, by itself");
+    problems.push("joinPuts: cannot be combined with session");
   }
   if (tree === "directory" && session === true) {
-    problems.push("session: the directory takes none");
+    problems.push('session: not supported with tree "directory"');
   }
   checker.check(options, RULES, problems);
 }
 
 const NO_TXNS: MadeTxns = { keys: [], bytes: Buffer.alloc(0) };
 
-/** `keys.map(kv.get, kv)` passes an index where the options are. */
+/** `keys.map(kv.get, kv)` passes an index in place of the options. */
 function unlessIndex<T extends KvCallOptions>(options: T | undefined): T | undefined {
   return typeof options === "number" ? undefined : options;
 }
@@ -496,7 +503,7 @@ function listRequest(
   };
 }
 
-/** Whether an operation has changed something. */
+/** Whether an operation changed anything. */
 function isDone(result: TxnOperationResult | undefined): boolean {
   return (
     (result?.op === "put" && result.isStored) ||

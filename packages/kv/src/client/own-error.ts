@@ -2,7 +2,7 @@ import { RaftError } from "@dt/raft";
 import { RpcError } from "@dt/rpc";
 import { describeArgument } from "./describe-argument.ts";
 
-/** The error of a request with the keys of several calls, for the call of one of them. */
+/** Derives the error of one call from the error of a request that joined several calls. */
 export function ownError(
   error: Error,
   request: { readonly keys: readonly string[] },
@@ -17,6 +17,6 @@ export function ownError(
       ? new RaftError(error.fault, options)
       : new RpcError(error.fault, options);
   const shared = error.message.replace(` (${describeArgument(request)})`, "");
-  // A refusal of the group has a code of its own.
+  // A rejection by the group has its own code.
   return Object.assign(own, { code: error.code, message: `${shared} (${describeArgument(key)})` });
 }

@@ -12,7 +12,7 @@ import { badKey, badLimit, malformed } from "./client-check.ts";
 import { flagsOf, type ListOptions } from "./client-options.ts";
 import type { GroupCalls } from "./group-calls.ts";
 
-/** Whether the options ask for something that the first commands of this package do not know. */
+/** Whether the options need the range command, because get and list do not support them. */
 export function needsRange(options: ListOptions | undefined): boolean {
   return (
     options?.revision !== undefined ||
@@ -22,7 +22,7 @@ export function needsRange(options: ListOptions | undefined): boolean {
   );
 }
 
-/** Reads a key or a range. `what` says which half of the entries is wanted, or only their number. */
+/** Reads a key or a range. `what` selects full entries, keys only, or the count. */
 export function readRange<T>(
   calls: GroupCalls,
   range: KeyChoice,
@@ -60,19 +60,19 @@ function badRead(request: ReadRequest): KvError | null {
   const texts = [key, directory, prefix, from].filter((text) => text !== undefined);
   const [text] = texts;
   if (texts.length !== 1) {
-    return malformed("a range is one of a directory, a prefix, or from one key to another one");
+    return malformed("a range must have exactly one of directory, prefix and from");
   }
   const badRevision = [request.revision, request.minRevision].find(
     (revision) => !Number.isSafeInteger(revision) || revision < 0,
   );
   if (badRevision !== undefined) {
-    return malformed(`revision ${String(badRevision)} is not an integer in 0..2^53-1`);
+    return malformed(`revision must be an integer in 0..2^53-1, but is ${String(badRevision)}`);
   }
   if (!SORT_FIELDS.includes(sortBy)) {
-    return malformed(`sortBy ${String(sortBy)} is none of ${SORT_FIELDS.join(", ")}`);
+    return malformed(`sortBy must be one of ${SORT_FIELDS.join(", ")}, but is ${String(sortBy)}`);
   }
   if (sortBy !== "key" && startAfter !== "") {
-    return malformed("only entries in the order of their keys have a next page");
+    return malformed("startAfter requires sorting by key");
   }
   return (
     badKey(text as string) ?? badKey((to ?? "") as string) ?? badKey(startAfter) ?? badLimit(limit)

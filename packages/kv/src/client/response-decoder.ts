@@ -19,9 +19,9 @@ import { decodeRevision } from "../command/write/put.ts";
 import { decodeEntries, decodeKeys, type ReadReply } from "../command/read/range.ts";
 import { decodeTxns, type BatchResult } from "../command/txn/txn-response.ts";
 
-/** Decodes the answers to a client, and keeps the highest revision that they have shown. */
+/** Decodes a client's responses and tracks the highest revision in them. */
 export class ResponseDecoder {
-  // The two that most calls need have code of their own, which is then made for their types alone.
+  // The two most common decoders do not use `#noting`, so that V8 keeps them monomorphic.
   readonly write: Decode<number> = (body, start, end) => {
     const revision = decodeRevision(body, start, end);
     this.note(revision);
@@ -77,7 +77,7 @@ function revisionOf({ revision }: { readonly revision: number }): number {
   return revision;
 }
 
-/** They are carried out in order. */
+/** Items are applied in order, so the last successful one has the highest revision. */
 function lastRevision(results: readonly (BatchPutResult | BatchResult)[]): number {
   const last = results.findLast((result) => result.isOk);
   return last?.isOk === true ? last.revision : 0;

@@ -12,9 +12,9 @@ import { Rejection } from "../rejection.ts";
 import type { KeyRules } from "../store/key-rules.ts";
 import { badKey, badLimit, badValue, malformed, rejection } from "./client-check.ts";
 
-/** Transactions as they are sent. */
+/** Encoded transactions. */
 export interface MadeTxns {
-  /** For the messages of errors. */
+  /** Used in error messages. */
   readonly keys: readonly string[];
   readonly bytes: Buffer;
 }
@@ -24,8 +24,8 @@ export function encodeMade(writer: ByteWriter, { bytes }: MadeTxns): void {
 }
 
 /**
- * Makes the bytes when the call is made, and reads them as the server does: so both refuse the same, and whoever calls may go
- * on using the buffers of the values.
+ * Encodes the transactions at call time, so the caller may reuse its value buffers. Then parses
+ * them with the server's code, so client and server reject the same input.
  */
 export function makeTxns(txns: readonly Txn[], rules: KeyRules): MadeTxns | KvError {
   const keys: string[] = [];
@@ -43,12 +43,12 @@ export function makeTxns(txns: readonly Txn[], rules: KeyRules): MadeTxns | KvEr
     const fields = readTxns(bytes, 0, bytes.length, rules);
     return typeof fields === "number" ? rejection(fields, keys[0]) : { keys, bytes };
   } catch (cause) {
-    // A number, an id, or a whole operation, that is none.
-    return malformed(`a transaction cannot be sent: ${String(cause)}`, keys[0]);
+    // A number, an ID or an operation has the wrong type.
+    return malformed(`the transaction cannot be encoded: ${String(cause)}`, keys[0]);
   }
 }
 
-/** What has no bytes, or other ones than were meant. */
+/** Rejects input that cannot be encoded, or whose encoding would change its meaning. */
 function checkTxn(
   { compare = [], success = [], failure = [] }: Txn,
   keys: string[],
@@ -72,7 +72,9 @@ function checkOperation(operation: TxnOperation, keys: string[]): KvError | null
       return checkTxn(operation, keys);
     case "list": {
       if (typeof operation.range !== "object") {
-        return malformed('the range of a list is an object, such as { directory: "app" }');
+        return malformed(
+          'the range of a list operation must be an object, such as { directory: "app" }',
+        );
       }
       const { directory, prefix, from, to }: Partial<Record<string, string>> = {
         ...operation.range,

@@ -11,7 +11,10 @@ import {
   type KvNode,
 } from "./node-record.ts";
 
-/** `u8 kind (0 absent, 1 value, 2 directory)` and for one that is there `u32 length · record`, with 16 added `· u64 lease`. */
+/**
+ * `u8 kind (0 absent, 1 value, 2 directory)`, then `u32 length · record` unless absent. If 16 is
+ * added to the kind, `u64 lease` follows.
+ */
 export function writeNode(writer: ByteWriter, node: Node | null): void {
   if (node === null) {
     writer.u8(NodeKind.absent);
@@ -27,7 +30,7 @@ export function readNode(reader: ByteReader): KvNode | null {
   return kind === NodeKind.absent ? null : readRecordField(reader, kind);
 }
 
-/** `u16 keyLength · key`, then the node as `writeNode` says, or for keys only its kind. */
+/** `u16 keyLength · key`, then the node (see `writeNode`), or only its kind if `isKeyOnly` is set. */
 export function writeEntry(writer: ByteWriter, node: Node, isKeyOnly: boolean): void {
   const { length } = node.key;
   writer.u16(length);

@@ -5,21 +5,21 @@ import type { GroupHandle } from "../server/group-handle.ts";
 import type { KvStateMachine } from "../state-machine.ts";
 import { isDirectoryCommand } from "./numbers.ts";
 
-/** Who has given an answer, and how far it had come by then: what etcd has in its `ResponseHeader`. */
+/** Identifies the member that sent a response and its progress at that time, like etcd's `ResponseHeader`. */
 export interface KvHeader {
   readonly clusterId: string;
   readonly memberId: number;
-  /** Of the last write that this member has applied; null where a node of an earlier version does not say. */
+  /** The last revision that the member has applied, or null if the node's version does not report it. */
   readonly revision: number | null;
-  /** Of the raft group; null likewise. */
+  /** The raft term, or null if the node's version does not report it. */
   readonly term: number | null;
 }
 
 const NOTE_BYTES = 16;
 
 /**
- * Has the answers of a group come with `u64 revision · u64 term` where the caller asks for it; the rest of a header is known
- * from the connection.
+ * Adds `u64 revision · u64 term` to a group's responses when the caller requests it. The other
+ * header fields come from the connection.
  */
 export function noteAnswers(
   table: CommandTable,

@@ -7,7 +7,7 @@ import { readRequest } from "./request-reader.ts";
 
 const NAMES = ["revisions", "ageMs", "bytes"] as const;
 
-/** How far the history goes back, and what it keeps from now on. */
+/** The oldest retained revision and the current history limits. */
 export interface KeptHistory extends HistoryLimits {
   /** The first revision whose changes can be read. */
   readonly oldestRevision: number;
@@ -22,7 +22,7 @@ export function readLimits(reader: ByteReader): HistoryLimits {
   return { revisions: reader.u64(), ageMs: reader.u64(), bytes: reader.u64() };
 }
 
-/** For each limit, in the same order: `u8 1 · u64`, or `u8 0` for one that stays. */
+/** Per limit, in the same order: `u8 1 · u64`, or `u8 0` if the limit is unchanged. */
 export function encodeKeep(writer: ByteWriter, change: Partial<HistoryLimits>): void {
   for (const name of NAMES) {
     const value = change[name];
@@ -49,7 +49,7 @@ export function readKeep(
   });
 }
 
-/** `u64 oldest revision`, then as `encodeLimits`. */
+/** `u64 oldest revision`, then the limits (see `encodeLimits`). */
 export function keptBytes({ oldestRevision, ...limits }: KeptHistory): Buffer {
   const writer = new ByteWriter();
   writer.u64(oldestRevision);

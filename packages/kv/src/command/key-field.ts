@@ -1,9 +1,9 @@
 import type { ByteWriter } from "@dt/codec";
 
-/** A key stands in a request as `u16 length · UTF-8`, or without the length where it is the rest of the body. */
+/** A key is encoded as `u16 length · UTF-8`. The length is omitted if the key is the rest of the body. */
 export const KEY_LENGTH_BYTES = 2;
 
-/** Where the key whose length field is at `at` ends; -1 when it does not end within buf[at, end). */
+/** Returns the end of the key whose length field is at `at`, or -1 if it extends past `end`. */
 export function keyFieldEnd(buf: Buffer, at: number, end: number): number {
   if (end - at < KEY_LENGTH_BYTES) {
     return -1;
@@ -23,8 +23,8 @@ export function writeKeyField(writer: ByteWriter, key: string): void {
 }
 
 /**
- * Bytes to store: text stands for its UTF-8 form. They are read whenever an attempt is sent, so they must stay as they
- * are until the call has ended.
+ * A value to store. A string is stored as UTF-8. Bytes are read again on every attempt, so do not
+ * modify them until the call has completed.
  */
 export type ValueInput = Uint8Array | string;
 

@@ -8,12 +8,12 @@ import { decodeReply } from "./reply.ts";
 import { readRequest, type RequestReader } from "./request-reader.ts";
 
 /**
- * The first byte of a request, and of an entry: only the first four are entries, and of these only the first two are what
- * clients ask for.
+ * The first byte of a lease request or entry. Only the first four actions appear in the log. Of
+ * those, clients may request only grant and revoke.
  */
 export const LeaseAction = { grant: 1, revoke: 2, expire: 3, note: 4, renew: 5, list: 6 } as const;
 
-/** Leases in one request or entry. */
+/** Maximum leases per request or entry. */
 export const MAX_LEASES = 10_000;
 
 export interface LeaseGrant {
@@ -21,7 +21,7 @@ export interface LeaseGrant {
   readonly ttlMs: number;
 }
 
-/** A lease as the leader saw it when it decided about it. */
+/** The state of a lease when the leader decided to expire or checkpoint it. */
 export interface LeaseNote {
   readonly id: bigint;
   readonly generation: number;
@@ -58,12 +58,12 @@ export function encodeNotes(
   }
 }
 
-/** How many notes one entry of `encodeNotes` takes where an entry has at most `maxEntryBytes`. */
+/** Returns how many notes `encodeNotes` can fit into an entry of `maxEntryBytes`. */
 export function maxNotes(maxEntryBytes: number): number {
   return Math.min(MAX_LEASES, Math.max(1, Math.floor((maxEntryBytes - 11) / 24)));
 }
 
-/** `u8 5 to renew them, 6 to ask about them · u16 count · u64 ids` */
+/** Encodes `u8 action (5 renew, 6 list) · u16 count · u64 ids`. */
 export function encodeLeaseIds(
   writer: ByteWriter,
   { action, ids }: { readonly action: number; readonly ids: readonly bigint[] },
@@ -136,7 +136,7 @@ function readFields(reader: RequestReader): LeaseFields {
   }
 }
 
-/** What is left of the life of some leases, in ms; 0 for one that is not there. `u16 count · u64 ms` */
+/** `u16 count`, then per lease `u64 remaining ms`, which is 0 for an unknown lease. */
 export function encodeRemaining(writer: ByteWriter, remaining: readonly number[]): void {
   writer.u16(remaining.length);
   for (const each of remaining) {
@@ -150,14 +150,14 @@ export function decodeRemaining(body: Buffer, start: number, end: number): reado
   );
 }
 
-/** A lease that is there. */
+/** The state of a lease. */
 export interface LeaseInfo {
   readonly id: bigint;
-  /** It lives at least so long after it was renewed, in milliseconds. */
+  /** The minimum lifetime after a renewal, in milliseconds. */
   readonly ttlMs: number;
-  /** What is left of that. */
+  /** The time until the lease expires, in milliseconds. */
   readonly remainingMs: number;
-  /** What goes with it. Empty when all leases are listed. */
+  /** The attached keys. Empty when all leases are listed. */
   readonly keys: readonly string[];
 }
 
@@ -177,11 +177,11 @@ export function encodeLeaseInfos(writer: ByteWriter, infos: readonly LocalLease[
   }
 }
 
-/** A lease as the leader has it. */
+/** A lease as the leader tracks it. */
 export interface LocalLease {
   readonly lease: Lease;
   readonly remainingMs: number;
-  /** Those whose keys are wanted. */
+  /** The nodes whose keys the response includes. */
   readonly nodes: readonly Node[];
 }
 

@@ -1,5 +1,5 @@
 // Hot path: per operation. Bench: bench/handlers.bench.ts. No closures.
-// The global one is a getter, which would run for each node.
+// Buffer is imported because the global is a getter, which would run for each node.
 import { Buffer } from "node:buffer";
 import type { ByteReader, ByteWriter } from "@dt/codec";
 import { KvError } from "../errors.ts";
@@ -19,37 +19,43 @@ export const NodeKind = { absent: 0, value: 1, directory: 2 } as const;
 /** Added to the kind of a node whose record is followed by the id of its lease. */
 export const LEASED_NODE = 16;
 
-/** What a node says about itself besides its value. */
+/** The metadata of a node. */
 interface NodeFields {
   /** Revision of the write that created the node. */
   readonly createRevision: number;
   /** Revision of the last write to the node. */
   readonly modRevision: number;
-  /** Writes to the node since it was created. */
+  /** Number of writes to the node since it was created. */
   readonly version: number;
-  /** Times of the first and the last write by the leader's clock, milliseconds since the epoch. */
+  /**
+   * Time of the first write by the leader's clock, in milliseconds since the epoch. `updatedMs` is
+   * that of the last write.
+   */
   readonly createdMs: number;
   readonly updatedMs: number;
-  /** The lease that it goes with; left out for none. */
+  /** The ID of the attached lease, if any. */
   readonly lease?: bigint;
 }
 
+/** A value and its metadata. */
 export interface KvValue extends NodeFields {
   readonly kind: "value";
   readonly value: Buffer;
 }
 
+/** A directory and its metadata. */
 export interface KvDirectory extends NodeFields {
   readonly kind: "directory";
 }
 
+/** The value or directory stored under a key. */
 export type KvNode = KvValue | KvDirectory;
 
 export function nodeKind(node: Node): number {
   return node instanceof ValueNode ? NodeKind.value : NodeKind.directory;
 }
 
-/** Writes the record of a node, as it is kept: its fields and the value. */
+/** Writes a node's record in its stored form: metadata, then value. */
 export function writeRecord(writer: ByteWriter, node: Node): void {
   const { recordBuf, recordEnd, recordStart } = node;
   const bytes = recordEnd - recordStart;
@@ -58,7 +64,7 @@ export function writeRecord(writer: ByteWriter, node: Node): void {
   writer.pos += bytes;
 }
 
-/** Reads the record buf[start, end); the value is copied. Throws DT_KV_BAD_REPLY for what is no record. */
+/** Reads the record in buf[start, end) and copies the value. Throws DT_KV_BAD_REPLY if the record is malformed. */
 export function readRecord(kind: number, buf: Buffer, start: number, end: number): KvNode {
   const hasHead = end - start >= RECORD_HEAD_BYTES;
   if (!hasHead || (kind !== NodeKind.value && kind !== NodeKind.directory)) {
@@ -87,9 +93,9 @@ type PlainValueMaker = new (
 ) => KvValue;
 
 /**
- * Makes the plain object that the literal `{ kind: "value", ... }` would make. V8 decides for each literal whether its
- * objects begin in old space. All answers of a batch are alive together, so it would do that here, and every value would
- * outlive its call until the next full collection.
+ * Creates the same plain object as the literal `{ kind: "value", ... }`, but avoids V8's
+ * allocation-site pretenuring. All results of a batch are alive together, so V8 would allocate the
+ * literal in old space, and every value would survive until the next full collection.
  */
 const PlainValue = function (
   this: { -readonly [Name in keyof KvValue]: KvValue[Name] },
@@ -110,13 +116,13 @@ const PlainValue = function (
 } as unknown as PlainValueMaker;
 PlainValue.prototype = Object.prototype;
 
-/** `u32 length · record`, where more follows. */
+/** `u32 length · record`, for a record that is followed by more data. */
 export function writeRecordField(writer: ByteWriter, node: Node): void {
   writer.u32(node.recordEnd - node.recordStart);
   writeRecord(writer, node);
 }
 
-/** What belongs to the kind of a node, see LEASED_NODE. */
+/** Writes the lease ID if the node has one. See LEASED_NODE. */
 export function writeLeaseField(writer: ByteWriter, { recordBuf, recordStart }: Node): void {
   if (hasLease(recordStart)) {
     writer.range(recordBuf, recordStart - LEASE_BYTES, recordStart);
@@ -127,7 +133,7 @@ export function leasedKind(node: Node): number {
   return hasLease(node.recordStart) ? nodeKind(node) | LEASED_NODE : nodeKind(node);
 }
 
-/** Reads a record field, and a lease field behind it when the kind says so. */
+/** Reads a record field, and the lease field after it if the kind includes LEASED_NODE. */
 export function readRecordField(reader: ByteReader, kind: number): KvNode {
   const length = reader.u32();
   const start = reader.pos;

@@ -1,4 +1,4 @@
-/** Frame commands of this package, 32 to 63. */
+/** The RPC command numbers of this package. The range 32 to 63 is reserved for them. */
 export const KvCommand = {
   put: 32,
   get: 33,
@@ -12,15 +12,15 @@ export const KvCommand = {
   txn: 41,
   range: 42,
   lease: 43,
-  /** These three of the users' tree alone. */
+  /** This command and the next two exist only for the user tree. */
   compact: 44,
   keep: 45,
   joinedPuts: 46,
 } as const;
 
 /**
- * What the payload of a log entry is. The payload of each is the body of the request, byte for byte. A new kind, or a
- * new meaning of one, begins with a level: see CONTRIBUTING.md.
+ * The kinds of log entries. The payload of an entry is the request body, byte for byte. A new kind,
+ * or a new meaning of a kind, requires a feature level (see CONTRIBUTING.md).
  */
 export const EntryKind = {
   put: 1,
@@ -30,15 +30,15 @@ export const EntryKind = {
   mkdir: 5,
   txn: 6,
   lease: 7,
-  /** `u64 revision`: the history forgets what is below. */
+  /** `u64 revision`: discards the history before that revision. */
   compact: 8,
-  /** What the history keeps from now on: `command/keep.ts`. */
+  /** Changes the history limits. See `command/keep.ts`. */
   keep: 9,
 } as const;
 
 const LAST_DIRECTORY_COMMAND = 87;
 
-/** The number of a command on the directory: 72 to 79 and 84 to 95, among those for administrators. */
+/** Maps a command to its number for the cluster metadata: 72 to 79 and 84 to 95, in the administrative range. */
 export function directoryCommand(command: number): number {
   return command + (command < KvCommand.watch ? 40 : 44);
 }
@@ -47,24 +47,24 @@ export function isDirectoryCommand(command: number): boolean {
   return command >= directoryCommand(KvCommand.put) && command <= LAST_DIRECTORY_COMMAND;
 }
 
-/** Added to the kind of an entry: the same on the directory, 17 to 21. */
+/** Added to an entry kind to address the cluster metadata, which gives 17 to 21. */
 export const DIRECTORY_KINDS = 16;
-/** The level of the group that entries of the directory begin with, and its place in snapshots. */
+/** The feature level that enables cluster metadata entries and their snapshot section. */
 export const DIRECTORY_LEVEL = 1;
-/** The level of the group that the history of its trees begins with. */
+/** The feature level that enables the history. */
 export const HISTORY_LEVEL = 1;
-/** The level that values of more than 1 MiB begin with. */
+/** The feature level that enables values larger than 1 MiB. */
 export const LARGE_VALUE_LEVEL = 1;
-/** From this level on every member knows joined puts. */
+/** The feature level at which every member supports joined puts. */
 export const JOINED_PUTS_LEVEL = 1;
-/** The level that entries from EntryKind.txn on begin with. */
+/** The feature level that enables EntryKind.txn and all later kinds. */
 export const TXN_LEVEL = 1;
 
-/** Set in the flags of a read that any replica may answer from what it has, without asking for the latest. */
+/** Read flag: any replica may respond from its local state. */
 export const FLAG_STALE = 1;
-/** Set in the flags of a read that any replica may answer as a linearizable one, by way of the leader. */
+/** Read flag: any replica may serve a linearizable read, using a read index from the leader. */
 export const FLAG_REPLICA = 16;
-/** Set in the flags of a read by who knows that a record may be followed by a lease. */
+/** Read flag: the client understands a lease ID after a record. */
 export const FLAG_LEASES = 64;
-/** Set in the flags of a stale read whose answer begins with what it stands on: `u64 applied index · u64 age in ms`. */
+/** Stale read flag: the response starts with `u64 applied index · u64 age in ms`. */
 export const FLAG_FRESHNESS = 32;

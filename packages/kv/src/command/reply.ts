@@ -1,7 +1,7 @@
 import { ByteReader } from "@dt/codec";
 import { KvError } from "../errors.ts";
 
-/** Decodes a whole body; throws DT_KV_BAD_REPLY, with the cause, for one that is not as expected. */
+/** Decodes a whole response body. Throws DT_KV_BAD_REPLY with the cause if the body is malformed. */
 export function decodeReply<T>(
   body: Buffer,
   start: number,

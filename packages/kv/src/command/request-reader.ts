@@ -4,23 +4,23 @@ import { readKey, type ByteKey } from "../store/byte-key.ts";
 import type { KeyRules } from "../store/key-rules.ts";
 import { MAX_VALUE_BYTES } from "../store/record.ts";
 
-/** Where a value is in the request. */
+/** The position of a value in the request. */
 export interface ValueRange {
   readonly start: number;
   readonly end: number;
 }
 
-/** Ends the reading of a request. */
+/** Thrown to abort the parsing of a request. */
 class Refused extends Error {
   readonly rejection: Rejection;
 
   constructor(rejection: Rejection) {
-    super("the request is refused");
+    super("the request was rejected");
     this.rejection = rejection;
   }
 }
 
-/** Reads a request with any number of keys and values, up to the first thing that is wrong with them. */
+/** Parses a request with any number of keys and values, and stops at the first invalid one. */
 export class RequestReader {
   readonly bytes: ByteReader;
   readonly rules: KeyRules;
@@ -40,7 +40,7 @@ export class RequestReader {
     return rejection === 0 ? key : this.rejectRequest(rejection);
   }
 
-  /** The begin of a key, with a slash at the end, too. */
+  /** Reads a key prefix, which may end with a slash. */
   keyPrefix(): ByteKey {
     const { key, rejection } = this.#key();
     const isOpen = rejection === Rejection.keyEmptySegment && !key.includes("//");
@@ -58,7 +58,7 @@ export class RequestReader {
     return { start, end: this.bytes.pos };
   }
 
-  /** Eight bytes that are no number. */
+  /** Reads an opaque 64-bit ID. */
   id(): bigint {
     const at = this.bytes.pos;
     this.bytes.skip(8);
@@ -76,7 +76,7 @@ export class RequestReader {
   }
 }
 
-/** What `read` makes of the whole buf[start, end), or why it is refused. */
+/** Parses all of buf[start, end) with `read`. Returns the result or a rejection. */
 export function readRequest<T>(
   buf: Buffer,
   start: number,

@@ -5,13 +5,13 @@ import { Scope, type Selection } from "../store/query/selection.ts";
 import { writeKeyField } from "./key-field.ts";
 import type { RequestReader } from "./request-reader.ts";
 
-/** Which keys are meant, in tree order. */
+/** Selects a set of keys, in tree order. */
 export type KeyRange =
-  /** What is in a directory; everything below it when `recursive` is true. */
+  /** The children of a directory, or all its descendants if `recursive` is true. */
   | { readonly directory: string; readonly recursive?: boolean | undefined }
-  /** Every key that begins with this text, and everything below it. */
+  /** Every key that starts with this string, including descendants. */
   | { readonly prefix: string }
-  /** From one key on, up to another one that is not meant any more. */
+  /** The keys from `from` (inclusive) to `to` (exclusive). */
   | { readonly from: string; readonly to?: string | undefined };
 
 /** `u8 scope · u16 keyLength · key`, and for a range `u16 keyLength · end`, "" for none. */
@@ -29,7 +29,7 @@ export function encodeKeyRange(writer: ByteWriter, range: KeyRange): void {
   }
 }
 
-/** One key, as a range of its own. */
+/** Encodes a single key as a selection. */
 export function encodeKey(writer: ByteWriter, key: string): void {
   writer.u8(Scope.key);
   writeKeyField(writer, key);

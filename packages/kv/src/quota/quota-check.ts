@@ -12,10 +12,10 @@ import { readTxns, type OperationFields, type TxnFields } from "../command/txn/t
 import { OperationKind } from "../command/txn/txn-numbers.ts";
 import { keyStart, readKey } from "../store/byte-key.ts";
 
-/** Tells the keeper of each value that a body stores. What no handler takes stores none. */
+/** Reports each value that a request stores to the quota manager. A malformed request reports none. */
 type WriteSizes = (manager: QuotaManager, body: Buffer, start: number, end: number) => void;
 
-/** Of the commands that can make a tree larger. */
+/** The commands that can grow a tree. */
 const WRITE_SIZES: Readonly<Record<string, WriteSizes>> = {
   put(manager, body, start, end) {
     const keyEnd = keyFieldEnd(body, start, end);
@@ -46,7 +46,7 @@ const WRITE_SIZES: Readonly<Record<string, WriteSizes>> = {
   },
 };
 
-/** Which branch is carried out is not known yet: all puts count. */
+/** The branch that will execute is not known yet, so the puts of both count. */
 function planTxn(manager: QuotaManager, { success, failure }: TxnFields): void {
   for (const operation of [...success, ...failure]) {
     planOperation(manager, operation);
@@ -61,7 +61,9 @@ function planOperation(manager: QuotaManager, operation: OperationFields): void 
   }
 }
 
-/** The handler of the command `name`, for what the quotas leave room for. It is the handler itself where nothing grows. */
+/**
+ * Wraps the handler of the command `name` in a quota check. Returns it unchanged if the command cannot grow the tree.
+ */
 export function withQuota(
   group: GroupHandle,
   guard: KvGuard | null,

@@ -9,7 +9,7 @@ import { TreeWalk } from "../store/tree-walk.ts";
 import type { KvQuota } from "./quota.ts";
 import { isBelow, SLASH, toByteKey, type ByteKey } from "../store/byte-key.ts";
 
-/** What is below the directory of a quota. */
+/** The usage below the directory of one quota. */
 class QuotaUsage {
   readonly quota: KvQuota;
   readonly directory: ByteKey;
@@ -24,12 +24,12 @@ class QuotaUsage {
   }
 
   covers(key: ByteKey): boolean {
-    // Where keys are any text, they may begin with a slash.
+    // Keys in a flat store may start with a slash.
     const path = key.charCodeAt(0) === SLASH ? (key.slice(1) as ByteKey) : key;
     return isBelow(path, this.directory);
   }
 
-  /** Why there is no room, for people. */
+  /** Describes the usage and the limits for an error message. */
   describe(): string {
     const { prefix, maxKeys, maxBytes } = this.quota;
     const has = `${this.keys} keys with ${this.bytes} bytes`;
@@ -37,10 +37,10 @@ class QuotaUsage {
       ...(maxKeys === null ? [] : [`${maxKeys} keys`]),
       ...(maxBytes === null ? [] : [`${maxBytes} bytes`]),
     ];
-    return `${prefix === "" ? "the tree" : prefix} has ${has}, and may have ${limits.join(" with ")}`;
+    return `quota exceeded: ${prefix === "" ? "the tree" : prefix} has ${has}, and the limit is ${limits.join(" and ")}`;
   }
 
-  /** Whether what is planned may come. A write that makes nothing larger always may. */
+  /** Whether the planned write fits. A write that does not increase the usage always fits. */
   get hasRoom(): boolean {
     const { plannedKeys, plannedBytes } = this;
     const { maxKeys, maxBytes } = this.quota;
@@ -51,32 +51,32 @@ class QuotaUsage {
   }
 }
 
-/** Time for counting until something else has its turn. */
+/** Time slice for counting before yielding to the event loop. */
 const TURN_MS = 2;
 const LOOKS_AT_ONCE = 200;
 
 /**
- * Knows what is below the directories that have a quota. It counts once, in pieces, and then follows the changes. Until it has
- * counted, everything fits.
+ * Tracks the usage of directories that have a quota. It counts once, in time slices, and then
+ * follows the history. All writes are allowed until the count is complete.
  */
 export class QuotaManager {
   readonly #tree: Tree;
   #quotas: readonly KvQuota[] = [];
   #usages: readonly QuotaUsage[] = [];
   readonly #planned = new Map<ByteKey, number>();
-  /** Null while it counts. */
+  /** Null while counting. */
   #cursor: ChangeCursor | null = null;
 
   constructor(tree: Tree) {
     this.#tree = tree;
   }
 
-  /** By which the keys of a write are read. */
+  /** The rules for parsing the keys of a write. */
   get rules(): KeyRules {
     return this.#tree.rules;
   }
 
-  /** Begins to plan a write. False while nothing is known yet: everything fits then. */
+  /** Starts planning a write. Returns false while the usage is unknown, in which case the write is allowed. */
   begin(quotas: readonly KvQuota[]): boolean {
     if (quotas !== this.#quotas) {
       this.#quotas = quotas;
@@ -90,12 +90,12 @@ export class QuotaManager {
     return this.#follow();
   }
 
-  /** The write stores so many bytes at `key`, or, unless that `isSure`, perhaps leaves it as it is. */
+  /** Plans to store `bytes` at `key`. If `isSure` is false, the write may leave the key unchanged. */
   plan(key: ByteKey, bytes: number, isSure: boolean = true): void {
     const node = this.#tree.find(key);
     const planned = this.#planned.get(key);
     const before = planned ?? (node instanceof ValueNode ? node.valueLength : -1);
-    // Of a key that a transaction stores one way or the other, the larger value counts.
+    // If several branches of a transaction write a key, the largest value counts.
     if (planned !== undefined && planned >= bytes) {
       return;
     }
@@ -111,7 +111,7 @@ export class QuotaManager {
     }
   }
 
-  /** The first quota that the planned write would exceed; null when there is room. */
+  /** The first quota that the planned write would exceed, or null. */
   get exceeded(): QuotaUsage | null {
     return this.#usages.find((usage) => !usage.hasRoom) ?? null;
   }
@@ -134,7 +134,7 @@ export class QuotaManager {
     return true;
   }
 
-  /** Adds or takes away a value with this record; one that ends at 0 is not there. */
+  /** Adds or subtracts the value with this record. An `end` of 0 means that there is no value. */
   #add(key: ByteKey, start: number, end: number, sign: 1 | -1): void {
     if (end === 0) {
       return;
@@ -157,7 +157,7 @@ export class QuotaManager {
     }
   }
 
-  /** Goes on with the usage at `at`, behind the key `after`. What is small is counted at once. */
+  /** Continues counting the usage at `at`, after the key `after`. Small directories are counted synchronously. */
   #count(
     pinned: PinnedTree,
     cursor: ChangeCursor,
@@ -166,7 +166,7 @@ export class QuotaManager {
     after: ByteKey | null,
   ): void {
     if (usages !== this.#usages || pinned.isReplaced) {
-      // Other quotas count by now, or it begins anew with the next write.
+      // The quotas have changed, or the tree was replaced and the next write restarts the count.
       pinned.close();
       this.#quotas = usages === this.#usages ? [] : this.#quotas;
       return;
@@ -181,13 +181,13 @@ export class QuotaManager {
       }
     }
     this.#cursor = cursor;
-    // What was written meanwhile is kept for as long as the tree is pinned.
+    // The history retains the writes made during the count while the tree is pinned.
     this.#follow();
     pinned.close();
   }
 }
 
-/** Returns where to go on; null at the end. */
+/** Returns the key to continue after, or null when the count is complete. */
 function countSome(
   pinned: PinnedTree,
   usage: QuotaUsage,

@@ -1,9 +1,9 @@
-/** How much may be below a key. */
+/** A limit on the contents of a directory. */
 export interface KvQuota {
-  /** The directory; empty for the whole tree. */
+  /** The directory, or "" for the whole tree. */
   readonly prefix: string;
-  /** Values below it; null for any number. */
+  /** Maximum number of values below the directory, or null for no limit. */
   readonly maxKeys: number | null;
-  /** Bytes of these values and of their keys; null for any number. */
+  /** Maximum total bytes of those values and their keys, or null for no limit. */
   readonly maxBytes: number | null;
 }

@@ -2,38 +2,42 @@ import { createHash } from "node:crypto";
 import { hostname, networkInterfaces } from "node:os";
 import { malformed } from "../client/client-check.ts";
 
-/** A program that follows releases. */
+/** An application instance that follows releases. */
 export interface Instance {
-  /** Decides by its hash whether it is among some percent: one that stays the same over restarts. Default: the host's name. */
+  /**
+   * The hash of the ID decides whether a percentage rule matches, so keep it stable across
+   * restarts. Default: the host name.
+   */
   readonly id: string;
-  /** Default: those of the machine. */
+  /** Default: the machine's external IP addresses. */
   readonly addresses: readonly string[];
-  /** Whatever tells instances apart, such as a zone. Default: none. */
+  /** Attributes that distinguish instances, such as a zone. Default: none. */
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** Some of the instances: those for which everything holds that is given here. */
+/** Selects instances for a canary release. An instance must match every selector that is set. */
 export interface CanaryTarget {
-  /** All of these have the instance's values. */
+  /** The instance must have all of these labels with the same values. */
   readonly labels?: Readonly<Record<string, string>> | undefined;
-  /** One of these is the instance's. */
+  /** The instance must have at least one of these addresses. */
   readonly addresses?: readonly string[] | undefined;
-  /** So many of a hundred, the same ones each time; with more percent, these and others. */
+  /** The percentage of instances. The selection is stable, and raising the percentage only adds instances. */
   readonly percent?: number | undefined;
 }
 
+/** Assigns a release to the instances that match a target. */
 export interface CanaryRule extends CanaryTarget {
   readonly release: number;
 }
 
-/** Who is to run what: the first rule that an instance matches counts, else `release`. */
+/** Assigns releases to instances. The first matching rule wins, and `release` applies if none matches. */
 export interface Assignment {
-  /** 0 for none. */
+  /** The default release, or 0 for none. */
   readonly release: number;
   readonly rules: readonly CanaryRule[];
 }
 
-/** The release that an instance is to run, 0 for none. Every client finds the same, since it asks nobody. */
+/** Returns the release that an instance should run, or 0 for none. The result is deterministic and needs no request. */
 export function resolveRelease(
   namespace: string,
   { release, rules }: Assignment,
@@ -55,31 +59,31 @@ function matches(
   );
 }
 
-/** From 0 up to 1. Each namespace begins with other instances, so that not the same ones try everything first. */
+/** Returns a number in [0, 1). The hash includes the namespace, so each namespace has different canary instances. */
 function shareOf(namespace: string, id: string): number {
   const hash = createHash("sha256").update(`${namespace}\u0000${id}`).digest();
   return hash.readUInt32BE(0) / 0x1_0000_0000;
 }
 
-/** Throws for a target that says nothing, or nonsense: it would hit other instances than were meant. */
+/** Throws if the target is empty or invalid, because it would select unintended instances. */
 export function checkTarget({ addresses, labels, percent }: CanaryTarget): void {
   const isText = (value: unknown): boolean => typeof value === "string" && value !== "";
   if (percent !== undefined && !(typeof percent === "number" && percent > 0 && percent <= 100)) {
-    throw malformed(`${String(percent)} is not a number of percent above 0, up to 100`);
+    throw malformed(`percent must be above 0 and at most 100, but is ${String(percent)}`);
   }
   if (addresses !== undefined && !(addresses.length > 0 && addresses.every(isText))) {
-    throw malformed("the addresses of a rule are texts, one at least");
+    throw malformed("the addresses of a rule must be a non-empty list of non-empty strings");
   }
   if (labels !== undefined && !Object.values(labels).every((value) => typeof value === "string")) {
-    throw malformed("the labels of a rule are texts");
+    throw malformed("the label values of a rule must be strings");
   }
   const count = Object.keys(labels ?? {}).length;
   if (count === 0 && addresses === undefined && percent === undefined) {
-    throw malformed("a rule names labels, addresses or percent");
+    throw malformed("a rule must have labels, addresses or percent");
   }
 }
 
-/** This process, as far as it is not told otherwise. */
+/** Describes this process, with defaults for the omitted fields. */
 export function thisInstance({ id, addresses, labels = {} }: Partial<Instance> = {}): Instance {
   return {
     id: id ?? hostname(),

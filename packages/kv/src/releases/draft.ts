@@ -3,20 +3,17 @@ import { badValue, malformed, rejection } from "../client/client-check.ts";
 import { checkKey } from "../store/byte-key.ts";
 import { fromValueJson, toValueJson, type StoredValues, type ValueJson } from "./stored-values.ts";
 
-/**
- * A change of what the next release has. Each takes the place of everything at the key and below it, as a line of a document
- * does that says something else.
- */
+/** An edit of the next release. Each edit replaces the key and everything below it. */
 export type DraftEdit =
   | { readonly op: "put"; readonly key: string; readonly value: ValueInput }
-  /** An empty directory, which is an object without fields. */
+  /** Creates an empty directory, which represents an empty object. */
   | { readonly op: "mkdir"; readonly key: string }
   | { readonly op: "delete"; readonly key: string };
 
-/** An edit in the draft, with who has made it. */
+/** An edit in the draft, with its author. */
 export interface DraftEntry {
   readonly key: string;
-  /** Null for an empty directory, undefined for what is to go. */
+  /** Null for an empty directory, undefined for a deletion. */
   readonly value: Buffer | null | undefined;
   readonly author: string;
   /** Milliseconds since the epoch. */
@@ -30,7 +27,7 @@ export interface DraftEntryJson {
   readonly timeMs: number;
 }
 
-/** Throws for what is no edit. */
+/** Throws if the edit is invalid. */
 export function toEntry(edit: DraftEdit, author: string, timeMs: number): DraftEntry {
   const key = checkedKey(edit.key);
   switch (edit.op) {
@@ -46,14 +43,14 @@ export function toEntry(edit: DraftEdit, author: string, timeMs: number): DraftE
     case "delete":
       return { key, value: undefined, author, timeMs };
     default:
-      throw malformed("an edit is put, mkdir or delete", key);
+      throw malformed('the op of an edit must be "put", "mkdir" or "delete"', key);
   }
 }
 
-/** The key without a leading slash. Throws for one that a tree could not have, and for the root. */
+/** Returns the key without a leading slash. Throws for an invalid key and for the root. */
 export function checkedKey(key: unknown): string {
   if (typeof key !== "string" || !key.isWellFormed()) {
-    throw malformed("the key is not well-formed text");
+    throw malformed("the key must be a well-formed string");
   }
   const name = key.startsWith("/") ? key.slice(1) : key;
   const bytes = Buffer.from(name);
@@ -67,12 +64,12 @@ export function checkedKey(key: unknown): string {
   return name;
 }
 
-/** The draft with one more edit, without those that it makes void. */
+/** Appends an edit to the draft and drops the edits that it supersedes. */
 export function withEntry(entries: readonly DraftEntry[], next: DraftEntry): DraftEntry[] {
   return [...entries.filter(({ key }) => !isWithin(key, next.key)), next];
 }
 
-/** What a release has after the edits, in their order. */
+/** Applies the edits in order to the values of a release. */
 export function applyDraft(base: StoredValues, entries: readonly DraftEntry[]): StoredValues {
   const values = new Map(base);
   for (const { key, value } of entries) {

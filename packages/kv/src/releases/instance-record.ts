@@ -6,17 +6,17 @@ import type { Instance } from "./canary-rule.ts";
 import { ReleaseKeys } from "./release-keys.ts";
 import { toRecord } from "./release-records.ts";
 
-/** An instance that ended without a word is listed so long. */
+/** An instance that crashes stays listed for this long. */
 const TTL_MS = 30_000;
 const RETRY_MS = 3000;
 
-/** What an instance runs, and why it does not run what it should. */
+/** The release that an instance runs, and why it does not run its assigned release. */
 export interface Running {
   readonly release: number;
   readonly problem: string | null;
 }
 
-/** Keeps the record by which others see what this instance runs. Without the right to write it there is none. */
+/** Maintains the record that reports this instance's release. Without write permission, no record is written. */
 export class InstanceRecord {
   readonly #kv: KvClient;
   readonly #keys: ReleaseKeys;
@@ -28,7 +28,7 @@ export class InstanceRecord {
   #isWriting = false;
   #lease: HeldLease | null = null;
 
-  /** The record goes with the signal. */
+  /** The record is deleted when the signal is aborted. */
   constructor(kv: KvClient, namespace: string, instance: Instance, signal: AbortSignal) {
     this.#kv = kv;
     this.#keys = new ReleaseKeys(namespace);
@@ -89,7 +89,7 @@ export class InstanceRecord {
     const lease = this.#lease;
     this.#lease = null;
     lease?.signal.removeEventListener("abort", this.#renew);
-    // Else it goes when nobody renews it.
+    // If the release of the lease fails, the record is deleted when the lease expires.
     lease?.release().catch(() => undefined);
   }
 }

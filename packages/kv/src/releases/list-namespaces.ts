@@ -2,7 +2,7 @@ import type { KvClient } from "../client/kv-client.ts";
 import type { KvKey } from "../command/read/list.ts";
 import { RELEASES_ROOT } from "./release-keys.ts";
 
-/** All namespaces that have a draft or a release, in the order of the tree. */
+/** Lists all namespaces that have a draft or a release, in tree order. */
 export async function listNamespaces(kv: KvClient): Promise<string[]> {
   const found: string[] = [];
   const waiting = [RELEASES_ROOT];
@@ -14,7 +14,7 @@ export async function listNamespaces(kv: KvClient): Promise<string[]> {
     if (isNamespace) {
       found.push(directory.slice(RELEASES_ROOT.length + 1));
     }
-    // What a namespace keeps itself may be long.
+    // Skip a namespace's own directories, which may be large.
     const below = children.filter(
       ({ key, kind }) =>
         kind === "directory" && !(isNamespace && /\/(?:history|instances|releases)$/u.test(key)),

@@ -1,31 +1,31 @@
 import { malformed } from "../client/client-check.ts";
 import { checkedKey } from "./draft.ts";
 
-/** The directory of everything about releases. */
+/** The root directory of all release data. */
 export const RELEASES_ROOT = "config";
 
 const OWN_NAMES = /\/(?:current|draft|history|instances|releases)(?:\/|$)/u;
 
-/** Where a namespace keeps what. A right to some of it makes editors and publishers. */
+/** The keys of a namespace. Permissions on these keys decide who may edit and who may publish. */
 export class ReleaseKeys {
   readonly namespace: string;
   readonly #root: string;
 
-  /** Throws for a namespace that is no key. */
+  /** Throws if the namespace is not a valid key. */
   constructor(namespace: string) {
     this.namespace = checkedKey(namespace);
     if (OWN_NAMES.test(this.namespace)) {
-      throw malformed("a namespace above this one keeps its own there", namespace);
+      throw malformed("the name is reserved for the data of a parent namespace", namespace);
     }
     this.#root = `${RELEASES_ROOT}/${this.namespace}`;
   }
 
-  /** Edits that are not published yet. */
+  /** Unpublished edits. */
   get draft(): string {
     return `${this.#root}/draft`;
   }
 
-  /** The last change: who is to run what. */
+  /** The latest change, which assigns releases to instances. */
   get current(): string {
     return `${this.#root}/current`;
   }
@@ -47,7 +47,7 @@ export class ReleaseKeys {
   }
 }
 
-/** Keys sort as text. */
+/** Pads the number, because keys sort as strings. */
 function inOrder(number: number): string {
   return String(number).padStart(10, "0");
 }

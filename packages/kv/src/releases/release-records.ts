@@ -11,7 +11,7 @@ import {
   type ValueJson,
 } from "./stored-values.ts";
 
-/** What each field of a record has to be. */
+/** A validator for each field of a record. */
 type Shape<T> = { readonly [Field in keyof Required<T>]: (value: unknown) => boolean };
 
 function hasShape<T>(value: unknown, shape: Shape<T>): value is T {
@@ -27,7 +27,7 @@ function isText(value: unknown): value is string {
   return typeof value === "string";
 }
 
-/** Milliseconds that a date can show. */
+/** Whether the value is a valid time in milliseconds. */
 function isTime(value: unknown): boolean {
   return typeof value === "number" && !Number.isNaN(new Date(value).getTime());
 }
@@ -44,42 +44,42 @@ function optional(isRight: (value: unknown) => boolean): (value: unknown) => boo
   return (value) => value === undefined || isRight(value);
 }
 
-/** A complete copy of a namespace, which never changes. */
+/** An immutable, complete copy of a namespace's values. */
 export interface Release {
-  /** 1, 2, 3, ... in each namespace. */
+  /** The release number, counted from 1 in each namespace. */
   readonly release: number;
   readonly values: StoredValues;
-  /** SHA-256 of the values: equal hashes, equal values. */
+  /** The SHA-256 hash of the values. Releases with equal values have equal hashes. */
   readonly hash: string;
   readonly author: string;
   readonly comment: string;
-  /** Milliseconds since the epoch, by the clock of who has published it. */
+  /** Milliseconds since the epoch, by the publisher's clock. */
   readonly timeMs: number;
 }
 
-/** A step in the history of a namespace: who was to run what from then on. */
+/** An entry in the history of a namespace, with the assignment that it established. */
 export interface ReleaseChange extends Assignment {
-  /** 1, 2, 3, ... in each namespace. */
+  /** The change number, counted from 1 in each namespace. */
   readonly change: number;
   /**
-   * `publish` made a release. The others are about those that there were: `gray` gives one to some instances, `rollback` and
-   * `promote` an earlier and a later one to all.
+   * `publish` created a release. The other kinds reassign existing releases: `gray` assigns one to some instances (a
+   * canary release), `rollback` assigns an earlier one to all, and `promote` assigns a later one to all.
    */
   readonly kind: "publish" | "gray" | "rollback" | "promote";
-  /** The last release that was made until then. */
+  /** The newest release at the time of this change. */
   readonly newest: number;
   readonly author: string;
   readonly comment: string;
   readonly timeMs: number;
 }
 
-/** What an instance says of itself while it runs. */
+/** The status that a running instance reports. */
 export interface InstanceReport extends Instance {
-  /** The one in use, 0 for none. */
+  /** The release in use, or 0 for none. */
   readonly release: number;
-  /** Why it does not run the release that it should. */
+  /** Why the instance does not run its assigned release, or null. */
   readonly problem: string | null;
-  /** Since when it says so. */
+  /** When this status began, in milliseconds since the epoch. */
   readonly timeMs: number;
 }
 
@@ -140,12 +140,12 @@ function isValue(value: unknown): boolean {
 
 const FORMAT = 1;
 
-/** Everything about releases is kept as JSON, for people and other programs to read. */
+/** All release data is stored as JSON, so that people and other programs can read it. */
 export function toRecord(content: object): string {
   return JSON.stringify({ format: FORMAT, ...content });
 }
 
-/** Throws DT_KV_RELEASE_DAMAGED, as all that read a record do. */
+/** Throws DT_KV_RELEASE_DAMAGED, like all record readers here. */
 export function readChange(key: string, node: KvNode): ReleaseChange {
   return fromRecord(key, node, CHANGE);
 }
@@ -158,22 +158,22 @@ export function readDraft(key: string, node: KvNode): readonly DraftEntryJson[] 
   return fromRecord(key, node, DRAFT).draft;
 }
 
-/** Whoever may write to a namespace can have put anything there. */
+/** Validates the record, because any client with write permission may have stored anything. */
 function fromRecord<T>(key: string, node: KvNode, shape: Shape<T>): T {
   let record: unknown = null;
   try {
     record = JSON.parse(node.kind === "value" ? node.value.toString("utf8") : "null");
   } catch {
-    // It has no shape either.
+    // Invalid JSON fails the shape check below.
   }
   if (!isRecord(record) || record["format"] !== FORMAT || !hasShape(record, shape)) {
-    throw damaged(key, "it is not what this version writes there");
+    throw damaged(key, "the record is not in a format that this version can read");
   }
   const { format: _format, ...content } = record;
   return content as T;
 }
 
-/** One record that cannot be read hides no other one: its error stands in its place. */
+/** Returns the error in place of a corrupt record, so that it does not hide the other records. */
 export function orDamage<T>(read: () => T): T | KvError {
   try {
     return read();
@@ -196,7 +196,7 @@ export function toReleaseRecord({ values, ...fields }: Release): string {
 export function fromReleaseRecord(key: string, node: KvNode): Release {
   const { values, ...fields } = fromRecord(key, node, RELEASE);
   if (hashEntries(values) !== fields.hash) {
-    throw damaged(key, "its values do not match its hash");
+    throw damaged(key, "the values do not match their hash");
   }
   return {
     ...fields,

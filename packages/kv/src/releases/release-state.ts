@@ -3,32 +3,39 @@ import type { CanaryTarget } from "./canary-rule.ts";
 import type { InstanceReport, Release, ReleaseChange } from "./release-records.ts";
 import type { StoredValues } from "./stored-values.ts";
 
-/** Who changes something, and why. Nobody checks the name: rights to the keys say who may. */
+/** The author and reason of a change. The name is not verified; key permissions control access. */
 export interface ReleaseNote {
   readonly author: string;
   readonly comment?: string | undefined;
 }
 
+/** Options of `Releases.publish` and `Releases.replace`. */
 export interface PublishNote extends ReleaseNote {
-  /** Only these instances get the release; the others keep theirs. Default: all get it, and there are no rules any more. */
+  /**
+   * Publishes a canary release to these instances only. The others keep their release. Default: all
+   * instances get the release, and all canary rules are removed.
+   */
   readonly only?: CanaryTarget | undefined;
 }
 
-/** A namespace as somebody has seen it. What is changed on its grounds is refused when it has become another one. */
+/** The state of a namespace when it was read. A change based on it is rejected if the namespace has changed since. */
 export interface ReleaseState {
-  /** Who is to run what; null before the first release. */
+  /** The current assignment, or null before the first release. */
   readonly current: ReleaseChange | null;
-  /** What the draft changes: the release that was published last, unless it was taken back. Null before the first one. */
+  /**
+   * The release that the draft modifies: the last published one, unless it was rolled back. Null
+   * before the first release.
+   */
   readonly base: Release | null;
   readonly draft: readonly DraftEntry[];
-  /** The base with the draft, which is what a publish would release. */
+  /** The base with the draft applied. `publish` releases these values. */
   readonly values: StoredValues;
-  /** Revisions of the two keys, 0 for none. */
+  /** Mod revisions of the `current` and `draft` keys, or 0 if absent. */
   readonly currentRevision: number;
   readonly draftRevision: number;
 }
 
-/** Somebody who runs, with the release that it should. */
+/** A running instance. `due` is its assigned release. */
 export interface RunningInstance extends InstanceReport {
   readonly due: number;
 }

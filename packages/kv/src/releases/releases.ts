@@ -40,7 +40,7 @@ import { diffValues, type StoredValues } from "./stored-values.ts";
 
 const SHOWN_KEYS = 10;
 
-/** Tells whoever comes second who was first, and which keys are not as they were seen. No values: they may be secret. */
+/** Builds a conflict error that names the other author and the changed keys. It omits values, which may be secret. */
 function conflictBetween(seen: ReleaseState, now: ReleaseState): KvError {
   const problems: string[] = [];
   if (now.currentRevision !== seen.currentRevision && now.current !== null) {
@@ -48,14 +48,14 @@ function conflictBetween(seen: ReleaseState, now: ReleaseState): KvError {
     const what = kind === "publish" ? `published release ${newest}` : `assigned release ${release}`;
     const why = comment === "" ? "" : ` (${JSON.stringify(comment)})`;
     const keys = changedKeys(seen.base?.values ?? new Map(), now.base?.values ?? new Map());
-    problems.push(`${JSON.stringify(author)} has ${what} meanwhile${why}, which changes ${keys}`);
+    problems.push(`${JSON.stringify(author)} ${what} concurrently${why}, which changes ${keys}`);
   } else {
     const authors = now.draft
       .filter(({ timeMs, key }) => !seen.draft.some((e) => e.key === key && e.timeMs === timeMs))
       .map(({ author }) => JSON.stringify(author));
-    const who = authors.length === 0 ? "somebody" : [...new Set(authors)].join(", ");
+    const who = authors.length === 0 ? "another client" : [...new Set(authors)].join(", ");
     problems.push(
-      `${who} has edited the draft meanwhile, which changes ${changedKeys(seen.values, now.values)}`,
+      `${who} edited the draft concurrently, which changes ${changedKeys(seen.values, now.values)}`,
     );
   }
   return new KvError({ code: "DT_KV_RELEASE_CONFLICT", problems });
@@ -64,26 +64,28 @@ function conflictBetween(seen: ReleaseState, now: ReleaseState): KvError {
 function changedKeys(before: StoredValues, after: StoredValues): string {
   const keys = diffValues(before, after).map(({ key }) => JSON.stringify(key));
   const more = keys.length > SHOWN_KEYS ? `, and ${keys.length - SHOWN_KEYS} more` : "";
-  return keys.length === 0 ? "no key" : `${keys.slice(0, SHOWN_KEYS).join(", ")}${more}`;
+  return keys.length === 0 ? "no keys" : `${keys.slice(0, SHOWN_KEYS).join(", ")}${more}`;
 }
 
-/** So many releases are kept, and those that somebody is to run. */
+/** The number of releases to retain. A release that is still assigned is also retained. */
 const KEPT_RELEASES = 100;
 const HISTORY_LIMIT = 100;
 
-/** What a change goes by: it is refused when that is not as it was seen. */
+/** A key that a change depends on. The change is rejected if the key was modified after it was read. */
 type Ground = "current" | "draft";
 
 /**
- * Releases of a namespace: edits are collected in a draft, and published together. A release never changes, and one key says
- * who is to run which one. Every change is one transaction, so of two people who publish at once, one wins, and the other gets
- * DT_KV_RELEASE_CONFLICT with what has changed.
+ * Manages the releases of a namespace. Edits collect in a draft and are published together.
+ * Releases are immutable, and one key assigns them to instances.
+ *
+ * Every change is one transaction. If two clients publish concurrently, one succeeds, and the other
+ * gets DT_KV_RELEASE_CONFLICT with the changed keys.
  */
 export class Releases {
   readonly #kv: KvClient;
   readonly #keys: ReleaseKeys;
 
-  /** The namespace is a key, such as `app/web`. Throws for one that is none. */
+  /** The namespace is a key, such as `app/web`. Throws if it is invalid. */
   constructor(kv: KvClient, namespace: string) {
     this.#kv = kv;
     this.#keys = new ReleaseKeys(namespace);
@@ -93,6 +95,7 @@ export class Releases {
     return this.#keys.namespace;
   }
 
+  /** Reads the current assignment and the draft. Pass the result to the methods that change them. */
   async state(): Promise<ReleaseState> {
     const keys = [this.#keys.current, this.#keys.draft];
     const [current = null, draft = null] = (await this.#kv.batchGet(keys)).map((result) => {
@@ -115,7 +118,7 @@ export class Releases {
     };
   }
 
-  /** Rejects with DT_KV_RELEASE_UNKNOWN. */
+  /** Reads a release. Rejects with DT_KV_RELEASE_UNKNOWN if it does not exist. */
   async release(number: number, options?: RevisionOptions): Promise<Release> {
     const key = this.#keys.release(number);
     const node = await this.#kv.get(key, options);
@@ -126,7 +129,7 @@ export class Releases {
     return fromReleaseRecord(key, node);
   }
 
-  /** Changes the draft, also while others do. */
+  /** Adds edits to the draft. Safe to call while other clients edit it. */
   async edit(edits: readonly DraftEdit[], author: string): Promise<void> {
     checkNote({ author });
     const timeMs = Date.now();
@@ -143,22 +146,22 @@ export class Releases {
     }
   }
 
-  /** Forgets the draft that was seen. */
+  /** Deletes the draft, unless it has changed since `seen` was read. */
   async discard(seen: ReleaseState): Promise<void> {
     await this.#commit(seen, ["draft"], [{ op: "delete", key: this.#keys.draft }]);
   }
 
-  /** Makes a release of the draft that was seen. */
+  /** Publishes the draft in `seen` as a new release. */
   publish(seen: ReleaseState, note: PublishNote): Promise<Release> {
     return this.#release(seen, ["current", "draft"], seen.values, note);
   }
 
-  /** Makes a release of these values alone, such as those of a repository. The draft stays for the next one. */
+  /** Publishes exactly these values, for example from a repository. The draft is kept for the next release. */
   replace(seen: ReleaseState, values: StoredValues, note: PublishNote): Promise<Release> {
     return this.#release(seen, ["current"], values, note);
   }
 
-  /** Gives releases that there are to instances: to go back, to try one with some, or to give it to all. */
+  /** Assigns existing releases to instances. Use it to roll back, to start a canary release or to promote one. */
   async assign(
     seen: ReleaseState,
     { release, rules }: Assignment,
@@ -178,13 +181,16 @@ export class Releases {
     return change;
   }
 
-  /** What was changed, the latest first; DT_KV_RELEASE_DAMAGED in place of a record that cannot be read. */
+  /** Returns the changes, newest first. A corrupt record is returned as a DT_KV_RELEASE_DAMAGED error. */
   async history(limit: number = HISTORY_LIMIT): Promise<(ReleaseChange | KvError)[]> {
     const { entries } = await this.#kv.list(this.#keys.history, { descending: true, limit });
     return entries.map(({ key, node }) => orDamage(() => readChange(key, node)));
   }
 
-  /** Who follows the namespace at this moment, and may write that down; what cannot be read as in `history`. */
+  /**
+   * Returns the instances that follow the namespace and have permission to report it. Corrupt
+   * records are returned as errors, as in `history`.
+   */
   async instances(): Promise<(RunningInstance | KvError)[]> {
     const current = await this.#kv.get(this.#keys.current);
     const assignment: Assignment =
@@ -259,7 +265,7 @@ export class Releases {
     ];
   }
 
-  /** Writes if all that it goes by is as it was seen. */
+  /** Writes only if the keys in `grounds` are unchanged since `seen` was read. */
   async #commit(
     seen: ReleaseState,
     grounds: readonly Ground[],
@@ -282,11 +288,11 @@ export class Releases {
 
 function checkNote({ author, comment = "" }: ReleaseNote): void {
   if (typeof author !== "string" || typeof comment !== "string") {
-    throw malformed("author and comment are texts");
+    throw malformed("author and comment must be strings");
   }
 }
 
-/** The newest rule comes first; it takes the place of one for the same instances. */
+/** Puts the new rule first. It replaces any rule with the same target. */
 function withRule(rules: readonly CanaryRule[], next: CanaryRule): CanaryRule[] {
   const targetOf = ({ addresses, labels, percent }: CanaryTarget): unknown => [
     addresses,

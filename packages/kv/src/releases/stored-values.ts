@@ -1,17 +1,17 @@
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
 
-/** Values by their keys, which are relative to the namespace; null for a directory. */
+/** Values by key, relative to the namespace. Null represents a directory. */
 export type StoredValues = ReadonlyMap<string, Buffer | null>;
 
-/** What became of a key: undefined where there is nothing, null for an empty directory. */
+/** A difference in one key. Undefined means absent, and null means an empty directory. */
 export interface ValueChange {
   readonly key: string;
   readonly before: Buffer | null | undefined;
   readonly after: Buffer | null | undefined;
 }
 
-/** A value in JSON: text as it is, other bytes in base64. */
+/** A value in JSON: a string for valid UTF-8, and base64 otherwise. */
 export type ValueJson = string | { readonly base64: string } | null;
 
 export function toValueJson(value: Buffer | null): ValueJson {
@@ -28,7 +28,7 @@ export function fromValueJson(value: ValueJson): Buffer | null {
   return typeof value === "string" ? Buffer.from(value) : Buffer.from(value.base64, "base64");
 }
 
-/** Values as they are kept and hashed: in the order of the tree, whatever order they came in. */
+/** Returns the values in the canonical form for storing and hashing, sorted in tree order. */
 export function toEntries(values: StoredValues): [key: string, value: ValueJson][] {
   return [...values]
     .toSorted(([a], [b]) => comparePaths(a, b))
@@ -39,7 +39,7 @@ export function hashEntries(entries: readonly (readonly [string, ValueJson])[]):
   return createHash("sha256").update(JSON.stringify(entries)).digest("hex");
 }
 
-/** Where two states of a namespace differ, in the order of the tree. */
+/** Returns the differences between two sets of values, in tree order. */
 export function diffValues(before: StoredValues, after: StoredValues): ValueChange[] {
   return [...new Set([...before.keys(), ...after.keys()])]
     .map((key) => ({ key, before: before.get(key), after: after.get(key) }))
@@ -53,7 +53,7 @@ function isSame({ before, after }: ValueChange): boolean {
     : before === after;
 }
 
-/** Names end before every character that they can have. */
+/** The separator sorts before every other character. */
 function comparePaths(a: string, b: string): number {
   const [left, right] = [a.replaceAll("/", "\u0000"), b.replaceAll("/", "\u0000")];
   return left < right ? -1 : left > right ? 1 : 0;

@@ -115,7 +115,8 @@ describe("a quota", () => {
       const swap = committed(kv.cas("app/c", { revision: 99 }, ""));
       await expect(swap).rejects.toMatchObject(full);
     });
-    const reason = "app has 2 keys with 18 bytes, and may have 2 keys with 30 bytes";
+    const reason =
+      "quota exceeded: app has 2 keys with 18 bytes, and the limit is 2 keys and 30 bytes";
     await expect(kv.put("app/c", "")).rejects.toThrow(reason);
     await expect(kv.put("app/a", "a value that is larger")).rejects.toMatchObject(full);
     await expect(

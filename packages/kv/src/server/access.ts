@@ -15,8 +15,8 @@ import { rejectRequest } from "./reject.ts";
 import { allowsTxns } from "./txn-access.ts";
 
 /**
- * Whether the guard allows everything that a body asks for. What no handler takes is left to the handler to refuse: so both have to
- * read it by the same `rules`.
+ * Whether the guard allows everything that a request asks for. A malformed request passes and is
+ * rejected by the handler, so both must parse it with the same `rules`.
  */
 export type Access = (
   guard: KvGuard,
@@ -27,7 +27,7 @@ export type Access = (
   rules: KeyRules,
 ) => boolean;
 
-/** Of each command. A batch is allowed as a whole, or not at all. */
+/** The access check of each command. A batch is allowed or denied as a whole. */
 export const ACCESS = {
   put: (guard, request, body, start, end) =>
     allowsField(guard, request, "write", body, start, keyFieldEnd(body, start, end)),
@@ -37,7 +37,7 @@ export const ACCESS = {
     allows(guard, request, "write", body, deleteKeyStart(body, start, end), end),
   mkdir: (guard, request, body, start, end) =>
     allows(guard, request, "write", body, keyStart(body, start, end), end),
-  /** Its answer tells what the key holds: whoever may write may also read. */
+  /** The response reveals the key's state. Write permission implies read permission. */
   cas: (guard, request, body, start, end) => {
     const fields = readCas(body, start, end);
     return (
@@ -74,7 +74,7 @@ export const ACCESS = {
   txn: allowsTxns,
 } as const satisfies Readonly<Record<string, Access>>;
 
-/** The handler, for what the guard allows. Without a guard it is the handler itself. */
+/** Wraps a handler in an access check. Returns it unchanged if there is no guard. */
 export function guarded(
   guard: KvGuard | null,
   access: Access,

@@ -11,7 +11,7 @@ type Grows = (body: Buffer, start: number, end: number, rules: KeyRules) => bool
 
 const always: Grows = () => true;
 
-/** Whether a body can make the store larger. What is not here never does. */
+/** Whether a request can grow the store. Unlisted commands never do. */
 const GROWS: Readonly<Record<string, Grows>> = {
   put: always,
   cas: always,
@@ -25,8 +25,9 @@ const GROWS: Readonly<Record<string, Grows>> = {
 };
 
 /**
- * The handler of the command `name`. While `hasSpace` says no, it refuses what makes the store larger, with DT_RAFT_NO_SPACE:
- * deletes, and what else helps, have the space that is left. A node that does not lead sends callers to the one that does.
+ * Wraps the handler of the command `name`. While `hasSpace` returns false, the leader rejects
+ * writes that grow the store with DT_RAFT_NO_SPACE, which leaves the remaining space for deletes
+ * and other cleanup. Other nodes redirect to the leader.
  */
 export function withSpaceCheck(
   group: GroupHandle,
@@ -48,12 +49,12 @@ export function withSpaceCheck(
   };
 }
 
-/** Others answer by an old state: the leader is the one to refuse. */
+/** Only the leader should reject, because other replicas may have stale state. */
 export function leads(group: GroupHandle): boolean {
   return (group.status?.().role ?? "leader") === "leader";
 }
 
-/** Which branch is carried out is not known yet. */
+/** Checks both branches, because the one that will execute is not known yet. */
 function stores({ success, failure }: TxnFields): boolean {
   return [...success, ...failure].some(
     (operation) =>

@@ -1,24 +1,28 @@
 import type { Freshness, Proposal, ReadWaiter } from "@dt/raft";
 import type { KvResult } from "../state-machine.ts";
 
-/** What the handlers need of a group. RaftGroup of @dt/raft has it; so has anything else that orders entries. */
+/**
+ * The interface that the request handlers need from a group. `RaftGroup` from `@dt/raft` implements
+ * it, as can anything else that orders entries.
+ */
 export interface GroupHandle {
-  /** What the group applies its entries to; compared with what `addKvCommands` is given. */
+  /** The state machine that the group applies entries to. `addKvCommands` checks it against its argument. */
   readonly stateMachine?: unknown;
-  /** Why the group runs no more; null or undefined while it does. */
+  /** Why the group has stopped, or null or undefined while it runs. */
   readonly stopped?: unknown;
-  /** Clients join their puts only where an entry takes many. Without it one does. */
+  /** Clients join puts only if `maxEntryBytes` is large enough. If it is omitted, there is no limit. */
   readonly options?: { readonly maxEntryBytes?: number };
   /**
-   * At which level the group works; watches need one of 1. Without it they are served at any, and end at the first write below
-   * it. And whether this node leads, in which term: without that leases end only when they are revoked.
+   * Returns the group's feature level, and this node's role and term. Watches require level 1.
+   * Without this method, watches are accepted at any level and end at the first write below level
+   * 1. Without the role and term, leases never expire and must be revoked.
    */
   status?(): {
     readonly level: number;
     readonly role?: string | undefined;
     readonly term?: number | undefined;
   };
-  /** Copies the payload before it returns; `proposal` is answered then or later. */
+  /** Proposes an entry. Copies the payload before returning, and settles `proposal` synchronously or later. */
   propose(
     bizType: number,
     payload: Buffer,
@@ -26,13 +30,13 @@ export interface GroupHandle {
     end: number,
     proposal: Proposal<KvResult>,
   ): void;
-  /** Whether the state machine may be read right now as a linearizable read. */
+  /** Whether a linearizable read can be served from the state machine immediately. */
   canReadNow(): boolean;
   /**
-   * Calls back when the state machine may be read as a linearizable read. With `mayAskLeader` a node that does not
-   * lead asks who does instead of refusing.
+   * Calls the waiter when a linearizable read can be served. With `mayAskLeader`, a non-leader gets
+   * a read index from the leader instead of rejecting.
    */
   read(waiter: ReadWaiter, mayAskLeader?: boolean): void;
-  /** How old the state machine may be. */
+  /** Reports how stale the state machine may be. */
   freshness(): Freshness;
 }

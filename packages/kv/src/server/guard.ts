@@ -1,20 +1,20 @@
 import type { IncomingRequest } from "@dt/rpc";
 import type { KvQuota } from "../quota/quota.ts";
 
-/** What somebody wants to do with a key, and with everything below it. */
+/** A permission on a key and everything below it. */
 export type KvPermission = "read" | "write";
 
-/** Decides who may read and write what, and how much there may be. Asked on the node that a request reaches, so it has to be quick. */
+/** Supplies access control and quotas. It is called on the node that receives each request, so it must be fast. */
 export interface KvGuard {
-  /** False: everybody may do everything, and nothing is asked. Read for each request. */
+  /** If false, every request is allowed and `allows` is not called. Read for each request. */
   readonly isOn: boolean;
   /**
-   * Whether the sender of `request` has the right to `key` and to everything below it; with `isPrefix`, to every key that
-   * begins with this text.
+   * Whether the sender of `request` has the permission on `key` and everything below it. With
+   * `isPrefix`, the permission must cover every key that starts with `key`.
    */
   allows(request: IncomingRequest, right: KvPermission, key: string, isPrefix: boolean): boolean;
-  /** How much a tree may hold. The same array until something changes: who gets another one counts anew. */
+  /** Returns the quotas of a group. Return the same array until they change, because a new array triggers a recount. */
   quotas(groupId: number): readonly KvQuota[];
-  /** To be called when somebody's rights may have changed: watches are asked for again. */
+  /** Call these listeners when permissions may have changed, so that open watches are checked again. */
   readonly onChange: Set<() => void>;
 }

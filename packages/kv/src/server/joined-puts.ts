@@ -20,14 +20,14 @@ import type { KvGuard } from "./guard.ts";
 import type { ResolvedKvServerOptions } from "./options.ts";
 import { rejectRequest } from "./reject.ts";
 
-/** For each put of a request; null for one that may be stored. */
+/** One element per put of a request: its rejection, or null if it may be stored. */
 type Verdicts = readonly (RejectedPut | null)[];
 
 const DENIED: RejectedPut = { rejection: Rejection.denied, reason: "" };
 
 /**
- * Judges each put of a request as if it had come alone, and proposes those that pass as one batch. It does so whatever this node
- * answers to the question: the yes may have come from the leader before it.
+ * Checks each put as if it had been sent separately, and proposes the accepted ones as one batch. Requests are served
+ * even if this node would reject the probe, because the client may have probed the previous leader.
  */
 export function joinedPutsHandler(
   group: GroupHandle,
@@ -60,7 +60,9 @@ export function joinedPutsHandler(
   };
 }
 
-/** Yes only where no request will be refused for being joined: every member knows them, and each fits into an entry. */
+/**
+ * Confirms support only if joining cannot cause a rejection: all members support it, and any request fits in an entry.
+ */
 function answerQuestion(group: GroupHandle, isWanted: boolean, request: IncomingRequest): void {
   const isKnown = (group.status?.().level ?? JOINED_PUTS_LEVEL) >= JOINED_PUTS_LEVEL;
   if (isWanted && isKnown && (group.options?.maxEntryBytes ?? Infinity) >= MAX_JOINED_BYTES) {
@@ -70,7 +72,7 @@ function answerQuestion(group: GroupHandle, isWanted: boolean, request: Incoming
   }
 }
 
-/** By rights, then by quotas. Null when all may be stored. */
+/** Checks permissions, then quotas. Returns null if all puts may be stored. */
 function judge(
   group: GroupHandle,
   guard: KvGuard,
@@ -117,7 +119,7 @@ function withoutRefused(body: Buffer, start: number, end: number, verdicts: Verd
   return writer;
 }
 
-/** Answers with what became of each put: those that were left out of the entry, and the others. */
+/** Responds with the outcome of each put, including those that were left out of the entry. */
 class JoinedProposal implements Proposal<KvResult> {
   readonly #request: IncomingRequest;
   readonly #verdicts: Verdicts | null;

@@ -56,9 +56,9 @@ import { hubOf } from "../watch/watch-hub.ts";
 const groups = new WeakMap<KvStateMachine, GroupHandle>();
 
 /**
- * Throws DT_KV_OPTIONS when reads would not see what writes store: the state machine is not the one that the group applies
- * to, or another running group applies to it, too. A program may give the group a state machine of its own that hands on to
- * `stateMachine`, and may make any number of handles that do not say what they apply to: nothing is known of these.
+ * Throws DT_KV_OPTIONS if reads would not see the group's writes: the group applies to a different state machine,
+ * or another running group uses the same one. Two cases cannot be checked and are allowed: a custom state machine
+ * that delegates to `stateMachine`, and handles that do not expose their state machine.
  */
 function checkGroup(group: GroupHandle, stateMachine: KvStateMachine): void {
   const problems: string[] = [];
@@ -66,11 +66,11 @@ function checkGroup(group: GroupHandle, stateMachine: KvStateMachine): void {
     return;
   }
   if (group.stateMachine instanceof KvStateMachine && group.stateMachine !== stateMachine) {
-    problems.push("stateMachine: is not the one of the group");
+    problems.push("stateMachine: must be the state machine of the group");
   }
   const other = groups.get(stateMachine);
   if (other !== undefined && other !== group && (other.stopped ?? null) === null) {
-    problems.push("stateMachine: is that of another group, too; each needs one of its own");
+    problems.push("stateMachine: is already used by another group; each group needs its own");
   }
   checker.reject(problems);
   groups.set(stateMachine, group);
@@ -79,8 +79,8 @@ function checkGroup(group: GroupHandle, stateMachine: KvStateMachine): void {
 type Check = (body: Buffer, start: number, end: number) => Rejection | 0;
 
 /**
- * Adds the commands of the store to the table of a group whose state machine is `stateMachine`. Throws
- * DT_KV_OPTIONS for wrong options, and for a state machine that is not the group's own.
+ * Registers the key-value commands in the command table of a group. Throws DT_KV_OPTIONS if the
+ * options are invalid or `stateMachine` is not the group's state machine.
  */
 export function addKvCommands(
   table: CommandTable,
@@ -103,8 +103,8 @@ export function addKvCommands(
 }
 
 /**
- * As `addKvCommands`, for the directory of `stateMachine`: a second tree, with numbers of its own, for what a cluster knows
- * of itself. A `KvClient` with `tree: "directory"` calls them. Give them to administrators only.
+ * Like `addKvCommands`, but for the cluster metadata (`stateMachine.directory`), a second tree with its own command
+ * numbers. A `KvClient` with `tree: "directory"` calls these commands. Restrict them to administrators.
  */
 export function addDirectoryCommands(
   table: CommandTable,
@@ -117,7 +117,7 @@ export function addDirectoryCommands(
   noteAnswers(table, group, stateMachine);
 }
 
-/** The numbers of commands and entries. */
+/** The command numbers and entry kinds of one tree. */
 interface Numbers {
   readonly commandOf: (command: number) => number;
   /** Added to the kind of an entry. */
@@ -180,7 +180,7 @@ function addTreeCommands(
   addWatchCommand(table, commandOf(KvCommand.watch), group, tree, resolved);
 }
 
-/** The body is the payload of the entry: it is checked and handed on as it is. */
+/** Validates the request body and proposes it unchanged as the entry's payload. */
 function writeHandler(group: GroupHandle, entryKind: number, check: Check): Handler {
   return (request: IncomingRequest, body: Buffer, start: number, end: number) => {
     const rejection = check(body, start, end);
@@ -206,7 +206,7 @@ function get(
   }
   const keyFrom = keyStart(body, start + GET_FLAGS_BYTES, end);
   const node = tree.findAt(body, keyFrom, end);
-  // A key that is there has been checked when it was created.
+  // An existing key was validated when it was created.
   const rejection = node === null ? checkKey(body, keyFrom, end) : 0;
   if (rejection !== 0) {
     rejectRequest(request, rejection);
@@ -224,7 +224,7 @@ function get(
   }
 }
 
-/** Who is not told of leases would take them for a part of the value. */
+/** A client without FLAG_LEASES would read the lease ID as part of the value. */
 function replyOf(flags: number): typeof encodeGetReply {
   return hasFlag(flags, FLAG_LEASES) ? encodeLeasedGetReply : encodeGetReply;
 }
@@ -252,7 +252,7 @@ function checkCompact(_body: Buffer, start: number, end: number): Rejection | 0 
   return end - start === 8 ? 0 : Rejection.requestMalformed;
 }
 
-/** It is about every key. */
+/** Requires write permission on all keys. */
 const allowsAll: Access = (guard, request) => guard.allows(request, "write", "", true);
 
 function checkBatchPut(body: Buffer, start: number, end: number): Rejection | 0 {

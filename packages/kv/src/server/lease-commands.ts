@@ -20,7 +20,10 @@ import { rejectRequest } from "./reject.ts";
 
 type Asked = Extract<LeaseFields, { readonly ids: readonly bigint[] }>;
 
-/** Whoever ends a lease deletes its keys, and whoever asks for these reads them. The id alone is enough to renew it. */
+/**
+ * Revoking a lease requires write permission on its keys, and listing them requires read
+ * permission. Renewing requires only the ID.
+ */
 export function leaseHandler(
   group: GroupHandle,
   tree: Tree,
@@ -57,7 +60,7 @@ export function leaseHandler(
         );
         break;
       default:
-        // Only a leader decides that.
+        // Only the leader may propose expirations and checkpoints.
         rejectRequest(request, Rejection.requestMalformed);
     }
   };
@@ -71,7 +74,7 @@ function serve(group: GroupHandle, waiter: ReadWaiter): void {
   }
 }
 
-/** Waits until this node knows that it leads: only then does what it says about leases hold. */
+/** Waits until leadership is confirmed, because only the leader's lease deadlines are valid. */
 class WaitingLeases implements ReadWaiter {
   readonly #request: IncomingRequest;
   readonly #tree: Tree;

@@ -6,32 +6,32 @@ import type { Lease } from "../store/leases.ts";
 import type { Tree } from "../store/tree.ts";
 import type { GroupHandle } from "./group-handle.ts";
 
-/** Time between two looks, at most; a lease may live longer by so much. */
+/** The interval between expiry checks. A lease may outlive its TTL by this much. */
 const LOOK_MS = 500;
-/** A look that comes later by this means that the process stood still, and that renewals may wait unread. */
+/** A check that is this late means that the process stalled, and renewals may be waiting unread. */
 const PAUSE_MS = 250;
-/** For a new leader only leases that live so long need a note of how long they have been silent. */
+/** Only leases with at least this TTL have their remaining time checkpointed in the log for the next leader. */
 const NOTED_TTL_MS = 120_000;
 const NOTE_STEP_MS = 60_000;
 
 /**
- * Decides, on the node that leads, when leases end; the log carries it out. Renewals stay in memory. A new leader gives every
- * lease what the log noted last, or its whole time, so that none ends early.
+ * Runs on the leader and expires leases by proposing log entries. Renewals are kept in memory. A new leader
+ * gives each lease its last checkpointed remaining time, or its full TTL, so no lease expires early.
  */
 export class LeaseManager {
   readonly #group: GroupHandle;
   readonly #tree: Tree;
-  /** Of the entries about leases of this tree. */
+  /** The entry kind for this tree's leases. */
   readonly #entryKind: number;
   readonly #now: () => number;
   readonly #writer = new ByteWriter();
-  /** The term in which this node decides; 0 when it does not. */
+  /** The term in which this node manages the leases, or 0. */
   #term = 0;
   #isAsking = false;
-  /** When the next look was to be. */
+  /** When the next check is due. */
   #plannedMs = Infinity;
   #timer: NodeJS.Timeout | null = null;
-  /** Renewals of leases that are being noted. */
+  /** Renewals that wait for an in-flight checkpoint. */
   readonly #afterNotes: (() => void)[] = [];
 
   constructor(
@@ -45,11 +45,11 @@ export class LeaseManager {
     this.#entryKind = entryKind;
     this.#now = now;
     tree.leases.onFirst = () => this.#schedule();
-    // Those of a snapshot may be there already.
+    // Leases may already have been restored from a snapshot.
     this.#schedule();
   }
 
-  /** Looks at all leases. */
+  /** Checks all leases for expiry. */
   look(): void {
     const nowMs = this.#now();
     const lateMs = nowMs - this.#plannedMs;
@@ -67,8 +67,9 @@ export class LeaseManager {
   }
 
   /**
-   * Gives leases their whole time again, counted from `sinceMs`. Called when a linearizable read may be served, so this node
-   * leads. `done` gets what is left of each, 0 for one that is not there, when it is safe to tell.
+   * Resets the TTL of the leases, counted from `sinceMs`. Call it only when a linearizable read can
+   * be served, which proves leadership. `done` receives the remaining time of each lease, or 0 for
+   * an unknown one, once the renewal would survive a failover.
    */
   renew(
     ids: readonly bigint[],
@@ -92,10 +93,10 @@ export class LeaseManager {
       done.succeed(remaining, 0);
       return;
     }
-    // The next leader would go by the note of how little was left.
+    // Reset the checkpoint, or the next leader would use its shorter remaining time.
     const note = (): void => {
       if (noted.some(({ isNoting }) => isNoting)) {
-        // The note that is on its way gives them another generation.
+        // The in-flight checkpoint will change their generation.
         this.#afterNotes.push(note);
         return;
       }
@@ -112,7 +113,7 @@ export class LeaseManager {
     note();
   }
 
-  /** What is left of a lease by the clock of this node, which leads. */
+  /** Returns the remaining time of a lease by the clock of this node, which must be the leader. */
   remainingMs(lease: Lease): number {
     this.#lead();
     return Math.max(0, Math.min(lease.ttlMs, Math.floor(this.#deadlineOf(lease) - this.#now())));
@@ -132,7 +133,7 @@ export class LeaseManager {
     return role === "leader" ? term : 0;
   }
 
-  /** Begins to decide when everything that was committed in earlier terms is applied. */
+  /** Starts managing leases once all entries committed in earlier terms are applied. */
   #ask(): void {
     if (this.#isAsking || this.#leadingTerm() === 0) {
       return;
@@ -161,7 +162,7 @@ export class LeaseManager {
     }
   }
 
-  /** Of one that was granted, or taken over, since the last look: it begins now. */
+  /** Returns the deadline. For a lease granted or inherited since the last check, the countdown starts now. */
   #deadlineOf(lease: Lease): number {
     if (lease.deadlineMs === 0) {
       lease.deadlineMs = this.#now() + lease.remainingMs;
@@ -223,7 +224,7 @@ export class LeaseManager {
       }
     };
     mark(true);
-    // One that is still there afterwards has changed meanwhile, or this node has lost its leadership.
+    // If a lease survives this entry, it changed in the meantime or this node lost leadership.
     this.#propose(LeaseAction.expire, notes, {
       succeed: () => mark(false),
       fail: () => mark(false),

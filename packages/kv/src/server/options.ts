@@ -2,33 +2,39 @@ import { is } from "@dt/codec/internal";
 import { checker } from "../errors.ts";
 import type { KvGuard } from "./guard.ts";
 
-/** Limits of one group's replies, and who may read and write what. All optional; unknown names are refused. */
+/** Response limits and access control for one group. All options are optional. Unknown names are rejected. */
 export interface KvServerOptions {
-  /** Entries on one page of a list, whatever the client asks for. Default 1000, 1 to 100 000. */
+  /** Maximum entries per list page, regardless of the client's limit. Default 1000, range 1 to 100 000. */
   readonly maxListEntries?: number;
   /**
-   * A reply to list or batchGet ends with the value that reaches this many bytes. Default 1 MiB. It must fit into a
-   * frame of @dt/rpc together with one more value and the keys of a page.
+   * A response to list or batchGet ends with the value that reaches this many bytes. Default 1 MiB.
+   * The limit, plus one value and the keys of a page, must fit in a frame of `@dt/rpc`.
    */
   readonly maxReplyBytes?: number;
-  /** Watches that this node serves, of all clients together. Default 250 000, 1 to 10 000 000; an idle one takes about 1.5 KB. */
+  /**
+   * Maximum watches on this node across all clients. Default 250 000, range 1 to 10 000 000. An
+   * idle watch uses about 1.5 KB.
+   */
   readonly maxWatches?: number;
-  /** Default null: everybody who reaches the group may read and write everything. */
+  /** Access control and quotas. Default null: any client that reaches the group may read and write every key. */
   readonly guard?: KvGuard | null;
   /**
-   * While it says no, puts and other writes that need space are refused with DT_RAFT_NO_SPACE, and deletes are not. Asked for
-   * each write. Default null: the disk decides.
+   * Called for each write. While it returns false, writes that need space are rejected with
+   * DT_RAFT_NO_SPACE, and deletes still succeed. Default null: no check.
    */
   readonly hasSpace?: (() => boolean) | null;
   /**
-   * Tells busy clients to send many puts with one request, `KvCommand.joinedPuts`, which becomes one entry of `EntryKind.batchPut`.
-   * Default false: an `authorize` or interceptor that looks for `KvCommand.put` has to know of it first.
+   * Lets busy clients send many puts in one `KvCommand.joinedPuts` request, which becomes one
+   * `EntryKind.batchPut` entry. Default false, because an `authorize` hook or interceptor that
+   * matches `KvCommand.put` must handle the new command first.
    */
   readonly joinPuts?: boolean;
 }
 
+/** `KvServerOptions` with all defaults applied. */
 export type ResolvedKvServerOptions = Readonly<Required<KvServerOptions>>;
 
+/** The defaults of `KvServerOptions`. */
 export const DEFAULT_KV_SERVER_OPTIONS: ResolvedKvServerOptions = Object.freeze({
   maxListEntries: 1000,
   maxReplyBytes: 1 << 20,
@@ -45,7 +51,7 @@ const RULES = {
   joinPuts: is.boolean,
 };
 
-/** Fills in the defaults; throws DT_KV_OPTIONS with every problem. */
+/** Applies the defaults. Throws DT_KV_OPTIONS with all problems found. */
 export function resolveKvServerOptions(input: KvServerOptions = {}): ResolvedKvServerOptions {
   return checker.resolve(input, DEFAULT_KV_SERVER_OPTIONS, RULES);
 }

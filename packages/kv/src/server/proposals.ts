@@ -1,5 +1,5 @@
 // Hot path: per write. Bench: bench/handlers.bench.ts. No closures, no promises.
-// The global one is a getter, which would run for each write.
+// Buffer is imported because the global is a getter, which would run for each write.
 import { Buffer } from "node:buffer";
 import { encodeBytes } from "@dt/codec/internal";
 import { failRequest, type Proposal, type RaftError } from "@dt/raft";
@@ -11,7 +11,7 @@ import type { Rejection } from "../rejection.ts";
 import type { KvResult } from "../state-machine.ts";
 import { rejectRequest } from "./reject.ts";
 
-/** A write that waits for its entry to be applied; answers the request with what became of it. */
+/** A pending write. Responds to the request when its entry has been applied. */
 export class WriteProposal implements Proposal<KvResult> {
   readonly #request: IncomingRequest;
 

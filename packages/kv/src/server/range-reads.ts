@@ -14,7 +14,7 @@ import type { ResolvedKvServerOptions } from "./options.ts";
 import { rejectRequest } from "./reject.ts";
 import { allowsSelection } from "./txn-access.ts";
 
-/** Reads of keys and ranges, at any revision that the history has. */
+/** Handles reads of keys and ranges at any revision in the history. */
 export function rangeHandler(
   group: GroupHandle,
   tree: Tree,
@@ -29,7 +29,7 @@ export function rangeHandler(
     const waiter = new WaitingRange(request, tree, fields, options);
     const { flags, revision, minRevision } = fields;
     const isStale = (flags & FLAG_STALE) !== 0;
-    // A replica that has not come so far asks the leader, and by then it has, or nobody has.
+    // A lagging replica waits for the leader's read index. If it still lacks the revision then, no replica has it.
     if (group.canReadNow() || (isStale && tree.revision >= Math.max(revision, minRevision))) {
       waiter.ready();
     } else {
@@ -38,7 +38,7 @@ export function rangeHandler(
   };
 }
 
-/** Whether the guard allows to read everything in the range. */
+/** Whether the guard allows reading the whole range. */
 export const allowsRange: Access = (guard, request, body, start, end, rules) => {
   const fields = readReadRequest(body, start, end, rules);
   return (

@@ -18,7 +18,7 @@ import type { Tree } from "../store/tree.ts";
 import type { ResolvedKvServerOptions } from "./options.ts";
 import { rejectRequest } from "./reject.ts";
 
-/** A read that waits until the tree may be read. It keeps no view of the request's bytes. */
+/** A read that waits until the tree can be read. It keeps no reference to the request buffer. */
 abstract class WaitingRead implements ReadWaiter {
   protected readonly request: IncomingRequest;
   protected readonly tree: Tree;
@@ -35,7 +35,7 @@ abstract class WaitingRead implements ReadWaiter {
   }
 }
 
-/** A key that was there when the read began: its node saves a second search, and a copy of the key. */
+/** A get of a key that existed when the read began. Keeping the node saves a second lookup and a copy of the key. */
 export class WaitingGet extends WaitingRead {
   readonly #node: Node;
   readonly #era: number;
@@ -53,7 +53,7 @@ export class WaitingGet extends WaitingRead {
   }
 }
 
-/** A key that was not there when the read began. */
+/** A get of a key that did not exist when the read began. */
 export class WaitingSearch extends WaitingRead {
   readonly #key: ByteKey;
   readonly #reply: typeof encodeGetReply;
@@ -69,7 +69,7 @@ export class WaitingSearch extends WaitingRead {
   }
 }
 
-/** Of the keys that are fetched ahead. */
+/** Start and end offsets of the prefetched keys. */
 const bounds = new Int32Array(2 * PREFETCH_KEYS);
 
 export class WaitingBatchGet extends WaitingRead {
@@ -77,7 +77,7 @@ export class WaitingBatchGet extends WaitingRead {
   readonly #hasLeases: boolean;
   readonly #options: ResolvedKvServerOptions;
 
-  /** `body` is that of the request, checked, and stays as it is. */
+  /** `body` is the validated request body and must not be modified. */
   constructor(
     request: IncomingRequest,
     tree: Tree,
@@ -110,7 +110,7 @@ export class WaitingBatchGet extends WaitingRead {
         const start = bounds[2 * i] as number;
         const end = bounds[2 * i + 1] as number;
         const node = tree.findAhead(ahead?.[i] ?? null, body, start, end);
-        // A key that is there has been checked when it was created.
+        // An existing key was validated when it was created.
         const rejection = node === null ? checkKey(body, start, end) : 0;
         outcomes.push(rejection === 0 ? node : rejection);
         bytes += node instanceof ValueNode ? node.valueLength : 0;
@@ -164,5 +164,5 @@ export class WaitingList extends WaitingRead {
   }
 }
 
-/** A directory that is not there has nothing in it. */
+/** A missing directory is listed as empty. */
 const NO_PAGE = { nodes: [], hasMore: false } as const;

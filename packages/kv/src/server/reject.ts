@@ -2,7 +2,7 @@ import { Status, type IncomingRequest } from "@dt/rpc";
 import { Rejection, rejectionCode } from "../rejection.ts";
 import { rejectionReason } from "../rejection-reason.ts";
 
-/** Answers a request with a refusal. Nothing was changed. */
+/** Responds with a rejection. Nothing was changed. */
 export function rejectRequest(request: IncomingRequest, rejection: Rejection): void {
   request.fail(refusalStatus(rejection), rejectionCode(rejection), rejectionReason(rejection));
 }

@@ -8,7 +8,7 @@ import type { KvGuard, KvPermission } from "./guard.ts";
 
 type Allows = (right: KvPermission, key: ByteKey, isPrefix: boolean) => boolean;
 
-/** Everything that any branch may do, and each comparison: its outcome tells what the key holds. */
+/** Checks the operations of every branch, and also the comparisons, because their outcome reveals a key's state. */
 export function allowsTxns(
   guard: KvGuard,
   request: IncomingRequest,
@@ -56,13 +56,13 @@ export function allowsSelection(
     : allows(right, key, scope === Scope.prefix);
 }
 
-/** What all keys between two have in common. */
+/** Returns the common prefix of all keys in a range. */
 function commonBegin(from: ByteKey, end: ByteKey): ByteKey {
   let length = 0;
   while (length < from.length && from.charCodeAt(length) === end.charCodeAt(length)) {
     length++;
   }
-  // Not in the middle of a character.
+  // Do not split a UTF-8 sequence.
   while (length > 0 && (from.charCodeAt(length) & 0xc0) === 0x80) {
     length--;
   }

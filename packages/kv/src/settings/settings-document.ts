@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import type { StoredValues } from "../releases/stored-values.ts";
 
-/** A value that reads as two things: the schema says which one it is. */
+/** A value with two possible interpretations. The schema decides between them. */
 interface Leaf {
   readonly value: unknown;
   readonly other: unknown;
@@ -14,8 +14,8 @@ const NUMBER = /^-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?$/u;
 const ESCAPE = /%([0-9A-F]{2})/gu;
 
 /**
- * The document that `dt kv import` has stored: directories are objects, or arrays when all names in them are `@0`, `@1` and so
- * on. Values may lie in several namespaces; of one key, the last one counts.
+ * Rebuilds the document that `dt kv import` stored. A directory becomes an object, or an array if its
+ * names are all `@0`, `@1` and so on. If several namespaces define a key, the last one wins.
  */
 export class SettingsDocument {
   readonly #root: Branch = new Map();
@@ -28,7 +28,7 @@ export class SettingsDocument {
     }
   }
 
-  /** The document as a plain object. Values at `others` are taken as what else they read as. */
+  /** Returns the document as a plain object. Values at the paths in `others` use their alternative interpretation. */
   toObject(others: readonly (readonly PropertyKey[])[] = []): unknown {
     return toPlain(this.#root, "", new Set(others.map(joinPath)));
   }
@@ -47,7 +47,7 @@ export class SettingsDocument {
   }
 }
 
-/** The branch below `segment`, in the place of a value that an earlier layer has there. */
+/** Returns the branch at `segment`, replacing any value from an earlier layer. */
 function branchAt(branch: Branch, segment: string): Branch {
   const child = branch.get(segment);
   if (child instanceof Map) {
@@ -83,14 +83,14 @@ function joinPath(path: readonly PropertyKey[]): string {
   return path.map((part) => `\0${String(part)}`).join("");
 }
 
-/** Import escapes what a key cannot hold, and what would be taken for something else. */
+/** The import escapes characters that are invalid or ambiguous in a key. */
 function decodeName(segment: string): string {
   return segment === "%"
     ? ""
     : segment.replace(ESCAPE, (_, digits: string) => String.fromCharCode(parseInt(digits, 16)));
 }
 
-/** As `dt kv export` reads it, and what else a schema may want. */
+/** Parses a value as `dt kv export` does, and adds the alternative that a schema may expect. */
 function readLeaf(bytes: Buffer): Leaf {
   if (!isUtf8(bytes)) {
     return { value: bytes, other: bytes };
@@ -98,7 +98,7 @@ function readLeaf(bytes: Buffer): Leaf {
   const text = bytes.toString("utf8");
   if (NUMBER.test(text)) {
     const number = Number(text);
-    // 1.10, 007 and long numbers would lose characters.
+    // Values such as 1.10, 007 and very long numbers would lose digits as numbers.
     return String(number) === text
       ? { value: number, other: text }
       : { value: text, other: number };
@@ -116,14 +116,14 @@ function readLeaf(bytes: Buffer): Leaf {
   }
 }
 
-/** A text that would read as something else is stored in quotes. */
+/** An ambiguous string is stored in quotes. */
 function unquote(text: string): string {
   if (text.startsWith('"')) {
     try {
       const value: unknown = JSON.parse(text);
       return typeof value === "string" ? value : text;
     } catch {
-      // The quotes are its own.
+      // The quotes are part of the value.
     }
   }
   return text;

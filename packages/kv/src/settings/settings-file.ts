@@ -3,13 +3,13 @@ import { open, readFile, rename, rm } from "node:fs/promises";
 import { KvError } from "../errors.ts";
 import type { StoredValues } from "../releases/stored-values.ts";
 
-/** The state of the namespaces as the server had it at some time. */
+/** A saved copy of the namespaces' state on the server. */
 export interface KeptSettings {
   readonly revision: number;
   /** Milliseconds since the epoch. */
   readonly savedMs: number;
   readonly layers: readonly StoredValues[];
-  /** Of each namespace, 0 for none. */
+  /** The release of each namespace, or 0 for none. */
   readonly releases: readonly number[];
 }
 
@@ -23,7 +23,10 @@ interface FileContent {
   readonly releases: readonly number[];
 }
 
-/** The local file with the last settings that were good, for when the cluster is away. It has the hash of its own content. */
+/**
+ * The local file that caches the last valid settings for when the cluster is unavailable. It
+ * includes a hash of its content.
+ */
 export class SettingsFile {
   readonly #path: string;
   readonly #namespaces: readonly string[];
@@ -33,7 +36,10 @@ export class SettingsFile {
     this.#namespaces = namespaces;
   }
 
-  /** Null when there is none. Throws DT_KV_SETTINGS_FILE for one that is damaged, or of other namespaces. */
+  /**
+   * Returns null if the file does not exist. Throws DT_KV_SETTINGS_FILE if it is corrupt or belongs
+   * to other namespaces.
+   */
   async read(): Promise<KeptSettings | null> {
     let text: string;
     try {
@@ -42,22 +48,22 @@ export class SettingsFile {
       if ((cause as NodeJS.ErrnoException).code === "ENOENT") {
         return null;
       }
-      throw this.#failure("it cannot be read", cause);
+      throw this.#failure("the file cannot be read", cause);
     }
     const end = text.indexOf("\n");
     const body = text.slice(end + 1);
     if (text.slice(0, end) !== hashOf(body)) {
-      throw this.#failure("its content does not match its hash");
+      throw this.#failure("the file is corrupt: its content does not match its hash");
     }
     const content = JSON.parse(body) as FileContent;
     if (content.format !== 1 || content.namespaces.join("\n") !== this.#namespaces.join("\n")) {
-      throw this.#failure("it belongs to other settings, or to a later version");
+      throw this.#failure("the file belongs to other namespaces or was written by a newer version");
     }
     const { revision, savedMs, layers, releases } = content;
     return { revision, savedMs, releases, layers: layers.map(decodeLayer) };
   }
 
-  /** Replaces the file as a whole. Only its owner may read it. */
+  /** Replaces the file atomically. Only its owner can read it. */
   async write({ revision, savedMs, layers, releases }: KeptSettings): Promise<void> {
     const content: FileContent = {
       format: 1,
@@ -80,7 +86,7 @@ export class SettingsFile {
       await rename(next, this.#path);
     } catch (cause) {
       await rm(next, { force: true });
-      throw this.#failure("it cannot be written", cause);
+      throw this.#failure("the file cannot be written", cause);
     }
   }
 

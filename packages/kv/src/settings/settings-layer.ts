@@ -6,14 +6,14 @@ import { ReleaseKeys } from "../releases/release-keys.ts";
 import { readChange, type Release } from "../releases/release-records.ts";
 import { Releases } from "../releases/releases.ts";
 
-/** What an instance is to run; `release` is null while there is none for it. */
+/** The release assigned to an instance, or null if there is none. */
 interface FollowedRelease {
-  /** Of the change that has said so. */
+  /** The revision of the assignment. */
   readonly revision: number;
   readonly release: Release | null;
 }
 
-/** The release that the instance is to run, and each one that takes its place. Ends with the signal. */
+/** Yields the instance's assigned release and every later assignment, until the signal is aborted. */
 async function* followRelease(
   kv: KvClient,
   namespace: string,
@@ -28,7 +28,7 @@ async function* followRelease(
     const number =
       node === null ? 0 : resolveRelease(releases.namespace, readChange(current, node), instance);
     if (number !== (release?.release ?? 0)) {
-      // It never changes, so any replica will do that has come as far.
+      // Releases are immutable, so any replica that has reached the revision can serve the read.
       const anywhere = { stale: true, minRevision: node?.modRevision ?? 0 };
       release = number === 0 ? null : await releases.release(number, anywhere);
     }
@@ -38,29 +38,29 @@ async function* followRelease(
 
 const RETRY_MS = 1000;
 
-/** One namespace, as the server has it. */
+/** The state of one namespace on the server. */
 export interface LayerState {
-  /** Of the newest change. */
+  /** The revision of the newest change. */
   readonly revision: number;
   readonly values: StoredValues;
-  /** 0 for none, and for a namespace whose keys are followed themselves. */
+  /** 0 if there is no release, or if keys are followed directly. */
   readonly release: number;
 }
 
 export type FollowLayer = () => AsyncIterable<LayerState>;
 
 export interface LayerEvents {
-  /** The state is that of the server, for the first time or anew. */
+  /** A new state has arrived from the server. */
   onState(): void;
-  /** The namespace cannot be followed; it is tried again. */
+  /** Following the namespace failed and will be retried. */
   onAway(error: unknown): void;
 }
 
-/** Follows one namespace, whatever happens to the cluster meanwhile. */
+/** Follows one namespace and retries after any failure. */
 export class SettingsLayer {
   readonly #follow: FollowLayer;
   readonly #events: LayerEvents;
-  /** Null before the server has said anything. */
+  /** Null until the first state arrives from the server. */
   state: LayerState | null = null;
 
   constructor(follow: FollowLayer, events: LayerEvents) {
@@ -68,7 +68,7 @@ export class SettingsLayer {
     this.#events = events;
   }
 
-  /** Ends with the signal. */
+  /** Runs until the signal is aborted. */
   async follow(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       try {
@@ -86,13 +86,13 @@ export class SettingsLayer {
   }
 }
 
-/** The keys below a directory, as they are written. */
+/** Follows the keys below a directory as they are written. */
 export async function* followKeys(
   kv: KvClient,
   given: string,
   signal: AbortSignal,
 ): AsyncGenerator<LayerState, void> {
-  // Keys come without a slash before them.
+  // The server returns keys without a leading slash.
   const directory = given.replace(/^\//u, "");
   const options = { recursive: true, latest: true, signal } as const;
   const skip = directory === "" ? 0 : directory.length + 1;
@@ -113,7 +113,7 @@ export async function* followKeys(
   }
 }
 
-/** What is published in a namespace for this instance. */
+/** Follows the release of a namespace that is assigned to this instance. */
 export async function* followPublished(
   kv: KvClient,
   namespace: string,

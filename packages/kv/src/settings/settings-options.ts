@@ -2,22 +2,26 @@ import type { KvError } from "../errors.ts";
 import type { Instance } from "../releases/canary-rule.ts";
 import type { SettingsSchema } from "./settings-schema.ts";
 
+/** Options of `openSettings`. */
 export interface SettingsOptions<T> {
-  /** Of zod or any other validator with a Standard Schema; its defaults fill in what is not stored. */
+  /** A Standard Schema validator, such as a zod schema. Its defaults fill in missing values. */
   readonly schema: SettingsSchema<T>;
-  /** The directory that has the settings; of several, the last one counts that has a key. */
+  /** The directory or directories that hold the settings. If several define a key, the last one wins. */
   readonly namespace: string | readonly string[];
-  /** Follow what is published in the namespaces, see `Releases`, instead of keys as they are written. Default false. */
+  /** Follows published releases (see `Releases`) instead of individual key writes. Default false. */
   readonly releases?: boolean | undefined;
-  /** With `releases`: what rules may go by, and others see of this process. */
+  /** With `releases`: the identity of this process, which canary rules match and `Releases.instances` reports. */
   readonly instance?: Partial<Instance> | undefined;
-  /** Where to keep the last good settings for a start without the cluster. Default: nowhere. */
+  /**
+   * The path of a file that caches the last valid settings, for starting while the cluster is
+   * unavailable. Default: none.
+   */
   readonly file?: string | undefined;
-  /** Milliseconds to wait for the cluster at the start, before the file or the defaults take its place. Default 5000. */
+  /** Milliseconds to wait for the cluster at startup before falling back to the file or the defaults. Default 5000. */
   readonly timeoutMs?: number | undefined;
   /**
-   * Told when a new value is invalid, when the cluster is away, and when the file cannot be used; the settings stay as they
-   * are. Default: a warning of the process.
+   * Called when a new value is invalid, the cluster is unavailable or the file is unusable. The
+   * current settings stay in use. Default: emits a process warning.
    */
   readonly onProblem?: ((problem: KvError) => void) | undefined;
 }

@@ -1,4 +1,4 @@
-/** What any validator of the Standard Schema has, such as a schema of zod, valibot or arktype. */
+/** The Standard Schema interface, which zod, valibot and arktype implement. */
 export interface SettingsSchema<T> {
   readonly "~standard": {
     readonly version: 1;
@@ -7,16 +7,18 @@ export interface SettingsSchema<T> {
   };
 }
 
+/** The result of a Standard Schema validation: the value or the issues. */
 export type SchemaResult<T> =
   | { readonly value: T; readonly issues?: undefined }
   | { readonly issues: readonly SchemaIssue[] };
 
+/** A validation issue of a Standard Schema, with the path of the invalid value. */
 export interface SchemaIssue {
   readonly message: string;
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
 }
 
-/** The issue as people read it: `db/port: expected number`. */
+/** Formats an issue, for example `db/port: expected number`. */
 export function describeIssue(issue: SchemaIssue): string {
   const path = pathOf(issue).map(String).join("/");
   return path === "" ? issue.message : `${path}: ${issue.message}`;

@@ -11,17 +11,19 @@ import { followKeys, followPublished, SettingsLayer } from "./settings-layer.ts"
 import type { SettingsOptions } from "./settings-options.ts";
 import { describeIssue, pathOf, type SettingsSchema } from "./settings-schema.ts";
 
-/** The longest time that a timer takes. */
+/** The maximum delay of a timer. */
 const MAX_TIMER_MS = 0x7fff_ffff;
 const TIMEOUT_MS = 5000;
 
-/** Where the settings in use come from. */
+/** The origin of the current settings. */
 export type SettingsSource = "server" | "file" | "defaults";
 
 /**
- * Reads the settings of an application and follows them. Without an answer of the cluster it takes the local file, else the
- * defaults of the schema, says so, and goes on trying. Rejects with DT_KV_SETTINGS_INVALID, or DT_KV_SETTINGS_LOCAL when the
- * schema has no defaults for all that is missing.
+ * Loads an application's settings and keeps them up to date. If the cluster does not respond, it falls back
+ * to the local file or else the schema's defaults, reports the problem and keeps retrying.
+ *
+ * Rejects with DT_KV_SETTINGS_INVALID if the stored settings are invalid and there is no local
+ * file. Rejects with DT_KV_SETTINGS_LOCAL if the fallback does not satisfy the schema.
  */
 export async function openSettings<T>(
   kv: KvClient,
@@ -32,24 +34,24 @@ export async function openSettings<T>(
   return settings;
 }
 
-/** Settings that follow the server while the application runs. `openSettings` makes them. */
+/** Settings that follow the server while the application runs. Create them with `openSettings`. */
 export class Settings<T> {
   readonly #options: SettingsOptions<T>;
   readonly #namespaces: readonly string[];
   readonly #layers: readonly SettingsLayer[];
-  /** By which others see what runs here; none without releases. */
+  /** Report the running release of each namespace. Empty without `releases`. */
   readonly #records: readonly InstanceRecord[];
   readonly #file: SettingsFile | null;
   readonly #closing = new AbortController();
   readonly #listeners: ((now: T, before: T) => void)[] = [];
-  /** The values of the server have been looked at, whatever they were. */
+  /** Resolves when the server's values have been validated for the first time, successfully or not. */
   readonly #seen = Promise.withResolvers<void>();
   #current: { readonly value: T } | null = null;
   #source: SettingsSource = "defaults";
   #releases: readonly number[] = [];
   #isLoading = false;
   #hasChanged = false;
-  /** The last one that was told. */
+  /** The last reported problem. */
   #problem: KvError | null = null;
 
   constructor(kv: KvClient, options: SettingsOptions<T>) {
@@ -71,19 +73,23 @@ export class Settings<T> {
       : [];
   }
 
-  /** As the schema has made it; it is replaced as a whole when something changes. */
+  /** The validated settings. The whole object is replaced on each change. */
   get current(): T {
     if (this.#current === null) {
-      throw new Error("the settings are used before they are open");
+      throw new Error("the settings were read before they were loaded");
     }
     return this.#current.value;
   }
 
+  /** Whether the current settings came from the server, the local file or the schema's defaults. */
   get source(): SettingsSource {
     return this.#source;
   }
 
-  /** Which release is in use, by its namespace; without `releases`, and where nothing is published yet, there is none. */
+  /**
+   * The release in use for each namespace. Omits namespaces without a release, and is empty without
+   * the `releases` option.
+   */
   get releases(): ReadonlyMap<string, number> {
     return new Map(
       this.#namespaces
@@ -92,13 +98,13 @@ export class Settings<T> {
     );
   }
 
-  /** Called after each change of `current`, with what it was before. */
+  /** Calls `listener` after each change of `current`, with the new and the previous settings. */
   onChange(listener: (now: T, before: T) => void): this {
     this.#listeners.push(listener);
     return this;
   }
 
-  /** Follows no longer; `current` stays. */
+  /** Stops following the server. `current` keeps its value. */
   close(): void {
     this.#closing.abort();
   }
@@ -107,7 +113,7 @@ export class Settings<T> {
     this.close();
   }
 
-  /** For `openSettings`. */
+  /** Loads the initial settings. `openSettings` calls this. */
   async start(): Promise<void> {
     for (const layer of this.#layers) {
       void layer.follow(this.#closing.signal);
@@ -129,7 +135,7 @@ export class Settings<T> {
     }
   }
 
-  /** Takes what the server has, once it has said so of every namespace. */
+  /** Applies the server's values once all namespaces have been received. */
   async #load(): Promise<void> {
     this.#hasChanged = true;
     if (this.#isLoading || this.#layers.some(({ state }) => state === null)) {
@@ -163,7 +169,7 @@ export class Settings<T> {
     return checkSettings(this.#options.schema, new SettingsDocument(layers));
   }
 
-  /** The server has no good settings, or says nothing. */
+  /** Falls back when the server's settings are invalid or unavailable. */
   async #useLocal(): Promise<void> {
     const cause = this.#problem;
     const kept = await this.#readFile();
@@ -171,19 +177,21 @@ export class Settings<T> {
       throw cause;
     }
     const value = await this.#check(kept?.layers ?? []).catch((error: unknown) => {
-      throw notOfServer(`and there are no others: ${String(error)}`, cause);
+      throw notOfServer(`and there is no valid fallback: ${String(error)}`, cause);
     });
     if (this.#source === "server") {
-      // It has answered meanwhile.
+      // The server has responded in the meantime.
       return;
     }
     const from =
-      kept === null ? "the defaults" : `those of ${new Date(kept.savedMs).toISOString()}`;
+      kept === null
+        ? "the defaults"
+        : `the settings saved at ${new Date(kept.savedMs).toISOString()}`;
     this.#take(value, kept === null ? "defaults" : "file", kept?.releases ?? []);
     if (cause?.code === "DT_KV_SETTINGS_INVALID") {
       this.#tellOthers(cause.message);
     }
-    this.#report(notOfServer(`${from} are in use`, cause));
+    this.#report(notOfServer(`so ${from} are in use`, cause));
   }
 
   async #readFile(): Promise<KeptSettings | null> {
@@ -205,7 +213,7 @@ export class Settings<T> {
         try {
           listener(value, before.value);
         } catch (error) {
-          // An error of the program that nobody has caught. The others hear of the change all the same.
+          // Rethrow as an uncaught exception, so that the remaining listeners are still called.
           process.nextTick(() => {
             throw error;
           });
@@ -219,7 +227,7 @@ export class Settings<T> {
   }
 
   readonly #onAway = (error: unknown): void => {
-    this.#report(notOfServer("they stay as they are", error));
+    this.#report(notOfServer("so the current settings stay in use", error));
   };
 
   #report(problem: KvError): void {
@@ -232,12 +240,12 @@ export class Settings<T> {
 }
 
 function notOfServer(use: string, cause: unknown): KvError {
-  const why = cause instanceof Error ? cause.message : "the cluster does not answer";
-  const problems = [`the settings of the server cannot be had, ${use}`, why];
+  const why = cause instanceof Error ? cause.message : "the cluster does not respond";
+  const problems = [`the settings cannot be loaded from the server, ${use}`, why];
   return new KvError({ code: "DT_KV_SETTINGS_LOCAL", problems }, { cause });
 }
 
-/** What a validator throws is a problem like others. */
+/** Wraps an exception from the validator as a KvError. */
 function asProblem(cause: unknown): KvError {
   return cause instanceof KvError
     ? cause
@@ -249,8 +257,8 @@ function warn({ code, message }: KvError): void {
 }
 
 /**
- * What the schema makes of a document. The store has texts only: where the schema refuses what a value reads as, it gets the
- * other reading, such as the text `42` instead of the number. Throws DT_KV_SETTINGS_INVALID with all that is wrong.
+ * Validates a document. The store is untyped, so a value that the schema rejects is retried with its alternative
+ * interpretation, such as the string `42` instead of the number. Throws DT_KV_SETTINGS_INVALID with all issues.
  */
 async function checkSettings<T>(schema: SettingsSchema<T>, document: SettingsDocument): Promise<T> {
   const { validate } = schema["~standard"];
@@ -262,7 +270,7 @@ async function checkSettings<T>(schema: SettingsSchema<T>, document: SettingsDoc
   if (second.issues === undefined) {
     return second.value;
   }
-  // What is wrong with a value is said of its first reading.
+  // Report the issue with the first interpretation of each value.
   const earlier = new Map(first.issues.map((issue) => [pathOf(issue).join("/"), issue]));
   const issues = second.issues.map((issue) => earlier.get(pathOf(issue).join("/")) ?? issue);
   throw new KvError({ code: "DT_KV_SETTINGS_INVALID", problems: issues.map(describeIssue) });

@@ -11,26 +11,25 @@ const REVISION_AT = 8;
 const MOD_REVISION_AT = 8;
 const RECORD_LENGTH_AT = 3;
 
-/** What a snapshot of a tree holds. */
+/** A summary of a tree snapshot. */
 export interface TreeSurvey {
-  /** Of the last write. */
+  /** The revision of the last write. */
   readonly revision: number;
-  /** The highest and the lowest of all, those of the directory included; of a tree without nodes its own counts. */
+  /** The highest and lowest revisions, including the cluster metadata. An empty tree contributes its own revision. */
   readonly highestRevision: number;
   readonly lowestRevision: number;
-  /** Values and directories. */
+  /** The number of values and directories. */
   readonly nodes: number;
-  /** What the cluster knew of itself; see `valuesIn`. Empty for a group that has none. */
+  /** The cluster metadata (see `valuesIn`). Empty if the group has none. */
   readonly directory: Tree;
 }
 
-/** Gives a value of the directory another content; null leaves it as it is. */
+/** Returns a replacement for a value of the cluster metadata, or null to keep it. */
 export type EditValue = (key: string, value: Buffer) => Buffer | null;
 
 /**
- * Reads the whole snapshot of a tree and checks it as a node does that is restored from it; `level` is that of its group;
- * a store of clients of etcd is flat.
- * Rejects with DT_KV_BAD_SNAPSHOT.
+ * Reads a whole snapshot and validates it as a restoring node would. `level` is the group's feature
+ * level, and `isFlat` is true for an etcd store. Rejects with DT_KV_BAD_SNAPSHOT.
  */
 export async function surveyTree(
   chunks: AsyncIterable<Buffer>,
@@ -65,8 +64,8 @@ export async function surveyTree(
 }
 
 /**
- * The same tree, and directory, with every revision higher by `distance`, that of the tree and those of its nodes: what
- * compares with a revision of before finds another one. `level` is that of the group. Rejects with DT_KV_BAD_SNAPSHOT.
+ * Copies a snapshot and adds `distance` to every revision, including those of the cluster metadata, so that
+ * comparisons with old revisions fail. `level` is the group's feature level. Rejects with DT_KV_BAD_SNAPSHOT.
  */
 export async function* moveRevisions(
   chunks: AsyncIterable<Buffer>,
@@ -102,11 +101,11 @@ export async function* moveRevisions(
     }
   }
   if (!parts.isEnded) {
-    throw new KvError({ code: "DT_KV_BAD_SNAPSHOT", reason: "it ends too early" });
+    throw new KvError({ code: "DT_KV_BAD_SNAPSHOT", reason: "the snapshot is truncated" });
   }
 }
 
-/** The node with another value; null where it stays. */
+/** Returns the node with its edited value, or null if it is unchanged. */
 function editNode(bytes: Buffer, { at, recordAt, end }: SnapshotPart, edit: EditValue) {
   if (bytes[at] !== SnapshotNodeKind.value) {
     return null;
@@ -126,13 +125,13 @@ interface SnapshotPart {
   readonly kind: "header" | "node" | "end";
   readonly at: number;
   readonly end: number;
-  /** Of a node. */
+  /** The offset of a node's record. */
   readonly recordAt: number;
-  /** Of the second tree. */
+  /** The part belongs to the cluster metadata. */
   readonly isOfDirectory: boolean;
 }
 
-/** Cuts the bytes of a snapshot at the ends of its parts: of each tree the header, every node, the end. */
+/** Splits a snapshot into parts: the header, the nodes and the end marker of each tree. */
 class SnapshotParts {
   readonly #trees: number;
   #rest: Buffer = Buffer.alloc(0);
@@ -143,12 +142,12 @@ class SnapshotParts {
     this.#trees = hasDirectory ? 2 : 1;
   }
 
-  /** Everything has come, and nothing behind it. */
+  /** The snapshot is complete and has no trailing data. */
   get isEnded(): boolean {
     return this.#ended === this.#trees && this.#rest.length === 0;
   }
 
-  /** The parts that are whole with this chunk, in bytes of their own. */
+  /** Returns the parts that this chunk completes, in a new buffer. */
   add(chunk: Buffer): { readonly bytes: Buffer; readonly found: readonly SnapshotPart[] } {
     const bytes = Buffer.concat([this.#rest, chunk]);
     const found: SnapshotPart[] = [];
@@ -177,7 +176,7 @@ class SnapshotParts {
   }
 }
 
-/** Of the part at `at`; more than there is when its header is not whole. */
+/** Returns the size of the part at `at`. If its header is incomplete, the result exceeds the available bytes. */
 function sizeOf(bytes: Buffer, at: number): number {
   if (bytes[at] === SnapshotNodeKind.end) {
     return END_BYTES;

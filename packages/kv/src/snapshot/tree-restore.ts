@@ -35,10 +35,10 @@ import {
 
 const MAX_RECORD_BYTES: number =
   RECORD_HEAD_BYTES + MAX_VALUE_BYTES + LEASE_BYTES + CHANGE_TAIL_BYTES;
-/** Most parts that are cut in two end within so many bytes of the next chunk. */
+/** Most parts that span two chunks end within this many bytes of the second chunk. */
 const SEAM_BYTES = 4096;
 
-/** Builds a tree from the bytes of a snapshot, in pieces of any size. Throws DT_KV_BAD_SNAPSHOT. */
+/** Builds a tree from snapshot chunks of any size. Throws DT_KV_BAD_SNAPSHOT. */
 export class TreeRestore {
   readonly #tree: Tree;
   readonly #nodes: NodeRestore;
@@ -52,7 +52,9 @@ export class TreeRestore {
   #orphans: Orphan[] = [];
   #history: HistoryRestore | null = null;
 
-  /** `tree` is new and belongs to this restore until it is finished. `next` gets what follows its end. */
+  /**
+   * `tree` must be new, and must not be used until the restore finishes. `next` receives the data after its end marker.
+   */
   constructor(tree: Tree, next: TreeRestore | null = null) {
     this.#tree = tree;
     this.#nodes = tree.restoreNodes();
@@ -63,7 +65,7 @@ export class TreeRestore {
     refusing(() => this.#add(chunk));
   }
 
-  /** Everything was added: the tree is what it was. */
+  /** Completes the restore after the last chunk. */
   finish(): void {
     refusing(() => this.#finish());
   }
@@ -72,7 +74,7 @@ export class TreeRestore {
     const restBytes = this.#rest.length;
     let from = 0;
     if (restBytes > 0) {
-      // Only what was cut in two is put together: copying every chunk takes as long as reading it.
+      // Concatenate only the split part. Copying every chunk would take as long as parsing it.
       const seam = Buffer.concat([this.#rest, chunk.subarray(0, SEAM_BYTES)]);
       from = this.#steps(seam, 0, restBytes) - restBytes;
     }
@@ -84,7 +86,7 @@ export class TreeRestore {
     }
   }
 
-  /** Goes through the parts that begin in bytes[at, end). Returns where the first one begins that is not whole. */
+  /** Parses the parts that start in bytes[at, end). Returns the offset of the first incomplete one. */
   #steps(bytes: Buffer, at: number, end: number): number {
     while (at < end) {
       const used = this.#step(bytes, at);
@@ -98,12 +100,12 @@ export class TreeRestore {
 
   #finish(): void {
     if (!this.#isEnded || this.#rest.length > 0) {
-      throw bad("it ends too early or too late");
+      throw bad("the snapshot is truncated or has trailing data");
     }
     this.#next?.finish();
   }
 
-  /** Bytes used at `at`; 0 when more are needed. */
+  /** Parses one part. Returns the bytes consumed, or 0 if more are needed. */
   #step(bytes: Buffer, at: number): number {
     const left = bytes.length - at;
     if (!this.#isBegun) {
@@ -124,7 +126,7 @@ export class TreeRestore {
     const keyBytes = bytes.readUInt16BE(at + 1);
     const recordBytes = bytes.readUInt32BE(at + 3);
     if (keyBytes > MAX_KEY_BYTES || recordBytes > MAX_RECORD_BYTES) {
-      throw bad("a key or a value is too long");
+      throw bad("a key or value in the snapshot is too long");
     }
     const size = NODE_HEADER_BYTES + keyBytes + recordBytes;
     if (left < size) {
@@ -132,7 +134,7 @@ export class TreeRestore {
     }
     const kind = bytes[at] as number;
     if (kind === SnapshotNodeKind.value || kind === SnapshotNodeKind.directory) {
-      // Nearly all are such: a `Part` for each would be as much garbage as the nodes take.
+      // Fast path for almost all parts. Allocating a `Part` for each would create as much garbage as the nodes occupy.
       const keyStart = at + NODE_HEADER_BYTES;
       this.#node(kind, bytes, keyStart, keyStart + keyBytes, at + size, null);
     } else {
@@ -169,13 +171,13 @@ export class TreeRestore {
         this.#lease(part);
         break;
       default:
-        throw bad("a part of it is of an unknown kind");
+        throw bad("the snapshot has a part of an unknown kind");
     }
   }
 
   #handOn(bytes: Buffer, at: number): number {
     if (this.#next === null) {
-      throw bad("something follows its end");
+      throw bad("the snapshot has trailing data");
     }
     this.#next.add(bytes.subarray(at));
     return bytes.length - at;
@@ -183,7 +185,7 @@ export class TreeRestore {
 
   #begin(bytes: Buffer, at: number): number {
     if (bytes.readUInt32BE(at) !== MAGIC || bytes.readUInt16BE(at + 4) !== VERSION) {
-      throw bad("not a snapshot of a tree, or of a newer version");
+      throw bad("the data is not a tree snapshot, or was written by a newer version");
     }
     this.#revision = readUint64(bytes, at + 8);
     this.#isBegun = true;
@@ -192,7 +194,7 @@ export class TreeRestore {
 
   #end(bytes: Buffer, at: number): number {
     if (readUint64(bytes, at + 1) !== this.#count) {
-      throw bad("nodes are missing");
+      throw bad("the node count of the snapshot does not match its contents");
     }
     if (this.#history === null) {
       this.#endNodes();
@@ -203,19 +205,19 @@ export class TreeRestore {
     return END_BYTES;
   }
 
-  /** All nodes have come. */
+  /** Called after the last node. */
   #endNodes(): void {
     this.#adopt();
     this.#nodes.finish();
     if (this.#orphans.length > 0 || this.#tree.nodeCount !== this.#count) {
-      throw bad(`${this.#orphans.length} nodes are in no directory`);
+      throw bad(`${this.#orphans.length} nodes in the snapshot have no parent directory`);
     }
     this.#tree.startAt(this.#revision);
   }
 
   #keep({ bytes, recordStart, recordEnd, end }: Part): void {
     if (recordEnd - recordStart !== LIMITS_BYTES) {
-      throw bad("the limits of its history make no sense");
+      throw bad("the snapshot has invalid history limits");
     }
     this.#tree.history.keep(readLimits(new ByteReader().attach(bytes, recordStart + 16, end)), 0);
   }
@@ -224,7 +226,7 @@ export class TreeRestore {
     const { leases } = this.#tree;
     const isOne = kind === SnapshotNodeKind.lease;
     if (recordEnd - recordStart !== (isOne ? LEASE_RECORD_BYTES : LEASES_BYTES)) {
-      throw bad("a lease makes no sense");
+      throw bad("the snapshot has an invalid lease");
     }
     const generation = readUint64(bytes, recordStart);
     if (!isOne) {
@@ -235,27 +237,27 @@ export class TreeRestore {
     const ttlMs = readUint64(bytes, recordStart + 24);
     const remainingMs = readUint64(bytes, recordStart + 32);
     if (generation > leases.generation || remainingMs > ttlMs || leases.find(id) !== null) {
-      throw bad("a lease makes no sense");
+      throw bad("the snapshot has an invalid lease");
     }
     leases.add(new Lease(id, ttlMs, generation, remainingMs));
   }
 
   #beginHistory({ bytes, recordStart, end }: Part): void {
     if (this.#history !== null || end - recordStart !== HISTORY_BYTES) {
-      throw bad("its history makes no sense");
+      throw bad("the snapshot has an invalid history header");
     }
     this.#endNodes();
     const floor = readUint64(bytes, recordStart);
     const count = readUint64(bytes, recordStart + 16);
-    // So many changes of the smallest size are as much as a history keeps.
+    // The most changes that fit in the history's byte limit.
     const maxCount = this.#tree.history.limits.bytes / CHANGE_BYTES;
     if (floor === 0 || count < this.#revision - floor + 1 || count > maxCount) {
-      throw bad("its history makes no sense");
+      throw bad("the snapshot has an invalid history header");
     }
     this.#history = this.#tree.restoreHistory(floor, count);
   }
 
-  /** With the key bytes[keyStart, keyEnd) and the record bytes[keyEnd, end). */
+  /** Restores the node with the key bytes[keyStart, keyEnd) and the record bytes[keyEnd, end). */
   #node(
     kind: number,
     bytes: Buffer,
@@ -267,7 +269,7 @@ export class TreeRestore {
     const isDirectory = kind === SnapshotNodeKind.directory;
     this.#checkKey(bytes, keyStart, keyEnd);
     if (this.#history !== null) {
-      throw bad("a node comes behind the history");
+      throw bad("the snapshot has a node after its history");
     }
     checkRecord(bytes, keyEnd, end, isDirectory, this.#revision);
     this.#count++;
@@ -280,7 +282,7 @@ export class TreeRestore {
 
   #checkKey(bytes: Buffer, keyStart: number, keyEnd: number): void {
     if (keyEnd === keyStart || this.#tree.rules.check(bytes, keyStart, keyEnd) !== 0) {
-      throw bad("a key makes no sense");
+      throw bad("the snapshot has an invalid key");
     }
   }
 
@@ -289,7 +291,7 @@ export class TreeRestore {
     const isDirectory = plainKind(kind) === SnapshotNodeKind.changedDirectory;
     this.#checkKey(bytes, keyStart, keyEnd);
     if (this.#history === null || recordEnd < recordStart) {
-      throw bad("a change makes no sense");
+      throw bad("the snapshot has an invalid change in its history");
     }
     const revision = this.#revision - readUint64(bytes, part.end - CHANGE_TAIL_BYTES);
     const isNew = recordEnd - recordStart === CREATED_BYTES;
@@ -310,7 +312,7 @@ export class TreeRestore {
     });
   }
 
-  /** Takes in what came before its directory, level by level. */
+  /** Adds the nodes that arrived before their directory, one tree level at a time. */
   #adopt(): void {
     for (let before = -1; this.#orphans.length !== before;) {
       before = this.#orphans.length;
@@ -322,7 +324,7 @@ export class TreeRestore {
   }
 }
 
-/** `bytes` has the key and, behind it, the record. */
+/** `bytes` holds the key, followed by the record. */
 interface Orphan {
   readonly isDirectory: boolean;
   readonly bytes: Buffer;
@@ -330,7 +332,7 @@ interface Orphan {
   readonly lease: bigint | null;
 }
 
-/** What has a key and a record, up to `end` of its bytes. */
+/** A part with a key and a record. It ends at `end`. */
 interface Part {
   readonly kind: number;
   readonly bytes: Buffer;
@@ -356,7 +358,7 @@ function readPart(bytes: Buffer, at: number, end: number): Part {
   return { kind, bytes, end, keyStart, keyEnd, recordStart: keyEnd, recordEnd, lease };
 }
 
-/** Whether the record bytes[recordStart, recordEnd) can be that of a node in a tree of this revision. */
+/** Throws unless bytes[recordStart, recordEnd) is a valid record for a tree at this revision. */
 function checkRecord(
   bytes: Buffer,
   recordStart: number,
@@ -366,23 +368,25 @@ function checkRecord(
 ): void {
   const valueBytes = recordEnd - recordStart - RECORD_HEAD_BYTES;
   if (valueBytes < 0 || (isDirectory && valueBytes > 0)) {
-    throw bad("a record makes no sense");
+    throw bad("the snapshot has an invalid record");
   }
   // A node newer than the tree would be missing from the next snapshot.
   const created = readCreateRevision(bytes, recordStart);
   const modified = readModRevision(bytes, recordStart);
   const isOrdered = created > 0 && created <= modified && modified <= revision;
   if (!isOrdered || readVersion(bytes, recordStart) === 0) {
-    throw bad("the revisions of a node make no sense");
+    throw bad("a node in the snapshot has invalid revisions");
   }
 }
 
-/** A number that is too large, or a node that is there twice, is found by whoever takes it in. */
+/** Converts errors from lower layers, such as an oversized number or a duplicate node, to DT_KV_BAD_SNAPSHOT. */
 function refusing(run: () => void): void {
   try {
     run();
   } catch (cause) {
-    throw cause instanceof KvError ? cause : bad("a node cannot be taken in", cause);
+    throw cause instanceof KvError
+      ? cause
+      : bad("a node in the snapshot cannot be restored", cause);
   }
 }
 

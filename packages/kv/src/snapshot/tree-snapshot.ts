@@ -27,10 +27,10 @@ import {
   VERSION,
 } from "./format.ts";
 
-/** A key that is passed over takes time, too: as much as a node of so many bytes. */
+/** Skipping a key also takes time, so it counts as a node of this size. */
 const PASSED_OVER_BYTES = 64;
 
-/** Reads a tree as it is when this is made, and with `hasHistory` its history, while it goes on changing. */
+/** Reads a point-in-time snapshot of a tree while writes continue. Includes the history if `hasHistory` is set. */
 export class TreeSnapshot implements SnapshotSource {
   readonly #tree: PinnedTree;
   readonly #floor: number;
@@ -39,9 +39,9 @@ export class TreeSnapshot implements SnapshotSource {
   #cursor: ByteKey | null = null;
   #count = 0;
   #step: "header" | "settings" | "nodes" | "history" | "end" | "done" = "header";
-  /** Limits and leases of now: they are few, and change in place. */
+  /** The limits and leases are encoded up front, because they are few and are modified in place. */
   #settings: Buffer;
-  /** Has what `next` gave last: a buffer for each piece would have all garbage collected again and again. */
+  /** Holds the last chunk from `next`. A new buffer per chunk would trigger repeated full garbage collections. */
   readonly #writer = new ByteWriter();
 
   constructor(tree: Tree, hasHistory: boolean) {
@@ -202,7 +202,7 @@ function writeChange(writer: ByteWriter, change: ChangeCursor, treeRevision: num
   writer.u64(change.timestampMs);
 }
 
-/** Up to the record, which has room and is written next. */
+/** Writes the header and key of a part, and reserves space for the record. */
 function beginPart(
   writer: ByteWriter,
   kind: number,
@@ -218,7 +218,7 @@ function beginPart(
   writer.pos += writer.buf.write(key, writer.pos, "latin1");
 }
 
-/** The record buf[start, end), and its lease behind it. */
+/** Writes the record buf[start, end), followed by its lease ID. */
 function writeRecord(writer: ByteWriter, buf: Buffer, start: number, end: number): void {
   writer.range(buf, start, end);
   if (hasLease(start)) {

@@ -2,7 +2,7 @@
 import { isUtf8 } from "node:buffer";
 import { Rejection } from "../rejection.ts";
 
-/** What `toString("latin1")` ends up calling; called directly it takes a quarter less time. */
+/** The method behind `toString("latin1")`. Calling it directly takes a quarter less time. */
 interface Latin1Source {
   latin1Slice(start: number, end: number): string;
 }
@@ -12,7 +12,7 @@ function readLatin1(buf: Buffer, start: number, end: number): string {
   return (buf as Buffer & Latin1Source).latin1Slice(start, end);
 }
 
-/** Longest key in bytes of UTF-8, a leading slash not counted. */
+/** Maximum key length in UTF-8 bytes, excluding a leading slash. */
 export const MAX_KEY_BYTES = 8192;
 
 export const SLASH = 0x2f;
@@ -21,21 +21,21 @@ const SEPARATOR = "/";
 declare const isByteKey: unique symbol;
 
 /**
- * A key as the store holds it: one character per byte of its UTF-8 form, without a leading slash. Such strings
- * cost no decoding, take one byte per byte, and compare with `<` in the byte order of the keys. The root is "".
+ * The internal form of a key: one character per UTF-8 byte, without a leading slash. Such strings need no
+ * decoding, use one byte per character and compare in byte order with `<`. The root is "".
  */
 export type ByteKey = string & { readonly [isByteKey]: true };
 
 export const ROOT_KEY: ByteKey = "" as ByteKey;
 
-/** Where the key of buf[start, end) begins: one leading slash is ignored. */
+/** Returns the start of the key in buf[start, end), skipping one leading slash. */
 export function keyStart(buf: Buffer, start: number, end: number): number {
   return start < end && buf[start] === SLASH ? start + 1 : start;
 }
 
 /**
- * Checks buf[start, end), a key from `keyStart` on: 0 when it is well-formed. The empty key is the root. Empty
- * segments are refused, and so are a second leading slash and a slash at the end, which are empty segments too.
+ * Validates the key in buf[start, end), where `start` comes from `keyStart`. Returns 0 if it is well-formed. The empty
+ * key is the root. Empty segments are rejected, which includes a second leading slash and a trailing slash.
  */
 export function checkKey(buf: Buffer, start: number, end: number): Rejection | 0 {
   if (end - start > MAX_KEY_BYTES) {
@@ -57,12 +57,12 @@ export function checkKey(buf: Buffer, start: number, end: number): Rejection | 0
   return seen < 0x80 || isUtf8(buf.subarray(start, end)) ? 0 : Rejection.keyNotUtf8;
 }
 
-/** The key of buf[start, end), as `keyStart` found it. It is well-formed only if `checkKey` says so. */
+/** Reads the key in buf[start, end), where `start` comes from `keyStart`. Does not validate it; see `checkKey`. */
 export function readKey(buf: Buffer, start: number, end: number): ByteKey {
   return readLatin1(buf, start, end) as ByteKey;
 }
 
-/** Whether `key` is buf[start, end). */
+/** Whether `key` equals buf[start, end). */
 export function isKeyAt(key: ByteKey, buf: Buffer, start: number, end: number): boolean {
   const { length } = key;
   if (length !== end - start) {
@@ -76,7 +76,7 @@ export function isKeyAt(key: ByteKey, buf: Buffer, start: number, end: number): 
   return true;
 }
 
-/** The key of a text; for callers that have no bytes at hand. */
+/** Converts a string to the internal form. */
 export function toByteKey(text: string): ByteKey {
   const bytes = Buffer.from(text, "utf8");
   return readKey(bytes, keyStart(bytes, 0, bytes.length), bytes.length);
@@ -86,12 +86,12 @@ export function keyText(key: ByteKey): string {
   return Buffer.from(key, "latin1").toString("utf8");
 }
 
-/** The directory that holds `key`. The root has none; asked for it, the answer is the root. */
+/** Returns the parent directory of `key`. The parent of the root is the root. */
 export function parentKey(key: ByteKey): ByteKey {
   return key.slice(0, Math.max(0, key.lastIndexOf(SEPARATOR))) as ByteKey;
 }
 
-/** Whether `key` lies somewhere below `directory`. */
+/** Whether `key` is a descendant of `directory`. */
 export function isBelow(key: ByteKey, directory: ByteKey): boolean {
   return directory === ROOT_KEY
     ? key !== ROOT_KEY
@@ -100,9 +100,7 @@ export function isBelow(key: ByteKey, directory: ByteKey): boolean {
         key.startsWith(directory);
 }
 
-/**
- * The child of `directory` on the way to `key`, which lies below it: the key itself when it is a child.
- */
+/** Returns the child of `directory` on the path to its descendant `key`, which may be `key` itself. */
 export function childOnPath(directory: ByteKey, key: ByteKey): ByteKey {
   const slash = key.indexOf(SEPARATOR, directory === ROOT_KEY ? 0 : directory.length + 1);
   return slash < 0 ? key : (key.slice(0, slash) as ByteKey);

@@ -1,18 +1,18 @@
 // Hot path: per created key. Bench: bench/store.bench.ts. No closures.
 import type { ByteKey } from "./byte-key.ts";
 
-/** Children in one leaf, at most. Half of it is what an insertion moves on average in a full leaf. */
+/** Maximum children per leaf. An insertion into a full leaf moves half of them on average. */
 const LEAF_MAX = 256;
 
-/** Nodes in the order of their keys. The keys stand here too, so that a search touches no node. */
+/** Nodes in key order. The keys are duplicated here so that a search does not touch the nodes. */
 interface Leaf<N> {
   readonly keys: ByteKey[];
   readonly nodes: N[];
 }
 
 /**
- * The children of one directory in the byte order of their keys: a list of sorted leaves, none empty. Inserting
- * and removing cost a search and a move within one leaf, however many children there are.
+ * The children of a directory in key byte order, stored as a list of sorted, non-empty leaves. An insertion or
+ * removal costs one search and a move within one leaf, regardless of the number of children.
  */
 export class ChildList<N extends { readonly key: ByteKey }> {
   readonly #leaves: Leaf<N>[] = [];
@@ -29,7 +29,7 @@ export class ChildList<N extends { readonly key: ByteKey }> {
     return node?.key === key ? node : null;
   }
 
-  /** Adds a node whose key comes after all others; false when it does not. */
+  /** Appends a node if its key sorts after all others. Otherwise returns false. */
   append(node: N): boolean {
     const leaves = this.#leaves;
     const { key } = node;
@@ -51,7 +51,7 @@ export class ChildList<N extends { readonly key: ByteKey }> {
     return true;
   }
 
-  /** The caller has made sure that no child has this key. */
+  /** The key must not be in the list. */
   insert(node: N): void {
     const leaves = this.#leaves;
     const { key } = node;
@@ -66,7 +66,7 @@ export class ChildList<N extends { readonly key: ByteKey }> {
     const at = lowerBound(keys, key);
     if (at === keys.length) {
       if (at === LEAF_MAX) {
-        // Ascending keys, such as sequences and times, leave full leaves behind.
+        // Start a new leaf, so that ascending keys such as sequence numbers and timestamps fill their leaves.
         leaves.splice(leafAt + 1, 0, { keys: [key], nodes: [node] });
       } else {
         keys.push(key);
@@ -82,7 +82,7 @@ export class ChildList<N extends { readonly key: ByteKey }> {
     }
   }
 
-  /** The node is one of the children. */
+  /** The node must be in the list. */
   remove(node: N): void {
     const leafAt = this.#leafOf(node.key);
     const { keys, nodes } = this.#leaves[leafAt] as Leaf<N>;
@@ -95,7 +95,7 @@ export class ChildList<N extends { readonly key: ByteKey }> {
     this.#count--;
   }
 
-  /** Walks all children, or those after `key`. The list must not change meanwhile. */
+  /** Iterates over all children, or those after the key `after`. The list must not change during the iteration. */
   walk(after: ByteKey | null): ChildWalk<N> {
     const leafAt = after === null ? 0 : this.#leafOf(after);
     const keys = this.#leaves[leafAt]?.keys;
@@ -123,7 +123,7 @@ export class ChildList<N extends { readonly key: ByteKey }> {
   }
 }
 
-/** One pass over a ChildList. */
+/** An iterator over a ChildList. */
 export class ChildWalk<N> {
   readonly #leaves: readonly Leaf<N>[];
   #leafAt: number;
@@ -135,7 +135,7 @@ export class ChildWalk<N> {
     this.#at = at;
   }
 
-  /** Null when there is no further child. */
+  /** Returns null at the end. */
   next(): N | null {
     for (;;) {
       const leaf = this.#leaves[this.#leafAt];
@@ -153,11 +153,11 @@ export class ChildWalk<N> {
   }
 }
 
-/** Place of the first key that is not below `key`. */
+/** Returns the index of the first key that is not less than `key`. */
 function lowerBound(keys: readonly ByteKey[], key: ByteKey): number {
   let low = 0;
   let high = keys.length;
-  // Ascending keys go to the end.
+  // Fast path for ascending keys.
   if (high > 0 && (keys[high - 1] as ByteKey) < key) {
     return high;
   }

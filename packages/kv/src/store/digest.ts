@@ -8,8 +8,8 @@ import type { Tree } from "./tree.ts";
 const LENGTHS_BYTES = 9;
 
 /**
- * SHA-256 over every node with its key and all its fields, in tree order, the revision, the leases and the limits of the history, as hexadecimal. Two
- * replicas that have applied the same entries have the same digest. Takes a walk over the whole tree.
+ * Returns a hexadecimal SHA-256 hash of all nodes in tree order, the revision, the leases and the history
+ * limits. Replicas that have applied the same entries have the same digest. Walks the whole tree.
  */
 function digestTree(tree: Tree): string {
   const hash = createHash("sha256");
@@ -20,7 +20,7 @@ function digestTree(tree: Tree): string {
     lengths.writeUInt32BE(node.valueLength, 4);
     lengths[8] = node instanceof DirectoryNode ? 1 : 0;
     hash.update(lengths).update(node.key, "latin1");
-    // With the lease that stands before it.
+    // Include the lease ID, which precedes the record.
     const start = hasLease(node.recordStart) ? node.recordStart - LEASE_BYTES : node.recordStart;
     hash.update(node.recordBuf.subarray(start, node.recordEnd));
     if (node instanceof DirectoryNode) {
@@ -41,7 +41,7 @@ function describeLease({ id, generation, ttlMs, remainingMs }: Lease): string {
   return `${id} ${generation} ${ttlMs} ${remainingMs}`;
 }
 
-/** So that the first child is the next to be taken. */
+/** Pushes in reverse, so that the first child is popped first. */
 function pushReversed(left: Node[], directory: DirectoryNode): void {
   const children: Node[] = [];
   const walk = directory.children.walk(null);
@@ -53,7 +53,7 @@ function pushReversed(left: Node[], directory: DirectoryNode): void {
   }
 }
 
-/** Of a tree and its directory; that of the tree alone while nothing was ever written to the directory. */
+/** Returns the digest of a tree and its cluster metadata. Metadata that was never written is left out. */
 export function digestTrees(tree: Tree, directory: Tree | null): string {
   const digest = digestTree(tree);
   return directory === null || directory.revision === 0

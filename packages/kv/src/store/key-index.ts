@@ -4,29 +4,29 @@ import { randomInt } from "node:crypto";
 import { isKeyAt, MAX_KEY_BYTES, type ByteKey } from "./byte-key.ts";
 import type { Node } from "./node.ts";
 
-/** Tables of an index. Each grows on its own, so that no write waits until all nodes are moved. */
+/** The index is sharded into tables that grow independently, so no write has to rehash all nodes. */
 const TABLE_BITS = 6;
 const INITIAL_SLOTS = 8;
-/** Slots per node are kept between 1.5 and 3: short probes for few bytes. */
+/** Keeps 1.5 to 3 slots per node, which gives short probes for little memory. */
 const FULL_NUMERATOR = 2;
 const FULL_DENOMINATOR = 3;
-/** In place of a hash: the slot is free. */
+/** The hash value that marks a free slot. */
 const FREE = 0;
 
-/** Where the bytes of a key are spelled out, for the moment of a call. */
+/** Holds the bytes of a key during one call. */
 const scratch: Buffer = Buffer.alloc(MAX_KEY_BYTES);
 
 /**
- * Finds nodes by the bytes of their keys, right where they lie in a request or log entry: a Map would need a
- * string of them first, which costs as much as the search.
+ * Finds nodes by key bytes directly in a request or log entry. A Map would need a string first, and
+ * creating it costs as much as the lookup.
  */
 export class KeyIndex {
-  /** Differs from process to process, so that nobody can choose keys that collide. */
+  /** Random per process, so that an attacker cannot choose colliding keys. */
   readonly #seed: number = randomInt(2 ** 32) | 0;
-  /** `NO_NODES` where there are none yet: a process may have thousands of small trees. */
+  /** Unused tables share `NO_NODES`, because a process may have thousands of small trees. */
   readonly #tables: HashTable[] = Array.from({ length: 1 << TABLE_BITS }, () => NO_NODES);
   #count = 0;
-  /** By table. */
+  /** Nodes from `addLater`, by table. */
   #waiting: (Waiting | undefined)[] = [];
   #waitingCount = 0;
 
@@ -34,7 +34,7 @@ export class KeyIndex {
     return this.#count;
   }
 
-  /** The node whose key is buf[start, end); null when there is none. */
+  /** Returns the node whose key is buf[start, end), or null. */
   find(buf: Buffer, start: number, end: number): Node | null {
     const hash = hashBytes(this.#seed, buf, start, end);
     return this.#tableOf(hash).find(hash, buf, start, end);
@@ -44,22 +44,22 @@ export class KeyIndex {
     return hashBytes(this.#seed, buf, start, end);
   }
 
-  /** Reads where the search for a key with this `hash` begins, and returns something of it. */
+  /** Loads the first slot for `hash` into the CPU cache, and returns a value derived from it. */
   touch(hash: number): number {
     return this.#tableOf(hash).touch(hash);
   }
 
-  /** A node whose key has this `hash`, found without a look at any node; null when there is none. */
+  /** Returns a node with this hash, or null, without reading any node. */
   likely(hash: number): Node | null {
     return this.#tableOf(hash).likely(hash);
   }
 
-  /** As `find`, for a key that is at hand as a string; slower. */
+  /** Like `find`, but takes a string and is slower. */
   findKey(key: ByteKey): Node | null {
     return key.length > MAX_KEY_BYTES ? null : this.find(scratch, 0, this.#spell(key));
   }
 
-  /** Adds a node; the caller has made sure that no node has its key. */
+  /** Adds a node. Its key must not be in the index. */
   add(node: Node): void {
     const hash = this.#hashOf(node);
     this.#tableAt(hash >>> (32 - TABLE_BITS)).add(hash, node);
@@ -67,8 +67,8 @@ export class KeyIndex {
   }
 
   /**
-   * Adds a node with the key buf[start, end), which is not found before `settle`. Each table then gets its size at once, and
-   * stays in the processor's caches while it is filled.
+   * Queues a node with the key buf[start, end), which cannot be found until `settle`. Each table is
+   * then sized once and stays in the CPU cache while it is filled.
    */
   addLater(node: Node, buf: Buffer, start: number, end: number): void {
     const hash = hashBytes(this.#seed, buf, start, end);
@@ -98,7 +98,7 @@ export class KeyIndex {
     this.#count--;
   }
 
-  /** For adding to it. */
+  /** Returns a table for insertion, creating it if needed. */
   #tableAt(at: number): HashTable {
     let table = this.#tables[at] as HashTable;
     if (table === NO_NODES) {
@@ -122,15 +122,15 @@ export class KeyIndex {
   }
 }
 
-/** Nodes that are added at once, and their hashes. */
+/** Nodes queued for bulk insertion, with their hashes. */
 interface Waiting {
   readonly hashes: number[];
   readonly nodes: Node[];
 }
 
 /**
- * Open addressing with linear probing. The hash of each node stands beside its slot, so that other nodes are hardly
- * ever looked at.
+ * Open addressing with linear probing. Each slot's hash is stored in a parallel array, so a lookup
+ * rarely reads other nodes.
  */
 class HashTable {
   #hashes = new Int32Array(INITIAL_SLOTS);
@@ -186,10 +186,10 @@ class HashTable {
     const mask = hashes.length - 1;
     let free = hash & mask;
     while (slots[free] !== node) {
-      assert(hashes[free] !== FREE, "a node is removed that was never added");
+      assert(hashes[free] !== FREE, "the node to remove is not in the index");
       free = (free + 1) & mask;
     }
-    // Moves up what was pushed behind the freed slot, so that probes never end too early.
+    // Backward-shift deletion: moves displaced nodes into the gap, so that probes never stop early.
     for (let slot = (free + 1) & mask; hashes[slot] !== FREE; slot = (slot + 1) & mask) {
       const candidate = hashes[slot] as number;
       const probed = (slot - candidate) & mask;

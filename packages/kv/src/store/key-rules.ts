@@ -11,27 +11,27 @@ import {
 } from "./byte-key.ts";
 
 /**
- * What the keys of a store mean. The store itself only knows that each has a place in some directory, and the order there; its
- * history, transactions and leases are the same under all rules.
+ * Defines the key syntax and order of a store. The store only assumes that each key has a parent
+ * directory and a position in it. History, transactions and leases work the same under all rules.
  */
 export interface KeyRules {
   /** Whether keys can be directories. */
   readonly hasDirectories: boolean;
-  /** Where the key of buf[start, end) begins. */
+  /** Returns the start of the key in buf[start, end). */
   start(buf: Buffer, start: number, end: number): number;
-  /** 0 when buf[start, end), from `start` on, is a key. */
+  /** Returns 0 if buf[start, end) is a valid key. */
   check(buf: Buffer, start: number, end: number): Rejection | 0;
   /** The directory that holds `key`. */
   parentOf(key: ByteKey): ByteKey;
-  /** The same for the key buf[start, end): the key of its directory is buf[start, parentEnd). */
+  /** Like `parentOf` for the key buf[start, end). The parent's key is buf[start, parentEnd). */
   parentEnd(buf: Buffer, start: number, end: number): number;
-  /** The child of `directory` on the way to `key`, which lies below it. */
+  /** Returns the child of `directory` on the path to its descendant `key`. */
   childOnPath(directory: ByteKey, key: ByteKey): ByteKey;
-  /** Below 0 when `a` comes before `b` in a walk over everything. */
+  /** Negative if `a` precedes `b` in a walk over the whole tree. */
   compare(a: ByteKey, b: ByteKey): number;
 }
 
-/** Names separated by slashes: a value lies in the directories that its key names. */
+/** Hierarchical keys, with segments separated by slashes. */
 export const TREE_KEYS: KeyRules = {
   hasDirectories: true,
   start: keyStart,
@@ -42,7 +42,7 @@ export const TREE_KEYS: KeyRules = {
   compare: comparePaths,
 };
 
-/** Any bytes are a key, in the order of the bytes, and there are no directories but the root. */
+/** Flat keys: any bytes, in byte order. The root is the only directory. */
 export const FLAT_KEYS: KeyRules = {
   hasDirectories: false,
   start: (_buf, start) => start,
@@ -62,7 +62,7 @@ function parentEnd(buf: Buffer, start: number, end: number): number {
   return start;
 }
 
-/** Segment by segment, a directory before what is in it. */
+/** Compares segment by segment, so a directory precedes its contents. */
 function comparePaths(a: ByteKey, b: ByteKey): number {
   const length = Math.min(a.length, b.length);
   for (let at = 0; at < length; at++) {

@@ -1,29 +1,32 @@
 import type { Node } from "./node.ts";
 
-/** In place of the id of a lease: none. */
+/** The lease ID that means "no lease". */
 export const NO_LEASE = 0n;
 
-/** Milliseconds that a lease may live without being renewed: below, one slow round of a network ends it. */
+/** The minimum TTL. With less, one slow network round trip could expire a lease. */
 export const MIN_TTL_MS = 1000;
 /** A year of 366 days. */
 export const MAX_TTL_MS: number = 366 * 24 * 3_600_000;
 
-/** What keys belong to that shall go together. */
+/** A lease. Its keys are deleted together when it ends. */
 export class Lease {
   readonly id: bigint;
-  /** It lives at least so long after it was renewed. */
+  /** The minimum lifetime after a renewal. */
   readonly ttlMs: number;
-  /** Rises with every entry about it, and is never that of another lease: who wants to end it names the one that they saw. */
+  /**
+   * Increases with every entry for this lease and is unique across leases. An expiration names the
+   * generation that the leader saw.
+   */
   generation: number;
-  /** What was left of its life when the log noted it last: what a new leader gives it. */
+  /** The remaining time at the last checkpoint in the log. A new leader starts from it. */
   remainingMs: number;
-  /** What goes with it. */
+  /** The attached nodes. */
   readonly nodes: Set<Node> = new Set();
-  /** When it ends by the clock of this node, if this node leads; only for the keeper of leases. */
+  /** The expiry time by the local clock, valid on the leader. Only LeaseManager uses it. */
   deadlineMs = 0;
-  /** The leader has asked the log to end it; only for the keeper of leases. */
+  /** The leader has proposed the expiration. Only LeaseManager uses it. */
   isEnding = false;
-  /** The leader has asked the log to note how long it has been silent. */
+  /** The leader has proposed a checkpoint of the remaining time. */
   isNoting = false;
 
   constructor(id: bigint, ttlMs: number, generation: number, remainingMs: number = ttlMs) {
@@ -36,9 +39,9 @@ export class Lease {
 
 /** The leases of a store, by id. */
 export class Leases {
-  /** Called when there is a first lease. */
+  /** Called when the store gets its first lease. */
   onFirst: () => void = () => {};
-  /** Entries about leases so far. */
+  /** The last generation assigned to a lease. */
   generation = 0;
   #leases = new Map<bigint, Lease>();
 
@@ -65,7 +68,7 @@ export class Leases {
     return this.#leases.values();
   }
 
-  /** Becomes what `other` is, which must not be used any more. */
+  /** Takes the contents of `other`, which must not be used afterwards. */
   takeOver(other: Leases): void {
     this.generation = other.generation;
     this.#leases = other.#leases;

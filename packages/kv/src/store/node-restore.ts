@@ -7,14 +7,14 @@ import type { RecordSpace } from "./record-space.ts";
 import type { LiveTree } from "./tree-reader.ts";
 
 /**
- * Puts nodes back into an empty tree, each with the record that it had. Any order will do; that of a walk, a directory
- * before what is in it, is the quick one: it needs no search.
+ * Restores nodes with their records into an empty tree. Any order works, but tree order is fastest
+ * because it needs no search.
  */
 export class NodeRestore {
   readonly #tree: LiveTree;
   readonly #nodes: KeyIndex;
   readonly #records: RecordSpace;
-  /** The root, and the directories down to that of the last node. */
+  /** The directories from the root to the parent of the last node. */
   readonly #path: DirectoryNode[];
 
   constructor(tree: LiveTree, nodes: KeyIndex, records: RecordSpace) {
@@ -25,8 +25,8 @@ export class NodeRestore {
   }
 
   /**
-   * Adds the node with the key buf[keyStart, keyEnd) and a copy of the record buf[keyEnd, end). False, with nothing changed,
-   * when its directory is not there; throws when the key is there already.
+   * Adds the node with the key buf[keyStart, keyEnd) and a copy of the record buf[keyEnd, end). Returns
+   * false and changes nothing if its directory does not exist. Throws if the key already exists.
    */
   add(
     isDirectory: boolean,
@@ -54,7 +54,7 @@ export class NodeRestore {
     }
     if (lease !== null) {
       const found = this.#tree.leases.find(lease);
-      assert(found !== null, "a node belongs to a lease that is not there");
+      assert(found !== null, "a node refers to an unknown lease");
       found.nodes.add(node);
     }
     return true;
@@ -64,7 +64,7 @@ export class NodeRestore {
     this.#nodes.settle();
   }
 
-  /** The one with the key buf[start, end), if it is there. */
+  /** Returns the directory with the key buf[start, end), or null. */
   #directory(buf: Buffer, start: number, end: number): DirectoryNode | null {
     const path = this.#path;
     for (let at = path.length - 1; at >= 0; at--) {

@@ -10,29 +10,29 @@ import {
   RECORD_HEAD_BYTES,
 } from "./record.ts";
 
-/** In place of the number of a change. */
+/** The change number that means "no change". */
 export const NO_CHANGE = -1;
 
-/** What the tree holds under a key. A value stays a value, and a directory a directory, until it is deleted. */
+/** The entry under a key. A node cannot change between value and directory without being deleted. */
 export type Node = ValueNode | DirectoryNode;
 
 /**
- * The record, recordBuf[recordStart, recordEnd), is laid out as record.ts says, in memory that belongs to the tree's
- * RecordSpace and is written again: copy what is kept beyond the current call.
+ * The record is recordBuf[recordStart, recordEnd), in the layout of record.ts. The tree's
+ * RecordSpace owns and reuses that memory, so copy anything that outlives the current call.
  */
 class TreeNode {
   readonly key: ByteKey;
   recordBuf: Buffer = NO_RECORD;
   recordStart = 0;
   recordEnd = 0;
-  /** Only for the history: its last change of this key. */
+  /** A link to the key's last change. Only History uses it. */
   lastChange = NO_CHANGE;
 
   constructor(key: ByteKey) {
     this.key = key;
   }
 
-  /** False once the node was removed: it has no record any more. */
+  /** False once the node has been removed and has no record. */
   get isInTree(): boolean {
     return this.recordEnd > 0;
   }
@@ -59,7 +59,7 @@ class TreeNode {
     return readUpdatedMs(this.recordBuf, this.recordStart);
   }
 
-  /** Leaves the node without a record; whoever calls it looks after the place. */
+  /** Detaches the record. The caller is responsible for releasing its slot. */
   dropRecord(): void {
     this.recordBuf = NO_RECORD;
     this.recordStart = 0;
@@ -73,7 +73,7 @@ class TreeNode {
 }
 
 export class ValueNode extends TreeNode {
-  /** Whether the value is buf[start, end). */
+  /** Whether the value equals buf[start, end). */
   holds(buf: Buffer, start: number, end: number): boolean {
     const valueStart = this.recordStart + RECORD_HEAD_BYTES;
     return this.recordBuf.compare(buf, start, end, valueStart, this.recordEnd) === 0;
@@ -86,12 +86,12 @@ export class ValueNode extends TreeNode {
   }
 }
 
-/** Writes below a directory leave its own revision and version as they are. */
+/** Writes below a directory do not change its own revision and version. */
 export class DirectoryNode extends TreeNode {
   readonly children: ChildList<Node> = new ChildList<Node>();
 }
 
-/** What `node` was while it had the record buf[start, end). */
+/** Returns a past version of `node` with the record buf[start, end). */
 export function oldVersion(node: Node, buf: Buffer, start: number, end: number): Node {
   const old = node instanceof ValueNode ? new ValueNode(node.key) : new DirectoryNode(node.key);
   old.recordBuf = buf;

@@ -7,30 +7,30 @@ import type { TreeReader } from "./tree-reader.ts";
 import { TreeWalk } from "./tree-walk.ts";
 import type { Tree } from "./tree.ts";
 
-/** A part of a tree at one revision: what comes behind `after`, up to `to`, in the order of the tree. */
+/** A key range of a tree at one revision, from `after` (exclusive) to `to` (inclusive) in tree order. */
 export interface TreePart {
   readonly revision: number;
-  /** Keys with one character for each byte. Empty for the begin. */
+  /** Bounds are latin1 strings with one character per key byte. Empty for the start of the tree. */
   readonly after: string;
-  /** Empty for the end. */
+  /** Empty for the end of the tree. */
   readonly to: string;
-  /** Keys in it. */
+  /** The number of keys in the range. */
   readonly count: number;
 }
 
-/** Of every key in a part, with its fields, value and lease. */
+/** A range with a hash of its keys, metadata, values and leases. */
 export interface PartDigest extends TreePart {
   readonly digest: string;
 }
 
-/** The part that begins behind `after`, as it is now, and ends when it has `maxBytes`. */
+/** Hashes the current state from the key after `after` until `maxBytes` is reached. */
 export function digestNext(tree: Tree, after: string, maxBytes: number): PartDigest {
   return digestNodes(tree, tree.root, { after, to: ROOT_KEY, count: Infinity }, maxBytes);
 }
 
 /**
- * The same part of another replica's tree, whose digest is the same if both hold the same. Null where the history does not have
- * the revision.
+ * Hashes the same range on another replica. Equal contents give equal digests. Returns null if the
+ * revision is not in the history.
  */
 export function digestPart(tree: Tree, part: TreePart): PartDigest | null {
   const reader = tree.at(part.revision);
@@ -49,7 +49,7 @@ function digestNodes(
   const { revision, rules } = reader;
   let last: ByteKey = ROOT_KEY;
   let count = 0;
-  // One key more than there should be tells as much as all that follow.
+  // One extra key already proves a mismatch.
   while (writer.pos < maxBytes && count <= part.count) {
     const node = walk.next();
     if (node === null || (to !== ROOT_KEY && rules.compare(node.key, to) > 0)) {

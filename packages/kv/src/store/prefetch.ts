@@ -3,20 +3,21 @@ import type { KeyIndex } from "./key-index.ts";
 import type { Node } from "./node.ts";
 import { RECORD_HEAD_BYTES } from "./record.ts";
 
-/** What so many keys need stays in the processor's caches until it is used. */
+/** The data of this many keys stays in the CPU cache until it is used. */
 export const PREFETCH_KEYS = 64;
-/** A smaller tree is there anyway. */
+/** A smaller tree is already in the cache. */
 export const PREFETCH_MIN_NODES = 2048;
 
 const hashes = new Int32Array(PREFETCH_KEYS);
-/** Takes what was read, so that the compiler leaves no read out. */
+/** Receives the loaded values, so that the compiler cannot eliminate the loads. */
 const seen = new Int32Array(1);
 
 /**
- * Brings into the processor's caches what puts or gets of these keys are going to read; `bounds` has where each begins and ends in `buf`.
- * Each waits for the memory five times, and each answer says what to ask for next. Here each of the steps is taken for all keys
- * in one short loop, so the processor waits for many at a time. Nothing is changed. Returns for each key the node that
- * most likely has it, or null.
+ * Loads the data that puts or gets of these keys will read into the CPU cache. `bounds` holds the start and
+ * end of each key in `buf`. Returns the likely node of each key, or null, and modifies nothing.
+ *
+ * A lookup makes five dependent memory accesses. Running each step for all keys in one short loop
+ * lets the CPU overlap the cache misses.
  */
 export function prefetchKeys(
   index: KeyIndex,

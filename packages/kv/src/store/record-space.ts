@@ -8,35 +8,35 @@ import {
   type RecordHolder,
 } from "./record.ts";
 
-/** The first slab of a size, and the largest ones: each is twice as large as the one before. */
+/** The slabs of a size class start at the first size and double up to the second. */
 const FIRST_SLAB_BYTES = 4096;
 const SLAB_BYTES = 1 << 20;
 const SHARED_MIN_BYTES = 16 << 10;
-/** Larger records get a buffer of their own. */
+/** Larger records get their own buffer. */
 export const SLOT_MAX_BYTES = 4096;
-/** Up to here classes are 16 bytes apart, beyond it an eighth of the power of two below. */
+/** Size classes are 16 bytes apart up to this size. Above it, the step is an eighth of the next lower power of two. */
 const FINE_MAX_BYTES = 512;
 const CLASS_COUNT = 96;
 const OWN_BUFFER = -1;
 
-/** The record of a node that is in no tree. */
+/** The record buffer of a node that is not in a tree. */
 export const NO_RECORD: Buffer = Buffer.alloc(0);
 
 /** Up to this many bytes a loop is cheaper than a call. */
 const LOOP_MAX_BYTES = 48;
 
 /**
- * Memory for the records of one tree, outside the heap of V8: slabs cut into places of equal size, one size to a
- * slab. A record is never changed; a released place goes to the next record of its class. Slabs are never given back. See
- * decisions/0001-records-in-slabs.md.
+ * Allocates the records of one tree outside the V8 heap. Each slab is divided into slots of one
+ * size class. Records are immutable, and a released slot is reused by the next record of its class.
+ * Slabs are never freed. See docs/internals/decisions/kv-records-in-slabs.md.
  */
 export class RecordSpace {
   readonly #classes: (SizeClass | null)[] = Array.from({ length: CLASS_COUNT }, () => null);
-  /** The one that was taken from last: of thousands of small trees, no list of classes is in the processor's caches. */
+  /** The last class used. With thousands of small trees, `#classes` is not in the CPU cache. */
   #lastClass = OWN_BUFFER;
   #last: SizeClass | null = null;
 
-  /** Gives a node without a record its first one. The value is a copy of source[start, end). */
+  /** Allocates a node's first record. The value is a copy of source[start, end). */
   create(
     node: RecordHolder,
     revision: number,
@@ -52,7 +52,7 @@ export class RecordSpace {
     copyBytes(source, start, end, recordBuf, recordStart + RECORD_HEAD_BYTES);
   }
 
-  /** Gives a node without a record a copy of source[start, end), a whole record. */
+  /** Allocates a node's first record as a copy of the complete record source[start, end). */
   restore(
     node: RecordHolder,
     source: Buffer,
@@ -65,8 +65,8 @@ export class RecordSpace {
   }
 
   /**
-   * Gives a node its next record; the value is a copy of source[start, end). The one before stays as it is until somebody
-   * releases it.
+   * Allocates a node's next record, with a copy of source[start, end) as the value. The old record
+   * stays valid until it is released.
    */
   replace(
     node: RecordHolder,
@@ -84,7 +84,7 @@ export class RecordSpace {
     copyBytes(source, start, end, recordBuf, recordStart + RECORD_HEAD_BYTES);
   }
 
-  /** Nobody needs the record buf[start, end) any more; another one may take its place at once. */
+  /** Releases the record buf[start, end). Its slot may be reused immediately. */
   release(buf: Buffer, start: number, end: number): void {
     const slotStart = hasLease(start) ? start - LEASE_BYTES : start;
     const sizeClass = classOf(end - slotStart);
@@ -97,7 +97,7 @@ export class RecordSpace {
     const bytes = lease === null ? recordBytes : LEASE_BYTES + recordBytes;
     const sizeClass = classOf(bytes);
     if (sizeClass === OWN_BUFFER) {
-      // Not from Node's pool: a slice of that would keep all of it alive.
+      // Avoid Node's buffer pool, because one slice would keep the whole pool buffer alive.
       node.recordBuf = Buffer.allocUnsafeSlow(bytes);
       node.recordStart = 0;
     } else {
@@ -120,9 +120,9 @@ class SizeClass {
   readonly #slotBytes: number;
   #slab: Buffer = NO_RECORD;
   #nextSlabBytes = FIRST_SLAB_BYTES;
-  /** Where the next place of the slab begins. */
+  /** The offset of the next unused slot in the slab. */
   #next = 0;
-  /** Of both lists, which are not looked at while they are empty. */
+  /** The length of both free lists, cached so that they are not touched while empty. */
   #freeCount = 0;
   readonly #freeSlabs: Buffer[] = [];
   readonly #freeStarts: number[] = [];
@@ -156,8 +156,8 @@ class SizeClass {
 }
 
 /**
- * V8 does not count shared memory. It counts other buffers, and marks the whole heap again for every 64 MB more of them,
- * although a slab never becomes garbage.
+ * Large slabs use shared memory, which V8 does not count as external memory. Other buffers trigger a
+ * full heap marking for every 64 MB allocated, although a slab never becomes garbage.
  */
 function makeSlab(bytes: number): Buffer {
   return bytes < SHARED_MIN_BYTES
@@ -165,7 +165,7 @@ function makeSlab(bytes: number): Buffer {
     : Buffer.from(new SharedArrayBuffer(bytes));
 }
 
-/** 16, 32, ... 512, then eight sizes to every doubling: at most an eighth of a place is unused. */
+/** Classes are 16, 32, ... 512 bytes, then eight per doubling, so at most an eighth of a larger slot is wasted. */
 export function classOf(bytes: number): number {
   if (bytes <= FINE_MAX_BYTES) {
     return (bytes + 15) >> 4;
@@ -177,7 +177,7 @@ export function classOf(bytes: number): number {
   return (exponent << 3) | (((bytes - 1) >> (exponent - 3)) & 7);
 }
 
-/** Bytes of a place of this class. */
+/** Returns the slot size of a class. */
 export function classBytes(sizeClass: number): number {
   if (sizeClass <= FINE_MAX_BYTES >> 4) {
     return sizeClass << 4;

@@ -2,26 +2,26 @@
 import { readUint64, writeUint64 } from "@dt/codec";
 
 /**
- * What the tree keeps of a node besides its key, as it is sent to clients: big-endian
+ * The record of a node, which is stored and sent to clients in the same big-endian layout:
  *
  * ```
- *  0  8  createRevision   of the write that created the node
- *  8  8  modRevision      of the last write to it
- * 16  8  version          writes to it since it was created, that one included
- * 24  8  createdMs        times of these two writes as the leader stamped them, milliseconds since the epoch
+ *  0  8  createRevision   revision of the write that created the node
+ *  8  8  modRevision      revision of the last write
+ * 16  8  version          number of writes, including the first
+ * 24  8  createdMs        leader timestamps of the first and last write, in ms since the epoch
  * 32  8  updatedMs
- * 40  .. value            of a value node
+ * 40  .. value            value nodes only
  * ```
  */
 export const RECORD_HEAD_BYTES = 40;
 
-/** Below LARGE_VALUE_LEVEL a replica stores no more than FIRST_MAX_VALUE_BYTES. */
+/** Maximum value size in bytes, 1.5 MiB. Below feature level 1, the limit is 1 MiB. */
 export const MAX_VALUE_BYTES: number = 3 << 19;
 export const FIRST_MAX_VALUE_BYTES: number = 1 << 20;
 
 /**
- * The id of its lease stands right before a record that has one, 8 bytes. Places of records begin at multiples of 16, so the
- * start of the record tells, and all others need nothing for it.
+ * A record with a lease is preceded by the 8-byte lease ID. Slots start at multiples of 16, so the
+ * record's offset shows whether it has a lease, and records without one need no flag.
  */
 export const LEASE_BYTES = 8;
 
@@ -29,7 +29,7 @@ export function hasLease(recordStart: number): boolean {
   return (recordStart & LEASE_BYTES) !== 0;
 }
 
-/** The lease of the record that begins at `recordStart`; null for none. */
+/** Returns the lease ID of the record at `recordStart`, or null. */
 export function readLease(buf: Buffer, recordStart: number): bigint | null {
   return hasLease(recordStart) ? buf.readBigUInt64BE(recordStart - LEASE_BYTES) : null;
 }
@@ -59,7 +59,7 @@ export function readUpdatedMs(buf: Buffer, at: number): number {
   return readUint64(buf, at + UPDATED_MS_AT);
 }
 
-/** Writes the head of a node that is created now. */
+/** Writes the head of a new node. */
 export function writeNewHead(buf: Buffer, at: number, revision: number, timestampMs: number): void {
   writeUint64(buf, at, revision);
   writeUint64(buf, at + MOD_REVISION_AT, revision);
@@ -68,7 +68,7 @@ export function writeNewHead(buf: Buffer, at: number, revision: number, timestam
   writeUint64(buf, at + UPDATED_MS_AT, timestampMs);
 }
 
-/** Writes the head of a node that is written once more; its head of before is at old[oldAt]. */
+/** Writes the head of an updated node. Its previous head is at old[oldAt]. */
 export function writeNextHead(
   buf: Buffer,
   at: number,

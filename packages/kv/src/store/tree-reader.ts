@@ -4,24 +4,27 @@ import type { DirectoryNode, Node } from "./node.ts";
 import type { History } from "./history/history.ts";
 import type { Leases } from "./leases.ts";
 
-/** A tree as somebody reads it: as it is, or as it was after one revision. */
+/** A read-only view of a tree, either current or as of a past revision. */
 export interface TreeReader {
   readonly rules: KeyRules;
   readonly revision: number;
   find(key: ByteKey): Node | null;
-  /** What is right in a directory, in order, or the part behind `after`. The tree must not change meanwhile. */
+  /**
+   * Iterates over the children of a directory in order, starting after `after`. The tree must not
+   * change during the iteration.
+   */
   walk(directory: DirectoryNode, after: ByteKey | null): NodeWalk;
 }
 
 export interface NodeWalk {
   /**
-   * Null when there is nothing more. A node without a record (`isInTree`) stands for a key that was not there at the
-   * revision that is read: passing over it takes time, too.
+   * Returns null at the end. A node whose `isInTree` is false represents a key that did not exist
+   * at the view's revision. It is returned because skipping it also takes time.
    */
   next(): Node | null;
 }
 
-/** The current tree, as its views of past revisions and its restore steps use it. */
+/** The interface of the current tree that past-revision views and restores use. */
 export interface LiveTree extends TreeReader {
   readonly root: DirectoryNode;
   readonly history: History;

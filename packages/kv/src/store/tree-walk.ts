@@ -3,16 +3,19 @@ import { DirectoryNode, type Node } from "./node.ts";
 import type { NodeWalk, TreeReader } from "./tree-reader.ts";
 
 /**
- * What is in a directory, in tree order: siblings in the byte order of their keys, and when it is recursive a directory's
- * content right behind it.
+ * Iterates over a directory in tree order: siblings are sorted by key bytes, and in a recursive
+ * walk a directory's contents directly follow it.
  */
 export class TreeWalk implements NodeWalk {
   readonly #tree: TreeReader;
   readonly #isRecursive: boolean;
-  /** The walks that are under way, outermost first. */
+  /** The stack of active walks, outermost first. */
   readonly #walks: NodeWalk[] = [];
 
-  /** Begins behind `after`, which need not be there but lies below the directory; null for the begin. */
+  /**
+   * Starts after the key `after`, which must be below the directory but does not have to exist.
+   * Null starts at the beginning.
+   */
   constructor(
     tree: TreeReader,
     directory: DirectoryNode,
@@ -42,7 +45,7 @@ export class TreeWalk implements NodeWalk {
     }
   }
 
-  /** As `next`, but it also stops at keys that were not there: nodes without a record. */
+  /** Like `next`, but also returns the placeholder nodes of keys that did not exist at the revision. */
   step(): Node | null {
     const walks = this.#walks;
     for (let walk = walks.at(-1); walk !== undefined; walk = walks.at(-1)) {

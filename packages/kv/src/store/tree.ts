@@ -17,15 +17,15 @@ import { PinnedTree, TreeAt } from "./history/tree-at.ts";
 import type { NodeWalk, TreeReader } from "./tree-reader.ts";
 import { TreeWalk } from "./tree-walk.ts";
 
-/** Nodes in one tree, at most. */
+/** Maximum number of values and directories in a tree. */
 export const MAX_NODES = 10_000_000;
 
 /**
- * Nodes by key, and the children of each directory in order. Every write that changes something takes the next
- * revision, whatever it creates or removes on the way; a refused write and one that finds nothing to do take none.
+ * Stores nodes by key, and the children of each directory in order. A write that changes anything gets one
+ * new revision, however many nodes it creates or removes. A rejected or no-op write gets none.
  *
- * The methods that write return the revision, 0 when there was nothing to do, or a Refusal. Keys must be
- * well-formed where a node may be created; elsewhere an ill-formed key is just one that is not there.
+ * Write methods return the revision, 0 if nothing changed, or a Rejection. Keys must be well-formed
+ * for methods that may create a node. Other methods treat a malformed key as absent.
  */
 export class Tree implements TreeReader {
   #root: DirectoryNode = new DirectoryNode(ROOT_KEY);
@@ -37,7 +37,7 @@ export class Tree implements TreeReader {
   readonly history: History;
   readonly #maxNodes: number;
   #era = 0;
-  /** Writes are part of one that is not finished yet. */
+  /** True between `begin` and `commit` or `rollBack`. */
   #isOpen = false;
 
   constructor(maxNodes: number = MAX_NODES, rules: KeyRules = TREE_KEYS) {
@@ -53,17 +53,17 @@ export class Tree implements TreeReader {
     return this.#root;
   }
 
-  /** Revision of the last write; 0 for a new tree. */
+  /** The revision of the last write, or 0 for a new tree. */
   get revision(): number {
     return this.history.revision;
   }
 
-  /** Whether what is overwritten can be read later. */
+  /** Whether overwritten values can be read later. */
   get keepsHistory(): boolean {
     return this.history.isKept;
   }
 
-  /** Values and directories, the root not counted. */
+  /** The number of values and directories, excluding the root. */
   get nodeCount(): number {
     return this.#nodes.count - 1;
   }
@@ -72,29 +72,29 @@ export class Tree implements TreeReader {
     return this.#nodes.findKey(key);
   }
 
-  /** As `find`, for a key that lies in buf[start, end); makes no string of it. */
+  /** Like `find` for the key buf[start, end), without creating a string. */
   findAt(buf: Buffer, start: number, end: number): Node | null {
     return this.#nodes.find(buf, start, end);
   }
 
-  /** As `prefetchKeys`. */
+  /** See `prefetchKeys`. */
   prefetch(buf: Buffer, bounds: Int32Array, count: number): (Node | null)[] {
     return prefetchKeys(this.#nodes, buf, bounds, count);
   }
 
-  /** As `findAt`, without a search where `ahead` is the node: what `prefetch` has given for the key in this era. */
+  /** Like `findAt`, but skips the lookup if `ahead` matches. `ahead` is the result of `prefetch` in the current era. */
   findAhead(ahead: Node | null, buf: Buffer, start: number, end: number): Node | null {
     return ahead !== null && ahead.isInTree && isKeyAt(ahead.key, buf, start, end)
       ? ahead
       : this.#nodes.find(buf, start, end);
   }
 
-  /** Rises when the tree becomes what another one was, see `takeOver`. */
+  /** Increases whenever `takeOver` replaces the contents. */
   get era(): number {
     return this.#era;
   }
 
-  /** What the tree holds at present under the key of `node`, which was found in it in `era`. */
+  /** Returns the current node for the key of `node`, which was found in `era`. */
   findAgain(node: Node, era: number): Node | null {
     return era === this.#era && node.isInTree ? node : this.find(node.key);
   }
@@ -104,8 +104,8 @@ export class Tree implements TreeReader {
   }
 
   /**
-   * The tree as it was after `revision`, for as long as the current call lasts. Null for a revision that is to come, or below
-   * `history.floor - 1`.
+   * Returns the tree as of `revision`, valid during the current call. Returns null for a future
+   * revision or one below `history.floor - 1`.
    */
   at(revision: number): TreeReader | null {
     if (revision === this.revision) {
@@ -116,19 +116,18 @@ export class Tree implements TreeReader {
   }
 
   /**
-   * The tree as it is now, for as long as the caller likes, who has to close it. With `hasHistory` what the history has now
-   * stays in memory, too.
+   * Returns a point-in-time view, which the caller must close. With `hasHistory`, it also retains the current history.
    */
   pin(hasHistory: boolean = false): PinnedTree {
     return new PinnedTree(this, this.#removed, hasHistory);
   }
 
-  /** All writes until `commit` or `rollBack` are one, with one revision. */
+  /** Groups all writes until `commit` or `rollBack` into one revision. */
   begin(): void {
     this.#isOpen = true;
   }
 
-  /** Returns the revision of the writes since `begin`, 0 when they changed nothing. */
+  /** Returns the revision of the writes since `begin`, or 0 if they changed nothing. */
   commit(timestampMs: number): number {
     const before = this.revision;
     this.#isOpen = false;
@@ -136,13 +135,13 @@ export class Tree implements TreeReader {
     return this.revision === before ? 0 : this.revision;
   }
 
-  /** There were no writes since `begin`. */
+  /** Undoes all writes since `begin`. */
   rollBack(): void {
     this.#isOpen = false;
     this.history.rollBack(this.#undo);
   }
 
-  /** Gives a node of this tree a copy of source[start, end) as its new value; it belongs to `lease` alone from now on. */
+  /** Sets the value of a node to a copy of source[start, end), and replaces its lease with `lease`. */
   update(
     node: Node,
     source: Buffer,
@@ -159,8 +158,8 @@ export class Tree implements TreeReader {
   }
 
   /**
-   * Creates a value, a copy of source[start, end), and the directories above it. `key` is well-formed and not there yet.
-   * Refuses with parentIsValue and storeFull.
+   * Creates a value from a copy of source[start, end), and any missing parents. `key` must be
+   * well-formed and absent. Can return the rejections parentIsValue and storeFull.
    */
   create(
     key: ByteKey,
@@ -183,8 +182,8 @@ export class Tree implements TreeReader {
   }
 
   /**
-   * Creates a directory and those above it; 0 when it is there already. `key` is well-formed.
-   * Refuses with notDirectory, parentIsValue and storeFull.
+   * Creates a directory and any missing parents. Returns 0 if it exists. `key` must be well-formed.
+   * Can return the rejections notDirectory, parentIsValue and storeFull.
    */
   makeDirectory(key: ByteKey, timestampMs: number, lease: bigint | null = null): number {
     const node = this.#nodes.findKey(key);
@@ -200,8 +199,8 @@ export class Tree implements TreeReader {
   }
 
   /**
-   * Removes a value, an empty directory, or with `isRecursive` a directory with everything in it; 0 when nothing
-   * is there. Refuses with isRoot and notEmpty.
+   * Removes a value or an empty directory, or with `isRecursive` a whole subtree. Returns 0 if the
+   * key is absent. Can return the rejections isRoot and notEmpty.
    */
   remove(key: ByteKey, isRecursive: boolean, timestampMs: number): number {
     if (key === ROOT_KEY) {
@@ -222,13 +221,13 @@ export class Tree implements TreeReader {
     return this.#end(this.revision + 1, timestampMs);
   }
 
-  /** Ends a lease and removes all that goes with it, as one write. Returns its revision, 0 when there was nothing. */
+  /** Removes a lease and its keys in one write. Returns the revision, or 0 if it had no keys. */
   endLease(lease: Lease, timestampMs: number): number {
-    // The order is part of the history.
+    // The order is recorded in the history, so it must be deterministic.
     const nodes = [...lease.nodes].toSorted((a, b) => this.rules.compare(a.key, b.key));
     this.begin();
     for (const node of nodes) {
-      // What is in a directory went with it.
+      // Skip nodes that were already removed with their directory.
       if (node.isInTree) {
         this.remove(node.key, true, timestampMs);
       }
@@ -237,17 +236,17 @@ export class Tree implements TreeReader {
     return this.commit(timestampMs);
   }
 
-  /** Takes in the nodes of a snapshot, while there are none. They are found when that is finished. */
+  /** Starts restoring nodes from a snapshot into an empty tree. They can be found once the restore has finished. */
   restoreNodes(): NodeRestore {
     return new NodeRestore(this, this.#nodes, this.#records);
   }
 
-  /** The last write had this revision, and the history begins behind it. Only for who builds the tree. */
+  /** Sets the current revision and starts an empty history after it. Only for building a tree. */
   startAt(revision: number): void {
     this.history.startAt(revision);
   }
 
-  /** Takes in the history that `startAt` left out: `count` changes, back to the revision `floor`. */
+  /** Restores the history before the revision given to `startAt`: `count` changes, back to the revision `floor`. */
   restoreHistory(floor: number, count: number): HistoryRestore {
     return new HistoryRestore(
       this,
@@ -257,7 +256,7 @@ export class Tree implements TreeReader {
     );
   }
 
-  /** Becomes what `other` is, at once; `other` must not be used any more. */
+  /** Atomically takes the contents of `other`, which must not be used afterwards. */
   takeOver(other: Tree): void {
     this.#root = other.#root;
     this.#nodes = other.#nodes;
@@ -269,8 +268,8 @@ export class Tree implements TreeReader {
   }
 
   /**
-   * The directory at `key`, created together with those above it when it is not there. Nothing is created when
-   * it refuses. `moreNodes` is how many nodes the caller is going to add itself. Those above it get no lease.
+   * Returns the directory at `key`, creating it and its parents if needed. A rejection creates nothing.
+   * `moreNodes` is the number of nodes that the caller will add. The parents get no lease.
    */
   #makeDirectory(
     key: ByteKey,
@@ -315,7 +314,7 @@ export class Tree implements TreeReader {
     return parent;
   }
 
-  /** A write is whole, unless it is a part of one. */
+  /** Commits the write, unless it is inside `begin`. */
   #end(revision: number, timestampMs: number): number {
     if (!this.#isOpen) {
       this.history.commit(timestampMs);
@@ -330,7 +329,7 @@ export class Tree implements TreeReader {
     this.#changed(node, timestampMs, recordBuf, recordStart, recordEnd);
   }
 
-  /** `node` has another record, or none, in place of buf[start, end). */
+  /** Called after the record buf[start, end) of `node` was replaced or dropped. */
   #changed(node: Node, timestampMs: number, buf: Buffer, start: number, end: number): void {
     this.history.add(node, timestampMs, buf, start, end);
     if (hasLease(start)) {
@@ -345,7 +344,7 @@ export class Tree implements TreeReader {
     return this.leases.find(readLease(buf, recordStart) ?? NO_LEASE);
   }
 
-  /** A directory before what is in it. What was removed stays in its list, see `#undo`. */
+  /** Removes each directory before its contents. Removed nodes stay in their parent's child list, for `#undo`. */
   #forgetBelow(directory: DirectoryNode, timestampMs: number): void {
     const walk = new TreeWalk(this, directory, null, true);
     for (let node = walk.next(); node !== null; node = walk.next()) {
@@ -353,7 +352,7 @@ export class Tree implements TreeReader {
     }
   }
 
-  /** Gives `node` its record buf[start, end) back, or takes it out of the tree when `end` is 0. */
+  /** Restores the record buf[start, end) of `node`, or removes the node if `end` is 0. */
   readonly #undo = (node: Node, buf: Buffer, start: number, end: number): void => {
     const { recordBuf, recordStart, recordEnd } = node;
     if (recordEnd > 0) {
@@ -376,7 +375,7 @@ export class Tree implements TreeReader {
     }
     if (recordEnd === 0) {
       this.#nodes.add(node);
-      // A directory that was removed itself comes back with the list of its children.
+      // If the parent was also removed, it is restored with its child list intact.
       const parent = this.#nodes.findKey(this.rules.parentOf(node.key));
       if (parent instanceof DirectoryNode) {
         parent.children.insert(node);

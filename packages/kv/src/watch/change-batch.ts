@@ -1,4 +1,4 @@
-// Hot path: per change that somebody watches. Bench: bench/watch.bench.ts. No closures, no promises.
+// Hot path: per watched change. Bench: bench/watch.bench.ts. No closures, no promises.
 import { ByteWriter } from "@dt/codec";
 import { LEASED_NODE, NodeKind } from "../command/node-record.ts";
 import { writeByteKey } from "../command/watch/watch-message.ts";
@@ -6,23 +6,23 @@ import { ROOT_KEY, type ByteKey } from "../store/byte-key.ts";
 import type { ChangeCursor } from "../store/history/history.ts";
 import { hasLease, LEASE_BYTES } from "../store/record.ts";
 
-/** Scratch memory that may be kept for the next batch; it grows with what is watched. */
+/** Maximum scratch memory to retain for the next batch. */
 const KEPT_BYTES = 1 << 20;
 
-/** A change as it is sent, written once for everybody who gets it. Where its bytes are, `ChangeBatch.writer` has it. */
+/** A change, encoded once for all recipients. The offsets refer to `ChangeBatch.writer`. */
 export interface EncodedChange {
   revision: number;
   key: ByteKey;
   isDelete: boolean;
   isLastOfRevision: boolean;
-  /** From the revision to the node after it. */
+  /** The range that holds the revision, the key and the new node. */
   start: number;
   end: number;
-  /** The node before it follows the other one. */
+  /** The end of the previous node, which follows the new node. */
   previousEnd: number;
 }
 
-/** Changes that are under way to their watches in one turn. Its objects are used again. */
+/** The changes being delivered to watches in one turn. Its objects are reused. */
 export class ChangeBatch {
   writer: ByteWriter = new ByteWriter();
   readonly #changes: EncodedChange[] = [];
@@ -36,7 +36,7 @@ export class ChangeBatch {
     return this.#changes[i] as EncodedChange;
   }
 
-  /** Adds what the cursor shows. Returns its place. */
+  /** Adds the cursor's current change and returns its position. */
   add(cursor: ChangeCursor): number {
     const { writer } = this;
     const change = this.#take();
@@ -55,7 +55,7 @@ export class ChangeBatch {
     return this.count - 1;
   }
 
-  /** Forgets the changes from the one at `count` on. */
+  /** Truncates the batch to `count` changes. */
   cut(count: number): void {
     if (count < this.count) {
       this.writer.pos = this.at(count).start;
@@ -90,7 +90,7 @@ export class ChangeBatch {
   }
 }
 
-/** `u8 kind · u32 length · record · lease`, as LEASED_NODE says; nothing is there when `end` is 0. */
+/** `u8 kind · u32 length · record · lease` (see LEASED_NODE). An `end` of 0 writes an absent node. */
 function writeNode(
   writer: ByteWriter,
   kind: number,

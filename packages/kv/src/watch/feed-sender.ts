@@ -8,11 +8,11 @@ import type { MessageWriter } from "./message-writer.ts";
 import type { WatchOutbox } from "./watch-outbox.ts";
 import { StateReading } from "./state-reading.ts";
 
-/** The watches of a stream that begin with the state, one after the other. */
+/** Sends the initial states of a stream's watches, one watch at a time. */
 class StateQueue {
   readonly #tree: Tree;
   readonly #watches = new Set<Watch>();
-  /** The state that is on its way: only that one keeps the tree as it was in memory. */
+  /** The state being sent. Only this one pins the tree. */
   #reading: StateReading | null = null;
 
   constructor(tree: Tree) {
@@ -34,7 +34,10 @@ class StateQueue {
     }
   }
 
-  /** Adds a part of a state to the message. Returns the watch that has all of it now, and goes on at its `from`; else null. */
+  /**
+   * Adds part of a state to the message. Returns the watch if its state is now complete, and null
+   * otherwise. The watch then continues at its `from`.
+   */
   write(message: MessageWriter, maxBytes: number, maxNodes: number): Watch | null {
     const reading = this.#reading ?? this.#begin();
     if (reading === null || reading.write(message, maxBytes, maxNodes)) {
@@ -62,7 +65,7 @@ class StateQueue {
   }
 }
 
-/** What one turn of catching up looks at and sends, about. */
+/** Approximate limits on the changes examined and bytes sent in one catch-up step. */
 const SLICE_CHANGES = 2000;
 const SLICE_BYTES = 64 << 10;
 
@@ -71,34 +74,34 @@ export interface SenderParts {
   readonly outbox: WatchOutbox;
   /** Empty between two calls. */
   readonly message: MessageWriter;
-  /** The hub has to give changes of these keys to the stream from now on, or no more. */
+  /** Subscribe and unsubscribe the stream for these keys at the hub. */
   readonly onWanted: (watched: WatchedKey) => void;
   readonly onUnwanted: (watched: WatchedKey) => void;
-  /** There is something to catch up with. */
+  /** The stream needs to catch up. */
   readonly onLate: () => void;
-  /** The history has forgotten what comes next for the watch, which has ended. */
+  /** The watch has ended because its next change was compacted. */
   readonly onLost: (watch: Watch) => void;
 }
 
 /**
- * Sends the changes of one stream. Most watches are live: the hub gives them changes as they are applied. When the client
- * takes too little, and for watches that begin in the past, changes are read from the history until they are there, too.
+ * Sends the changes of one stream. Most watches are live and receive changes from the hub as they are applied. Watches
+ * that start in the past, and those of a slow client, read from the history until they have caught up.
  */
 export class FeedSender {
   readonly #parts: SenderParts;
   readonly #live = new Feed(null);
-  /** Earlier changes have been sent to the live watches. */
+  /** The live watches have received all revisions before this one. */
   #liveFrom = 0;
-  /** Those that begin in the past, one after the other. */
+  /** Feeds of watches that start in the past. They catch up one at a time. */
   readonly #joining: Feed[] = [];
   readonly #states: StateQueue;
-  /** The feed whose last message stands in the middle of a revision: no other changes may be sent before it goes on. */
+  /** The feed whose last message ended within a revision. No other changes may be sent until it continues. */
   #open: Feed | null = null;
-  /** Places in the batch of the hub. */
+  /** Positions in the hub's batch. */
   #pending: number[] = [];
   readonly #found: Watch[] = [];
   #bookmark = 0;
-  /** A mark that found no room. */
+  /** A bookmark that was not sent because the outbox was full. */
   #missedMark = 0;
 
   constructor(parts: SenderParts) {
@@ -106,13 +109,13 @@ export class FeedSender {
     this.#states = new StateQueue(parts.tree);
   }
 
-  /** Whether there is something to send that the client would take now. */
+  /** Whether the stream has a backlog that the client can accept now. */
   get isLate(): boolean {
     const hasMore = !this.#states.isEmpty || this.#joining.length > 0;
     return (this.#live.cursor !== null || hasMore) && !this.#parts.outbox.isFull;
   }
 
-  /** A watch for what follows `watch.from`, which may be a revision of the future. */
+  /** Starts delivering changes from `watch.from`, which may be a future revision. */
   follow(watch: Watch): void {
     const { history } = this.#parts.tree;
     if (watch.from > history.revision) {
@@ -125,7 +128,7 @@ export class FeedSender {
       this.#parts.onLost(watch);
       return;
     }
-    // Watches that come back together go through the history together, from where the first of them begins.
+    // Watches that reconnect together share one pass over the history, from the earliest of their start revisions.
     let feed = this.#joining.find((each) => !each.hasBegun);
     if (feed === undefined) {
       feed = new Feed(cursor);
@@ -137,7 +140,7 @@ export class FeedSender {
     this.#parts.onLate();
   }
 
-  /** A watch for what is there, and what follows that. */
+  /** Starts delivering the current state, followed by later changes. */
   followState(watch: Watch): void {
     this.#states.add(watch);
     this.#parts.onLate();
@@ -149,10 +152,10 @@ export class FeedSender {
     feed?.remove(watch, feed === this.#live ? this.#parts.onUnwanted : undefined);
   }
 
-  /** The change at `position` of the hub's batch is of a key that is watched here. Whether it is the first one of the batch. */
+  /** Queues the watched change at `position` of the hub's batch. Returns whether it is the first one queued. */
   take(position: number, revision: number): boolean {
     const last = this.#pending.at(-1);
-    // The same key may be watched as a key, and as a part of a directory.
+    // A key may be watched both directly and through a directory.
     if (this.#live.cursor !== null || revision < this.#liveFrom || last === position) {
       return false;
     }
@@ -160,7 +163,7 @@ export class FeedSender {
     return last === undefined;
   }
 
-  /** Sends what was taken since the last time: whole revisions. */
+  /** Sends the queued changes, which form whole revisions. */
   flush(batch: ChangeBatch): void {
     const { message, outbox } = this.#parts;
     const pending = this.#pending;
@@ -186,14 +189,14 @@ export class FeedSender {
   }
 
   /**
-   * The live watches get this revision, and what follows, from the history. `position` is that of its first change in the batch
-   * of the hub.
+   * Switches the live watches to reading from the history at `revision`. `position` is that of the
+   * revision's first change in the hub's batch.
    */
   fallBehind(revision: number, position: number): void {
     while ((this.#pending.at(-1) ?? -1) >= position) {
       this.#pending.pop();
     }
-    // A later revision of the same turn may have been put off before, because it is long.
+    // A later, large revision of the same turn may already have been deferred.
     if (this.#live.cursor === null || this.#live.cursor.from > revision) {
       this.#live.cursor = this.#parts.tree.history.from(revision);
       if (this.#live.cursor === null) {
@@ -204,7 +207,7 @@ export class FeedSender {
     }
   }
 
-  /** Sends a part of what is missing, the live watches first. */
+  /** Sends part of the backlog, starting with the live watches. */
   advance(batch: ChangeBatch): void {
     const { message, outbox } = this.#parts;
     if (outbox.isFull) {
@@ -222,7 +225,7 @@ export class FeedSender {
     }
   }
 
-  /** Everything up to here has been sent to the live watches. */
+  /** Sends a bookmark: the live watches have received everything up to `revision`. */
   mark(revision: number): void {
     if (this.#live.cursor !== null || revision <= this.#bookmark) {
       return;
@@ -236,7 +239,7 @@ export class FeedSender {
     this.#send();
   }
 
-  /** There is room again. */
+  /** Called when the outbox has room again. */
   resume(): void {
     this.mark(this.#missedMark);
   }
@@ -276,7 +279,7 @@ export class FeedSender {
     }
   }
 
-  /** Everything that was applied has been sent to the feed. */
+  /** Called when the feed has caught up with the applied state. */
   #arrive(feed: Feed): void {
     const { revision } = this.#parts.tree;
     feed.cursor = null;
@@ -287,7 +290,7 @@ export class FeedSender {
     }
     this.#joining.shift();
     for (const watch of feed.watches) {
-      // The hub may have to go through the newest changes yet.
+      // The hub may not have processed the newest changes yet, and must not send them again.
       watch.from = revision + 1;
       this.#live.add(watch, this.#parts.onWanted);
       this.#parts.message.note(WatchItem.joined, watch.id, revision);
@@ -304,7 +307,7 @@ export class FeedSender {
     for (const watch of feed.watches) {
       this.remove(watch);
       if (cursor !== null && feed !== this.#live && watch.from > cursor.revision) {
-        // Nothing was sent to it: what it wants may be there.
+        // This watch has not received anything yet, and its start revision may still be available.
         this.follow(watch);
       } else {
         this.#parts.onLost(watch);
@@ -312,13 +315,13 @@ export class FeedSender {
     }
   }
 
-  /** One of the short items that name a watch and a revision. */
+  /** Sends an item that consists of a watch ID and a revision. */
   note(item: number, watch: Watch, revision: number): void {
     this.#parts.message.note(item, watch.id, revision);
     this.#send();
   }
 
-  /** The watch has come to its end. */
+  /** Notifies the client that the watch has ended. */
   end(watch: Watch, rejection: Rejection): void {
     const { message, tree } = this.#parts;
     message.ended(watch.id, rejection, tree.history.floor);
@@ -329,7 +332,7 @@ export class FeedSender {
     const { message, outbox } = this.#parts;
     if (!message.isEmpty) {
       if (this.#open !== null) {
-        // It stands between two parts of a revision, which the client must not take for complete.
+        // This message falls between two parts of a revision, which the client must not treat as complete.
         message.leaveOpen();
       }
       outbox.send(message);

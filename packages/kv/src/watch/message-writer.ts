@@ -9,7 +9,7 @@ import type { Watch } from "./watch.ts";
 const FLAGS_BYTES = 1;
 const KEPT_BYTES = 1 << 20;
 
-/** Writes the items of one message after the other, for one stream at a time; `watch-message.ts` says how they look. */
+/** Encodes watch messages, for one stream at a time. See `watch-message.ts` for the format. */
 export class MessageWriter {
   writer: ByteWriter = new ByteWriter(KEPT_BYTES);
 
@@ -25,7 +25,7 @@ export class MessageWriter {
     return this.writer.pos;
   }
 
-  /** The revision of its last event goes on in the next message. */
+  /** Marks that the last revision continues in the next message. */
   leaveOpen(): void {
     this.writer.buf[0] = MESSAGE_OPEN;
   }
@@ -38,7 +38,7 @@ export class MessageWriter {
     this.writer.u8(0);
   }
 
-  /** The change at `position`, for those of `watches` that take it. */
+  /** Writes the change at `position` for the watches that accept it. */
   event(batch: ChangeBatch, position: number, watches: readonly Watch[]): void {
     const change = batch.at(position);
     let count = 0;
@@ -65,7 +65,7 @@ export class MessageWriter {
     writer.range(batch.writer.buf, change.start, end);
   }
 
-  /** A node that is there when a watch begins. */
+  /** Writes a node of a watch's initial state. */
   state(id: number, node: Node): void {
     const { writer } = this;
     writer.u8(WatchItem.state);
@@ -76,7 +76,7 @@ export class MessageWriter {
     writeLeaseField(writer, node);
   }
 
-  /** One of the short items that name a watch and a revision. */
+  /** Writes an item that consists of a watch ID and a revision. */
   note(item: number, id: number, revision: number): void {
     this.writer.u8(item);
     this.writer.varint(id);

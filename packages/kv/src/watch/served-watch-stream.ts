@@ -29,9 +29,9 @@ import { Watch } from "./watch.ts";
 import type { WatchHub, WatchSubscriber } from "./watch-hub.ts";
 import { WatchOutbox } from "./watch-outbox.ts";
 
-/** Watches that are given up in one turn, when a stream with many of them ends. */
+/** Maximum watches to remove per turn when a stream closes. */
 const REMOVED_AT_ONCE = 2000;
-/** Nothing of it outlives a call, so all streams write with the same one. */
+/** Shared by all streams, because its contents never outlive a call. */
 const message = new MessageWriter();
 
 export interface WatchParts {
@@ -42,7 +42,7 @@ export interface WatchParts {
   readonly guard: KvGuard | null;
 }
 
-/** The watches of one client, over one stream: takes the messages that begin and end them. */
+/** Serves one client's watch stream, and handles the messages that start and cancel watches. */
 export class ServedWatches implements WatchSubscriber {
   readonly #parts: WatchParts;
   readonly #request: IncomingRequest;
@@ -50,7 +50,7 @@ export class ServedWatches implements WatchSubscriber {
   readonly #outbox: WatchOutbox;
   readonly #sender: FeedSender;
   readonly #watches = new Map<number, Watch>();
-  /** Messages of the client that count as read when it takes more itself. */
+  /** Client messages whose flow-control credit is withheld until the outbox has room. */
   #unreadMessages = 0;
   #unreadBytes = 0;
   #isOver = false;
@@ -68,7 +68,7 @@ export class ServedWatches implements WatchSubscriber {
       onWanted: (watched) => hub.want(watched, this),
       onUnwanted: (watched) => hub.unwant(watched, this),
       onLate: () => hub.late(this),
-      // Below level 1 nothing is kept.
+      // Below feature level 1, there is no history.
       onLost: (watch) =>
         this.#rejectRequest(
           watch,
@@ -103,7 +103,7 @@ export class ServedWatches implements WatchSubscriber {
     }
   }
 
-  /** What was written for the client leaves now, not when the turn is over. */
+  /** Flushes the connection immediately instead of at the end of the turn. */
   flushNow(): void {
     const { out } = this.#request.connection.streams;
     if (!out.isWaiting) {
@@ -127,7 +127,7 @@ export class ServedWatches implements WatchSubscriber {
     this.#sender.mark(revision);
   }
 
-  /** Somebody's rights have changed: whoever may watch no more hears of it. */
+  /** Ends the watches that are no longer allowed after a permission change. */
   readonly #review = (): void => {
     for (const watch of this.#watches.values()) {
       if (!this.#isAllowed(watch)) {
@@ -136,7 +136,7 @@ export class ServedWatches implements WatchSubscriber {
     }
   };
 
-  /** The client goes on elsewhere, or here in a new stream. */
+  /** Fails the stream, so that the client reopens it on this or another node. */
   leave(): void {
     this.#fail(asServiceError(new RaftError({ code: "DT_RAFT_NOT_READY" })));
   }
@@ -170,7 +170,7 @@ export class ServedWatches implements WatchSubscriber {
     }
   }
 
-  /** The client has nothing more to say. */
+  /** Called when the client has ended its side of the stream. */
   end(): void {
     if (!this.#isOver) {
       this.close();
@@ -178,7 +178,7 @@ export class ServedWatches implements WatchSubscriber {
     }
   }
 
-  /** Nobody hears of the watches any more. */
+  /** Stops all watches without notifying the client. */
   close(): void {
     if (this.#isOver) {
       return;
@@ -194,7 +194,7 @@ export class ServedWatches implements WatchSubscriber {
     this.#forgetSome();
   }
 
-  /** A stream may have had a hundred thousand of them. */
+  /** Removes watches in batches, because a stream may have a hundred thousand. */
   readonly #forgetSome = (): void => {
     let left = REMOVED_AT_ONCE;
     for (const id of this.#watches.keys()) {
@@ -210,12 +210,12 @@ export class ServedWatches implements WatchSubscriber {
     this.#fail(reason);
   };
 
-  /** Null when the watch has ended already, or waits for nothing. */
+  /** Returns null if the watch was rejected. */
   #begin(fields: WatchFields): Watch | null {
     const { group, hub, maxWatches } = this.#parts;
     const watch = new Watch(fields);
     if (this.#watches.has(watch.id)) {
-      const reason = `watch ${watch.id} was begun before`;
+      const reason = `watch ID ${watch.id} is already in use`;
       throw new ServiceError(Status.invalid, rejectionCode(Rejection.requestMalformed), reason);
     }
     if (fields.rejection !== 0) {
@@ -240,13 +240,13 @@ export class ServedWatches implements WatchSubscriber {
     return null;
   }
 
-  /** Their first revision follows everything that was acknowledged before they were asked for. */
+  /** Starts watches after a linearizable read, so they begin after every write acknowledged before the request. */
   #beginNewest(watches: readonly Watch[]): void {
     const { group, tree } = this.#parts;
     const waiter: ReadWaiter = {
       ready: () => {
         for (const watch of watches) {
-          // Its client may have ended it meanwhile.
+          // The client may have cancelled the watch in the meantime.
           if (!this.#isOver && this.#watches.get(watch.id) === watch) {
             watch.from = tree.revision + 1;
             this.#sender.note(WatchItem.begun, watch, tree.revision);
@@ -292,7 +292,7 @@ export class ServedWatches implements WatchSubscriber {
     this.#sender.end(watch, rejection);
   }
 
-  /** A client that takes nothing may not ask for more. */
+  /** Backpressure: a client that does not read gets no credit for more requests. */
   #read(): void {
     if (!this.#outbox.isFull && this.#unreadMessages > 0) {
       this.#accepted.stream.consumed(this.#unreadMessages, this.#unreadBytes);

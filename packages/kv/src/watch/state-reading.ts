@@ -8,7 +8,7 @@ import type { Tree } from "../store/tree.ts";
 import type { MessageWriter } from "./message-writer.ts";
 import type { Watch } from "./watch.ts";
 
-/** The state that a watch begins with, on its way to the client while the tree goes on changing. Close it at its end. */
+/** Reads the initial state of a watch while the tree keeps changing. Must be closed. */
 export class StateReading {
   readonly watch: Watch;
   readonly #tree: PinnedTree;
@@ -29,7 +29,7 @@ export class StateReading {
     return this.#tree.revision;
   }
 
-  /** Adds nodes to the message until it has so many bytes, or so many were looked at. Returns whether there is more. */
+  /** Adds nodes until the message has `maxBytes` or `maxNodes` were examined. Returns whether more remain. */
   write(message: MessageWriter, maxBytes: number, maxNodes: number): boolean {
     for (let seen = 0; seen < maxNodes && message.bytes < maxBytes; seen++) {
       const node = this.#next();
@@ -50,13 +50,13 @@ export class StateReading {
   #next(): Node | null {
     const node = this.#first ?? this.#rest?.next() ?? null;
     this.#first = null;
-    // What begins with the prefix lies together.
+    // Keys with the same prefix are contiguous.
     const isWatched =
       this.watch.scope !== WatchScope.prefix || node?.key.startsWith(this.watch.key);
     return isWatched === true ? node : null;
   }
 
-  /** What is watched besides the key itself. */
+  /** Returns a walk over the watched nodes other than the key itself. */
   #walk(node: Node | null): NodeWalk | null {
     const { key, scope } = this.watch;
     const directory =
@@ -65,7 +65,7 @@ export class StateReading {
       return null;
     }
     const walk = new TreeWalk(this.#tree, directory, key === directory.key ? null : key, true);
-    // It also stops where a key was not there, so that nothing takes long.
+    // `step` also returns absent keys, which bounds the work per call.
     return { next: () => walk.step() };
   }
 }

@@ -10,21 +10,21 @@ import type { PeerInfo } from "@dt/rpc";
 import { WatchScope } from "../command/watch/watch-request.ts";
 import { toByteKey, type ByteKey } from "../store/byte-key.ts";
 
-/** Changes are given to the streams when so many bytes have been collected. */
+/** A batch is flushed to the streams when it reaches this size. */
 const BATCH_BYTES = 256 << 10;
-/** A revision that is longer goes through the history of each stream, piece by piece. */
+/** A larger revision is not batched. Each stream reads it from the history in slices. */
 const LONG_CHANGES = 1000;
 const LONG_BYTES = 4 << 20;
-/** Up to so many streams get their changes at once, before the writers get their answers. */
+/** Up to this many streams are flushed immediately, before the writers get their responses. */
 const HASTY_STREAMS = 8;
-/** Time for watches until something else has its turn. */
+/** Time slice for watches before yielding to the event loop. */
 const TURN_MS = 5;
-/** Milliseconds between looks at watches where nothing happens. */
+/** The interval of idle bookmarks and staleness checks. */
 const LOOK_MS = 5000;
-/** A replica that was not told for so long whether it has everything asks its leader. */
+/** A replica whose data may be older than this contacts its leader. */
 const MAX_AGE_MS = 10_000;
 
-/** The watches of one client stream, as the hub calls them. */
+/** The hub's interface to one client stream. */
 export interface WatchSubscriber {
   readonly isLate: boolean;
   readonly peer: PeerInfo;
@@ -38,38 +38,38 @@ export interface WatchSubscriber {
 }
 
 /**
- * Gives the changes of a tree to those who watch them. It follows the history behind the entries that are applied, so nobody
- * who watches can hold these up.
+ * Distributes the changes of a tree to its watches. It reads the history after entries are applied,
+ * so watches cannot block the apply loop.
  */
 export class WatchHub implements HistoryListener {
   readonly history: History;
-  /** Of all streams together. */
+  /** The total across all streams. */
   watchCount = 0;
-  /** That of the tree; null while there are no streams. */
+  /** The tree's group, or null until the watch command is registered. */
   group: Pick<GroupHandle, "freshness" | "read"> | null = null;
-  /** The leader is asked whether this replica still belongs to it. */
+  /** A read that checks contact with the leader is in flight. */
   #isAsking = false;
-  /** Who in this process wants to hear of which keys. */
+  /** In-process listeners, by key. */
   readonly #callbacks = new WatchIndex<() => void>();
   readonly #called: (() => void)[] = [];
-  /** Which streams want which keys. */
+  /** Subscribed streams, by key. */
   readonly #index = new WatchIndex<WatchSubscriber>();
   readonly #streams = new Set<WatchSubscriber>();
-  /** Streams that have something to catch up with. */
+  /** Streams that need to catch up. */
   readonly #late = new Set<WatchSubscriber>();
   readonly #batch = new ChangeBatch();
   readonly #lateBatch = new ChangeBatch();
   readonly #found: WatchSubscriber[] = [];
   #touched: WatchSubscriber[] = [];
-  /** Null while nobody watches. */
+  /** Null while there are no watches. */
   #cursor: ChangeCursor | null = null;
-  /** The first revision that was not given to everybody. */
+  /** The first revision that has not been fully distributed. */
   #next = 0;
-  /** Of the revision that is being read. */
+  /** The number of changes read from the current revision. */
   #changesSeen = 0;
   #isLong = false;
   #isScheduled = false;
-  /** Revision at which all streams were told how far they are. */
+  /** The revision of the last bookmark sent to all streams. */
   #markedAt = 0;
   #timer: NodeJS.Timeout | null = null;
 
@@ -99,7 +99,7 @@ export class WatchHub implements HistoryListener {
     }
   }
 
-  /** Calls `callback` after each turn in which keys of the watch have changed. Returns what ends that. */
+  /** Calls `callback` after each turn in which the watched keys changed. Returns a function that unsubscribes. */
   call(watch: Pick<Watch, "key" | "scope">, callback: () => void): () => void {
     this.#begin();
     for (const { isPrefix, text } of watchedKeysOf(watch)) {
@@ -113,7 +113,7 @@ export class WatchHub implements HistoryListener {
     };
   }
 
-  /** From now on `stream` gets the changes of these keys. */
+  /** Subscribes `stream` to these keys. */
   want({ text, isPrefix }: WatchedKey, stream: WatchSubscriber): void {
     this.#index.add(text, isPrefix, stream);
   }
@@ -122,14 +122,14 @@ export class WatchHub implements HistoryListener {
     this.#index.remove(text, isPrefix, stream);
   }
 
-  /** Whose streams want the key. */
+  /** Returns the peers whose streams watch the key. */
   watchersOf(key: ByteKey): PeerInfo[] {
     const found: WatchSubscriber[] = [];
     this.#index.collect(key, found);
     return Array.from(new Set(found), ({ peer }) => peer);
   }
 
-  /** The stream has something to catch up with. */
+  /** Schedules a stream to catch up. */
   late(stream: WatchSubscriber): void {
     this.#late.add(stream);
     this.#schedule();
@@ -139,7 +139,7 @@ export class WatchHub implements HistoryListener {
     this.#schedule();
   }
 
-  /** What was sent is not connected to what is here now; another replica, or this one, goes on by the revisions. */
+  /** The history is no longer continuous with what was sent, so clients must reconnect and resume by revision. */
   replaced(): void {
     for (const stream of this.#streams) {
       stream.leave();
@@ -198,7 +198,7 @@ export class WatchHub implements HistoryListener {
     }
   }
 
-  /** Gives what was applied to who wants it. False when time is over. */
+  /** Distributes newly applied changes. Returns false if the time slice ran out. */
   #giveNew(untilMs: number): boolean {
     const cursor = this.#cursor;
     const batch = this.#batch;
@@ -280,7 +280,7 @@ export class WatchHub implements HistoryListener {
     }
   }
 
-  /** More was written at once than the history keeps, or what was written is not kept at all. */
+  /** Skips a gap: a burst of writes exceeded the history limits, or no history is kept. */
   #skip(): void {
     this.#postpone([...this.#streams], this.#next, Infinity);
     this.#next = this.history.revision + 1;
@@ -289,7 +289,7 @@ export class WatchHub implements HistoryListener {
     this.#isLong = false;
   }
 
-  /** So that watches without changes can go on after a break, too, when the history has forgotten where they began. */
+  /** Sends bookmarks, so that idle watches can resume after a disconnect even if their start revision was compacted. */
   #mark(): void {
     this.#markedAt = this.#next - 1;
     for (const stream of this.#streams) {
@@ -307,7 +307,10 @@ export class WatchHub implements HistoryListener {
     }
   };
 
-  /** A replica that is cut off leaves its watches to others: nothing would come here, and nobody would know. */
+  /**
+   * A partitioned replica closes its streams so that clients move to another node. Otherwise their
+   * watches would stall silently.
+   */
   readonly #asked: ReadWaiter = {
     ready: () => {
       this.#isAsking = false;
@@ -321,7 +324,7 @@ export class WatchHub implements HistoryListener {
 
 const hubs = new WeakMap<History, WatchHub>();
 
-/** The only hub of a tree. */
+/** Returns the hub of a tree, creating it on first use. */
 export function hubOf({ history }: Tree): WatchHub {
   let hub = hubs.get(history);
   if (hub === undefined) {
@@ -332,15 +335,15 @@ export function hubOf({ history }: Tree): WatchHub {
 }
 
 /**
- * Calls `listener` when something in a directory of a tree in this process has changed: once after all that was applied
- * together. Returns what ends that.
+ * Calls `listener` when anything in a directory of a local tree changes, once per batch of applied
+ * entries. Returns a function that unsubscribes.
  */
 export function onChange(tree: Tree, directory: string, listener: () => void): () => void {
   const key = toByteKey(directory);
   return hubOf(tree).call({ key, scope: WatchScope.directory }, () => listener());
 }
 
-/** The clients that hear of each change of a key from this process; others may hear of it from other replicas. */
+/** Returns the clients that watch a key on this process. Other clients may watch it on other replicas. */
 export function watchersOf(tree: Tree, key: string): PeerInfo[] {
   return hubOf(tree).watchersOf(toByteKey(key));
 }

@@ -2,16 +2,16 @@
 import type { ByteKey } from "../store/byte-key.ts";
 
 /**
- * A stretch of characters that all keys below it have in common. Fields are null instead of empty: most branches are the
- * end of one key.
+ * A radix tree node, labeled with the characters that all keys below it share. Fields are null
+ * instead of empty, because most branches are the end of a single key.
  */
 class Branch<T> {
   label: string;
-  /** Who wants the key that ends here. */
+  /** Subscribers to the key that ends here. */
   atKey: T[] | null = null;
-  /** Who wants every key that begins with what leads here. */
+  /** Subscribers to the prefix that ends here. */
   atPrefix: T[] | null = null;
-  /** Ordered by the first character of their labels, which differ. */
+  /** Sorted by the first character of their labels, which is unique. */
   children: Branch<T>[] | null = null;
 
   constructor(label: string) {
@@ -24,8 +24,8 @@ class Branch<T> {
 }
 
 /**
- * Finds who wants to hear of a key: a tree of the keys and prefixes that are wanted, by their characters. What a look
- * costs depends on the key and on who wants it, not on how many others there are.
+ * A radix tree of watched keys and prefixes. The cost of a lookup depends on the key and its
+ * subscribers, not on the total number of watches.
  */
 export class WatchIndex<T> {
   readonly #root = new Branch<T>("");
@@ -34,7 +34,7 @@ export class WatchIndex<T> {
     return this.#root.children === null && !this.#root.isNeeded;
   }
 
-  /** Appends everybody to `found` who wants the key; who has asked for it twice is there twice. */
+  /** Appends the key's subscribers to `found`, once per matching subscription. */
   collect(key: ByteKey, found: T[]): void {
     let branch = this.#root;
     let at = 0;
@@ -57,7 +57,7 @@ export class WatchIndex<T> {
     }
   }
 
-  /** As `collect`, for every key there may be. */
+  /** Appends all subscribers to `found`. */
   collectAll(found: T[]): void {
     const left = [this.#root];
     for (let branch = left.pop(); branch !== undefined; branch = left.pop()) {
@@ -67,7 +67,7 @@ export class WatchIndex<T> {
     }
   }
 
-  /** Whether nobody else has asked for the same before. */
+  /** Returns whether this is the first subscriber to the key or prefix. */
   add(text: string, isPrefix: boolean, value: T): boolean {
     const branch = this.#make(text);
     const values = isPrefix ? branch.atPrefix : branch.atKey;
@@ -83,7 +83,7 @@ export class WatchIndex<T> {
     return true;
   }
 
-  /** Takes back one `add`. Whether nobody asks for the same any more. */
+  /** Undoes one `add`. Returns whether that removed the last subscriber. */
   remove(text: string, isPrefix: boolean, value: T): boolean {
     const path = this.#pathTo(text);
     const branch = path.at(-1);
@@ -106,7 +106,7 @@ export class WatchIndex<T> {
     return true;
   }
 
-  /** The branch at which `text` ends, made where it is missing. */
+  /** Returns the branch at which `text` ends, creating it if needed. */
   #make(text: string): Branch<T> {
     let branch = this.#root;
     let at = 0;
@@ -127,7 +127,7 @@ export class WatchIndex<T> {
     return branch;
   }
 
-  /** The branches from the root to the one at which `text` ends; empty when there is none. */
+  /** Returns the branches from the root to the one at which `text` ends, or an empty array. */
   #pathTo(text: string): Branch<T>[] {
     const path = [this.#root];
     let at = 0;
@@ -149,7 +149,7 @@ function append<T>(values: readonly T[], found: T[]): void {
   }
 }
 
-/** Where the child is whose label begins with `first`, or would be. */
+/** Returns the index or insertion point of the child whose label starts with `first`. */
 function positionOf<T>(children: readonly Branch<T>[], first: number): number {
   let low = 0;
   let high = children.length;
@@ -182,7 +182,7 @@ function commonLength(label: string, text: string, at: number): number {
   return length;
 }
 
-/** Leaves the branch the first `length` characters of its label; all else goes to a new child. */
+/** Keeps the first `length` characters of the label and moves everything else to a new child. */
 function split<T>(branch: Branch<T>, length: number): void {
   const rest = new Branch<T>(branch.label.slice(length));
   rest.atKey = branch.atKey;
@@ -194,7 +194,7 @@ function split<T>(branch: Branch<T>, length: number): void {
   branch.children = [rest];
 }
 
-/** Removes what the end of the path is not needed for any more. */
+/** Removes or merges unused branches at the end of the path. */
 function prune<T>(path: Branch<T>[]): void {
   const branch = path.pop() as Branch<T>;
   const parent = path.at(-1);

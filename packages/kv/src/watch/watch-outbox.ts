@@ -5,10 +5,13 @@ import type { Stream } from "@dt/rpc";
 import { MESSAGE_TORN } from "../command/watch/watch-message.ts";
 import type { MessageWriter } from "./message-writer.ts";
 
-/** The messages of a stream on their way to a client. What the client does not take yet is held; who sends must not go on then. */
+/**
+ * The outgoing messages of a stream. Messages that the client cannot accept yet are queued, and the
+ * sender must then pause.
+ */
 export class WatchOutbox {
   readonly #stream: Stream;
-  /** The largest message that the client takes. */
+  /** The largest message that the client accepts. */
   readonly #maxBytes: number;
   readonly #held: Buffer[] = [];
 
@@ -17,12 +20,12 @@ export class WatchOutbox {
     this.#maxBytes = maxBytes;
   }
 
-  /** Something is held: nothing more should be made. */
+  /** Messages are queued, so the sender should not produce more. */
   get isFull(): boolean {
     return this.#held.length > 0;
   }
 
-  /** Takes what has been written, and clears the writer. */
+  /** Sends or queues the message, and clears the writer. */
   send(message: MessageWriter): void {
     const { buf, pos } = message.writer;
     if (this.#held.length > 0 || pos > this.#maxBytes) {
@@ -34,7 +37,7 @@ export class WatchOutbox {
     message.clear();
   }
 
-  /** Sends what is held, as far as the client takes it. */
+  /** Sends as many queued messages as the client accepts. */
   resume(): void {
     let count = 0;
     while (
@@ -46,11 +49,11 @@ export class WatchOutbox {
     this.#held.splice(0, count);
   }
 
-  /** Copies buf[0, end), cut into as many messages as it takes. */
+  /** Queues a copy of buf[0, end), split into as many messages as needed. */
   #hold(buf: Buffer, end: number): void {
     const partBytes = this.#maxBytes - 1;
     let start = 1;
-    // One without items counts, too: it ends a revision.
+    // A message without items is also sent, because it ends a revision.
     do {
       const partEnd = Math.min(start + partBytes, end);
       const part = Buffer.allocUnsafe(partEnd - start + 1);

@@ -17,9 +17,9 @@ export class Watch {
   readonly key: ByteKey;
   readonly scope: WatchScope;
   readonly flags: number;
-  /** Earlier revisions are not for it. */
+  /** The first revision to deliver. */
   from: number;
-  /** Null before it has begun, and after its end. */
+  /** Null before the watch starts and after it ends. */
   feed: Feed | null = null;
 
   constructor({ id, key, scope, flags, from }: WatchFields) {
@@ -34,7 +34,7 @@ export class Watch {
     return (this.flags & WATCH_PREVIOUS) !== 0;
   }
 
-  /** Whether the change is for it, which is one of a key that it is about. */
+  /** Whether a change of a watched key passes the revision and type filters. */
   takes({ revision, isDelete }: EncodedChange): boolean {
     return (
       revision >= this.from && (this.flags & (isDelete ? WATCH_NO_DELETES : WATCH_NO_PUTS)) === 0
@@ -42,13 +42,13 @@ export class Watch {
   }
 }
 
-/** A key or a prefix that a watch is entered for. */
+/** A key or prefix under which a watch is indexed. */
 export interface WatchedKey {
   readonly text: string;
   readonly isPrefix: boolean;
 }
 
-/** A directory is itself, and what begins with its path. */
+/** A directory watch covers the directory's key and the prefix `key/`. */
 export function watchedKeysOf({ key, scope }: Pick<Watch, "key" | "scope">): readonly WatchedKey[] {
   if (scope !== WatchScope.directory) {
     return [{ text: key, isPrefix: scope === WatchScope.prefix }];
@@ -61,20 +61,20 @@ export function watchedKeysOf({ key, scope }: Pick<Watch, "key" | "scope">): rea
       ];
 }
 
-/** Watches of a stream that have been sent everything up to the same change. */
+/** Watches of a stream that are at the same position in the history. */
 export class Feed {
   readonly watches: Set<Watch> = new Set();
   readonly index: WatchIndex<Watch> = new WatchIndex();
-  /** Where it goes on in the history; null for one that gets changes as they are applied. */
+  /** The position in the history, or null for a feed that receives changes as they are applied. */
   cursor: ChangeCursor | null;
-  /** Something has been read for it: a watch that begins where it did is too late. */
+  /** The feed has started reading, so new watches cannot join it. */
   hasBegun = false;
 
   constructor(cursor: ChangeCursor | null) {
     this.cursor = cursor;
   }
 
-  /** `onNew` hears of each key that had no watch before. */
+  /** Calls `onNew` for each key that had no watch before. */
   add(watch: Watch, onNew: (watched: WatchedKey) => void = ignore): void {
     watch.feed = this;
     this.watches.add(watch);
@@ -85,7 +85,7 @@ export class Feed {
     }
   }
 
-  /** `onLeft` hears of each key that has no watch left. */
+  /** Calls `onLeft` for each key that has no watch left. */
   remove(watch: Watch, onLeft: (watched: WatchedKey) => void = ignore): void {
     watch.feed = null;
     this.watches.delete(watch);

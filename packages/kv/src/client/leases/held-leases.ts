@@ -3,22 +3,25 @@ import { KvError } from "../../errors.ts";
 import { Rejection, rejectionCode } from "../../rejection.ts";
 import { rejection } from "../client-check.ts";
 
-/** Renewals in the life of a lease: two may be lost. */
+/** Renewals per TTL, so that two may be lost. */
 const RENEWALS = 3;
-/** Time until a renewal that failed is tried again. */
+/** Delay before a failed renewal is retried. */
 const RETRY_MS = 500;
-/** The longest time that a timer takes: a lease may live for a year. */
+/** The maximum delay of a timer. A TTL can be longer, up to a year. */
 const MAX_TIMER_MS = 0x7fff_ffff;
 
 type Renew = (ids: readonly bigint[], timeoutMs: number) => Promise<readonly number[]>;
 
-/** A lease that the client renews by itself. `await using` releases it. */
+/** A lease that the client renews automatically. `await using` releases it. */
 export class HeldLease implements AsyncDisposable {
   readonly id: bigint;
   readonly ttlMs: number;
   readonly #lost = new AbortController();
   readonly #release: (lease: HeldLease) => Promise<void>;
-  /** It lives until then: counted from when the last renewal that succeeded was sent. */
+  /**
+   * The lease is valid at least until this time, by `performance.now()`. It is counted from when
+   * the last successful renewal was sent.
+   */
   aliveUntilMs: number;
 
   constructor(
@@ -33,17 +36,19 @@ export class HeldLease implements AsyncDisposable {
     this.#release = release;
   }
 
-  /** Aborted when the lease is lost: what was done under its protection may be done by others now. */
+  /** Aborted when the lease is lost. Other clients may then take over whatever the lease protected. */
   get signal(): AbortSignal {
     return this.#lost.signal;
   }
 
-  /** Ends the lease, and deletes what goes with it. Rejects when nobody could be told: then it ends by itself in time. */
+  /**
+   * Revokes the lease and deletes its keys. Rejects if the group is unreachable; the lease then expires after its TTL.
+   */
   release(): Promise<void> {
     return this.#release(this);
   }
 
-  /** Only for who renews it. */
+  /** Marks the lease as lost. Only the client's renewal loop calls this. */
   lose(): void {
     this.#lost.abort(rejection(Rejection.leaseUnknown));
   }
@@ -53,12 +58,12 @@ export class HeldLease implements AsyncDisposable {
   }
 }
 
-/** Renews all leases that a client holds, together with one message. */
+/** Renews all leases of a client together, in one request. */
 export class HeldLeases {
   readonly #leases = new Set<HeldLease>();
   readonly #renew: Renew;
   #timer: NodeJS.Timeout | undefined;
-  /** After a renewal that failed, by the clock of performance.now(). */
+  /** Earliest retry after a failed renewal, by performance.now(). */
   #notBeforeMs = 0;
   #isRenewing = false;
 
@@ -66,7 +71,7 @@ export class HeldLeases {
     this.#renew = renew;
   }
 
-  /** `sinceMs` is when the lease was asked for. */
+  /** `sinceMs` is the time when the grant was requested. */
   add(id: bigint, ttlMs: number, sinceMs: number, revoke: () => Promise<number>): HeldLease {
     const lease = new HeldLease(id, ttlMs, sinceMs, async (held) => {
       if (this.#leases.delete(held)) {
@@ -88,7 +93,7 @@ export class HeldLeases {
     }
   }
 
-  /** When a third of its life has passed for one of them. */
+  /** Returns the earliest time at which a third of any lease's TTL has passed. */
   #renewAtMs(): number {
     const due = Array.from(
       this.#leases,
@@ -124,13 +129,13 @@ export class HeldLeases {
           if (remaining[i] === 0) {
             this.#lose(lease);
           } else {
-            // Not by the answer, which took its time: by the clock of this side, from before it was asked.
+            // Count from the local send time, because the TTL in the response is already out of date.
             lease.aliveUntilMs = sentMs + lease.ttlMs;
           }
         });
       }
     } catch {
-      // Who holds them hears of it when their time is over.
+      // Holders are notified through `signal` if their lease expires before a retry succeeds.
       this.#notBeforeMs = performance.now() + RETRY_MS;
     }
     this.#isRenewing = false;
@@ -144,7 +149,7 @@ export class HeldLeases {
   }
 }
 
-/** A lease that ended by itself needs no end. */
+/** Ignores the error for a lease that has already expired. */
 function unlessGone(error: unknown): void {
   if (!(error instanceof KvError && error.code === rejectionCode(Rejection.leaseUnknown))) {
     throw error;

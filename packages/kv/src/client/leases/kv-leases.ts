@@ -19,14 +19,15 @@ import type { KvCallOptions } from "../client-options.ts";
 import type { GroupCalls } from "../group-calls.ts";
 import { HeldLeases, type HeldLease } from "./held-leases.ts";
 
+/** Options of `KvLeases.grant` and `KvLeases.hold`. */
 export interface GrantOptions extends KvCallOptions {
-  /** 64 bits of your own, not 0. Default: random ones. */
+  /** A non-zero 64-bit lease ID. Default: a random ID. */
   readonly id?: bigint | undefined;
 }
 
 /**
- * Leases of a group. What was stored with one goes when it ends, all of it in one write: after `ttlMs` without a renewal, or
- * when it is revoked.
+ * The leases of a group. A lease ends when it is revoked or is not renewed for `ttlMs`. All keys
+ * attached to it are then deleted in one write.
  */
 export class KvLeases {
   readonly #calls: GroupCalls;
@@ -36,14 +37,17 @@ export class KvLeases {
     this.#calls = calls;
   }
 
-  /** A lease that is renewed until it is released, or lost: then its `signal` is aborted. `ttlMs` is 1 second to 366 days. */
+  /**
+   * Grants a lease and renews it until it is released. If the lease is lost, its `signal` is
+   * aborted. `ttlMs` ranges from 1 second to 366 days.
+   */
   async hold(ttlMs: number, options?: GrantOptions): Promise<HeldLease> {
     const sinceMs = performance.now();
     const id = await this.grant(ttlMs, options);
     return this.#held.add(id, ttlMs, sinceMs, () => this.revoke(id));
   }
 
-  /** A lease that others renew. Resolves with its id. */
+  /** Grants a lease that the caller must renew. Resolves with its ID. */
   async grant(ttlMs: number, options?: GrantOptions): Promise<bigint> {
     const { id = randomId() } = options ?? {};
     await this.#calls.call(
@@ -58,7 +62,7 @@ export class KvLeases {
     return id;
   }
 
-  /** Ends a lease now. Resolves with the revision of what went with it, 0 when that was nothing. */
+  /** Revokes a lease. Resolves with the revision that deleted its keys, or 0 if it had none. */
   revoke(id: bigint, options?: KvCallOptions): Promise<number> {
     return this.#calls.call(
       badId(id),
@@ -71,7 +75,7 @@ export class KvLeases {
     );
   }
 
-  /** Gives leases their whole time again. Resolves with the milliseconds that each has left, 0 for one that is not there. */
+  /** Resets the TTL of each lease. Resolves with the remaining milliseconds of each, or 0 for an unknown lease. */
   renew(ids: readonly bigint[], options?: KvCallOptions): Promise<readonly number[]> {
     return this.#calls.call(
       badIds(ids),
@@ -84,7 +88,7 @@ export class KvLeases {
     );
   }
 
-  /** What there is of these leases, with their keys; without ids all leases, without keys. */
+  /** Returns those of the given leases that exist, with their keys. Without IDs, returns all leases without keys. */
   list(ids: readonly bigint[] = [], options?: KvCallOptions): Promise<readonly LeaseInfo[]> {
     return this.#calls.call(
       badIds(ids),
@@ -99,13 +103,13 @@ export class KvLeases {
 }
 
 function randomId(): bigint {
-  // Positive also where 64 bits have a sign.
+  // The ID stays positive when read as a signed 64-bit integer.
   return (randomBytes(8).readBigUInt64BE() >> 1n) | 1n;
 }
 
 function badIds(ids: readonly bigint[]): KvError | null {
   if (!Array.isArray(ids)) {
-    return malformed("the ids are no array");
+    return malformed("ids must be an array");
   }
   if (ids.length > MAX_LEASES) {
     return rejection(Rejection.batchTooLarge);
@@ -116,7 +120,7 @@ function badIds(ids: readonly bigint[]): KvError | null {
 function badId(id: bigint): KvError | null {
   return typeof id === "bigint" && id > NO_LEASE && id === BigInt.asUintN(64, id)
     ? null
-    : malformed(`${String(id)} is not the id of a lease, a bigint of 64 bits above 0`);
+    : malformed(`a lease ID must be a 64-bit bigint above 0, but is ${String(id)}`);
 }
 
 function badTtl(ttlMs: number): KvError | null {

@@ -5,16 +5,17 @@ import type { KvClient } from "../kv-client.ts";
 import { acquireLock, type KvLock, type LockOptions } from "./kv-lock.ts";
 import { LockQueue } from "./lock-queue.ts";
 
-/** Who leads. */
+/** The current leader of an election. */
 export interface KvLeader {
+  /** The leader's key in the election queue. */
   readonly key: string;
-  /** What the leader has proclaimed. */
+  /** The value that the leader has proclaimed. */
   readonly value: Buffer;
-  /** Higher than that of every leader before. */
+  /** A fencing token, higher than that of every previous leader. */
   readonly token: number;
 }
 
-/** An election by name: the candidates stand in a queue, and the first one leads. */
+/** A named leader election. Candidates form a queue, and the first one is the leader. */
 export class KvElection {
   readonly #kv: KvClient;
   readonly #name: string;
@@ -26,7 +27,7 @@ export class KvElection {
     this.#queue = new LockQueue(kv, name);
   }
 
-  /** Resolves when this client leads, with `value` for all who look. */
+  /** Resolves when this client becomes the leader. Other clients see `value` as the leader's value. */
   async campaign(value: ValueInput, options?: Omit<LockOptions, "value">): Promise<KvLeadership> {
     return new KvLeadership(
       this.#kv,
@@ -34,13 +35,16 @@ export class KvElection {
     );
   }
 
-  /** Null when nobody leads. */
+  /** Resolves with the current leader, or null if there is none. */
   async leader(): Promise<KvLeader | null> {
     const entry = await this.#queue.first();
     return entry === null ? null : leaderOf(entry);
   }
 
-  /** The leader, and then every other one and what they proclaim; null while nobody leads. Ends with the signal. */
+  /**
+   * Yields the current leader, then every change of leader or value. Yields null while there is no
+   * leader. Runs until the signal is aborted.
+   */
   async *observe(signal?: AbortSignal): AsyncGenerator<KvLeader | null, void> {
     const candidates = new Map<string, KvLeader>();
     const options = { prefix: true, latest: true, signal } as const;
@@ -61,7 +65,7 @@ export class KvElection {
   }
 }
 
-/** What a client has while it leads. */
+/** The handle that a client holds while it leads an election. `await using` resigns. */
 export class KvLeadership implements AsyncDisposable {
   readonly #kv: KvClient;
   readonly #lock: KvLock;
@@ -71,17 +75,17 @@ export class KvLeadership implements AsyncDisposable {
     this.#lock = lock;
   }
 
-  /** Higher than that of every leader before: what this one does elsewhere has to carry it. */
+  /** A fencing token, higher than that of every previous leader. Send it with every request to an external system. */
   get token(): number {
     return this.#lock.token;
   }
 
-  /** Aborted when another one may lead. */
+  /** Aborted when leadership is lost. Another candidate may then lead. */
   get signal(): AbortSignal {
     return this.#lock.signal;
   }
 
-  /** Tells all who look something else. Rejects with DT_KV_LOCK_LOST when this client leads no more. */
+  /** Updates the leader's value. Rejects with DT_KV_LOCK_LOST if this client is no longer the leader. */
   async proclaim(value: ValueInput): Promise<void> {
     const { guard, key } = this.#lock;
     const { isSuccess } = await this.#kv.txn({
@@ -93,7 +97,7 @@ export class KvLeadership implements AsyncDisposable {
     }
   }
 
-  /** Lets the next candidate lead. */
+  /** Gives up leadership to the next candidate. */
   resign(): Promise<void> {
     return this.#lock.release();
   }

@@ -6,16 +6,17 @@ import { LockQueue, type LockGrant } from "./lock-queue.ts";
 
 const TTL_MS = 10_000;
 
+/** Options for acquiring a lock or campaigning in an election. */
 export interface LockOptions {
-  /** Milliseconds after which others get the lock when this client is not heard of any more. Default 10 000, at least 1000. */
+  /** The lock is released if this client does not renew it for this many milliseconds. Default 10 000, minimum 1000. */
   readonly ttlMs?: number | undefined;
-  /** Ends the wait; the call rejects. */
+  /** Cancels the wait, which rejects the call. */
   readonly signal?: AbortSignal | undefined;
-  /** Who has the lock, for those who look at its key. Default: nothing. */
+  /** The value stored in the lock's key, for example to identify the holder. Default: empty. */
   readonly value?: ValueInput | undefined;
 }
 
-/** Waits until nobody else has the lock. Those who wait get it in the order in which they came. */
+/** Waits until the lock is free and acquires it. Waiters acquire the lock in arrival order. */
 export async function acquireLock(
   kv: KvClient,
   name: string,
@@ -23,12 +24,12 @@ export async function acquireLock(
 ): Promise<KvLock> {
   const lock = await enter(kv, name, options, true);
   if (lock === null) {
-    throw new Error("a queue was left before its end");
+    throw new Error("the wait for the lock ended without acquiring it");
   }
   return lock;
 }
 
-/** The lock, or null when somebody else has it. */
+/** Acquires the lock without waiting. Resolves with null if another client holds it. */
 export function tryLock(kv: KvClient, name: string, options?: LockOptions): Promise<KvLock | null> {
   return enter(kv, name, options, false);
 }
@@ -44,15 +45,16 @@ async function enter(
 }
 
 /**
- * A lock that this client has, until it releases it or loses it. It renews itself.
+ * A lock that this client holds until it is released or lost. Its lease is renewed automatically.
  *
- * A process that stands still for longer than `ttlMs` goes on for a moment as if it had the lock. So what the lock protects has
- * to check `token`: it refuses whoever comes with a lower one than it has seen. `guard` does that for keys of the same group.
+ * A process that stalls for longer than `ttlMs` may briefly continue as if it still held the lock. The protected
+ * resource must therefore reject any `token` lower than the highest it has seen. For keys in the same group, use
+ * `guard`.
  */
 export class KvLock implements AsyncDisposable {
-  /** Of this holder; it goes with the lock. */
+  /** The key of this holder. It is deleted when the lock is released. */
   readonly key: string;
-  /** Higher than that of every holder before. */
+  /** A fencing token, higher than that of every previous holder. */
   readonly token: number;
   readonly #grant: LockGrant;
   readonly #lost = new AbortController();
@@ -70,16 +72,17 @@ export class KvLock implements AsyncDisposable {
     void this.#watch(kv);
   }
 
-  /** Aborted when the lock is lost: stop what it protects. */
+  /** Aborted when the lock is lost. Stop the protected work when that happens. */
   get signal(): AbortSignal {
     return this.#lost.signal;
   }
 
-  /** For `compare` of a transaction: it changes something only while this is the holder. */
+  /** A transaction comparison that succeeds only while this client holds the lock. */
   get guard(): TxnCompare {
     return { key: this.key, createRevision: this.token };
   }
 
+  /** Calls `listener` once when the lock is lost, or immediately if it is already lost. */
   onLost(listener: (reason: KvError) => void): this {
     const tell = (): void => listener(this.signal.reason as KvError);
     if (this.signal.aborted) {
@@ -90,7 +93,7 @@ export class KvLock implements AsyncDisposable {
     return this;
   }
 
-  /** Gives the lock to the next one. Rejects when nobody could be told: then they get it after `ttlMs`. */
+  /** Releases the lock to the next waiter. Rejects if the group is unreachable; the lock then expires after `ttlMs`. */
   async release(): Promise<void> {
     this.#watching.abort();
     this.#grant.lease.signal.removeEventListener("abort", this.#lose);
@@ -107,7 +110,7 @@ export class KvLock implements AsyncDisposable {
     this.#lost.abort(new KvError({ code: "DT_KV_LOCK_LOST", key }, { cause: lease.signal.reason }));
   };
 
-  /** Somebody may delete the key by hand. */
+  /** Detects when the key is deleted manually. */
   async #watch(kv: KvClient): Promise<void> {
     const { signal } = this.#watching;
     try {
@@ -119,7 +122,7 @@ export class KvLock implements AsyncDisposable {
         }
       }
     } catch {
-      // Released, or the cluster is away: then the lease ends.
+      // The lock was released, or the cluster is unreachable and the lease will expire.
     }
   }
 }

@@ -11,26 +11,26 @@ import type { HeldLease } from "../leases/held-leases.ts";
 import { isCompacted } from "../watch/watch-failure.ts";
 
 /**
- * One who waits has a key of its own, which goes with its lease: the name, this, and the id of the lease. No name has it, so that
- * the queue of one is never a part of another's.
+ * Each waiter has a leased key that consists of the lock name, this marker and the lease ID. Names
+ * cannot contain the marker, so the queues of different locks never overlap.
  */
 const MARK = "@lock-";
 
-/** The first place in a queue. */
+/** The head of a lock queue. */
 export interface LockGrant {
   readonly key: string;
   readonly lease: HeldLease;
-  /** Revision that has created the key: higher than that of every holder before. */
+  /** The create revision of the key, which is higher than that of every previous holder. */
   readonly token: number;
 }
 
 interface QueuePosition {
   readonly token: number;
-  /** Whose key has to go first; null for nobody. */
+  /** The key directly ahead in the queue, or null at the head. */
   readonly ahead: string | null;
-  /** Behind the one ahead it is this one's turn. */
+  /** The key ahead is the holder, so this waiter is next. */
   readonly isNext: boolean;
-  /** Of what this was read from. */
+  /** The revision at which the position was read. */
   readonly revision: number;
 }
 
@@ -40,23 +40,23 @@ export interface QueueOptions {
   readonly signal: AbortSignal | undefined;
 }
 
-/** All who want a name, in the order in which their keys were created. The first one has it. */
+/** The contenders for a lock, ordered by the create revision of their keys. The first one holds the lock. */
 export class LockQueue {
-  /** What the keys of all begin with. */
+  /** The common prefix of all contenders' keys. */
   readonly prefix: string;
   readonly #kv: KvClient;
 
   constructor(kv: KvClient, name: string) {
     if (typeof name !== "string" || name.includes(MARK)) {
-      throw malformed(`the name of a lock is a text without ${MARK}`);
+      throw malformed(`a lock name must be a string that does not contain ${MARK}`);
     }
     this.#kv = kv;
     this.prefix = `${name}${MARK}`;
   }
 
   /**
-   * Resolves when this client is the first; with null, when somebody else is and `mayWait` is false. Rejects when the signal
-   * is aborted. Whoever loses the lease or the key while waiting begins anew, at the end.
+   * Resolves when this client is first in the queue, or with null if it is not and `mayWait` is false. Rejects
+   * when the signal is aborted. A waiter that loses its lease or key rejoins at the end of the queue.
    */
   async enter(options: QueueOptions, mayWait: boolean): Promise<LockGrant | null> {
     for (;;) {
@@ -65,10 +65,10 @@ export class LockQueue {
       const key = `${this.prefix}${id.toString(16).padStart(16, "0")}`;
       const put: TxnPut = { op: "put", key, value, lease: id, ifAbsent: true };
       const holding = this.#kv.leases.hold(ttlMs, { id, signal });
-      // It leaves with the request for the lease, and arrives behind it.
+      // Pipelined: this request is sent with the lease grant and arrives after it.
       const joining = this.#look(key, put, signal).catch(() => null);
       const lease = await holding.catch((error: unknown) => {
-        // It may be there all the same, and keep others waiting.
+        // The grant may have succeeded, and the lease would then block other waiters.
         void this.#kv.leases.revoke(id).catch(() => undefined);
         throw error;
       });
@@ -81,7 +81,7 @@ export class LockQueue {
         await lease.release();
         return null;
       } catch (error) {
-        // Its key goes at once, or when nobody renews the lease.
+        // If the release fails, the key is deleted when the lease expires.
         await lease.release().catch(() => undefined);
         if (signal?.aborted === true || !(lease.signal.aborted || isUnknownLease(error))) {
           throw error;
@@ -90,13 +90,13 @@ export class LockQueue {
     }
   }
 
-  /** Who has the name; null when nobody has. */
+  /** Returns the holder's entry, or null if the lock is free. */
   async first(signal?: AbortSignal): Promise<KvEntry | null> {
     const { results } = await this.#kv.txn({ success: [this.#list(1, false)] }, { signal });
     return entriesOf(results[0])[0] ?? null;
   }
 
-  /** A request whose answer was lost is repeated: the key is there once. */
+  /** Retries after a lost response. This is safe because the put uses `ifAbsent`. */
   async #join(key: string, put: TxnPut, signal: AbortSignal): Promise<QueuePosition> {
     for (;;) {
       try {
@@ -116,7 +116,7 @@ export class LockQueue {
     while (position.ahead !== null) {
       const isGone = await this.#gone(position.ahead, position.revision, signal);
       if (isGone && position.isNext) {
-        // Somebody may have deleted the key by hand.
+        // The key may have been deleted manually.
         const own = await this.#kv.get(key, { signal });
         if (own?.createRevision !== position.token) {
           throw rejection(Rejection.leaseUnknown, key);
@@ -128,7 +128,7 @@ export class LockQueue {
     return true;
   }
 
-  /** Resolves with false when the history has forgotten what became of the key: whoever asks again will see. */
+  /** Waits until the key is deleted. Resolves with false if the history was compacted; the caller then reads again. */
   async #gone(key: string, revision: number, signal: AbortSignal): Promise<boolean> {
     try {
       const watch = await this.#kv.watch(key, { only: "deletes", from: revision + 1, signal });
@@ -164,7 +164,7 @@ export class LockQueue {
     return this.#search(key, signal);
   }
 
-  /** Somebody stands on both sides: all have to be looked at. */
+  /** Scans the whole queue. Needed when this key is neither the first nor the last. */
   async #search(key: string, signal: AbortSignal | undefined): Promise<QueuePosition> {
     const { results, revision } = await this.#kv.txn(
       { success: [this.#list(0, false)] },
@@ -186,12 +186,12 @@ export class LockQueue {
   }
 }
 
-/** A tree takes keys with and without a slash before them, and answers without it. */
+/** A tree accepts keys with a leading slash but returns them without it. */
 function isSame(entry: KvEntry, key: string): boolean {
   return entry.key === key || `/${entry.key}` === key;
 }
 
-/** Of a key that is gone, too. */
+/** The queue also reports a deleted key with this code. */
 function isUnknownLease(error: unknown): boolean {
   return error instanceof KvError && error.code === rejectionCode(Rejection.leaseUnknown);
 }

@@ -1,22 +1,21 @@
 import type { KvChange } from "./open-watch.ts";
 
-/** What lies between a watch and its reader. */
+/** Buffers changes between a watch and its reader. */
 export interface ChangeQueue {
-  /** Returns false when no more fits for now; this one has been taken. */
+  /** Always accepts the change. Returns false if the queue is now full. */
   push(change: KvChange): boolean;
-  /** Null when there is nothing. */
+  /** Returns null if the queue is empty. */
   shift(): KvChange | null;
   readonly isEmpty: boolean;
-  /** Nobody wants what is in it. */
   clear(): void;
 }
 
-/** Bytes that may lie between a watch and its reader; one change may exceed them. */
+/** Maximum bytes buffered for one watch. A single change may exceed the limit. */
 const MAX_BYTES = 4 << 20;
-/** Of an event, besides its key and values. */
+/** Estimated overhead of an event, excluding its key and values. */
 const EVENT_BYTES = 200;
 
-/** Every change, in order. */
+/** Queues every change, in order. */
 export class EveryChange implements ChangeQueue {
   #changes: KvChange[] = [];
   #next = 0;

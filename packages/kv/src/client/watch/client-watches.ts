@@ -11,13 +11,13 @@ const TIMEOUT_MS = 10_000;
 export interface WatchTarget {
   readonly command: number;
   readonly groupId: number;
-  /** Milliseconds until a watch must have begun. */
+  /** Time limit in milliseconds for a watch to start. */
   readonly timeoutMs: number | undefined;
-  /** Told how far the changes that have come are. */
+  /** Called with the revision of each received change. */
   readonly onRevision: (revision: number) => void;
 }
 
-/** Begins the watches of a client. Those of the leader share one stream, those of any replica another one. */
+/** Starts a client's watches. Watches on the leader share one stream, and watches on any replica share another. */
 export class ClientWatches {
   readonly #channel: KvChannel;
   readonly #target: WatchTarget;
@@ -33,7 +33,7 @@ export class ClientWatches {
 
   begin(key: string, options: WatchOptions = {}): Promise<KvWatch> {
     if (this.#channel.stream === undefined) {
-      const problems = ["channel: has no stream(), as the RaftClient of @dt/raft does"];
+      const problems = ["channel: must have a stream() method, like RaftClient from @dt/raft"];
       return Promise.reject(new KvError({ code: "DT_KV_OPTIONS", problems }));
     }
     const stream = options.replica === true ? this.#anywhere : this.#atLeader;
@@ -54,14 +54,14 @@ export class ClientWatches {
   #stream(anyMember: boolean): WatchStream {
     const { command, groupId } = this.#target;
     const method = { service: WATCH_SERVICE, method: "watch", command } as const;
-    // Each watch has its own time to begin.
+    // Each watch has its own start timeout.
     const options = { timeoutMs: Infinity, anyMember };
     return new WatchStream((request) => {
       const responses = this.#channel.stream?.(method, groupId, request, options);
       if (responses === undefined) {
-        throw new Error("the channel has lost its stream()");
+        throw new Error("the channel no longer has a stream() method");
       }
-      // As the service decodes them.
+      // WATCH_SERVICE decodes responses as buffers.
       return responses as Responses<Buffer>;
     });
   }

@@ -15,24 +15,24 @@ interface WaitingRead {
 
 type EndListener = (error: Error | null) => void;
 
-/** The longest time that a timer takes. */
+/** The maximum delay of a timer. */
 const MAX_TIMER_MS = 0x7fff_ffff;
 
 export interface WatchLimits {
-  /** Milliseconds until a member must have taken the watch. */
+  /** Time limit in milliseconds for a member to accept the watch. */
   readonly timeoutMs: number;
-  /** Ends the watch. */
+  /** Cancels the watch. */
   readonly signal: AbortSignal | undefined;
   /** Called with the revision of each change. */
   readonly onRevision: (revision: number) => void;
 }
 
 /**
- * The changes of what is watched, in order, each once. It goes on over lost connections and stopped nodes. Read it in a loop
- * or with `onChange`, not both.
+ * Delivers the changes to the watched keys in order, each exactly once. The watch resumes after lost
+ * connections and node failures. Read it with `for await` or with `onChange`, not both.
  *
- * A loop throws when the watch cannot go on: DT_KV_COMPACTED when it fell behind the history that is kept,
- * DT_RAFT_CANCELLED by its signal.
+ * The loop throws if the watch cannot continue: DT_KV_COMPACTED if it fell behind the retained
+ * history, or DT_RAFT_CANCELLED if its signal was aborted.
  */
 export class KvWatch implements AsyncIterableIterator<KvChange, undefined> {
   readonly #stream: WatchStream;
@@ -41,7 +41,7 @@ export class KvWatch implements AsyncIterableIterator<KvChange, undefined> {
   readonly #onRevision: (revision: number) => void;
   readonly #queue: ChangeQueue;
   readonly #endListeners: EndListener[] = [];
-  /** What the stream calls. */
+  /** Callbacks for the stream. */
   readonly #reader: WatchReader = {
     onBegun: () => this.#settle(null),
     onChange: (change) => this.#push(change),
@@ -49,14 +49,14 @@ export class KvWatch implements AsyncIterableIterator<KvChange, undefined> {
   };
   #open: OpenWatch;
   #waiting: WaitingRead[] = [];
-  /** Told once whether the server has taken the watch. */
+  /** Called once, when the server has accepted the watch or the start has failed. */
   #onBegun: EndListener | null;
   readonly #timer: NodeJS.Timeout;
   #hasEnded = false;
-  /** Why it has ended, until the reader is told. */
+  /** The error that ended the watch, kept until the reader receives it. */
   #error: Error | null = null;
 
-  /** For `KvClient.watch`. */
+  /** Use `KvClient.watch` to create a watch. */
   constructor(
     stream: WatchStream,
     plan: WatchPlan,
@@ -87,6 +87,7 @@ export class KvWatch implements AsyncIterableIterator<KvChange, undefined> {
     stream.add(this.#open);
   }
 
+  /** Resolves with the next change. */
   next(): Promise<IteratorResult<KvChange, undefined>> {
     const value = this.#queue.shift();
     if (value !== null) {
@@ -106,13 +107,13 @@ export class KvWatch implements AsyncIterableIterator<KvChange, undefined> {
     });
   }
 
-  /** Ends the watch. */
+  /** Closes the watch. */
   return(): Promise<IteratorResult<KvChange, undefined>> {
     this.close();
     return Promise.resolve({ value: undefined, done: true });
   }
 
-  /** Ends the watch; what was not read is dropped. Idempotent. */
+  /** Closes the watch and drops unread changes. Idempotent. */
   close(): void {
     this.#stop(null);
     this.#queue.clear();
@@ -128,8 +129,8 @@ export class KvWatch implements AsyncIterableIterator<KvChange, undefined> {
   }
 
   /**
-   * Calls `listener` with each change, and with the next one when it has returned, or its promise has resolved. What it
-   * throws ends the watch.
+   * Calls `listener` with each change, and waits for a returned promise before the next call. If
+   * the listener throws, the watch ends.
    */
   onChange(listener: (change: KvChange) => unknown): this {
     void this.#tell(listener);
@@ -137,8 +138,8 @@ export class KvWatch implements AsyncIterableIterator<KvChange, undefined> {
   }
 
   /**
-   * Called with the error that has ended `onChange`, or null when the watch was closed. Without a listener that error is an
-   * unhandled rejection.
+   * Calls `listener` with the error that ended `onChange`, or with null if the watch was closed.
+   * Without a listener, the error becomes an unhandled rejection.
    */
   onEnd(listener: EndListener): this {
     this.#endListeners.push(listener);
@@ -164,7 +165,7 @@ export class KvWatch implements AsyncIterableIterator<KvChange, undefined> {
 
   #push(change: KvChange): boolean {
     if (this.#hasEnded) {
-      // Closed by the reader of an earlier change of the same message.
+      // The reader closed the watch while handling an earlier change of the same message.
       return true;
     }
     this.#onRevision(change.revision);
@@ -181,7 +182,7 @@ export class KvWatch implements AsyncIterableIterator<KvChange, undefined> {
 
   #onEnded(error: Error): void {
     if (this.#plan.isLatest && !this.#hasEnded && isCompacted(error)) {
-      // What was missed does not matter, only what is there now.
+      // Only the current state matters, so restart from it.
       this.#open = new OpenWatch(this.#plan, this.#reader);
       this.#stream.add(this.#open);
     } else {

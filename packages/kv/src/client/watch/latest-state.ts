@@ -3,15 +3,15 @@ import type { ChangeQueue } from "./change-queue.ts";
 import type { KvChange } from "./open-watch.ts";
 
 /**
- * The newest state of each key that the reader has not seen. It always has room: a key is in it once. The state, when it
- * comes again, is compared with what is known, so the reader hears only of what differs.
+ * Holds the newest unread state of each key. It is never full, because each key appears once. A repeated
+ * full state is compared with the known state, so the reader receives only the differences.
  */
 export class LatestState implements ChangeQueue {
-  /** Revision of the last write of each key that is there. */
+  /** The mod revision of each existing key. */
   readonly #revisions = new Map<string, number>();
   #unread = new Map<string, KvEvent>();
   #revision = 0;
-  /** The first state has not been read: it is told of even when nothing is there. */
+  /** The initial state is unread. It is delivered even if it is empty. */
   #isFirst = false;
   #hasState = false;
 
@@ -70,7 +70,7 @@ export class LatestState implements ChangeQueue {
     } else {
       this.#revisions.set(key, node.modRevision);
     }
-    // Behind what came before it.
+    // Move the key to the end of the insertion order.
     this.#unread.delete(key);
     if (node !== null || !this.#isFirst) {
       this.#unread.set(key, event);

@@ -1,10 +1,12 @@
 import type { WatchOp } from "../../command/watch/watch-request.ts";
 
-/** Characters of keys in one message, at most, beyond the first. A message must fit half of the window of a stream. */
+/** Maximum key characters per message, unless it has only one operation. A message must fit half the stream window. */
 const MAX_KEYS_LENGTH = 16 << 10;
 const MAX_OPS = 1000;
 
-/** What the client says of its watches to one node: what comes in one turn shares messages. For one reader. */
+/**
+ * Queues a client's watch operations for one node. Operations from the same turn share messages. Supports one reader.
+ */
 export class OpQueue implements AsyncIterableIterator<readonly WatchOp[], undefined> {
   #ops: WatchOp[] = [];
   #resolve: ((result: IteratorResult<readonly WatchOp[], undefined>) => void) | null = null;
@@ -19,7 +21,7 @@ export class OpQueue implements AsyncIterableIterator<readonly WatchOp[], undefi
     }
   }
 
-  /** Nobody reads any more. */
+  /** Ends the iteration and drops queued operations. */
   end(): void {
     this.#hasEnded = true;
     this.#ops = [];

@@ -7,44 +7,47 @@ import {
 } from "../../command/watch/watch-request.ts";
 import type { WatchPlan } from "./watch-options.ts";
 
-/** What a watch brings. */
+/** A notification from a watch. */
 export interface KvChange {
   /**
-   * `state`: what was there at `revision`, all of it. `events`: what the write with this revision has changed, all of it.
-   * `bookmark`: everything up to `revision` has come before.
+   * The type of notification:
+   *
+   * - `state`: the complete state at `revision`
+   * - `events`: all changes made by the write at `revision`
+   * - `bookmark`: all changes up to `revision` have been delivered
    */
   readonly kind: "state" | "events" | "bookmark";
   readonly revision: number;
-  /** In the order of the write, or of the keys; empty for a bookmark. */
+  /** In write order for `events` and in key order for `state`. Empty for a bookmark. */
   readonly events: readonly KvEvent[];
 }
 
-/** Who reads a watch. */
+/** The consumer of a watch. */
 export interface WatchReader {
-  /** The server has taken the watch, and what follows this revision will come. */
+  /** The server has accepted the watch and will send all changes after this revision. */
   onBegun(revision: number): void;
-  /** Returns false when no more can be taken now. */
+  /** Returns false if the reader cannot accept more changes now. */
   onChange(change: KvChange): boolean;
   onEnded(error: Error): void;
 }
 
-/** A watch as the client keeps it, so that it can go on over another connection. */
+/** The client-side state of a watch, which lets it resume on another connection. */
 export class OpenWatch {
-  /** For the stream that carries it; a new one when it goes on after a pause. */
+  /** The ID within the stream. A watch gets a new ID when it resumes after a pause. */
   id = 0;
-  /** Bookmarks of the stream speak for it, too. */
+  /** The watch has caught up, so the stream's bookmarks apply to it. */
   hasJoined = false;
   isPaused = false;
-  /** Why it has not begun; it is asked for again. */
+  /** Why the last attempt to start failed. The watch is being retried. */
   rejection: Error | null = null;
   readonly plan: WatchPlan;
   readonly reader: WatchReader;
-  /** Everything up to here was given to the reader; -1 before the server has said where it begins. */
+  /** The last revision delivered to the reader, or -1 until the server has reported the start revision. */
   #revision: number;
   #isStateWanted: boolean;
   readonly #wantsPrevious: boolean;
   #state: KvEvent[] = [];
-  /** Changes whose message is not complete. */
+  /** Changes from a message that is still incomplete. */
   #pending: { readonly kind: "events"; readonly revision: number; readonly events: KvEvent[] }[] =
     [];
 
@@ -60,7 +63,7 @@ export class OpenWatch {
     return this.#revision;
   }
 
-  /** Asks for what has not come yet. What was not complete comes again. */
+  /** Builds the request for all undelivered changes. Incomplete changes are dropped, and the server resends them. */
   request(): WatchRequest {
     const { key, scope, flags } = this.plan;
     this.hasJoined = false;
@@ -82,7 +85,7 @@ export class OpenWatch {
     this.reader.onBegun(revision);
   }
 
-  /** Everything up to here has come. */
+  /** Records that all changes up to `revision` have arrived. */
   reach(revision: number): void {
     this.#revision = Math.max(this.#revision, revision);
   }
@@ -91,7 +94,7 @@ export class OpenWatch {
     this.#state.push(event);
   }
 
-  /** The state is complete. Returns what the reader does. */
+  /** Delivers the complete state. Returns false if the reader cannot accept more. */
   endState(revision: number): boolean {
     const events = this.#state;
     this.#state = [];
@@ -100,9 +103,9 @@ export class OpenWatch {
     return this.reader.onChange({ kind: "state", revision, events });
   }
 
-  /** Returns whether it is the first event since the last `flush`. */
+  /** Returns whether this is the first event since the last `flush`. */
   add(revision: number, given: KvEvent): boolean {
-    // Another watch of the client may have asked for what was there before.
+    // Another watch of this client may have requested the previous node.
     const event = given.previous === null || this.#wantsPrevious ? given : withoutPrevious(given);
     const last = this.#pending.at(-1);
     if (last?.revision === revision) {
@@ -113,20 +116,20 @@ export class OpenWatch {
     return last === undefined;
   }
 
-  /** What was not complete will not be any more. */
+  /** Ends the watch and drops incomplete changes. */
   end(error: Error): void {
     this.#pending = [];
     this.reader.onEnded(error);
   }
 
-  /** The changes are complete. Returns false when the reader can take no more. */
+  /** Delivers the pending changes, which are now complete. Returns false if the reader cannot accept more. */
   flush(): boolean {
     const pending = this.#pending;
     this.#pending = [];
     for (const change of pending) {
       this.#revision = change.revision;
       if (!this.reader.onChange(change)) {
-        // What is left comes again.
+        // The server resends the remaining changes when the watch resumes.
         return false;
       }
     }

@@ -9,45 +9,47 @@ import type { KvError } from "../../errors.ts";
 import { badKey, badOptions, malformed } from "../client-check.ts";
 import type { KvCallOptions } from "../client-options.ts";
 
+/** Options of `KvClient.watch`. */
 export interface WatchOptions extends Omit<KvCallOptions, "onHeader"> {
-  /** The key as a directory, with everything below it. Default false: the key alone. */
+  /** Watches the key as a directory, with all its descendants. Default false: only the key. */
   readonly recursive?: boolean | undefined;
-  /** Every key that begins with this text, also in the middle of a name. Default false. */
+  /** Watches every key that starts with this string, which may end in the middle of a segment. Default false. */
   readonly prefix?: boolean | undefined;
   /**
-   * Let any member serve it. It then hears of a write when that member has applied it, a message later than at the leader.
-   * Default false: the leader does.
+   * Lets any member serve the watch. A write is delivered when that member has applied it, one
+   * message delay later than on the leader. Default false: the leader serves it.
    */
   readonly replica?: boolean | undefined;
-  /** The first revision that is wanted. Default: what follows the call. */
+  /** The first revision to deliver. Default: the first write after the call. */
   readonly from?: number | undefined;
-  /** First the state, as one change, then what follows it. Default false. */
+  /** Delivers the current state as one change, then all later changes. Default false. */
   readonly initial?: boolean | undefined;
   /**
-   * Only the newest state of each key: changes that were not read yet are replaced by later ones, and a watch that fell too
-   * far behind goes on with the state. For configuration; who counts on every change must not use it. Begins with the state.
+   * Delivers only the newest state of each key, starting with the current state. Later changes
+   * replace unread ones, and a watch that falls behind the history resumes from the current state.
+   * Use it for configuration, not when every change matters.
    */
   readonly latest?: boolean | undefined;
-  /** With each event, what was there before. Default false. */
+  /** Includes the previous node in each event. Default false. */
   readonly previous?: boolean | undefined;
-  /** Only what is stored, or only what is deleted. Default: both. */
+  /** Delivers only puts or only deletes. Default: both. */
   readonly only?: "puts" | "deletes" | undefined;
-  /** Also say now and then up to which revision everything has come. Default false. */
+  /** Also delivers periodic bookmarks, which report the revision that the watch has reached. Default false. */
   readonly bookmarks?: boolean | undefined;
 }
 
-/** What the options say that the server has to know. */
+/** Watch options in the form that the protocol needs. */
 export interface WatchPlan {
   readonly key: string;
   readonly scope: WatchScope;
-  /** Of the request. */
+  /** The request flags. */
   readonly flags: number;
   readonly from: number;
   readonly isLatest: boolean;
   readonly wantsBookmarks: boolean;
 }
 
-/** Why there can be no such watch; null when there can. */
+/** Returns an error if the key or the options are invalid, and null otherwise. */
 export function badWatch(key: string, options: WatchOptions | undefined): KvError | null {
   const rejection = badKey(key) ?? badOptions(options);
   if (rejection !== null || options === undefined || options === null) {
@@ -55,20 +57,20 @@ export function badWatch(key: string, options: WatchOptions | undefined): KvErro
   }
   const { from, only } = options;
   if (from !== undefined && !(Number.isSafeInteger(from) && from > 0)) {
-    return malformed(`from ${String(from)} is not an integer above 0`, key);
+    return malformed(`from must be an integer above 0, but is ${String(from)}`, key);
   }
   if (only !== undefined && only !== "puts" && only !== "deletes") {
-    return malformed(`only ${String(only)} is neither puts nor deletes`, key);
+    return malformed(`only must be "puts" or "deletes", but is ${String(only)}`, key);
   }
   if (options.recursive === true && options.prefix === true) {
-    return malformed("a watch is either recursive or of a prefix", key);
+    return malformed("recursive cannot be combined with prefix", key);
   }
   if (from !== undefined && (options.initial === true || options.latest === true)) {
-    return malformed("a watch begins either with the state or from a revision", key);
+    return malformed("from cannot be combined with initial or latest", key);
   }
   const isOfAll = options.previous === true || options.bookmarks === true || only !== undefined;
   return options.latest === true && isOfAll
-    ? malformed("a watch of the latest state has neither previous nor only nor bookmarks", key)
+    ? malformed("latest cannot be combined with previous, only or bookmarks", key)
     : null;
 }
 

@@ -14,26 +14,26 @@ import type { OpenWatch } from "./open-watch.ts";
 import { OpQueue } from "./op-queue.ts";
 import { watchFailure } from "./watch-failure.ts";
 
-/** Milliseconds until a watch is asked for again that the server does not know yet. */
+/** Delay before retrying a watch that the server does not support yet. */
 const RETRY_MS = 100;
 
-/** Opens the stream, and again after each break: then `request` says with what it begins. */
+/** Opens the stream and reopens it after each failure. `request` supplies the messages for each attempt. */
 export type OpenStream = (request: () => AsyncIterable<readonly WatchOp[]>) => Responses<Buffer>;
 
-/** All watches of a client, over one stream. It is open while there is a watch. */
+/** Multiplexes a client's watches over one stream. The stream is open while there is at least one watch. */
 export class WatchStream implements WatchSink {
   readonly #open: OpenStream;
   readonly #watches = new Map<number, OpenWatch>();
   #nextId = 1;
   /** Null while there is no stream. */
   #responses: Responses<Buffer> | null = null;
-  /** To the node that serves the stream. */
+  /** Outgoing operations for the node that serves the stream. */
   #ops = new OpQueue();
-  /** Watches with changes that are not complete. */
+  /** Watches with incomplete changes. */
   #touched: OpenWatch[] = [];
-  /** The parts of a message that have come. */
+  /** The received parts of a split message. */
   #parts: Buffer[] = [];
-  /** Everything up to here has come for the watches that have joined. */
+  /** All joined watches have received their changes up to this revision. */
   #bookmark = 0;
 
   constructor(open: OpenStream) {
@@ -51,7 +51,7 @@ export class WatchStream implements WatchSink {
     }
   }
 
-  /** The watch is not wanted any more. */
+  /** Cancels a watch. */
   remove(watch: OpenWatch): void {
     this.#leave(watch);
     if (this.#watches.size === 0) {
@@ -61,7 +61,7 @@ export class WatchStream implements WatchSink {
     }
   }
 
-  /** A paused watch goes on where its reader stands. */
+  /** Resumes a paused watch after the last revision that its reader received. */
   resume(watch: OpenWatch): void {
     if (watch.isPaused && this.#watches.get(watch.id) === watch) {
       watch.isPaused = false;
@@ -120,7 +120,7 @@ export class WatchStream implements WatchSink {
     }
     const error = watchFailure(rejection, watch.plan.key, oldestRevision);
     if (error.code === "DT_KV_UNKNOWN_COMMAND") {
-      // A node that has just begun does not know yet what all nodes know.
+      // A node that has just started may not know the group's feature level yet.
       watch.rejection = error;
       watch.isPaused = true;
       setTimeout(() => this.resume(watch), RETRY_MS);
@@ -130,7 +130,7 @@ export class WatchStream implements WatchSink {
     }
   }
 
-  /** The first messages over a new connection: every watch, from where it stands. */
+  /** Returns the first messages for a new connection, which resume every watch from its last revision. */
   readonly #begin = (): AsyncIterable<readonly WatchOp[]> => {
     this.#parts = [];
     this.#touched = [];
@@ -197,7 +197,7 @@ export class WatchStream implements WatchSink {
     watch.reach(revision);
     if (
       watch.plan.wantsBookmarks &&
-      // One that begins with a revision of the future stands before that.
+      // A watch that starts at a future revision is already past this bookmark.
       watch.revision === revision &&
       !watch.reader.onChange({ kind: "bookmark", revision, events: [] })
     ) {
@@ -205,7 +205,7 @@ export class WatchStream implements WatchSink {
     }
   }
 
-  /** Its reader takes no more for now. What comes meanwhile is for the others only. */
+  /** Pauses a watch whose reader is full. The other watches on the stream continue. */
   #pause(watch: OpenWatch): void {
     if (this.#watches.get(watch.id) === watch) {
       watch.isPaused = true;

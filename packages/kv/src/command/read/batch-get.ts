@@ -20,12 +20,12 @@ import {
 import { decodeReply } from "../reply.ts";
 
 export const BATCH_GET_HEADER_BYTES = 3;
-/** Stands for a key in place of the kind of a node. */
+/** Replaces the node kind for a rejected key. */
 const REFUSED = 3;
 
 export interface BatchGetRequest {
   readonly keys: readonly string[];
-  /** Of FLAG_STALE, FLAG_REPLICA. */
+  /** A combination of FLAG_STALE and FLAG_REPLICA. */
   readonly flags: number;
 }
 
@@ -38,7 +38,7 @@ export function encodeBatchGet(writer: ByteWriter, request: BatchGetRequest): vo
   }
 }
 
-/** Refuses what is not a batch at all; what is wrong with one of its keys is a result of that key. */
+/** Validates the batch as a whole. An invalid key is reported in that key's result. */
 export function checkBatchGet(buf: Buffer, start: number, end: number): Rejection | 0 {
   if (end - start < BATCH_GET_HEADER_BYTES) {
     return Rejection.requestMalformed;
@@ -57,7 +57,7 @@ export function checkBatchGet(buf: Buffer, start: number, end: number): Rejectio
   return at === end ? 0 : Rejection.requestMalformed;
 }
 
-/** Calls `each` with the range of every key of a checked request. */
+/** Calls `each` with the byte range of every key in a validated request. */
 export function forEachBatchKey(
   buf: Buffer,
   start: number,
@@ -72,20 +72,20 @@ export function forEachBatchKey(
   }
 }
 
-/** A node, null for one that is not there, or a refusal. */
+/** A node, null for an absent key, or a rejection. */
 export type BatchGetOutcome = Node | null | Rejection;
 
 /**
- * `u64 revision · u16 count`, then per key `u8 kind (0 absent, 1 value, 2 directory, 3 refused)` and the
- * `u32 length · record` of a node or the negated refusal as u8. For whoever knows of leases a kind may have 16 added, and
- * `u64 lease` follows. The count is that of the first keys that fit into the reply, at least one.
+ * `u64 revision · u16 count`, then per key `u8 kind (0 absent, 1 value, 2 directory, 3
+ * rejected)`, followed by `u32 length · record` for a node or `u8 negated rejection`. With FLAG_LEASES, 16 may be
+ * added to the kind, and `u64 lease` follows. The response covers as many leading keys as fit, and at least one.
  */
 export function encodeBatchGetReply(
   writer: ByteWriter,
   answer: {
     readonly revision: number;
     readonly outcomes: readonly BatchGetOutcome[];
-    /** Whoever asks knows of leases. */
+    /** The request has FLAG_LEASES. */
     readonly hasLeases: boolean;
   },
 ): void {
@@ -107,7 +107,7 @@ export function encodeBatchGetReply(
   }
 }
 
-/** What was found under one key of a batch. */
+/** The result for one key of `batchGet`: its node, null if it does not exist, or a rejection code. */
 export type BatchGetResult =
   | { readonly isOk: true; readonly node: KvNode | null }
   | { readonly isOk: false; readonly code: RejectionCode };
@@ -115,7 +115,7 @@ export type BatchGetResult =
 export interface BatchGetReply {
   /** Revision of the tree that was read. */
   readonly revision: number;
-  /** Of the first keys of the request, at least one. */
+  /** Results for the leading keys of the request, at least one. */
   readonly results: readonly BatchGetResult[];
 }
 

@@ -19,13 +19,14 @@ const KIND_BYTES = 1;
 const FRESHNESS_BYTES = 16;
 const UNKNOWN_AGE = Number.MAX_SAFE_INTEGER;
 
+/** The argument of `encodeGet`. */
 export interface GetRequest {
   readonly key: string;
-  /** Of FLAG_STALE, FLAG_REPLICA, FLAG_FRESHNESS, FLAG_LEASES. */
+  /** A combination of FLAG_STALE (1), FLAG_REPLICA (16), FLAG_FRESHNESS (32) and FLAG_LEASES (64). */
   readonly flags: number;
 }
 
-/** `u8 flags (1 stale, 16 any replica, 32 with freshness, 64 with leases) · key` */
+/** Encodes a get request: `u8 flags (1 stale, 16 any replica, 32 with freshness, 64 with leases) · key`. */
 export function encodeGet(writer: ByteWriter, request: GetRequest): void {
   writer.u8(request.flags);
   writer.utf8(request.key);
@@ -41,7 +42,7 @@ export function encodeGetReply(writer: ByteWriter, node: Node | null): void {
   }
 }
 
-/** As `encodeGetReply`; a kind has 16 added when the record is followed by `u64 lease`. */
+/** Like `encodeGetReply`, but adds 16 to the kind if `u64 lease` follows the record. */
 export function encodeLeasedGetReply(writer: ByteWriter, node: Node | null): void {
   const at = writer.pos;
   encodeGetReply(writer, node);
@@ -51,16 +52,16 @@ export function encodeLeasedGetReply(writer: ByteWriter, node: Node | null): voi
   }
 }
 
-/** What a stale read found, and what that stands on. */
+/** The result of a stale read, with the freshness of the replica. */
 export interface StaleNode {
   readonly node: KvNode | null;
-  /** The replica has applied the log up to here. */
+  /** The last log index that the replica has applied. */
   readonly appliedIndex: number;
-  /** Milliseconds since the replica held everything committed; Infinity when it was never told. */
+  /** Milliseconds since the replica was last known to be up to date, or Infinity if that is unknown. */
   readonly ageMs: number;
 }
 
-/** `u64 applied index · u64 age in ms, 2^53-1 for unknown`, then as `encodeGetReply`. */
+/** `u64 applied index · u64 age in ms, 2^53-1 for unknown`, then the node (see `encodeGetReply`). */
 export function encodeFreshGetReply(
   writer: ByteWriter,
   { node, freshness }: { readonly node: Node | null; readonly freshness: Freshness },
@@ -73,7 +74,7 @@ export function encodeFreshGetReply(
 
 export function decodeStaleGetReply(body: Buffer, start: number, end: number): StaleNode {
   if (end - start < FRESHNESS_BYTES) {
-    throw new RangeError("a stale answer without its freshness");
+    throw new RangeError("the response to a stale read lacks its freshness fields");
   }
   const ageMs = readUint64(body, start + 8);
   return {
@@ -83,6 +84,7 @@ export function decodeStaleGetReply(body: Buffer, start: number, end: number): S
   };
 }
 
+/** Decodes the response to a get. Returns null if the key does not exist. */
 export function decodeGetReply(body: Buffer, start: number, end: number): KvNode | null {
   const kind = start < end ? (body[start] as number) : -1;
   if (kind === NodeKind.absent && end - start === KIND_BYTES) {

@@ -25,12 +25,12 @@ export interface ListRequest {
   readonly directory: string;
   /** "" for the first page. */
   readonly startAfter: string;
-  /** 0 for as many as the server gives at once. */
+  /** 0 means the server's page size. */
   readonly limit: number;
   readonly isRecursive: boolean;
   readonly isKeysOnly: boolean;
   readonly isCountOnly: boolean;
-  /** Of FLAG_STALE, FLAG_REPLICA. */
+  /** A combination of FLAG_STALE and FLAG_REPLICA. */
   readonly flags: number;
 }
 
@@ -47,7 +47,7 @@ export function encodeList(writer: ByteWriter, request: ListRequest): void {
   writer.utf8(request.startAfter);
 }
 
-/** A list request that has been checked. */
+/** A validated list request. */
 export interface ListFields {
   readonly directory: ByteKey;
   readonly startAfter: ByteKey | null;
@@ -55,7 +55,7 @@ export interface ListFields {
   readonly isRecursive: boolean;
   readonly isKeysOnly: boolean;
   readonly isCountOnly: boolean;
-  /** Whoever asks knows of leases. */
+  /** The request has FLAG_LEASES. */
   readonly hasLeases: boolean;
 }
 
@@ -87,7 +87,7 @@ export function readList(buf: Buffer, start: number, end: number): ListFields | 
   };
 }
 
-/** What a list request is answered with. */
+/** The response to a list request. */
 export interface ListAnswer {
   /** Revision of the tree that was read. */
   readonly revision: number;
@@ -98,7 +98,7 @@ export interface ListAnswer {
 
 /**
  * `u64 revision · u8 flags (1 more) · u32 count`, then per node `u8 kind · u16 keyLength · key` and, unless keys
- * only, `u32 length · record`; for whoever knows of leases a kind may have 16 added, and `u64 lease` follows.
+ * only, `u32 length · record`. With FLAG_LEASES, 16 may be added to the kind, and `u64 lease` follows.
  */
 export function encodeListReply(writer: ByteWriter, answer: ListAnswer): void {
   const { page, isKeysOnly, hasLeases } = answer;
@@ -121,6 +121,7 @@ export function encodeListReply(writer: ByteWriter, answer: ListAnswer): void {
   }
 }
 
+/** The result of `KvClient.count`, with the revision that was read. */
 export interface CountResponse {
   readonly revision: number;
   readonly count: number;
@@ -141,21 +142,23 @@ function readCount(reader: ByteReader): CountResponse {
   return { revision, count: reader.u64() };
 }
 
-/** What is in a directory, with its values. */
+/** One page of a listing. */
 export interface KvPage<T> {
   /** Revision of the tree that was read. */
   readonly revision: number;
-  /** In tree order: siblings by the bytes of their keys, what is in a directory right behind it. */
+  /** By default in tree order: siblings are sorted by key bytes, and a directory's contents directly follow it. */
   readonly entries: readonly T[];
-  /** Whether more follows; the next page starts after the key of the last entry. */
+  /** Whether more entries follow. Pass the last entry's key as `startAfter` to read the next page. */
   readonly hasMore: boolean;
 }
 
+/** A key and its kind, as returned by `KvClient.listKeys`. */
 export interface KvKey {
   readonly key: string;
   readonly kind: KvNode["kind"];
 }
 
+/** A key and its node. */
 export interface KvEntry {
   readonly key: string;
   readonly node: KvNode;

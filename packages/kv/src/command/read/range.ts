@@ -15,20 +15,20 @@ const FLAG_COUNT = 2;
 const FLAG_DESCENDING = 4;
 const FLAG_MORE = 1;
 
-/** By what entries are sorted. */
+/** The field by which entries are sorted. */
 export type SortField = keyof typeof SortBy;
 export const SORT_FIELDS = Object.keys(SortBy) as readonly SortField[];
 
-/** One key, or a range of them. */
+/** A single key or a key range. */
 export type KeyChoice = { readonly key: string } | KeyRange;
 
 export interface RangeRequest {
   readonly range: KeyChoice;
   readonly startAfter: string;
-  /** 0 for as many as the server gives at once. */
+  /** 0 means the server's page size. */
   readonly limit: number;
   readonly isKeysOnly: boolean;
-  /** How many there are without the limit is wanted, too. */
+  /** Also return the total number of matches, ignoring the limit. */
   readonly isCounted: boolean;
   readonly sortBy: SortField;
   readonly isDescending: boolean;
@@ -61,7 +61,7 @@ export function readRange(reader: RequestReader): RangeQuery {
   const startAfter = reader.key();
   const limit = bytes.u32();
   const isSorted = Object.values<number>(SortBy).includes(sortBy);
-  // Only the order of the keys says what is behind one.
+  // `startAfter` is meaningful only in key order.
   if (!isSorted || (sortBy !== SortBy.key && startAfter !== ROOT_KEY)) {
     reader.rejectRequest(Rejection.requestMalformed);
   }
@@ -76,7 +76,7 @@ export function readRange(reader: RequestReader): RangeQuery {
   };
 }
 
-/** `u8 flags (1 more) · u64 count · u32 entries`, then each as `writeEntry` says. */
+/** `u8 flags (1 more) · u64 count · u32 entries`, then the entries (see `writeEntry`). */
 export function encodeRangePage(writer: ByteWriter, page: RangePage, isKeysOnly: boolean): void {
   writer.u8(page.hasMore ? FLAG_MORE : 0);
   writer.u64(page.count);
@@ -87,15 +87,15 @@ export function encodeRangePage(writer: ByteWriter, page: RangePage, isKeysOnly:
 }
 
 export interface ReadRequest extends RangeRequest {
-  /** Of FLAG_STALE, FLAG_REPLICA. */
+  /** A combination of FLAG_STALE and FLAG_REPLICA. */
   readonly flags: number;
-  /** The state after this revision is read; 0 for the present one. */
+  /** The revision to read at, or 0 for the current state. */
   readonly revision: number;
-  /** The replica that answers has applied this revision, at least. */
+  /** The responding replica must have applied at least this revision. */
   readonly minRevision: number;
 }
 
-/** `u8 flags (1 stale, 16 any replica) · u64 revision · u64 least revision`, then as `encodeRange` says. */
+/** `u8 flags (1 stale, 16 any replica) · u64 revision · u64 minimum revision`, then the range (see `encodeRange`). */
 export function encodeRead(writer: ByteWriter, request: ReadRequest): void {
   writer.u8(request.flags);
   writer.u64(request.revision);
@@ -125,20 +125,20 @@ export function readReadRequest(
 }
 
 export interface ReadAnswer {
-  /** That was read. */
+  /** The revision that was read. */
   readonly revision: number;
   readonly page: RangePage;
   readonly isKeysOnly: boolean;
 }
 
-/** `u64 revision`, then as `encodeRangePage` says. */
+/** `u64 revision`, then the page (see `encodeRangePage`). */
 export function encodeReadReply(writer: ByteWriter, answer: ReadAnswer): void {
   writer.u64(answer.revision);
   encodeRangePage(writer, answer.page, answer.isKeysOnly);
 }
 
 export interface ReadReply<T> extends KvPage<T> {
-  /** All that there is without the limit; 0 unless that was asked for. */
+  /** The total number of matches, ignoring the limit. 0 unless requested. */
   readonly count: number;
 }
 

@@ -14,7 +14,7 @@ import {
   Relation,
 } from "./txn-numbers.ts";
 
-/** A transaction as it was read and checked; values are still in the request. */
+/** A parsed and validated transaction. Values still refer to the request buffer. */
 export interface TxnFields {
   readonly compare: readonly CompareFields[];
   readonly success: readonly OperationFields[];
@@ -25,7 +25,7 @@ export interface CompareFields {
   readonly selection: Selection;
   readonly relation: number;
   readonly target: number;
-  /** What it is compared with, unless that is a lease or a value. */
+  /** The operand, unless the target is a lease or a value. */
   readonly number: number;
   readonly lease: bigint;
   readonly value: ValueRange;
@@ -38,14 +38,14 @@ export type OperationFields =
       /** 0n for none. */
       readonly lease: bigint;
       readonly value: ValueRange;
-      /** Of PutFlag. */
+      /** PutFlag bits. */
       readonly flags: number;
     }
   | { readonly kind: typeof OperationKind.mkdir; readonly key: ByteKey; readonly lease: bigint }
   | {
       readonly kind: typeof OperationKind.delete;
       readonly selection: Selection;
-      /** Of DeleteFlag. */
+      /** DeleteFlag bits. */
       readonly flags: number;
     }
   | { readonly kind: typeof OperationKind.get; readonly key: ByteKey }
@@ -54,7 +54,7 @@ export type OperationFields =
 
 const NO_VALUE: ValueRange = { start: 0, end: 0 };
 
-/** Everything that can be refused without looking at the tree is. */
+/** Parses transactions and performs all checks that do not need the tree. */
 export function readTxns(
   buf: Buffer,
   start: number,
@@ -79,7 +79,7 @@ export function readTxns(
   });
 }
 
-/** `depth` transactions are around it. */
+/** `depth` is the number of enclosing transactions. */
 function readTxn(reader: RequestReader, depth: number): TxnFields {
   if (depth > MAX_TXN_OPERATIONS) {
     reader.rejectRequest(Rejection.tooManyOperations);
@@ -107,7 +107,7 @@ function readAll<T>(
   return items;
 }
 
-/** Operations that are carried out, at most. */
+/** Returns the maximum number of operations that the transaction can execute. */
 function operationCount({ success, failure }: TxnFields): number {
   const countOf = (operations: readonly OperationFields[]): number =>
     operations.reduce(
@@ -117,7 +117,7 @@ function operationCount({ success, failure }: TxnFields): number {
   return Math.max(countOf(success), countOf(failure));
 }
 
-/** The keys that a transaction may write. Refuses one that is there twice where both operations may be carried out. */
+/** Returns the keys that a transaction may write. Rejects it if one execution could write a key twice. */
 function writtenKeys(reader: RequestReader, { success, failure }: TxnFields): Set<ByteKey> {
   const all = new Set<ByteKey>();
   for (const operations of [success, failure]) {
@@ -181,7 +181,7 @@ function readOperation(reader: RequestReader, depth: number): OperationFields {
     case OperationKind.delete: {
       const flags = reader.bytes.u8();
       const selection = readSelection(reader);
-      // What is in a directory is deleted by its prefix.
+      // The contents of a directory are deleted by prefix instead.
       return selection.scope === Scope.children || selection.scope === Scope.below
         ? reader.rejectRequest(Rejection.requestMalformed)
         : { kind, flags, selection };

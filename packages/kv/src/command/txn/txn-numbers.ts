@@ -1,4 +1,4 @@
-/** What stands for what in the bytes of a transaction: in log entries, so none of them ever changes. */
+/** The numeric codes in an encoded transaction. They are stored in log entries and must never change. */
 export const CompareWith = {
   exists: 0,
   version: 1,
@@ -12,14 +12,14 @@ export const OperationKind = { put: 1, mkdir: 2, delete: 3, get: 4, list: 5, txn
 export const PutFlag = { previous: 1, ifAbsent: 2, keepLease: 4, keepValue: 8 } as const;
 export const DeleteFlag = { recursive: 1, previous: 2 } as const;
 
-/** What became of a transaction: refused, or whether its comparisons held. */
+/** Whether a transaction was rejected, or else whether its comparisons held. */
 export const TxnOutcome = { refused: 0, success: 1, failure: 2 } as const;
 
-/** Operations of one transaction, those of nested ones included, and its comparisons, at most. */
+/** Maximum operations per transaction, including nested ones. Also the maximum number of comparisons. */
 export const MAX_TXN_OPERATIONS = 128;
-/** Transactions in one batch. */
+/** Maximum transactions per batch. */
 export const MAX_TXNS = 1024;
-/** Bytes that the answers to one request may have. */
+/** Maximum size of the response to one request. */
 export const MAX_TXN_ANSWER_BYTES: number = 4 << 20;
-/** Entries that one operation of it reads. */
+/** Maximum entries that one list operation returns. */
 export const MAX_TXN_ENTRIES = 10_000;

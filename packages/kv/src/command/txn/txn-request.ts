@@ -5,83 +5,96 @@ import { encodeRange, type SortField } from "../read/range.ts";
 import { encodeKey, encodeKeyRange, type KeyRange } from "../selection.ts";
 import { CompareWith, OperationKind, PutFlag, Relation } from "./txn-numbers.ts";
 
-/** One key, all that begin with a text, or those from one on, up to another one that is not meant any more. */
+/** Selects one key, all keys with a prefix, or the keys from `from` (inclusive) to `to` (exclusive). */
 export type TxnTarget =
   | { readonly key: string }
   | { readonly prefix: string }
   | { readonly from: string; readonly to?: string | undefined };
 
 /**
- * What has to hold of a key, or of every value that a prefix or a range selects. Exactly one of the fields below the key
- * is there. A key that is absent has the versions and revisions 0, and never a value.
+ * A condition on a key, or on every value in a prefix or range. Set exactly one of `exists`, `version`,
+ * `createRevision`, `modRevision`, `lease` and `value`. An absent key has version and revisions 0, and fails every
+ * value comparison.
  */
 export type TxnCompare = TxnTarget & {
-  /** Default `=`. */
+  /** The comparison operator. Default `=`. */
   readonly is?: keyof typeof Relation | undefined;
 } & (
     | { readonly exists: boolean }
     | { readonly version: number }
     | { readonly createRevision: number }
     | { readonly modRevision: number }
-    /** The id of a lease, 0n for none. */
+    /** A lease ID, or 0n for no lease. */
     | { readonly lease: bigint }
     | { readonly value: ValueInput }
   );
 
+/** A transaction operation that stores a value. */
 export interface TxnPut {
   readonly op: "put";
   readonly key: string;
-  /** Left out: the key keeps its value, and has to be there. */
+  /** If omitted, the key must exist and keeps its value. */
   readonly value?: ValueInput | undefined;
-  /** The key goes when this lease does. Left out: it belongs to none from now on. */
+  /** Attaches the key to this lease. If omitted, the key is detached from its lease. */
   readonly lease?: bigint | undefined;
-  /** The key stays with the lease that it has. Default false. */
+  /** Keeps the key's current lease. Default false. */
   readonly keepLease?: boolean | undefined;
-  /** Leave a key as it is that is there already. Default false. */
+  /** Leaves an existing key unchanged. Default false. */
   readonly ifAbsent?: boolean | undefined;
-  /** Tell what was there before. Default false. */
+  /** Returns the previous node. Default false. */
   readonly previous?: boolean | undefined;
 }
 
+/** A transaction operation that creates a directory. */
 export interface TxnMkdir {
   readonly op: "mkdir";
   readonly key: string;
-  /** The directory goes when this lease does, with everything in it. */
+  /** The directory and its contents are deleted when this lease ends. */
   readonly lease?: bigint | undefined;
 }
 
+/** A transaction operation that deletes a key, a prefix or a range. */
 export type TxnDelete = TxnTarget & {
   readonly op: "delete";
-  /** Delete a directory with everything in it. Default false: one that is not empty is refused. */
+  /** Deletes a directory with its contents. Default false: deleting a non-empty directory is rejected. */
   readonly recursive?: boolean | undefined;
-  /** Tell what was there before. Default false. */
+  /** Returns the deleted entries. Default false. */
   readonly previous?: boolean | undefined;
 };
 
+/** A transaction operation that reads a key. */
 export interface TxnGet {
   readonly op: "get";
   readonly key: string;
 }
 
+/** A transaction operation that reads a range. */
 export interface TxnList {
   readonly op: "list";
   readonly range: KeyRange;
-  /** Default: as many as fit, 10 000 at most. A higher limit that is not reached for that reason refuses the transaction. */
+  /**
+   * Default: as many entries as fit in the response, up to 10 000. If these bounds cut the result
+   * short of an explicit limit, the transaction is rejected.
+   */
   readonly limit?: number | undefined;
   readonly sortBy?: SortField | undefined;
   readonly descending?: boolean | undefined;
-  /** Tell how many there are without the limit. Default false. */
+  /** Also returns the total number of matches, ignoring the limit. Default false. */
   readonly counted?: boolean | undefined;
 }
 
-/** Another transaction inside: it is carried out with the others, or none of them is. */
+/** A nested transaction. It is atomic with the enclosing transaction. */
 export interface TxnNested extends Txn {
   readonly op: "txn";
 }
 
+/** An operation in a branch of a transaction. */
 export type TxnOperation = TxnPut | TxnMkdir | TxnDelete | TxnGet | TxnList | TxnNested;
 
-/** If everything in `compare` holds, `success` is carried out, else `failure`: in order, as one change with one revision. */
+/**
+ * A transaction. It executes `success` if all comparisons hold, and `failure` otherwise. The
+ * operations run in order, as one atomic change with one revision.
+ */
 export interface Txn {
   readonly compare?: readonly TxnCompare[] | undefined;
   readonly success?: readonly TxnOperation[] | undefined;
@@ -89,8 +102,8 @@ export interface Txn {
 }
 
 /**
- * `u16 count`, then each transaction: `u8 count · comparisons · u8 count · operations · u8 count · operations`, the last ones
- * for when a comparison fails. What each consists of is said where it is written.
+ * `u16 count`, then per transaction `u8 count · comparisons · u8 count · success operations · u8
+ * count · failure operations`. The functions below document each part.
  */
 export function encodeTxns(writer: ByteWriter, txns: readonly Txn[]): void {
   writer.u16(txns.length);
@@ -153,7 +166,7 @@ function encodeOperation(writer: ByteWriter, operation: TxnOperation): void {
       writeBigUint64(writer, operation.lease ?? 0n);
       break;
     case "delete":
-      // `u8 flags (1 recursive, 2 tell what was there) · selection`
+      // Encodes `u8 flags (1 recursive, 2 return previous) · selection`.
       writer.u8((operation.recursive === true ? 1 : 0) | (operation.previous === true ? 2 : 0));
       encodeTarget(writer, operation);
       break;

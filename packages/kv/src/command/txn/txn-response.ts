@@ -6,22 +6,22 @@ import type { KvNode } from "../node-record.ts";
 import { decodeReply } from "../reply.ts";
 import { OperationKind, TxnOutcome } from "./txn-numbers.ts";
 
-/** What became of one operation of a transaction. */
+/** The result of one operation of a transaction. */
 export type TxnOperationResult =
   | {
       readonly op: "put";
-      /** False: the key was there, and `ifAbsent` left it as it is. */
+      /** False if the key existed and `ifAbsent` left it unchanged. */
       readonly isStored: boolean;
-      /** What was there before; only when it was asked for. */
+      /** The previous node. Present only if requested. */
       readonly previous?: KvNode | null;
     }
-  /** False: the directory was there. */
+  /** `isMade` is false if the directory already existed. */
   | { readonly op: "mkdir"; readonly isMade: boolean }
   | {
       readonly op: "delete";
-      /** Values and directories, those below others included. */
+      /** The number of deleted values and directories, including descendants. */
       readonly count: number;
-      /** What was deleted, in tree order; empty unless it was asked for. */
+      /** The deleted entries in tree order. Empty unless requested. */
       readonly previous: readonly KvEntry[];
     }
   | { readonly op: "get"; readonly node: KvNode | null }
@@ -29,7 +29,7 @@ export type TxnOperationResult =
       readonly op: "list";
       readonly entries: readonly KvEntry[];
       readonly hasMore: boolean;
-      /** All that there is without the limit; 0 unless that was asked for. */
+      /** The total number of matches, ignoring the limit. 0 unless requested. */
       readonly count: number;
     }
   | {
@@ -38,16 +38,17 @@ export type TxnOperationResult =
       readonly results: readonly TxnOperationResult[];
     };
 
+/** The result of a transaction. */
 export interface TxnResult {
-  /** Whether all comparisons held, and so `success` was carried out and not `failure`. */
+  /** True if all comparisons held and `success` was executed, false if `failure` was executed. */
   readonly isSuccess: boolean;
-  /** Of the change that it made; of the last one before when it wrote nothing. */
+  /** The revision of the change, or the current revision if the transaction wrote nothing. */
   readonly revision: number;
-  /** Of each operation that was carried out, in their order. */
+  /** One result per executed operation, in order. */
   readonly results: readonly TxnOperationResult[];
 }
 
-/** What became of one transaction of a batch. */
+/** The result of one transaction in a batch. */
 export type BatchResult =
   | ({ readonly isOk: true } & TxnResult)
   | { readonly isOk: false; readonly code: RejectionCode };
@@ -104,7 +105,7 @@ function readResult(reader: ByteReader): TxnOperationResult {
       return { op: "txn", isSuccess, results: readResults(reader) };
     }
     default:
-      throw new RangeError(`no operation has the number ${kind}`);
+      throw new RangeError(`unknown operation kind ${kind}`);
   }
 }
 

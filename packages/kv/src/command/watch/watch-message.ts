@@ -2,26 +2,26 @@
 import { ByteReader, type ByteWriter } from "@dt/codec";
 import { NodeKind, readRecordField, type KvNode } from "../node-record.ts";
 
-/** Set in the first byte of a message whose last part follows in the next message. */
+/** First-byte flag: the message is split, and its remainder follows in the next message. */
 export const MESSAGE_TORN = 1;
-/** Set in the first byte of a message whose last revision goes on in the next message. */
+/** First-byte flag: the last revision of the message continues in the next message. */
 export const MESSAGE_OPEN = 2;
 
 /**
- * What the server sends over the stream: `u8 flags`, then any number of items, each of which begins with its kind:
+ * A server message on the watch stream is `u8 flags`, then any number of items. Each item starts with its kind:
  *
  * ```
- * event     u8 has previous · varint count · count watches · u64 revision · node after it [· node before it]
+ * event     u8 has previous · varint count · count watches · u64 revision · new node [· previous node]
  * state     varint watch · node
  * stateEnd  varint watch · u64 revision   the state at this revision is complete
- * begun     varint watch · u64 revision   the watch is taken: what follows this revision will come
- * joined    varint watch · u64 revision   everything up to here has come, and bookmarks speak for this watch, too
- * bookmark  u64 revision                  everything up to here has come for every watch that has joined
- * ended     varint watch · u8 refusal, negated · u64 oldest revision that a watch can begin with
+ * begun     varint watch · u64 revision   the watch is accepted and receives all later changes
+ * joined    varint watch · u64 revision   the watch has caught up, and bookmarks now apply to it
+ * bookmark  u64 revision                  all joined watches have received everything up to this revision
+ * ended     varint watch · u8 negated rejection · u64 oldest revision at which a watch can start
  * ```
  *
- * A node is `u16 length · key · u8 kind (0 nothing there) · u32 length · record`, and the id of its lease when the kind has
- * LEASED_NODE; the one before an event has no key.
+ * A node is `u16 length · key · u8 kind (0 absent) · u32 length · record`, followed by the lease ID
+ * if the kind includes LEASED_NODE. The previous node of an event has no key.
  */
 export const WatchItem = {
   event: 1,
@@ -33,18 +33,18 @@ export const WatchItem = {
   ended: 7,
 } as const;
 
-/** What became of a key. */
+/** A change to one key. */
 export interface KvEvent {
   readonly key: string;
   /** Null when the key was deleted. */
   readonly node: KvNode | null;
-  /** What was there before; null when nothing was, and when the watch does not ask for it. */
+  /** The previous node. Null if the key did not exist or the watch did not request `previous`. */
   readonly previous: KvNode | null;
 }
 
-/** Hears what a message says, in its order. */
+/** Receives the items of a message, in order. */
 export interface WatchSink {
-  /** `ids` is valid during the call. */
+  /** `ids` is valid only during the call. */
   onEvent(ids: readonly number[], revision: number, event: KvEvent): void;
   onState(id: number, event: KvEvent): void;
   onStateEnd(id: number, revision: number): void;
@@ -56,7 +56,7 @@ export interface WatchSink {
 
 const ids: number[] = [];
 
-/** Reads the items of bytes[start, ...). Throws a CodecError for what no server sends. */
+/** Reads the items in bytes[start, ...). Throws if the message is malformed. */
 export function readWatchItems(bytes: Buffer, start: number, sink: WatchSink): void {
   const reader = new ByteReader().attach(bytes, start, bytes.length);
   while (reader.remaining > 0) {
@@ -87,7 +87,7 @@ export function readWatchItems(bytes: Buffer, start: number, sink: WatchSink): v
         sink.onEnded(reader.varint(), reader.u8(), reader.u64());
         break;
       default:
-        throw new RangeError(`no item of a watch has the kind ${item}`);
+        throw new RangeError(`unknown watch item kind ${item}`);
     }
   }
 }
@@ -114,7 +114,7 @@ function readNode(reader: ByteReader): KvNode | null {
   return null;
 }
 
-/** A key as the store holds it. */
+/** Writes a key that is in the store's internal form. */
 export function writeByteKey(writer: ByteWriter, key: string): void {
   const { length } = key;
   writer.u16(length);

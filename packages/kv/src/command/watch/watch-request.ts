@@ -4,11 +4,11 @@ import { MAX_KEY_BYTES, readKey, SLASH, type ByteKey } from "../../store/byte-ke
 import type { KeyRules } from "../../store/key-rules.ts";
 import { writeKeyField } from "../key-field.ts";
 
-/** What a watch is about: one key, a directory with everything below it, or every key that begins with a text. */
+/** The scope of a watch: one key, a directory with all its descendants, or all keys with a prefix. */
 export const WatchScope = { key: 0, directory: 1, prefix: 2 } as const;
 export type WatchScope = (typeof WatchScope)[keyof typeof WatchScope];
 
-/** Of a watch: first the state; what was there before each change; leave out what is stored, or what is deleted. */
+/** Watch flags: send the initial state, include previous nodes, omit puts, omit deletes. */
 export const WATCH_INITIAL = 1;
 export const WATCH_PREVIOUS = 2;
 export const WATCH_NO_PUTS = 4;
@@ -17,34 +17,34 @@ export const WATCH_NO_DELETES = 8;
 const OP_BEGIN = 1;
 const OP_END = 2;
 
-/** Asks for a watch. Its number is the client's, for this stream. */
+/** Starts a watch. The client chooses the ID, which is local to the stream. */
 export interface WatchRequest {
   readonly id: number;
   readonly scope: WatchScope;
-  /** Of WATCH_INITIAL, WATCH_PREVIOUS, WATCH_NO_PUTS, WATCH_NO_DELETES. */
+  /** A combination of WATCH_INITIAL, WATCH_PREVIOUS, WATCH_NO_PUTS and WATCH_NO_DELETES. */
   readonly flags: number;
-  /** The first revision that is wanted; 0 for what follows the newest one. */
+  /** The first revision to deliver, or 0 to start after the current revision. */
   readonly from: number;
   readonly key: string;
 }
 
-/** A number alone ends the watch that has it. */
+/** A bare number cancels the watch with that ID. */
 export type WatchOp = WatchRequest | number;
 
-/** As `WatchRequest`, as the server has read it. */
+/** A `WatchRequest` as parsed by the server. */
 export interface WatchFields {
   readonly id: number;
   readonly scope: WatchScope;
   readonly flags: number;
   readonly from: number;
   readonly key: ByteKey;
-  /** Why there can be no such watch, or 0. */
+  /** Why the request is invalid, or 0. */
   readonly rejection: Rejection | 0;
 }
 
 /**
- * What the client sends over the stream, any number of: `u8 1 · varint id · u8 scope · u8 flags · u64 from · u16 length · key`,
- * which begins a watch, and `u8 2 · varint id`, which ends one.
+ * A client message on the watch stream is any number of operations. `u8 1 · varint id · u8 scope · u8
+ * flags · u64 from · u16 length · key` starts a watch, and `u8 2 · varint id` cancels one.
  */
 export const WATCH_OPS: MessageCodec<readonly WatchOp[]> = {
   encode(ops) {
@@ -65,11 +65,11 @@ export const WATCH_OPS: MessageCodec<readonly WatchOp[]> = {
     return { finish: () => writer.buf.subarray(0, writer.pos) };
   },
   decode() {
-    throw new Error("the server reads them with readWatchOps");
+    throw new Error("watch operations must be decoded with readWatchOps");
   },
 };
 
-/** Throws a CodecError for what no client sends. */
+/** Throws a CodecError if the message is malformed. */
 export function readWatchOps(
   buf: Buffer,
   start: number,
@@ -102,7 +102,7 @@ function readWatch(reader: ByteReader, op: number, id: number, rules: KeyRules):
   return { id, scope, flags, from, key: readKey(buf, keyFrom, end), rejection };
 }
 
-/** A prefix may end with a slash, or in the middle of a name. */
+/** A prefix may end with a slash or in the middle of a segment. */
 function checkWatched(
   rules: KeyRules,
   scope: WatchScope,

@@ -1,13 +1,13 @@
 import type { MessageCodec } from "@dt/codec";
 import { WATCH_OPS } from "./watch-request.ts";
 
-/** As the server has written them; the client reads them where they lie. */
+/** Passes encoded messages through. The client parses them in place. */
 const MESSAGES: MessageCodec<Buffer> = {
   encode: (bytes) => ({ finish: () => bytes }),
   decode: (bytes) => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength),
 };
 
-/** The stream of a client's watches, as a service for those who open streams. */
+/** The service definition that clients use to open the watch stream. */
 export const WATCH_SERVICE = {
   name: "Tree",
   fullName: "dt.kv.Tree",

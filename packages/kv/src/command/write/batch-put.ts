@@ -9,9 +9,9 @@ import { KEY_LENGTH_BYTES, writeKeyField, writeValueInput, type ValueInput } fro
 import type { PutRequest } from "./put.ts";
 import { decodeReply } from "../reply.ts";
 
-/** Keys in one batch, at most. */
+/** Maximum number of keys in a batch. */
 export const MAX_BATCH_KEYS = 1024;
-/** Bytes of one batch of puts, at most; what a log entry of a group takes by default. */
+/** Maximum size of a batch of puts in bytes. It equals a group's default maximum entry size. */
 export const MAX_BATCH_BYTES: number = 2 << 20;
 
 const COUNT_BYTES = 2;
@@ -37,7 +37,7 @@ function writeItem(writer: ByteWriter, key: string, value: ValueInput): void {
   writer.pos = end;
 }
 
-/** The same bytes, put by put. */
+/** Builds the encoding of `encodeBatchPut` incrementally. */
 export class PutBatch {
   readonly #items = new ByteWriter();
   #count = 0;
@@ -62,7 +62,7 @@ export class PutBatch {
   }
 }
 
-/** The items of one batch, one after the other. */
+/** Iterates over the items of an encoded batch. */
 export class BatchPutWalk {
   readonly #buf: Buffer;
   readonly #end: number;
@@ -80,7 +80,7 @@ export class BatchPutWalk {
     this.#at = start + COUNT_BYTES;
   }
 
-  /** Refuses what is not a batch at all; what is wrong with one of its keys is a result of that key. */
+  /** Validates the batch as a whole. An invalid key is reported in that key's result. */
   check(): Rejection | 0 {
     if (this.#end - this.#start < COUNT_BYTES) {
       return Rejection.requestMalformed;
@@ -103,7 +103,7 @@ export class BatchPutWalk {
     return this.#buf.readUInt16BE(this.#start);
   }
 
-  /** Moves to the next item; false when it does not lie within the buffer. */
+  /** Moves to the next item. Returns false if the item extends past the end of the batch. */
   next(): boolean {
     const left = this.#end - this.#at;
     if (left < ITEM_HEADER_BYTES) {
@@ -118,7 +118,7 @@ export class BatchPutWalk {
     if (this.valueStart > this.#end) {
       return false;
     }
-    // By hand: the methods of Buffer check their argument, which costs more than the rest of this.
+    // Decoded manually, because the argument checks of Buffer's methods cost more than the rest of this method.
     const length =
       ((buf[keyEnd] as number) << 24) |
       ((buf[keyEnd + 1] as number) << 16) |
@@ -133,12 +133,12 @@ export class BatchPutWalk {
   }
 }
 
-/** What became of one put of a batch. */
+/** The result of one put in a batch: its revision or a rejection code. */
 export type BatchPutResult =
   | { readonly isOk: true; readonly revision: number }
   | { readonly isOk: false; readonly code: RejectionCode };
 
-/** `u16 count`, then per put `u8 0 · u64 revision`, or the negated refusal as u8. */
+/** `u16 count`, then per put `u8 0 · u64 revision` or `u8 negated rejection`. */
 export function encodeBatchPutReply(writer: ByteWriter, outcomes: readonly number[]): void {
   writer.u16(outcomes.length);
   for (const outcome of outcomes) {

@@ -24,7 +24,9 @@ interface CasValue {
   readonly value: ValueInput | null;
 }
 
-/** What the key must hold for the swap to happen. Revision 0 and value null both mean: nothing. */
+/**
+ * The mod revision or value that the key must have for the swap. Revision 0 and value null both require an absent key.
+ */
 export type CasExpectation = CasRevision | CasValue;
 
 export interface CasRequest {
@@ -34,8 +36,8 @@ export interface CasRequest {
 }
 
 /**
- * `u8 compare (0 revision, 1 value) · u16 keyLength · key · expected · value`, where expected is a u64, or a u32
- * length and the bytes. That nothing is there is expected as revision 0.
+ * Encodes a compare-and-swap request: `u8 compare (0 revision, 1 value) · u16 keyLength · key · expected ·
+ * value`. `expected` is a u64 revision, or a u32 length and the bytes. Revision 0 expects an absent key.
  */
 export function encodeCas(writer: ByteWriter, request: CasRequest): void {
   const { key, expected, value } = request;
@@ -55,14 +57,14 @@ export function encodeCas(writer: ByteWriter, request: CasRequest): void {
   writeValueInput(writer, value);
 }
 
-/** Where the parts of a request are. */
+/** The positions of the parts of a request. */
 export interface CasFields {
   readonly keyStart: number;
   readonly keyEnd: number;
   /** The expected modRevision, or -1 when values are compared. */
   readonly revision: number;
   readonly expectedStart: number;
-  /** The expected value ends here, and the new one begins. */
+  /** The end of the expected value and the start of the new value. */
   readonly expectedEnd: number;
 }
 
@@ -99,12 +101,13 @@ export function checkCas(buf: Buffer, start: number, end: number): Rejection | 0
   return typeof fields === "number" ? fields : checkKey(buf, fields.keyStart, fields.keyEnd);
 }
 
+/** The result of `KvClient.cas`: the revision of the write, or the key's actual mod revision. */
 export type CasResult =
   | { readonly isSwapped: true; readonly revision: number }
-  /** `modRevision` is what the key has instead, 0 for nothing. */
+  /** `modRevision` is the key's actual mod revision, or 0 if it does not exist. */
   | { readonly isSwapped: false; readonly modRevision: number };
 
-/** `u8 swapped · u64 revision`: of the write, or the modRevision found. */
+/** `u8 swapped · u64 revision`. The revision is that of the write, or the actual modRevision after a mismatch. */
 export function encodeCasReply(writer: ByteWriter, result: CasResult): void {
   writer.u8(result.isSwapped ? 1 : 0);
   writer.u64(result.isSwapped ? result.revision : result.modRevision);

@@ -10,7 +10,7 @@ export interface DeleteRequest {
   readonly isRecursive: boolean;
 }
 
-/** `u8 flags (1 recursive) · key` */
+/** Encodes a delete request: `u8 flags (1 recursive) · key`. */
 export function encodeDelete(writer: ByteWriter, request: DeleteRequest): void {
   writer.u8(request.isRecursive ? FLAG_RECURSIVE : 0);
   writer.utf8(request.key);
@@ -22,7 +22,7 @@ export function checkDelete(buf: Buffer, start: number, end: number): Rejection 
     : checkKey(buf, deleteKeyStart(buf, start, end), end);
 }
 
-/** The key reaches from here to the end. */
+/** The key extends from the returned offset to the end. */
 export function deleteKeyStart(buf: Buffer, start: number, end: number): number {
   return keyStart(buf, start + FLAGS_BYTES, end);
 }

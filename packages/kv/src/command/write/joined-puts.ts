@@ -5,11 +5,11 @@ import type { PutBatch } from "./batch-put.ts";
 import { decodeReply } from "../reply.ts";
 
 /*
- * The request has the body of a batch of puts, and each of them is judged as if it had come alone. One without any asks
- * whether the group takes such requests.
+ * The request body is a batch of puts, and each put is checked as if it had been sent separately.
+ * An empty batch probes whether the group supports joined puts.
  */
 
-/** No client of this package sends more in one request. */
+/** The largest request that this package's client sends. */
 export const MAX_JOINED_BYTES: number = 100 << 10;
 
 export function encodeJoinedPuts(
@@ -21,14 +21,17 @@ export function encodeJoinedPuts(
 
 export interface RejectedPut {
   readonly rejection: Rejection;
-  /** Empty where there is no more to say than the refusal says. */
+  /** Empty if the default reason for the rejection applies. */
   readonly reason: string;
 }
 
-/** The revision of a put, or why it has none. */
+/** The revision of a put, or its rejection. */
 export type JoinedOutcome = number | RejectedPut;
 
-/** `u16 count`, then per put `u8 0 · u64 revision`, or `u8 negated refusal · varint length · reason`. A number may be a Refusal. */
+/**
+ * `u16 count`, then per put `u8 0 · u64 revision`, or
+ * `u8 negated rejection · varint length · reason`. A numeric outcome may be a Rejection.
+ */
 export function encodeJoinedReply(writer: ByteWriter, outcomes: readonly JoinedOutcome[]): void {
   writer.u16(outcomes.length);
   for (const outcome of outcomes) {

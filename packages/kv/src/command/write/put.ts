@@ -12,18 +12,19 @@ import {
   type ValueInput,
 } from "../key-field.ts";
 
+/** A key and the value to store. */
 export interface PutRequest {
   readonly key: string;
   readonly value: ValueInput;
 }
 
-/** `u16 keyLength · key · value` */
+/** Encodes a put request: `u16 keyLength · key · value`. */
 export function encodePut(writer: ByteWriter, request: PutRequest): void {
   writeKeyField(writer, request.key);
   writeValueInput(writer, request.value);
 }
 
-/** Everything that can be refused without looking at the tree. */
+/** Performs all checks that do not need the tree. */
 export function checkPut(buf: Buffer, start: number, end: number): Rejection | 0 {
   const keyEnd = keyFieldEnd(buf, start, end);
   if (keyEnd < 0) {
@@ -35,11 +36,12 @@ export function checkPut(buf: Buffer, start: number, end: number): Rejection | 0
   return checkKey(buf, keyStart(buf, start + KEY_LENGTH_BYTES, keyEnd), keyEnd);
 }
 
-/** Reply of put, delete and mkdir: `u64 revision`, 0 when there was nothing to do. */
+/** The response to put, delete and mkdir: `u64 revision`, or 0 if nothing changed. */
 export function encodeRevision(writer: ByteWriter, revision: number): void {
   writer.u64(revision);
 }
 
+/** Decodes the response to put, delete or mkdir: the revision, or 0 if nothing changed. */
 export function decodeRevision(body: Buffer, start: number, end: number): number {
   if (end - start !== 8) {
     throw new KvError({ code: "DT_KV_BAD_REPLY" });

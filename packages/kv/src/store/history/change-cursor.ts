@@ -4,30 +4,30 @@ import { DirectoryNode } from "../node.ts";
 import { NO_RECORD } from "../record-space.ts";
 
 /**
- * One change of a history, and the place behind it. All changes of a revision are there when its first one is. Each has a
- * key of its own, and a directory comes before what is in it. The records stay as they are until the history forgets the
- * change: copy what is needed after the current turn.
+ * A position in the history, with the fields of the last change read. All changes of a revision become visible
+ * together. Each has a distinct key, and a directory precedes its contents. The records are valid only until the
+ * history discards the change, so copy anything that is needed after the current turn.
  */
 export class ChangeCursor {
-  /** The floor has passed the next change, or a snapshot took the place of everything: nothing more comes. */
+  /** The next change was compacted, or a snapshot replaced the tree. The cursor cannot continue. */
   isLost = false;
   revision = 0;
-  /** The leader's time of the write. */
+  /** The leader's timestamp of the write. */
   timestampMs = 0;
   key: ByteKey = ROOT_KEY;
   isDelete = false;
-  /** What was made or deleted is a directory; else a value was put or deleted. */
+  /** Whether the changed node is a directory. */
   isDirectory = false;
   isLastOfRevision = false;
-  /** What the key holds since then, laid out as record.ts says; `afterEnd` is 0 for a delete. */
+  /** The record after the change (see record.ts). `afterEnd` is 0 for a delete. */
   afterBuf: Buffer = NO_RECORD;
   afterStart = 0;
   afterEnd = 0;
-  /** What the key held before; `beforeEnd` is 0 when it was not there. */
+  /** The record before the change. `beforeEnd` is 0 if the key did not exist. */
   beforeBuf: Buffer = NO_RECORD;
   beforeStart = 0;
   beforeEnd = 0;
-  /** Where the history goes on; only for itself. */
+  /** The read position. Only History uses these fields. */
   readonly era: number;
   readonly from: number;
   number: number;
@@ -38,7 +38,7 @@ export class ChangeCursor {
     this.number = number;
   }
 
-  /** Only for the history. */
+  /** Loads a change. Only History calls this. */
   show(page: ChangePage, slot: number): void {
     const node = page.nodeOf(slot);
     this.revision = page.revisionOf(slot);

@@ -3,20 +3,20 @@ import { ChangePage, PAGE_CHANGES } from "./change-page.ts";
 
 const PAGE_SHIFT: number = Math.log2(PAGE_CHANGES);
 
-/** Changes by number, from 0 on. They come at the end, and go at either end. */
+/** Changes, numbered from 0. They are appended at the end and can be removed from either end. */
 export class ChangeLog {
-  /** The oldest change that is here, and the next one to come. */
+  /** The numbers of the oldest retained change and of the next change. */
   begin = 0;
   end = 0;
   readonly #pages: ChangePage[] = [];
   /** Number of the first slot of `#pages[0]`. */
   #pagesBegin = 0;
-  /** That of `end`, unless `end` begins a page. Of thousands of small trees, no list of pages is in the processor's caches. */
+  /** The page of `end`, unless `end` starts a page. With thousands of small trees, `#pages` is not in the CPU cache. */
   #last: ChangePage | null = null;
-  /** Pages that are empty again. Like the slabs of records they are never given back. */
+  /** Empty pages for reuse. Like record slabs, they are never freed. */
   readonly #spares: ChangePage[] = [];
 
-  /** Makes room for a change: `slotOf(end - 1)` of this page. */
+  /** Allocates a change and returns its page. Its slot is `slotOf(end - 1)`. */
   push(): ChangePage {
     const number = this.end++;
     if (slotOf(number) === 0) {
@@ -28,7 +28,7 @@ export class ChangeLog {
     return this.#last as ChangePage;
   }
 
-  /** Makes room for so many changes in an empty log. */
+  /** Allocates `count` changes in an empty log. */
   reserve(count: number): void {
     while (this.end < count) {
       this.push();
@@ -57,7 +57,7 @@ export class ChangeLog {
     this.#last.clear(slotOf(this.end));
   }
 
-  /** Number of the first change of `revision` or a later one, from `begin` on. */
+  /** Returns the number of the first change at or after `revision`, searching from `begin`. */
   search(revision: number, begin: number): number {
     let low = begin;
     let high = this.end;
@@ -73,7 +73,7 @@ export class ChangeLog {
   }
 }
 
-/** Where a change is on its page. */
+/** Returns the slot of a change within its page. */
 export function slotOf(number: number): number {
   return number & (PAGE_CHANGES - 1);
 }

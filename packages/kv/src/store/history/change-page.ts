@@ -3,29 +3,29 @@ import type { Node } from "../node.ts";
 import { NO_RECORD, SLOT_MAX_BYTES } from "../record-space.ts";
 import { LEASE_BYTES } from "../record.ts";
 
-/** A power of two, and small: a group with hardly any writes takes little memory. */
+/** A power of two. It is small, so that a group with few writes uses little memory. */
 export const PAGE_CHANGES = 256;
 
 const REFS = 3;
 const INTS = 9;
 const HIGH = 2 ** 32;
-/** A record of so many bytes lies in a slab, with a lease or without. */
+/** A record up to this size is in a slab, even with a lease. */
 const SLAB_RECORD_BYTES = SLOT_MAX_BYTES - LEASE_BYTES;
 
 /**
- * Some changes of a history, one to a slot. Their numbers lie in typed arrays: as objects the changes of some minutes would
- * keep the garbage collector busy.
+ * A fixed number of changes, one per slot. Their numeric fields are in typed arrays, because
+ * minutes of changes as objects would load the garbage collector.
  */
 export class ChangePage {
-  /** Per slot: what was changed, null in a slot that is free; and the memory of the records that it had before and after. */
+  /** Per slot: the changed node (null if the slot is free), and the buffers of its old and new records. */
   readonly #refs: (Node | Buffer | null)[] = emptyRefs();
   /**
-   * Per slot: where these records begin and end, and the number of the change before to the same key; then the revision and
-   * the leader's time in milliseconds, each as two halves. Shared for the reason that `makeSlab` has.
+   * Per slot: the start and end of both records, the number of the key's previous change, and the revision
+   * and leader timestamp as two halves each. See `makeSlab` for why the memory is shared.
    */
   readonly #ints: Int32Array = new Int32Array(new SharedArrayBuffer(4 * PAGE_CHANGES * INTS));
 
-  /** `node` has its new record, or none, in place of buf[start, end). */
+  /** Records that the record of `node` replaced buf[start, end). A deleted node has no record. */
   set(
     slot: number,
     node: Node,
@@ -53,7 +53,9 @@ export class ChangePage {
     ints[at + 8] = timestampMs;
   }
 
-  /** What only the slot refers to may be collected. Small records lie in slabs, which are there anyway. */
+  /**
+   * Drops the slot's references so that they can be collected. Slabs are never freed, so references to them can stay.
+   */
   clear(slot: number): void {
     this.#refs[slot * REFS] = null;
     if (this.beforeEnd(slot) - this.beforeStart(slot) > SLAB_RECORD_BYTES) {
@@ -92,7 +94,7 @@ export class ChangePage {
     return this.#ints[slot * INTS] as number;
   }
 
-  /** 0 when the key was not there. */
+  /** 0 if the key did not exist. */
   beforeEnd(slot: number): number {
     return this.#ints[slot * INTS + 1] as number;
   }

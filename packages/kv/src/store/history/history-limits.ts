@@ -1,11 +1,11 @@
 /**
- * What a history keeps: the last `revisions`, and those of the last `ageMs`, whichever is more, but never over `bytes`. They are
- * part of the state: all replicas have the same, and forget the same.
+ * The retention limits of the history. It keeps the last `revisions` revisions or those of the last `ageMs`, whichever
+ * is more, but never more than `bytes`. The limits are replicated, so all replicas discard the same changes.
  */
 export interface HistoryLimits {
   readonly revisions: number;
   readonly ageMs: number;
-  /** In memory, at every replica. */
+  /** The memory limit on each replica. */
   readonly bytes: number;
 }
 
@@ -15,9 +15,9 @@ export const DEFAULT_LIMITS: HistoryLimits = Object.freeze({
   bytes: 64 << 20,
 });
 
-/** What a change counts besides the record before it. */
+/** The overhead charged for each change, in addition to its previous record. */
 export const CHANGE_BYTES = 64;
-/** Links between changes reach over 2^30 of them; so many bytes hold half as many. */
+/** Links between changes can span 2^30 changes. This limit holds at most half as many. */
 export const MAX_HISTORY_BYTES: number = 2 ** 29 * CHANGE_BYTES;
 
 export function hasDefaultLimits({ revisions, ageMs, bytes }: HistoryLimits): boolean {

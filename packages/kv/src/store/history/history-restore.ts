@@ -7,7 +7,7 @@ import { readModRevision } from "../record.ts";
 import type { RemovedNodes } from "./removed-nodes.ts";
 import type { LiveTree } from "../tree-reader.ts";
 
-/** One change as a snapshot has it. */
+/** A change read from a snapshot. */
 export interface RestoredChange {
   readonly buf: Buffer;
   /** The key is buf[keyStart, keyEnd). */
@@ -17,15 +17,16 @@ export interface RestoredChange {
   readonly isDelete: boolean;
   readonly revision: number;
   readonly timestampMs: number;
-  /** The record before is buf[start, end), with this lease; `end` is 0 for a key that was not there. */
+  /** The previous record is buf[start, end), with the lease `lease`. `end` is 0 if the key did not exist. */
   readonly start: number;
   readonly end: number;
   readonly lease: bigint | null;
 }
 
 /**
- * Puts the history back into a tree that has its nodes again, from the last change to the first: so what a change made is
- * known when it comes, as the record before the next one. Throws for changes that cannot have led to the tree.
+ * Restores the history into a tree whose nodes are already restored. Changes arrive newest first,
+ * so the result of each change is already known as the previous record of the next one. Throws if
+ * the changes are inconsistent with the tree.
  */
 export class HistoryRestore {
   readonly #tree: LiveTree;
@@ -33,11 +34,11 @@ export class HistoryRestore {
   readonly #removed: RemovedNodes;
   readonly #records: RecordSpace;
   /**
-   * The earliest change so far of keys that were changed more than once, by the node that has the key now or had it last. A
-   * million keys that were only created need no entry.
+   * The earliest change seen so far for each key with several changes, indexed by the key's current
+   * or last node. Keys that were only created need no entry.
    */
   readonly #earliest = new Map<Node, number>();
-  /** Hold the records before and after a change while it is added. */
+  /** Scratch nodes for the old and new records of the change being added. */
   readonly #before: Node = new ValueNode(ROOT_KEY);
   readonly #after: Node = new ValueNode(ROOT_KEY);
   #number: number;
@@ -55,7 +56,7 @@ export class HistoryRestore {
   add(change: RestoredChange): void {
     const { buf, revision, isDelete, start, end, lease } = change;
     const isNext = revision === this.#revision || revision === this.#revision - 1;
-    assert(this.#number > 0 && isNext, "the changes are not in order");
+    assert(this.#number > 0 && isNext, "the changes are out of order");
     assert(end === 0 ? !isDelete : readModRevision(buf, start) < revision);
     this.#number--;
     this.#revision = revision;
@@ -88,7 +89,7 @@ export class HistoryRestore {
     this.#tree.history.count();
   }
 
-  /** What stands for the key in this change; `#after` gets the record that the change made, or none. */
+  /** Returns the node of this change, and sets `#after` to the record that the change wrote, if any. */
   #changed(change: RestoredChange): Node {
     const { buf, keyStart, keyEnd, isDelete, isDirectory, revision } = change;
     const number = this.#number;
@@ -116,7 +117,7 @@ export class HistoryRestore {
       this.#earliest.set(last, number);
     }
     if (isDelete) {
-      assert(!after.isInTree, "a deleted key is there");
+      assert(!after.isInTree, "a deleted key still exists");
       const key = readKey(buf, keyStart, keyEnd);
       const removed = isDirectory ? new DirectoryNode(key) : new ValueNode(key);
       if (last === null) {

@@ -8,80 +8,80 @@ import type { RecordSpace } from "../record-space.ts";
 import { readModRevision } from "../record.ts";
 import type { RemovedNodes } from "./removed-nodes.ts";
 
-/** What a key counts that lives on in the history alone. */
+/** The overhead charged for a deleted key that only the history retains. */
 const REMOVED_KEY_BYTES = 128;
 
-/** In the links between changes the numbers begin again here, so that they stay small integers. */
+/** Change numbers in links wrap around at this mask, so that they stay small integers in V8. */
 const LINK_MASK = 0x3fff_ffff;
 
 export type { ChangeCursor } from "./change-cursor.ts";
 
-/** Is told that the history is worth a look. It is called while entries are applied: defer the work. */
+/** Receives notifications from the history. It is called while entries are applied, so it must defer its work. */
 export interface HistoryListener {
-  /** Somebody waits for the next revision. */
+  /** A watch is waiting for the next revision. */
   readonly isUrgent: boolean;
-  /** Once after a batch of entries: revisions have come, or the floor has moved. */
+  /** Called once after each batch of entries, which may have added revisions or moved the floor. */
   changed(): void;
-  /** A snapshot took the place of everything. Every cursor is lost: go on with the revision after the last one seen. */
+  /** A snapshot replaced the tree. All cursors are lost, so resume after the last revision seen. */
   replaced(): void;
 }
 
-/** Keeps changes in memory, those from the number `begin` on. Those before `end` were there when it was made. */
+/** Retains the changes from number `begin` on. `end` is the end of the log when the pin was created. */
 export interface Pin {
   readonly begin: number;
   readonly end: number;
 }
 
 /**
- * The changes of a store, back to `floor`. They are the same on all replicas, also on those that began with a snapshot, so
- * a reader can go on at another replica by the revision alone.
+ * The changes of a store, back to the revision `floor`. They are identical on all replicas, including those
+ * restored from a snapshot, so a reader can resume on another replica with only a revision.
  *
  * ```
- * const cursor = history.from(revision);       // null: below the floor
- * while (budget > 0 && history.next(cursor)) { // the fields of `cursor` tell of one change
- * }                                            // go on with it in a later turn, in the middle of a revision, too
- * if (cursor.isLost) { ... }                   // too slow: the floor has passed it
+ * const cursor = history.from(revision);       // null if the revision is below the floor
+ * while (budget > 0 && history.next(cursor)) { // `cursor` holds one change
+ * }                                            // can resume in a later turn, even within a revision
+ * if (cursor.isLost) { ... }                   // the reader was too slow, and the floor passed it
  * ```
  */
 export class History {
-  /** One at a time; null when nobody listens. */
+  /** The only listener, or null. */
   listener: HistoryListener | null = null;
-  /** False: the floor follows every write at once. */
+  /** If false, every change is discarded immediately. */
   isKept = false;
   /** A key was written twice since the last commit. */
   hasRewritten = false;
-  /** Replicas forget by these and by the stamps of entries alone, so that all have the same floor. */
+  /** Retention depends only on these limits and on entry timestamps, so all replicas have the same floor. */
   #limits = DEFAULT_LIMITS;
   #log = new ChangeLog();
   #removed: RemovedNodes;
   #records: RecordSpace;
   #revision = 0;
   #floor = 1;
-  /** Number of the first change of the floor's revision, and of the first one that is not committed. */
+  /** The numbers of the first change at the floor and of the first uncommitted change. */
   #first = 0;
   #committed = 0;
   /** The oldest revision whose changes are in memory. */
   #oldest = 1;
   #bytes = 0;
-  /** Counts `takeOver`. */
+  /** Incremented by `takeOver`. */
   #era = 0;
   #pins = new Set<Pin>();
   #pinned = Infinity;
 
-  /** `records` gets back the places of records that are forgotten. */
+  /** The slots of discarded records are released to `records`. */
   constructor(records: RecordSpace, removed: RemovedNodes) {
     this.#records = records;
     this.#removed = removed;
   }
 
-  /** Of the last write; 0 for a new store. */
+  /** The revision of the last write, or 0 for a new store. */
   get revision(): number {
     return this.#revision;
   }
 
   /**
-   * The oldest revision whose changes can be read; `revision + 1` when there are none. The state can be read as it was after
-   * revision `floor - 1` and every later one.
+   * The oldest revision whose changes can be read, or `revision + 1` if there are none. The state
+   * can be read as of revision `floor - 1` and later.
    */
   get floor(): number {
     return this.#floor;
@@ -91,13 +91,13 @@ export class History {
     return this.#limits;
   }
 
-  /** As its limits count them. */
+  /** The size that counts against the `bytes` limit. */
   get bytes(): number {
     return this.#bytes;
   }
 
   /**
-   * Stands before the first change of `revision`, which may be one that is still to come. Null when it is below the floor.
+   * Returns a cursor before the first change of `revision`, which may be in the future. Returns null below the floor.
    */
   from(revision: number): ChangeCursor | null {
     return revision < this.#floor
@@ -105,7 +105,7 @@ export class History {
       : new ChangeCursor(this.#era, revision, this.#log.search(revision, this.#first));
   }
 
-  /** Moves to the next change; false when there is none yet, or when the cursor is lost. */
+  /** Advances the cursor. Returns false if there is no next change yet, or if the cursor is lost. */
   next(cursor: ChangeCursor): boolean {
     const log = this.#log;
     if (cursor.era !== this.#era || cursor.number < log.begin) {
@@ -126,7 +126,9 @@ export class History {
     return false;
   }
 
-  /** Becomes what `other` is, which must not be used any more; whoever listens hears of it. Pins hold nothing any more. */
+  /**
+   * Takes the contents of `other`, which must not be used afterwards. Notifies the listener and invalidates all pins.
+   */
   takeOver(other: History): void {
     this.#limits = other.#limits;
     this.#log = other.#log;
@@ -144,14 +146,14 @@ export class History {
     this.listener?.replaced();
   }
 
-  /** Shows the change with this number, which is in memory. */
+  /** Loads the change with this number into the cursor. The change must be in memory. */
   show(cursor: ChangeCursor, number: number): void {
     cursor.show(this.#log.pageOf(number), slotOf(number));
   }
 
   /**
-   * Notes that `node` has its new record, or none, in place of buf[start, end), which belongs to the history from now on.
-   * `end` is 0 for a key that was not there.
+   * Records that the record of `node` replaced buf[start, end), which the history now owns. A
+   * deleted node has no record. `end` is 0 if the key did not exist.
    */
   add(node: Node, timestampMs: number, buf: Buffer, start: number, end: number): void {
     const log = this.#log;
@@ -177,7 +179,7 @@ export class History {
     }
   }
 
-  /** Makes one revision of all changes since the last commit, if there are any, and forgets what is over the limits. */
+  /** Commits any pending changes as one revision, and discards changes that exceed the limits. */
   commit(timestampMs: number): void {
     const { end } = this.#log;
     if (end === this.#committed) {
@@ -188,15 +190,15 @@ export class History {
     this.#forget(timestampMs);
   }
 
-  /** From now on so much is kept. */
+  /** Sets the retention limits. */
   keep(limits: HistoryLimits, timestampMs: number): void {
     this.#limits = limits;
     this.#forget(timestampMs);
   }
 
   /**
-   * Takes back all changes since the last commit, the last one first. `undo` gives a node its record buf[start, end) back, or
-   * takes it away when `end` is 0.
+   * Undoes all uncommitted changes, newest first. `undo` restores a node's record buf[start, end),
+   * or removes the node if `end` is 0.
    */
   rollBack(undo: (node: Node, buf: Buffer, start: number, end: number) => void): void {
     const log = this.#log;
@@ -228,8 +230,8 @@ export class History {
   }
 
   /**
-   * What the key of `node` held after `revision`, which is not below `floor - 1`. `node` is the one that has the key, or had it
-   * last, and was changed after `revision` or removed.
+   * Returns the key's node as of `revision`, which must be at least `floor - 1`. `node` is the
+   * key's current or last node, and was changed after `revision` or removed.
    */
   versionAt(node: Node, revision: number): Node | null {
     const log = this.#log;
@@ -252,7 +254,10 @@ export class History {
     }
   }
 
-  /** From now on the state after the present revision can be read until `unpin`; with `isWhole` all that is above the floor. */
+  /**
+   * Keeps the state at the current revision readable until `unpin`. With `isWhole`, also retains
+   * the whole current history.
+   */
   pin(isWhole: boolean): Pin {
     const end = this.#committed;
     const pin: Pin = { begin: isWhole ? this.#first : end, end };
@@ -276,14 +281,14 @@ export class History {
     }
   }
 
-  /** The last write had this revision, and nothing is known of it. */
+  /** Starts an empty history after this revision. */
   startAt(revision: number): void {
     this.#revision = revision;
     this.#floor = revision + 1;
     this.#oldest = revision + 1;
   }
 
-  /** Makes room for the changes from `floor` to the present revision; whoever asks for it fills it at once. */
+  /** Allocates the changes from `floor` to the current revision. The caller must fill them immediately. */
   restore(floor: number, count: number): ChangeLog {
     this.#log.reserve(count);
     this.#committed = count;
@@ -292,7 +297,7 @@ export class History {
     return this.#log;
   }
 
-  /** All changes are there again. */
+  /** Computes the size after a restore. */
   count(): void {
     for (let number = this.#first; number < this.#committed; number++) {
       this.#bytes += bytesOf(this.#log.pageOf(number), slotOf(number));
@@ -317,7 +322,7 @@ export class History {
     );
   }
 
-  /** Forgets the revision of the floor. */
+  /** Discards the revision at the floor. */
   #passFloor(): void {
     const log = this.#log;
     const revision = this.#floor;
@@ -336,7 +341,7 @@ export class History {
     }
   }
 
-  /** Gives back the memory of the oldest change. */
+  /** Frees the oldest change. */
   #release(page: ChangePage, slot: number): void {
     const start = page.beforeStart(slot);
     const end = page.beforeEnd(slot);
@@ -353,7 +358,7 @@ export class History {
     this.#log.dropFirst();
   }
 
-  /** The last change of a key that is there again, if it is in memory. */
+  /** Returns the last change of a recreated key, if that change is still in memory. */
   #revive(node: Node): number {
     const removed = this.#removed.find(node.key);
     if (removed === null) {
@@ -364,14 +369,14 @@ export class History {
     return removed.lastChange;
   }
 
-  /** The number that a link stands for. */
+  /** Converts a link to a change number. */
   #numberOf(link: number): number {
     const { end } = this.#log;
     return end - (((end & LINK_MASK) - link) & LINK_MASK);
   }
 }
 
-/** The same on all replicas, whatever the memory is that they use. */
+/** Returns the size charged for a change. It is the same on all replicas, regardless of actual memory use. */
 function bytesOf(page: ChangePage, slot: number): number {
   const bytes = CHANGE_BYTES + page.beforeEnd(slot) - page.beforeStart(slot);
   return page.afterEnd(slot) === 0

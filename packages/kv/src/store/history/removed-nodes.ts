@@ -4,8 +4,8 @@ import type { KeyRules } from "../key-rules.ts";
 import type { Node } from "../node.ts";
 
 /**
- * The keys that live on in the history alone, in order, by the directory that they were in. They stand apart from those that
- * are there, so that reading these never passes over them.
+ * Deleted keys that only the history retains, sorted and grouped by parent directory. They are
+ * separate from live keys, so reads of the current state never have to skip them.
  */
 export class RemovedNodes {
   readonly #rules: KeyRules;
@@ -15,14 +15,14 @@ export class RemovedNodes {
     this.#rules = rules;
   }
 
-  /** The node that had this key last; null when the history knows of none. */
+  /** Returns the last node that had this key, or null if the history has none. */
   find(key: ByteKey): Node | null {
     return this.#lists.size === 0
       ? null
       : (this.#lists.get(this.#rules.parentOf(key))?.find(key) ?? null);
   }
 
-  /** `node` was removed, and the history keeps that; no other one with its key is here. */
+  /** Adds a removed node. No other node with its key may be present. */
   add(node: Node): void {
     const parent = this.#rules.parentOf(node.key);
     let list = this.#lists.get(parent);
@@ -33,7 +33,7 @@ export class RemovedNodes {
     list.insert(node);
   }
 
-  /** The key of `node`, which is here, is there again or forgotten. */
+  /** Removes a node whose key was recreated or discarded from the history. */
   remove(node: Node): void {
     const parent = this.#rules.parentOf(node.key);
     const list = this.#lists.get(parent);
@@ -43,7 +43,7 @@ export class RemovedNodes {
     }
   }
 
-  /** Those of one directory, or those behind `after`; null when there are none. */
+  /** Iterates over the removed nodes of a directory after the key `after`. Returns null if the directory has none. */
   walk(directory: ByteKey, after: ByteKey | null): ChildWalk<Node> | null {
     return this.#lists.get(directory)?.walk(after) ?? null;
   }

@@ -6,7 +6,7 @@ import { DirectoryNode, ValueNode, type Node } from "../node.ts";
 import type { RemovedNodes } from "./removed-nodes.ts";
 import type { NodeWalk, TreeReader, LiveTree } from "../tree-reader.ts";
 
-/** A tree as it was after one revision. The history still has what was changed since then. */
+/** A view of a tree as of one revision. The history must still hold all later changes. */
 export class TreeAt implements TreeReader {
   readonly rules: KeyRules;
   readonly revision: number;
@@ -37,7 +37,7 @@ export class TreeAt implements TreeReader {
   }
 }
 
-/** A tree as it was when this was made, until `close`. Throws when the tree was replaced meanwhile. */
+/** A point-in-time view of a tree that is valid until `close`. Reads throw if a snapshot has replaced the tree. */
 export class PinnedTree implements TreeReader {
   readonly rules: KeyRules;
   readonly revision: number;
@@ -57,12 +57,12 @@ export class PinnedTree implements TreeReader {
     this.#pin = tree.history.pin(hasHistory);
   }
 
-  /** The changes up to the revision, the last one first; none when the tree was pinned without its history. */
+  /** Returns the changes up to the pinned revision, newest first. Empty if the tree was pinned without its history. */
   changes(): ChangesBack {
     return new ChangesBack(this.#tree.history, this.#pin);
   }
 
-  /** A snapshot took the place of the tree: nothing can be read any more. */
+  /** A snapshot has replaced the tree, so this view can no longer be read. */
   get isReplaced(): boolean {
     return this.#tree.era !== this.#era;
   }
@@ -88,7 +88,7 @@ export class PinnedTree implements TreeReader {
   }
 }
 
-/** The changes of a pinned history, the last one first. */
+/** Iterates over the changes of a pinned history, newest first. */
 class ChangesBack {
   readonly cursor: ChangeCursor;
   readonly #history: History;
@@ -106,7 +106,7 @@ class ChangesBack {
     return this.#number - this.#pin.begin;
   }
 
-  /** Shows the next one in `cursor`; false when there is none. */
+  /** Loads the next change into `cursor`. Returns false at the end. */
   next(): boolean {
     if (this.left === 0) {
       return false;
@@ -117,7 +117,7 @@ class ChangesBack {
   }
 }
 
-/** What is there now and what was removed, in one order, as it was. */
+/** Merges live and removed nodes in key order, and returns each as of the revision. */
 class WalkAt implements NodeWalk {
   readonly #history: History;
   readonly #revision: number;

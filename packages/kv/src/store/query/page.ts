@@ -5,11 +5,11 @@ import { TreeWalk } from "../tree-walk.ts";
 import { Tree } from "../tree.ts";
 
 export interface PageRequest {
-  /** Everything below the children too, each directory before what is in it; else the children only. */
+  /** Includes all descendants, each directory before its contents. Otherwise only the children. */
   readonly isRecursive: boolean;
-  /** Starts behind this key, which need not exist (any more) but lies below the directory; null for the first page. */
+  /** Starts after this key, which must be below the directory but does not have to exist. Null for the first page. */
   readonly startAfter: ByteKey | null;
-  /** Nodes on the page, at most; at least 1. */
+  /** Maximum nodes on the page, at least 1. */
   readonly limit: number;
   /** Ends the page with the node that reaches this many bytes of keys, and of values unless `isKeysOnly`. */
   readonly maxBytes: number;
@@ -18,13 +18,13 @@ export interface PageRequest {
 
 export interface Page {
   readonly nodes: readonly Node[];
-  /** Whether there is something after the last node. */
+  /** Whether more nodes follow. */
   readonly hasMore: boolean;
 }
 
 /**
- * One page of what is in a directory, in tree order: siblings in the byte order of their keys, a directory's
- * content right behind it.
+ * Returns one page of a directory in tree order: siblings are sorted by key bytes, and a
+ * directory's contents directly follow it.
  */
 export function listPage(tree: TreeReader, directory: DirectoryNode, request: PageRequest): Page {
   const { limit, maxBytes, isKeysOnly, isRecursive, startAfter } = request;
@@ -44,7 +44,7 @@ export function listPage(tree: TreeReader, directory: DirectoryNode, request: Pa
   return { nodes, hasMore: false };
 }
 
-/** Nodes in a directory; with `isRecursive` everything below it, which takes a walk over all of that. */
+/** Counts the children of a directory. With `isRecursive`, walks and counts all descendants. */
 export function countNodes(
   tree: TreeReader,
   directory: DirectoryNode,

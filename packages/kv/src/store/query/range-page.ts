@@ -8,12 +8,12 @@ import type { NodeWalk, TreeReader } from "../tree-reader.ts";
 export const SortBy = { key: 0, version: 1, createRevision: 2, modRevision: 3, value: 4 } as const;
 export type SortBy = (typeof SortBy)[keyof typeof SortBy];
 
-/** What a reader of many keys asks for. */
+/** A range read. */
 export interface RangeQuery {
   readonly selection: Selection;
-  /** Only what comes behind this key in the order that is asked for; null for everything. */
+  /** Starts after this key in the requested order. Null to start at the beginning. */
   readonly startAfter: ByteKey | null;
-  /** Nodes on the page, at most; 0 for no limit of its own. */
+  /** Maximum nodes on the page, or 0 for no explicit limit. */
   readonly limit: number;
   readonly sortBy: SortBy;
   readonly isDescending: boolean;
@@ -24,11 +24,11 @@ export interface RangeQuery {
 export interface RangePage {
   readonly nodes: readonly Node[];
   readonly hasMore: boolean;
-  /** All that is selected, whatever the limit; 0 when nobody asked. */
+  /** The total number of matches, ignoring the limit. 0 unless requested. */
   readonly count: number;
 }
 
-/** The page ends with the node that reaches `maxBytes` of keys and values; it has one node at least. */
+/** The page ends with the node that reaches `maxBytes` of keys and values, and has at least one node if any match. */
 export function readPage(
   tree: TreeReader,
   query: RangeQuery,
@@ -69,7 +69,7 @@ function countSelected(tree: TreeReader, selection: Selection): number {
   return count;
 }
 
-/** Goes through all that is selected: no order but that of the keys is kept anywhere. */
+/** Scans the whole selection, because only ascending key order is indexed. */
 function sortedNodes(tree: TreeReader, query: RangeQuery): Node[] {
   const { selection, sortBy, isDescending, startAfter } = query;
   const nodes: Node[] = [];

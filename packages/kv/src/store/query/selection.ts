@@ -6,18 +6,18 @@ import { TreeWalk } from "../tree-walk.ts";
 export const Scope = { key: 0, children: 1, below: 2, prefix: 3, range: 4 } as const;
 export type Scope = (typeof Scope)[keyof typeof Scope];
 
-/** Which keys of a store are meant. */
+/** A set of keys in a store. */
 export interface Selection {
   readonly scope: Scope;
-  /** The key, the directory, the prefix, or where the range begins. */
+  /** The key, the directory, the prefix or the start of the range. */
   readonly key: ByteKey;
-  /** Where a range ends, itself not included; the root for a range without an end. */
+  /** The exclusive end of a range, or the root key if it is unbounded. */
   readonly end: ByteKey;
 }
 
 const NOTHING: NodeWalk = { next: () => null };
 
-/** The nodes that are meant, in tree order, or those behind `after`. */
+/** Iterates over the selected nodes in tree order, starting after `after`. */
 export function walkSelection(
   tree: TreeReader,
   { scope, key, end }: Selection,
@@ -45,7 +45,7 @@ export function walkSelection(
   }
 }
 
-/** Everything from `key` on, itself included, or what is behind `after`. */
+/** Iterates from `key` (inclusive), or from after `after` if that is later. */
 function walkFrom(tree: TreeReader, key: ByteKey, after: ByteKey | null): NodeWalk {
   const root = tree.find(ROOT_KEY) as DirectoryNode;
   const isBegun = after !== null && tree.rules.compare(after, key) >= 0;
@@ -54,7 +54,7 @@ function walkFrom(tree: TreeReader, key: ByteKey, after: ByteKey | null): NodeWa
   return new FirstWalk(first, new TreeWalk(tree, root, start === ROOT_KEY ? null : start, true));
 }
 
-/** One node, when there is one, and then the others. */
+/** Yields an optional first node, then the nodes of another walk. */
 class FirstWalk implements NodeWalk {
   #first: Node | null;
   readonly #rest: NodeWalk;
@@ -71,7 +71,7 @@ class FirstWalk implements NodeWalk {
   }
 }
 
-/** Ends before the first node that is behind the end. */
+/** Stops at the first node past the end. */
 class UntilWalk implements NodeWalk {
   readonly #walk: NodeWalk;
   readonly #isBehind: (node: Node) => boolean;

@@ -2,17 +2,17 @@ import { keyText, toByteKey } from "../byte-key.ts";
 import { DirectoryNode, ValueNode } from "../node.ts";
 import type { Tree } from "../tree.ts";
 
-/** A value of a tree in this process. */
+/** A value in a local tree. */
 export interface LocalValue {
   readonly key: string;
-  /** Revision of the last write to it. */
+  /** The revision of the last write to the value. */
   readonly modRevision: number;
   copyValue(): Buffer;
 }
 
 /**
- * The values right in a directory of a tree in this process, as far as this replica has applied it: without a request, and
- * without a copy of what is not asked for. Go through them in one turn; the tree changes between turns.
+ * Yields the values directly in a directory of a local tree, as this replica has applied them. Sends no request and
+ * copies values only on demand. Finish the iteration in one turn, because the tree changes between turns.
  */
 export function* valuesIn(tree: Tree, directory: string): Generator<LocalValue> {
   const node = tree.find(toByteKey(directory));
