@@ -1,92 +1,104 @@
 import type { Socket } from "node:net";
 import type { KvClient, KvRight } from "@dt/kv";
 
-/** Who somebody has proved to be. */
+/** An authenticated identity. */
 export interface EtcdIdentity {
   readonly kind: string;
   readonly name: string;
 }
 
-/** With `admin` somebody may administrate. */
+/** A permission on keys, or `admin` for administrative requests. */
 export type EtcdPermission = KvRight | "admin";
 
+/** The identity and network address of a client. */
 export interface EtcdCaller {
   readonly identity: EtcdIdentity;
   readonly address: string;
 }
 
+/** A user and the names of its roles. */
 export interface EtcdUser {
   readonly name: string;
   readonly roles: readonly string[];
 }
 
+/** A role and its grants. */
 export interface EtcdRole {
   readonly name: string;
-  /** To a key and everything below it; a right to write is one to read, too. */
+  /** Each grant covers a key and everything below it. Write permission implies read permission. */
   readonly grants: readonly { readonly right: KvRight; readonly prefix: string }[];
 }
 
-/** Who may do what. For administrators; changes may reject with an EtcdError. */
+/** Manages users and roles for administrators. Changes may reject with an `EtcdError`. */
 export interface EtcdRoles {
   users(): Promise<readonly EtcdUser[]>;
   all(): Promise<readonly EtcdRole[]>;
   add(name: string): Promise<void>;
-  /** With all its rights. */
+  /** Removes a role and its grants. */
   remove(name: string): Promise<void>;
   grant(role: string, right: KvRight, prefix: string): Promise<void>;
   revoke(role: string, prefix: string): Promise<void>;
+  /** Adds roles to a user and removes others. */
   assign(user: string, added: readonly string[], removed: readonly string[]): Promise<void>;
 }
 
-/** Decides who comes in, and who may do what. */
+/** Authenticates clients and checks their permissions. */
 export interface EtcdAccess {
-  /** Whether anybody has to log in. */
+  /** Whether authentication is enabled. */
   readonly isOn: boolean;
-  /** Who is at a connection without a token; null for whoever has to log in. Rejects for whom it is closed. */
+  /**
+   * Identifies a connection without a token. Resolves with null if the client must log in, and
+   * rejects if it may not connect.
+   */
   identify(socket: Socket): Promise<EtcdIdentity | null>;
   /**
-   * Resolves with a token for somebody, which is good at every node; null for a wrong password. May reject with an EtcdError.
+   * Resolves with a token that is valid on every node, or with null for a wrong password. May
+   * reject with an `EtcdError`.
    */
   logIn(socket: Socket, user: string, password: string): Promise<string | null>;
-  /** Null for a token that is not good, or not any more. */
+  /** Resolves with the token's identity, or with null if the token is invalid or expired. */
   findToken(token: string): Promise<EtcdIdentity | null>;
-  /** With `isPrefix`, whether he may do it with every key that begins like this. Called when there is a store. */
+  /**
+   * Whether the caller has the permission on `key`, or with `isPrefix` on every key that starts
+   * with it. Called only once the store exists.
+   */
   allows(caller: EtcdCaller, right: EtcdPermission, key: string, isPrefix: boolean): boolean;
   readonly roles: EtcdRoles;
-  /** Called when somebody may do more, or less. */
+  /** Call these listeners when permissions change. */
   readonly onChange: Set<() => void>;
 }
 
+/** A cluster member, as reported by etcd's MemberList. */
 export interface EtcdMember {
   readonly nodeId: number;
   readonly peerUrls: readonly string[];
-  /** Where clients of etcd find it; none for a node that serves none. */
+  /** The member's etcd endpoints. Empty if it does not serve the etcd API. */
   readonly clientUrls: readonly string[];
 }
 
-/** How the group that holds the store stands. */
+/** The status of the group that holds the store. */
 export interface EtcdStatus {
-  /** 0 while there is none, or this node is cut off from it. */
+  /** 0 if there is no leader or this node cannot reach it. */
   readonly leaderId: number;
   readonly term: number;
   readonly index: number;
 }
 
-/** What the endpoint needs of the node that it runs on. */
+/** The interface that `EtcdPort` needs from its node. */
 export interface EtcdHost {
   readonly access: EtcdAccess;
   readonly clusterId: string;
   readonly nodeId: number;
-  /** Of a flat store, see `KvStateMachine.flat`. Rejects while there is none. */
+  /** Resolves with a client of a flat store (see `KvStateMachine.flat`). Rejects while the store does not exist. */
   store(): Promise<KvClient>;
-  /** Never rejects. A node without a replica asks the others. */
+  /** Returns the group's status. A node without a replica asks other nodes. Never rejects. */
   status(): Promise<EtcdStatus>;
-  /** Bytes that the store takes on the disk of this node; 0 without a replica. Never rejects. */
+  /** Returns the store's size on this node's disk, or 0 without a replica. Never rejects. */
   diskBytes(): Promise<number>;
-  /** The newest term of that group that this node has heard of; 0 for none. */
+  /** Returns the group's latest term known to this node, or 0. */
   term(): number;
-  /** Resolves when another member leads the group of the store. */
+  /** Transfers leadership of the store's group to a member. */
   moveLeader(nodeId: number): Promise<void>;
-  /** Never rejects. */
+  /** Lists the members. Never rejects. */
   members(): Promise<readonly EtcdMember[]>;
 }

@@ -14,5 +14,5 @@ export type {
   EtcdUser,
 } from "./etcd-host.ts";
 
-// Earlier names of the types above.
+// An alias that keeps the previous type name working.
 export type { EtcdPermission as EtcdRight } from "./etcd-host.ts";

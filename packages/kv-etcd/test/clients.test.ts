@@ -259,7 +259,7 @@ test("the gateway takes and gives JSON", async () => {
     error: "etcdserver: key is not provided",
   });
   expect((await post("nothing", {}))[0]).toBe(404);
-  const refused = "etcdserver: not served here; save the cluster with: dt backup save FILE";
+  const refused = "etcdserver: not supported; back up the cluster with: dt backup save FILE";
   expect(await post("maintenance/snapshot", {})).toMatchObject([501, { error: refused }]);
 
   const end = new AbortController();

@@ -22,38 +22,42 @@ import { EtcdStore } from "../services/store.ts";
 import { serveGrpc } from "./grpc.ts";
 import { serveJson } from "./gateway.ts";
 
-/** Why a request over HTTP is not taken. */
+/** The reason for rejecting an HTTP request. */
 interface HttpRejection {
   readonly status: number;
   readonly message: string;
 }
 
+/** Options of the `EtcdPort` constructor. */
 export interface EtcdPortOptions {
-  /** Default: none, the port speaks without TLS. */
+  /** TLS options. Default: no TLS. */
   readonly tls?: TlsOptions | undefined;
-  /** Connections at the same time; those over it are closed. Default 10 000. */
+  /** Maximum concurrent connections. Further connections are closed. Default 10 000. */
   readonly maxConnections?: number;
-  /** Says why a request in JSON is refused by its headers; null lets it pass. Default: all pass. */
+  /** Checks the headers of a JSON request. Returns a rejection, or null to accept it. Default: accepts all requests. */
   readonly refusal?: (headers: IncomingHttpHeaders) => HttpRejection | null;
-  /** Told of what nobody expected: a mistake of this package. Default: nobody. */
+  /** Called with unexpected errors, which indicate a bug in this package. Default: ignores them. */
   readonly onError?: (error: unknown) => void;
 }
 
-/** What every connection with HTTP/2 begins with. */
+/** The start of the HTTP/2 connection preface. */
 const PREFACE = "PRI";
 const PROTOCOLS = ["h2", "http/1.1"];
-/** A connection that says nothing for so long is closed. */
+/** A new connection that sends nothing for this long is closed. */
 const SILENT_MS = 10_000;
-/** So is one that stops in the middle of a request, or does not read its answer. */
+/** A connection that stalls within a request, or does not read its response, is closed after this time. */
 const IDLE_MS = 30_000;
-/** New calls over a connection are refused while answers of this size wait in it. A range may be large; Node has 10. */
+/**
+ * New calls are rejected while a connection buffers this much response data. Node's default of 10
+ * is too small for large ranges.
+ */
 const SESSION_MIB = 256;
-/** Calls and streams over one connection at the same time. Clients let others wait, also behind thousands that wait for a lock. */
+/** Maximum concurrent streams per connection. Clients queue further calls, and thousands may be waiting for a lock. */
 const MAX_STREAMS = 10_000;
-/** Clients that have vanished without a word are found so. */
+/** Detects clients that disappeared without closing the connection. */
 const KEEP_ALIVE = { keepAlive: true, keepAliveInitialDelay: 30_000 } as const;
 
-/** Listens for clients of etcd: gRPC and JSON at the same port. */
+/** Serves the etcd v3 API, with gRPC and the JSON gateway on the same port. */
 export class EtcdPort {
   readonly #server: Server;
   /** Null without TLS. */
@@ -76,8 +80,9 @@ export class EtcdPort {
       }
     });
     this.#http.setTimeout(IDLE_MS);
-    // `refusal` is about web pages, which cannot send gRPC: browsers speak HTTP/2 over TLS alone, where the certificate has to be
-    // that of the page, and ask before they send its content type elsewhere.
+    // `refusal` protects against web pages, which cannot send gRPC. Browsers use HTTP/2 only over TLS, where the
+    // certificate must match the page's host, and send a CORS preflight before using the gRPC content type
+    // cross-origin.
     this.#http2 = createHttp2Server({
       maxSessionMemory: SESSION_MIB,
       settings: { maxConcurrentStreams: MAX_STREAMS },
@@ -86,7 +91,7 @@ export class EtcdPort {
       serveGrpc(store, stream as ServerHttp2Stream, headers).catch(onError);
     });
     this.#http2.on("session", drainLastCalls);
-    // Clients come and go; each of their calls hears of it.
+    // Disconnects are normal, and each affected call handles its own error.
     this.#http2.on("sessionError", () => {});
     const serve = (socket: Socket): void => this.#serve(socket);
     this.#tlsServer =
@@ -101,7 +106,7 @@ export class EtcdPort {
     this.#server.maxConnections = maxConnections;
   }
 
-  /** Resolves with the port. Rejects with the system's error. */
+  /** Starts listening and resolves with the port. Rejects with the system error. */
   listen(host: string, port: number): Promise<number> {
     return new Promise((resolve, reject) => {
       this.#server.once("error", reject);
@@ -112,11 +117,12 @@ export class EtcdPort {
     });
   }
 
-  /** For the connections to come. */
+  /** Replaces the TLS certificates for new connections. */
   reloadTls(material: SecureContextOptions): void {
     this.#tlsServer?.setSecureContext(material);
   }
 
+  /** Closes all connections and stops listening. */
   close(): Promise<void> {
     this.#sockets.forEach((socket) => socket.destroy());
     return new Promise((resolve) => {
@@ -128,7 +134,7 @@ export class EtcdPort {
     socket.setNoDelay(true);
     socket.on("error", () => socket.destroy());
     const silent = setTimeout(() => socket.destroy(), SILENT_MS).unref();
-    // Not by `data`: then nothing could be put back for who reads next.
+    // Use `readable` rather than `data`, so that the bytes can be put back for the HTTP server.
     socket.once("readable", () => {
       clearTimeout(silent);
       const first = socket.read() as Buffer | null;
@@ -144,8 +150,9 @@ export class EtcdPort {
 }
 
 /**
- * A client that closes a connection says so with a GOAWAY, which may overtake its last calls. Node would refuse those; here
- * the session stays open until they are answered, as with etcd. Then Node closes it: it does not read the end of the socket.
+ * A closing client sends a GOAWAY, which may overtake its last calls. Node would reject those
+ * calls, so this keeps the session open until they complete, as etcd does. The session is then
+ * closed explicitly, because Node does not read the end of the socket.
  */
 function drainLastCalls(session: ServerHttp2Session): void {
   const close = session.close.bind(session);
@@ -164,7 +171,7 @@ function drainLastCalls(session: ServerHttp2Session): void {
     calls++;
     stream.once("close", end);
   });
-  // Node calls it for the GOAWAY. The calls behind that come with the same bytes.
+  // Node calls this on GOAWAY. The calls after it arrive in the same chunk.
   session.close = () => {
     isLeaving = true;
     setImmediate(closeWhenDone);

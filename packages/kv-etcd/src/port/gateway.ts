@@ -21,7 +21,7 @@ import { WatchSession } from "../services/watch.ts";
 import { MAX_REQUEST_BYTES } from "./grpc-frames.ts";
 import { whenWritable } from "./when-writable.ts";
 
-/** Answers one request in JSON. */
+/** Serves one JSON request. */
 export async function serveJson(
   store: EtcdStore,
   request: IncomingMessage,
@@ -29,7 +29,7 @@ export async function serveJson(
 ): Promise<void> {
   response.on("error", () => {});
   try {
-    // What /v3beta/ had is the same.
+    // /v3beta/ is an alias of /v3/.
     const path = (request.url ?? "").replace(/^\/v3beta\//u, "/v3/").replace(/\?.*$/u, "");
     if (request.method === "GET" && path === "/version") {
       send(response, 200, { etcdserver: ETCD_VERSION, etcdcluster: ETCD_VERSION });
@@ -67,7 +67,7 @@ async function serveMethod(
     throw new EtcdError(GrpcStatus.notFound, "Not Found");
   }
   const message = readJson(method.request, await readBody(request));
-  // Whoever waits for a lock may wait for long.
+  // A lock request may wait indefinitely.
   request.socket.setTimeout(0);
   const answered = writeJson(
     method.response,
@@ -105,13 +105,13 @@ async function serveLeaders(
   await serveObserver(store, message, origin, beginStream(request, response, LEADER_RESPONSE));
 }
 
-/** Returns what sends one answer, and resolves when there is room for more. */
+/** Returns a function that sends one response and resolves when the stream can accept more. */
 function beginStream(
   request: IncomingMessage,
   response: ServerResponse,
   type: protobuf.Type,
 ): (answered: Plain) => Promise<void> {
-  // Nothing may change for long.
+  // The stream may be idle for a long time.
   request.socket.setTimeout(0);
   response.writeHead(200, { "content-type": "application/json" });
   return async (answered) => {
@@ -140,7 +140,11 @@ async function readBody(request: IncomingMessage): Promise<unknown> {
   try {
     return text.trim() === "" ? {} : JSON.parse(text);
   } catch (cause) {
-    throw new EtcdError(GrpcStatus.invalid, `the body is no JSON: ${String(cause)}`, { cause });
+    throw new EtcdError(
+      GrpcStatus.invalid,
+      `the request body is not valid JSON: ${String(cause)}`,
+      { cause },
+    );
   }
 }
 

@@ -1,14 +1,14 @@
 import { EtcdError, GrpcStatus } from "../protocol/etcd-error.ts";
 
 const HEAD_BYTES = 5;
-/** A value and its key, and some room. */
+/** Enough for the largest value and key, plus overhead. */
 export const MAX_REQUEST_BYTES = 2 << 20;
 
-/** Takes messages out of a stream: each has a byte that says whether it is compressed, and its length, before it. */
+/** Splits a stream into gRPC messages. Each is preceded by a compression flag and its length. */
 export class GrpcFrames {
   #bytes: Buffer = Buffer.alloc(0);
 
-  /** Throws for what cannot be served. */
+  /** Throws for oversized or compressed messages. */
   *add(chunk: Buffer): Generator<Buffer> {
     this.#bytes = this.#bytes.length === 0 ? chunk : Buffer.concat([this.#bytes, chunk]);
     while (this.#bytes.length >= HEAD_BYTES) {
@@ -17,7 +17,7 @@ export class GrpcFrames {
         throw new EtcdError(GrpcStatus.exhausted, `a message of ${length} bytes is too large`);
       }
       if (this.#bytes[0] !== 0) {
-        throw new EtcdError(GrpcStatus.unimplemented, "compressed messages are not served");
+        throw new EtcdError(GrpcStatus.unimplemented, "compressed messages are not supported");
       }
       const end = HEAD_BYTES + length;
       if (this.#bytes.length < end) {

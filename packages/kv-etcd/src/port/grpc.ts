@@ -21,10 +21,12 @@ import { whenWritable } from "./when-writable.ts";
 import type { EtcdHost } from "../etcd-host.ts";
 
 const LOOK_MS = 1000;
-/** A new leader comes sooner, as a rule. */
+/** An election normally completes within this many checks. */
 const MAX_LOOKS = 5;
 
-/** Calls `onLost` once when this member has been without a leader for a while. Returns what ends it. */
+/**
+ * Calls `onLost` once when this member has had no leader for MAX_LOOKS checks. Returns a function that stops checking.
+ */
 function watchLeader(host: EtcdHost, onLost: () => void): () => void {
   let looks = 0;
   const look = async (): Promise<void> => {
@@ -40,13 +42,13 @@ function watchLeader(host: EtcdHost, onLost: () => void): () => void {
 
 const TYPE = "application/grpc";
 
-/** Answers one call. */
+/** Serves one gRPC call. */
 export async function serveGrpc(
   store: EtcdStore,
   stream: ServerHttp2Stream,
   headers: IncomingHttpHeaders,
 ): Promise<void> {
-  // The client has gone; what waits for its stream ends by the close.
+  // The client has disconnected. The close event ends any pending work.
   stream.on("error", () => {});
   const { ":path": path = "", "content-type": type = "", authorization = "" } = headers;
   const { token = authorization } = headers;
@@ -70,7 +72,10 @@ export async function serveGrpc(
   }
 }
 
-/** The client goes to another member then. Calls with one answer fail by themselves. */
+/**
+ * Fails the stream when the leader is lost, so that the client switches to another member. Unary
+ * calls fail on their own.
+ */
 async function onlyWithLeader(store: EtcdStore, stream: ServerHttp2Stream): Promise<void> {
   const { leaderId } = await store.host.status();
   if (leaderId === 0) {
@@ -145,7 +150,7 @@ function decode(type: Method["request"], message: Buffer): Plain {
   try {
     return decodeMessage(type, message);
   } catch (cause) {
-    throw new EtcdError(GrpcStatus.internal, `the message is no ${type.name}`, { cause });
+    throw new EtcdError(GrpcStatus.internal, `the message is not a valid ${type.name}`, { cause });
   }
 }
 
@@ -156,7 +161,7 @@ async function* messagesOf(stream: ServerHttp2Stream): AsyncGenerator<Buffer> {
   }
 }
 
-/** Resolves when there is room for more. */
+/** Resolves when the stream can accept more. */
 async function write(stream: ServerHttp2Stream, message: Uint8Array): Promise<void> {
   if (isOver(stream)) {
     return;
@@ -169,7 +174,7 @@ async function write(stream: ServerHttp2Stream, message: Uint8Array): Promise<vo
   }
 }
 
-/** The client has given up: what is sent to it would throw. */
+/** Whether the client has closed the stream, in which case a write would throw. */
 function isOver(stream: ServerHttp2Stream): boolean {
   return stream.closed || stream.destroyed;
 }
@@ -194,7 +199,7 @@ function finish(stream: ServerHttp2Stream, status: number, message: string): voi
   }
 }
 
-/** Only what cannot stand in a header: clients decide by the rest. */
+/** Escapes only characters that are invalid in a header, because clients match on the message text. */
 function escape(message: string): string {
   return message.toWellFormed().replaceAll(/[^ -$&-~]+/gu, (text) => encodeURIComponent(text));
 }

@@ -1,6 +1,6 @@
 import type { Writable } from "node:stream";
 
-/** Resolves when the stream takes more, or when nobody reads it any more. */
+/** Resolves when the stream drains or closes. */
 export function whenWritable(stream: Writable): Promise<void> {
   return new Promise((resolve) => {
     const settle = (): void => {

@@ -1,6 +1,6 @@
 import { KvError } from "@dt/kv";
 
-/** Those of gRPC that are used. */
+/** The gRPC status codes that this package uses. */
 export const GrpcStatus = {
   unknown: 2,
   invalid: 3,
@@ -30,7 +30,7 @@ const HTTP_STATUS: Readonly<Record<GrpcStatus, number>> = {
   [GrpcStatus.unauthenticated]: 401,
 };
 
-/** What a client is told. Clients know the texts of etcd, and decide by them. */
+/** An error that is sent to an etcd client. Clients match on etcd's exact message texts. */
 export class EtcdError extends Error {
   override readonly name = "EtcdError";
   readonly status: GrpcStatus;
@@ -40,12 +40,13 @@ export class EtcdError extends Error {
     this.status = status;
   }
 
+  /** The HTTP status that the JSON gateway uses for this error. */
   get httpStatus(): number {
     return HTTP_STATUS[this.status];
   }
 }
 
-/** What a member says that is without a leader, or cut off from it. */
+/** The error of a member that has no leader or cannot reach it. */
 export const NO_LEADER = "etcdserver: no leader";
 
 export function rejected(text: string): EtcdError {
@@ -76,7 +77,7 @@ const REJECTIONS: Readonly<Record<string, readonly [GrpcStatus, string]>> = {
   DT_RAFT_TRANSFER_TARGET: [GrpcStatus.precondition, "bad leader transferee"],
 };
 
-/** Errors of the way to the leader, but for those that end only when somebody changes a setting. */
+/** Transient errors on the path to the leader. Excludes errors that need a configuration change. */
 const ON_THE_WAY = /^DT_(?:RAFT|RPC)_(?!CERTIFICATE|DENIED|TLS|UNAUTHENTICATED)/u;
 
 interface Failure {
@@ -85,7 +86,7 @@ interface Failure {
   readonly fault?: { readonly remoteCode?: string | null };
 }
 
-/** Whatever went wrong, as a client of etcd understands it. */
+/** Converts any error to its etcd equivalent. */
 export function toEtcdError(cause: unknown): EtcdError {
   if (cause instanceof EtcdError) {
     return cause;

@@ -32,12 +32,12 @@ it("what has its default is left out", () => {
 });
 
 it.each([
-  [{ key: 1 }, "key: 1 is no base64"],
-  [{ limit: "many" }, 'limit: "many" is no int64'],
-  [{ limit: 1.5 }, "limit: 1.5 is no int64"],
-  [{ keys_only: "yes" }, 'keys_only: "yes" is no bool'],
-  [{ sort_order: "UP" }, 'sort_order: "UP" is no SortOrder'],
-  [[], "RangeRequest is no object"],
+  [{ key: 1 }, "key: expected base64, but got 1"],
+  [{ limit: "many" }, 'limit: expected int64, but got "many"'],
+  [{ limit: 1.5 }, "limit: expected int64, but got 1.5"],
+  [{ keys_only: "yes" }, 'keys_only: expected bool, but got "yes"'],
+  [{ sort_order: "UP" }, 'sort_order: expected SortOrder, but got "UP"'],
+  [[], "RangeRequest must be an object"],
 ])("%j is refused", (json, reason) => {
   expect(() => readJson(messageType("RangeRequest"), json)).toThrow(reason);
 });

@@ -6,12 +6,12 @@ const BASE64 = /^[A-Za-z0-9+/_-]*={0,2}$/u;
 const WIDE = new Set(["int64", "uint64"]);
 
 /**
- * Reads a message in the JSON form of protobuf. Throws an EtcdError that names the field that is wrong. Fields that newer
- * clients know are left out, as by etcd.
+ * Parses a message in protobuf's JSON form. Throws an EtcdError that names the invalid field. Like
+ * etcd, ignores unknown fields from newer clients.
  */
 export function readJson(type: protobuf.Type, value: unknown): Plain {
   if (typeof value !== "object" || value === null || Array.isArray(value)) {
-    throw wrong(`${type.name} is no object`);
+    throw wrong(`${type.name} must be an object`);
   }
   const message: Record<string, unknown> = {};
   for (const [name, given] of Object.entries(value)) {
@@ -20,7 +20,7 @@ export function readJson(type: protobuf.Type, value: unknown): Plain {
       continue;
     }
     if (field.repeated && !Array.isArray(given)) {
-      throw wrong(`${name} is no array`);
+      throw wrong(`${name} must be an array`);
     }
     message[field.name] = field.repeated
       ? (given as unknown[]).map((each) => readField(field, each))
@@ -29,7 +29,7 @@ export function readJson(type: protobuf.Type, value: unknown): Plain {
   return message;
 }
 
-/** Both spellings are right: `range_end` and `rangeEnd`. */
+/** Accepts both spellings, such as `range_end` and `rangeEnd`. */
 function findField(type: protobuf.Type, name: string): protobuf.Field | undefined {
   return type.fieldsArray.find(
     (field) => field.name === name || protobuf.util.camelCase(field.name) === name,
@@ -58,10 +58,10 @@ function readField(field: protobuf.Field, value: unknown): unknown {
     return WIDE.has(type) ? String(value) : Number(value);
   }
   const expected = type === "bytes" ? "base64" : type;
-  throw wrong(`${name}: ${JSON.stringify(value)} is no ${expected}`);
+  throw wrong(`${name}: expected ${expected}, but got ${JSON.stringify(value)}`);
 }
 
-/** As the gateway of etcd writes it: 64 bits as text, bytes as base64, and nothing that has its default. */
+/** Encodes like etcd's gateway: 64-bit integers as strings, bytes as base64, and default values omitted. */
 export function writeJson(type: protobuf.Type, message: Plain): Plain {
   const json: Record<string, unknown> = {};
   for (const field of type.fieldsArray) {

@@ -1,8 +1,7 @@
 import protobuf from "protobufjs";
 
 /*
- * The messages of version 3 that are served, with the numbers and names that clients know. Names are kept as they are, since
- * the JSON gateway has them, too.
+ * The supported messages of the etcd v3 API, with etcd's field numbers and names. The JSON gateway uses the same names.
  */
 const SOURCE = `
 syntax = "proto3";
@@ -344,7 +343,10 @@ message AuthenticateResponse {
 const { root } = protobuf.parse(SOURCE, { keepCase: true });
 root.resolveAll();
 
-/** What stands between the services and either encoding: names as above, 64 bits as text or numbers, enums by name, bytes as buffers. */
+/**
+ * A message as the services see it, independent of the encoding: field names as above, 64-bit
+ * integers as strings or numbers, enums by name, and bytes as buffers.
+ */
 export type Plain = Readonly<Record<string, unknown>>;
 
 export function messageType(name: string): protobuf.Type {
@@ -355,7 +357,7 @@ export function encodeMessage(type: protobuf.Type, message: Plain): Uint8Array {
   return type.encode(type.fromObject(message)).finish();
 }
 
-/** Throws for bytes that are no such message. Fields with their defaults are left out. */
+/** Throws if the message is malformed. Fields with default values are omitted. */
 export function decodeMessage(type: protobuf.Type, bytes: Uint8Array): Plain {
   return type.toObject(type.decode(bytes), { longs: String, enums: String });
 }

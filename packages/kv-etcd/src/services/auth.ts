@@ -5,16 +5,16 @@ import { EtcdError, GrpcStatus, rejected } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
 import { toBytes, type EtcdStore } from "./store.ts";
 
-/** Where a request comes from. */
+/** The source of a request. */
 export interface EtcdOrigin {
   readonly socket: Socket;
-  /** Empty for a request without one. */
+  /** Empty if the request has no token. */
   readonly token: string;
-  /** Where the answer goes. */
+  /** The response stream. */
   readonly answer: Writable;
 }
 
-/** Aborted when nobody waits for the answer any more. */
+/** Returns a signal that is aborted when the response stream closes. */
 export function endOf({ answer }: EtcdOrigin): AbortSignal {
   const end = new AbortController();
   if (answer.destroyed) {
@@ -24,15 +24,15 @@ export function endOf({ answer }: EtcdOrigin): AbortSignal {
   return end.signal;
 }
 
-/** A right that somebody needs for a request. */
+/** A permission that a request requires. */
 export interface RequiredPermission {
   readonly right: EtcdPermission;
   readonly key: string;
-  /** To every key that begins like this. */
+  /** The permission must cover every key that starts with `key`. */
   readonly isPrefix: boolean;
 }
 
-/** Rejects with an EtcdError for whoever has to log in first. */
+/** Identifies the caller. Rejects with an EtcdError if it is not authenticated. */
 export async function callerOf(
   { host: { access } }: EtcdStore,
   { socket, token }: EtcdOrigin,
@@ -47,14 +47,14 @@ export async function callerOf(
   return { identity, address: `${socket.remoteAddress}:${socket.remotePort}` };
 }
 
-/** Rejects with an EtcdError for whoever has no right to do all of it. */
+/** Rejects with an EtcdError unless the caller has all the permissions. */
 export async function mustAllow(
   store: EtcdStore,
   caller: EtcdCaller,
   needs: readonly RequiredPermission[],
 ): Promise<void> {
   if (needs.length > 0 && store.host.access.isOn) {
-    // Rights are to the keys of the store.
+    // Permissions refer to the store's keys, so it must exist first.
     await store.client();
     if (!allowsAll(store, caller, needs)) {
       throw denied();
@@ -68,7 +68,7 @@ export function allowsAll(
   needs: readonly RequiredPermission[],
 ): boolean {
   return needs.every(({ right, key, isPrefix }) =>
-    // People write prefixes as text.
+    // Permission prefixes are UTF-8 strings.
     access.allows(caller, right, toBytes(key).toString(), isPrefix),
   );
 }
@@ -86,7 +86,7 @@ interface Credentials {
   readonly password?: string;
 }
 
-/** The only request for those who have not logged in. */
+/** The only request that needs no authentication. */
 export async function authenticate(
   store: EtcdStore,
   { name = "", password = "" }: Credentials,

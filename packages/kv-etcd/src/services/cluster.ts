@@ -2,7 +2,7 @@ import { EtcdError, GrpcStatus, NO_LEADER } from "../protocol/etcd-error.ts";
 import type { Plain } from "../protocol/messages.ts";
 import { LITTLE, type EtcdStore } from "./store.ts";
 
-/** Whose requests and answers these are: clients switch features on by it. */
+/** The etcd version that this API matches. Clients enable features based on it. */
 export const ETCD_VERSION = "3.4.0";
 
 export async function memberList(store: EtcdStore): Promise<Plain> {
@@ -38,7 +38,7 @@ export async function status(store: EtcdStore): Promise<Plain> {
   };
 }
 
-/** Any member takes the request. */
+/** Any member accepts this request. */
 export async function moveLeader(
   store: EtcdStore,
   { targetID = "0" }: { readonly targetID?: string },
@@ -51,18 +51,18 @@ export async function moveLeader(
   return { header: store.header() };
 }
 
-/** There are none: a full disk is refused where it happens. */
+/** There are no alarms. A full disk rejects writes directly. */
 export async function alarm(
   _store: EtcdStore,
   { action = "GET" }: { readonly action?: string },
 ): Promise<Plain> {
   if (action === "ACTIVATE") {
-    throw new EtcdError(GrpcStatus.unimplemented, "etcdserver: alarms are not kept here");
+    throw new EtcdError(GrpcStatus.unimplemented, "etcdserver: alarms are not supported");
   }
   return { alarms: [] };
 }
 
-/** Space is given back without it. */
+/** Does nothing, because space is reclaimed automatically. */
 export async function defragment(store: EtcdStore): Promise<Plain> {
   return { header: store.header() };
 }
@@ -77,7 +77,8 @@ export async function compact(
     throw new EtcdError(GrpcStatus.outOfRange, text);
   }
   const client = await store.client();
-  // The one before the oldest can still be read: so this fails when the history begins here already, or later.
+  // The revision before the floor is still readable, so this read fails if the history already
+  // starts at `revision` or later.
   await client.count(LITTLE, { revision: Math.max(1, revision - 2) });
   await client.compact(revision);
   return { header: store.header() };

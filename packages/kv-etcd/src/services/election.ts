@@ -7,7 +7,7 @@ import { joinQueue, readQueue, waitForTurn } from "./wait-queue.ts";
 
 const NOTHING = new Uint8Array();
 
-/** What whoever is elected proves it with. */
+/** Identifies a leadership. */
 interface LeaderKey {
   readonly name?: Uint8Array;
   readonly key?: Uint8Array;
@@ -21,7 +21,7 @@ export interface CampaignRequest {
   readonly value?: Uint8Array;
 }
 
-/** Answers when the caller is elected. */
+/** Responds when the caller is elected. */
 export async function campaign(
   store: EtcdStore,
   { name = NOTHING, lease = "0", value = NOTHING }: CampaignRequest,
@@ -45,7 +45,7 @@ export interface ProclaimRequest {
   readonly value?: Uint8Array;
 }
 
-/** Says something else, without another election. */
+/** Updates the leader's value without a new election. */
 export async function proclaim(
   store: EtcdStore,
   { leader = {}, value = NOTHING }: ProclaimRequest,
@@ -89,7 +89,7 @@ export async function leaderOf(
   return toLeader(store, first, revision);
 }
 
-/** Tells of each leader, and of each thing that one proclaims, until the caller has gone. */
+/** Streams each new leader and each proclaimed value until the caller disconnects. */
 export async function observe(
   store: EtcdStore,
   { name = NOTHING }: LeaderRequest,

@@ -1,7 +1,7 @@
 import { rejected } from "../protocol/etcd-error.ts";
 import { toText } from "./store.ts";
 
-/** Which keys a request is about. `to` is not meant any more; left out, there is no end. */
+/** The keys of a request. `to` is exclusive, and the range is unbounded if it is omitted. */
 export interface KeySpan {
   readonly from: string;
   readonly to?: string;
@@ -12,7 +12,7 @@ export interface SpanFields {
   readonly range_end?: Uint8Array;
 }
 
-/** One key is a span, too: the next key is the same with a zero behind it. */
+/** A single key is the range up to the same key followed by a zero byte. */
 export function toSpan({ key, range_end: end }: SpanFields): KeySpan {
   if (key === undefined || key.length === 0) {
     throw rejected("key is not provided");
@@ -28,7 +28,7 @@ export function isWithin(key: string, { from, to }: KeySpan): boolean {
   return key >= from && (to === undefined || key < to);
 }
 
-/** What all keys of a span begin with, and no more than they need: `/a/` for all from `/a/` to `/a0`. */
+/** Returns the longest prefix that all keys of a span share, such as `/a/` for the range from `/a/` to `/a0`. */
 export function commonBegin({ from, to = "" }: KeySpan): string {
   let length = 0;
   while (length < from.length && from[length] === to[length]) {

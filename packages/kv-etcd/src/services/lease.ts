@@ -37,7 +37,7 @@ export async function revoke(
   return { header: store.header(revision === 0 ? undefined : revision) };
 }
 
-/** A lease that is gone has a TTL of 0. */
+/** An unknown or expired lease has a TTL of 0. */
 export async function keepAlive(store: EtcdStore, { ID = "0" }: LeaseRequest): Promise<Plain> {
   const client = await store.client();
   const id = toId(ID);
@@ -45,7 +45,7 @@ export async function keepAlive(store: EtcdStore, { ID = "0" }: LeaseRequest): P
   return { header: store.header(), ID, TTL: Math.ceil(remainingMs / 1000) };
 }
 
-/** A lease that is gone has a TTL of -1. */
+/** An unknown or expired lease has a TTL of -1. */
 export async function timeToLive(
   store: EtcdStore,
   { ID = "0", keys: wantsKeys = false }: LeaseRequest & { readonly keys?: boolean },
@@ -85,7 +85,7 @@ async function mustAllowKeys(
   await mustAllow(store, await callerOf(store, origin), needs);
 }
 
-/** Null for a number that no lease has: those below 1. */
+/** Returns null for an ID below 1, which no lease can have. */
 function toId(text: string): bigint | null {
   const id = BigInt(text);
   return id > 0n ? id : null;

@@ -10,7 +10,7 @@ export interface LockRequest {
   readonly lease?: string;
 }
 
-/** Answers when the caller has the lock; it is his until he unlocks it, or until his lease ends. */
+/** Responds when the caller holds the lock. It is held until it is unlocked or its lease ends. */
 export async function lock(
   store: EtcdStore,
   { name = NOTHING, lease = "0" }: LockRequest,

@@ -39,11 +39,11 @@ import {
 import type { EtcdStore } from "./store.ts";
 import { deleteRange, put, txn } from "./txn.ts";
 
-/** A request with one answer. */
+/** A unary method. */
 export interface Method {
   readonly request: protobuf.Type;
   readonly response: protobuf.Type;
-  /** What a caller needs rights for; null where nobody has to have logged in. */
+  /** Returns the permissions that a request requires. Null if the method needs no authentication. */
   readonly needs: ((request: Plain) => readonly RequiredPermission[]) | null;
   run(store: EtcdStore, request: Plain, origin: EtcdOrigin): Promise<Plain>;
 }
@@ -68,7 +68,7 @@ function forAdmins(name: string, run: Method["run"]): Method {
   return method(name, run, toAdministrate);
 }
 
-/** Rejects with an EtcdError, also for whoever may not do this. */
+/** Checks permissions and runs the method. Rejects with an EtcdError. */
 export async function call(
   called: Method,
   store: EtcdStore,
@@ -81,7 +81,7 @@ export async function call(
   return called.run(store, request, origin);
 }
 
-/** By the path of gRPC; then those of the JSON gateway, below `/v3/`. */
+/** Each method with its gRPC path and its JSON gateway paths below `/v3/`. */
 const METHODS: readonly (readonly [grpc: string, json: readonly string[], Method])[] = [
   ["etcdserverpb.KV/Range", ["kv/range"], method("Range", range, toRead)],
   ["etcdserverpb.KV/Put", ["kv/put"], method("Put", put, toWrite)],
@@ -169,7 +169,7 @@ export const JSON_METHODS: ReadonlyMap<string, Method> = new Map(
   METHODS.flatMap(([, paths, each]) => paths.map((path) => [`/v3/${path}`, each] as const)),
 );
 
-/** The answers to one request about the leader of an election. */
+/** The request and streamed response types of Election.Observe. */
 export const LEADER_REQUEST: protobuf.Type = messageType("LeaderRequest");
 export const LEADER_RESPONSE: protobuf.Type = messageType("LeaderResponse");
 
@@ -183,7 +183,7 @@ export async function serveObserver(
   await observe(store, request, origin, send);
 }
 
-/** Each request on its stream has an answer. */
+/** Each request on the stream gets one response. */
 export const KEEP_ALIVE: Method = method("LeaseKeepAlive", keepAlive);
 
 export const WATCH_REQUEST: protobuf.Type = messageType("WatchRequest");

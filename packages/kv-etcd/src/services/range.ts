@@ -39,7 +39,7 @@ export async function range(store: EtcdStore, request: RangeRequest): Promise<Pl
     stale: serializable,
     ...(Number(wanted) > 0 ? { revision: Number(wanted) } : { minRevision: 0 }),
   };
-  // The header has the newest revision, whatever is read.
+  // The header always has the current revision, even for a read of a past one.
   const newest = Number(wanted) > 0 ? await store.revision() : 0;
   if (request.count_only === true) {
     const { revision, count } = await client.count(span, options);
@@ -56,13 +56,13 @@ export async function range(store: EtcdStore, request: RangeRequest): Promise<Pl
   };
 }
 
-/** Of all in the span, whatever the limit and the bounds say. */
+/** Counts all keys in the span, ignoring the limit and revision bounds. */
 async function countAt(client: KvClient, span: KeySpan, { revision }: Found): Promise<number> {
   const { count } = await client.count(span, { revision });
   return count;
 }
 
-/** All that a request asks for, however much it is. */
+/** Reads everything that a request selects, across as many pages as needed. */
 export async function readSpan(
   client: KvClient,
   span: KeySpan,
@@ -77,14 +77,14 @@ export async function readSpan(
       return page;
     }
   }
-  // More than the server gives at once, or in an order that it has to see all for.
+  // The result exceeds one page, or must be filtered or sorted here.
   const isInOrder = !hasBounds(request) && sorting.sortBy === "key" && !sorting.descending;
   const all = await readAll(client, span, options, isInOrder && limit > 0 ? limit : Infinity);
   const { entries, hasMore } = choose(all.entries, request);
   return { revision: all.revision, entries, hasMore };
 }
 
-/** More than `count` entries, or all of them. */
+/** Reads until there are more than `count` entries or the span ends. */
 async function readAll(
   client: KvClient,
   span: KeySpan,
@@ -102,7 +102,7 @@ async function readAll(
   return { revision, entries, hasMore: false };
 }
 
-/** Below 0 it is none, and no answer has more than 2^32. */
+/** A negative limit means no limit. Limits are capped at 2^32 - 1. */
 export function limitOf({ limit = "0" }: RangeRequest): number {
   return Math.min(Math.max(0, Number(limit)), 0xffff_ffff);
 }
@@ -123,7 +123,7 @@ export function hasBounds(request: RangeRequest): boolean {
   ].some((bound) => Number(bound ?? 0) > 0);
 }
 
-/** What a request asks for among entries that are in the order of their keys. */
+/** Applies a request's revision bounds, sort order and limit to entries in key order. */
 export function choose(
   entries: readonly KvEntry[],
   request: RangeRequest,

@@ -22,7 +22,7 @@ export function toDelete(fields: DeleteRequest): readonly RequiredPermission[] {
   return [spanned("write", fields)];
 }
 
-/** To a lock, or to be elected. */
+/** For acquiring a lock or campaigning. */
 export function toWriteQueue({ name }: LineRequest): readonly RequiredPermission[] {
   return [{ right: "write", key: `${toText(name ?? NOTHING)}/`, isPrefix: true }];
 }
@@ -43,12 +43,12 @@ export function toAdministrate(): readonly RequiredPermission[] {
   return [{ right: "admin", key: "", isPrefix: true }];
 }
 
-/** History is that of all keys. */
+/** Compaction affects all keys. */
 export function toCompact(): readonly RequiredPermission[] {
   return [{ right: "write", key: "", isPrefix: true }];
 }
 
-/** For everything that any branch may do, and for each comparison: its outcome tells what the key holds. */
+/** Covers the operations of every branch, and also the comparisons, because their outcome reveals a key's state. */
 export function toTransact({
   compare = [],
   success = [],

@@ -15,7 +15,7 @@ interface NamedRole {
 }
 
 const NOTHING = new Uint8Array();
-/** What follows a slash. */
+/** The character after `/`. */
 const AFTER_SLASH = "0";
 
 export async function userList(store: EtcdStore): Promise<Plain> {
@@ -90,7 +90,7 @@ export async function roleGrant(
   await findRole(store, name);
   const { permType = "READ" } = perm;
   if (permType === "WRITE") {
-    throw unkept("whoever may write may read, too");
+    throw unkept("write-only permissions are not supported; use readwrite");
   }
   const right = permType === "READ" ? "read" : "write";
   await store.host.access.roles.grant(name, right, toPrefix(perm));
@@ -118,7 +118,7 @@ async function findRole(store: EtcdStore, name: string): Promise<EtcdRole> {
   return found;
 }
 
-/** Rights are to everything below a prefix, or to everything. */
+/** Converts a permission's range to a directory prefix. Permissions cover either a directory or all keys. */
 function toPrefix({ key = NOTHING, range_end: end = NOTHING }: Permission): string {
   const from = toText(key);
   const to = toText(end);
@@ -129,7 +129,7 @@ function toPrefix({ key = NOTHING, range_end: end = NOTHING }: Permission): stri
     throw rejected("key is not provided");
   }
   if (!from.endsWith("/") || to !== `${from.slice(0, -1)}${AFTER_SLASH}`) {
-    throw unkept("rights are to all keys below a prefix that ends with a slash");
+    throw unkept("a permission must cover a prefix that ends with a slash");
   }
   return Buffer.from(key).toString().replace(/^\//u, "").slice(0, -1);
 }

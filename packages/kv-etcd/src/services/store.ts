@@ -3,14 +3,14 @@ import type { KvClient, KvNode } from "@dt/kv";
 import type { EtcdHost } from "../etcd-host.ts";
 import type { Plain } from "../protocol/messages.ts";
 
-/** A span that hardly has a key, for whoever wants only the revision. */
+/** A nearly empty key range, for reading only the revision. */
 export const LITTLE = { from: "\0", to: "\0\0" } as const;
 
-/** The store as the services use it: keys are bytes, and answers have a header. */
+/** Adapts the store for the etcd services: keys are bytes, and responses have a header. */
 export class EtcdStore {
   readonly host: EtcdHost;
   readonly #clusterId: string;
-  /** The newest one that an answer has named; an empty store has 1. */
+  /** The newest revision seen in a response. An empty store has revision 1. */
   #revision = 1;
 
   constructor(host: EtcdHost) {
@@ -23,7 +23,7 @@ export class EtcdStore {
     return this.host.store();
   }
 
-  /** What every answer begins with. Without a revision it has the newest one that this node has seen. */
+  /** Builds a response header. The revision defaults to the newest one that this node has seen. */
   header(revision: number = this.#revision): Plain {
     this.#revision = Math.max(this.#revision, revision);
     return {
@@ -34,7 +34,7 @@ export class EtcdStore {
     };
   }
 
-  /** Reads which one is the newest. */
+  /** Reads the current revision. */
   async revision(): Promise<number> {
     const client = await this.client();
     const { revision } = await client.count(LITTLE, { minRevision: 0 });
@@ -43,14 +43,14 @@ export class EtcdStore {
   }
 }
 
-/** The node has other credentials, and another client; a node that stops has none. */
+/** Whether the client was closed, because the node replaced it after a credential change or is stopping. */
 export function isReplaced(error: unknown): boolean {
   return (error as { code?: unknown }).code === "DT_RAFT_CLIENT_CLOSED";
 }
 
 /**
- * Keys of etcd are any bytes, those of the store are text: each byte is one character, which keeps their order. What is not
- * ASCII takes two bytes of the length that a key may have.
+ * etcd keys are bytes and store keys are strings. Mapping each byte to one character preserves
+ * their order. A non-ASCII byte counts as two bytes toward the key length limit.
  */
 export function toText(key: Uint8Array): string {
   return Buffer.from(key).toString("latin1");

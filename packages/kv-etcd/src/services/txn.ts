@@ -139,13 +139,13 @@ function toDelete(request: DeleteRequest): TxnDelete {
   return { op: "delete", ...toSpan(request), previous: request.prev_kv };
 }
 
-/** What only the answer can be chosen by is left for then. */
+/** Revision bounds cannot be sent to the store, so `toResponse` applies them. */
 function toList(request: RangeRequest): TxnList {
   if (Number(request.revision ?? 0) > 0) {
-    const text = "reads of earlier revisions are not served in a transaction";
+    const text = "reads at a past revision are not supported in a transaction";
     throw new EtcdError(GrpcStatus.unimplemented, `etcdserver: ${text}`);
   }
-  // Whoever names no limit wants all of them or an error.
+  // Without a limit, the client expects all keys or an error.
   const limit = (hasBounds(request) ? 0 : limitOf(request)) || 0xffff_ffff;
   const all = { op: "list", range: toSpan(request), counted: true, limit } as const;
   if (request.count_only === true) {
@@ -154,7 +154,7 @@ function toList(request: RangeRequest): TxnList {
   return hasBounds(request) ? all : { ...all, ...sortingOf(request) };
 }
 
-/** The revision that each answer of a transaction has: that of its writes begins with the first of them. */
+/** Tracks the revision of each response in a transaction. It advances at the first write. */
 class TxnRevision {
   readonly #after: number;
   #now: number;
@@ -216,7 +216,7 @@ function toResponse(asked: Operation, result: TxnOperationResult, revision: TxnR
       return { response_range: { header, kvs, more: hasMore, count } };
     }
     default:
-      throw new Error(`no request of etcd is answered with ${result.op}`);
+      throw new Error(`unexpected result for an etcd request: ${result.op}`);
   }
 }
 

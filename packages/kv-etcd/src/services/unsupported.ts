@@ -1,19 +1,23 @@
 import { EtcdError, GrpcStatus } from "../protocol/etcd-error.ts";
 
-const HASHES = "members compare what they hold by themselves";
-const USERS = "users are in the files of the nodes";
+const HASHES = "members check their consistency automatically";
+const USERS = "users are defined in the nodes' configuration files";
 
-/** What clients of etcd ask for and is done in another way here, by the paths of gRPC and of JSON; and that way. */
+/** Unsupported etcd methods, with their gRPC path, their JSON path and the alternative. */
 const ELSEWHERE: readonly (readonly [grpc: string, json: string, way: string])[] = [
-  ["Maintenance/Snapshot", "maintenance/snapshot", "save the cluster with: dt backup save FILE"],
+  ["Maintenance/Snapshot", "maintenance/snapshot", "back up the cluster with: dt backup save FILE"],
   ["Maintenance/Hash", "maintenance/hash", HASHES],
   ["Maintenance/HashKV", "maintenance/hash", HASHES],
   ["Cluster/MemberAdd", "cluster/member/add", "add a member with: dt cluster add"],
   ["Cluster/MemberRemove", "cluster/member/remove", "remove a member with: dt cluster remove"],
   ["Cluster/MemberUpdate", "cluster/member/update", "move a member with: dt cluster add"],
-  ["Cluster/MemberPromote", "cluster/member/promote", "members vote when they have caught up"],
-  ["Auth/AuthEnable", "auth/enable", "switch rights on with: dt auth enable"],
-  ["Auth/AuthDisable", "auth/disable", "switch rights off with: dt auth disable"],
+  [
+    "Cluster/MemberPromote",
+    "cluster/member/promote",
+    "members are promoted automatically when they have caught up",
+  ],
+  ["Auth/AuthEnable", "auth/enable", "enable access control with: dt auth enable"],
+  ["Auth/AuthDisable", "auth/disable", "disable access control with: dt auth disable"],
   ["Auth/UserAdd", "auth/user/add", USERS],
   ["Auth/UserDelete", "auth/user/delete", USERS],
   ["Auth/UserChangePassword", "auth/user/changepw", USERS],
@@ -26,10 +30,10 @@ const WAYS: ReadonlyMap<string, string> = new Map(
   ]),
 );
 
-/** Throws an EtcdError that says what to do instead, for a path that etcd has; else returns. */
+/** Throws an EtcdError that names the alternative if `path` is an unsupported etcd method. */
 export function rejectUnsupported(path: string): void {
   const way = WAYS.get(path);
   if (way !== undefined) {
-    throw new EtcdError(GrpcStatus.unimplemented, `etcdserver: not served here; ${way}`);
+    throw new EtcdError(GrpcStatus.unimplemented, `etcdserver: not supported; ${way}`);
   }
 }

@@ -3,20 +3,20 @@ import { EtcdError, GrpcStatus } from "../protocol/etcd-error.ts";
 import { readSpan, type Found } from "./range.ts";
 import { isReplaced, type EtcdStore } from "./store.ts";
 
-/** Given to whoever brings no lease. */
+/** The TTL of the lease granted to a caller that has none. */
 const LEASE_MS = 60_000;
 
-/** The key of somebody in a line below a name. Whoever is first has the lock, or is elected. */
+/** A waiter's key in the queue below a name. The first waiter holds the lock or leads the election. */
 export interface QueuePosition {
   readonly key: string;
-  /** Those before have lower ones. */
+  /** Waiters ahead in the queue have lower create revisions. */
   readonly createRevision: number;
   readonly lease: bigint;
-  /** Of the store. */
+  /** The revision of the store. */
   readonly revision: number;
 }
 
-/** Joins the line; whoever stands there keeps the place. */
+/** Joins the queue. A caller that is already queued keeps its position. */
 export async function joinQueue(
   client: KvClient,
   name: string,
@@ -35,7 +35,7 @@ export async function joinQueue(
   return { key, createRevision: isSuccess ? revision : createRevision, lease, revision };
 }
 
-/** Resolves with the revision of the store when nobody is before the place any more. Whoever gives up leaves it. */
+/** Resolves with the store's revision when the waiter is first in the queue. Leaves the queue on abort or failure. */
 export async function waitForTurn(
   store: EtcdStore,
   name: string,
@@ -57,7 +57,7 @@ export async function waitForTurn(
   }
 }
 
-/** The revision of the store when nobody is before the place; 0 when somebody was, who has gone since. */
+/** Returns the store's revision if the waiter is first. Otherwise waits until its predecessor leaves and returns 0. */
 async function lookBefore(
   client: KvClient,
   name: string,
@@ -83,13 +83,13 @@ async function leave(store: EtcdStore, { key }: QueuePosition): Promise<void> {
   try {
     await (await store.client()).delete(key);
   } catch {
-    // It goes with its lease.
+    // The key is deleted when its lease expires.
   }
 }
 
-/** Everybody in the order in which they came. */
+/** Reads all waiters in arrival order. */
 export function readQueue(client: KvClient, name: string): Promise<Found> {
-  // `0` is what follows a slash.
+  // `0` is the character after `/`.
   const span = { from: `${name}/`, to: `${name}0` };
   return readSpan(client, span, { sort_target: "CREATE" }, { minRevision: 0 });
 }

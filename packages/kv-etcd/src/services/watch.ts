@@ -21,22 +21,22 @@ export interface WatchRequest {
   readonly progress_request?: Plain;
 }
 
-/** Resolves when the client can take more. */
+/** Resolves when the client can accept more. */
 type Send = (response: Plain) => Promise<void>;
 
 interface ServedWatch {
   readonly end: AbortController;
   readonly caller: EtcdCaller;
   readonly needs: readonly RequiredPermission[];
-  /** Everything up to here has been sent, or is before the watch begins. */
+  /** All events up to this revision have been sent or precede the watch's start. */
   revision: number;
 }
 
-/** An empty store has the revision 1. */
+/** An empty store has revision 1. */
 const FIRST_WRITE = 2;
-/** For all watches of a stream, and for one that never was. */
+/** The watch ID in responses for the whole stream or for a watch that was not created. */
 const NO_WATCH = -1;
-/** What an empty key of a watch stands for. */
+/** Replaces an empty watch key. */
 const SMALLEST_KEY = Buffer.of(0);
 
 /** The watches of one stream. */
@@ -46,10 +46,10 @@ export class WatchSession {
   readonly #send: Send;
   readonly #watches = new Map<number, ServedWatch>();
   readonly #review = (): void => this.#endDenied();
-  /** For each request for progress, the revision that all watches have to reach before its answer. */
+  /** For each pending progress request, the revision that all watches must reach before the response. */
   readonly #awaited: number[] = [];
   #nextId = 0;
-  /** The newest revision with events that were sent. */
+  /** The newest revision for which events were sent. */
   #toldRevision = 0;
 
   constructor(store: EtcdStore, origin: EtcdOrigin, send: Send) {
@@ -75,7 +75,7 @@ export class WatchSession {
     this.#watches.clear();
   }
 
-  /** What cannot be watched is told of like a watch that has ended at once: the others of the stream go on. */
+  /** An invalid watch is reported as created and canceled. The other watches on the stream continue. */
   async #create(asked: WatchCreateRequest): Promise<void> {
     const request = (asked.key?.length ?? 0) > 0 ? asked : { ...asked, key: SMALLEST_KEY };
     const caller = await callerOf(this.#store, this.#origin).catch((error: unknown) => {
@@ -85,7 +85,7 @@ export class WatchSession {
       throw error;
     });
     if (caller instanceof EtcdError) {
-      // The token has run out since the stream began.
+      // The token has expired since the stream was opened.
       const reason = `rpc error: code = Unauthenticated desc = ${caller.message}`;
       await this.#reject(NO_WATCH, reason);
       return;
@@ -112,7 +112,7 @@ export class WatchSession {
     const start = Number(request.start_revision ?? 0);
     served.revision = start > 0 ? start - 1 : now;
     await this.#send({ header: this.#store.header(), watch_id: id, created: true });
-    // Others follow while this one goes on.
+    // Run in the background, so that the stream can handle further requests.
     void this.#run(id, served, span, request);
   }
 
@@ -241,15 +241,15 @@ export class WatchSession {
     try {
       this.#awaited.push(await this.#store.revision());
     } catch {
-      // Without a leader nobody knows how far the store is. The client asks again.
+      // Without a leader, the current revision is unknown. The client will ask again.
     }
     await this.#tellProgress();
   }
 
-  /** Never rejects. Watches of keys that do not change hear every few seconds how far they are. */
+  /** Never rejects. Idle watches advance through the bookmarks that they receive every few seconds. */
   async #tellProgress(): Promise<void> {
     for (let [asked] = this.#awaited; asked !== undefined; [asked] = this.#awaited) {
-      // Clients go on from there after a break: they have had these events.
+      // Clients resume from this revision after a disconnect, so it must cover the events already sent.
       const next = Math.max(asked, this.#toldRevision);
       for (const { revision } of this.#watches.values()) {
         if (revision < next) {
@@ -270,5 +270,5 @@ function toEvent({ key, node, previous }: KvEvent, revision: number): Plain {
   };
 }
 
-/** The client is gone. */
+/** Used when the client has disconnected. */
 function ignore(): void {}
