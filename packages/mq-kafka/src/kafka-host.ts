@@ -2,68 +2,80 @@ import type { Socket } from "node:net";
 import type { MqChannel, PartitionHost, PartitionOptions, TopicSource } from "@dt/mq";
 import type { AuthIdentity, ServerMechanism } from "@dt/rpc";
 
-/** A node as Kafka's clients reach it. */
+/** The address of a node for Kafka clients. */
 export interface Broker {
   readonly nodeId: number;
   readonly host: string;
   readonly port: number;
 }
 
+/** A topic that a Kafka client wants to create. */
 export interface WantedTopic {
   readonly name: string;
   readonly partitions: number;
+  /** The replication factor, or undefined for the cluster's default. */
   readonly replicas: number | undefined;
-  /** Those that the client names. */
+  /** The options that the client set. */
   readonly options?: Partial<PartitionOptions>;
 }
 
+/** A change to a topic that a Kafka client requests. */
 export interface TopicChange {
-  /** How many it has then. */
+  /** The new total number of partitions. */
   readonly partitions?: number;
-  /** Those that are left out stay. */
+  /** Omitted options are unchanged. */
   readonly options?: Partial<PartitionOptions>;
 }
 
-/** Who is at a connection. */
+/** The authenticated client of a connection. */
 export interface KafkaPeer {
   readonly identity: AuthIdentity;
   readonly address: string;
 }
 
-/** Decides who comes in, and who may do what. */
+/** Authenticates clients and checks their permissions. */
 export interface KafkaAccess {
-  /** Who is at a connection without a login; null for whoever has to log in. Rejects for whom it is closed. */
+  /**
+   * Identifies a connection without SASL. Resolves with null if the client must authenticate, and
+   * rejects if it may not connect.
+   */
   identify(socket: Socket): Promise<AuthIdentity | null>;
-  /** The ways to log in at a connection. */
+  /** Returns the SASL mechanisms available on a connection. */
   mechanisms(socket: Socket): readonly ServerMechanism[];
-  /** While it is not so, everybody may read and write all topics. */
+  /** Whether access control is enabled. If not, every client may read and write all topics. */
   readonly hasRights: boolean;
-  /** With `admin` he may create and delete it. To read, it may be a pattern, too. */
+  /**
+   * Whether the peer has a permission on a topic. `admin` allows creating and deleting it. For
+   * `read`, `topic` may be a pattern.
+   */
   allows(peer: KafkaPeer, right: "read" | "write" | "admin", topic: string): boolean;
-  /** Whether he may delete messages of a topic. */
+  /** Whether the peer may delete records of a topic. */
   mayTrim(peer: KafkaPeer, topic: string): boolean;
 }
 
-/** What the endpoint needs of the node that it runs on. */
+/** The interface that `KafkaPort` needs from its node. */
 export interface KafkaHost {
   readonly access: KafkaAccess;
   readonly clusterId: string;
-  /** This node; always one of `brokers`. */
+  /** The ID of this node, which is always in `brokers`. */
   readonly nodeId: number;
-  /** Those that clients may go to at this time. Never rejects. */
+  /** Lists the brokers that are currently available to clients. Never rejects. */
   brokers(): Promise<readonly Broker[]>;
-  /** The node that leads a group, as far as it is known here; 0 when it is not. */
+  /** Returns the last known leader of a group, or 0 if it is unknown. */
   leaderOf(groupId: number): number;
-  /** Asks the other nodes for those that `leaderOf` does not know. Never rejects. */
+  /** Asks other nodes for the leaders that `leaderOf` does not know. Never rejects. */
   findLeaders(groupIds: readonly number[]): Promise<void>;
   readonly topics: TopicSource;
-  /** Those of this node. */
+  /** The partitions on this node. */
   readonly partitions: PartitionHost;
-  /** Reaches the leader of every group. */
+  /** Routes calls to the leader of any group. */
   readonly channel: MqChannel;
-  /** Of the partition that a raft group is. */
+  /** Returns the options of the partition that a raft group holds. */
   optionsOf(groupId: number): PartitionOptions;
-  /** Resolves with how many nodes have each partition. This and those below reject with an MqError. */
+  /**
+   * Creates a topic and resolves with its replication factor. This method, `alterTopic` and
+   * `deleteTopic` reject with an `MqError`.
+   */
   createTopic(topic: WantedTopic): Promise<number>;
   alterTopic(name: string, change: TopicChange): Promise<void>;
   deleteTopic(name: string): Promise<void>;

@@ -1,17 +1,17 @@
 import { ErrorCode } from "../protocol/error-code.ts";
 import type { KafkaHost } from "../kafka-host.ts";
 
-/** As of a Kafka that keeps none. */
+/** Responds like a Kafka broker without an authorizer. */
 const REFUSED = {
   errorCode: ErrorCode.aclsRefused,
-  errorMessage: "rights are given with: dt auth grant",
+  errorMessage: "Kafka ACLs are not supported; grant permissions with: dt auth grant",
 } as const;
 
 export function describeAcls(): object {
   return REFUSED;
 }
 
-/** An answer for each that is created, or for each filter by which some are deleted. */
+/** Returns one rejection per creation or deletion filter. */
 export function changeAcls(
   _host: KafkaHost,
   request: { readonly creations?: readonly unknown[]; readonly filters?: readonly unknown[] },

@@ -4,7 +4,7 @@ import type { KafkaHost } from "../kafka-host.ts";
 import type { Caller } from "./handler.ts";
 import { changeTopicConfigs, OPTIONS, type ConfigChange } from "./topic-configs.ts";
 
-/** By the numbers of Kafka's protocol. */
+/** Values from the Kafka protocol. */
 const ResourceType = { topic: 2, broker: 4 } as const;
 const Source = { topic: 1, default: 5 } as const;
 const ConfigType = { string: 2, long: 5, list: 7 } as const;
@@ -22,7 +22,7 @@ interface Config {
   readonly readOnly?: boolean;
 }
 
-/** What is so for every topic. */
+/** Read-only configs that are the same for every topic. */
 const FIXED: readonly Config[] = [
   { name: "cleanup.policy", value: "delete", configType: ConfigType.list },
   { name: "compression.type", value: "producer", configType: ConfigType.string },
@@ -34,7 +34,7 @@ interface DescribeRequest {
   readonly includeSynonyms?: boolean;
 }
 
-/** Those of topics. Nodes have their files, and say nothing of them here. */
+/** Describes topic configs. Broker configs are empty, because nodes are configured through files. */
 export function describeConfigs(
   host: KafkaHost,
   { resources, includeSynonyms = false }: DescribeRequest,
@@ -102,13 +102,16 @@ export async function alterConfigs(
       return { errorCode, errorMessage, resourceType, resourceName };
     };
     if (resourceType !== ResourceType.topic) {
-      return answer(ErrorCode.invalidRequest, "nodes are configured by their files");
+      return answer(
+        ErrorCode.invalidRequest,
+        "only topic configs can be changed; configure nodes in their configuration files",
+      );
     }
     if (!host.access.allows(peer, "admin", resourceName)) {
-      return answer(ErrorCode.topicDenied, "only administrators change topics");
+      return answer(ErrorCode.topicDenied, "changing a topic requires the admin permission");
     }
     if (host.topics.find(resourceName) === null) {
-      return answer(ErrorCode.unknownTopicOrPartition, `there is no topic ${resourceName}`);
+      return answer(ErrorCode.unknownTopicOrPartition, `topic ${resourceName} does not exist`);
     }
     const options = changeTopicConfigs(configs);
     if (typeof options === "string") {

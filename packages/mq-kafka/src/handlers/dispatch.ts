@@ -59,7 +59,7 @@ const HANDLERS: Readonly<Record<ApiName, Handler>> = {
   alterQuotas,
 };
 
-/** What somebody may send who has not logged in yet. */
+/** The requests that are allowed before authentication. */
 const OPEN: ReadonlySet<ApiName> = new Set(["apiVersions", "saslHandshake", "saslAuthenticate"]);
 const STRANGER: KafkaPeer = { identity: { kind: "anonymous", name: "" }, address: "" };
 
@@ -72,7 +72,10 @@ const VERSIONS = {
   })),
 };
 
-/** Answers the request that `frame` is, without its length. Null for one that wants no answer. Rejects with a ProtocolError. */
+/**
+ * Handles one request. `frame` excludes the length prefix. Resolves with null if no response is
+ * expected, and rejects with a ProtocolError.
+ */
 export async function dispatch(
   host: KafkaHost,
   frame: Buffer,
@@ -83,25 +86,25 @@ export async function dispatch(
     return login.rawStep(frame);
   }
   if (frame.length < 8) {
-    throw new ProtocolError(`a request of ${frame.length} bytes`);
+    throw new ProtocolError(`a request of ${frame.length} bytes is too short`);
   }
   const key = frame.readInt16BE(0);
   const version = frame.readInt16BE(2);
   const correlation = frame.readInt32BE(4);
   const found = findApi(key);
   if (found === null) {
-    throw new ProtocolError(`request ${key} is not served`);
+    throw new ProtocolError(`API key ${key} is not supported`);
   }
   const { name, api } = found;
   const { peer } = login;
   if (peer === null && !OPEN.has(name)) {
-    throw new ProtocolError(`${api.name} before a login`);
+    throw new ProtocolError(`${api.name} requires authentication`);
   }
   if (version < api.first || version > api.last) {
     if (name !== "apiVersions") {
-      throw new ProtocolError(`version ${version} of ${api.name} is not served`);
+      throw new ProtocolError(`version ${version} of ${api.name} is not supported`);
     }
-    // In version 0, which everybody can read.
+    // Respond in version 0, which every client can parse.
     return encode(api, 0, correlation, { ...VERSIONS, errorCode: ErrorCode.unsupportedVersion });
   }
   const isFlexible = version >= api.flexible;
@@ -126,7 +129,7 @@ function encode(
 ): readonly Buffer[] {
   const isFlexible = version >= api.flexible;
   const writer = new MessageWriter(version, isFlexible);
-  // The length, which is known at the end.
+  // A placeholder for the length.
   writer.int32(0);
   writer.int32(correlation);
   if (isFlexible && api !== Apis.apiVersions) {

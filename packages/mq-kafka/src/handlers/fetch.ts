@@ -32,26 +32,26 @@ interface Part {
   readonly topic: string;
   readonly index: number;
   readonly groupId: number;
-  /** Of the next message to ask for. */
+  /** The offset of the next message to fetch. */
   offset: number;
   errorCode: ErrorCode;
   startOffset: number;
   nextOffset: number;
-  /** What each look has brought. */
+  /** The records from each poll. */
   readonly records: Buffer[];
 }
 
 const MAX_WAIT_MS = 60_000;
-/** Leaders have this time to answer behind the first one. */
+/** After the first leader responds, the others have this long to respond. */
 const LATE_MS = 500;
-/** A node keeps no more than this for a client that waits for more. */
+/** Maximum bytes to buffer while waiting for the client's `minBytes`. */
 const MAX_WAITING_BYTES = 4 << 20;
-/** Between two looks: what comes in small batches is not asked for one by one. */
+/** The pause between polls, so that small batches are not fetched one by one. */
 const PAUSE_MS = 10;
 
 /**
- * Looks at once, and where there is too little, waits until there is enough or the time is over. It waits in its turn: each client
- * waits for one fetch at a time, however many it sends.
+ * Polls immediately, then waits until `minBytes` are available or the time is up. The wait starts only after the
+ * earlier requests on the connection have completed, so each client has at most one waiting fetch.
  */
 export async function fetch(
   host: KafkaHost,
@@ -88,7 +88,10 @@ export async function fetch(
   return { sessionId: 0, responses: toResponses(request.topics, parts) };
 }
 
-/** What a leader has does not wait for long for one that does not answer: there the answer says nothing. */
+/**
+ * Polls all leaders without waiting for data. A slow leader does not delay the others for long; its
+ * partitions are returned empty.
+ */
 async function lookNow(host: KafkaHost, parts: readonly Part[], maxBytes: number): Promise<void> {
   const late = new AbortController();
   const looks = byLeader(host, parts).map((some) => look(host, some, maxBytes, 0, late.signal));
@@ -100,7 +103,9 @@ async function lookNow(host: KafkaHost, parts: readonly Part[], maxBytes: number
   clearTimeout(timer);
 }
 
-/** Asks for what is behind the last look. Resolves when one leader has answered, the time is over, or the client has gone. */
+/**
+ * Polls for records after the last poll. Resolves when one leader responds, the time is up or the client disconnects.
+ */
 async function lookUntil(
   host: KafkaHost,
   parts: readonly Part[],
@@ -128,7 +133,7 @@ function goOn(part: Part): void {
   }
 }
 
-/** Partitions of one leader are asked for together; where it is not known, each by itself. */
+/** Groups partitions by leader. Partitions with an unknown leader are requested individually. */
 function byLeader(host: KafkaHost, parts: readonly Part[]): readonly (readonly Part[])[] {
   const groups = Map.groupBy(parts, ({ groupId }) => host.leaderOf(groupId));
   return [...groups].flatMap(([leader, some]) => {

@@ -20,10 +20,10 @@ import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
 import { findOffset, groupOf, type Caller, type TopicPart } from "./handler.ts";
 import { GROUP_OPERATIONS, NOT_ASKED } from "./operations.ts";
 
-/** Members that have not said it have this time to join again. */
+/** The rebalance timeout for members that do not send one. */
 const REBALANCE_MS = 60_000;
 
-/** The raft group that keeps a consumer group; null as long as there is no topic. */
+/** Returns the raft group that coordinates a consumer group, or null while no topic exists. */
 function coordinatorOf(host: KafkaHost, group: string): number | null {
   const groupIds = host.topics.coordinators?.() ?? [];
   return groupIds.length === 0
@@ -50,7 +50,7 @@ function askClassic<T>(host: KafkaHost, request: ClassicRequest, timeoutMs?: num
   return ask(host, request.group, MqCommand.classic, request, timeoutMs);
 }
 
-/** What cannot be answered now is asked again. */
+/** Maps transient errors to a code that makes the client retry. */
 function codeOfGroup(error: unknown): ErrorCode {
   const code = codeOf(error);
   return code === ErrorCode.requestTimedOut || code === ErrorCode.unknownTopicOrPartition
@@ -59,8 +59,8 @@ function codeOfGroup(error: unknown): ErrorCode {
 }
 
 /**
- * Rejects for somebody who may not read `topics` and all that a group reads. The coordinator is asked in the name of the node, so
- * it is decided here.
+ * Rejects unless the peer may read `topics` and all topics of the group. The check is done here
+ * because calls to the coordinator use the node's identity.
  */
 async function checkUse(
   host: KafkaHost,
@@ -99,7 +99,7 @@ export async function findCoordinator(
     const coordinator = coordinatorOf(host, group);
     const leader = coordinator === null ? 0 : host.leaderOf(coordinator);
     const broker = brokers.find(({ nodeId }) => nodeId === leader) ?? own;
-    // Who begins a transaction is refused there: clients say why only then.
+    // Transactions are rejected later, in InitProducerId, because clients report the reason only at that point.
     const found = keyType === TRANSACTION ? own : coordinator === null ? undefined : broker;
     return found === undefined || keyType > TRANSACTION
       ? { errorCode: ErrorCode.coordinatorNotAvailable, nodeId: -1, host: "", port: -1 }
@@ -221,7 +221,7 @@ export async function leaveGroup(
   const { groupId, memberId = "", members } = request;
   const leaving = members ?? [{ memberId, groupInstanceId: null }];
   try {
-    // Others than the member itself know its name, but not its id.
+    // Only the member knows its ID, but others may know its instance name, so a request without an ID needs permission.
     if (leaving.some((member) => member.memberId === "")) {
       await checkUse(host, peer, groupId);
     }
@@ -257,7 +257,7 @@ interface CommitRequest {
   }>[];
 }
 
-/** As offsets, they stand for the end and the beginning of a partition. */
+/** Special offsets for the end and the start of a partition. */
 const SEEK_TARGETS: ReadonlyMap<number, SeekTarget> = new Map([
   [-1, "latest"],
   [-2, "earliest"],
@@ -340,7 +340,7 @@ async function offsetsOf(
 ): Promise<object> {
   try {
     const found = await describe(host, groupId);
-    // A topic that was made anew has another raft group, where the old position is worth nothing.
+    // A recreated topic has a different raft group, where the old offset is meaningless.
     const positions = new Map(
       found?.positions.filter(([partition, position]) => {
         const { topic, partition: index } = readPartitionName(partition);
@@ -419,7 +419,7 @@ async function describeOne(host: KafkaHost, groupId: string, peer: KafkaPeer): P
   }
 }
 
-/** They forget where they stand. */
+/** Deletes groups with their committed offsets. */
 export async function deleteGroups(
   host: KafkaHost,
   { groups }: { readonly groups: readonly string[] },
@@ -439,7 +439,7 @@ export async function deleteGroups(
   return { results: await Promise.all(results) };
 }
 
-/** Those of some coordinators: clients ask every node, and put together what they hear. */
+/** Lists the groups of this node's share of the coordinators. Clients query every node and merge the results. */
 export async function listGroups(
   host: KafkaHost,
   { statesFilter = [] }: { readonly statesFilter?: readonly string[] },

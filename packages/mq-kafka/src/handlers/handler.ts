@@ -2,48 +2,48 @@ import { decodeOffset, encodeFind, MqCommand, type SeekTarget } from "@dt/mq";
 import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
 import type { KafkaLogin } from "./kafka-login.ts";
 
-/** Where a request comes from. */
+/** The source of a request. */
 export interface Origin {
   readonly login: KafkaLogin;
   readonly clientHost: string;
-  /** Resolves when everything that came before it on its connection is answered. */
+  /** Resolves when all earlier requests on the connection have their responses. */
   readonly turn: Promise<void>;
-  /** Aborted when the connection has ended. */
+  /** Aborted when the connection closes. */
   readonly closed: AbortSignal;
 }
 
-/** Who asks. */
+/** The sender of a request. */
 export interface Caller extends Origin {
   readonly peer: KafkaPeer;
   readonly clientId: string;
   readonly version: number;
 }
 
-/** Answers one kind of request with the fields of its response, or with null for none at all. */
+/** Handles one kind of request. Returns the response fields, or null to send no response. */
 export type Handler = (
   host: KafkaHost,
   request: never,
   caller: Caller,
 ) => Promise<object | null> | object | null;
 
-/** Partitions of a topic, as most requests name them. */
+/** A topic with some of its partitions, as in most requests. */
 export interface TopicPart<P> {
   readonly name: string;
   readonly partitions: readonly P[];
 }
 
-/** The raft group of a partition; null where there is none. */
+/** Returns the raft group of a partition, or null if it does not exist. */
 export function groupOf(host: KafkaHost, topic: string, index: number): number | null {
   return host.topics.find(topic)?.groupIds[index] ?? null;
 }
 
-/** Asks the leader of a partition for the offset at a place. */
+/** Asks the partition's leader for the offset of a seek target. */
 export function findOffset(host: KafkaHost, groupId: number, target: SeekTarget): Promise<number> {
   const options = { idempotent: true };
   return host.channel.call(MqCommand.find, groupId, encodeFind, target, decodeOffset, options);
 }
 
-/** Answers for each partition by itself. */
+/** Handles each partition independently. */
 export async function eachPartition<P, R>(
   topics: readonly TopicPart<P>[],
   answer: (topic: string, partition: P) => Promise<R>,

@@ -4,7 +4,7 @@ import { ErrorCode } from "../protocol/error-code.ts";
 import type { KafkaAccess, KafkaPeer } from "../kafka-host.ts";
 import { ProtocolError } from "../protocol/protocol-error.ts";
 
-/** How a message of a login is answered. */
+/** The response to one SASL message. */
 export interface LoginStep {
   readonly errorCode: ErrorCode;
   readonly errorMessage: string | null;
@@ -13,7 +13,7 @@ export interface LoginStep {
 
 const NOTHING = Buffer.alloc(0);
 
-/** Who is at one connection, and the login that he is at. */
+/** The identity and SASL state of one connection. */
 export class KafkaLogin {
   readonly #socket: Socket;
   readonly #access: KafkaAccess;
@@ -22,7 +22,7 @@ export class KafkaLogin {
   #isRaw = false;
   #rejection: string | null = null;
 
-  /** `peer` is null for whoever has to log in. */
+  /** `peer` is null if the client must authenticate. */
   constructor(socket: Socket, access: KafkaAccess, peer: KafkaPeer | null) {
     this.#socket = socket;
     this.#access = access;
@@ -33,12 +33,12 @@ export class KafkaLogin {
     return this.#peer;
   }
 
-  /** The next messages of the login come and go without anything around them, as old clients have it. */
+  /** The next SASL messages are sent without Kafka request headers, as old clients do. */
   get isRaw(): boolean {
     return this.#isRaw;
   }
 
-  /** Why the connection ends behind the answer; null while it does not. */
+  /** Why the connection closes after the response, or null. */
   get refusal(): string | null {
     return this.#rejection;
   }
@@ -56,7 +56,7 @@ export class KafkaLogin {
 
   async step(message: Buffer): Promise<LoginStep> {
     if (this.#exchange === null) {
-      const reason = "a login begins with the name of its mechanism";
+      const reason = "SaslAuthenticate requires a preceding SaslHandshake";
       return this.#reject(ErrorCode.illegalLogin, reason, reason);
     }
     const step = await this.#exchange.step(message);
@@ -71,12 +71,12 @@ export class KafkaLogin {
         return { errorCode: ErrorCode.none, errorMessage: null, authBytes: Buffer.from(step.data) };
       }
       case "reject":
-        // Why is not told: it would help whoever guesses.
+        // The client does not get the reason, which would help an attacker guess credentials.
         return this.#reject(ErrorCode.loginFailed, "Authentication failed", step.reason);
     }
   }
 
-  /** Rejects with a ProtocolError for a login that is refused: there is no other answer. */
+  /** Rejects with a ProtocolError if authentication fails, because raw SASL has no error response. */
   async rawStep(message: Buffer): Promise<readonly Buffer[]> {
     const { authBytes } = await this.step(message);
     if (this.#rejection !== null) {

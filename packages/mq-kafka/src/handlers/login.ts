@@ -2,7 +2,7 @@ import type { KafkaHost } from "../kafka-host.ts";
 import type { LoginStep } from "./kafka-login.ts";
 import type { Caller } from "./handler.ts";
 
-/** In version 0 of it, the messages that follow are no requests. */
+/** After a version 0 handshake, the SASL messages have no request headers. */
 export function saslHandshake(
   _host: KafkaHost,
   { mechanism }: { readonly mechanism: string },

@@ -1,6 +1,6 @@
 import type { KafkaHost, KafkaPeer } from "../kafka-host.ts";
 
-/** What somebody may do, one bit for each, by the numbers of Kafka's protocol. */
+/** The bits of the authorized operations field in the Kafka protocol. */
 const Operation = {
   read: 1 << 3,
   write: 1 << 4,
@@ -12,7 +12,7 @@ const Operation = {
   alterConfigs: 1 << 11,
 } as const;
 
-/** For whoever has not asked. */
+/** The value when the client did not request authorized operations. */
 export const NOT_ASKED = -0x8000_0000;
 
 export const GROUP_OPERATIONS: number = Operation.read | Operation.delete | Operation.describe;

@@ -7,13 +7,13 @@ interface CreateRequest {
   readonly topics: readonly {
     readonly name: string;
     readonly count: number;
-    /** Of each new partition. */
+    /** The replicas of each new partition. */
     readonly assignments: readonly { readonly brokerIds: readonly number[] }[] | null;
   }[];
   readonly validateOnly: boolean;
 }
 
-/** Nodes that a client names have to be there. Which of them get the partitions is decided here: by what they have already. */
+/** Brokers named in assignments must exist, but the cluster places the partitions by current load. */
 export async function createPartitions(
   host: KafkaHost,
   { topics, validateOnly }: CreateRequest,
@@ -25,20 +25,20 @@ export async function createPartitions(
       return { name, errorCode, errorMessage };
     };
     if (!host.access.allows(peer, "admin", name)) {
-      return answer(ErrorCode.topicDenied, "only administrators change topics");
+      return answer(ErrorCode.topicDenied, "changing a topic requires the admin permission");
     }
     const known = host.topics.find(name)?.groupIds.length ?? 0;
     if (known === 0) {
-      return answer(ErrorCode.unknownTopicOrPartition, `there is no topic ${name}`);
+      return answer(ErrorCode.unknownTopicOrPartition, `topic ${name} does not exist`);
     }
     if (count <= known) {
-      const problem = `${name} has ${known} partitions, and can only get more than that`;
+      const problem = `topic ${name} has ${known} partitions, and the new count must be higher`;
       return answer(ErrorCode.invalidPartitions, problem);
     }
     const named = assignments?.flatMap(({ brokerIds }) => brokerIds) ?? [];
     const missing = named.find((nodeId) => !nodeIds.has(nodeId));
     if (missing !== undefined) {
-      return answer(ErrorCode.invalidAssignment, `there is no node ${missing}`);
+      return answer(ErrorCode.invalidAssignment, `node ${missing} does not exist`);
     }
     try {
       if (!validateOnly) {
@@ -56,7 +56,7 @@ interface DeleteRequest {
   readonly topics: readonly TopicPart<{ readonly index: number; readonly offset: number }>[];
 }
 
-/** Those before an offset; -1 stands for all that there are. */
+/** Deletes the records before an offset. An offset of -1 deletes all records. */
 export async function deleteRecords(
   host: KafkaHost,
   { topics }: DeleteRequest,

@@ -24,10 +24,10 @@ interface Stored {
   readonly logStartOffset: number;
 }
 
-/** Of a batch, before what its length counts. */
+/** The bytes of a batch that its length field does not count. */
 const HEAD_BYTES = 12;
 
-/** Hands the batches on as they are. All of them are acknowledged by a quorum, also with `acks=1`. */
+/** Forwards the batches unchanged. Every batch is acknowledged by a quorum, even with `acks=1`. */
 export async function produce(
   host: KafkaHost,
   request: ProduceRequest,
@@ -73,7 +73,7 @@ async function store(
   }
 }
 
-/** Here when this node leads, else at the one that does. */
+/** Stores the batch locally if this node is the leader, and forwards it otherwise. */
 async function storeBatch(
   host: KafkaHost,
   groupId: number,
@@ -86,7 +86,7 @@ async function storeBatch(
       return await stored;
     }
   } catch (error) {
-    // Somebody else leads by now, or there is no room at this moment.
+    // Leadership has moved, or the node is temporarily overloaded.
     if (!(error instanceof RaftError) || error.mayHaveExecuted) {
       throw error;
     }
@@ -100,13 +100,13 @@ function encodeBatch(writer: ByteWriter, batch: Buffer): void {
   writer.bytes(batch);
 }
 
-/** Clients send one for each partition; others may send several. */
+/** Splits records into batches. Clients usually send one per partition, but may send several. */
 export function batchesOf(records: Buffer | null): readonly Buffer[] {
   const batches: Buffer[] = [];
   const bytes = records ?? Buffer.alloc(0);
   for (let at = 0; at + HEAD_BYTES <= bytes.length;) {
     const end = at + HEAD_BYTES + bytes.readInt32BE(at + 8);
-    // One that lies about its length is refused as a whole.
+    // Pass on the rest of a batch with an invalid length, so that it is rejected as a whole.
     const isWhole = end > at && end <= bytes.length;
     batches.push(bytes.subarray(at, isWhole ? end : bytes.length));
     at = isWhole ? end : bytes.length;

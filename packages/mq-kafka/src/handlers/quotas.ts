@@ -1,9 +1,9 @@
 import { ErrorCode } from "../protocol/error-code.ts";
 
-/** As of a Kafka that keeps none. */
+/** Responds like a Kafka broker without quota support. */
 const REFUSED = {
   errorCode: ErrorCode.unsupportedVersion,
-  errorMessage: "quotas are not kept here",
+  errorMessage: "client quotas are not supported",
 } as const;
 
 export function describeQuotas(): object {

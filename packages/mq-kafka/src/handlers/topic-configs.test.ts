@@ -21,9 +21,9 @@ it("reads what there is here, too, and leaves out the rest", () => {
 });
 
 it("refuses what would lose messages, and what is no number", () => {
-  expect(read(["cleanup.policy", "compact"])).toContain("compact is not possible");
-  expect(read(["cleanup.policy", "compact,delete"])).toContain("is not possible");
-  expect(read(["retention.ms", "a week"])).toContain("a week is no integer");
+  expect(read(["cleanup.policy", "compact"])).toContain("compact is not supported");
+  expect(read(["cleanup.policy", "compact,delete"])).toContain("is not supported");
+  expect(read(["retention.ms", "a week"])).toContain("a week is not an integer");
 });
 
 it("changes what is named, and sets the rest back where all settings are given", () => {
@@ -38,8 +38,8 @@ it("changes what is named, and sets the rest back where all settings are given",
 
 it("refuses changes that would have no effect", () => {
   const change = { name: "min.insync.replicas", value: "2", operation: 0 };
-  expect(changeTopicConfigs([change])).toContain("min.insync.replicas: a topic has no such");
+  expect(changeTopicConfigs([change])).toContain("min.insync.replicas: unsupported topic config");
   expect(changeTopicConfigs([{ ...change, name: "retention.ms", operation: 2 }])).toContain(
-    "it is no list",
+    "append and subtract are not supported",
   );
 });

@@ -5,7 +5,7 @@ export interface TopicConfig {
   readonly value: string | null;
 }
 
-/** What Kafka calls the options of a topic. -1 stands for no limit there. */
+/** Maps Kafka's topic config names to options. In Kafka, -1 means no limit. */
 export const OPTIONS: Readonly<Record<string, keyof PartitionOptions>> = {
   "retention.ms": "retentionMs",
   "retention.bytes": "retentionBytes",
@@ -13,8 +13,8 @@ export const OPTIONS: Readonly<Record<string, keyof PartitionOptions>> = {
 };
 
 /**
- * The options of a topic that a client creates, or why there can be no such topic. What has no meaning here is left out, but for what
- * would lose messages: one who wants a topic compacted expects the last message of each key to stay.
+ * Returns the options for a new topic, or an error message. Unknown configs are ignored. Compaction is
+ * rejected, because the client would expect the last message of each key to be retained.
  */
 export function readTopicConfigs(
   configs: readonly TopicConfig[],
@@ -23,11 +23,11 @@ export function readTopicConfigs(
   for (const { name, value } of configs) {
     const option = Object.hasOwn(OPTIONS, name) ? OPTIONS[name] : undefined;
     if (name === "cleanup.policy" && value !== null && value !== "delete") {
-      return `cleanup.policy: ${value} is not possible; topics only delete their oldest messages`;
+      return `cleanup.policy: ${value} is not supported; the only policy is delete`;
     }
     if (option !== undefined && value !== null) {
       if (!/^-?\d+$/u.test(value)) {
-        return `${name}: ${value} is no integer`;
+        return `${name}: ${value} is not an integer`;
       }
       options[option] = Number(value) === -1 ? null : Number(value);
     }
@@ -35,17 +35,17 @@ export function readTopicConfigs(
   return options as Partial<PartitionOptions>;
 }
 
-/** What is done with a setting, by the numbers of Kafka's protocol. */
+/** The config operations of the Kafka protocol. */
 const Operation = { set: 0, delete: 1 } as const;
 
 export interface ConfigChange extends TopicConfig {
-  /** Missing in a request that names all settings. */
+  /** Omitted in a request that replaces all configs. */
   readonly operation?: number;
 }
 
 /**
- * The options that a topic has after changes, or why they are refused. Unlike one who creates a topic, whoever changes a setting
- * relies on it.
+ * Returns a topic's changed options, or an error message. Unlike at creation, unknown configs are
+ * rejected, because a client that changes a config relies on it.
  */
 export function changeTopicConfigs(
   changes: readonly ConfigChange[],
@@ -55,10 +55,10 @@ export function changeTopicConfigs(
   for (const { name, operation = Operation.set } of changes) {
     const option = Object.hasOwn(OPTIONS, name) ? OPTIONS[name] : undefined;
     if (option === undefined && name !== "cleanup.policy") {
-      return `${name}: a topic has no such setting here; it has ${Object.keys(OPTIONS).join(", ")}`;
+      return `${name}: unsupported topic config; the supported configs are ${Object.keys(OPTIONS).join(", ")}`;
     }
     if (operation !== Operation.set && operation !== Operation.delete) {
-      return `${name}: it is no list`;
+      return `${name}: append and subtract are not supported for this config`;
     }
     if (option !== undefined && operation === Operation.delete) {
       defaults[option] = DEFAULT_PARTITION_OPTIONS[option];

@@ -13,7 +13,7 @@ interface MetadataRequest {
   readonly includeClusterAuthorizedOperations?: boolean;
 }
 
-/** As Kafka has them. */
+/** Kafka's rule for topic names. */
 const NAME = /^[A-Za-z0-9._-]{1,249}$/u;
 const LATEST = -1;
 const EARLIEST = -2;
@@ -32,7 +32,7 @@ export async function metadata(
     names.map((name) => ensure(host, peer, name, allowAutoTopicCreation)),
   );
   const partitionsOf = (name: string): readonly number[] => host.topics.find(name)?.groupIds ?? [];
-  // A client that hears of two leaders asks both, and gets messages twice.
+  // If nodes report different leaders, a client fetches from both and receives duplicates.
   await host.findLeaders(names.flatMap(partitionsOf));
   const described = names.map((name, at) => {
     const errorCode = errorCodes[at];
@@ -59,7 +59,7 @@ export async function metadata(
   };
 }
 
-/** Any node hands requests on to the leader, so there always is one to name. */
+/** Every node forwards requests to the leader, so this node can be reported when the leader is unknown. */
 function partitionOf(
   host: KafkaHost,
   brokers: readonly Broker[],
@@ -101,7 +101,7 @@ async function ensure(
     await host.createTopic({ name, partitions: 1, replicas: undefined });
     return host.topics.find(name) === null ? ErrorCode.leaderNotAvailable : ErrorCode.none;
   } catch (error) {
-    // Somebody else creates it at the same time.
+    // Another client is creating the topic concurrently.
     return codeOf(error) === ErrorCode.topicExists ? ErrorCode.leaderNotAvailable : codeOf(error);
   }
 }
@@ -140,7 +140,7 @@ export async function listOffsets(
           { idempotent: true },
         );
         const batch = parts[0]?.bytes ?? NO_BATCH;
-        // There is no message of this time, or of a later one.
+        // An empty batch means that no message has this timestamp or a later one.
         return batch.length === 0
           ? { ...nothing, errorCode: ErrorCode.none }
           : {
@@ -181,7 +181,7 @@ export async function createTopics(
 ): Promise<object> {
   const created = topics.map(async (wanted) => {
     const { name, assignments } = wanted;
-    // Nodes that a client names say how many partitions and replicas it wants. Which nodes have them is decided here.
+    // Assignments only determine the number of partitions and replicas. The cluster decides the placement.
     const partitions = wanted.partitions === -1 ? assignments.length || 1 : wanted.partitions;
     const replicas =
       wanted.replicationFactor > 0 ? wanted.replicationFactor : assignments[0]?.brokerIds.length;
@@ -193,13 +193,13 @@ export async function createTopics(
       return { name, errorCode, errorMessage, partitions, replicationFactor, configs: null };
     };
     if (!host.access.allows(peer, "admin", name)) {
-      return answer(ErrorCode.topicDenied, "only administrators create topics");
+      return answer(ErrorCode.topicDenied, "creating a topic requires the admin permission");
     }
     if (partitions < 1) {
-      return answer(ErrorCode.invalidPartitions, "a topic has at least one partition");
+      return answer(ErrorCode.invalidPartitions, "a topic must have at least one partition");
     }
     if (host.topics.find(name) !== null) {
-      return answer(ErrorCode.topicExists, `there is a topic ${name} already`);
+      return answer(ErrorCode.topicExists, `topic ${name} already exists`);
     }
     const options = readTopicConfigs(wanted.configs);
     if (typeof options === "string") {
@@ -234,11 +234,11 @@ export async function deleteTopics(
   const wanted = [...names, ...topics.map(({ name }) => name)];
   const responses = wanted.map(async (name) => {
     if (!host.access.allows(peer, "admin", name ?? "")) {
-      const errorMessage = "only administrators delete topics";
+      const errorMessage = "deleting a topic requires the admin permission";
       return { name, errorCode: ErrorCode.topicDenied, errorMessage };
     }
     try {
-      // Topics have no other names here.
+      // Topic IDs are not supported.
       await (name === null ? Promise.reject(unknownTopic()) : host.deleteTopic(name));
       return { name, errorCode: ErrorCode.none, errorMessage: null };
     } catch (error) {
@@ -250,12 +250,12 @@ export async function deleteTopics(
 }
 
 function unknownTopic(): Error {
-  return Object.assign(new Error("topics are named by their names"), {
+  return Object.assign(new Error("topic IDs are not supported; use the topic name"), {
     code: "DT_MQ_TOPIC_UNKNOWN",
   });
 }
 
-/** With an id that no other producer has: 53 random bits. */
+/** Assigns a producer ID of 53 random bits. */
 export function initProducerId(
   _host: KafkaHost,
   { transactionalId }: { readonly transactionalId: string | null },

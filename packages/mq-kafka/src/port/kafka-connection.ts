@@ -8,15 +8,15 @@ import { KafkaLogin } from "../handlers/kafka-login.ts";
 import { ProtocolError } from "../protocol/protocol-error.ts";
 import { ReceivedBytes, type ReceivedFrame } from "./received-bytes.ts";
 
-/** Requests of one connection that are dealt with at the same time; more wait in its socket. */
+/** Maximum concurrent requests per connection. Further requests wait in the socket. */
 const MAX_PENDING = 16;
-/** For whoever has not logged in yet: the largest request, and the time for a login. */
+/** Limits before authentication: the maximum request size and the time to authenticate. */
 const LOGIN_BYTES = 64 << 10;
 const LOGIN_MS = 30_000;
-/** A client that leaves its answers unread for so long is gone. */
+/** A client that does not read its responses for this long is disconnected. */
 const UNREAD_MS = 300_000;
 
-/** One client: its requests are answered in the order in which they came. */
+/** One client connection. Responses are sent in request order. */
 export class KafkaConnection {
   readonly #socket: Socket;
   readonly #host: KafkaHost;
@@ -25,12 +25,12 @@ export class KafkaConnection {
   readonly #login: KafkaLogin;
   readonly #closed = new AbortController();
   readonly #received = new ReceivedBytes();
-  /** Ends when everything before it was answered. */
+  /** Resolves when all requests so far have their responses. */
   #last: Promise<void> = Promise.resolve();
   #pending = 0;
-  /** A login was refused: nothing more is read. */
+  /** Authentication failed, so nothing more is read. */
   #isOver = false;
-  /** What is written in this turn leaves together. */
+  /** The socket is corked, so the writes of this turn are sent together. */
   #isCorked = false;
 
   constructor(
@@ -49,7 +49,7 @@ export class KafkaConnection {
 
   start(): void {
     this.#socket.once("close", () => this.#closed.abort());
-    // What has come by now, and all that TLS reads.
+    // Receives data that has already arrived, and all data on a TLS connection.
     this.#socket.on("data", (chunk: Buffer) => this.#take(chunk, chunk.length));
     if (!(this.#socket instanceof TLSSocket)) {
       readIntoMemory(this.#socket, this.#take);
@@ -57,7 +57,7 @@ export class KafkaConnection {
     if (this.#login.peer === null) {
       const timer = setTimeout(() => {
         if (this.#login.peer === null) {
-          this.#end(new ProtocolError("no login in time"));
+          this.#end(new ProtocolError("the client did not authenticate in time"));
         }
       }, LOGIN_MS);
       this.#socket.once("close", () => clearTimeout(timer));
@@ -99,7 +99,7 @@ export class KafkaConnection {
       turn: before,
       closed: this.#closed.signal,
     });
-    // What fails is dealt with in its turn.
+    // A failure is handled below, in request order.
     answered.catch(() => {});
     this.#last = (async () => {
       await before;
@@ -114,7 +114,7 @@ export class KafkaConnection {
         const { refusal } = this.#login;
         if (refusal !== null && !this.#isOver) {
           this.#isOver = true;
-          this.#onError(new ProtocolError(`a login is refused: ${refusal}`));
+          this.#onError(new ProtocolError(`authentication failed: ${refusal}`));
           socket.end();
         }
       } catch (error) {
@@ -122,7 +122,7 @@ export class KafkaConnection {
       }
       frame.release();
       this.#pending--;
-      // What came with requests before it may wait here.
+      // Requests that arrived with earlier ones may still be buffered.
       this.#read();
       if (this.#pending < MAX_PENDING && socket.isPaused()) {
         socket.resume();
@@ -155,7 +155,7 @@ export class KafkaConnection {
   }
 }
 
-/** Resolves when the client has read its answers, or is gone. */
+/** Resolves when the client has read its responses or has disconnected. */
 function whenRead(socket: Socket): Promise<void> {
   return new Promise((resolve) => {
     const timer = setTimeout(() => socket.destroy(), UNREAD_MS);

@@ -8,18 +8,19 @@ import {
 import type { KafkaHost } from "../kafka-host.ts";
 import { KafkaConnection } from "./kafka-connection.ts";
 
+/** Options of the `KafkaPort` constructor. */
 export interface KafkaPortOptions {
-  /** Default: none, the port speaks without TLS. */
+  /** TLS options. Default: no TLS. */
   readonly tls?: TlsOptions | undefined;
-  /** Connections at the same time; those over it are closed. Default 10 000. */
+  /** Maximum concurrent connections. Further connections are closed. Default 10 000. */
   readonly maxConnections?: number;
-  /** The largest request. Default 32 MiB. */
+  /** Maximum request size in bytes. Default 32 MiB. */
   readonly maxRequestBytes?: number;
-  /** Told why a connection was ended. Default: nobody. */
+  /** Called with the error that closed a connection. Default: ignores it. */
   readonly onError?: (error: Error) => void;
 }
 
-/** Listens for clients of Kafka. */
+/** Serves the Kafka protocol on a port. */
 export class KafkaPort {
   readonly #host: KafkaHost;
   readonly #maxRequestBytes: number;
@@ -44,7 +45,7 @@ export class KafkaPort {
     this.#server.maxConnections = maxConnections;
   }
 
-  /** Resolves with the port. Rejects with the system's error. */
+  /** Starts listening and resolves with the port. Rejects with the system error. */
   listen(host: string, port: number): Promise<number> {
     return new Promise((resolve, reject) => {
       this.#server.once("error", reject);
@@ -55,11 +56,12 @@ export class KafkaPort {
     });
   }
 
-  /** For the connections to come. */
+  /** Replaces the TLS certificates for new connections. */
   reloadTls(material: SecureContextOptions): void {
     this.#tlsServer?.setSecureContext(material);
   }
 
+  /** Closes all connections and stops listening. */
   close(): Promise<void> {
     this.#connections.forEach((socket) => socket.destroy());
     return new Promise((resolve) => {
@@ -68,7 +70,7 @@ export class KafkaPort {
   }
 
   async #serve(socket: Socket): Promise<void> {
-    // It is closed then, and whoever waits hears of that.
+    // A close event follows, which notifies pending requests.
     socket.on("error", () => {});
     socket.setNoDelay(true);
     const host = this.#host;

@@ -4,18 +4,21 @@ import { ProtocolError } from "../protocol/protocol-error.ts";
 
 const KIB = 1024;
 
-/** Of the sizes that batches mostly have. New memory for each of them keeps the garbage collector busy. */
+/** Pools for the most common batch sizes. Allocating for each batch would load the garbage collector. */
 const POOLS: readonly SlabPool[] = [
   new SlabPool({ slabBytes: (256 + 16) * KIB, maxFreeSlabs: 16 }),
   new SlabPool({ slabBytes: (1024 + 64) * KIB, maxFreeSlabs: 8 }),
 ];
-/** Less is taken from the memory that Node shares out; what no slab holds begins with so much, and grows as it comes. */
+/**
+ * Smaller requests use an ordinary buffer. A request too large for a slab starts at this size and
+ * grows as data arrives.
+ */
 const FIRST_BYTES = 64 * KIB;
 const GROWTH = 4;
 const LENGTH_BYTES = 4;
 const NOTHING = Buffer.alloc(0);
 
-/** A request without its length, until `release`. */
+/** A request without its length prefix, valid until `release`. */
 export class ReceivedFrame {
   readonly bytes: Buffer;
   readonly #pool: SlabPool | null;
@@ -27,23 +30,26 @@ export class ReceivedFrame {
     this.#slab = slab;
   }
 
-  /** Once, when nobody looks at the bytes any more. */
+  /** Call once, when the bytes are no longer used. */
   release(): void {
     this.#pool?.release(this.#slab);
   }
 }
 
-/** Puts the requests of one client together. Each is copied once, while it is fresh in the caches. */
+/** Reassembles the requests of one client. Each is copied once, while it is still in the CPU cache. */
 export class ReceivedBytes {
   readonly #whole: ReceivedFrame[] = [];
-  /** Of the request that is coming. */
+  /** The length of the request being received. */
   #byteLength = 0;
   #lengthBytes = 0;
   #filled = 0;
   #pool: SlabPool | null = null;
   #memory: Buffer = NOTHING;
 
-  /** Takes chunk[0, end), which may be reused then. Throws a ProtocolError for a request of more than `maxBytes`. */
+  /**
+   * Copies chunk[0, end), so the caller may reuse the chunk. Throws a ProtocolError for a request
+   * larger than `maxBytes`.
+   */
   push(chunk: Buffer, end: number, maxBytes: number): void {
     let at = 0;
     while (at < end) {
@@ -68,7 +74,7 @@ export class ReceivedBytes {
     }
   }
 
-  /** The next request that is whole; null while there is none. */
+  /** Returns the next complete request, or null. */
   next(): ReceivedFrame | null {
     return this.#whole.shift() ?? null;
   }
@@ -76,7 +82,9 @@ export class ReceivedBytes {
   #begin(maxBytes: number): void {
     const length = this.#byteLength;
     if (length < 0 || length > maxBytes) {
-      throw new ProtocolError(`a request of ${length} bytes`);
+      throw new ProtocolError(
+        `a request of ${length} bytes is outside the allowed range of 0 to ${maxBytes}`,
+      );
     }
     this.#filled = 0;
     this.#pool =

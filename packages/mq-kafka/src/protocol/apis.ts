@@ -1,12 +1,12 @@
 import { parseFields, type Field } from "./schema.ts";
 
-/** A request that is served, with the versions that clients may use. */
+/** A supported API and its version range. */
 export interface Api {
   readonly key: number;
   readonly name: string;
   readonly first: number;
   readonly last: number;
-  /** From this version on, lengths are short and fields may be added. */
+  /** The first flexible version, which has compact lengths and tagged fields. */
   readonly flexible: number;
   readonly request: readonly Field[];
   readonly response: readonly Field[];
@@ -27,9 +27,9 @@ function api(
 }
 
 /*
- * What is offered. Beside the versions are the lowest and the highest one that a client needs, with its name. Librdkafka up to 2.11
- * compares the versions of Produce exactly, and sends nothing compressed where they do not begin at 0. Fetch from 13 on names
- * topics by numbers that are not kept here.
+ * The supported APIs. The comment after each version range names the clients that need its lowest and
+ * highest version. librdkafka up to 2.11 compares Produce versions exactly, and disables compression
+ * unless they start at 0. Fetch 13 and later needs topic IDs, which are not supported.
  */
 export const Apis = {
   produce: api(
@@ -793,7 +793,7 @@ const BY_KEY = new Map(
   ]),
 );
 
-/** Null for a request that is not served. */
+/** Returns null for an unsupported API. */
 export function findApi(key: number): { readonly name: ApiName; readonly api: Api } | null {
   return BY_KEY.get(key) ?? null;
 }

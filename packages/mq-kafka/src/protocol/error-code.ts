@@ -1,6 +1,6 @@
 import { MqError } from "@dt/mq";
 
-/** The numbers of Kafka's protocol. */
+/** The error codes of the Kafka protocol. */
 export const ErrorCode = {
   unknown: -1,
   none: 0,
@@ -68,7 +68,10 @@ const CODES: Readonly<Record<string, ErrorCode>> = {
   DT_RPC_TOO_LARGE: ErrorCode.messageTooLarge,
 };
 
-/** What has gone wrong, as a client of Kafka understands it. What is not listed passes: it tries again. */
+/**
+ * Converts an error to a Kafka error code. Unlisted errors other than MqError are treated as
+ * transient, so the client retries.
+ */
 export function codeOf(error: unknown): ErrorCode {
   const { code = "", remoteCode = "" } = error as { code?: string; remoteCode?: string | null };
   return (

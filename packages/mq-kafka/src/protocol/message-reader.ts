@@ -3,13 +3,13 @@ import type { Field, FieldType, Scalar } from "./schema.ts";
 
 const MAX_ELEMENTS = 1_000_000;
 
-/** Reads buf[pos, end) in the types of Kafka's protocol. Throws a ProtocolError for a message that ends too early. */
+/** Decodes Kafka protocol types from buf[pos, end). Throws a ProtocolError for a truncated message. */
 export class MessageReader {
   readonly #buf: Buffer;
   #pos: number;
   readonly #end: number;
   readonly #version: number;
-  /** Lengths are short, and each message may have fields that are not known here. */
+  /** Flexible versions have compact lengths and may have unknown tagged fields. */
   readonly #isFlexible: boolean;
 
   constructor(buf: Buffer, pos: number, end: number, version: number, isFlexible: boolean) {
@@ -49,7 +49,9 @@ export class MessageReader {
       return null;
     }
     if (count > MAX_ELEMENTS || count > this.#end - this.#pos) {
-      throw new ProtocolError(`an array of ${count} elements in ${this.#end - this.#pos} bytes`);
+      throw new ProtocolError(
+        `an array of ${count} elements is too long; ${this.#end - this.#pos} bytes remain`,
+      );
     }
     const { of } = type;
     return Array.from({ length: count }, () =>
@@ -96,14 +98,14 @@ export class MessageReader {
         return value;
       }
     }
-    throw new ProtocolError("a number that does not end");
+    throw new ProtocolError("a varint is longer than 5 bytes");
   }
 
-  /** Returns where the next `count` bytes begin, and stands behind them. */
+  /** Consumes `count` bytes and returns their offset. */
   #take(count: number): number {
     const at = this.#pos;
     if (count > this.#end - at) {
-      throw new ProtocolError("a message ends too early");
+      throw new ProtocolError("the message is truncated");
     }
     this.#pos = at + count;
     return at;

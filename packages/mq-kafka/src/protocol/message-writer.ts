@@ -1,6 +1,6 @@
 import type { Field, FieldType, Scalar } from "./schema.ts";
 
-/** Writes messages of Kafka's protocol, in parts: what is long is not copied. */
+/** Encodes Kafka protocol messages as a list of buffers, so that large fields are not copied. */
 export class MessageWriter {
   readonly #version: number;
   readonly #isFlexible: boolean;
@@ -24,7 +24,7 @@ export class MessageWriter {
     }
   }
 
-  /** None. */
+  /** Writes an empty set of tagged fields. */
   tags(): void {
     this.#uvarint(0);
   }
@@ -92,7 +92,7 @@ export class MessageWriter {
     }
   }
 
-  /** -1 for null; `size` is what it takes in messages that are not flexible. */
+  /** `length` is -1 for null. `size` is the width of the field in non-flexible versions. */
   #length(length: number, size: 2 | 4): void {
     this.#room(8);
     if (this.#isFlexible) {

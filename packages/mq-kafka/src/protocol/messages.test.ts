@@ -66,7 +66,9 @@ test("an array that lies about its length costs nothing", () => {
 });
 
 test("a notation that makes no sense is refused", () => {
-  expect(() => parseFields("name string")).toThrow("no field: name string");
-  expect(() => parseFields("name: text")).toThrow("no type: name: text");
-  expect(() => parseFields("a: int8\n]\nb: int8")).toThrow("a message goes on behind its end");
+  expect(() => parseFields("name string")).toThrow("invalid field definition: name string");
+  expect(() => parseFields("name: text")).toThrow("unknown field type: name: text");
+  expect(() => parseFields("a: int8\n]\nb: int8")).toThrow(
+    "unexpected line after the end of a message",
+  );
 });

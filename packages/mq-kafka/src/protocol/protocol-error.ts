@@ -1,4 +1,4 @@
-/** A peer sends what makes no sense: its connection ends. */
+/** A client violated the protocol or failed to authenticate, and its connection is closed. */
 export class ProtocolError extends Error {
   override readonly name = "ProtocolError";
   readonly code = "DT_KAFKA_PROTOCOL";

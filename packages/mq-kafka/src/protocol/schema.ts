@@ -1,9 +1,9 @@
-/** What a message looks like, in all of its versions. */
+/** A field of a message, across all versions. */
 export interface Field {
   readonly name: string;
   readonly type: FieldType;
   readonly isNullable: boolean;
-  /** It is there in these versions. */
+  /** The range of versions that have the field. */
   readonly first: number;
   readonly last: number;
 }
@@ -23,16 +23,16 @@ export type Scalar = (typeof SCALARS)[number];
 
 export type FieldType =
   | { readonly kind: "scalar"; readonly scalar: Scalar }
-  /** Of scalars, or of messages. */
+  /** An array of scalars or of messages. */
   | { readonly kind: "array"; readonly of: Scalar | readonly Field[] };
 
 const LINE =
   /^(?<name>\w+): (?<nullable>\??)(?<type>\[\w*\]?|\w+)(?: (?<first>\d+)(?<last>\+|-\d+)?)?$/u;
 
 /**
- * Reads the notation of a message: a line for each field, `name: type versions`. `?` stands before a type that may be null,
- * `[int32]` is an array, `[` begins one of messages, which `]` ends. Versions are `3+`, `0-7` or `1`; without them the field is in
- * all.
+ * Parses the message notation, which has one `name: type versions` line per field. `?` marks a
+ * nullable type, and `[int32]` is an array. `[` opens an array of messages, and `]` closes it.
+ * Versions are written as `3+`, `0-7` or `1`, and default to all.
  */
 export function parseFields(text: string): readonly Field[] {
   const lines = text
@@ -41,7 +41,7 @@ export function parseFields(text: string): readonly Field[] {
     .filter((line) => line !== "");
   const fields = readBlock(lines);
   if (lines.length > 0) {
-    throw new Error(`a message goes on behind its end: ${lines[0]}`);
+    throw new Error(`unexpected line after the end of a message: ${lines[0]}`);
   }
   return fields;
 }
@@ -51,7 +51,7 @@ function readBlock(lines: string[]): readonly Field[] {
   for (let line = lines.shift(); line !== undefined && line !== "]"; line = lines.shift()) {
     const parts = LINE.exec(line)?.groups;
     if (parts === undefined) {
-      throw new Error(`no field: ${line}`);
+      throw new Error(`invalid field definition: ${line}`);
     }
     const { name = "", nullable, type = "", first = "0", last = "+" } = parts;
     fields.push({
@@ -77,7 +77,7 @@ function readType(type: string, line: string, lines: string[]): FieldType {
   const isArray = type.startsWith("[");
   const scalar = SCALARS.find((each) => each === (isArray ? type.slice(1, -1) : type));
   if (scalar === undefined) {
-    throw new Error(`no type: ${line}`);
+    throw new Error(`unknown field type: ${line}`);
   }
   return isArray ? { kind: "array", of: scalar } : { kind: "scalar", scalar };
 }
