@@ -34,11 +34,11 @@ import { workersCommand } from "./raft/workers-bench.ts";
 import { isInstalled } from "./peers/peer-servers.ts";
 import { printComparison } from "./peers/comparison.ts";
 
-/** Adds `bench` and its workloads to a program. */
+/** Adds the `bench` command and its workloads to a program. */
 export function registerBenchCommands(program: Command): void {
   const bench = program
     .command("bench")
-    .description("measure this machine: throughput and latency, with their environment");
+    .description("benchmark throughput and latency on this machine");
   for (const command of [
     ...rpcCommands(),
     ...logCommands(),
@@ -63,34 +63,35 @@ export function registerBenchCommands(program: Command): void {
 }
 
 function raftCommand(): Command {
-  return common("raft", "the bare core of a group in one process, without network and disk", 4096)
-    .option("--size <bytes>", "bytes of a payload", positive, 256)
-    .option("--nodes <n>", "members of the group", positive, 3)
+  return common("raft", "benchmark the raft core in one process, without network or disk", 4096)
+    .option("--size <bytes>", "payload size in bytes", positive, 256)
+    .option("--nodes <n>", "number of group members", positive, 3)
     .action((flags: Flags<RaftBenchOptions>) => print(runRaftBench(flags), flags.output));
 }
 
 function kvCommand(): Command {
-  return common("kv", "writes and reads of the config center, through its client", 2000)
+  return common("kv", "benchmark writes and reads of the config center through its client", 2000)
     .addOption(choiceOption("--op <op>", "operation", ["put", "get", "mixed"]))
+    .option("--warm-up <s>", "warm-up duration; default: half the measurement, up to 2 s", duration)
+    .option("--value-size <bytes>", "value size in bytes", valueBytes, 256)
+    .option("--keys <n>", "number of distinct keys", positive, 100_000)
+    .option("--nodes <n>", "number of server processes to start", positive, 1)
+    .option("--endpoints <list>", "benchmark an existing cluster: host:port,...", "")
+    .option("--verify", "read back and verify every key at the end", false)
     .option(
-      "--warm-up <s>",
-      "the same load before the measurement; default: half as long, up to 2 s",
+      "--kill-leader-after <s>",
+      "kill -9 the leader's process after this many seconds",
       duration,
+      0,
     )
-    .option("--value-size <bytes>", "bytes of a value", valueBytes, 256)
-    .option("--keys <n>", "different keys", positive, 100_000)
-    .option("--nodes <n>", "server processes to start", positive, 1)
-    .option("--endpoints <list>", "measure these servers instead: host:port,...", "")
-    .option("--verify", "read every key back at the end and compare", false)
-    .option("--kill-leader-after <s>", "kill -9 the leader's process after so long", duration, 0)
-    .option("--transfers <n>", "hand the leadership on so many times under load", duration, 0)
-    .option("--replace-members", "replace every member by a fresh node under load", false)
+    .option("--transfers <n>", "number of leadership transfers under load", duration, 0)
+    .option("--replace-members", "replace every member with a new node under load", false)
     .option(
       "--lease-reads",
-      "started servers read by a lease, without a round of heartbeats",
+      "enable lease reads on the started servers, which skips the heartbeat round",
       false,
     )
-    .option("--no-join-puts", "the client sends each put with a request of its own")
+    .option("--no-join-puts", "send each put as a separate request")
     .action(async (options: Flags<KvBenchOptions> & { readonly leaseReads: boolean }) => {
       const { report, problems } = await runKvBench({
         ...optionsOf(options),
@@ -102,17 +103,18 @@ function kvCommand(): Command {
 }
 
 function compareCommand(): Command {
-  const etcd = common("etcd", "the same writes against etcd, in turn", 1000)
+  const etcd = common("etcd", "compare writes with etcd, in alternating rounds", 1000)
     .addOption(
-      choiceOption("--op <op>", "put, or watch: until another connection has heard of the write", [
-        "put",
-        "watch",
-      ]),
+      choiceOption(
+        "--op <op>",
+        "put, or watch: time each write until another connection receives its event",
+        ["put", "watch"],
+      ),
     )
-    .option("--value-size <bytes>", "bytes of a value", valueBytes, 256)
-    .option("--keys <n>", "different keys", positive, 10_000)
-    .option("--nodes <n>", "server processes on each side", positive, 1)
-    .option("--rounds <n>", "rounds of each side; the median counts", positive, 3)
+    .option("--value-size <bytes>", "value size in bytes", valueBytes, 256)
+    .option("--keys <n>", "number of distinct keys", positive, 10_000)
+    .option("--nodes <n>", "number of server processes per side", positive, 1)
+    .option("--rounds <n>", "number of rounds per side; the median is reported", positive, 3)
     .action(async (flags: Flags<CompareOptions>) => {
       if (!isInstalled("etcd")) {
         return failMissing(ETCD_MISSING);
@@ -120,7 +122,7 @@ function compareCommand(): Command {
       printComparison(await compareWithEtcd(optionsOf(flags)), flags.output);
     });
   return new Command("compare")
-    .description("measure a peer in the same run")
+    .description("compare dt with another system in the same run")
     .addCommand(etcd)
     .addCommand(compareGrpcCommand())
     .addCommand(compareNatsCommand())
@@ -130,15 +132,13 @@ function compareCommand(): Command {
 
 function crashCommand(): Command {
   return new Command("crash")
-    .description(
-      "kill -9 every process under load, again and again, and look for what was acknowledged",
-    )
-    .option("--rounds <n>", "kills", positive, 20)
-    .option("--nodes <n>", "server processes", positive, 3)
-    .option("--keys <n>", "different keys", positive, 20_000)
-    .option("--in-flight <n>", "writes under way", positive, 500)
-    .option("--value-size <bytes>", "bytes of a value", valueBytes, 256)
-    .option("--dir <path>", "where to keep the data; on a real disk", tmpdir())
+    .description("repeatedly kill -9 all processes under load and verify the acknowledged writes")
+    .option("--rounds <n>", "number of kills", positive, 20)
+    .option("--nodes <n>", "number of server processes", positive, 3)
+    .option("--keys <n>", "number of distinct keys", positive, 20_000)
+    .option("--in-flight <n>", "number of writes in flight", positive, 500)
+    .option("--value-size <bytes>", "value size in bytes", valueBytes, 256)
+    .option("--dir <path>", "data directory; use a real disk", tmpdir())
     .action(async (options: Flags<CrashOptions>) => {
       const problems = await runCrashBench({
         ...options,
@@ -147,12 +147,12 @@ function crashCommand(): Command {
         maxRunMs: 1500,
         onRound: ({ round, ranMs, acknowledged, recoveredMs, problems: found }) => {
           process.stdout.write(
-            `round ${round} of ${options.rounds}: killed after ${ranMs} ms, ${acknowledged} acknowledged, served again after ${recoveredMs} ms, ${found.length} lost\n`,
+            `round ${round} of ${options.rounds}: killed after ${ranMs} ms, ${acknowledged} acknowledged, recovered after ${recoveredMs} ms, ${found.length} lost\n`,
           );
         },
         onCompared: ({ equalEntries, firstIndexes }) => {
           process.stdout.write(
-            `the logs begin at ${firstIndexes.join(", ")} and share ${equalEntries} entries, all equal\n`,
+            `the logs start at ${firstIndexes.join(", ")} and share ${equalEntries} identical entries\n`,
           );
         },
       });
@@ -163,12 +163,12 @@ function crashCommand(): Command {
 function recordCommand(): Command {
   return new Command("record")
     .description(
-      "run the standard workloads, keep the median of each as JSON and print them as a table",
+      "run the standard workloads, save the median run of each as JSON and print a table",
     )
-    .requiredOption("--out <path>", "directory of the JSON files")
-    .option("--rounds <n>", "runs of each workload", positive, 3)
-    .option("--seconds <s>", "length of each measurement", duration, 10)
-    .option("--only <text>", "only workloads whose name contains this", "")
+    .requiredOption("--out <path>", "directory for the JSON files")
+    .option("--rounds <n>", "number of runs per workload", positive, 3)
+    .option("--seconds <s>", "duration of each measurement", duration, 10)
+    .option("--only <text>", "run only workloads whose name contains this text", "")
     .action(async (options: RecordOptions) => {
       await recordResults(options);
       process.stdout.write(`${formatResults(options.out)}\n`);

@@ -13,25 +13,25 @@ import { createScratch, type Scratch } from "./harness/scratch.ts";
 import { poll } from "./harness/wait.ts";
 
 export interface KvTargetOptions {
-  /** Nodes of the cluster to start, when `endpoints` is empty. */
+  /** The number of nodes to start if `endpoints` is empty. */
   readonly nodes: number;
   /** Addresses of a running cluster, separated by commas; empty to start one. */
   readonly endpoints: string;
-  /** Where to keep the data of a started cluster; on a real disk. */
+  /** The data directory of a started cluster. Use a real disk. */
   readonly directory: string;
-  /** Sections of the configuration of started nodes. */
+  /** Configuration sections for the started nodes. */
   readonly settings?: NodeSettings;
-  /** Flags for Node in the server processes, such as those of its profiler. */
+  /** Node.js flags for the server processes, such as profiler flags. */
   readonly nodeFlags: readonly string[];
-  /** Started nodes have an HTTP port, and measure themselves. Default false. */
+  /** Enables the HTTP port and metrics on the started nodes. Default false. */
   readonly http?: boolean;
-  /** As the option of `KvClient`. Default true. */
+  /** See the `KvClient` option. Default true. */
   readonly joinPuts?: boolean;
 }
 
-/** The cluster under test: one that is there, or real server processes of our own in a directory that goes with them. */
+/** The cluster under test: an existing one, or server processes started in a temporary directory. */
 export class KvTarget {
-  /** Null for a cluster that somebody else runs. */
+  /** Null for an existing cluster. */
   readonly cluster: Cluster | null;
   readonly raft: RaftClient;
   readonly kv: KvClient;
@@ -70,7 +70,7 @@ export class KvTarget {
     this.kv = new KvClient(this.raft, { groupId: CONFIG_GROUP_ID, joinPuts });
   }
 
-  /** Calls `onEvent` with the key of each event below `prefix`, over a connection that writes nothing. */
+  /** Calls `onEvent` with the key of each event below `prefix`. Uses a separate connection from the writes. */
   async watch(prefix: string, onEvent: (key: string) => void): Promise<void> {
     const raft = new RaftClient({ endpoints: this.raft.endpoints() });
     this.#watching.push(raft);
@@ -78,7 +78,7 @@ export class KvTarget {
     const watch = await kv.watch(prefix, { prefix: true, only: "puts" });
     watch
       .onEnd(() => {
-        // With the connection.
+        // The watch ends with its connection.
       })
       .onChange(({ events }) => {
         for (const { key } of events) {
@@ -87,17 +87,17 @@ export class KvTarget {
       });
   }
 
-  /** Processes of a started cluster. */
+  /** The process IDs of a started cluster. */
   get pids(): number[] {
     return this.cluster?.nodes.map((node) => node.pid) ?? [];
   }
 
-  /** Where the nodes of a started cluster keep their logs. */
+  /** The data directories of a started cluster. */
   get dataDirectories(): string[] {
     return this.cluster?.nodes.map((node) => node.dataDir) ?? [];
   }
 
-  /** Waits until every node has applied what any of them has committed; resolves with that index. */
+  /** Waits until every node has applied the highest commit index, and resolves with that index. */
   settle(timeoutMs: number): Promise<number> {
     return poll<number>(timeoutMs, 50, async () => {
       const { committed, applied } = await this.#indexes();
@@ -126,7 +126,7 @@ export class KvTarget {
     return { committed: Math.max(...committed), applied: Math.min(...applied) };
   }
 
-  /** Ends the connections and, if it is ours, the cluster with its data. */
+  /** Closes the connections. Stops a started cluster and deletes its data. */
   async close(): Promise<void> {
     await Promise.all([this.raft, ...this.#watching].map((client) => client.close()));
     await this.cluster?.close();
@@ -141,7 +141,7 @@ export class KvTarget {
 function toEndpoint(text: string): HostPort {
   const address = parseAddress(text);
   if (address === null) {
-    throw new Error(`not an address: ${text}`);
+    throw new Error(`invalid address: ${text}`);
   }
   return address;
 }

@@ -1,11 +1,8 @@
-/**
- * Tells the parent process where this one serves, and ends this process with its parent, which holds the other end of
- * the channel.
- */
+/** Sends this process's address to the parent, and exits when the parent disconnects. */
 export function announce(address: unknown): void {
   process.on("disconnect", () => {
-    // Not process.exit: it joins the threads that compile, and one of them may wait for this one to collect garbage
-    // (Node 26.10 was seen to hang like that). There is nothing left to be done here.
+    // Avoid process.exit, which can deadlock on Node 26.10: it joins the compiler threads, and one of
+    // them may be waiting for a garbage collection on this thread. Nothing needs cleanup.
     process.kill(process.pid, "SIGKILL");
   });
   process.send?.(address);

@@ -7,7 +7,7 @@ interface Waiter {
   readonly reject: (error: Error) => void;
 }
 
-/** A process of the bench: it sends messages, answers questions and ends when it is told to. */
+/** A child process of a benchmark, controlled through IPC messages. */
 export class BenchChild {
   readonly #name: string;
   readonly #process: ChildProcess;
@@ -38,7 +38,7 @@ export class BenchChild {
     return this.#process.pid ?? 0;
   }
 
-  /** The next message; rejects when the process ends without it. */
+  /** Resolves with the next message. Rejects if the process exits first. */
   next<T>(): Promise<T> {
     if (this.#messages.length > 0) {
       return Promise.resolve(this.#messages.shift() as T);
@@ -51,14 +51,14 @@ export class BenchChild {
     });
   }
 
-  /** The answer to a question, for processes that send nothing unasked. */
+  /** Sends a request and resolves with the response. The process must not send unsolicited messages. */
   ask<T>(question: string): Promise<T> {
     const answer = this.next<T>();
     this.#process.send(question);
     return answer;
   }
 
-  /** Tells it something that it does not answer. */
+  /** Sends a message that has no response. */
   tell(order: string): void {
     this.#process.send(order);
   }
@@ -81,6 +81,6 @@ export class BenchChild {
   }
 
   #endError(code: number | null): Error {
-    return new Error(`${this.#name} ended with ${String(code)} before it was done`);
+    return new Error(`${this.#name} exited early with code ${String(code)}`);
   }
 }

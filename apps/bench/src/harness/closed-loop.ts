@@ -2,28 +2,28 @@
 import { LatencyHistogram, type Percentiles } from "./histogram.ts";
 import { pause } from "./wait.ts";
 
-/** One operation of the slot `slot`; a slot has one operation under way at a time. */
+/** Runs one operation for a slot. Each slot has one operation in flight at a time. */
 export type Operation = (slot: number) => Promise<unknown>;
 
 export interface LoopOptions {
-  /** Operations under way at any time, each in a slot of its own. */
+  /** The number of operations in flight, one per slot. */
   readonly inFlight: number;
   /** Milliseconds before the measurement starts. */
   readonly warmUpMs: number;
-  /** Milliseconds that are measured. */
+  /** The duration of the measurement in milliseconds. */
   readonly measureMs: number;
   /**
-   * One of so many operations of a slot is timed, all are counted. Default 1. Reading the clock and filing the result
-   * cost a good part of what the fastest operations cost themselves.
+   * Times one in this many operations of a slot, but counts all. Default 1. Timing is a significant
+   * cost for the fastest operations.
    */
   readonly sampleEvery?: number;
-  /** Told of each failure; decides whether the loop goes on. Default: counts it and goes on. */
+  /** Called for each failure, which is counted either way. Throw to stop the loop. */
   readonly onError?: (error: unknown, slot: number) => void;
   /** Called when the measurement starts. */
   readonly onMeasure?: () => void;
-  /** Started with the measurement, which goes on at least until it ends. */
+  /** Runs concurrently with the measurement, which lasts at least until it completes. */
   readonly meanwhile?: () => Promise<void>;
-  /** Called when the measurement ends, before the last operations are waited for. */
+  /** Called when the measurement ends, before the remaining operations complete. */
   readonly onEnd?: () => void;
 }
 
@@ -35,10 +35,10 @@ export interface LoopResult extends Percentiles {
   readonly longestGapMs: number;
 }
 
-/** Pause of a slot whose operation failed at once, so that a dead server is not asked in a tight loop. */
+/** The pause after a failed operation, so that a dead server is not called in a tight loop. */
 const ERROR_PAUSE_MS = 1;
 
-/** Keeps `inFlight` operations under way: a slot starts its next one when its last one has ended. */
+/** Keeps `inFlight` operations in flight. Each slot starts its next operation when the previous one completes. */
 export async function runClosedLoop(
   operation: Operation,
   options: LoopOptions,

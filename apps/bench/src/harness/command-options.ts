@@ -4,7 +4,7 @@ import { alignRows, formatReport, type OutputFormat, type Report } from "./repor
 
 /** A write was lost, or logs differ. */
 const EXIT_LOST = 1;
-/** What is needed to measure is not installed. */
+/** A required program or resource is not available. */
 const EXIT_MISSING = 69;
 
 /** The options that most workloads have. */
@@ -22,15 +22,15 @@ export type Flags<Options> = Common & Omit<Options, "directory" | "nodeFlags">;
 export function common(name: string, description: string, inFlight: number): Command {
   return new Command(name)
     .description(description)
-    .option("--seconds <s>", "length of the measurement", duration, 10)
-    .option("--in-flight <n>", "operations under way at any time", positive, inFlight)
-    .option("--dir <path>", "where to keep data; on a real disk", tmpdir())
-    .option("--node-flags <flags>", "flags for Node in the server processes", "")
+    .option("--seconds <s>", "duration of the measurement", duration, 10)
+    .option("--in-flight <n>", "number of operations in flight", positive, inFlight)
+    .option("--dir <path>", "data directory; use a real disk", tmpdir())
+    .option("--node-flags <flags>", "Node.js flags for the server processes", "")
     .addOption(outputOption());
 }
 
 export function outputOption(): Option {
-  return choiceOption("-o, --output <format>", "output", ["table", "json"]);
+  return choiceOption("-o, --output <format>", "output format", ["table", "json"]);
 }
 
 /** An option whose default is the first choice. */
@@ -85,7 +85,7 @@ export function positive(text: string): number {
   return integer(text, 1, 10_000_000);
 }
 
-/** A value holds the number of its write. */
+/** The minimum size leaves room for the write's sequence number. */
 export function valueBytes(text: string): number {
   return integer(text, 16, 1 << 20);
 }
@@ -97,7 +97,7 @@ export function natural(text: string): number {
 export function duration(text: string): number {
   const value = Number(text);
   if (!(value >= 0 && value <= 86_400)) {
-    throw new InvalidArgumentError("not a number of seconds, 0 to 86400");
+    throw new InvalidArgumentError("must be a number of seconds from 0 to 86400");
   }
   return value;
 }
@@ -105,7 +105,7 @@ export function duration(text: string): number {
 function integer(text: string, min: number, max: number): number {
   const value = Number(text);
   if (!Number.isInteger(value) || value < min || value > max) {
-    throw new InvalidArgumentError(`not an integer within ${min}..${max}`);
+    throw new InvalidArgumentError(`must be an integer from ${min} to ${max}`);
   }
   return value;
 }

@@ -2,16 +2,16 @@ import { execFileSync } from "node:child_process";
 import { cpus, release, totalmem, type } from "node:os";
 import { fileURLToPath } from "node:url";
 
-/** Where a figure was measured. */
+/** The environment of a measurement. */
 export interface Environment {
   readonly cpu: string;
   readonly cores: number;
   readonly memoryGiB: number;
   readonly node: string;
   readonly os: string;
-  /** What an acknowledged write has been through: "fsync", "os" or "none". */
+  /** The durability of an acknowledged write: "fsync", "os" or "none". */
   readonly fsync: string;
-  /** Revision of the measured code, with "+" behind it when the work tree differs; empty when not known. */
+  /** The measured commit, followed by "+" if the work tree has changes. Empty if unknown. */
   readonly commit: string;
   readonly date: string;
 }
@@ -34,7 +34,7 @@ function revision(): string {
   try {
     return git("rev-parse", "--short", "HEAD") + (git("status", "--porcelain") === "" ? "" : "+");
   } catch {
-    // Run outside of a checkout, or without git: the figure then has no revision.
+    // Not in a checkout, or git is not installed.
     return "";
   }
 }

@@ -1,6 +1,6 @@
 import { build, type Histogram } from "hdr-histogram-js";
 
-/** Latencies above this count as this: a minute. */
+/** Latencies are capped at one minute. */
 const MAX_US = 60_000_000;
 
 export interface Percentiles {
@@ -21,7 +21,7 @@ export class LatencyHistogram {
     useWebAssembly: false,
   });
 
-  /** Takes a latency in milliseconds, as differences of performance.now() are, of so many operations. */
+  /** Records `count` operations with a latency in milliseconds. */
   recordMs(ms: number, count: number = 1): void {
     const us = Math.round(ms * 1000);
     this.#histogram.recordValueWithCount(us < 1 ? 1 : Math.min(us, MAX_US), count);
@@ -34,7 +34,7 @@ export class LatencyHistogram {
   percentiles(): Percentiles {
     const histogram = this.#histogram;
     const maxUs = histogram.maxValue;
-    // A percentile is the upper end of its bucket, which may lie above the largest value.
+    // A percentile is the upper bound of its bucket, which may exceed the largest value.
     const at = (percentile: number): number =>
       Math.min(histogram.getValueAtPercentile(percentile), maxUs);
     return { p50Us: at(50), p99Us: at(99), p999Us: at(99.9), maxUs };

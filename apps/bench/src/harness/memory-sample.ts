@@ -1,9 +1,9 @@
-/** What a process holds, after a collection of garbage. Needs --expose-gc. */
+/** The memory of a process after garbage collection. Requires --expose-gc. */
 export interface MemorySample {
-  /** Objects and the memory of buffers, in bytes. */
+  /** Heap objects and buffers, in bytes. */
   readonly heapBytes: number;
   readonly rssBytes: number;
-  /** Names of what keeps the process alive: sockets, timers, servers. */
+  /** The types of the resources that keep the process alive, such as sockets and timers. */
   readonly resources: readonly string[];
 }
 
@@ -11,7 +11,7 @@ export async function sampleMemory(): Promise<MemorySample> {
   if (globalThis.gc === undefined) {
     throw new Error("start this process with --expose-gc");
   }
-  // A collection frees what a finalizer or a turn of the loop still held in the one before it.
+  // Each collection frees what a finalizer or a pending callback still held during the previous one.
   for (let round = 0; round < 3; round++) {
     globalThis.gc();
     await new Promise((resolve) => {

@@ -14,8 +14,8 @@ export interface OpenLoopOptions extends Pick<
 const STEP_MS = 1;
 
 /**
- * Starts operations by a schedule, however long those before take, and times each from the moment when it was due: so a server that
- * stands still for a while makes all operations late that users would have sent meanwhile.
+ * Starts operations on a fixed schedule and times each from its scheduled start. This avoids
+ * coordinated omission: a server stall delays every operation that was due during it.
  */
 export async function runOpenLoop(
   operation: Operation,

@@ -3,27 +3,27 @@ import { cpus } from "node:os";
 import type { Scalar } from "./report.ts";
 import { rounded } from "./statistics.ts";
 
-/** Of the kernel's clock in /proc, on every Linux that Node runs on. */
+/** The unit of CPU times in /proc, on every Linux platform that Node supports. */
 const TICKS_PER_SECOND = 100;
 
-/** Processor time that the processes have used so far, in seconds; null where the system does not tell. */
+/** Returns the total CPU time of the processes in seconds, or null if it is unavailable. */
 export function processorSeconds(pids: readonly number[]): number | null {
   let ticks = 0;
   for (const pid of pids) {
     try {
       const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
-      // The name in parentheses may hold spaces; user and system time are the 12th and 13th field behind it.
+      // The name in parentheses may contain spaces. User and system time are the 12th and 13th fields after it.
       const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
       ticks += Number(fields[11]) + Number(fields[12]);
     } catch {
-      // Another system, or a process that has been killed: there is no figure then.
+      // Not Linux, or the process has been killed.
       return null;
     }
   }
   return ticks / TICKS_PER_SECOND;
 }
 
-/** The most memory that one of the processes has had so far; null where the system does not tell. */
+/** Returns the highest peak resident memory among the processes, or null if it is unavailable. */
 function peakMiB(pids: readonly number[]): number | null {
   try {
     const peaks = pids.map((pid) =>
@@ -32,12 +32,12 @@ function peakMiB(pids: readonly number[]): number | null {
     const kiB = Math.max(...peaks.map((peak) => Number(peak?.[1])));
     return Number.isFinite(kiB) ? Math.round(kiB / 1024) : null;
   } catch {
-    // As above.
+    // Not Linux, or the process has been killed.
     return null;
   }
 }
 
-/** Measures which share of a core each side uses. */
+/** Measures the CPU usage of a set of processes. */
 export class ProcessorShare {
   readonly #pids: readonly number[];
   readonly #startSeconds: number | null;
@@ -49,13 +49,13 @@ export class ProcessorShare {
     this.#startMs = performance.now();
   }
 
-  /** Processor time used since the start, in seconds; null when not known. */
+  /** CPU time since the start in seconds, or null if unknown. */
   seconds(): number | null {
     const seconds = processorSeconds(this.#pids);
     return seconds === null || this.#startSeconds === null ? null : seconds - this.#startSeconds;
   }
 
-  /** Cores used since the start, with two digits; null when not known. */
+  /** Average cores used since the start, to two decimals, or null if unknown. */
   cores(): number | null {
     const seconds = this.seconds();
     if (seconds === null) {
@@ -66,7 +66,10 @@ export class ProcessorShare {
   }
 }
 
-/** Who uses the processors during a measurement, in cores. A figure counts where `othersCores` is small. */
+/**
+ * Splits the CPU usage during a measurement into client, servers and others. A result is reliable
+ * only if `othersCores` is small.
+ */
 export class MachineShare {
   readonly #servers: readonly number[];
   readonly #client = new ProcessorShare([process.pid]);
@@ -74,13 +77,13 @@ export class MachineShare {
   readonly #startMs = performance.now();
   readonly #startBusyMs = busyMs();
 
-  /** `servers` are the processes under test; none when they run elsewhere. */
+  /** `servers` are the processes under test. It is empty if they run elsewhere. */
   constructor(servers: readonly number[]) {
     this.#servers = servers;
     this.#server = new ProcessorShare(servers);
   }
 
-  /** Cores that other programs used; 0 where that is not known. */
+  /** Cores used by other programs, or 0 if unknown. */
   othersCores(): number {
     return Number(this.toExtra()["othersCores"] ?? 0);
   }
@@ -95,7 +98,7 @@ export class MachineShare {
   }
 }
 
-/** Of all processors, since the machine has started. */
+/** The busy time of all CPUs since boot. */
 function busyMs(): number {
   return cpus().reduce(
     (sum, { times }) => sum + times.user + times.nice + times.sys + times.irq,
@@ -105,7 +108,7 @@ function busyMs(): number {
 
 const PAGE_BYTES = 4096;
 
-/** Memory of the largest of these processes, in bytes; null where the system does not tell. */
+/** Returns the resident memory of the largest process in bytes, or null if it is unavailable. */
 export function largestMemory(pids: readonly number[]): number | null {
   try {
     const pages = pids.map((pid) =>

@@ -1,4 +1,4 @@
-/** The middle value; of an even number of values, the upper of the two. */
+/** Returns the median. For an even count, returns the upper of the two middle values. */
 export function median(values: readonly number[]): number {
   return values.toSorted((a, b) => a - b)[values.length >> 1] ?? 0;
 }
@@ -7,7 +7,7 @@ export function median(values: readonly number[]): number {
 export function medianRun<Run extends { readonly opsPerSec: number }>(runs: readonly Run[]): Run {
   const run = runs.toSorted((a, b) => a.opsPerSec - b.opsPerSec)[runs.length >> 1];
   if (run === undefined) {
-    throw new Error("no run");
+    throw new Error("there are no runs");
   }
   return run;
 }

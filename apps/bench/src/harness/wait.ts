@@ -4,7 +4,7 @@ export function pause(ms: number): Promise<void> {
   });
 }
 
-/** Repeats `attempt` while it returns an error, and throws that error after the timeout. */
+/** Retries `attempt` while it returns an error. Throws the last error after the timeout. */
 export async function poll<Result>(
   timeoutMs: number,
   intervalMs: number,

@@ -12,15 +12,15 @@ export interface CrashOptions extends Pick<KvTargetOptions, "directory"> {
   readonly keys: number;
   readonly inFlight: number;
   readonly valueSize: number;
-  /** Each round is killed between these many milliseconds after it began to write. */
+  /** Each round's kill happens at a random time between `minRunMs` and `maxRunMs` after the writes start. */
   readonly minRunMs: number;
   readonly maxRunMs: number;
   readonly onRound: (round: CrashRound) => void;
-  /** Gets what the logs hold at the end. */
+  /** Called with the final log comparison. */
   readonly onCompared: (comparison: LogComparison) => void;
 }
 
-/** Small, so that kills also hit snapshots, and heads and segments that go. */
+/** Small limits, so that kills also hit snapshots, log compaction and segment removal. */
 const SETTINGS: NodeSettings = {
   storage: { segmentBytes: 1 << 20 },
   snapshot: { everyBytes: 4 << 20, tailEntries: 2000 },
@@ -36,7 +36,7 @@ interface CrashRound {
   readonly problems: readonly string[];
 }
 
-/** Kills every process of a cluster in the middle of writes, starts them again and looks for what was acknowledged. */
+/** Kills all processes of a cluster during writes, restarts them and verifies the acknowledged writes. */
 export async function runCrashBench(options: CrashOptions): Promise<readonly string[]> {
   const { directory, nodes, keys, inFlight, valueSize, rounds } = options;
   await using target = await KvTarget.open({
@@ -49,7 +49,7 @@ export async function runCrashBench(options: CrashOptions): Promise<readonly str
   const { cluster } = target;
   const problems: string[] = [];
   if (cluster === null) {
-    throw new Error("a crash needs processes of its own");
+    throw new Error("the crash benchmark must start its own cluster");
   }
   const ledger = new WriteLedger(keys);
   const load = new KvLoad(target.kv, keys, inFlight, valueSize, ledger);
@@ -81,7 +81,7 @@ export async function runCrashBench(options: CrashOptions): Promise<readonly str
   return problems;
 }
 
-/** Writes in every slot; a slot ends with its first failure after the kill. */
+/** Writes in every slot until the kill. */
 async function writeUntilKilled(
   load: KvLoad,
   inFlight: number,

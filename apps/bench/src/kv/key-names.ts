@@ -1,9 +1,9 @@
-/** The keys that both sides of a comparison get. */
+/** Returns the keys that both sides of a comparison use. */
 export function keyNames(count: number): string[] {
   return Array.from({ length: count }, (_, i) => `bench/key-${String(i).padStart(8, "0")}`);
 }
 
-/** Gives the keys one after the other, again and again. */
+/** Returns a function that cycles through the keys. */
 export function keyCycle(keys: readonly string[]): () => string {
   let at = 0;
   return () => {

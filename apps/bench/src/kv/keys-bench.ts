@@ -31,10 +31,10 @@ interface KeysBenchOptions {
 
 const BATCH_KEYS = 500;
 const BATCHES_IN_FLIGHT = 8;
-/** For what takes as long as there are keys. */
+/** For operations whose duration grows with the number of keys. */
 const TIMEOUT_MS = 600_000;
 
-/** Fills a tree, writes without a snapshot and during one, and starts all nodes again. */
+/** Fills a tree, measures writes without and during a snapshot, and restarts all nodes. */
 async function runKeysBench(options: KeysBenchOptions): Promise<Report> {
   const { nodes, keys, valueSize, inFlight, seconds } = options;
   await using target = await KvTarget.open({ ...options, endpoints: "" });
@@ -42,7 +42,7 @@ async function runKeysBench(options: KeysBenchOptions): Promise<Report> {
   const startMs = performance.now();
   await fill(target.kv, options);
   const loadMs = performance.now() - startMs;
-  // Later writes leave their history, and a snapshot what was overwritten meanwhile.
+  // Sample now, because later writes add history and a snapshot retains overwritten records.
   const loadedBytes = largestMemory(target.pids);
   const calm = await write(target.kv, options, seconds);
   let snapshotMs = 0;
@@ -57,7 +57,7 @@ async function runKeysBench(options: KeysBenchOptions): Promise<Report> {
   });
   const fullBytes = largestMemory(target.pids);
   const restartMs = await restart(target);
-  // Of processes that have done nothing else.
+  // The restarted processes have done nothing else.
   const restartCpuSeconds = processorSeconds(target.pids);
 
   return {
@@ -99,7 +99,7 @@ async function fill(kv: KvClient, { keys, valueSize }: KeysBenchOptions): Promis
   await Promise.all(Array.from({ length: BATCHES_IN_FLIGHT }, fillSome));
 }
 
-/** Writes to keys all over the tree, for so long and as long as `meanwhile` takes. */
+/** Writes to keys across the whole tree for `seconds`, and at least until `meanwhile` completes. */
 function write(
   kv: KvClient,
   { keys, valueSize, inFlight }: KeysBenchOptions,
@@ -115,13 +115,13 @@ function write(
   });
 }
 
-/** Kills all nodes and starts them again. Resolves with the milliseconds until a read is answered. */
+/** Kills and restarts all nodes. Resolves with the milliseconds until a read succeeds. */
 async function restart({ cluster, raft }: KvTarget): Promise<number> {
   const started = cluster?.nodes ?? [];
   await Promise.all(started.map((node) => node.kill()));
   const startMs = performance.now();
   await Promise.all(started.map((node) => node.start()));
-  // The other client has tried in vain, and pauses.
+  // Use a new client, because the existing one is backing off.
   const client = new RaftClient({ endpoints: raft.endpoints(), timeoutMs: TIMEOUT_MS });
   try {
     await new KvClient(client, { groupId: CONFIG_GROUP_ID }).get(keyName(0));
@@ -131,7 +131,7 @@ async function restart({ cluster, raft }: KvTarget): Promise<number> {
   }
 }
 
-/** A prime, so that neighbours are not written one after the other. */
+/** A prime, so that adjacent keys are not written consecutively. */
 const STRIDE = 7919;
 
 function keyName(i: number): string {
@@ -139,10 +139,14 @@ function keyName(i: number): string {
 }
 
 export function keysCommand(): Command {
-  return common("keys", "a large tree: loading it, writes during a snapshot, a restart", 100)
-    .option("--keys <n>", "keys in the tree", positive, 1_000_000)
-    .option("--value-size <bytes>", "bytes of a value", valueBytes, 256)
-    .option("--nodes <n>", "server processes to start", positive, 1)
+  return common(
+    "keys",
+    "benchmark a large tree: loading, writes during a snapshot, and a restart",
+    100,
+  )
+    .option("--keys <n>", "number of keys in the tree", positive, 1_000_000)
+    .option("--value-size <bytes>", "value size in bytes", valueBytes, 256)
+    .option("--nodes <n>", "number of server processes to start", positive, 1)
     .action(async (options: Flags<KeysBenchOptions>) => {
       print(await runKeysBench(optionsOf(options)), options.output);
     });

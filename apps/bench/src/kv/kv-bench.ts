@@ -23,24 +23,24 @@ export interface KvBenchOptions extends KvTargetOptions, MemberChangeOptions {
   /** Seconds of the same load before the measurement. Default: half of `seconds`, up to 2. */
   readonly warmUp?: number;
   readonly keys: number;
-  /** Read every key back at the end and compare. */
+  /** Reads back and verifies every key at the end. */
   readonly verify: boolean;
   /** Seconds after which the leader's process is killed; 0 for never. */
   readonly killLeaderAfter: number;
 }
 
-/** Time that the killed node stays away. */
+/** How long the killed node stays down. */
 const AWAY_MS = 2000;
 const CATCH_UP_MS = 60_000;
 const MAX_SHOWN_PROBLEMS = 20;
 
 export interface KvBenchResult {
   readonly report: Report;
-  /** Acknowledged writes that are gone, logs that differ; empty when all is well. */
+  /** Lost writes and log differences. Empty on success. */
   readonly problems: readonly string[];
 }
 
-/** Load on a key-value group through the public client. */
+/** Benchmarks a key-value group through the public client. */
 export async function runKvBench(options: KvBenchOptions): Promise<KvBenchResult> {
   const disk =
     options.op === "put" && options.inFlight === 1 && options.endpoints === ""
@@ -97,7 +97,7 @@ async function measure(
   if (hasChanges) {
     extra["longestGapMs"] = result.longestGapMs;
     if (result.errors > 0) {
-      problems.push(`${result.errors} calls failed while members changed: ${firstError}`);
+      problems.push(`${result.errors} calls failed during membership changes: ${firstError}`);
     }
   }
   if (firstError !== "") {
@@ -150,7 +150,7 @@ function toReport(
   };
 }
 
-/** Kills the leader's process in the middle of the load and starts it again; null when not asked for. */
+/** Kills the leader's process under load and restarts it. Resolves with null if no kill was requested. */
 async function killLeaderLater(
   target: KvTarget,
   options: KvBenchOptions,

@@ -5,7 +5,7 @@ import type { Operation } from "../harness/closed-loop.ts";
 import type { WriteLedger } from "./write-ledger.ts";
 import { keyNames } from "./key-names.ts";
 
-/** Digits of the write's number at the start of each value. */
+/** Digits of the write's sequence number at the start of each value. */
 const NUMBER_DIGITS = 16;
 const BATCH_KEYS = 500;
 
@@ -16,13 +16,13 @@ export class KvLoad {
   readonly keys: readonly string[];
   readonly #client: KvClient;
   readonly #inFlight: number;
-  /** Each slot has keys of its own, so writes to one key come one after the other. */
+  /** Each slot has its own keys, so writes to one key are sequential. */
   readonly #cursors: Int32Array;
   readonly #values: readonly Buffer[];
   readonly #ledger: WriteLedger | null;
   #writeNumber = 0;
 
-  /** With a ledger, each value starts with the number of its write. */
+  /** With a ledger, each value starts with its write's sequence number. */
   constructor(
     client: KvClient,
     keyCount: number,
@@ -60,7 +60,7 @@ export class KvLoad {
     }
   }
 
-  /** Reads every key and compares with the ledger; returns what is wrong, a line for each key. */
+  /** Checks every key against the ledger. Returns one line per mismatch. */
   async verify(ledger: WriteLedger): Promise<string[]> {
     const problems: string[] = [];
     for (let from = 0; from < this.keys.length; from += BATCH_KEYS) {

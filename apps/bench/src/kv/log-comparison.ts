@@ -2,17 +2,17 @@ import { verifyLogs } from "@dt/raft-log-file";
 import { CONFIG_GROUP_ID } from "@dt/server";
 
 export interface LogComparison {
-  /** Entries that are equal, byte for byte, in all copies. */
+  /** The number of entries that are byte-identical on all replicas. */
   readonly equalEntries: number;
-  /** Where the copies begin: those of nodes that took snapshots not at 1. */
+  /** The first index of each replica's log. It is above 1 after compaction. */
   readonly firstIndexes: readonly number[];
-  /** What must not be; empty when all is well. */
+  /** Failed checks. Empty on success. */
   readonly problems: readonly string[];
 }
 
 /**
- * Compares the logs of stopped nodes. Committed entries must be equal, and the copies of the config group must reach
- * `committedIndex`. Uncommitted entries of different leaders may differ.
+ * Compares the logs of stopped nodes. Committed entries must be equal, and the replicas of the config
+ * group must reach `committedIndex`. Uncommitted entries of different leaders may differ.
  */
 export async function compareLogs(
   dataDirectories: readonly string[],
@@ -25,7 +25,9 @@ export async function compareLogs(
     const { groupId, difference, equalTo, copies } = group;
     equalEntries += group.equalEntries;
     if (copies.length !== dataDirectories.length) {
-      problems.push(`group ${groupId}: ${copies.length} copies of ${dataDirectories.length}`);
+      problems.push(
+        `group ${groupId}: found ${copies.length} of ${dataDirectories.length} replicas`,
+      );
     }
     for (const copy of copies) {
       firstIndexes.push(copy.firstIndex);
@@ -36,7 +38,9 @@ export async function compareLogs(
     if (difference !== null && (difference.kind === "content" || difference.isCommitted)) {
       problems.push(`group ${groupId}: different ${difference.kind} at index ${difference.index}`);
     } else if (groupId === CONFIG_GROUP_ID && equalTo < committedIndex) {
-      problems.push(`group ${groupId}: equal to ${equalTo}, committed to ${committedIndex}`);
+      problems.push(
+        `group ${groupId}: the logs match up to index ${equalTo}, but ${committedIndex} is committed`,
+      );
     }
   }
   return { equalEntries, firstIndexes, problems };

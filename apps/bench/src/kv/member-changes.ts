@@ -5,17 +5,17 @@ import type { Scalar } from "../harness/report.ts";
 import { pause } from "../harness/wait.ts";
 
 export interface MemberChangeOptions {
-  /** Times that the leadership is handed to another node. */
+  /** The number of leadership transfers. */
   readonly transfers: number;
-  /** Replace every member by a fresh node, one after the other. */
+  /** Replaces every member with a new node, one at a time. */
   readonly replaceMembers: boolean;
 }
 
-/** Between two changes, so that each is felt by itself. */
+/** The pause between changes, so that their effects do not overlap. */
 const PAUSE_MS = 250;
 const STOP_TIMEOUT_MS = 20_000;
 
-/** Moves the leadership and replaces the members of a started cluster; resolves with what was done. */
+/** Transfers leadership and replaces the members of a started cluster. Resolves with the counts and durations. */
 export async function changeMembers(
   target: KvTarget,
   { transfers, replaceMembers }: MemberChangeOptions,

@@ -26,20 +26,24 @@ interface MetricsFlags extends Common {
 }
 
 interface Run extends LoopResult {
-  /** Of the servers, for each operation; null when not known. */
+  /** Server CPU time per operation, or null if unknown. */
   readonly cpuUsPerOp: number | null;
 }
 
 const WARM_UP_MS = 500;
 
-/** What `http.listen` costs: the same writes on servers that measure themselves and are asked, and on others. */
+/** Measures the cost of `http.listen` by running the same writes with and without metrics collection and scraping. */
 export function metricsCommand(): Command {
-  return common("metrics", "the same writes with and without probes and metrics, in turn", 2000)
-    .option("--nodes <n>", "server processes on each side", positive, 1)
-    .option("--keys <n>", "different keys", positive, 10_000)
-    .option("--value-size <bytes>", "bytes of a value", valueBytes, 256)
-    .option("--rounds <n>", "runs of each, in turn; the medians count", positive, 5)
-    .option("--scrape-every <s>", "how often metrics are read; 0 = never", duration, 1)
+  return common(
+    "metrics",
+    "compare writes with and without probes and metrics, in alternating rounds",
+    2000,
+  )
+    .option("--nodes <n>", "number of server processes per side", positive, 1)
+    .option("--keys <n>", "number of distinct keys", positive, 10_000)
+    .option("--value-size <bytes>", "value size in bytes", valueBytes, 256)
+    .option("--rounds <n>", "number of alternating rounds; medians are reported", positive, 5)
+    .option("--scrape-every <s>", "interval between metrics scrapes; 0 disables them", duration, 1)
     .action(async (options: MetricsFlags) => {
       const { inFlight, seconds, nodes, keys, valueSize, rounds, scrapeEvery } = options;
       const open = (http: boolean): Promise<KvTarget> =>
@@ -93,7 +97,7 @@ export function metricsCommand(): Command {
 
 async function askAll({ cluster }: KvTarget): Promise<void> {
   for (const { host, httpPort } of cluster?.nodes ?? []) {
-    const answer = await fetch(`http://${host}:${httpPort}/metrics`).catch(() => null); // It may end.
+    const answer = await fetch(`http://${host}:${httpPort}/metrics`).catch(() => null); // The server may be stopping.
     await answer?.text().catch(() => "");
   }
 }

@@ -25,13 +25,13 @@ interface WatchBenchOptions {
   readonly directory: string;
   readonly nodeFlags: readonly string[];
   readonly seconds: number;
-  /** Watches of a directory each, over so many connections. */
+  /** The number of watches, each on its own directory. They are spread over `connections`. */
   readonly watches: number;
   readonly connections: number;
-  /** Writes a second, whatever the answers take. */
+  /** Writes per second, regardless of response times. */
   readonly rate: number;
   readonly valueSize: number;
-  /** More watches, of keys that nobody writes. */
+  /** Additional watches on keys that are never written. */
   readonly idle: number;
 }
 
@@ -39,7 +39,7 @@ const LATE_MS = 10_000;
 /** Keys in each directory. */
 const KEYS = 10;
 
-/** How long it takes until those who watch have what was written at a steady rate, and what idle watches take. */
+/** Measures the latency from write to watch event at a steady rate, and the memory of idle watches. */
 async function runWatchBench(options: WatchBenchOptions): Promise<Report> {
   const { nodes, seconds, watches, connections, rate, valueSize, idle } = options;
   const target = await KvTarget.open({ ...options, endpoints: "" });
@@ -104,7 +104,7 @@ async function runWatchBench(options: WatchBenchOptions): Promise<Report> {
   }
 }
 
-/** Begins each write when its time has come, and files how long its answer took. Resolves with how many failed. */
+/** Starts each write on schedule and records its latency. Resolves with the number of failures. */
 async function writeSteadily(
   kv: KvClient,
   { rate, seconds, valueSize, watches }: WatchBenchOptions,
@@ -128,14 +128,14 @@ async function writeSteadily(
       under.add(put);
       void put.then(() => under.delete(put));
     }
-    // Without turning round and round: the servers need the processors.
+    // Do not busy-wait, because the servers need the CPUs.
     await pause(1);
   }
   await Promise.all(under);
   return errors;
 }
 
-/** Memory of the largest server; null where the system does not tell. */
+/** Returns the memory of the largest server, or null if it is unavailable. */
 function serverMiB({ pids }: KvTarget): number | null {
   const bytes = largestMemory(pids);
   return bytes === null ? null : Math.round(bytes / 2 ** 20);
@@ -147,15 +147,20 @@ function ignore(): void {
 
 export function watchCommand(): Command {
   return new Command("watch")
-    .description("writes at a steady rate, until the clients that watch have them")
-    .option("--seconds <s>", "length of the measurement", duration, 10)
-    .option("--nodes <n>", "server processes to start", positive, 3)
-    .option("--watches <n>", "watches, each of a directory that is written to", positive, 1000)
-    .option("--connections <n>", "connections that the watches are shared out among", positive, 10)
-    .option("--rate <n>", "writes a second", positive, 10_000)
-    .option("--value-size <bytes>", "bytes of a value", valueBytes, 256)
-    .option("--idle <n>", "more watches, of keys that nobody writes", natural, 0)
-    .option("--dir <path>", "where to keep data; on a real disk", tmpdir())
+    .description("benchmark the latency from write to watch event at a steady rate")
+    .option("--seconds <s>", "duration of the measurement", duration, 10)
+    .option("--nodes <n>", "number of server processes to start", positive, 3)
+    .option(
+      "--watches <n>",
+      "number of watches, each on a directory that receives writes",
+      positive,
+      1000,
+    )
+    .option("--connections <n>", "number of connections that share the watches", positive, 10)
+    .option("--rate <n>", "writes per second", positive, 10_000)
+    .option("--value-size <bytes>", "value size in bytes", valueBytes, 256)
+    .option("--idle <n>", "number of additional watches on keys that are never written", natural, 0)
+    .option("--dir <path>", "data directory; use a real disk", tmpdir())
     .addOption(outputOption())
     .action(async (options: Flags<WatchBenchOptions>) => {
       print(

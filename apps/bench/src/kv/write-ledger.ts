@@ -1,6 +1,6 @@
 /**
- * What has been written, to be compared with what is found: per key the last acknowledged write and the last one
- * that may have been executed. Writes to one key come one after the other, with ascending numbers.
+ * Tracks the last acknowledged and the last attempted write of each key, for verifying the store.
+ * Writes to one key are sequential and have ascending numbers.
  */
 export class WriteLedger {
   readonly #acknowledged: Float64Array;
@@ -16,12 +16,11 @@ export class WriteLedger {
     return this.#acknowledged.length;
   }
 
-  /** Writes that were acknowledged. */
   get acknowledgedCount(): number {
     return this.#acknowledgedCount;
   }
 
-  /** A write begins. `number` is above every earlier one of the key. */
+  /** Records the start of a write. `number` must be higher than all earlier ones for the key. */
   attempt(key: number, number: number): void {
     this.#attempted[key] = number;
   }
@@ -31,12 +30,12 @@ export class WriteLedger {
     this.#acknowledgedCount++;
   }
 
-  /** Whether `key` has to be there. */
+  /** Whether `key` must exist. */
   isAcknowledged(key: number): boolean {
     return (this.#acknowledged[key] ?? 0) > 0;
   }
 
-  /** Compares a key with what was found, 0 for nothing; null when it may be so, else what is wrong. */
+  /** Checks the write number found in a key, 0 if it is absent. Returns the problem, or null if the number is valid. */
   check(key: number, found: number): string | null {
     const acknowledged = this.#acknowledged[key] ?? 0;
     const attempted = Math.max(this.#attempted[key] ?? 0, acknowledged);

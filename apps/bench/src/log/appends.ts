@@ -7,33 +7,33 @@ import { pause } from "../harness/wait.ts";
 export interface AppendOptions {
   readonly size: number;
   readonly inFlight: number;
-  /** Drops the head as a log with snapshots does, so that files are used again. */
+  /** Compacts the log as snapshots would, so that segment files are reused. */
   readonly recycle: boolean;
 }
 
-/** What was appended and acknowledged in one slice of time. */
+/** The appends acknowledged in one time slice. */
 export interface Appended {
   readonly entries: number;
   readonly writes: number;
   readonly flushes: number;
-  /** Of the records. */
+  /** The size of the records. */
   readonly bytes: number;
   readonly seconds: number;
-  /** Processor time of the whole process, its threads included. */
+  /** CPU time of all threads of the process. */
   readonly cpuUs: number;
 }
 
 const MAX_BATCH_BYTES = 256 << 10;
-/** Kept behind the newest entry with `recycle`. */
+/** Entries retained before the newest one with `recycle`. */
 const KEPT_ENTRIES = 100_000;
 
-/** Keeps `inFlight` appends waiting; those of one turn go to the log as one write, as a group does it. */
+/** Keeps `inFlight` appends pending. As in a group, the appends of one turn form one write. */
 export class Appends {
   readonly #log: FileLog;
   readonly #options: AppendOptions;
   readonly #builder = new BatchBuilder(MAX_BATCH_BYTES);
   readonly #payload: Buffer;
-  /** Half of the depth waits while the other half is on its way to the disk. */
+  /** Half of the pending entries are queued while the other half are being written. */
   readonly #half: number;
   #histogram: LatencyHistogram | null = null;
   #nextIndex = 1;
@@ -53,7 +53,7 @@ export class Appends {
     this.#half = Math.max(1, Math.floor(options.inFlight / 2));
   }
 
-  /** Appends for so long, until all of it is acknowledged. Latencies go to `histogram`. */
+  /** Appends for `ms` and waits for all acknowledgements. Records latencies in `histogram`. */
   async run(ms: number, histogram: LatencyHistogram | null): Promise<Appended> {
     this.#histogram = histogram;
     this.#entries = 0;
@@ -65,7 +65,7 @@ export class Appends {
     this.#fill();
     do {
       await pause(ms);
-    } while (this.#entries === 0 && this.#failure === null); // A disk that stands still has no figures.
+    } while (this.#entries === 0 && this.#failure === null); // Keep waiting if the disk has stalled.
     this.#isOver = true;
     if (this.#waiting > 0) {
       await new Promise<void>((resolve) => {
@@ -87,7 +87,7 @@ export class Appends {
     };
   }
 
-  /** Makes entries as `run` does, and appends none; returns the processor time of one, in microseconds. */
+  /** Builds entries like `run` without appending them. Returns the CPU time per entry in microseconds. */
   makeOnly(ms: number): number {
     const builder = new BatchBuilder(MAX_BATCH_BYTES);
     const cpu = process.cpuUsage();

@@ -9,32 +9,32 @@ import type { Report } from "../harness/report.ts";
 import { createScratch } from "../harness/scratch.ts";
 
 export interface LogBenchOptions extends AppendOptions {
-  /** Of appends; the plain loops take as long each. */
+  /** The duration of the appends. Each plain disk loop runs equally long. */
   readonly seconds: number;
   readonly directory: string;
 }
 
-/** Of appends, then of each plain loop: short, so that what else the machine does meets all of them. */
+/** Appends and plain disk loops alternate in short slices, so that background load affects all of them. */
 const SLICE_MS = 500;
-/** Flushes up to this size go into space that the log has filled ahead. */
+/** Flushes up to this size go into space that the log has preallocated. */
 const FILLED_FLUSH_BYTES = 64 << 10;
-/** Frame in front of a flush. */
+/** The frame header before each flush. */
 const FRAME_BYTES = 32;
 
-/** One slice of appends, and one of each loop beside it. */
+/** One slice of appends and one of each plain disk loop. */
 interface Round {
   readonly log: Appended;
   readonly fresh: PlainWrites;
   readonly allocated: PlainWrites;
-  /** Processor time of making one entry. */
+  /** CPU time to build one entry. */
   readonly makeUs: number;
 }
 
 /**
- * Appends through one file log, in turn with what the disk does with writes of the same size.
+ * Benchmarks appends to one file log, alternating with plain disk writes of the same size.
  *
- * `appendOverheadUsPerEntry` is the processor time of the whole process (user and system, all threads) while it
- * appends, less that of the plain loop for as many bytes, less that of making the entries.
+ * `appendOverheadUsPerEntry` is the CPU time of the whole process while it appends (user and system, all
+ * threads), minus that of plain writes of the same bytes, minus that of building the entries.
  */
 export async function runLogBench(options: LogBenchOptions): Promise<Report> {
   using scratch = createScratch(options.directory);
@@ -105,7 +105,7 @@ function flushFigures(rounds: readonly Round[]): Record<string, number> {
   };
 }
 
-/** The loop into the space that the flushes of this size go to stands for what the disk costs. */
+/** The disk's CPU cost is taken from the plain loop that writes to the same kind of space as the flushes. */
 function processorFigures(rounds: readonly Round[]): Record<string, number> {
   const entries = sum(rounds, (each) => each.log.entries);
   const total = sum(rounds, (each) => each.log.cpuUs) / entries;

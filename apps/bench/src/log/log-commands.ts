@@ -13,23 +13,32 @@ import { runLogBench } from "./log-bench.ts";
 import { runLogGroupsBench, type LogGroupsOptions } from "./log-groups-bench.ts";
 import { formatRestart, runRestartBench, type RestartBenchOptions } from "./restart-bench.ts";
 
-/** What is measured of the log on disk. */
+/** The benchmarks of the on-disk log. */
 export function logCommands(): Command[] {
   return [logCommand(), restartCommand()];
 }
 
 function logCommand(): Command {
-  return common("log", "appends to one file log, beside the bare disk", 2000)
-    .option("--size <bytes>", "bytes of a payload", positive, 256)
-    .option("--recycle", "drop the head, so that segment files are used again", false)
+  return common("log", "benchmark appends to one file log against plain disk writes", 2000)
+    .option("--size <bytes>", "payload size in bytes", positive, 256)
+    .option("--recycle", "compact the log, so that segment files are reused", false)
     .option(
       "--groups <n>",
-      "share the appends out among so many logs, beside one alone",
+      "spread the appends over this many logs and compare with a single log",
       positive,
       1,
     )
-    .option("--rounds <n>", "with --groups: runs of each, in turn; the medians count", positive, 3)
-    .option("--sync <way>", "with --groups: shared, or direct for a sync of each log", "shared")
+    .option(
+      "--rounds <n>",
+      "with --groups: number of alternating rounds; medians are reported",
+      positive,
+      3,
+    )
+    .option(
+      "--sync <way>",
+      "with --groups: shared, or direct to sync each log separately",
+      "shared",
+    )
     .action(async (flags: Flags<LogGroupsOptions>) => {
       const run = flags.groups > 1 ? runLogGroupsBench : runLogBench;
       print(await run(optionsOf(flags)), flags.output);
@@ -39,17 +48,17 @@ function logCommand(): Command {
 function restartCommand(): Command {
   return new Command("restart")
     .description(
-      "build a log by appends, then open it as after an end and as after a crash, and start a group with it",
+      "build a log, then time opening it after a clean shutdown and a crash, and starting a group",
     )
-    .option("--gib <n>", "GiB of log", gibibytes, 1)
+    .option("--gib <n>", "log size in GiB", gibibytes, 1)
     .option(
       "--tail-gib <n>",
-      "GiB that are applied, as of a log without a newer snapshot",
+      "GiB of entries to apply, as if they followed the last snapshot",
       gibibytes,
       0.25,
     )
-    .option("--size <bytes>", "bytes of a payload", positive, 256)
-    .option("--dir <path>", "where to keep data; on a real disk", tmpdir())
+    .option("--size <bytes>", "payload size in bytes", positive, 256)
+    .option("--dir <path>", "data directory; use a real disk", tmpdir())
     .addOption(outputOption())
     .action(async ({ dir: directory, output, ...flags }: Flags<RestartBenchOptions>) => {
       const report = await runRestartBench({ ...flags, directory, onProgress: printProgress });
@@ -60,7 +69,7 @@ function restartCommand(): Command {
 function gibibytes(text: string): number {
   const value = Number(text);
   if (!(value > 0 && value <= 1024)) {
-    throw new InvalidArgumentError("not a number of GiB, up to 1024");
+    throw new InvalidArgumentError("must be a number of GiB above 0 and at most 1024");
   }
   return value;
 }

@@ -10,13 +10,13 @@ import { createScratch } from "../harness/scratch.ts";
 
 export interface LogGroupsOptions extends LogBenchOptions {
   readonly groups: number;
-  /** Each of `seconds` with one log and as long with many. */
+  /** Each round runs `seconds` with one log and `seconds` with many. */
   readonly rounds: number;
-  /** "direct": each log syncs its own segments, as it does where few groups write. */
+  /** With "direct", each log syncs its own segments, as it does when few groups write. */
   readonly sync: string;
 }
 
-/** What all logs of a side did in one slice of time. */
+/** The totals of all logs of one side in one time slice. */
 interface Slice {
   readonly opsPerSec: number;
   readonly entries: number;
@@ -25,12 +25,12 @@ interface Slice {
   readonly cpuUs: number;
 }
 
-/** Short, so that what else the machine does meets both sides; long beside a sync of all segments. */
+/** Short enough that background load affects both sides, but long compared with a sync of all segments. */
 const SLICE_MS = 1000;
 
 /**
- * The same number of appends under way, once through one log and once shared out among many of one data
- * directory, in turn. Both are open all the time. `toOneGroup` is the median of the ratios of neighbours.
+ * Runs the same number of in-flight appends alternately through one log and through many logs of one data
+ * directory. Both stay open throughout. `toOneGroup` is the median ratio of adjacent slices.
  */
 export async function runLogGroupsBench(options: LogGroupsOptions): Promise<Report> {
   const { size, inFlight, seconds, groups, rounds, sync } = options;
@@ -72,7 +72,7 @@ export async function runLogGroupsBench(options: LogGroupsOptions): Promise<Repo
 class Side {
   readonly data: DataDirectory;
   readonly latencies = new LatencyHistogram();
-  /** Those whose latencies were wanted. */
+  /** The measured slices, excluding the warm-up. */
   readonly slices: Slice[] = [];
   readonly #appends: readonly Appends[];
 
@@ -113,7 +113,7 @@ class Side {
   }
 }
 
-/** Logs that ran side by side: each saw the time and the processor time of all. */
+/** Combines concurrent logs. Each reports the elapsed and CPU time of the whole process, so these are not summed. */
 function together(appended: readonly Appended[]): Slice {
   const entries = sum(appended, (each) => each.entries);
   const seconds = Math.max(...appended.map((each) => each.seconds));
@@ -126,7 +126,7 @@ function together(appended: readonly Appended[]): Slice {
   };
 }
 
-/** A journal that waits for more flushes than there are is never used. */
+/** An infinite `hotFlushes` threshold disables the shared journal. */
 function depsFor(sync: string): Partial<DataDirectoryDeps> {
   return sync === "direct" ? { journal: { hotFlushes: Infinity, fileBytes: 1 << 20 } } : {};
 }

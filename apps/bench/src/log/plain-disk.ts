@@ -3,20 +3,22 @@ import { join } from "node:path";
 import { settled } from "@dt/codec/internal";
 import { LatencyHistogram } from "../harness/histogram.ts";
 
-/** What the disk did in one slice of time. */
+/** The disk writes of one time slice. */
 export interface PlainWrites {
   readonly writes: number;
   readonly bytes: number;
-  /** Of the writes and syncs alone. */
+  /** The time spent in writes and syncs. */
   readonly seconds: number;
-  /** Processor time of the whole process, its threads included. */
+  /** CPU time of all threads of the process. */
   readonly cpuUs: number;
 }
 
 /**
- * Where the writes go. `new`: to files that stay, as those of a log do. `fresh`: to one that is removed and made again, and so
- * mostly gets the space back that it had. A disk that knows the space is up to twice as fast there. `allocated`: to one that is
- * written over.
+ * The kind of disk space that receives the writes:
+ *
+ * - `new`: new files that are kept, like log segments
+ * - `fresh`: a file that is deleted and recreated, so it mostly reuses its blocks, which can be twice as fast
+ * - `allocated`: a file that is overwritten
  */
 export type DiskSpace = "new" | "fresh" | "allocated";
 
@@ -24,9 +26,9 @@ const FILE_BYTES = 64 << 20;
 const FILL_BYTES = 1 << 20;
 
 /**
- * What the disk does by itself: one write behind the other, each synced (fdatasync) before the next, on Node's
- * thread pool. Large flushes of a log go into space that is not allocated, small ones into space that is.
- * A file is as long as a segment; what it takes to begin one is not counted.
+ * The disk baseline: sequential writes on Node's thread pool, each synced with fdatasync before the
+ * next. A log writes large flushes to unallocated space and small ones to allocated space. A file
+ * is as long as a segment, and the time to create it is not counted.
  */
 export class PlainDisk {
   readonly latencies = new LatencyHistogram();
@@ -41,7 +43,7 @@ export class PlainDisk {
     this.#space = space;
   }
 
-  /** Writes `bytes` at a time for so long, once at least. */
+  /** Writes `bytes` at a time for `ms`, and at least once. */
   async run(ms: number, bytes: number): Promise<PlainWrites> {
     const content = Buffer.alloc(bytes, 7);
     let writes = 0;

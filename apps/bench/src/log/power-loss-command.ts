@@ -9,14 +9,14 @@ interface PowerLossFlags {
   readonly seed: number;
 }
 
-/** Power cuts on a simulated disk below the real logs and snapshots, in this process. */
+/** Simulates power losses on a disk below the real logs and snapshots, in this process. */
 export function powerLossCommand(): Command {
   return new Command("power-loss")
     .description(
-      "cut the power of a simulated disk below the real logs again and again, and look for what was acknowledged",
+      "simulate repeated power losses below the real logs and verify the acknowledged writes",
     )
-    .option("--rounds <n>", "power cuts", positive, 10_000)
-    .option("--seed <n>", "repeats the run with this seed; 0 for a new one", natural, 0)
+    .option("--rounds <n>", "number of power cuts", positive, 10_000)
+    .option("--seed <n>", "seed for reproducing a run; 0 picks a new one", natural, 0)
     .action(async ({ rounds, seed: wanted }: PowerLossFlags) => {
       const seed = wanted === 0 ? randomInt(1, 1_000_000) : wanted;
       const bar = new SingleBar(
@@ -44,7 +44,10 @@ export function powerLossCommand(): Command {
         if (!(error instanceof PowerLossFailure)) {
           throw error;
         }
-        fail([error.message, `again: dt bench power-loss --seed ${seed} --rounds ${error.round}`]);
+        fail([
+          error.message,
+          `to reproduce: dt bench power-loss --seed ${seed} --rounds ${error.round}`,
+        ]);
       }
     });
 }

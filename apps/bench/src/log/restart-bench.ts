@@ -17,9 +17,9 @@ import { rounded } from "../harness/statistics.ts";
 
 export interface RestartBenchOptions {
   readonly gib: number;
-  /** At the end of the log: what a state machine without a newer snapshot has to apply. */
+  /** The size of the entries after the last snapshot, which the state machine must apply. */
   readonly tailGib: number;
-  /** Bytes of a payload. */
+  /** The payload size in bytes. */
   readonly size: number;
   readonly directory: string;
   readonly onProgress: (line: string) => void;
@@ -31,22 +31,22 @@ export interface RestartReport {
   readonly entries: number;
   readonly segments: number;
   readonly buildSeconds: number;
-  /** Until the log takes reads and writes, after a writer that never closed it. */
+  /** The time until the log accepts reads and writes, after a writer that never closed it. */
   readonly openAfterCrashMs: number;
-  /** The same after a clean end. */
+  /** The same time after a clean shutdown. */
   readonly openMs: number;
   readonly openMsPerGib: number;
-  /** Segments whose every record was read, at the open after the crash. */
+  /** Segments that were read in full when opening after the crash. */
   readonly scannedSegments: number;
   /**
-   * Until a group with this log, which a crash left, has been elected and has committed an entry: it votes,
-   * takes appends and makes them durable. A single voter, so that no other member's time is in it.
+   * The time until a group with the crashed log has elected itself and committed an entry. It has a
+   * single voter, so no other member's time is included.
    */
   readonly readyMs: number;
-  /** What is allowed for that: 3 s and 0.2 s for each GiB of the tail. */
+  /** The limit for `readyMs`: 3 s plus 0.2 s per GiB of the tail. */
   readonly readyLimitMs: number;
   readonly tailGib: number;
-  /** Until as much as the tail was read, checked and handed to the state machine by that group. */
+  /** The time until the group has read, verified and applied as many entries as the tail has. */
   readonly caughtUpMs: number;
   readonly applySecondsPerGib: number;
   readonly environment: ReturnType<typeof describeEnvironment>;
@@ -58,7 +58,7 @@ const WAITING_WRITES = 8;
 const READY_MS = 3000;
 const READY_MS_PER_TAIL_GIB = 200;
 
-/** Builds a log by the appender that every node uses and measures how long it takes to have it back. */
+/** Builds a log with the production write path and measures its recovery time. */
 export async function runRestartBench(options: RestartBenchOptions): Promise<RestartReport> {
   using scratch = createScratch(options.directory);
   const storeId = randomBytes(16);
@@ -69,7 +69,7 @@ export async function runRestartBench(options: RestartBenchOptions): Promise<Res
     const buildStart = performance.now();
     const entries = await build(built, options);
     const buildSeconds = (performance.now() - buildStart) / 1000;
-    // The writer is left as it is: on the disk, that is what a killed process leaves.
+    // The writer is not closed, so the disk looks as if the process had been killed.
     const crashed = await measureOpen(openLog());
     const clean = await measureOpen(openLog());
     const { gib, tailGib } = options;
@@ -92,7 +92,7 @@ export async function runRestartBench(options: RestartBenchOptions): Promise<Res
       environment: describeEnvironment("fsync"),
     };
   } finally {
-    await built.close().catch(() => {}); // Another one has cleaned up behind it.
+    await built.close().catch(() => {}); // Another instance has already recovered the log.
   }
 }
 
@@ -110,7 +110,7 @@ export function formatRestart(report: RestartReport, format: OutputFormat): stri
   );
 }
 
-/** Appends until the log has its size; resolves to the number of entries. */
+/** Appends until the log reaches its size. Resolves with the number of entries. */
 async function build(log: FileLog, options: RestartBenchOptions): Promise<number> {
   await log.open();
   const builder = new BatchBuilder(BATCH_BYTES);
@@ -169,7 +169,7 @@ interface MeasuredStart {
   readonly caughtUpMs: number;
 }
 
-/** Looks at every entry, as a state machine does, and keeps nothing. */
+/** A state machine that visits every entry and stores nothing. */
 class ByteCounter implements StateMachine<null> {
   payloadBytes = 0;
 
@@ -181,7 +181,7 @@ class ByteCounter implements StateMachine<null> {
   }
 }
 
-/** Starts a group with the log and lets it apply so many entries. */
+/** Starts a group with the log and waits until it has applied `tailEntries`. */
 async function measureStart(log: FileLog, tailEntries: number): Promise<MeasuredStart> {
   const member = { nodeId: 1, host: "127.0.0.1", port: 1 };
   const server = new RaftServer({ clusterId: "bench", nodeId: 1, members: [member] });

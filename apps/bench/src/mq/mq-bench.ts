@@ -15,8 +15,8 @@ import {
 } from "../harness/report.ts";
 
 /**
- * `produce`: batches with a promise each; `send`: messages with a promise each; `consume`: all messages of a topic; `work`: the same as
- * jobs of a queue, each given out and done by itself.
+ * `produce` sends batches and `send` sends single messages, each with its own promise. `consume` reads all
+ * messages of a topic. `work` processes them as work queue jobs that are acknowledged individually.
  */
 export const MQ_OPERATIONS = ["produce", "send", "consume", "work"] as const;
 export type MqOperation = (typeof MQ_OPERATIONS)[number];
@@ -24,20 +24,20 @@ export type MqOperation = (typeof MQ_OPERATIONS)[number];
 export interface MqBenchOptions extends KvTargetOptions {
   readonly op: MqOperation;
   readonly messageSize: number;
-  /** Messages of one batch that the program hands over. */
+  /** Messages per batch. */
   readonly batch: number;
   readonly inFlight: number;
-  /** Messages a second that are sent by a schedule, whatever is under way; 0 for as many as `inFlight` allows. */
+  /** Messages per second on a fixed schedule, or 0 for as many as `inFlight` allows. */
   readonly rate: number;
   readonly partitions: number;
-  /** Nodes that have each partition; 0 = as many as there are, up to three. */
+  /** Replicas per partition. 0 means one per node, up to three. */
   readonly replicas: number;
   readonly seconds: number;
-  /** Messages in the topic that is consumed. */
+  /** The number of messages in the consumed topic. */
   readonly messages: number;
 }
 
-/** Load on one topic through the public client; figures count messages. */
+/** Benchmarks one topic through the public client. Results count messages. */
 export async function runMqBench(options: MqBenchOptions): Promise<Report> {
   await using target = await KvTarget.open(options);
   const topics = new TopicAdmin(target.raft, { timeoutMs: 60_000 });

@@ -40,7 +40,7 @@ interface MqFlags extends Omit<Common, "inFlight"> {
   readonly endpoints: string;
 }
 
-/** Operations under way at any time: as many batches fill the way, and as many messages a server. */
+/** Default operations in flight: enough batches to fill the connection, or enough messages to saturate a server. */
 const IN_FLIGHT: Readonly<Record<MqOperation, number>> = {
   produce: 8,
   send: 1000,
@@ -49,33 +49,33 @@ const IN_FLIGHT: Readonly<Record<MqOperation, number>> = {
 };
 
 export function mqCommand(): Command {
-  return common("mq", "messages to and from a topic, through its client", 0)
+  return common("mq", "benchmark producing to and consuming from a topic through its client", 0)
     .addOption(
       choiceOption(
         "--op <op>",
-        "batches with a promise each, messages with one each, reading, or the jobs of a work queue",
+        "produce batches, send single messages, consume, or process work queue jobs",
         MQ_OPERATIONS,
       ),
     )
-    .option("--message-size <bytes>", "bytes of a message", valueBytes, 256)
-    .option("--batch <n>", "messages that the program hands over with one promise", positive, 1000)
+    .option("--message-size <bytes>", "message size in bytes", valueBytes, 256)
+    .option("--batch <n>", "number of messages per batch", positive, 1000)
     .option(
       "--rate <n>",
-      "send so many messages a second by a schedule, and time each from when it was due",
+      "send this many messages per second, and time each from its scheduled start",
       positive,
     )
-    .option("--partitions <n>", "partitions of the topic", positive, 1)
-    .option("--replicas <n>", "nodes that have each partition; with 2, a witness votes", positive)
-    .option("--messages <n>", "messages in the topic that is read", positive, 1_000_000)
-    .option("--nodes <n>", "server processes to start; default: 1, or 3 for replicas", positive)
-    .option("--endpoints <list>", "measure these servers instead: host:port,...", "")
+    .option("--partitions <n>", "number of partitions", positive, 1)
+    .option("--replicas <n>", "replicas per partition; with 2, a witness also votes", positive)
+    .option("--messages <n>", "number of messages to consume", positive, 1_000_000)
     .option(
-      "--kill-leader",
-      "kill the node that leads instead, and time how long nobody can send",
-      false,
+      "--nodes <n>",
+      "number of server processes to start; default: 1, or 3 with --replicas",
+      positive,
     )
-    .option("--hand-over", "have the leader hand over in time instead", false)
-    .option("--rounds <n>", "how often that is done", positive, 5)
+    .option("--endpoints <list>", "benchmark an existing cluster: host:port,...", "")
+    .option("--kill-leader", "measure how long sends are blocked when the leader is killed", false)
+    .option("--hand-over", "measure how long sends are blocked by a leadership transfer", false)
+    .option("--rounds <n>", "number of kills or transfers", positive, 5)
     .action(async (options: MqFlags & Common) => {
       const { op, inFlight, replicas = 0 } = options;
       if (options.killLeader || options.handOver) {
@@ -94,7 +94,7 @@ export function mqCommand(): Command {
       const report = await runMqBench({
         ...optionsOf(options),
         replicas,
-        // The group of the cluster, where the witness votes, has three members whatever a topic has.
+        // The config group, which holds the witness, needs three members regardless of the topic's replicas.
         nodes: options.nodes ?? (replicas === 0 ? 1 : Math.max(3, replicas)),
         inFlight: inFlight || IN_FLIGHT[op],
         rate: options.rate ?? 0,
@@ -104,11 +104,15 @@ export function mqCommand(): Command {
 }
 
 export function compareDiskCommand(): Command {
-  return common("disk", "messages, in turn with plain writes of synced MiB", 16)
-    .option("--replicas <n>", "nodes that have each message, and plain writers", positive, 1)
-    .option("--message-size <bytes>", "bytes of a message", valueBytes, 256)
-    .option("--batch <n>", "messages that are handed over together", positive, 1000)
-    .option("--rounds <n>", "rounds of each side; the median counts", positive, 3)
+  return common(
+    "disk",
+    "compare producing with plain synced writes of 1 MiB, in alternating rounds",
+    16,
+  )
+    .option("--replicas <n>", "number of replicas, and of plain writers", positive, 1)
+    .option("--message-size <bytes>", "message size in bytes", valueBytes, 256)
+    .option("--batch <n>", "number of messages per batch", positive, 1000)
+    .option("--rounds <n>", "number of rounds per side; the median is reported", positive, 3)
     .action(async (options: Flags<CompareDiskOptions>) => {
       printComparison(await compareWithDisk(optionsOf(options)), options.output);
     });
@@ -117,18 +121,22 @@ export function compareDiskCommand(): Command {
 export function compareNatsCommand(): Command {
   return common(
     "nats",
-    "the same messages through a JetStream of NATS, in turn; it does not sync",
+    "compare with NATS JetStream, which does not sync, in alternating rounds",
     8,
   )
     .addOption(
-      choiceOption("--op <op>", "send, read, or deal with each message as a job", NATS_OPERATIONS),
+      choiceOption(
+        "--op <op>",
+        "produce, consume, or process each message as a job",
+        NATS_OPERATIONS,
+      ),
     )
-    .option("--replicas <n>", "nodes that have each message", positive, 1)
-    .option("--message-size <bytes>", "bytes of a message", valueBytes, 256)
-    .option("--batch <n>", "messages that are handed over together", positive, 1000)
-    .option("--messages <n>", "messages that are read", positive, 1_000_000)
-    .option("--cold", "read them from the disk, and not from the memory of the system", false)
-    .option("--rounds <n>", "rounds of each side; the median counts", positive, 3)
+    .option("--replicas <n>", "number of replicas", positive, 1)
+    .option("--message-size <bytes>", "message size in bytes", valueBytes, 256)
+    .option("--batch <n>", "number of messages per batch", positive, 1000)
+    .option("--messages <n>", "number of messages to consume", positive, 1_000_000)
+    .option("--cold", "read from disk instead of the page cache", false)
+    .option("--rounds <n>", "number of rounds per side; the median is reported", positive, 3)
     .action(async (options: Flags<CompareNatsOptions>) => {
       if (!isInstalled("nats-server")) {
         return failMissing(NATS_MISSING);

@@ -10,7 +10,7 @@ export interface MqFailoverOptions extends KvTargetOptions {
   readonly replicas: number;
   readonly rounds: number;
   readonly messageSize: number;
-  /** The leader hands over in time, instead of being killed. */
+  /** Transfers leadership instead of killing the leader. */
   readonly isPlanned: boolean;
 }
 
@@ -18,12 +18,12 @@ export interface MqFailoverReport {
   readonly workload: "mq, the leader killed" | "mq, the leader hands over";
   readonly nodes: number;
   readonly replicas: number;
-  /** From each kill until a message was acknowledged again; the longest wait for one during each handover. */
+  /** The time from each kill until the next acknowledgement, or the longest wait for one during each transfer. */
   readonly pausesMs: readonly number[];
   readonly medianMs: number;
   readonly limitMs: number;
   readonly environment: Environment;
-  /** What must not be; empty when all is well. */
+  /** Failed checks. Empty on success. */
   readonly problems: readonly string[];
 }
 
@@ -32,7 +32,7 @@ const HANDOVER_LIMIT_MS = 1000;
 const HEALTHY_TIMEOUT_MS = 120_000;
 const POLL_MS = 50;
 
-/** Takes the lead of a partition from the node that has it, again and again, and times how long nobody can send. */
+/** Repeatedly changes a partition's leader and measures how long sends are blocked. */
 export async function runMqFailover(options: MqFailoverOptions): Promise<MqFailoverReport> {
   const { nodes, replicas, rounds, messageSize, isPlanned } = options;
   const limitMs = isPlanned
@@ -62,7 +62,8 @@ export async function runMqFailover(options: MqFailoverOptions): Promise<MqFailo
     medianMs: median(pausesMs),
     limitMs,
     environment: describeEnvironment("fsync"),
-    problems: late === 0 ? [] : [`${late} times nobody could send for more than ${limitMs} ms`],
+    problems:
+      late === 0 ? [] : [`sends were blocked for more than ${limitMs} ms in ${late} rounds`],
   };
 }
 
@@ -76,7 +77,7 @@ async function killLeader(target: KvTarget, leaderId: number, load: MqLoad): Pro
   return pauseMs;
 }
 
-/** Sends one message after the other meanwhile; throws when one fails. */
+/** Transfers leadership while sending messages sequentially. Throws if a send fails. */
 async function handOver({ raft }: KvTarget, groupId: number, load: MqLoad): Promise<number> {
   let isOver = false;
   const transfer = new RaftAdmin(raft, groupId).transferLeadership().finally(() => {
@@ -92,7 +93,7 @@ async function handOver({ raft }: KvTarget, groupId: number, load: MqLoad): Prom
   return longestMs;
 }
 
-/** Waits until one more node of the group may fail. */
+/** Waits until every group can tolerate a node failure. Resolves with the leader of this group. */
 function waitUntilHealthy({ raft }: KvTarget, groupId: number): Promise<number> {
   const admin = new ClusterAdmin(raft);
   return poll<number>(HEALTHY_TIMEOUT_MS, POLL_MS, async () => {
@@ -101,11 +102,11 @@ function waitUntilHealthy({ raft }: KvTarget, groupId: number): Promise<number> 
     const isHealthy = groups.every(({ outlook }) => outlook.spare > 0);
     return group !== undefined && isHealthy
       ? group.leaderId
-      : new Error(`group ${groupId} has not enough nodes after ${HEALTHY_TIMEOUT_MS} ms`);
+      : new Error(`group ${groupId} is not healthy after ${HEALTHY_TIMEOUT_MS} ms`);
   });
 }
 
-/** What was under way may be refused with an outcome that nobody knows. */
+/** Retries, because a send during a failover may fail with an unknown outcome. */
 async function sendUntilAcknowledged(load: MqLoad): Promise<void> {
   for (;;) {
     try {

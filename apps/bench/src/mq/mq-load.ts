@@ -7,7 +7,7 @@ import { pause } from "../harness/wait.ts";
 
 export const TOPIC = "bench";
 
-/** Messages to and from one topic. */
+/** Produces to and consumes from one topic. */
 export class MqLoad {
   readonly client: MqClient;
   readonly #producer: Producer;
@@ -21,13 +21,13 @@ export class MqLoad {
     this.#batch = Array.from({ length: batchMessages }, () => this.#message);
   }
 
-  /** Each message with a promise of its own. */
+  /** Sends one message. */
   readonly send: Operation = () => this.#producer.send(TOPIC, this.#message);
 
-  /** `batchMessages` with one promise. */
+  /** Sends one batch of `batchMessages`. */
   readonly sendBatch: Operation = () => this.#producer.sendBatch(TOPIC, this.#batch);
 
-  /** Reads the topic from its first message to its last one, again and again; returns messages a second. */
+  /** Reads the whole topic repeatedly. Returns messages per second. */
   async consume(warmUpMs: number, measureMs: number, onMeasure: () => void): Promise<number> {
     using consumer = this.client.consumer(TOPIC, { from: "earliest" });
     const ends = (await this.client.describe(TOPIC)).map(({ nextOffset }) => nextOffset);
@@ -82,7 +82,7 @@ export class MqLoad {
     }
   }
 
-  /** Deals with the first `count` messages as the only worker of a new queue, `concurrency` at a time. */
+  /** Processes the first `count` messages as the only worker of a new queue, `concurrency` at a time. */
   async workOnce(count: number, concurrency: number): Promise<void> {
     const worker = this.client.worker(`bench-${performance.now()}`, TOPIC);
     let left = count;
@@ -97,7 +97,7 @@ export class MqLoad {
     );
   }
 
-  /** Sends so many batches, some at a time. */
+  /** Sends this many batches, several at a time. */
   async fill(batches: number): Promise<void> {
     let left = batches;
     const send = async (): Promise<void> => {

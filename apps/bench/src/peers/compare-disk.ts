@@ -3,14 +3,14 @@ import { compareRounds, type Comparison, type Run } from "./comparison.ts";
 import { PlainDisk } from "../log/plain-disk.ts";
 import { createScratch } from "../harness/scratch.ts";
 
-/** What a writer syncs at a time. */
+/** The bytes written per sync. */
 const PIECE_BYTES = 1 << 20;
 
 export type CompareDiskOptions = Omit<CompareNatsOptions, "op" | "messages" | "cold">;
 
 /**
- * Messages that are synced on `replicas` nodes, in turn with as many plain writers on the same disk, all at once: pieces of 1 MiB into
- * new space, each synced before the next. The peer is one of them, with its bytes counted as messages.
+ * Compares producing to `replicas` nodes with the same number of concurrent plain writers on the same disk. Each writes
+ * 1 MiB at a time to new space and syncs it. The peer's result is one writer's bytes, counted as messages.
  */
 export function compareWithDisk(options: CompareDiskOptions): Promise<Comparison> {
   const { replicas, messageSize, batch, inFlight, seconds, rounds } = options;

@@ -6,7 +6,7 @@ import { keyCycle, keyNames } from "../kv/key-names.ts";
 import { KvTarget } from "../kv-target.ts";
 import { timing } from "../harness/rounds.ts";
 
-/** Writes that are over when another connection has heard of them. Each slot has a key of its own. */
+/** Writes that complete when another connection receives their event. Each slot has its own key. */
 class WatchedPuts {
   readonly #put: (key: string) => Promise<unknown>;
   readonly #waiting = new Map<string, () => void>();
@@ -15,7 +15,7 @@ class WatchedPuts {
     this.#put = put;
   }
 
-  /** Another connection has heard of a write to `key`. */
+  /** Called when the watch receives a write to `key`. */
   readonly onEvent = (key: string): void => {
     this.#waiting.get(key)?.();
   };
@@ -31,20 +31,20 @@ class WatchedPuts {
 const WATCHED_PREFIX = "bench/";
 
 export interface CompareOptions {
-  /** `watch`: writes until another connection has heard of them. */
+  /** `watch` times each write until another connection receives its event. */
   readonly op: "put" | "watch";
   readonly nodes: number;
   readonly valueSize: number;
   readonly inFlight: number;
-  /** Seconds of each round. */
+  /** The duration of each round in seconds. */
   readonly seconds: number;
-  /** Rounds of each side, in turn. */
+  /** The number of alternating rounds per side. */
   readonly rounds: number;
   readonly keys: number;
   readonly directory: string;
 }
 
-/** The same writes against this project and against etcd, in the same run, in turn. */
+/** Runs the same writes against dt and etcd in alternating rounds. */
 export function compareWithEtcd(options: CompareOptions): Promise<Comparison> {
   const { op, nodes, valueSize, inFlight, seconds, rounds, directory } = options;
   const keys = op === "watch" ? inFlight : options.keys;
@@ -82,7 +82,7 @@ export function compareWithEtcd(options: CompareOptions): Promise<Comparison> {
   });
 }
 
-/** Writes with `put` that end when a watch of the target has them. */
+/** Returns an operation that completes when a watch on the target receives the put. */
 async function watched(
   target: Pick<KvTarget | EtcdTarget, "watch">,
   put: (key: string) => Promise<unknown>,

@@ -2,13 +2,13 @@ import { compareRounds, type Comparison } from "./comparison.ts";
 import { runEcho, type EchoRunOptions } from "../rpc/echo/echo-run.ts";
 
 export interface CompareGrpcOptions extends Omit<EchoRunOptions, "groups"> {
-  /** Rounds of each side, in turn. */
+  /** The number of alternating rounds per side. */
   readonly rounds: number;
 }
 
 /**
- * The same echo against this project and against @grpc/grpc-js, in turn, each with a server and a client process of its
- * own. Messages of gRPC are plain bytes, so it pays for no protobuf.
+ * Runs the same echo against dt and @grpc/grpc-js in alternating rounds, each with its own server and
+ * client process. The gRPC messages are plain bytes, so they have no protobuf cost.
  */
 export function compareWithGrpc(options: CompareGrpcOptions): Promise<Comparison> {
   const { size, inFlight, seconds, rounds } = options;

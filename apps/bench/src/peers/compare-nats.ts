@@ -15,27 +15,27 @@ import { throughputOnly } from "../harness/report.ts";
 export const NATS_OPERATIONS = ["produce", "consume", "work"] as const;
 type NatsOperation = (typeof NATS_OPERATIONS)[number];
 
-/** Jobs under way at a worker. */
+/** Jobs in flight per worker. */
 const CONCURRENCY = 1000;
 
 export interface CompareNatsOptions {
   readonly op: NatsOperation;
   readonly replicas: number;
   readonly messageSize: number;
-  /** Messages that are handed over together. */
+  /** Messages per batch. */
   readonly batch: number;
   readonly inFlight: number;
-  /** Seconds of each round, where messages are sent. */
+  /** The duration of each produce round in seconds. */
   readonly seconds: number;
   readonly rounds: number;
-  /** Messages that are read. */
+  /** The number of messages to consume. */
   readonly messages: number;
-  /** They are read from the disk: the system has forgotten the files. */
+  /** Drops the files from the page cache before reading. */
   readonly cold: boolean;
   readonly directory: string;
 }
 
-/** The same messages through a topic and through a JetStream of NATS, in the same run, in turn. */
+/** Runs the same messages through a topic and through NATS JetStream in alternating rounds. */
 export async function compareWithNats(options: CompareNatsOptions): Promise<Comparison> {
   const { op, replicas, messageSize, batch, inFlight, seconds, rounds, messages, cold } = options;
   using scratch = createScratch(options.directory, "compare");
@@ -87,7 +87,7 @@ async function measurePeer(options: CompareNatsOptions): Promise<Run> {
   return await measureRead(options, read, nats.pids);
 }
 
-/** Counts messages. */
+/** Reports the throughput in messages. */
 async function measureProduce(
   operation: Operation,
   options: CompareNatsOptions,
@@ -102,7 +102,7 @@ async function measureRead(
   read: () => Promise<void>,
   pids: readonly number[],
 ): Promise<Run> {
-  // The compilers of both sides settle at the first time.
+  // The first pass is a warm-up.
   await read();
   if (cold) {
     makeCold(directory);
@@ -115,15 +115,15 @@ async function measureRead(
   return { ...throughputOnly(Math.round(messages / seconds)), othersCores };
 }
 
-/** The next reads of all files below `directory` come from the disk, and not from the memory of the system. */
+/** Drops all files below `directory` from the page cache. */
 function makeCold(directory: string): void {
   const files = readdirSync(directory, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name));
-  // Only what is on the disk can be dropped.
+  // Only clean pages can be dropped.
   execFileSync("sync", ["--file-system", directory]);
   for (const file of files) {
-    // With no count, dd tells the system that the whole file is not needed any more.
+    // With count=0, dd drops the cache for the whole file.
     execFileSync("dd", [`if=${file}`, "iflag=nocache", "count=0"], { stdio: "ignore" });
   }
 }

@@ -19,11 +19,11 @@ import {
   type Flags,
 } from "../harness/command-options.ts";
 
-/** About what Redis reads of one connection between two syncs. */
+/** Roughly how much Redis reads from one connection between two syncs. */
 const READ_BYTES = 16 * 1024;
-/** About what a request has besides its value. */
+/** The approximate size of a request, excluding its value. */
 const REQUEST_BYTES = 64;
-/** More of them cost the client more than they save the server. */
+/** More connections cost the client more than they save the server. */
 const MAX_CONNECTIONS = 16;
 
 export interface CompareRedisOptions {
@@ -31,23 +31,23 @@ export interface CompareRedisOptions {
   readonly valueSize: number;
   readonly inFlight: number;
   readonly keys: number;
-  /** Seconds of each round. */
+  /** The duration of each round in seconds. */
   readonly seconds: number;
-  /** Rounds of each side, in turn. */
+  /** The number of alternating rounds per side. */
   readonly rounds: number;
-  /** As the option of `KvClient`. */
+  /** See the `KvClient` option. */
   readonly joinPuts: boolean;
-  /** To Redis. Default: as many as let it read all requests under way at once, up to 16. */
+  /** Connections to Redis. Default: enough for it to read all in-flight requests in one pass, up to 16. */
   readonly connections?: number;
-  /** The program, and what `redisVersion` says of it. */
+  /** The Redis executable. `peerVersion` is its version. */
   readonly redisServer: string;
   readonly peerVersion: string;
   readonly directory: string;
-  /** Flags for Node in our server. */
+  /** Node.js flags for the dt server. */
   readonly nodeFlags: readonly string[];
 }
 
-/** The same writes or reads against one node of this project and against Redis, in the same run, in turn. */
+/** Runs the same writes or reads against one dt node and Redis in alternating rounds. */
 export function compareWithRedis(options: CompareRedisOptions): Promise<Comparison> {
   const { op, valueSize, inFlight, keys, seconds, rounds, joinPuts, peerVersion } = options;
   const connections = Math.min(inFlight, options.connections ?? defaultConnections(options));
@@ -113,18 +113,22 @@ async function measure<Found>(
 }
 
 export function compareRedisCommand(): Command {
-  return common("redis", "the same writes or reads against Redis, in turn; both sync", 2000)
+  return common(
+    "redis",
+    "compare writes or reads with Redis in alternating rounds; both sync every write",
+    2000,
+  )
     .addOption(choiceOption("--op <op>", "operation", STORE_OPERATIONS))
-    .option("--value-size <bytes>", "bytes of a value", valueBytes, 256)
-    .option("--keys <n>", "different keys", positive, 100_000)
-    .option("--rounds <n>", "rounds of each side; the median counts", positive, 3)
-    .option("--no-join-puts", "dt's client sends each put with a request of its own")
+    .option("--value-size <bytes>", "value size in bytes", valueBytes, 256)
+    .option("--keys <n>", "number of distinct keys", positive, 100_000)
+    .option("--rounds <n>", "number of rounds per side; the median is reported", positive, 3)
+    .option("--no-join-puts", "make dt's client send each put as a separate request")
     .option(
       "--connections <n>",
-      "to Redis; default: one for each 16 KiB of requests under way, up to 16",
+      "connections to Redis; default: one per 16 KiB of in-flight requests, up to 16",
       positive,
     )
-    .option("--redis-server <path>", "the program of Redis", REDIS_PROGRAM)
+    .option("--redis-server <path>", "path of the Redis executable", REDIS_PROGRAM)
     .action(async (options: Flags<Omit<CompareRedisOptions, "peerVersion">>) => {
       const peerVersion = redisVersion(options.redisServer);
       if (peerVersion === null) {

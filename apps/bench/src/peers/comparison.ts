@@ -17,12 +17,12 @@ export interface Comparison {
   /** Medians over the rounds, and the sum of the errors. */
   readonly ours: Figures;
   readonly peer: Figures;
-  /** Throughput, ours to the peer's: above 1 we are faster. */
+  /** dt's throughput divided by the peer's. Above 1, dt is faster. */
   readonly ratio: number;
-  /** Latency, ours to the peer's: below 1 we are faster. */
+  /** dt's latency divided by the peer's. Below 1, dt is faster. */
   readonly p50Ratio: number;
   readonly p99Ratio: number;
-  /** Cores that other programs used meanwhile, in the worst round. */
+  /** Cores used by other programs in the worst round. */
   readonly othersCores?: number;
   readonly environment: Environment;
 }
@@ -30,14 +30,14 @@ export interface Comparison {
 export interface Rounds {
   readonly workload: string;
   readonly config: Readonly<Record<string, string | number | boolean>>;
-  /** What an acknowledged operation has been through: "fsync" or "none". */
+  /** The durability of an acknowledged operation: "fsync" or "none". */
   readonly fsync: string;
   readonly rounds: number;
   readonly ours: () => Promise<Run>;
   readonly peer: () => Promise<Run>;
 }
 
-/** Measures both sides in turn and compares their medians. */
+/** Measures both sides in alternating rounds and compares their medians. */
 export async function compareRounds(options: Rounds): Promise<Comparison> {
   const { workload, config, fsync, rounds, ours, peer } = options;
   const runs = await runRounds(rounds, [ours, peer], (measure) => measure());
@@ -85,7 +85,7 @@ function formatComparison(comparison: Comparison, format: OutputFormat): string 
   const line = (side: Figures) =>
     `${grouped(side.opsPerSec)}/s  p50 ${grouped(side.p50Us)} us  p99 ${grouped(side.p99Us)} us  p99.9 ${grouped(side.p999Us)} us  errors ${side.errors}`;
   const others: [string, string][] =
-    othersCores === undefined ? [] : [["cores of others", String(othersCores)]];
+    othersCores === undefined ? [] : [["cores used by others", String(othersCores)]];
   return alignRows([
     ["workload", `${comparison.workload} ${JSON.stringify(comparison.config)}`],
     ["ours", line(ours)],

@@ -9,7 +9,7 @@ export const ETCD_MISSING =
   "etcd is not installed. On Debian: apt-get install etcd-server etcd-client";
 
 const READY_TIMEOUT_MS = 15_000;
-/** Connections; one of them carries at most 100 streams at a time with etcd's defaults. */
+/** The number of connections. With etcd's defaults, each carries at most 100 concurrent streams. */
 const CHANNELS = 16;
 const OWN_CONNECTION = { "grpc.use_local_subchannel_pool": 1 } as const;
 const PUT_PATH = "/etcdserverpb.KV/Put";
@@ -23,7 +23,7 @@ type PutResponse = Readonly<Record<string, never>>;
 
 const EMPTY_RESPONSE: PutResponse = Object.freeze({});
 
-/** A cluster of etcd with its defaults, every write synced, on loopback; asked over gRPC. */
+/** An etcd cluster on loopback with default settings, which sync every write. It is accessed over gRPC. */
 export class EtcdTarget extends PeerServers {
   readonly #clients: Client[] = [];
   readonly #watching: Client[] = [];
@@ -55,7 +55,7 @@ export class EtcdTarget extends PeerServers {
     });
   }
 
-  /** Calls `onEvent` with the key of each event below `prefix`, over a connection that writes nothing. */
+  /** Calls `onEvent` with the key of each event below `prefix`. Uses a separate connection from the writes. */
   watch(prefix: string, onEvent: (key: string) => void): Promise<void> {
     const client = new Client(this.#address, credentials.createInsecure(), OWN_CONNECTION);
     this.#watching.push(client);
@@ -111,20 +111,20 @@ function encodePut(request: PutRequest): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/** What the answer says is of no interest; null would count as no answer. */
+/** The response is ignored, but null would count as a missing response. */
 function decodeResponse(): PutResponse {
   return EMPTY_RESPONSE;
 }
 
 const WATCH_PATH = "/etcdserverpb.Watch/Watch";
 
-/** Calls `onEvent` with the key of each event below `prefix`. Resolves when the watch is there. */
+/** Calls `onEvent` with the key of each event below `prefix`. Resolves when the watch is created. */
 function watchEtcd(client: Client, prefix: string, onEvent: (key: string) => void): Promise<void> {
   return new Promise((resolve, reject) => {
     const stream = client.makeBidiStreamRequest(WATCH_PATH, encodePrefix, readKeys);
     stream.on("error", reject);
     stream.on("data", (keys: readonly string[]) => {
-      // The first answer says that the watch was created.
+      // The first response confirms that the watch was created.
       resolve();
       keys.forEach(onEvent);
     });

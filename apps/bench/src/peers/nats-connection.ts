@@ -5,7 +5,7 @@ import { connect, type Socket } from "node:net";
 const LINE_END = 13;
 const NOTHING: Buffer = Buffer.alloc(0);
 
-/** A message: its payload is buf[start, end), valid until the call returns. */
+/** Receives a message. Its payload is buf[start, end), which is valid until the call returns. */
 export type OnMessage = (
   subject: string,
   reply: string,
@@ -14,10 +14,7 @@ export type OnMessage = (
   end: number,
 ) => void;
 
-/**
- * As much of the client protocol of NATS as the bench needs. It makes no object for a message, so that the peer is not slowed down
- * by its client.
- */
+/** A minimal NATS client. It allocates no object per message, so that the client does not limit the peer's results. */
 export class NatsConnection {
   readonly #socket: Socket;
   #rest: Buffer = NOTHING;
@@ -37,7 +34,7 @@ export class NatsConnection {
   private constructor(socket: Socket) {
     this.#socket = socket;
     socket.on("data", (chunk: Buffer) => this.#read(chunk));
-    // Its end is seen by what waits for an answer.
+    // Callers that wait for a response detect the failure.
     socket.on("error", () => {});
   }
 
@@ -82,7 +79,7 @@ export class NatsConnection {
     this.#rest = at === buf.length ? NOTHING : buf.subarray(at);
   }
 
-  /** Where the next line begins; -1 when the payload is not all there. */
+  /** Returns the start of the next line, or -1 if the payload is incomplete. */
   #readLine(buf: Buffer, at: number, lineEnd: number): number {
     const words = buf.toString("latin1", at, lineEnd).split(" ");
     const [kind, subject = ""] = words;
@@ -96,7 +93,7 @@ export class NatsConnection {
       if (end + 2 > buf.length) {
         return -1;
       }
-      // HMSG names the length of its headers before that of the whole.
+      // HMSG has the header length before the total length.
       const hasReply = words.length === (kind === "MSG" ? 5 : 6);
       this.#onMessage(subject, hasReply ? (words[3] ?? "") : "", buf, payload, end);
       return end + 2;

@@ -9,10 +9,10 @@ export const NATS_MISSING = "nats-server is not installed. On Debian: apt-get in
 const READY_TIMEOUT_MS = 30_000;
 const STREAM = "BENCH";
 const SUBJECT = "bench";
-/** Answers to the bench itself, and acknowledgements of messages by the slot that has sent them. */
+/** The inbox for API responses and for the acknowledgements of each slot. */
 const INBOX = "_INBOX.bench";
 
-/** Servers of NATS with a JetStream on files, on loopback. It acknowledges before its disk has anything: it does not sync. */
+/** NATS servers on loopback with file-based JetStream. They acknowledge messages without syncing. */
 export class NatsTarget extends PeerServers {
   #connection: NatsConnection | null = null;
   #onResponse: (text: string) => void = () => {};
@@ -25,7 +25,7 @@ export class NatsTarget extends PeerServers {
     return target.started(target.#start(nodes));
   }
 
-  /** The messages of `publish`, with a place for the slot that waits for their acknowledgements. */
+  /** Prepares the batch for `publish`, with a placeholder for the slot in each reply subject. */
   prepare(value: Buffer, count: number): void {
     const head = `PUB ${SUBJECT} ${INBOX}.00000000 ${value.length}\r\n`;
     const frame = Buffer.concat([Buffer.from(head), value, Buffer.from("\r\n")]);
@@ -48,8 +48,8 @@ export class NatsTarget extends PeerServers {
   }
 
   /**
-   * Reads all messages of the stream, in batches. With `all` the last message of a batch acknowledges those before it, with `explicit`
-   * each does so by itself.
+   * Reads all messages of the stream in batches. With `all`, the last message of a batch
+   * acknowledges the earlier ones. With `explicit`, each is acknowledged individually.
    */
   async consume(total: number, batch: number, acks: "all" | "explicit"): Promise<void> {
     const name = `c${Date.now()}`;
@@ -86,7 +86,7 @@ export class NatsTarget extends PeerServers {
           resolve();
         }
       };
-      // Another batch is on its way while one is acknowledged.
+      // Keep a second batch in flight while one is acknowledged.
       pull();
       pull();
     });
@@ -134,10 +134,10 @@ export class NatsTarget extends PeerServers {
           waiting.resolve();
         }
       } else if (subject === SUBJECT) {
-        // A message that was pulled keeps the subject that it was sent to.
+        // A pulled message keeps its original subject.
         this.#onConsumed(reply);
       } else {
-        // News about a pull is of no interest.
+        // An API response. Status messages for a pull also arrive here and are ignored.
         this.#onResponse(buf.toString("utf8", start, end));
       }
     });
@@ -147,7 +147,7 @@ export class NatsTarget extends PeerServers {
   #ask(subject: string, question: object): Promise<string> {
     const text = JSON.stringify(question);
     return new Promise((resolve, reject) => {
-      const timer = setTimeout(() => reject(new Error(`no answer to ${subject}`)), 2000);
+      const timer = setTimeout(() => reject(new Error(`no response to ${subject}`)), 2000);
       this.#onResponse = (answer) => {
         clearTimeout(timer);
         resolve(answer);

@@ -8,10 +8,10 @@ const READY_TIMEOUT_MS = 30_000;
 const READY_LINE = "Ready to accept connections";
 
 export function redisMissing(program: string): string {
-  return `${program} is not installed, or is no Redis server. On Debian: apt-get install redis-server; or name it with --redis-server`;
+  return `${program} is not installed or is not a Redis server. On Debian: apt-get install redis-server, or set its path with --redis-server`;
 }
 
-/** Null where the program is not there, or is something else. */
+/** Returns null if the program is missing or is not Redis. */
 export function redisVersion(program: string): string | null {
   if (program === "") {
     return null;
@@ -20,7 +20,7 @@ export function redisVersion(program: string): string | null {
   return status === 0 ? (/^Redis server v=(\S+)/u.exec(stdout)?.[1] ?? null) : null;
 }
 
-/** One server of Redis on loopback, which syncs every write before it answers, in a directory that goes with it. */
+/** A Redis server on loopback with a temporary directory. It syncs every write before responding. */
 export class RedisTarget extends PeerServers {
   readonly #connections: RedisConnection[] = [];
 
@@ -29,7 +29,7 @@ export class RedisTarget extends PeerServers {
     return target.started(target.#start(program, connections));
   }
 
-  /** A slot of the load stays with one connection. */
+  /** Each slot always uses the same connection. */
   connectionOf(slot: number): RedisConnection {
     const connection = this.#connections[slot % this.#connections.length];
     if (connection === undefined) {
@@ -53,7 +53,7 @@ export class RedisTarget extends PeerServers {
       ["--appendonly", "yes"],
       ["--appendfsync", "always"],
       ["--save", ""],
-      // A rewrite of the log is an RDB save, too, and would come every 64 MiB.
+      // Disable AOF rewrites, which include an RDB save and would run every 64 MiB.
       ["--auto-aof-rewrite-percentage", "0"],
     ];
     await untilReady(this.spawn(program, args, "pipe"));
@@ -63,7 +63,7 @@ export class RedisTarget extends PeerServers {
   }
 }
 
-/** Goes by the server's own log: an open port might be that of another program. */
+/** Waits for the server's log line, because an open port could belong to another program. */
 function untilReady(child: ChildProcess): Promise<void> {
   return new Promise((resolve, reject) => {
     let log = "";
@@ -95,21 +95,21 @@ interface RedisConnection {
 }
 
 /**
- * Connects to a port of loopback. The client is @redis/client: with 2,000 calls under way it makes about twice as many a
- * second as ioredis with auto-pipelining, in less than half of the processor time for each.
+ * Connects to a loopback port with @redis/client. With 2,000 calls in flight, it has about twice the
+ * throughput of ioredis with auto-pipelining, at less than half the CPU time per call.
  *
- * It is a development dependency, and loaded only here. An installed dt has it in its bundle.
+ * It is a development dependency and is loaded only here. An installed dt includes it in its bundle.
  */
 async function connectToRedis(port: number): Promise<RedisConnection> {
   const { createClient, RESP_TYPES } = await import("@redis/client");
   const client = createClient({
     socket: { host: "127.0.0.1", port, reconnectStrategy: false },
     RESP: 2,
-    // Values stay bytes, and no call pays for a deadline.
+    // Keep values as bytes, and avoid the cost of a deadline per call.
     commandOptions: { typeMapping: { [RESP_TYPES.BLOB_STRING]: Buffer }, timeout: 0 },
   });
   client.on("error", () => {
-    // The calls that wait fail with it.
+    // Pending calls are rejected with the error.
   });
   await client.connect();
   // `sendCommand` costs less than the client's `set` and `get`.

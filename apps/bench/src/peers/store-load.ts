@@ -8,15 +8,15 @@ export type StoreOperation = (typeof STORE_OPERATIONS)[number];
 
 const FILL_KEYS = 500;
 
-/** The client of a store of keys, whose gets resolve with a `Found`. */
+/** A key-value client whose gets resolve with a `Found`. */
 export interface Store<Found> {
   put(slot: number, key: string, value: Buffer): Promise<unknown>;
   get(slot: number, key: string): Promise<Found>;
-  /** Bytes of the value; null where the key has none. */
+  /** Returns the value's length, or null if the key has none. */
   lengthOf(found: Found): number | null;
 }
 
-/** The same load for any store. Before gets it writes every key, and a get fails unless it has the whole value. */
+/** Builds the same load for any store. For gets, it first writes every key, and each get checks the value's length. */
 export async function prepareLoad<Found>(
   store: Store<Found>,
   op: StoreOperation,
@@ -36,7 +36,7 @@ export async function prepareLoad<Found>(
   const check = (found: Found): void => {
     const length = store.lengthOf(found);
     if (length !== valueSize) {
-      throw new Error(`a get has returned ${length ?? "no"} bytes instead of ${valueSize}`);
+      throw new Error(`a get returned ${length ?? "no"} bytes instead of ${valueSize}`);
     }
   };
   return (slot) => store.get(slot, next()).then(check);

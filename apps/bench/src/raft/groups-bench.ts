@@ -8,18 +8,18 @@ import { measurePuts, type PutLoadOptions } from "./kv-groups.ts";
 import { figuresOf, type Report } from "../harness/report.ts";
 
 export interface GroupsBenchOptions extends GroupsClusterOptions, PutLoadOptions {
-  /** Of the load on many and on few groups, in turn. */
+  /** The number of alternating rounds on many and on few groups. */
   readonly rounds: number;
 }
 
-/** The same load on so few groups is what many are compared with. */
+/** The baseline runs the same load on this many groups. */
 const FEW_GROUPS = 10;
-/** What came with the elections is over, and groups without work sleep. */
+/** Time for the elections to finish and for idle groups to quiesce. */
 const SETTLE_MS = 15_000;
-/** What many groups do after their load, until they sleep, must not slow down the few. */
+/** Time for the many groups to quiesce after their load, so that they do not slow down the baseline. */
 const AFTER_LOAD_MS = 5000;
 
-/** What groups cost that do nothing, and what the same writes cost when they are shared out among many groups. */
+/** Measures the cost of idle groups, and of spreading the same writes over many groups. */
 export async function runGroupsBench(options: GroupsBenchOptions): Promise<Report> {
   const { nodes, groups, seconds, inFlight, valueSize, rounds } = options;
   await using many = await GroupsCluster.start(options);

@@ -18,7 +18,7 @@ export interface GroupsClusterOptions {
 interface Server {
   readonly nodeId: number;
   readonly process: BenchChild;
-  /** Without any group. */
+  /** The heap size before any group was added. */
   readonly emptyBytes: number;
 }
 
@@ -26,13 +26,13 @@ interface Server {
 const ELECTION_MS = 120_000;
 const POLL_MS = 50;
 
-/** Server processes that have the same groups, with their data in a directory that goes with them. */
+/** Server processes that host the same groups, with their data in a temporary directory. */
 export class GroupsCluster {
   readonly groups: number;
   readonly #scratch: Scratch;
   #servers: Server[];
   readonly #client: RaftClient;
-  /** By group id - 1. */
+  /** Indexed by group ID - 1. */
   readonly trees: readonly KvClient[];
 
   static async start(options: GroupsClusterOptions): Promise<GroupsCluster> {
@@ -62,7 +62,7 @@ export class GroupsCluster {
     this.#servers = servers;
     const client = new RaftClient({ endpoints: members });
     this.#client = client;
-    // The servers get the same requests, however many groups share them.
+    // Disable joining, so that the servers get the same requests regardless of the number of groups.
     this.trees = Array.from(
       { length: groups },
       (_, i) => new KvClient(client, { groupId: i + 1, joinPuts: false }),
@@ -73,7 +73,7 @@ export class GroupsCluster {
     return this.#servers.map(({ process }) => process.pid);
   }
 
-  /** What a group adds to the memory of the server where that is most. */
+  /** Returns the heap bytes per group on the server where that is highest. */
   async heapBytesPerGroup(): Promise<number> {
     const added = this.#servers.map(async ({ process, emptyBytes }) => {
       const { heapBytes } = await process.ask<MemorySample>("memory");
@@ -82,7 +82,9 @@ export class GroupsCluster {
     return Math.round(Math.max(...(await Promise.all(added))));
   }
 
-  /** Waits until all servers know the same living leader of every group; resolves with the leaders by group id - 1. */
+  /**
+   * Waits until all servers agree on a live leader for every group. Resolves with the leaders, indexed by group ID - 1.
+   */
   leaders(): Promise<readonly number[]> {
     return poll<readonly number[]>(ELECTION_MS, POLL_MS, async () => {
       const views = await Promise.all(
@@ -99,7 +101,7 @@ export class GroupsCluster {
     });
   }
 
-  /** Ends a server's process as a crash does. */
+  /** Kills a server's process, like a crash. */
   async kill(nodeId: number): Promise<void> {
     const killed = this.#servers.filter((server) => server.nodeId === nodeId);
     this.#servers = this.#servers.filter((server) => server.nodeId !== nodeId);

@@ -14,16 +14,12 @@ import { runGroupsBench, type GroupsBenchOptions } from "./groups-bench.ts";
 import { runGroupsFailover } from "./groups-failover.ts";
 
 export function groupsCommand(): Command {
-  return common("groups", "many groups on the same servers: what they cost idle and busy", 1000)
-    .option("--nodes <n>", "server processes to start", positive, 3)
-    .option("--groups <n>", "groups that all of them have", positive, 1000)
-    .option("--value-size <bytes>", "bytes of a value", valueBytes, 256)
-    .option("--rounds <n>", "rounds of load on many and on few groups", positive, 3)
-    .option(
-      "--kill-node",
-      "kill the one that leads most of them instead, and time the others",
-      false,
-    )
+  return common("groups", "benchmark many groups on the same servers, idle and under load", 1000)
+    .option("--nodes <n>", "number of server processes to start", positive, 3)
+    .option("--groups <n>", "number of groups, each replicated on all servers", positive, 1000)
+    .option("--value-size <bytes>", "value size in bytes", valueBytes, 256)
+    .option("--rounds <n>", "number of rounds of load on many and on few groups", positive, 3)
+    .option("--kill-node", "kill the node that leads the most groups and time the failover", false)
     .action(async (flags: Flags<GroupsBenchOptions> & { readonly killNode: boolean }) => {
       const options = optionsOf(flags);
       options.nodeFlags.unshift(...serverNodeFlags());

@@ -7,21 +7,21 @@ export interface FailoverReport {
   readonly workload: "many groups, a node killed";
   readonly nodes: number;
   readonly groups: number;
-  /** Those that the killed node led. */
+  /** The number of groups that the killed node led. */
   readonly hitGroups: number;
-  /** From the kill until the survivors agree about the leader of every group. */
+  /** The time from the kill until the survivors agree on the leader of every group. */
   readonly ledAgainMs: number;
   readonly limitMs: number;
-  /** Groups that were not hit, and have another leader all the same. */
+  /** Groups that changed leader although the killed node did not lead them. */
   readonly movedGroups: number;
   readonly environment: Environment;
-  /** What must not be; empty when all is well. */
+  /** Failed checks. Empty on success. */
   readonly problems: readonly string[];
 }
 
 const LIMIT_TIMEOUTS = 3;
 
-/** Kills the node that leads most of many groups without work. */
+/** Kills the node that leads the most groups while all groups are idle. */
 export async function runGroupsFailover(
   options: GroupsClusterOptions & { readonly seconds: number },
 ): Promise<FailoverReport> {
@@ -41,7 +41,7 @@ export async function runGroupsFailover(
   const movedGroups = before.filter(isMoved).length;
   const problems = [
     ...(ledAgainMs > limitMs ? [`a group had no leader for more than ${limitMs} ms`] : []),
-    ...(movedGroups > 0 ? [`${movedGroups} groups that were not hit have another leader`] : []),
+    ...(movedGroups > 0 ? [`${movedGroups} unaffected groups changed their leader`] : []),
   ];
   const workload = "many groups, a node killed";
   const figures = { hitGroups, ledAgainMs, limitMs, movedGroups };

@@ -9,17 +9,17 @@ export interface GroupsServerOptions {
   readonly nodeId: number;
   readonly members: readonly Member[];
   readonly path: string;
-  /** Trees with the ids from 1 on. */
+  /** The number of key-value groups. Their IDs start at 1. */
   readonly groups: number;
 }
 
-/** How one server sees its groups, by id. */
+/** One server's view of its groups, in ID order. */
 export interface GroupsView {
-  /** 0 = not known. */
+  /** 0 means unknown. */
   readonly leaders: readonly number[];
 }
 
-/** Groups that are opened at the same time. */
+/** Groups opened concurrently. */
 const BATCH = 50;
 
 const options = JSON.parse(process.argv[2] ?? "{}") as GroupsServerOptions;

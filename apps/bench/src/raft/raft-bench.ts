@@ -32,8 +32,8 @@ const EMPTY_LOG = {
 const ELECTION_MS = 10_000;
 
 /**
- * The bare core: the members of one group in one process, no network, no disk. Each entry is proposed by itself;
- * messages are handed over in rounds, writes are durable at once.
+ * Benchmarks the raft core with all members of a group in one process, without network or disk. Entries are
+ * proposed individually, messages are delivered in rounds, and writes are durable immediately.
  */
 export function runRaftBench(options: RaftBenchOptions): Report {
   const group = new CoreGroup(options.nodes);
@@ -134,7 +134,7 @@ class CoreGroup {
     }
   }
 
-  /** Carries out what the cores say until nothing is left to do. */
+  /** Executes the cores' output until none is left. */
   #exchange(): void {
     let isBusy = true;
     while (isBusy) {

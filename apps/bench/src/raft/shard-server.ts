@@ -1,5 +1,5 @@
-// A server process of `dt bench workers`: argv[2] is a ShardServerOptions as JSON. Each thread of it is a node of its own, with
-// its port, its directory and its share of the groups.
+// A server process of `dt bench workers`. argv[2] is a ShardServerOptions as JSON. Each thread is a
+// separate node with its own port, directory and share of the groups.
 import { once } from "node:events";
 import { join } from "node:path";
 import { isMainThread, parentPort, Worker } from "node:worker_threads";

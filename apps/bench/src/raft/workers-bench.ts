@@ -20,7 +20,7 @@ import { measurePuts } from "./kv-groups.ts";
 import { figuresOf } from "../harness/report.ts";
 import { medianRun, sum } from "../harness/statistics.ts";
 
-/** How the groups of one machine are shared out: processes, and threads in each. */
+/** How one machine's groups are distributed over processes and threads per process. */
 interface Layout {
   readonly name: string;
   readonly processes: number;
@@ -35,7 +35,7 @@ const LAYOUTS: readonly Layout[] = [
   { name: "processes2", processes: 2, threads: 1 },
 ];
 
-/** In all. Every layout gives each thread as many. */
+/** The total number of groups, divided evenly among the threads. */
 const GROUPS = 8;
 
 interface WorkersFlags extends Common {
@@ -44,9 +44,13 @@ interface WorkersFlags extends Common {
 }
 
 export function workersCommand(): Command {
-  return common("workers", "groups of one node on one thread, on several, and in processes", 2000)
-    .option("--value-size <bytes>", "bytes of a value", valueBytes, 256)
-    .option("--rounds <n>", "runs of each, in turn; the medians count", positive, 3)
+  return common(
+    "workers",
+    "compare running a node's groups on one thread, several threads and several processes",
+    2000,
+  )
+    .option("--value-size <bytes>", "value size in bytes", valueBytes, 256)
+    .option("--rounds <n>", "number of alternating rounds; medians are reported", positive, 3)
     .action(async (options: WorkersFlags) => {
       const { inFlight, seconds, valueSize, rounds } = options;
       const runs = await runRounds(rounds, LAYOUTS, (layout) => measure(layout, options));

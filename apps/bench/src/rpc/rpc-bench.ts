@@ -6,15 +6,15 @@ import { figuresOf, type Report, type Scalar } from "../harness/report.ts";
 import { medianRun, sum, rounded } from "../harness/statistics.ts";
 
 export interface RpcBenchOptions extends Omit<EchoRunOptions, "tls"> {
-  /** Calls travel over TLS, and the same without it is measured beside them. */
+  /** Uses TLS, and also measures without it for comparison. */
   readonly tls: boolean;
-  /** Runs of each kind, in turn; the one with the median throughput counts. */
+  /** The number of alternating runs per variant. The run with the median throughput is reported. */
   readonly rounds: number;
 }
 
 /**
- * Echo between two processes over one connection, and in the same run the ceiling: what bare sockets carry when the
- * same bytes of a turn leave in one write. With groups, also the same with one group only; with TLS, the same without.
+ * Benchmarks echo calls between two processes over one connection. The baseline is a raw socket that sends the same
+ * bytes with one write per turn. With groups, it also measures a single group. With TLS, it also measures plain TCP.
  */
 export async function runRpcBench({ tls, ...options }: RpcBenchOptions): Promise<Report> {
   const { size, inFlight, seconds, groups, rounds } = options;
@@ -58,7 +58,7 @@ export async function runRpcBench({ tls, ...options }: RpcBenchOptions): Promise
   };
 }
 
-/** The throughput of the other runs, and our share of it. */
+/** Returns the baseline's throughput and the measured throughput's share of it. */
 function beside(
   name: string,
   opsPerSec: number,

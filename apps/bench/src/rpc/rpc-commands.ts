@@ -20,22 +20,22 @@ import { runIdleBench } from "./idle/rpc-idle-bench.ts";
 import { runSoakBench, type SoakPoint } from "./soak/rpc-soak-bench.ts";
 import { printComparison } from "../peers/comparison.ts";
 
-/** The workloads of the rpc layer alone. */
+/** The benchmarks of the RPC layer. */
 export function rpcCommands(): Command[] {
   return [rpcCommand(), idleCommand(), soakCommand()];
 }
 
 function rpcCommand(): Command {
-  return common("rpc", "echo between two processes over one connection, beside bare sockets", 1000)
-    .option("--size <bytes>", "bytes of a body", positive, 128)
+  return common("rpc", "benchmark echo calls over one connection against raw sockets", 1000)
+    .option("--size <bytes>", "body size in bytes", positive, 128)
     .option(
       "--groups <n>",
-      "spread the calls over so many groups, and compare with one",
+      "spread the calls over this many groups and compare with one group",
       natural,
       0,
     )
-    .option("--tls", "over TLS, with the same without it beside", false)
-    .option("--rounds <n>", "rounds of each kind; the median counts", positive, 1)
+    .option("--tls", "use TLS and compare with plain TCP", false)
+    .option("--rounds <n>", "number of rounds per variant; the median is reported", positive, 1)
     .action(async (options: Flags<RpcBenchOptions>) => {
       print(await runRpcBench(optionsOf(options)), options.output);
     });
@@ -49,9 +49,9 @@ interface IdleFlags {
 
 function idleCommand(): Command {
   return new Command("rpc-idle")
-    .description("memory and traffic of many connections that do nothing")
-    .option("--connections <n>", "connections", positive, 10_000)
-    .option("--seconds <s>", "how long they idle", duration, 30)
+    .description("measure the memory and traffic of many idle connections")
+    .option("--connections <n>", "number of connections", positive, 10_000)
+    .option("--seconds <s>", "how long the connections stay idle", duration, 30)
     .addOption(outputOption())
     .action(async (options: IdleFlags) => {
       const problem = openFilesProblem(options.connections, openFilesLimit());
@@ -72,12 +72,14 @@ interface SoakFlags extends IdleFlags {
 
 function soakCommand(): Command {
   return new Command("rpc-soak")
-    .description("calls at a steady rate while connections are cut at random, each accounted for")
-    .option("--seconds <s>", "length of the run", duration, 600)
-    .option("--connections <n>", "connections", positive, 8)
-    .option("--size <bytes>", "bytes of a body", positive, 128)
-    .option("--load <percent>", "share of what was measured as the full load", positive, 50)
-    .option("--cut-every <s>", "time between two cuts", duration, 1)
+    .description(
+      "send calls at a steady rate while connections are cut at random, and verify each outcome",
+    )
+    .option("--seconds <s>", "duration of the run", duration, 600)
+    .option("--connections <n>", "number of connections", positive, 8)
+    .option("--size <bytes>", "body size in bytes", positive, 128)
+    .option("--load <percent>", "load as a percentage of the measured capacity", positive, 50)
+    .option("--cut-every <s>", "interval between cuts", duration, 1)
     .addOption(outputOption())
     .action(async (options: SoakFlags) => {
       const report = await runSoakBench({
@@ -103,9 +105,9 @@ function formatPoint(point: SoakPoint): string {
 }
 
 export function compareGrpcCommand(): Command {
-  return common("grpc", "the same echo against @grpc/grpc-js, in turn", 1000)
-    .option("--size <bytes>", "bytes of a body", positive, 128)
-    .option("--rounds <n>", "rounds of each side; the median counts", positive, 3)
+  return common("grpc", "compare echo calls with @grpc/grpc-js, in alternating rounds", 1000)
+    .option("--size <bytes>", "body size in bytes", positive, 128)
+    .option("--rounds <n>", "number of rounds per side; the median is reported", positive, 3)
     .action(async (options: Flags<CompareGrpcOptions>) => {
       printComparison(await compareWithGrpc(optionsOf(options)), options.output);
     });

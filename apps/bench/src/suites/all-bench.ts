@@ -20,14 +20,14 @@ type Medians = Omit<Figures, "maxUs" | "errors">;
 interface Bench {
   readonly command: string;
   readonly ours: Medians;
-  /** Null without another build, and where it does not know the workload. */
+  /** Null without another build, or if that build does not support the workload. */
   readonly theirs: Medians | null;
 }
 
 interface AllReport {
   /** The commit of the other build; null without one. */
   readonly against: string | null;
-  /** Operations a second, ours to theirs, by workload: above 1 this build is faster. */
+  /** This build's throughput divided by the other's, by workload. Above 1, this build is faster. */
   readonly ratios: Readonly<Record<string, number>>;
   readonly benches: Readonly<Record<string, Bench>>;
   readonly rounds: number;
@@ -45,11 +45,16 @@ interface AllFlags {
 
 export function allCommand(): Command {
   return new Command("all")
-    .description("the standard workloads, in turn with those of another commit when one is given")
-    .option("--against <commit>", "build this commit beside this one, and compare")
-    .option("--rounds <n>", "runs of each workload and build; the medians count", positive, 3)
-    .option("--seconds <s>", "length of each run", duration, 4)
-    .option("--only <text>", "only workloads whose name contains this", "")
+    .description("run the standard workloads, optionally alternating with another commit")
+    .option("--against <commit>", "build this commit and compare with it")
+    .option(
+      "--rounds <n>",
+      "number of runs per workload and build; medians are reported",
+      positive,
+      3,
+    )
+    .option("--seconds <s>", "duration of each run", duration, 4)
+    .option("--only <text>", "run only workloads whose name contains this text", "")
     .addOption(outputOption())
     .action(
       reportingBuildErrors(async (flags: AllFlags) => {
@@ -85,15 +90,15 @@ async function runAll({ against, rounds, seconds, only }: AllFlags): Promise<All
   return { against: other?.commit ?? null, ratios, benches, rounds, seconds, environment };
 }
 
-/** What is run of one build. */
+/** The program and command of one build. */
 interface Side {
   readonly program: string;
   readonly command: string;
 }
 
 /**
- * The same work for another build; null when it cannot do that. The first release has no `--lease-reads`: several of its nodes
- * always read by a lease, and never by a round of heartbeats.
+ * Returns the equivalent command for another build, or null if there is none. The first release has
+ * no `--lease-reads`, because it always uses lease reads with several nodes.
  */
 async function commandFor(program: string, command: string): Promise<string | null> {
   if (command.startsWith("mq ") && !(await knowsOption(program, "mq", "--replicas"))) {
@@ -109,7 +114,7 @@ async function commandFor(program: string, command: string): Promise<string | nu
   return command.includes(LEASE_READS) ? command.replace(` ${LEASE_READS}`, "") : null;
 }
 
-/** Whoever begins changes from round to round: the machine may become slower meanwhile. */
+/** Alternates which build runs first, because the machine's speed may drift. */
 async function measureInTurn(
   own: Side,
   other: Side | null,
@@ -162,7 +167,7 @@ function format(report: AllReport, output: OutputFormat): string {
       name,
       theirs === null
         ? describe(ours)
-        : `${report.ratios[name]}  ${describe(ours)}; the other ${describe(theirs)}`,
+        : `${report.ratios[name]}  ${describe(ours)}; other build: ${describe(theirs)}`,
     ]),
   );
 }

@@ -9,15 +9,15 @@ import { printProgress, failMissing } from "../harness/command-options.ts";
 
 const runFile = promisify(execFile);
 
-/** The commit is not there, or it cannot be built. */
+/** The commit does not exist or cannot be built. */
 class BuildError extends Error {
   override readonly name = "BuildError";
 }
 
 export interface OtherBuild {
-  /** In full. */
+  /** The full hash. */
   readonly commit: string;
-  /** Its dt.mjs. */
+  /** The path of the build's dt.mjs. */
   readonly program: string;
 }
 
@@ -34,7 +34,7 @@ export function reportingBuildErrors<Options>(
     });
 }
 
-/** Builds another commit of this repository, beside it, and keeps the build for the next time. */
+/** Builds another commit of this repository in a cache directory, and reuses that build later. */
 export async function buildOther(revision: string): Promise<OtherBuild> {
   const root = await git(fileURLToPath(new URL(".", import.meta.url)), [
     "rev-parse",

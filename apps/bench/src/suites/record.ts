@@ -19,7 +19,7 @@ interface Recorded extends Measured {
   readonly command: string;
 }
 
-/** Runs the workloads, each in processes of its own; of several rounds the one with the median throughput is kept. */
+/** Runs each workload in separate processes and saves the round with the median throughput. */
 export async function recordResults(options: RecordOptions): Promise<void> {
   const { out: directory, rounds, seconds, only } = options;
   const [, program = ""] = process.argv;
@@ -34,7 +34,7 @@ export async function recordResults(options: RecordOptions): Promise<void> {
   }
 }
 
-/** The recorded figures as a table in Markdown. */
+/** Formats the recorded results as a Markdown table. */
 export function formatResults(directory: string): string {
   const rows = readdirSync(directory)
     .filter((file) => file.endsWith(".json"))

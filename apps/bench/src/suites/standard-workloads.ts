@@ -5,10 +5,10 @@ import type { Figures } from "../harness/report.ts";
 const runFile = promisify(execFile);
 
 export const LEASE_READS = "--lease-reads";
-/** A build without it sends each put with a request of its own anyway. */
+/** A build without this flag always sends each put as a separate request. */
 export const NO_JOIN_PUTS = "--no-join-puts";
 
-/** What is measured again and again: a name and the arguments behind `dt bench`. */
+/** The standard workloads, each with its name and its arguments to `dt bench`. */
 export const STANDARD_WORKLOADS: readonly (readonly [string, string])[] = [
   ["rpc-1000", "rpc --in-flight 1000"],
   ["rpc-1", "rpc --in-flight 1"],
@@ -45,9 +45,9 @@ export interface Measured extends Figures {
   readonly environment: { readonly fsync: string };
 }
 
-/** Runs `dt bench` of the build that `program`, a dt.mjs, belongs to, in processes of its own. */
+/** Runs `dt bench` in a separate process. `program` is the dt.mjs of a build. */
 export async function measure(program: string, args: string): Promise<Measured> {
-  // A client whose new space V8 chooses by chance is slower in half of all starts.
+  // Fix the size of V8's new space. Otherwise the client is slower in half of all starts.
   const node = ["--min-semi-space-size=16", program, "bench", ...args.split(" "), "-o", "json"];
   const { stdout } = await runFile(process.execPath, node, { maxBuffer: 1 << 24 });
   return JSON.parse(stdout) as Measured;

@@ -9,7 +9,7 @@ import { buildOther, reportingBuildErrors } from "./other-build.ts";
 import type { OutputFormat } from "../harness/report.ts";
 import { runRounds } from "../harness/rounds.ts";
 
-/** Turns in which the code of both sides becomes as fast as it gets. */
+/** Turns that let the JIT optimize both sides before the measurement. */
 const WARM_UP_TURNS = 8;
 const KEYS = 100_000;
 
@@ -21,7 +21,7 @@ interface Workload {
   readonly leaseReads: boolean;
 }
 
-/** What a worker is told. */
+/** The configuration of a worker. */
 export interface TurnsSide extends Workload {
   /** The dt.mjs of its build. */
   readonly program: string;
@@ -31,7 +31,7 @@ export interface TurnsSide extends Workload {
 
 export interface Turn {
   readonly opsPerSec: number;
-  /** Processor time of the client for an operation, in microseconds. */
+  /** Client CPU time per operation, in microseconds. */
   readonly clientUs: number;
 }
 
@@ -45,16 +45,16 @@ interface TurnsFlags extends Workload {
 
 export function turnsCommand(): Command {
   return new Command("turns")
-    .description("reads or writes of this build and another one, in short turns")
-    .requiredOption("--against <commit>", "the other build")
+    .description("compare reads or writes with another build, in short alternating turns")
+    .requiredOption("--against <commit>", "commit of the other build")
     .addOption(choiceOption("--op <op>", "operation", ["put", "get", "mixed"]))
-    .option("--nodes <n>", "server processes of each build", positive, 1)
-    .option("--in-flight <n>", "operations under way at any time", positive, 2000)
-    .option("--value-size <bytes>", "bytes of a value", positive, 256)
-    .option("--lease-reads", "read by a lease, as the first release always does", false)
-    .option("--turns <n>", "turns of each build", positive, 100)
-    .option("--turn-ms <ms>", "length of a turn", positive, 250)
-    .option("--dir <path>", "where to keep data; on a real disk", tmpdir())
+    .option("--nodes <n>", "number of server processes per build", positive, 1)
+    .option("--in-flight <n>", "number of operations in flight", positive, 2000)
+    .option("--value-size <bytes>", "value size in bytes", positive, 256)
+    .option("--lease-reads", "use lease reads, which the first release always does", false)
+    .option("--turns <n>", "number of turns per build", positive, 100)
+    .option("--turn-ms <ms>", "duration of a turn", positive, 250)
+    .option("--dir <path>", "data directory; use a real disk", tmpdir())
     .addOption(outputOption())
     .action(
       reportingBuildErrors(async (flags: TurnsFlags) =>
@@ -85,7 +85,7 @@ async function compareInTurns(flags: TurnsFlags): Promise<Readonly<Record<string
   };
 }
 
-/** One side after the other, and who begins changes: what slows the machine down slows both. */
+/** Runs the sides one after the other in alternating order, so that machine slowdowns affect both equally. */
 export async function takeTurns(
   sides: readonly TurnsSide[],
   turns: number,

@@ -1,4 +1,4 @@
-// A side of `dt bench turns`: a cluster of one build, and the client of the same build.
+// One side of `dt bench turns`: a cluster and a client of the same build.
 import { once } from "node:events";
 import { pathToFileURL } from "node:url";
 import { KvLoad } from "../kv/kv-load.ts";
@@ -6,7 +6,7 @@ import type { KvTarget } from "../kv-target.ts";
 import type { Turn, TurnsSide } from "./turns-bench.ts";
 
 const side = JSON.parse(process.argv[2] ?? "") as TurnsSide;
-// From the build's own modules: its client, too, is what is measured.
+// Load the build's own modules, because its client is measured too.
 const modules = new URL("../../bench/dist/src/kv-target.js", pathToFileURL(side.program));
 const build = (await import(modules.href)) as { readonly KvTarget: typeof KvTarget };
 const target = await build.KvTarget.open({

@@ -33,35 +33,32 @@ export interface UpgradeOptions {
   readonly inFlight: number;
   readonly valueSize: number;
   readonly keys: number;
-  /** Groups that share the keys and the writes in flight, the config group included. Default 1. */
+  /** The number of groups that share the keys and the writes in flight, including the config group. Default 1. */
   readonly groups?: number;
-  /** The `dt.mjs` of the build that the cluster begins with. */
+  /** The `dt.mjs` of the build to upgrade from. */
   readonly from: string;
   readonly onProgress: (line: string) => void;
 }
 
 export interface UpgradeResult {
   readonly report: Report;
-  /** Calls that failed, writes that are gone, logs that differ; empty when all is well. */
+  /** Failed calls, lost writes and log differences. Empty on success. */
   readonly problems: readonly string[];
 }
 
-/** Beside the configuration of a node: the server program that its next start runs. */
+/** The file next to a node's configuration that names the server program for its next start. */
 export const BUILD_FILE = "build";
 
 const LAUNCHER = fileURLToPath(new URL("upgrade-server.js", import.meta.url));
 const STOP_MS = 20_000;
-/** How long nodes of both builds work together after each step. */
+/** How long the mixed-version cluster runs after each step. */
 const MIXED_MS = 2000;
 const SETTLE_MS = 60_000;
 const RETRY_MS = 100;
 const WARM_UP_MS = 1000;
 const run = promisify(execFile);
 
-/**
- * Replaces the processes of a cluster, one node after the other, by those of this build. Clients of both builds call it all the
- * time.
- */
+/** Performs a rolling upgrade to this build while clients of both builds call the cluster. */
 export async function runUpgrade(options: UpgradeOptions): Promise<UpgradeResult> {
   using scratch = createScratch(options.directory, "upgrade");
   const cluster = await prepareCluster({
@@ -114,7 +111,7 @@ async function upgrade(cluster: Cluster, options: UpgradeOptions): Promise<Upgra
         await node.stop(STOP_MS);
         useBuild(node, after);
         await node.start();
-        onProgress(`node ${node.nodeId} runs this build`);
+        onProgress(`node ${node.nodeId} is upgraded`);
         await pause(MIXED_MS);
       }
       await callAsBefore("at the end");
@@ -146,7 +143,7 @@ async function upgrade(cluster: Cluster, options: UpgradeOptions): Promise<Upgra
   return { report, problems };
 }
 
-/** The tree of the config group, and those of new groups on all nodes. */
+/** Returns clients for the config group and for new groups replicated on all nodes. */
 async function treesOf(target: KvTarget, cluster: Cluster, count: number): Promise<KvClient[]> {
   if (count === 1) {
     return [target.kv];
@@ -167,7 +164,7 @@ function useBuild({ configFile }: ClusterNode, main: string): void {
   writeFileSync(join(dirname(configFile), BUILD_FILE), main);
 }
 
-/** What is new, such as transactions, begins when every node knows it. */
+/** New features, such as transactions, are enabled once every node supports them. */
 async function waitForTransactions(kv: KvClient): Promise<void> {
   await poll(SETTLE_MS, RETRY_MS, () =>
     kv.txn({ success: [{ op: "get", key: "earlier" }] }).catch((error: Error) => error),
@@ -176,14 +173,19 @@ async function waitForTransactions(kv: KvClient): Promise<void> {
 
 export function upgradeCommand(): Command {
   return new Command("upgrade")
-    .description("upgrade a cluster of another commit to this build, node by node, under load")
-    .requiredOption("--from <commit>", "the commit that it begins with; it is built first")
-    .option("--nodes <n>", "server processes", positive, 3)
-    .option("--keys <n>", "different keys", positive, 20_000)
-    .option("--groups <n>", "groups that share the load; bdf1e77 has only one", positive, 1)
-    .option("--in-flight <n>", "writes under way", positive, 200)
-    .option("--value-size <bytes>", "bytes of a value", valueBytes, 256)
-    .option("--dir <path>", "where to keep the data; on a real disk", tmpdir())
+    .description("run a rolling upgrade from another commit to this build under load")
+    .requiredOption("--from <commit>", "commit to upgrade from; it is built first")
+    .option("--nodes <n>", "number of server processes", positive, 3)
+    .option("--keys <n>", "number of distinct keys", positive, 20_000)
+    .option(
+      "--groups <n>",
+      "number of groups that share the load; bdf1e77 supports only one",
+      positive,
+      1,
+    )
+    .option("--in-flight <n>", "number of writes in flight", positive, 200)
+    .option("--value-size <bytes>", "value size in bytes", valueBytes, 256)
+    .option("--dir <path>", "data directory; use a real disk", tmpdir())
     .addOption(outputOption())
     .action(
       reportingBuildErrors(async (flags: Flags<UpgradeOptions>) => {

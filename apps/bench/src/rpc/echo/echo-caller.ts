@@ -4,9 +4,9 @@ export interface HostPort {
   readonly port: number;
 }
 
-/** The client's side of an echo workload. */
+/** The client side of an echo workload. */
 export interface EchoCaller {
-  /** One echo; resolves with the length of the reply in bytes. */
+  /** Makes one call. Resolves with the length of the response in bytes. */
   call(): Promise<number>;
   close(): Promise<void>;
 }

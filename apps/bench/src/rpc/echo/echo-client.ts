@@ -1,4 +1,4 @@
-// The client process of the echo workloads: argv[2] is an EchoClientOptions as JSON, the result goes to the parent.
+// The client process of the echo workloads. argv[2] is an EchoClientOptions as JSON. The result is sent to the parent.
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { connect } from "node:net";
@@ -27,7 +27,7 @@ export interface EchoClientOptions {
   readonly ca?: string | undefined;
 }
 
-/** What one run has measured; the processor time is null where the system does not tell. */
+/** The result of one run. CPU figures are null if they are unavailable. */
 export interface EchoResult extends LoopResult {
   readonly clientCores: number | null;
   readonly serverCores: number | null;
@@ -35,7 +35,7 @@ export interface EchoResult extends LoopResult {
   readonly serverNsPerCall: number | null;
 }
 
-/** One call of so many is timed. */
+/** One in this many calls is timed. */
 const SAMPLE_EVERY = 8;
 
 class SideUsage {
@@ -95,7 +95,7 @@ async function callInTurn(
   const { size, inFlight, warmUpMs, measureMs } = options;
   const caller = await openCaller(options, randomBytes(size));
   if ((await caller.call()) !== size) {
-    throw new Error("the echo has another length than the call");
+    throw new Error("the echoed body has a different length than the request");
   }
   const sampleEvery = inFlight >= SAMPLE_EVERY ? SAMPLE_EVERY : 1;
   const loop = { inFlight, warmUpMs, measureMs, sampleEvery, onMeasure, onEnd };
@@ -111,7 +111,7 @@ async function openCaller(options: EchoClientOptions, body: Buffer): Promise<Ech
     : openRpcCaller(address, body, timeoutMs, groups, ca);
 }
 
-/** Frames over a bare socket: nothing of a call is left, so there is no latency of one either. */
+/** Bounces frames over a raw socket. There are no individual calls, so no latency is measured. */
 async function bounce(
   options: EchoClientOptions,
   onMeasure: () => void,

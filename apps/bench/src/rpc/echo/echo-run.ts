@@ -9,15 +9,15 @@ export interface EchoRunOptions {
   readonly size: number;
   readonly inFlight: number;
   readonly seconds: number;
-  /** Groups that the calls go to in turn; 0 for none. */
+  /** The number of groups that receive the calls round-robin, or 0 for none. */
   readonly groups: number;
-  /** Calls travel over TLS with this certificate. Default: without. */
+  /** The certificate for TLS. Default: no TLS. */
   readonly tls?: TlsPair | undefined;
-  /** Flags for Node in both processes. */
+  /** Node.js flags for both processes. */
   readonly nodeFlags: readonly string[];
 }
 
-/** argv[2] of a server of ours, as JSON. */
+/** The JSON in argv[2] of an echo server. */
 export interface EchoServerOptions {
   readonly groups: number;
   readonly tls?: TlsPair | undefined;
@@ -25,7 +25,7 @@ export interface EchoServerOptions {
 
 export const ECHO_TIMEOUT_MS = 10_000;
 
-/** Echo over one connection between two processes that both end with the run. */
+/** Runs an echo workload over one connection between two new processes. */
 export async function runEcho(
   protocol: EchoProtocol,
   options: EchoRunOptions,
@@ -50,7 +50,7 @@ export async function runEcho(
   return await client.next<EchoResult>();
 }
 
-/** A certificate of 127.0.0.1 that vouches for itself, with its key: PEM. */
+/** A self-signed certificate for 127.0.0.1 and its key, in PEM format. */
 interface TlsPair {
   readonly cert: string;
   readonly key: string;

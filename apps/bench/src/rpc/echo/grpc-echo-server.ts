@@ -1,4 +1,4 @@
-// The other process of `dt bench compare grpc`: answers each call with its own body, on @grpc/grpc-js with its defaults.
+// The server process of `dt bench compare grpc`. It echoes each call, using @grpc/grpc-js with default settings.
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { announce } from "../../harness/announce.ts";
 import { GRPC_ECHO } from "./grpc-echo.ts";

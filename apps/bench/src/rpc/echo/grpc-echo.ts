@@ -5,7 +5,7 @@ function sameBytes(bytes: Buffer): Buffer {
   return bytes;
 }
 
-/** A unary method whose messages are bytes: neither side spends time on protobuf. */
+/** A unary method with raw byte messages, so neither side spends time on protobuf. */
 export const GRPC_ECHO = {
   path: "/dt.bench.Echo/Echo",
   requestStream: false,
@@ -16,7 +16,7 @@ export const GRPC_ECHO = {
   responseDeserialize: sameBytes,
 } as const;
 
-/** Calls a grpc-js echo server over one connection: a promise and a deadline for each call. */
+/** Calls a grpc-js echo server over one connection, with a promise and a deadline for each call. */
 export function openGrpcCaller(address: HostPort, body: Buffer, timeoutMs: number): EchoCaller {
   const client = new Client(`${address.host}:${address.port}`, credentials.createInsecure());
   return {

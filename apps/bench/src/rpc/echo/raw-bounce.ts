@@ -2,17 +2,17 @@
 import type { Socket } from "node:net";
 
 const LENGTH_BYTES = 4;
-/** Header of a frame as @dt/rpc has it: the ceiling carries the same bytes. */
+/** The frame header size of @dt/rpc, so that the baseline carries the same bytes. */
 const FRAME_HEADER_BYTES = 16;
 const SLAB_BYTES = 64 * 1024;
 const NOTHING: Buffer = Buffer.alloc(0);
 
 /**
- * Sends every frame that arrives back, all of one turn in one write, and does nothing else: what two processes can
- * carry over one socket when a call costs nothing. Both ends do it; one of them throws the first frames in.
+ * Sends every received frame back, with one write per turn. This gives the upper bound for one socket between
+ * two processes when calls cost nothing. Both ends run it, and one sends the initial frames.
  */
 export class RawBounce {
-  /** Frames that have arrived. */
+  /** The number of frames received. */
   frames = 0;
   isStopped = false;
   readonly #socket: Socket;
@@ -27,7 +27,7 @@ export class RawBounce {
     socket.on("data", (chunk: Buffer) => this.#onData(chunk));
   }
 
-  /** `count` frames with a body of `size` bytes. */
+  /** Sends `count` initial frames with a body of `size` bytes. */
   serve(count: number, size: number): void {
     const frame = Buffer.alloc(FRAME_HEADER_BYTES + size, 7);
     frame.writeUInt32BE(frame.length - LENGTH_BYTES);
@@ -54,7 +54,7 @@ export class RawBounce {
     this.#flush();
   }
 
-  /** Completes the frame that straddles chunks, if it can; returns where the next one starts. */
+  /** Completes a frame that spans chunks, if possible. Returns the start of the next frame. */
   #join(chunk: Buffer): number {
     const joined = Buffer.concat([this.#rest, chunk]);
     const end = LENGTH_BYTES + (joined.length < LENGTH_BYTES ? 0 : lengthAt(joined, 0));
@@ -86,7 +86,7 @@ export class RawBounce {
     this.#pos += end - start;
   }
 
-  /** While a write is on its way the frames collect. */
+  /** Frames accumulate while a write is in flight. */
   #flush(): void {
     if (this.#written.length === 0) {
       this.#write();

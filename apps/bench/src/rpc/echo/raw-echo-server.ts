@@ -1,4 +1,4 @@
-// The other process of the raw ceiling: a plain socket server that sends frames back.
+// The server process of the raw socket baseline. It sends frames back.
 import { createServer } from "node:net";
 import { announce } from "../../harness/announce.ts";
 import { RawBounce } from "./raw-bounce.ts";

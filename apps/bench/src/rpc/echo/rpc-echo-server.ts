@@ -1,5 +1,4 @@
-// The other process of `dt bench rpc`: answers each call with its own body, in group 0 and in the groups
-// that argv[2] tells.
+// The server process of `dt bench rpc`. It echoes each call in group 0 and in the groups given in argv[2].
 import { CommandTable, RpcServer, type IncomingRequest } from "@dt/rpc";
 import type { ByteWriter } from "@dt/codec";
 import { announce } from "../../harness/announce.ts";

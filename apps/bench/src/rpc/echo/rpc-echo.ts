@@ -4,7 +4,10 @@ import type { EchoCaller, HostPort } from "./echo-caller.ts";
 
 export const ECHO_COMMAND = 256;
 
-/** Calls an echo server over one connection: a promise and a deadline for each call. `groups` 0 is no group, without `ca` no TLS. */
+/**
+ * Calls an echo server over one connection, with a promise and a deadline for each call. `groups`
+ * is 0 for no group. TLS is used if `ca` is set.
+ */
 export async function openRpcCaller(
   address: HostPort,
   body: Buffer,

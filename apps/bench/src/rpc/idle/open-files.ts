@@ -1,24 +1,24 @@
 import { readFileSync } from "node:fs";
 
-/** What a process needs besides the sockets of a workload. */
+/** File descriptors that a process needs besides the workload's sockets. */
 const OTHER_FILES = 100;
 
-/** How many files a process may have open; null where the system does not tell. */
+/** Returns the open file limit, or null if it is unavailable. */
 export function openFilesLimit(): number | null {
   try {
     const line = /^Max open files +(\d+)/mu.exec(readFileSync("/proc/self/limits", "utf8"));
     return line === null ? null : Number(line[1]);
   } catch {
-    // Another system: the workload will say itself what fails.
+    // Not Linux. The workload will report its own error if it hits a limit.
     return null;
   }
 }
 
-/** What stands against so many connections in one process; null when nothing does. */
+/** Returns an error message if one process cannot open this many connections, and null otherwise. */
 export function openFilesProblem(connections: number, limit: number | null): string | null {
   const needed = connections + OTHER_FILES;
   return limit === null || needed <= limit
     ? null
-    : `${connections} connections need ${needed} open files in each process, the limit is ${limit}: ` +
-        `raise it with "ulimit -n ${needed}" or take fewer with --connections ${limit - OTHER_FILES}`;
+    : `${connections} connections need ${needed} open files in each process, but the limit is ${limit}: ` +
+        `raise it with "ulimit -n ${needed}" or use --connections ${limit - OTHER_FILES}`;
 }

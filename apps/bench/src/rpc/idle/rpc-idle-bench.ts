@@ -9,15 +9,15 @@ import { rounded } from "../../harness/statistics.ts";
 
 export interface IdleBenchOptions {
   readonly connections: number;
-  /** How long they idle. */
+  /** How long the connections stay idle. */
   readonly seconds: number;
 }
 
-/** One look at a process with idle connections. */
+/** A sample of a process with idle connections. */
 export interface IdleSample {
   readonly memory: MemorySample;
   readonly connections: number;
-  /** Sent and received so far; counted by the server only. */
+  /** Total frames sent and received. Only the server counts them. */
   readonly frames: number;
   readonly bytes: number;
 }
@@ -34,25 +34,25 @@ export interface IdleReport {
   /** Heap and buffers for each connection, in bytes. */
   readonly serverHeapPerConnection: number;
   readonly clientHeapPerConnection: number;
-  /** What the kernel and the allocator add is in here. */
+  /** Includes kernel and allocator overhead. */
   readonly serverRssPerConnection: number;
-  /** Frames that the server sends and receives for a connection in a second: pings and their answers. */
+  /** Pings and pongs that the server sends and receives, per connection and second. */
   readonly framesPerConnectionPerSecond: number;
   readonly bytesPerConnectionPerSecond: number;
   readonly serverCores: number | null;
   readonly clientCores: number | null;
   readonly environment: Environment;
-  /** What must not be; empty when all is well. */
+  /** Failed checks. Empty on success. */
   readonly problems: readonly string[];
 }
 
-/** Heap that an idle connection may take at each end. */
+/** The heap limit for an idle connection at each end. */
 const IDLE_HEAP_LIMIT_BYTES = 32 * 1024;
-/** Each side pings after 5 s of silence, and a ping of either is a sign of life for both. */
+/** Each side pings after 5 s of silence, and a ping from either side counts as activity for both. */
 const FRAMES_LIMIT_PER_SECOND = 0.8;
 const FLAGS = ["--expose-gc"];
 
-/** Many connections that do nothing, in a server and a client process. Throws when the system allows too few files. */
+/** Measures many idle connections between a server and a client process. Throws if the open file limit is too low. */
 export async function runIdleBench(options: IdleBenchOptions): Promise<IdleReport> {
   const { connections, seconds } = options;
   const problem = openFilesProblem(connections, openFilesLimit());

@@ -4,7 +4,7 @@ import { announce } from "../../harness/announce.ts";
 import { sampleMemory } from "../../harness/memory-sample.ts";
 import type { IdleSample, IdleClientOptions } from "./rpc-idle-bench.ts";
 
-/** Connections that are made at the same time. */
+/** Connections opened concurrently. */
 const BATCH = 100;
 
 const { address, connections } = JSON.parse(process.argv[2] ?? "{}") as IdleClientOptions;

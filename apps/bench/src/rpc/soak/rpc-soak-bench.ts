@@ -10,7 +10,7 @@ export interface SoakOptions {
   readonly seconds: number;
   readonly connections: number;
   readonly size: number;
-  /** Share of the full load, 0 to 1. */
+  /** The fraction of the measured capacity, 0 to 1. */
   readonly load: number;
   /** Time between two cuts. */
   readonly cutEveryMs: number;
@@ -55,19 +55,23 @@ export interface SoakReport {
   readonly cuts: number;
   readonly tally: SoakCounts;
   readonly curve: readonly SoakPoint[];
-  /** When all its connections are closed. */
+  /** The client's heap after all its connections are closed. */
   readonly clientHeapAtEndBytes: number;
   readonly environment: Environment;
-  /** What must not be; empty when all is well. */
+  /** Failed checks. Empty on success. */
   readonly problems: readonly string[];
 }
 
-/** Of the curve; a short run has one for each second, each costs a collection of garbage in both processes. */
+/**
+ * Bounds on the points of the curve. A short run has one per second. Each costs a garbage collection in both processes.
+ */
 const MAX_POINTS = 30;
 const MIN_POINTS = 3;
 const FLAGS = ["--expose-gc"];
-/** The heap is flat when the last third of the curve is no more than this above the first one after the warm-up. */
-/** A shorter run ends before the heap has found its size. */
+/**
+ * Heap growth is checked only in runs of at least this length, because the heap needs time to stabilize. After the
+ * warm-up, the last third of the curve may exceed the first third by GROWTH_SHARE plus GROWTH_BYTES.
+ */
 const GROWTH_SECONDS = 30;
 const GROWTH_SHARE = 0.1;
 const GROWTH_BYTES = 2 * 1024 * 1024;
@@ -75,8 +79,8 @@ const GROWTH_BYTES = 2 * 1024 * 1024;
 const OWN_RESOURCES: readonly string[] = ["PipeWrap", "TTYWrap", "FileHandle", "Immediate"];
 
 /**
- * Calls at a steady rate while connections are cut at random from either side. Every call is accounted for: it was
- * answered, or failed with a code, and what is said not to have been executed was not.
+ * Sends calls at a steady rate while either side cuts connections at random. Verifies that every call gets
+ * a response or a coded error, and that calls reported as not executed were not executed.
  */
 export async function runSoakBench(options: SoakOptions): Promise<SoakReport> {
   const { connections, size, load, seconds } = options;
@@ -105,7 +109,7 @@ export async function runSoakBench(options: SoakOptions): Promise<SoakReport> {
   };
 }
 
-/** Cuts connections and takes the points of the curve. */
+/** Cuts connections and samples the curve. */
 async function follow(
   server: BenchChild,
   client: BenchChild,
@@ -154,10 +158,10 @@ function outcomeProblems(end: SoakClientSample, server: SoakServerSample): strin
   const lost = end.started - end.replied - sum(Object.values(end.failed), Number);
   const counts: readonly (readonly [number, string])[] = [
     [lost, "calls have no outcome"],
-    [end.wrong, "replies were those of other calls"],
-    [end.promisesBroken, "calls were executed that are said not to have been"],
+    [end.wrong, "responses belonged to other calls"],
+    [end.promisesBroken, "calls were executed although their error reported otherwise"],
     [server.doubled, "calls were handled twice"],
-    [server.connections, "connections are left on the server"],
+    [server.connections, "connections remain open on the server"],
   ];
   for (const [count, text] of counts) {
     if (count !== 0) {

@@ -33,7 +33,7 @@ async function answer(question: unknown): Promise<void> {
     isOver = true;
     await paced;
     await load.close();
-    // Handles leave the list of resources a turn after their end was reported.
+    // Handles leave the resource list one turn after their close event.
     await pause(100);
   }
   process.send?.(await sample());

@@ -1,4 +1,4 @@
-// The server process of `dt bench rpc-soak`: notes each call it handles, and cuts a connection when told to.
+// The server process of `dt bench rpc-soak`. It records each handled call and cuts a connection on request.
 import { randomInt } from "node:crypto";
 import { RpcError, RpcServer } from "@dt/rpc";
 import { announce } from "../../harness/announce.ts";
@@ -29,7 +29,7 @@ process.on("message", (question) => {
   if (question === "cut") {
     const connections = [...server.connections];
     if (connections.length > 0) {
-      // An unexpected end as the other side sees it: no goodbye, and what was buffered is lost.
+      // The peer sees an abrupt disconnect without a goodbye, and buffered data is lost.
       connections[randomInt(connections.length)]?.destroy(CUT);
       cuts++;
     }

@@ -1,4 +1,4 @@
-/** Remembers which of the latest serial numbers were seen: a bit for each, in a ring. */
+/** A ring bitmap of the recently seen serial numbers. */
 export class SerialWindow {
   readonly #size: number;
   readonly #bits: Uint8Array;
@@ -24,7 +24,7 @@ export class SerialWindow {
     return !wasSeen;
   }
 
-  /** Whether it was seen; true for one that is too old to know, which nobody should ask for. */
+  /** Whether the serial was seen. Returns true for one that is older than the window. */
   has(serial: number): boolean {
     if (serial < this.#first) {
       return true;

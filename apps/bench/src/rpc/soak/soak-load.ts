@@ -13,33 +13,33 @@ import { pause } from "../../harness/wait.ts";
 export interface SoakLoadOptions {
   readonly address: HostPort;
   readonly connections: number;
-  /** Bytes of a body. */
+  /** The body size in bytes. */
   readonly size: number;
 }
 
-/** What became of the calls. */
+/** The outcomes of the calls. */
 export interface SoakCounts {
   readonly started: number;
   readonly replied: number;
   /** Failures, by code. */
   readonly failed: Readonly<Record<string, number>>;
-  /** Replies that were not those of the call. */
+  /** Responses that belonged to a different call. */
   readonly wrong: number;
-  /** Failures that promised that nothing was executed, looked up at the server. */
+  /** Failures reported as not executed that were checked at the server. */
   readonly promisesChecked: number;
-  /** Of these, the calls that the server had executed nevertheless. */
+  /** The checked calls that the server had in fact executed. */
   readonly promisesBroken: number;
 }
 
 const TIMEOUT_MS = 10_000;
-/** A pause of the pacing, and how much it may make up for at a time. */
+/** The pacing interval, and the maximum number of calls started per interval. */
 const PACE_MS = 1;
 const MAX_BURST = 5000;
 const MAX_PENDING = 20_000;
 const CHECKS_PER_PAUSE = 5;
 const MAX_CHECKS_WAITING = 1000;
 
-/** Calls whose outcomes are all accounted for, over connections that may break at any time. */
+/** Sends calls over connections that may fail at any time, and accounts for every outcome. */
 export class SoakLoad {
   readonly clients: readonly RpcClient[];
   readonly #padding: Buffer;
@@ -82,7 +82,7 @@ export class SoakLoad {
     };
   }
 
-  /** One call over the next connection; never rejects. */
+  /** Makes one call on the next connection and records its outcome. */
   async call(): Promise<void> {
     const serial = this.#started++;
     const client = this.clients[serial % this.clients.length];
@@ -105,7 +105,7 @@ export class SoakLoad {
     }
   }
 
-  /** So many calls a second until told to stop; resolves when all have ended. */
+  /** Sends `ratePerSec` calls per second until `isOver`. Resolves when all have completed. */
   async keepPace(ratePerSec: number, isOver: () => boolean): Promise<void> {
     const before = this.#started;
     const startMs = performance.now();
@@ -125,7 +125,7 @@ export class SoakLoad {
     }
   }
 
-  /** Runs something while no call is under way, which costs memory that comes and goes. */
+  /** Runs a function while no call is in flight, because pending calls add transient memory. */
   async whileQuiet<T>(run: () => Promise<T>): Promise<T> {
     this.#isPaused = true;
     while (this.#pending > 0) {
@@ -169,7 +169,7 @@ export class SoakLoad {
     }
   }
 
-  /** Asks the server whether calls were executed that are said not to have been. */
+  /** Checks with the server that calls reported as not executed were not executed. */
   async #check(): Promise<void> {
     const client = this.clients.find((each) => each.isConnected);
     const serials = this.#toCheck.splice(0, client === undefined ? 0 : CHECKS_PER_PAUSE);
@@ -189,7 +189,7 @@ export class SoakLoad {
         if (!(error instanceof RpcError)) {
           throw error;
         }
-        // The connection was cut meanwhile: asked again by way of another one.
+        // The connection was cut, so retry on another one.
         this.#toCheck.push(serial);
       }
     }

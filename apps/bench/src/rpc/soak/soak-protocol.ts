@@ -1,8 +1,8 @@
 import type { ByteWriter } from "@dt/codec";
 
-/** Answers with its own body, and notes the serial number in it. */
+/** Echoes the body and records its serial number. */
 export const NOTED_ECHO_COMMAND = 256;
-/** Asks whether a serial number was noted; answers one byte, 1 or 0. */
+/** Returns one byte: 1 if the serial number was recorded, and 0 otherwise. */
 export const WAS_NOTED_COMMAND = 257;
 
 /** A body begins with the serial number of its call. */
