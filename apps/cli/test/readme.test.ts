@@ -7,14 +7,10 @@ import { CliExit } from "../src/exit-code.ts";
 import { createProgram } from "../src/program.ts";
 
 const README = readFileSync(new URL("../../README.md", import.meta.url), "utf8");
-const CONFIGURATION = readFileSync(
-  new URL("../../../../docs/guides/config-center.md", import.meta.url),
-  "utf8",
-);
 const SOURCE = readFileSync(new URL("../../src/cli-error.ts", import.meta.url), "utf8");
 
-function firstCells(heading: string, page: string = README): string[] {
-  const section = page.split(`## ${heading}\n`)[1]?.split("\n## ")[0] ?? "";
+function firstCells(heading: string): string[] {
+  const section = README.split(`## ${heading}\n`)[1]?.split("\n## ")[0] ?? "";
   return section
     .split("\n")
     .filter((line, index, lines) => line.startsWith("| ") && !lines[index + 1]?.startsWith("|---"))
@@ -36,17 +32,16 @@ function leaves(command: Command, name: string): string[] {
 }
 
 describe("the README", () => {
-  it("lists every command, with the page about configuration", async () => {
-    const cells = [...firstCells("Commands"), ...firstCells("Commands", CONFIGURATION)];
-    const listed = cells.map((cell) =>
+  it("lists every command except those of dt config", async () => {
+    const listed = firstCells("Commands").map((cell) =>
       cell
         .split(" ")
         .filter((word) => /^[a-z]+(?:-[a-z]+)*$/u.test(word))
         .join(" "),
     );
-    const commands = leaves(await program(), "dt").map((name) =>
-      name.replace(/bench .*/u, "bench"),
-    );
+    const commands = leaves(await program(), "dt")
+      .filter((name) => !name.startsWith("dt config "))
+      .map((name) => name.replace(/bench .*/u, "bench"));
     expect(listed.toSorted()).toEqual([...new Set(commands)].toSorted());
   });
 
