@@ -150,7 +150,9 @@ describe("damage to entries that were acknowledged", () => {
       copy.lose(path);
       const { code, message } = await rejection(copy);
       expect(code).toBe("DT_LOG_CORRUPT");
-      expect(message).toMatch(path === paths[0] ? /index 1 is missing/ : /the log continues in/);
+      expect(message).toMatch(
+        path === paths[0] ? /index 1 is missing/ : /a segment is missing before \d{20}\.log/,
+      );
     }
     const empty = disk.clone();
     for (const path of paths) {
@@ -210,7 +212,9 @@ describe("damage to entries that were acknowledged", () => {
     await store(log, maker.write(maker.filled(2, 1, 10), 0, { ...HARD_STATE, term: 2 }));
     const copy = disk.clone();
     copy.damage(STATUS_PATH, () => old);
-    expect((await rejection(copy)).message).toMatch(/term 1, but the log has entries of term 2/);
+    expect((await rejection(copy)).message).toMatch(
+      /the stored term is 1, but the log has entries of term 2/,
+    );
   });
 
   test("a segment or a status of another log refuses", async () => {
