@@ -29,12 +29,12 @@ export class LocalTopics implements TopicSource {
   }
 
   find(name: string): TopicInfo | null {
-    this.#look();
+    this.#refresh();
     return this.#topics.get(name)?.info ?? null;
   }
 
   all(): readonly TopicInfo[] {
-    this.#look();
+    this.#refresh();
     return Array.from(this.#topics.values(), ({ info }) => info);
   }
 
@@ -46,18 +46,18 @@ export class LocalTopics implements TopicSource {
 
   /** Returns the topic of a partition's raft group, or an empty string if it is not known yet. */
   nameOf(groupId: number): string {
-    this.#look();
+    this.#refresh();
     return this.#byGroup.get(groupId)?.info.name ?? "";
   }
 
   /** Returns the options of the partition with this raft group id. */
   optionsOf(groupId: number): PartitionOptions {
-    this.#look();
+    this.#refresh();
     return this.#byGroup.get(groupId)?.options ?? DEFAULT_PARTITION_OPTIONS;
   }
 
   /** Refreshes the cache, decoding only the entries that changed. */
-  #look(): void {
+  #refresh(): void {
     const { directory } = this.#stateMachine;
     if (directory.revision === this.#seenRevision) {
       return;

@@ -14,7 +14,7 @@ const MAX_RESERVED_BYTES = 2 ** 30;
 export class SpaceReserve {
   readonly #disk: DiskSpace;
   readonly #logger: Logger;
-  #lookedMs = -Infinity;
+  #checkedMs = -Infinity;
   #isTouched = false;
 
   /** `directory` is the node's data directory. */
@@ -26,14 +26,14 @@ export class SpaceReserve {
   /** True if free space was below the reserve at the last check. */
   get isTouched(): boolean {
     const nowMs = performance.now();
-    if (nowMs - this.#lookedMs > CHECK_EVERY_MS) {
-      this.#lookedMs = nowMs;
-      void this.#look();
+    if (nowMs - this.#checkedMs > CHECK_EVERY_MS) {
+      this.#checkedMs = nowMs;
+      void this.#check();
     }
     return this.#isTouched;
   }
 
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     const space = await this.#disk.read();
     if (space === null) {
       return;

@@ -8,7 +8,7 @@ import type { GroupGuard } from "../group/group-permissions.ts";
 import type { LocalTopics } from "./local-topics.ts";
 
 /** The permission that each command of a partition requires. */
-const NEEDS: readonly (readonly [command: number, right: Permission])[] = [
+const REQUIRED_PERMISSIONS: readonly (readonly [command: number, permission: Permission])[] = [
   [MqCommand.produce, "write"],
   [MqCommand.trim, "admin"],
   [MqCommand.fetch, "read"],
@@ -25,9 +25,9 @@ const VERBS = { read: "read", write: "write", admin: "administrate" } as const;
 
 /** Wraps the command handlers of a partition in permission checks for its topic. */
 export function guardTopic(table: CommandTable, guard: AclGuard, topics: LocalTopics): void {
-  const allows = (request: IncomingRequest, right: Permission, groupId: number): boolean =>
-    guard.allowsTopic(request.connection.peer, right, topics.nameOf(groupId));
-  for (const [command, right] of NEEDS) {
+  const allows = (request: IncomingRequest, permission: Permission, groupId: number): boolean =>
+    guard.allowsTopic(request.connection.peer, permission, topics.nameOf(groupId));
+  for (const [command, permission] of REQUIRED_PERMISSIONS) {
     const handler = table.find(command);
     if (handler !== null) {
       const guarded: Handler = (request, body, start, end) => {
@@ -36,10 +36,10 @@ export function guardTopic(table: CommandTable, guard: AclGuard, topics: LocalTo
         }
         // One fetch request can cover many partitions.
         const parts = command === MqCommand.fetch ? readFetch(body, start, end)?.parts : undefined;
-        if ((parts ?? [request]).every(({ groupId }) => allows(request, right, groupId))) {
+        if ((parts ?? [request]).every(({ groupId }) => allows(request, permission, groupId))) {
           return handler(request, body, start, end);
         }
-        return deny(request, `${VERBS[right]} the topic`);
+        return deny(request, `${VERBS[permission]} the topic`);
       };
       table.off(command);
       table.on(command, guarded);

@@ -24,7 +24,7 @@ export class TopicCache {
   find(name: string): Promise<TopicInfo> {
     let topic = this.#topics.get(name);
     if (topic === undefined) {
-      topic = this.#ask(name);
+      topic = this.#fetchTopic(name);
       this.#topics.set(name, topic);
       topic.catch(() => this.forget(name));
     }
@@ -58,7 +58,7 @@ export class TopicCache {
    */
   coordinators(): Promise<readonly number[]> {
     if (this.#coordinators === null) {
-      this.#coordinators = this.#askCoordinators();
+      this.#coordinators = this.#fetchCoordinators();
       this.#coordinators.catch(() => (this.#coordinators = null));
     }
     return this.#coordinators;
@@ -70,7 +70,7 @@ export class TopicCache {
     return groupIds[partitionOf(Buffer.from(group), groupIds.length)] as number;
   }
 
-  async #askCoordinators(): Promise<readonly number[]> {
+  async #fetchCoordinators(): Promise<readonly number[]> {
     const groupIds = await this.#channel.call<null, readonly number[]>(
       MqCommand.coordinators,
       this.#groupId,
@@ -85,7 +85,7 @@ export class TopicCache {
     return groupIds;
   }
 
-  async #ask(name: string): Promise<TopicInfo> {
+  async #fetchTopic(name: string): Promise<TopicInfo> {
     const [topic] = await this.#call([name]);
     if (topic === undefined) {
       throw new MqError({ code: "DT_MQ_TOPIC_UNKNOWN", topic: name });

@@ -59,7 +59,7 @@ function heartbeat(memberId: string): ClassicError {
 function settle(...names: readonly string[]): void {
   names.forEach((name) => join(name));
   nowMs += GATHERED_MS;
-  group.look();
+  group.tick();
   names.toReversed().forEach((name) =>
     sync(
       name,
@@ -90,13 +90,13 @@ describe("a group", () => {
     join("a");
     join("b");
     nowMs += GATHERED_MS;
-    group.look();
+    group.tick();
     sync("b");
     // It cannot say that it lives while it waits for the leader, which does.
     for (let i = 0; i < 3; i++) {
       nowMs += SESSION_MS - 1;
       expect(heartbeat("a")).toBe(ClassicError.none);
-      group.look();
+      group.tick();
     }
     expect(group.describe()).toHaveLength(2);
     synced.clear();
@@ -124,7 +124,7 @@ describe("a group", () => {
       expect(joined.has("c")).toBe(false);
       heartbeat("b");
       nowMs += SESSION_MS / 2;
-      group.look();
+      group.tick();
     }
     expect(joined.get("c")).toMatchObject({ generation: 2 });
     expect(heartbeat("b")).toBe(ClassicError.unknownMember);
@@ -135,7 +135,7 @@ describe("a group", () => {
     nowMs += SESSION_MS - 1;
     heartbeat("a");
     nowMs += 2;
-    group.look();
+    group.tick();
     expect(heartbeat("b")).toBe(ClassicError.unknownMember);
     expect(heartbeat("a")).toBe(ClassicError.rebalancing);
   });
@@ -143,12 +143,12 @@ describe("a group", () => {
   test("lets an instance that comes back take the place of the one before", () => {
     join("old", { instanceId: "one" });
     nowMs += GATHERED_MS;
-    group.look();
+    group.tick();
     sync("old", [["old", "everything"]]);
     write();
     join("new", { instanceId: "one" });
     nowMs += GATHERED_MS;
-    group.look();
+    group.tick();
     expect(joined.get("new")).toMatchObject({ leaderId: "new" });
     expect(heartbeat("old")).toBe(ClassicError.fencedInstance);
     join("new", { instanceId: "one" });

@@ -67,10 +67,10 @@ export interface ClassicHost {
 
 interface Present {
   member: ClassicMember;
-  heardMs: number;
+  lastSeenMs: number;
   assignment: string;
-  join: ((answer: JoinResponse) => void) | null;
-  sync: ((answer: SyncResponse) => void) | null;
+  join: ((response: JoinResponse) => void) | null;
+  sync: ((response: SyncResponse) => void) | null;
 }
 
 /** How long the first rebalance of an empty group waits for more members. */
@@ -94,8 +94,14 @@ export class ClassicGroup {
     this.#protocol = stored?.protocol ?? "";
     this.#leaderId = stored?.leaderId ?? "";
     for (const { assignment, ...member } of stored?.members ?? []) {
-      const heardMs = host.nowMs();
-      this.#members.set(member.memberId, { member, heardMs, assignment, join: null, sync: null });
+      const lastSeenMs = host.nowMs();
+      this.#members.set(member.memberId, {
+        member,
+        lastSeenMs,
+        assignment,
+        join: null,
+        sync: null,
+      });
     }
   }
 
@@ -114,17 +120,17 @@ export class ClassicGroup {
     member: ClassicMember,
     protocolType: string,
     isKnown: boolean,
-    answer: (answer: JoinResponse) => void,
+    respond: (response: JoinResponse) => void,
   ): void {
     const { memberId, instanceId } = member;
     const before = this.#members.get(memberId);
     if (before === undefined && !isKnown) {
-      answer({ ...this.#rejection(this.#errorOf(memberId, -1)), memberId });
+      respond({ ...this.#rejection(this.#errorOf(memberId, -1)), memberId });
       return;
     }
     const isOther = !this.isEmpty && protocolType !== this.#protocolType;
     if (member.protocols.length === 0 || isOther || !this.#isShared(member)) {
-      answer({ ...this.#rejection(ClassicError.inconsistentProtocol), memberId });
+      respond({ ...this.#rejection(ClassicError.inconsistentProtocol), memberId });
       return;
     }
     const replacedId =
@@ -133,38 +139,38 @@ export class ClassicGroup {
     before?.join?.({ ...this.#rejection(ClassicError.rebalancing), memberId });
     this.#protocolType = protocolType;
     const wasEmpty = this.isEmpty;
-    const heardMs = this.#host.nowMs();
+    const lastSeenMs = this.#host.nowMs();
     this.#members.set(memberId, {
       member: replacedId === undefined ? member : { ...member, replacedId },
-      heardMs,
+      lastSeenMs,
       assignment: "",
-      join: answer,
+      join: respond,
       sync: null,
     });
     this.#rebalance(wasEmpty ? GATHER_MS : null);
-    this.look();
+    this.tick();
   }
 
   sync(
     memberId: string,
     generation: number,
     assignments: readonly (readonly [string, string])[],
-    answer: (answer: SyncResponse) => void,
+    respond: (response: SyncResponse) => void,
   ): void {
     const present = this.#members.get(memberId);
     const error = this.#errorOf(memberId, generation);
     if (present === undefined || error !== ClassicError.none || this.#phase === "joining") {
-      answer(
+      respond(
         this.#syncResponse(error === ClassicError.none ? ClassicError.rebalancing : error, ""),
       );
       return;
     }
-    present.heardMs = this.#host.nowMs();
+    present.lastSeenMs = this.#host.nowMs();
     if (this.#phase === "stable") {
-      answer(this.#syncResponse(ClassicError.none, present.assignment));
+      respond(this.#syncResponse(ClassicError.none, present.assignment));
       return;
     }
-    present.sync = answer;
+    present.sync = respond;
     if (memberId === this.#leaderId) {
       this.#share(new Map(assignments));
     }
@@ -174,7 +180,7 @@ export class ClassicGroup {
     const error = this.#errorOf(memberId, generation);
     const present = this.#members.get(memberId);
     if (present !== undefined && error === ClassicError.none) {
-      present.heardMs = this.#host.nowMs();
+      present.lastSeenMs = this.#host.nowMs();
     }
     return error === ClassicError.none && this.#phase === "joining"
       ? ClassicError.rebalancing
@@ -185,25 +191,25 @@ export class ClassicGroup {
    * Removes a member by member id or instance id. If the group becomes empty, `respond` is called
    * once that is in the log, so that the group can then be deleted.
    */
-  leave(memberId: string, instanceId: string, answer: (error: ClassicError) => void): void {
+  leave(memberId: string, instanceId: string, respond: (error: ClassicError) => void): void {
     const id =
       memberId === ""
         ? [...this.#members.values()].find(({ member }) => member.instanceId === instanceId)?.member
             .memberId
         : memberId;
     if (id === undefined || !this.#members.has(id)) {
-      answer(ClassicError.unknownMember);
+      respond(ClassicError.unknownMember);
       return;
     }
-    this.#remove(id, () => answer(ClassicError.none));
+    this.#remove(id, () => respond(ClassicError.none));
   }
 
   /** Evicts expired members and completes a rebalance that is ready or has timed out. */
-  look(): void {
+  tick(): void {
     const nowMs = this.#host.nowMs();
-    for (const [id, { member, heardMs, join, sync }] of this.#members) {
+    for (const [id, { member, lastSeenMs, join, sync }] of this.#members) {
       // A member that is waiting for a response cannot send heartbeats.
-      if (join === null && sync === null && nowMs - heardMs > member.sessionTimeoutMs) {
+      if (join === null && sync === null && nowMs - lastSeenMs > member.sessionTimeoutMs) {
         this.#remove(id);
       }
     }
@@ -331,7 +337,7 @@ export class ClassicGroup {
       return [member.memberId, member.instanceId, metadata] as const;
     });
     for (const [memberId, present] of this.#members) {
-      present.heardMs = this.#host.nowMs();
+      present.lastSeenMs = this.#host.nowMs();
       present.join?.({
         ...this.#rejection(ClassicError.none),
         memberId,

@@ -54,26 +54,26 @@ export class ClassicHandler {
     this.#groups.delete(group);
   }
 
-  ask(request: ClassicRequest, answer: (answer: ClassicResponse) => void): void {
+  handle(request: ClassicRequest, respond: (response: ClassicResponse) => void): void {
     if (request.ask === "join") {
-      this.#join(request, answer);
+      this.#join(request, respond);
       return;
     }
     const group = this.find(request.group);
     if (group === null) {
-      answer({ error: ClassicError.unknownMember });
+      respond({ error: ClassicError.unknownMember });
     } else if (request.ask === "sync") {
-      group.sync(request.memberId, request.generation, request.assignments, answer);
+      group.sync(request.memberId, request.generation, request.assignments, respond);
     } else if (request.ask === "heartbeat") {
-      answer({ error: group.heartbeat(request.memberId, request.generation) });
+      respond({ error: group.heartbeat(request.memberId, request.generation) });
     } else {
-      group.leave(request.memberId, request.instanceId, (error) => answer({ error }));
+      group.leave(request.memberId, request.instanceId, (error) => respond({ error }));
     }
   }
 
-  look(): void {
+  tick(): void {
     const nowMs = performance.now();
-    this.#groups.forEach((group) => group.look());
+    this.#groups.forEach((group) => group.tick());
     for (const [id, givenMs] of this.#givenMs) {
       if (nowMs - givenMs > ID_MS) {
         this.#givenMs.delete(id);
@@ -83,10 +83,10 @@ export class ClassicHandler {
 
   #join(
     { group: name, member, protocolType, needsId }: ClassicRequest & { readonly ask: "join" },
-    answer: (answer: ClassicResponse) => void,
+    respond: (response: ClassicResponse) => void,
   ): void {
     if (this.#host.isOfOthers(name)) {
-      answer({ error: ClassicError.inconsistentProtocol, memberId: member.memberId, ...NOTHING });
+      respond({ error: ClassicError.inconsistentProtocol, memberId: member.memberId, ...NOTHING });
       return;
     }
     const group = this.find(name) ?? this.#open(name);
@@ -94,11 +94,11 @@ export class ClassicHandler {
     const memberId = isNew ? `${member.clientId || "member"}-${randomUUID()}` : member.memberId;
     if (isNew && needsId && member.instanceId === "") {
       this.#givenMs.set(memberId, performance.now());
-      answer({ error: ClassicError.memberIdRequired, memberId, ...NOTHING });
+      respond({ error: ClassicError.memberIdRequired, memberId, ...NOTHING });
       return;
     }
     const isKnown = isNew || this.#givenMs.delete(memberId);
-    group.join({ ...member, memberId }, protocolType, isKnown, answer);
+    group.join({ ...member, memberId }, protocolType, isKnown, respond);
   }
 
   #open(name: string): ClassicGroup {

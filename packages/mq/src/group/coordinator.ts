@@ -43,7 +43,7 @@ interface Waiting {
   readonly endMs: number;
 }
 
-const LOOK_MS = 100;
+const TICK_MS = 100;
 /** A member that does not release a revoked partition within this time is evicted. */
 const RELEASE_MS = 60_000;
 /** The retry interval for expiring a group that only this node's clock considers old. */
@@ -59,7 +59,7 @@ export class Coordinator {
   readonly #topics: TopicSource;
   readonly #guard: GroupGuard | null;
   /** The time of each member's last request, by group and member id. */
-  readonly #heardMs = new Map<string, number>();
+  readonly #lastSeenMs = new Map<string, number>();
   /** The time since which each member has had a partition to release. */
   readonly #revokedMs = new Map<string, number>();
   /** When to retry expiring each group. */
@@ -80,7 +80,7 @@ export class Coordinator {
     this.#state = state;
     this.#topics = topics;
     this.#guard = guard;
-    state.onChange = () => this.#answer();
+    state.onChange = () => this.#respondToHeartbeats();
     this.#classic = new ClassicHandler({
       stored: (name) => this.#find(name)?.classic ?? null,
       isOfOthers: (name) => (this.#find(name)?.members.size ?? 0) > 0,
@@ -95,16 +95,16 @@ export class Coordinator {
   addCommands(table: CommandTable): void {
     const on = <K extends keyof typeof MqCommand>(
       name: K,
-      handle: (request: IncomingRequest, asked: never) => void,
+      handle: (request: IncomingRequest, message: never) => void,
     ): void => {
       table.on(
         MqCommand[name],
         (request, body, start, end) => {
-          const asked = checkRequest(name, body, start, end);
-          if (asked === null) {
+          const message = checkRequest(name, body, start, end);
+          if (message === null) {
             rejectRequest(request, "DT_MQ_REQUEST_MALFORMED");
           } else {
-            handle(request, asked as never);
+            handle(request, message as never);
           }
         },
         `mq ${name}`,
@@ -112,7 +112,7 @@ export class Coordinator {
     };
     on("join", (request, { group, member }: GroupChange & { kind: "join" }) =>
       this.#ifAllowed(request, group, member.topics, () => {
-        this.#hear(group, member.memberId);
+        this.#touch(group, member.memberId);
         const topics = this.#count([...member.topics, ...(this.#find(group)?.wantedNames ?? [])]);
         this.#change(request, { kind: "join", group, member, topics }, () =>
           request.reply(encodeJson, this.#sharesOf(group, member.memberId)),
@@ -129,24 +129,24 @@ export class Coordinator {
     // No permission check: only the member and authorized clients know its id.
     on("leave", (request, { group, memberId }: { group: string; memberId: string }) =>
       this.#change(request, { kind: "leave", group, memberId }, () => {
-        this.#heardMs.delete(`${group}/${memberId}`);
+        this.#lastSeenMs.delete(`${group}/${memberId}`);
         request.replyEmpty();
       }),
     );
-    on("commit", (request, asked: GroupChange & { kind: "commit" }) => {
-      const topics = new Set(asked.positions.map(([name]) => readPartitionName(name).topic));
-      if (asked.memberId === "") {
-        this.#ifAllowed(request, asked.group, [...topics], () => this.#commit(request, asked));
+    on("commit", (request, message: GroupChange & { kind: "commit" }) => {
+      const topics = new Set(message.positions.map(([name]) => readPartitionName(name).topic));
+      if (message.memberId === "") {
+        this.#ifAllowed(request, message.group, [...topics], () => this.#commit(request, message));
       } else if (this.#allows(request, [...topics])) {
-        this.#commit(request, asked);
+        this.#commit(request, message);
       }
     });
-    on("classic", (request, asked: ClassicRequest) =>
+    on("classic", (request, message: ClassicRequest) =>
       // Confirm leadership first, because a deposed leader has stale members.
       this.#group.read({
         ready: () => {
-          if (this.#allowsClassic(request, asked)) {
-            this.#classic.ask(asked, (answer) => request.reply(encodeJson, answer));
+          if (this.#allowsClassic(request, message)) {
+            this.#classic.handle(message, (response) => request.reply(encodeJson, response));
           }
         },
         fail: (error) => failRequest(request, error),
@@ -179,14 +179,14 @@ export class Coordinator {
 
   onLeading(term: number | null): void {
     this.#term = term;
-    this.#heardMs.clear();
+    this.#lastSeenMs.clear();
     this.#revokedMs.clear();
     this.#forgetMs.clear();
     this.#classic.clear();
     clearInterval(this.#timer ?? undefined);
     this.#timer = null;
     if (term !== null) {
-      this.#timer = setInterval(() => this.#look(), LOOK_MS);
+      this.#timer = setInterval(() => this.#tick(), TICK_MS);
       this.#timer.unref();
       return;
     }
@@ -229,13 +229,13 @@ export class Coordinator {
   }
 
   /** Requests that carry a member id need no check, as in the native protocol. */
-  #allowsClassic(request: IncomingRequest, asked: ClassicRequest): boolean {
-    if (asked.ask === "join") {
-      const topics = subscribedTopics(asked.protocolType, asked.member);
-      return this.#allows(request, [...topics, ...this.#topicsOf(asked.group)]);
+  #allowsClassic(request: IncomingRequest, message: ClassicRequest): boolean {
+    if (message.ask === "join") {
+      const topics = subscribedTopics(message.protocolType, message.member);
+      return this.#allows(request, [...topics, ...this.#topicsOf(message.group)]);
     }
-    const isOther = asked.ask === "leave" && asked.memberId === "";
-    return !isOther || this.#allows(request, this.#topicsOf(asked.group));
+    const isOther = message.ask === "leave" && message.memberId === "";
+    return !isOther || this.#allows(request, this.#topicsOf(message.group));
   }
 
   #isOpen(request: IncomingRequest, group: GroupDescription): boolean {
@@ -250,13 +250,13 @@ export class Coordinator {
       : [];
   }
 
-  #commit(request: IncomingRequest, asked: GroupChange & { kind: "commit" }): void {
-    this.#hear(asked.group, asked.memberId);
-    const positions = asked.positions.map(([name, position]) => {
+  #commit(request: IncomingRequest, message: GroupChange & { kind: "commit" }): void {
+    this.#touch(message.group, message.memberId);
+    const positions = message.positions.map(([name, position]) => {
       const groupId = position.groupId ?? this.#groupOf(name);
       return [name, groupId === undefined ? position : { ...position, groupId }] as const;
     });
-    this.#change(request, { ...asked, kind: "commit", positions }, ({ refused }) =>
+    this.#change(request, { ...message, kind: "commit", positions }, ({ refused }) =>
       request.reply(encodeJson, { refused } satisfies CommitReply),
     );
   }
@@ -270,12 +270,12 @@ export class Coordinator {
         rejectRequest(request, known?.whyOut(memberId) ?? "DT_MQ_MEMBER_UNKNOWN");
         return;
       }
-      this.#hear(group, memberId);
+      this.#touch(group, memberId);
       const { sessionTimeoutMs } = member;
       // Cap the wait, so that a dead client does not outlive its session timeout.
       const endMs = performance.now() + Math.min(waitMs, sessionTimeoutMs);
       this.#waiting.push({ request, heartbeat, endMs });
-      this.#answer();
+      this.#respondToHeartbeats();
     };
     if (released.length > 0) {
       const partitions = released;
@@ -287,7 +287,7 @@ export class Coordinator {
   }
 
   /** Responds to the pending heartbeats whose assignment has changed or whose wait has expired. */
-  #answer(): void {
+  #respondToHeartbeats(): void {
     const nowMs = performance.now();
     this.#waiting = this.#waiting.filter(({ request, heartbeat, endMs }) => {
       const { group, memberId, version } = heartbeat;
@@ -299,15 +299,15 @@ export class Coordinator {
       if (known.version === version && nowMs < endMs) {
         return true;
       }
-      this.#hear(group, memberId);
+      this.#touch(group, memberId);
       request.reply(encodeJson, this.#sharesOf(group, memberId));
       return false;
     });
   }
 
-  #look(): void {
-    this.#answer();
-    this.#classic.look();
+  #tick(): void {
+    this.#respondToHeartbeats();
+    this.#classic.tick();
     const nowMs = performance.now();
     for (const [group, known] of this.#state.groups) {
       if ((known.classic?.members.length ?? 0) > 0) {
@@ -319,7 +319,7 @@ export class Coordinator {
         this.#propose({ kind: "topics", group, topics });
       }
       for (const member of known.members.values()) {
-        this.#lookAt(group, known, member, nowMs);
+        this.#checkMember(group, known, member, nowMs);
       }
       if (!known.hasMembers) {
         this.#forget(group, known, nowMs);
@@ -336,15 +336,15 @@ export class Coordinator {
     }
   }
 
-  #lookAt(
+  #checkMember(
     group: string,
     known: ConsumerGroup,
     { memberId, sessionTimeoutMs }: { memberId: string; sessionTimeoutMs: number },
     nowMs: number,
   ): void {
     const key = `${group}/${memberId}`;
-    const heardMs = this.#heardMs.get(key) ?? nowMs;
-    this.#heardMs.set(key, heardMs);
+    const lastSeenMs = this.#lastSeenMs.get(key) ?? nowMs;
+    this.#lastSeenMs.set(key, lastSeenMs);
     if (known.sharesOf(memberId).revoked.length === 0) {
       this.#revokedMs.delete(key);
     } else if (!this.#revokedMs.has(key)) {
@@ -352,15 +352,15 @@ export class Coordinator {
     }
     const isStuck = nowMs - (this.#revokedMs.get(key) ?? nowMs) > RELEASE_MS;
     const isWaiting = this.#waiting.some(({ heartbeat }) => heartbeat.memberId === memberId);
-    if (isStuck || (!isWaiting && nowMs - heardMs > sessionTimeoutMs)) {
-      this.#heardMs.delete(key);
+    if (isStuck || (!isWaiting && nowMs - lastSeenMs > sessionTimeoutMs)) {
+      this.#lastSeenMs.delete(key);
       this.#revokedMs.delete(key);
       this.#propose({ kind: "leave", group, memberId });
     }
   }
 
-  #hear(group: string, memberId: string): void {
-    this.#heardMs.set(`${group}/${memberId}`, performance.now());
+  #touch(group: string, memberId: string): void {
+    this.#lastSeenMs.set(`${group}/${memberId}`, performance.now());
   }
 
   #find(group: string): ConsumerGroup | null {

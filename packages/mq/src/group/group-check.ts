@@ -9,7 +9,7 @@ const MAX_SESSION_MS = 3_600_000;
 
 type Fields = Readonly<Record<string, unknown>>;
 
-const CHECKS: Readonly<Record<string, (asked: Fields) => boolean>> = {
+const CHECKS: Readonly<Record<string, (message: Fields) => boolean>> = {
   join: ({ group, member }) => isName(group) && isRecord(member) && isMember(member),
   heartbeat: ({ group, memberId, version, released, waitMs }) =>
     isName(group) &&
@@ -22,8 +22,8 @@ const CHECKS: Readonly<Record<string, (asked: Fields) => boolean>> = {
     isName(group) && isText(memberId) && isList(positions, MAX_POSITIONS, isPosition),
   describeGroup: ({ group }) => isText(group),
   deleteGroup: ({ group }) => isName(group),
-  classic: (asked) => {
-    const { ask, group, member, memberId, instanceId, generation, assignments } = asked;
+  classic: (message) => {
+    const { ask, group, member, memberId, instanceId, generation, assignments } = message;
     const isOfMember = isText(memberId) && Number.isSafeInteger(generation);
     return (
       isName(group) &&
@@ -42,14 +42,14 @@ export function checkRequest(
   start: number,
   end: number,
 ): object | null {
-  let asked: unknown;
+  let message: unknown;
   try {
-    asked = readJson(body, start, end);
+    message = readJson(body, start, end);
   } catch {
     // The caller rejects malformed input.
     return null;
   }
-  return isRecord(asked) && CHECKS[name]?.(asked) === true ? asked : null;
+  return isRecord(message) && CHECKS[name]?.(message) === true ? message : null;
 }
 
 function isMember(member: Fields): boolean {

@@ -342,15 +342,15 @@ export class TopicAdmin {
    */
   async #whenLed({ groups }: TopicEntry): Promise<void> {
     for (let waiting: readonly number[] = groups; waiting.length > 0;) {
-      const asked = await Promise.allSettled(waiting.map((groupId) => this.#summary(groupId)));
-      const failures = asked.filter((answer) => answer.status === "rejected");
+      const results = await Promise.allSettled(waiting.map((groupId) => this.#summary(groupId)));
+      const failures = results.filter((result) => result.status === "rejected");
       const last = failures.find(
-        ({ reason }) => failures.length === asked.length || !NOT_YET.includes(errorCode(reason)),
+        ({ reason }) => failures.length === results.length || !NOT_YET.includes(errorCode(reason)),
       );
       if (last !== undefined) {
         throw last.reason;
       }
-      waiting = waiting.filter((_, at) => asked[at]?.status === "rejected");
+      waiting = waiting.filter((_, at) => results[at]?.status === "rejected");
     }
   }
 

@@ -149,7 +149,7 @@ export class Appender implements FlushListener {
         this.#onIdle?.();
         return;
       }
-      if (head.refusal !== null) {
+      if (head.rejection !== null) {
         this.#queue.takeInto(1, this.#reports);
       } else if (this.#preparation.isNeeded(head)) {
         this.#isBusy = true;
@@ -174,7 +174,7 @@ export class Appender implements FlushListener {
   #startFlush(head: QueuedWrite): void {
     const { writer, segments } = this.#context;
     this.#stage(writer.roomBytes, false);
-    if (head.refusal !== null) {
+    if (head.rejection !== null) {
       if (head.write.truncateFrom > 0) {
         // Its entries do not match the truncation point, so cancel the truncation.
         this.#cut.withdraw();
@@ -217,7 +217,7 @@ export class Appender implements FlushListener {
       counters.flushedBytes += writer.buffer.recordBytes;
       counters.writes += this.#stager.count;
       if (onFlush !== null) {
-        tell(onFlush, clock.nowMs() - this.#flushStartMs, writer.buffer.recordBytes);
+        callOnFlush(onFlush, clock.nowMs() - this.#flushStartMs, writer.buffer.recordBytes);
       }
       this.#stager.commit(this.#reports);
       this.#cut.clear();
@@ -289,7 +289,7 @@ export class Appender implements FlushListener {
 }
 
 /** An error in the application's callback must not fail the log. It is rethrown after the flush has been reported. */
-function tell(
+function callOnFlush(
   onFlush: NonNullable<AppenderContext["onFlush"]>,
   durationMs: number,
   bytes: number,

@@ -47,7 +47,7 @@ export class FlushStager {
       this.#batchAt = item.batchAt;
       this.#rest = item.rest;
       const mustWait = item.needsHardState || item.needsReset || item.needsTruncation;
-      const isReady = item.refusal === null && !mustWait;
+      const isReady = item.rejection === null && !mustWait;
       if (!isReady || (wholeWrites && this.#flush.recordBytes + entryBytes(item) > room)) {
         return;
       }
@@ -115,7 +115,7 @@ export class FlushStager {
 
   #reject(item: QueuedWrite, expectedIndex: number, batch: EntryBatch): void {
     if (this.#count === 0 && this.#flush.recordBytes === 0) {
-      item.refusal = new LogError({ code: "DT_LOG_GAP", expectedIndex, index: batch.firstIndex });
+      item.rejection = new LogError({ code: "DT_LOG_GAP", expectedIndex, index: batch.firstIndex });
     }
   }
 }

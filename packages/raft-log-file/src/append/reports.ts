@@ -16,7 +16,7 @@ export class Reports extends WriteQueue {
     this.#isRunning = true;
     try {
       for (let item = this.shift(); item !== null; item = this.shift()) {
-        item.done(item.refusal);
+        item.done(item.rejection);
       }
     } finally {
       this.#isRunning = false;

@@ -90,7 +90,7 @@ export class WritePreparation {
     const from = head.write.truncateFrom;
     const { nextIndex } = this.#cut;
     if (from > nextIndex || from < this.#segments.firstIndex) {
-      head.refusal = new LogError({ code: "DT_LOG_GAP", expectedIndex: nextIndex, index: from });
+      head.rejection = new LogError({ code: "DT_LOG_GAP", expectedIndex: nextIndex, index: from });
       return false;
     }
     if (this.#status.isMarked(from)) {

@@ -7,7 +7,7 @@ export interface QueuedWrite {
   readonly write: Write;
   readonly done: Done;
   /** Set if the write is to be rejected when its turn comes. */
-  refusal: Error | null;
+  rejection: Error | null;
   needsHardState: boolean;
   needsReset: boolean;
   needsTruncation: boolean;
@@ -19,11 +19,11 @@ export interface QueuedWrite {
   next: QueuedWrite | null;
 }
 
-export function queuedWrite(write: Write, done: Done, refusal: Error | null): QueuedWrite {
+export function queuedWrite(write: Write, done: Done, rejection: Error | null): QueuedWrite {
   return {
     write,
     done,
-    refusal,
+    rejection,
     needsHardState: write.hardState !== null,
     needsReset: write.reset !== null,
     needsTruncation: write.truncateFrom > 0,
@@ -69,9 +69,9 @@ export class WriteQueue {
   }
 
   /** Marks all queued writes as rejected. */
-  rejectAll(refusal: Error): void {
+  rejectAll(rejection: Error): void {
     for (let item = this.#first; item !== null; item = item.next) {
-      item.refusal ??= refusal;
+      item.rejection ??= rejection;
     }
   }
 }

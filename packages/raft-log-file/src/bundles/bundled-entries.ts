@@ -65,16 +65,16 @@ export class BundledEntries {
     // An item header has no checksum. It is trusted if corrupt records explain the bundle's wrong checksum.
     const isExplained =
       items.some(isDamaged) && items.every(({ groupId }) => this.#groupIds.has(groupId));
-    const place = { file, offset: start };
+    const position = { file, offset: start };
     if ((items.at(-1)?.end ?? start) !== end || !(isIntact || isExplained)) {
       this.salvage(bytes, start, end);
-      this.addLoss(place);
+      this.addLoss(position);
       return;
     }
     this.hasUnreadable ||= !isIntact;
     for (const item of items) {
       this.#add(item, true);
-      this.#losses.set(item.groupId, item.isCut ? place : null);
+      this.#losses.set(item.groupId, item.isCut ? position : null);
     }
   }
 
@@ -93,9 +93,9 @@ export class BundledEntries {
   }
 
   /** Records that entries of any group may be missing at this point. */
-  addLoss(place: LostEnd): void {
+  addLoss(position: LostEnd): void {
     this.hasUnreadable = true;
-    this.#sharedLoss = place;
+    this.#sharedLoss = position;
     this.#losses.clear();
   }
 

@@ -39,7 +39,8 @@ export async function readBundleLog(
   entries: BundledEntries,
 ): Promise<void> {
   const path = segmentsPath(directory);
-  const addMissing = (place: LostEnd): void => (isComplete ? entries.addLoss(place) : undefined);
+  const addMissing = (position: LostEnd): void =>
+    isComplete ? entries.addLoss(position) : undefined;
   const contentOf = async (file: string): Promise<Buffer> =>
     (await readSmallFile(fileSystem, file)) ?? Buffer.alloc(0);
   const listing = await unlessLost(listSegments(fileSystem, path));

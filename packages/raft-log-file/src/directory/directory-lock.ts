@@ -159,7 +159,7 @@ async function makeClaim(lock: string, platform: NodeJS.Platform): Promise<Claim
   const server = createServer();
   const path = join(lock, name);
   const claim: Claim = { server, short, name, path, waiting: new Set(), isOwner: false };
-  server.on("connection", (socket) => answer(claim, socket));
+  server.on("connection", (socket) => notifyContender(claim, socket));
   try {
     await new Promise<void>((resolve, reject) => {
       server.once("error", reject);
@@ -177,7 +177,7 @@ async function makeClaim(lock: string, platform: NodeJS.Platform): Promise<Claim
 }
 
 /** Notifies a contender when this claim owns the lock. */
-function answer(claim: Claim, socket: Socket): void {
+function notifyContender(claim: Claim, socket: Socket): void {
   claim.waiting.add(socket);
   socket.unref();
   socket.on("error", () => socket.destroy()); // The contender has disconnected.
@@ -211,7 +211,7 @@ async function outlast(
     if (other === claim.name || other.startsWith(UNLISTED_PREFIX)) {
       continue;
     }
-    const found = await ask(join(claim.short.path, other), other > claim.name, deadline);
+    const found = await probe(join(claim.short.path, other), other > claim.name, deadline);
     if (found === "dead") {
       await fs.rm(join(lock, other), { force: true });
     } else if (found === "alive") {
@@ -224,7 +224,7 @@ async function outlast(
  * Probes another claim. With `mayWait`, waits for an undecided claim to win or withdraw. Otherwise
  * any live claim counts as the owner.
  */
-function ask(
+function probe(
   path: string,
   mayWait: boolean,
   deadline: AbortSignal,

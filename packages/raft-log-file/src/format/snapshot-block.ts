@@ -51,6 +51,6 @@ function blockCrc(
   number: number,
 ): number {
   writeUint64(numberBytes, 0, number);
-  const place = crc32(numberBytes, 0, 8, seed);
-  return crc32(bytes, at + 4, at + BLOCK_HEADER_BYTES + contentBytes, place);
+  const numberCrc = crc32(numberBytes, 0, 8, seed);
+  return crc32(bytes, at + 4, at + BLOCK_HEADER_BYTES + contentBytes, numberCrc);
 }

@@ -46,19 +46,19 @@ export class Semaphore {
   }
 }
 
-interface FileTurns {
+interface FileSemaphores {
   readonly reads: Semaphore;
   readonly statusFiles: Semaphore;
 }
 
-const TURNS = new WeakMap<FileSystem, FileTurns>();
+const SEMAPHORES = new WeakMap<FileSystem, FileSemaphores>();
 
 /** Returns the semaphores that all logs on a file system share. */
-export function semaphoreOf(fileSystem: FileSystem): FileTurns {
-  let turns = TURNS.get(fileSystem);
-  if (turns === undefined) {
-    turns = { reads: new Semaphore(MAX_READS), statusFiles: new Semaphore(MAX_STATUS_FILES) };
-    TURNS.set(fileSystem, turns);
+export function semaphoreOf(fileSystem: FileSystem): FileSemaphores {
+  let semaphores = SEMAPHORES.get(fileSystem);
+  if (semaphores === undefined) {
+    semaphores = { reads: new Semaphore(MAX_READS), statusFiles: new Semaphore(MAX_STATUS_FILES) };
+    SEMAPHORES.set(fileSystem, semaphores);
   }
-  return turns;
+  return semaphores;
 }

@@ -111,10 +111,10 @@ async function statusOf(fileSystem: FileSystem, groupDirectory: string): Promise
 
 async function attempt(
   groupId: number,
-  look: () => Promise<Omit<LogRepair, "groupId" | "refusal">>,
+  repair: () => Promise<Omit<LogRepair, "groupId" | "refusal">>,
 ): Promise<LogRepair> {
   try {
-    const { tornBytes, leftovers, damaged } = await look();
+    const { tornBytes, leftovers, damaged } = await repair();
     const ranges = damaged.map(({ firstIndex, lastIndex }) => ({ firstIndex, lastIndex }));
     return { groupId, tornBytes, leftovers, damaged: ranges, refusal: null };
   } catch (error) {

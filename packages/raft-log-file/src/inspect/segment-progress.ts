@@ -14,30 +14,30 @@ export type OnSegment = (progress: SegmentProgress) => void;
 /** Counts completed segments and reports the progress after each. */
 export class SegmentCounter {
   readonly #segments: number;
-  readonly #tell: OnSegment;
+  readonly #onProgress: OnSegment;
   #done = 0;
 
-  private constructor(segments: number, tell: OnSegment) {
+  private constructor(segments: number, onProgress: OnSegment) {
     this.#segments = segments;
-    this.#tell = tell;
+    this.#onProgress = onProgress;
   }
 
   /** Creates a counter for these group directories. A directory that cannot be listed counts as empty. */
   static async over(
     fileSystem: FileSystem,
     groupDirectories: readonly string[],
-    tell: OnSegment,
+    onProgress: OnSegment,
   ): Promise<SegmentCounter> {
     let segments = 0;
     for (const directory of groupDirectories) {
       const listing = await listSegments(fileSystem, segmentsPath(directory)).catch(() => null);
       segments += listing?.segments.length ?? 0;
     }
-    return new SegmentCounter(segments, tell);
+    return new SegmentCounter(segments, onProgress);
   }
 
   readonly add = (): void => {
     this.#done++;
-    this.#tell({ doneSegments: this.#done, segments: this.#segments });
+    this.#onProgress({ doneSegments: this.#done, segments: this.#segments });
   };
 }

@@ -110,7 +110,7 @@ export class SharedJournal implements FlushJournal {
 
   endDirect(): void {
     this.#directCount--;
-    this.#tellIdle();
+    this.#notifyIdle();
   }
 
   expect(): void {
@@ -172,7 +172,7 @@ export class SharedJournal implements FlushJournal {
     }
   }
 
-  readonly #goOn = (): void => this.#pumpSoon();
+  readonly #onRoom = (): void => this.#pumpSoon();
   readonly #pump = (): void => {
     this.#isPumpDue = false;
     if (this.#wave.length > 0 || this.#waiting.length === 0) {
@@ -189,7 +189,7 @@ export class SharedJournal implements FlushJournal {
       this.#writeWave(count);
       return;
     }
-    if (isMany && fits && this.#files.awaitRoom(this.#goOn)) {
+    if (isMany && fits && this.#files.awaitRoom(this.#onRoom)) {
       // Wait, because direct syncs would delay the checkpoint that the journal is waiting for.
       return;
     }
@@ -256,7 +256,7 @@ export class SharedJournal implements FlushJournal {
     } else {
       this.#pumpSoon();
     }
-    this.#tellIdle();
+    this.#notifyIdle();
   };
 
   #finish(wave: readonly Participant[], error: Error | null): void {
@@ -277,11 +277,11 @@ export class SharedJournal implements FlushJournal {
           ? new Error("the flush failed in both the journal and the segment", { cause: error })
           : error,
       );
-      this.#tellIdle();
+      this.#notifyIdle();
     });
   }
 
-  #tellIdle(): void {
+  #notifyIdle(): void {
     if (this.#wave.length === 0 && this.#directCount === 0) {
       this.#onIdle?.();
     }

@@ -17,7 +17,7 @@ export class FileCache {
   readonly #capacity: number;
   readonly #openFile: (path: string) => Promise<StoredFile>;
   /** Limits concurrent bulk reads across the file system. */
-  readonly turns: Semaphore;
+  readonly readLimit: Semaphore;
   /** Least recently used first. */
   readonly #files = new Map<string, CachedFile>();
   /** The cached files, and evicted files that are not closed yet. */
@@ -32,7 +32,7 @@ export class FileCache {
   ) {
     this.#capacity = capacity;
     this.#openFile = open;
-    this.turns = semaphoreOf(fileSystem).reads;
+    this.readLimit = semaphoreOf(fileSystem).reads;
   }
 
   /** Runs `use` with the file at `path`, which stays open at least until it settles. Throws DT_LOG_CLOSED. */

@@ -51,7 +51,7 @@ export class LogReader {
 
   /** Waits for a read slot. Throws DT_LOG_NOT_FOUND, DT_LOG_COMPACTED, DT_LOG_CORRUPT or DT_LOG_IO. */
   read(firstIndex: number, lastIndex: number, maxBytes: number): Promise<EntryBatch[]> {
-    return this.#files.turns.run(() => this.#readNow(firstIndex, lastIndex, maxBytes));
+    return this.#files.readLimit.run(() => this.#readNow(firstIndex, lastIndex, maxBytes));
   }
 
   async #readNow(firstIndex: number, lastIndex: number, maxBytes: number): Promise<EntryBatch[]> {

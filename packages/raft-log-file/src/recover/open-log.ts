@@ -85,8 +85,8 @@ export async function openLog(
     const lost = await lostEnd(fileSystem, directory, status?.status ?? null, recovered);
     const last = recovered.segments.at(-1);
     if (status !== null && last !== undefined && (await hadSuccessor(fileSystem, last))) {
-      const place = { file: last.path, offset: last.endOffset, index: 0, isEndLost: true };
-      await markDamage(fileSystem, directory, place, status);
+      const position = { file: last.path, offset: last.endOffset, index: 0, isEndLost: true };
+      await markDamage(fileSystem, directory, position, status);
       await fileSystem.remove(hintPath(last.path));
       await fileSystem.syncDirectory(path);
     }

@@ -96,7 +96,7 @@ export class HeadDropper {
   poke(): void {
     const hasWork = this.#leaving.length > 0 || this.#droppable() > 0 || this.#isDue();
     if (!hasWork && this.#running === null) {
-      this.#lookLater();
+      this.#scheduleCheck();
     } else if (hasWork && this.#running === null && !this.#isClosed) {
       this.#running = this.#run().finally(() => {
         this.#running = null;
@@ -178,7 +178,7 @@ export class HeadDropper {
   }
 
   /** An idle log needs a timer to trigger the check. */
-  #lookLater(): void {
+  #scheduleCheck(): void {
     const [next] = this.#dropped;
     if (next !== undefined && this.#timer === null && !this.#isClosed) {
       const leftMs = next.droppedMs + this.#delayMs(next) - this.#context.clock.nowMs();

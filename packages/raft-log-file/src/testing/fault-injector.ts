@@ -53,7 +53,7 @@ export class FaultInjector implements FileSystem {
   /** Removes all faults and releases the blocked calls. */
   clear(): void {
     this.#active = [];
-    this.#held.splice(0).forEach((goOn) => goOn());
+    this.#held.splice(0).forEach((resume) => resume());
   }
 
   /** Calls `then` after the fault's delay or hold. */

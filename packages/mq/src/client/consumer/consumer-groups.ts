@@ -101,7 +101,7 @@ export class ConsumerGroups {
       { offset, metadata: "", groupId: groupIds[each] },
     ]);
     const request = { group, memberId: "", positions };
-    await this.#ask(MqCommand.commit, await this.#topics.coordinatorOf(group), request);
+    await this.#call(MqCommand.commit, await this.#topics.coordinatorOf(group), request);
     return targets;
   }
 
@@ -111,7 +111,7 @@ export class ConsumerGroups {
    */
   async delete(group: string): Promise<void> {
     const coordinator = await this.#topics.coordinatorOf(group);
-    const reply = (await this.#ask(MqCommand.deleteGroup, coordinator, { group })) as DeleteReply;
+    const reply = (await this.#call(MqCommand.deleteGroup, coordinator, { group })) as DeleteReply;
     if (!reply.isDeleted) {
       throw new MqError({ code: "DT_MQ_GROUP_UNKNOWN", group });
     }
@@ -181,12 +181,12 @@ export class ConsumerGroups {
   }
 
   async #describe(coordinator: number, group: string): Promise<readonly GroupDescription[]> {
-    return (await this.#ask(MqCommand.describeGroup, coordinator, {
+    return (await this.#call(MqCommand.describeGroup, coordinator, {
       group,
     })) as readonly GroupDescription[];
   }
 
-  #ask(command: number, coordinator: number, request: object): Promise<unknown> {
+  #call(command: number, coordinator: number, request: object): Promise<unknown> {
     const options = { idempotent: true, toError: toMqError };
     return this.#channel.call(
       command,

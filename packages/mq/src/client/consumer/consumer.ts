@@ -41,7 +41,7 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
   #next = 0;
   #error: Error | null = null;
   #wake: (() => void) | null = null;
-  #looking: NodeJS.Timeout | null = null;
+  #refreshTimer: NodeJS.Timeout | null = null;
 
   constructor(
     channel: MqChannel,
@@ -56,7 +56,7 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
     this.#options = resolveConsumerOptions(names, options);
     this.#retry = new OutageRetry(this.#options.onError, this.#closing.signal);
     this.#fetcher = new Fetcher(channel, codecs, this.#options.fetchBytes, this.#retry, {
-      onReady: () => this.#tell(),
+      onReady: () => this.#notify(),
       onFailed: (error) => this.#fail(error),
       onGone: (position) => {
         this.#positions = this.#positions.filter((each) => each !== position);
@@ -83,8 +83,11 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
     await this.#open(this.#options.from);
     if (!this.#isClosed) {
       // A failed refresh is retried at the next interval.
-      this.#looking = setInterval(() => void this.#open("earliest").catch(() => {}), REFRESH_MS);
-      this.#looking.unref();
+      this.#refreshTimer = setInterval(
+        () => void this.#open("earliest").catch(() => {}),
+        REFRESH_MS,
+      );
+      this.#refreshTimer.unref();
     }
   }
 
@@ -136,8 +139,8 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
   /** Resumes delivery from paused partitions. */
   resume(choice: PartitionChoice = {}): void {
     this.#chosen(choice).forEach((position) => (position.isPaused = false));
-    this.#tell();
-    this.#fetcher.look();
+    this.#notify();
+    this.#fetcher.schedule();
   }
 
   /** Moves the read position of the chosen partitions. */
@@ -152,15 +155,15 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
         position.seek(await this.#find(position.groupId, to));
       }),
     );
-    this.#fetcher.look();
+    this.#fetcher.schedule();
   }
 
   /** Closes the consumer and ends its loop. Idempotent. */
   close(): void {
     this.#closing.abort();
-    clearInterval(this.#looking ?? undefined);
+    clearInterval(this.#refreshTimer ?? undefined);
     this.#fetcher.close();
-    this.#tell();
+    this.#notify();
   }
 
   [Symbol.dispose](): void {
@@ -179,7 +182,7 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
         await this.#open("earliest");
       }
     });
-    this.#fetcher.look();
+    this.#fetcher.schedule();
     while (!this.#isClosed) {
       const run = this.#take();
       if (run !== null) {
@@ -244,7 +247,7 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
       this.#next = (this.#next + 1) % length;
       const ready = position.isPaused ? null : position.take();
       if (ready !== null) {
-        this.#fetcher.look();
+        this.#fetcher.schedule();
         return new ConsumerRun(position, ready);
       }
     }
@@ -258,10 +261,10 @@ export class Consumer implements AsyncIterable<ReceivedMessage> {
 
   #fail(error: Error): void {
     this.#error ??= error;
-    this.#tell();
+    this.#notify();
   }
 
-  #tell(): void {
+  #notify(): void {
     this.#wake?.();
     this.#wake = null;
   }

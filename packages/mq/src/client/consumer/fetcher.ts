@@ -66,15 +66,15 @@ export class Fetcher {
 
   follow(positions: readonly PartitionPosition[]): void {
     this.#positions = positions;
-    this.look();
+    this.schedule();
   }
 
   /** Schedules a fetch after a position has changed or its messages were delivered. */
-  look(): void {
+  schedule(): void {
     if (!this.#isDue) {
       this.#isDue = true;
       // Responses that arrive together lead to one combined request.
-      setImmediate(this.#ask);
+      setImmediate(this.#sendRequests);
     }
   }
 
@@ -82,7 +82,7 @@ export class Fetcher {
     this.#closing.abort();
   }
 
-  readonly #ask = (): void => {
+  readonly #sendRequests = (): void => {
     this.#isDue = false;
     if (this.#closing.signal.aborted) {
       return;
@@ -117,8 +117,8 @@ export class Fetcher {
   async #fetch(positions: readonly PartitionPosition[], waitForMs: number): Promise<void> {
     const eras = positions.map(({ era }) => era);
     const [{ groupId } = { groupId: 0 }] = positions;
-    positions.forEach((position) => (position.askedEra = position.era));
-    const end = (): void => positions.forEach((each, at) => each.answered(eras[at] as number));
+    positions.forEach((position) => (position.inFlightEra = position.era));
+    const end = (): void => positions.forEach((each, at) => each.endRequest(eras[at] as number));
     try {
       const parts = positions.map((each) => ({ groupId: each.groupId, offset: each.fetchOffset }));
       const request = { maxBytes: this.#fetchBytes, waitMs: waitForMs, parts };
@@ -140,10 +140,10 @@ export class Fetcher {
       this.#take(positions, eras, fetched);
       if (this.#served > served) {
         // Prefetch while the application processes these messages.
-        this.#ask();
+        this.#sendRequests();
         process.nextTick(this.#events.onReady);
       } else {
-        this.look();
+        this.schedule();
       }
     } catch (error) {
       if (isOutage(error) && !this.#closing.signal.aborted) {
@@ -151,19 +151,19 @@ export class Fetcher {
         positions.forEach((position) => (position.nodeId = 0));
         await this.#retry
           .backOff(error)
-          .then(() => this.look(), this.#events.onFailed)
+          .then(() => this.schedule(), this.#events.onFailed)
           .finally(end);
         return;
       }
       // Fetching resumes when the application reads again.
       end();
-      const [asked] = positions;
+      const [first] = positions;
       if (this.#closing.signal.aborted) {
         return;
       }
-      if (asked !== undefined && isGone(error)) {
-        this.#events.onGone(asked);
-        this.look();
+      if (first !== undefined && isGone(error)) {
+        this.#events.onGone(first);
+        this.schedule();
       } else {
         this.#events.onFailed(error as Error);
       }

@@ -114,7 +114,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     this.#start = new GroupStart(this.#options.from, names);
     const retry = new OutageRetry(this.#options.onError, this.#leaving.signal);
     this.#fetcher = new Fetcher(channel, codecs, this.#options.fetchBytes, retry, {
-      onReady: () => this.#tell(),
+      onReady: () => this.#notify(),
       onFailed: (error) => this.#fail(error),
       // The group's offset is older than the retention limit.
       onTrimmed: (part, startOffset) => part.seek(startOffset),
@@ -268,8 +268,8 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
    * another member owns them. That member receives the messages since the last commit again.
    */
   async commit(): Promise<RejectedPosition[]> {
-    const refused = await this.#commit([...this.#parts.values()]);
-    return refused.map((name) => ({ ...readPartitionName(name), code: "DT_MQ_NOT_OWNER" }));
+    const rejected = await this.#commit([...this.#parts.values()]);
+    return rejected.map((name) => ({ ...readPartitionName(name), code: "DT_MQ_NOT_OWNER" }));
   }
 
   /**
@@ -283,8 +283,8 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
   /** Resumes delivery from paused partitions. */
   resume(choice: PartitionChoice = {}): void {
     this.#chosen(choice).forEach((part) => (part.isPaused = false));
-    this.#tell();
-    this.#fetcher.look();
+    this.#notify();
+    this.#fetcher.schedule();
   }
 
   /** Moves the read position in partitions assigned to this member. */
@@ -299,7 +299,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
         part.seek(isOffset ? to.offset : await this.#find(part.groupId, to));
       }),
     );
-    this.#fetcher.look();
+    this.#fetcher.schedule();
   }
 
   /**
@@ -345,7 +345,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     // Yield, so that `#closed` is set before the code below runs.
     await Promise.resolve();
     this.#fetcher.close();
-    this.#tell();
+    this.#notify();
     if (!this.#isIdle) {
       // A handler may hang, and an iterator may never be advanced again.
       const waitMs =
@@ -378,13 +378,13 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
 
   async *#runs(): AsyncGenerator<GroupRun, void, void> {
     this.open();
-    this.#fetcher.look();
+    this.#fetcher.schedule();
     while (!this.#isClosed) {
       const part = this.#takeReady();
       if (part !== null) {
         const messages = part.take() ?? [];
         const end = part.offset;
-        this.#fetcher.look();
+        this.#fetcher.schedule();
         this.#active.push(part);
         try {
           yield new GroupRun(part, messages, this.#finish);
@@ -393,7 +393,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
           if (part.isRevoked) {
             this.#waiting?.abort();
           }
-          this.#fetcher.look();
+          this.#fetcher.schedule();
           this.#active.splice(this.#active.indexOf(part), 1);
           if (this.#active.length === 0) {
             this.#onIdle?.();
@@ -444,17 +444,17 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
 
   /** Maintains the membership and applies the group's assignments. */
   async #follow(): Promise<void> {
-    let heardMs = performance.now();
+    let lastResponseMs = performance.now();
     // A closing member keeps its partitions while its handlers run, but it does not join again.
     while (!this.#leaving.signal.aborted && (this.#isMember || !this.#isClosed)) {
       try {
         const shares = this.#isMember ? await this.#heartbeat() : await this.#join();
         this.#isMember = true;
-        heardMs = performance.now();
+        lastResponseMs = performance.now();
         await this.#take(shares);
       } catch (error) {
         const isOut = isUnknown(error);
-        const isLate = performance.now() - heardMs > this.#options.sessionTimeoutMs;
+        const isLate = performance.now() - lastResponseMs > this.#options.sessionTimeoutMs;
         if (isOut || isFenced(error) || isLate) {
           // Other members may own the partitions by now. The coordinator decides whether this one is still a member.
           this.#shares = NO_SHARES;
@@ -464,7 +464,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
         if (isFinal(error)) {
           this.#fetcher.close();
           this.#error = error;
-          this.#tell();
+          this.#notify();
           return;
         }
         if (isOut) {
@@ -557,7 +557,7 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
       }
     }
     this.#fetcher.follow([...this.#parts.values()].filter(({ isRevoked }) => !isRevoked));
-    this.#tell();
+    this.#notify();
   }
 
   /** Resolves when the start positions are committed, with the partitions that this member still owns. */
@@ -565,9 +565,9 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
     const committed = await this.#committed();
     const opened = await Promise.all(names.map((name) => this.#openPart(name, committed)));
     const parts = opened.filter((part) => part !== null);
-    const refused = await this.#commit(parts);
+    const rejected = await this.#commit(parts);
     this.#startOffsets.clear();
-    return parts.filter(({ name }) => !refused.includes(name));
+    return parts.filter(({ name }) => !rejected.includes(name));
   }
 
   /** Returns null if the topic matched only a pattern and was deleted. */
@@ -690,10 +690,10 @@ export class GroupConsumer implements AsyncIterable<ReceivedMessage> {
 
   #fail(error: Error): void {
     this.#error ??= error;
-    this.#tell();
+    this.#notify();
   }
 
-  #tell(): void {
+  #notify(): void {
     this.#wake?.();
     this.#wake = null;
   }

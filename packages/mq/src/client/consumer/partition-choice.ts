@@ -44,8 +44,8 @@ export function checkSeek(
   if (to instanceof ReceivedMessage || isSeekTarget(to)) {
     return;
   }
-  const { topic, partition, ...place } = Object(to) as PartitionChoice;
-  if (!isSeekTarget(place)) {
+  const { topic, partition, ...target } = Object(to) as PartitionChoice;
+  if (!isSeekTarget(target)) {
     checker.reject(["to: must be earliest, latest, { offset } or { timestampMs }"]);
   }
   const isOtherTopic = topic !== undefined && topic !== (choice.topic ?? topic);

@@ -24,7 +24,7 @@ export class PartitionPosition implements MessageSource {
   servedAt = 0;
   isPaused = false;
   /** The era of the request in flight, or -1 if there is none. */
-  askedEra = -1;
+  inFlightEra = -1;
   /** The last known leader, or 0 if unknown. */
   nodeId = 0;
   /** Incremented by each seek. Responses for an earlier era are discarded. */
@@ -39,7 +39,7 @@ export class PartitionPosition implements MessageSource {
   }
 
   get isWanted(): boolean {
-    return !this.isPaused && this.askedEra !== this.era && (!this.isReady || this.#isBehind);
+    return !this.isPaused && this.inFlightEra !== this.era && (!this.isReady || this.#isBehind);
   }
 
   get isReady(): boolean {
@@ -66,9 +66,9 @@ export class PartitionPosition implements MessageSource {
   }
 
   /** Records that the request for this era has completed. */
-  answered(era: number): void {
-    if (this.askedEra === era) {
-      this.askedEra = -1;
+  endRequest(era: number): void {
+    if (this.inFlightEra === era) {
+      this.inFlightEra = -1;
     }
   }
 

@@ -23,7 +23,7 @@ export class OutgoingBatch {
   /** The `performance.now()` time of the last send. */
   calledMs = 0;
   /** A request with this batch is in flight. */
-  isUnderWay = false;
+  isInFlight = false;
   /** The waiting senders in message order, and the number of messages of each. */
   readonly #senders: Sender[] = [];
   readonly #counts: number[] = [];
@@ -62,7 +62,7 @@ export class OutgoingBatch {
       }
       offset += count;
     }
-    this.#tell();
+    this.#notifyEnded();
   }
 
   fail(error: Error): void {
@@ -73,10 +73,10 @@ export class OutgoingBatch {
         sender.failed(error, this.#counts[at] as number);
       }
     }
-    this.#tell();
+    this.#notifyEnded();
   }
 
-  #tell(): void {
+  #notifyEnded(): void {
     this.#onEnded.splice(0).forEach((resolve) => resolve());
   }
 }

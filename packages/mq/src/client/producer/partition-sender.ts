@@ -171,7 +171,7 @@ export class PartitionSender {
   #call(batch: OutgoingBatch): void {
     const { channel, callOptions } = this.#parts;
     const bytes = batch.bytes as Buffer;
-    batch.isUnderWay = true;
+    batch.isInFlight = true;
     batch.calledMs = performance.now();
     channel
       .call(MqCommand.produce, this.groupId, encodeBatch, bytes, decodeOffset, callOptions)
@@ -182,15 +182,15 @@ export class PartitionSender {
   }
 
   #onStored(batch: OutgoingBatch, offset: number): void {
-    batch.isUnderWay = false;
+    batch.isInFlight = false;
     this.#isKnown ||= batch.sequence?.id === this.#producerSequence.id;
     this.#end(batch);
     batch.succeed(this.#partition, offset);
-    this.#goOn();
+    this.#resume();
   }
 
   #onFailed(batch: OutgoingBatch, error: Error): void {
-    batch.isUnderWay = false;
+    batch.isInFlight = false;
     const code = error instanceof MqError ? error.code : "";
     // The partition does not know a new producer until its first batch arrives.
     const isFirst = code === "DT_MQ_PRODUCER_UNKNOWN" && !this.#isKnown;
@@ -207,7 +207,7 @@ export class PartitionSender {
       // No earlier batch is outstanding, so the gap cannot be filled.
       this.#isBroken = true;
     }
-    this.#goOn();
+    this.#resume();
   }
 
   /**
@@ -235,8 +235,8 @@ export class PartitionSender {
   }
 
   /** Continues after an outcome. Batches that arrived out of order are resent first. */
-  #goOn(): void {
-    if (this.#isBroken && !this.#sent.some(({ isUnderWay }) => isUnderWay)) {
+  #resume(): void {
+    if (this.#isBroken && !this.#sent.some(({ isInFlight }) => isInFlight)) {
       this.#renew();
       this.#isBroken = false;
       for (const batch of this.#sent) {
@@ -244,9 +244,9 @@ export class PartitionSender {
         setProducerSequence(batch.bytes as Buffer, batch.sequence);
       }
     }
-    if (!this.#isBroken && this.#sent[0]?.isUnderWay === false) {
+    if (!this.#isBroken && this.#sent[0]?.isInFlight === false) {
       for (const batch of this.#sent) {
-        if (!batch.isUnderWay) {
+        if (!batch.isInFlight) {
           this.#call(batch);
         }
       }

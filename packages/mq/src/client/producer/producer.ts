@@ -39,7 +39,7 @@ export class Producer {
       buffers: new SendBuffers(maxBufferedBytes, () => this.#resume()),
       callOptions: { idempotent, timeoutMs, toError: toMqError },
     };
-    this.#refresh = setInterval(() => this.#look(), REFRESH_MS).unref();
+    this.#refresh = setInterval(() => this.#refreshTopics(), REFRESH_MS).unref();
   }
 
   /**
@@ -131,7 +131,7 @@ export class Producer {
     );
   }
 
-  #look(): void {
+  #refreshTopics(): void {
     for (const [topic, sender] of this.#senders) {
       this.#topics.forget(topic);
       this.#topics.find(topic).then(

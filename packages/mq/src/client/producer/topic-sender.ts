@@ -76,7 +76,7 @@ export class TopicSender {
       rejectOne((held[at] as HeldMessage).sender, error);
     }
     this.#released += held.length - first;
-    this.#tellReleased();
+    this.#notifyReleased();
   }
 
   add(message: Message, sender: Sender, nowMs: number): void {
@@ -114,7 +114,7 @@ export class TopicSender {
       this.#held.splice(0, this.#firstHeld);
       this.#firstHeld = 0;
     }
-    this.#tellReleased();
+    this.#notifyReleased();
   }
 
   /** Resolves when all current messages have succeeded or failed. */
@@ -128,7 +128,7 @@ export class TopicSender {
     await Promise.all(this.#partitions.map((partition) => partition.flush()));
   }
 
-  #tellReleased(): void {
+  #notifyReleased(): void {
     while (this.#onReleased[0] !== undefined && this.#onReleased[0].count <= this.#released) {
       this.#onReleased.shift()?.resolve();
     }

@@ -40,10 +40,10 @@ export class JobHandler {
   /** Resolves with the delay before the next attempt, or null if the job is complete. */
   async handle(part: WorkerPartition, message: ReceivedMessage, job: Job): Promise<number | null> {
     const { deadLetterTopic, maxTries } = this.#options;
-    const mayBury = deadLetterTopic !== null;
+    const hasDeadLetterTopic = deadLetterTopic !== null;
     let reason = "the lease expired without a response from the worker";
     // More than `maxTries` attempts means that earlier workers died while they held the job.
-    if (!mayBury || job.tries <= maxTries) {
+    if (!hasDeadLetterTopic || job.tries <= maxTries) {
       try {
         await this.#handle(message, job);
         if (job.pauseMs === null) {
@@ -55,10 +55,10 @@ export class JobHandler {
         reason = error instanceof Error ? error.message : String(error);
       }
     }
-    if (mayBury && job.tries >= maxTries) {
+    if (hasDeadLetterTopic && job.tries >= maxTries) {
       try {
         const stored = await this.#retry.run(() =>
-          this.#bury(deadLetterTopic, part, message, job, reason),
+          this.#sendDeadLetter(deadLetterTopic, part, message, job, reason),
         );
         if (stored !== null) {
           return null;
@@ -74,7 +74,7 @@ export class JobHandler {
     return Math.min(this.#options.retryMs * 2 ** (tries - 1), MAX_RETRY_MS);
   }
 
-  async #bury(
+  async #sendDeadLetter(
     topic: string,
     { queue, groupId }: WorkerPartition,
     { key, value, headers, topic: from, partition, offset }: ReceivedMessage,

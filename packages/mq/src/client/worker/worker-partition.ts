@@ -63,11 +63,18 @@ export class WorkerPartition implements MessageSource {
 
   /** Resolves when jobs may be available. */
   async wait(signal: AbortSignal): Promise<void> {
-    const asked = { queue: this.queue, waitMs: WAIT_MS };
+    const request = { queue: this.queue, waitMs: WAIT_MS };
     const timeoutMs = WAIT_MS + RESPONSE_MS;
     const options = { idempotent: true, toError: toMqError, signal, timeoutMs };
     const { groupId } = this;
-    await this.#channel.call(MqCommand.awaitWork, groupId, encodeAwait, asked, () => null, options);
+    await this.#channel.call(
+      MqCommand.awaitWork,
+      groupId,
+      encodeAwait,
+      request,
+      () => null,
+      options,
+    );
   }
 
   /** Queues an outcome for the next `flush`. Resolves with false if this worker no longer holds the lease. */
@@ -88,11 +95,11 @@ export class WorkerPartition implements MessageSource {
 
   flush(): void {
     while (this.#outcomes.length > 0) {
-      this.#tell(this.#outcomes.splice(0, MAX_SETTLE));
+      this.#sendOutcomes(this.#outcomes.splice(0, MAX_SETTLE));
     }
   }
 
-  #tell(outcomes: readonly Outcome[]): void {
+  #sendOutcomes(outcomes: readonly Outcome[]): void {
     const settled = { queue: this.queue, jobs: outcomes.map(({ job }) => job) };
     const options = { idempotent: true, toError: toMqError };
     this.#channel

@@ -140,9 +140,9 @@ export class Worker {
 
   async #run(producer: Producer): Promise<void> {
     const stopped = new Promise<void>((resolve) => (this.#stop = resolve));
-    const keepMs = Math.min(Math.ceil(this.#options.leaseMs / 3), MAX_TIMER_MS);
-    const keeping = setInterval(() => this.#keep(), keepMs);
-    const looking = setInterval(() => void this.#open().catch(() => {}), REFRESH_MS).unref();
+    const renewMs = Math.min(Math.ceil(this.#options.leaseMs / 3), MAX_TIMER_MS);
+    const renewTimer = setInterval(() => this.#renewLeases(), renewMs);
+    const refreshTimer = setInterval(() => void this.#open().catch(() => {}), REFRESH_MS).unref();
     try {
       await this.#retry.runUntilClosed(() => this.#open());
       if (!this.#closing.signal.aborted) {
@@ -153,8 +153,8 @@ export class Worker {
       }
     } finally {
       this.#closing.abort();
-      clearInterval(keeping);
-      clearInterval(looking);
+      clearInterval(renewTimer);
+      clearInterval(refreshTimer);
       await producer.close();
     }
     if (this.#error !== null) {
@@ -178,10 +178,10 @@ export class Worker {
         }
       }
     }
-    this.#look();
+    this.#schedule();
   }
 
-  #look(): void {
+  #schedule(): void {
     if (!this.#isDue) {
       this.#isDue = true;
       // Report the jobs that end in one turn together, then refill their slots.
@@ -245,9 +245,9 @@ export class Worker {
     } else {
       part.isReady = true;
       const messages = readGiven(part, given.bytes, this.#codecs);
-      given.jobs.forEach((job) => this.#start(this.#deal(part, job, messages)));
+      given.jobs.forEach((job) => this.#start(this.#process(part, job, messages)));
     }
-    this.#look();
+    this.#schedule();
   }
 
   async #wait(part: WorkerPartition): Promise<void> {
@@ -261,7 +261,7 @@ export class Worker {
           }
         });
       part.isReady = true;
-      this.#look();
+      this.#schedule();
     } catch (error) {
       if (!this.#closing.signal.aborted) {
         this.#fail(error as Error);
@@ -276,7 +276,7 @@ export class Worker {
     this.#start(this.#retry.runUntilClosed(() => this.#open()));
   }
 
-  async #deal(
+  async #process(
     part: WorkerPartition,
     { offset, tries }: GivenJob,
     given: GivenMessages,
@@ -294,7 +294,7 @@ export class Worker {
     }
     this.#held.delete(held);
     this.#free++;
-    this.#look();
+    this.#schedule();
     const outcome = { offset, tries, pauseMs };
     try {
       await part.settle(outcome);
@@ -310,18 +310,18 @@ export class Worker {
       await this.#retry.backOff(error);
       if (!this.#closing.signal.aborted) {
         await this.#retry.run(() => {
-          this.#look();
+          this.#schedule();
           return part.settle(outcome);
         });
       }
     } finally {
       part.unsent--;
-      this.#look();
+      this.#schedule();
     }
   }
 
   /** Renews the leases of the running jobs. */
-  #keep(): void {
+  #renewLeases(): void {
     const { leaseMs } = this.#options;
     for (const { part, offset, job } of this.#held) {
       part.settle({ offset, tries: job.tries, pauseMs: leaseMs }).then(
@@ -330,7 +330,7 @@ export class Worker {
         (error: unknown) => (isOutage(error) ? this.#start(this.#retry.backOff(error)) : undefined),
       );
     }
-    this.#look();
+    this.#schedule();
   }
 
   #fail(error: Error): void {

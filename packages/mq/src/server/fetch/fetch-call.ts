@@ -44,7 +44,7 @@ export class FetchCall implements CancelTarget {
 
   /** Responds immediately or waits for a change. */
   readonly run = (): void => {
-    this.#unpark();
+    this.#stopWaiting();
     if (this.#request.isAnswered) {
       return;
     }
@@ -53,14 +53,14 @@ export class FetchCall implements CancelTarget {
       return;
     }
     this.#read().then(
-      (parts) => this.#answer(parts),
+      (parts) => this.#respond(parts),
       (error: unknown) => this.#fail(error),
     );
   };
 
   /** The consumer disconnected or canceled the request while it was waiting. */
   onCancel(): void {
-    this.#unpark();
+    this.#stopWaiting();
     this.#request.drop();
   }
 
@@ -100,13 +100,13 @@ export class FetchCall implements CancelTarget {
     return { groupId, outcome, startOffset, nextOffset, batches: found.batches };
   }
 
-  #answer(parts: readonly FoundPart[]): void {
-    const isNews = parts.some(
+  #respond(parts: readonly FoundPart[]): void {
+    const hasResult = parts.some(
       ({ outcome, batches }) => outcome !== PartOutcome.ok || batches.length > 0,
     );
     const leftMs = this.#endMs - performance.now();
-    if (!isNews && leftMs > 0) {
-      this.#park(parts, leftMs);
+    if (!hasResult && leftMs > 0) {
+      this.#wait(parts, leftMs);
     } else {
       this.#request.reply(encodeFetchReply, { nodeId: this.#partition.nodeId, parts });
     }
@@ -114,7 +114,7 @@ export class FetchCall implements CancelTarget {
     this.#found.splice(0).forEach((found) => found.release());
   }
 
-  #park(parts: readonly FoundPart[], leftMs: number): void {
+  #wait(parts: readonly FoundPart[], leftMs: number): void {
     const partitions = parts.map(({ groupId }) => this.#find(groupId));
     this.#waitingAt = partitions.filter((partition) => partition !== null);
     const isLate = parts.some(
@@ -130,7 +130,7 @@ export class FetchCall implements CancelTarget {
     connection.streams.listen(seq, this);
   }
 
-  #unpark(): void {
+  #stopWaiting(): void {
     if (this.#timer !== null) {
       clearTimeout(this.#timer);
       this.#timer = null;

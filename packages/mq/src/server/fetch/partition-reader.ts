@@ -52,7 +52,7 @@ export class PartitionReader {
    * least one batch unless the offset is at the end. Rejects like the group's `entries`.
    */
   async read(offset: number, maxBytes: number): Promise<FoundBatches> {
-    const isGoingOn = this.#positions.has(offset);
+    const isSequential = this.#positions.has(offset);
     const piece =
       (await this.#ahead.take(offset, maxBytes)) ??
       (await this.#collect(this.#positionOf(offset), offset, maxBytes));
@@ -63,7 +63,7 @@ export class PartitionReader {
     const release = (): void => {
       piece.release();
       // The response has been encoded. Read ahead while the consumer processes it.
-      if (isGoingOn && next !== null && next.offset < this.#state.nextOffset) {
+      if (isSequential && next !== null && next.offset < this.#state.nextOffset) {
         const { offset: nextOffset } = next;
         this.#ahead.begin(nextOffset, maxBytes, () => this.#collect(next, nextOffset, maxBytes));
       }
@@ -77,8 +77,8 @@ export class PartitionReader {
    */
   async find(timestampMs: number): Promise<number> {
     const { marks, startOffset } = this.#state;
-    const mark = marks.beforeTime(timestampMs);
-    let position: ReadPosition | null = mark;
+    const indexEntry = marks.beforeTime(timestampMs);
+    let position: ReadPosition | null = indexEntry;
     while (position !== null && position.offset < this.#state.nextOffset) {
       const read = await this.#group.entries(position.index, SEARCH_BYTES);
       let next = position.offset;
@@ -136,9 +136,9 @@ export class PartitionReader {
    */
   #positionOf(offset: number): ReadPosition | null {
     const position = this.#positions.get(offset);
-    const mark = this.#state.marks.atOffset(offset);
-    return position === undefined || (mark !== null && mark.index > position.index)
-      ? mark
+    const indexEntry = this.#state.marks.atOffset(offset);
+    return position === undefined || (indexEntry !== null && indexEntry.index > position.index)
+      ? indexEntry
       : position;
   }
 

@@ -1,7 +1,7 @@
 import type { OpenJob } from "../../partition/work-change.ts";
 
 /** The minimum interval between scans of a queue's open jobs, which can be numerous. */
-const LOOK_MS = 5;
+const SCAN_MS = 5;
 
 /** Finds the jobs of a queue that are due. */
 export class DueJobs {
@@ -37,7 +37,7 @@ export class DueJobs {
         if (nowMs < this.#nextMs) {
           return null;
         }
-        this.#look(open, nowMs);
+        this.#scan(open, nowMs);
       } else {
         const dueMs = find(offset)?.dueMs ?? Infinity;
         if (dueMs <= nowMs) {
@@ -50,7 +50,7 @@ export class DueJobs {
     }
   }
 
-  #look(open: ReadonlyMap<number, OpenJob>, nowMs: number): void {
+  #scan(open: ReadonlyMap<number, OpenJob>, nowMs: number): void {
     const due: (readonly [offset: number, dueMs: number])[] = [];
     let nextMs = Infinity;
     for (const [offset, { dueMs }] of open) {
@@ -61,6 +61,6 @@ export class DueJobs {
       }
     }
     this.#found = due.toSorted(([, a], [, b]) => b - a).map(([offset]) => offset);
-    this.#nextMs = Math.max(nextMs, nowMs + LOOK_MS);
+    this.#nextMs = Math.max(nextMs, nowMs + SCAN_MS);
   }
 }

@@ -22,14 +22,14 @@ import { WorkPlan } from "./work-plan.ts";
 /** At this many open jobs, a queue delivers no new messages until some are complete. */
 const MAX_OPEN = 100_000;
 /** The number of messages examined per response, including those with other tags. */
-const MAX_LOOKED = 10_000;
+const MAX_EXAMINED = 10_000;
 /** No more messages are added to a response of this size. */
 const RESPONSE_BYTES = 1 << 20;
 
 /** A worker's pending request. */
 export interface WorkCall {
   readonly request: IncomingRequest;
-  readonly asked: TakeRequest | SettleRequest;
+  readonly message: TakeRequest | SettleRequest;
 }
 
 /**
@@ -77,7 +77,7 @@ export class QueueDispatcher {
 
   /** Whether a job can be taken now. */
   hasWork(nowMs: number): boolean {
-    const queue = this.#look();
+    const queue = this.#currentQueue();
     if (queue === undefined) {
       return this.#state.nextOffset > this.#state.startOffset;
     }
@@ -90,7 +90,7 @@ export class QueueDispatcher {
   }
 
   /** Returns the current queue, which an earlier leader may have changed. */
-  #look(): WorkQueue | undefined {
+  #currentQueue(): WorkQueue | undefined {
     const queue = this.#state.queues.all.get(this.#name);
     const version = queue?.version ?? 0;
     if (version !== this.#version) {
@@ -117,27 +117,27 @@ export class QueueDispatcher {
   /** Leaves in `calls` the requests that fit into one entry, and requeues the rest. */
   async #serve(calls: WorkCall[]): Promise<void> {
     const { startOffset, nextOffset } = this.#state;
-    const queue = this.#look();
-    const [tags = []] = calls.flatMap(({ asked }) => ("tags" in asked ? [asked.tags] : []));
+    const queue = this.#currentQueue();
+    const [tags = []] = calls.flatMap(({ message }) => ("tags" in message ? [message.tags] : []));
     const plan = new WorkPlan(queue, tags, startOffset, Date.now());
-    const answers: (() => void)[] = [];
-    for (const [at, { request, asked }] of calls.entries()) {
+    const responses: (() => void)[] = [];
+    for (const [at, { request, message }] of calls.entries()) {
       if (plan.isFull) {
         this.#calls.unshift(...calls.splice(at));
         break;
       }
-      if ("jobs" in asked) {
-        const lost = asked.jobs.filter((job) => !plan.settle(job)).map(({ offset }) => offset);
-        answers.push(() => request.reply(encodeLost, lost));
-      } else if (!isSame(asked.tags, plan.tags)) {
-        answers.push(() => rejectRequest(request, "DT_MQ_QUEUE_TAGS"));
+      if ("jobs" in message) {
+        const lost = message.jobs.filter((job) => !plan.settle(job)).map(({ offset }) => offset);
+        responses.push(() => request.reply(encodeLost, lost));
+      } else if (!isSame(message.tags, plan.tags)) {
+        responses.push(() => rejectRequest(request, "DT_MQ_QUEUE_TAGS"));
       } else {
-        const given = await this.#give(plan, asked);
+        const given = await this.#give(plan, message);
         const isStuck =
           given.jobs.length === 0 &&
           plan.openCount >= MAX_OPEN &&
           plan.nextOffset < this.#state.nextOffset;
-        answers.push(() =>
+        responses.push(() =>
           isStuck ? rejectRequest(request, "DT_MQ_JOBS_FULL") : request.reply(encodeGiven, given),
         );
       }
@@ -147,15 +147,15 @@ export class QueueDispatcher {
       this.#fresh.clear();
     }
     // Only a take creates a queue. A late settle must not recreate a deleted one.
-    if (queue !== undefined || calls.some(({ asked }) => "tags" in asked)) {
+    if (queue !== undefined || calls.some(({ message }) => "tags" in message)) {
       await this.#store(plan);
     }
-    answers.forEach((answer) => answer());
+    responses.forEach((respond) => respond());
   }
 
   async #give(plan: WorkPlan, { count, leaseMs }: TakeRequest): Promise<Given> {
-    const parcel = new Parcel();
-    const isOpen = (): boolean => parcel.jobs.length < count && parcel.bytes < RESPONSE_BYTES;
+    const response = new TakeResponse();
+    const isOpen = (): boolean => response.jobs.length < count && response.bytes < RESPONSE_BYTES;
     while (isOpen()) {
       const offset = this.#due.first(plan.open, plan.find, plan.nowMs);
       if (offset === null) {
@@ -165,10 +165,10 @@ export class QueueDispatcher {
       if (batch === null) {
         plan.set(offset, null);
       } else {
-        parcel.add(batch, plan.give(offset, leaseMs));
+        response.add(batch, plan.give(offset, leaseMs));
       }
     }
-    const endOffset = Math.min(this.#state.nextOffset, plan.nextOffset + MAX_LOOKED);
+    const endOffset = Math.min(this.#state.nextOffset, plan.nextOffset + MAX_EXAMINED);
     while (isOpen() && plan.openCount < MAX_OPEN && plan.nextOffset < endOffset) {
       const batch = await this.#fresh.find(plan.nextOffset);
       if (batch === null) {
@@ -178,11 +178,11 @@ export class QueueDispatcher {
       while (isOpen() && plan.openCount < MAX_OPEN && plan.nextOffset < batch.endOffset) {
         const offset = plan.nextOffset++;
         if (plan.admit(offset, batch.headersOf(offset))) {
-          parcel.add(batch, plan.give(offset, leaseMs));
+          response.add(batch, plan.give(offset, leaseMs));
         }
       }
     }
-    return parcel.toGiven();
+    return response.toGiven();
   }
 
   async #store(plan: WorkPlan): Promise<void> {
@@ -213,7 +213,7 @@ export class QueueDispatcher {
 }
 
 /** The messages of one response. */
-class Parcel {
+class TakeResponse {
   readonly jobs: GivenJob[] = [];
   bytes = 0;
   readonly #picked: { readonly batch: OpenBatch; readonly offsets: number[] }[] = [];

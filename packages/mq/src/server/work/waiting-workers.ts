@@ -51,11 +51,11 @@ export class WaitingWorkers {
     // Check once for all workers that arrive in this turn.
     if (!this.#isDue) {
       this.#isDue = true;
-      queueMicrotask(this.#look);
+      queueMicrotask(this.#check);
     }
   }
 
-  readonly #look = (): void => {
+  readonly #check = (): void => {
     this.#isDue = false;
     clearTimeout(this.#timer ?? undefined);
     const nowMs = performance.now();
@@ -85,8 +85,8 @@ export class WaitingWorkers {
       }
     }
     if (!this.isEmpty) {
-      this.#timer = setTimeout(this.#look, Math.max(1, leftMs));
-      this.#partition.waiters.add(this.#look);
+      this.#timer = setTimeout(this.#check, Math.max(1, leftMs));
+      this.#partition.waiters.add(this.#check);
     }
   };
 }

@@ -36,17 +36,17 @@ export class WorkQueueHandler {
   addCommands(table: CommandTable): void {
     table
       .on(MqCommand.take, (request, body, start, end) =>
-        this.#ask(request, readTake(body, start, end)),
+        this.#dispatch(request, readTake(body, start, end)),
       )
       .on(MqCommand.settle, (request, body, start, end) =>
-        this.#ask(request, readSettle(body, start, end)),
+        this.#dispatch(request, readSettle(body, start, end)),
       )
       .on(MqCommand.awaitWork, (request, body, start, end) => {
-        const asked = readAwait(body, start, end);
-        if (asked === null) {
+        const message = readAwait(body, start, end);
+        if (message === null) {
           rejectRequest(request, "DT_MQ_REQUEST_MALFORMED");
         } else {
-          this.#find(request, asked.queue)?.waiting.add(request, asked.waitMs);
+          this.#find(request, message.queue)?.waiting.add(request, message.waitMs);
         }
       })
       .on(MqCommand.queues, (request) => {
@@ -58,14 +58,14 @@ export class WorkQueueHandler {
       );
   }
 
-  #ask(request: IncomingRequest, asked: WorkCall["asked"] | null): void {
-    if (asked === null) {
+  #dispatch(request: IncomingRequest, message: WorkCall["message"] | null): void {
+    if (message === null) {
       rejectRequest(request, "DT_MQ_REQUEST_MALFORMED");
     } else if (this.#partition.isLeading) {
-      this.#find(request, asked.queue)?.dispatcher.add({ request, asked });
+      this.#find(request, message.queue)?.dispatcher.add({ request, message });
     } else {
       this.#partition.whenLeading(
-        () => this.#ask(request, asked),
+        () => this.#dispatch(request, message),
         (error) => failRequest(request, error),
       );
     }
