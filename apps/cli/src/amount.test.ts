@@ -11,7 +11,7 @@ it("reads times and sizes with a unit, and writes them back", () => {
   expect([parseTime("60s"), parseBytes("1024KiB")]).toEqual([60_000, 1 << 20]);
   expect(formatTime(60_000)).toBe("1m");
   for (const text of ["", "7", "0s", "7 d", "-1s", "1.5h", "7toString", "9007199254740993ms"]) {
-    expect(() => parseTime(text)).toThrow("Not a time");
+    expect(() => parseTime(text)).toThrow("Expected a duration");
   }
-  expect(() => parseBytes("1MB")).toThrow("Not a size");
+  expect(() => parseBytes("1MB")).toThrow("Expected a size");
 });

@@ -34,13 +34,13 @@ describe("a failed call", () => {
   it("is told by its code, the leader and what to do next", () => {
     expect(lines(refusal(Status.denied, "DT_RAFT_NO_SPACE"))).toEqual([
       "DT_RAFT_NO_SPACE: because",
-      "leader: node 2 at b:2; 0 of 1 nodes answer: DT_RPC_CONNECT (addresses from DT_ENDPOINTS)",
-      "free space on the disk of the leader, then repeat the command",
+      "leader: node 2 at b:2; 0 of 1 nodes respond: DT_RPC_CONNECT (addresses from DT_ENDPOINTS)",
+      "free disk space on the leader, then retry",
     ]);
     expect(lines(refusal(Status.internal, "SOMETHING_NEW"), NOBODY)).toEqual([
       "SOMETHING_NEW: because",
-      "leader: none; 0 of 2 nodes answer: DT_RPC_CONNECT (addresses from DT_ENDPOINTS)",
-      "the write may have been carried out: read the key before you repeat it (dt kv get KEY)",
+      "leader: none; 0 of 2 nodes respond: DT_RPC_CONNECT (addresses from DT_ENDPOINTS)",
+      "the write may have been applied: read the key before you retry (dt kv get KEY)",
     ]);
   });
 
@@ -80,7 +80,7 @@ describe("another failure", () => {
   it("of a call is told without the leader where nobody asked for it", () => {
     expect(describeFailure(refusal(Status.denied, "DT_RAFT_NO_SPACE")).text.split("\n  ")).toEqual([
       "DT_RAFT_NO_SPACE: because",
-      "free space on the disk of the leader, then repeat the command",
+      "free disk space on the leader, then retry",
     ]);
   });
 

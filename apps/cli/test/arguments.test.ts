@@ -31,7 +31,7 @@ describe("arguments", () => {
     ["a missing argument", ["kv", "put"], "missing required argument 'key'"],
     ["an argument too many", ["kv", "get", "a", "b"], "too many arguments"],
     ["an output that there is not", ["kv", "get", "a", "-o", "xml"], "Allowed choices are"],
-    ["a limit that is no number", ["kv", "list", "--limit", "few"], "Not a positive integer"],
+    ["a limit that is no number", ["kv", "list", "--limit", "few"], "Expected a positive integer"],
     ["too many nodes", ["dev", "--nodes", "10"], "At most 9"],
     ["a port that there is not", ["dev", "--port", "70000"], "At most 65535"],
   ])("are refused with 2 for %s", async (_name, argv, message) => {
@@ -137,7 +137,7 @@ describe("a cluster that does not answer", () => {
     expect(code).toBe(CliExit.unavailable);
     expect(stderr).toContain("DT_RAFT_NO_LEADER");
     expect(stderr).toContain(
-      "leader: none; 0 of 1 nodes answer: DT_RPC_CONNECT (addresses from --endpoints)",
+      "leader: none; 0 of 1 nodes respond: DT_RPC_CONNECT (addresses from --endpoints)",
     );
     expect(stderr).toContain("Start one with dt dev");
   });
@@ -146,7 +146,7 @@ describe("a cluster that does not answer", () => {
     const { code, stdout, stderr } = await dt(["cluster", "status", "--endpoints", NOBODY]);
     expect(code).toBe(CliExit.unavailable);
     expect(stdout).toContain("unreachable: DT_RPC_CONNECT");
-    expect(stderr).toContain("no leader; 0 of 1 nodes answer");
+    expect(stderr).toContain("no leader; 0 of 1 nodes respond");
   });
 
   it("shows no stack trace unless DT_DEBUG is set", async () => {

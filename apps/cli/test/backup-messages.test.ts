@@ -59,7 +59,9 @@ it("takes the messages of topics into a new cluster, where offsets and consumer 
   expect(unknown.stderr).toContain("DT_MQ_TOPIC_UNKNOWN");
   const saved = await dt(old, "backup", "save", "orders.backup", "--messages", "orders");
   expect(saved).toMatchObject({ code: CliExit.ok });
-  expect(saved.stderr).toBe("not in the backup: messages, which are saved with --messages bills\n");
+  expect(saved.stderr).toBe(
+    "not in the backup: messages; to include them, pass --messages bills\n",
+  );
   const verified = await run(["backup", "verify", "orders.backup", "-o", "json"], {
     cwd: directory,
   });

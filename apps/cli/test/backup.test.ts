@@ -150,7 +150,9 @@ describe("dt backup", () => {
 
   it("makes a cluster that takes in new nodes", async () => {
     await dt(old, "backup", "save", "one.node");
-    expect((await dt(old, "backup", "save", "one.node")).stderr).toContain("it exists already");
+    expect((await dt(old, "backup", "save", "one.node")).stderr).toContain(
+      "the file already exists",
+    );
     const cluster = await prepareCluster({ directory: join(directory, "grown"), nodeCount: 1 });
     onTestFinished(() => cluster.close());
     await restore("one.node", cluster, cluster.clusterId, directory);
@@ -179,7 +181,7 @@ describe("dt backup", () => {
     const { history } = JSON.parse(first.stdout) as { history: string };
     const other = await restored("two.backup", "2", "--history", history);
     expect(other.code).toBe(CliExit.usage);
-    expect(other.stderr).toContain("another file");
+    expect(other.stderr).toContain("a different file");
     expect((await restored("one.backup", "2", "--history", history)).code).toBe(CliExit.ok);
     expect((await restored("one.backup", "1")).stderr).toContain("is not empty");
   });

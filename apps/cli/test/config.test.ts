@@ -62,7 +62,7 @@ it("changes a setting, publishes it to one instance, then to all, and takes it b
   );
   expect(ports()).toEqual([undefined, undefined]);
   expect(await out("publish", "web", "-m", "first")).toBe(
-    "+ db/host: a=b\n+ port: 8080\nrelease 1 is published for all instances\n",
+    "+ db/host: a=b\n+ port: 8080\npublished release 1 for all instances\n",
   );
   await vi.waitFor(() => expect(ports()).toEqual([8080, 8080]), WAIT);
 
@@ -71,7 +71,7 @@ it("changes a setting, publishes it to one instance, then to all, and takes it b
   expect(await out("diff", "web")).toBe(difference);
   expect(await out("publish", "web", "--dry-run")).toBe(`${difference}nothing was published\n`);
   expect(await out("publish", "web", "--label", "zone=eu")).toBe(
-    `${difference}release 2 is published for zone=eu\n`,
+    `${difference}published release 2 for zone=eu\n`,
   );
   await vi.waitFor(() => expect(ports()).toEqual([8081, 8080]), WAIT);
   await vi.waitFor(async () => {
@@ -115,7 +115,7 @@ it("releases the documents of a directory, once", async () => {
 
   const published = await config("publish", "shop", "--from", "settings", "--author", "ci");
   expect(published).toMatchObject({ code: 0 });
-  expect(published.stderr).toContain("the last one counts: db/host (settings/b/c.yml)");
+  expect(published.stderr).toContain("the last one wins: db/host (settings/b/c.yml)");
   expect(published.stdout).toBe(
     [
       "+ db/host: two",
@@ -123,12 +123,12 @@ it("releases the documents of a directory, once", async () => {
       "+ list/@0: x",
       "+ list/@1: <script>",
       '+ password: "42"',
-      "release 1 is published for all instances",
+      "published release 1 for all instances",
       "",
     ].join("\n"),
   );
   expect(await out("publish", "shop", "--from", "settings")).toMatch(
-    /^nothing to publish: release 1 has it all, published by ci at /u,
+    /^nothing to publish: no changes since release 1, published by ci at /u,
   );
   // The edits of others are for the next release.
   expect(await out("draft", "shop")).toBe("+ more: 1\n");
@@ -159,7 +159,7 @@ it("keeps text as text, and shows it as one line", async () => {
   await out("draft", "odd", "a=\u001B[31m<b>\r\nx", "--file", "b=-", "-o", "json");
   expect(await out("publish", "odd", "-m", "\u001B[2J")).toBe(
     String.raw`+ a: \u001b[31m<b>\r\nx` +
-      "\n+ b: from the input\nrelease 1 is published for all instances\n",
+      "\n+ b: from the input\npublished release 1 for all instances\n",
   );
   expect(await out("history", "odd")).toContain(String.raw`\u001b[2J`);
   await out("draft", "odd", "--delete", "a");

@@ -63,8 +63,8 @@ describe("a file that holds nothing of what it is for", () => {
     expect(code).toBe(CliExit.usage);
     const lines = stderr.replaceAll(`${directory}/`, "").replaceAll(" (line 1)", "").split("\n");
     expect(lines.slice(1, -1)).toEqual([
-      "  tls.caFile: ca.crt: no certificate in PEM form",
-      "  tls.certFile: node.crt: no certificate in PEM form",
+      "  tls.caFile: ca.crt: no certificate in PEM format",
+      "  tls.certFile: node.crt: no certificate in PEM format",
       "  tls.keyFile: node.key: empty",
       "  auth.tokensFile: tokens: line 1: the SHA-256 of an empty token",
     ]);
@@ -87,7 +87,7 @@ describe("a file that holds nothing of what it is for", () => {
   });
 
   it.each([
-    [["--tls-ca", "empty"], "no certificate in PEM form"],
+    [["--tls-ca", "empty"], "no certificate in PEM format"],
     [["--tls-ca", ""], "--tls-ca"],
     [["--tls-ca", "ca.crt", "--token-file", "empty"], "the token is empty"],
   ])("is an error of the command line: %j", async (flags, message) => {
@@ -148,14 +148,17 @@ it("a node warns before its certificate ends, and keeps what it has at SIGHUP wh
         DT_PASSWORD_FILE: write("password", "wonderland\n"),
       },
     });
-  expect(linesOf("a certificate ends soon")).toHaveLength(1);
-  expect(linesOf("a certificate ends soon")[0]).toContain("node.crt");
+  expect(linesOf("a certificate expires soon")).toHaveLength(1);
+  expect(linesOf("a certificate expires soon")[0]).toContain("node.crt");
 
   const expired = await authority.issue("node", -0.5);
   const bad: [Partial<Record<FileName, string>>, string][] = [
-    [{ "node.crt": expired.cert, "node.key": expired.key }, "the certificate of CN=node ended at"],
-    [{ "ca.crt": "" }, "no certificate in PEM form"],
-    [{ users: "" }, "no user in it"],
+    [
+      { "node.crt": expired.cert, "node.key": expired.key },
+      "the certificate of CN=node expired at",
+    ],
+    [{ "ca.crt": "" }, "no certificate in PEM format"],
+    [{ users: "" }, "the file has no users"],
   ];
   for (const [index, [files, reason]] of bad.entries()) {
     for (const [name, text] of Object.entries({ ...GOOD, ...files })) {
@@ -163,10 +166,10 @@ it("a node warns before its certificate ends, and keeps what it has at SIGHUP wh
     }
     process.kill(node?.pid ?? 0, "SIGHUP");
     const deadline = performance.now() + PATIENCE_MS;
-    while (linesOf("stay as they were").length <= index && performance.now() < deadline) {
+    while (linesOf("keeping the previous").length <= index && performance.now() < deadline) {
       await delay(PAUSE_MS);
     }
-    expect(linesOf("stay as they were")[index]).toContain(reason);
+    expect(linesOf("keeping the previous")[index]).toContain(reason);
     expect(await put()).toMatchObject({ code: 0, stderr: "" });
   }
 });

@@ -91,7 +91,9 @@ describe("dt dev", () => {
       () => `the report of the crash\n${dev.process.stderr}`,
       () => (dev.process.stderr.includes("npx dt dev start 1") ? true : null),
     );
-    expect(dev.process.stderr).toContain("node 1 was ended by SIGKILL; the other nodes go on");
+    expect(dev.process.stderr).toContain(
+      "node 1 was terminated by SIGKILL; the other nodes keep running",
+    );
     expect((await dt(["kv", "put", "after", "crash"], { cwd })).code).toBe(0);
     expect(dev.alive).toHaveLength(2);
     expect(await dt(["dev", "start", "1"], { cwd })).toMatchObject({ code: 0, stderr: "" });
@@ -111,27 +113,27 @@ describe("dt dev", () => {
     dev.process.type("stop 3");
     await until(
       () => `node 3 has stopped\n${dev.process.stdout}`,
-      () => (dev.process.stdout.includes("node 3 ended with code 0") ? true : null),
+      () => (dev.process.stdout.includes("node 3 exited with code 0") ? true : null),
     );
     expect(dev.process.stderr).toBe("");
     expect(await run("status")).toMatch(/^3 +\S+ +- +stopped$/mu);
-    expect(await run("start", "3")).toMatch(/^node 3 listens, pid \d+$/mu);
-    expect(await run("add")).toMatch(/^node 4 is added, at 127\.0\.0\.1:\d+$/mu);
+    expect(await run("start", "3")).toMatch(/^node 3 is listening, pid \d+$/mu);
+    expect(await run("add")).toMatch(/^node 4 is added at 127\.0\.0\.1:\d+$/mu);
     expect(await run("remove", "2")).toBe("node 2 is removed\n");
-    expect(await run("pause", "4")).toBe("node 4 stands still\n");
+    expect(await run("pause", "4")).toBe("node 4 is paused\n");
     expect(await run("status")).toMatch(/^4 +\S+ +\d+ +paused/mu);
-    expect(await run("resume", "4")).toBe("node 4 goes on\n");
+    expect(await run("resume", "4")).toBe("node 4 is resumed\n");
     expect(await run("cut", "1", "3")).toBe("nodes 1 and 3 are cut off from each other\n");
     expect(await run("status")).toContain("1-3");
     expect((await dt(["kv", "put", "one", "link less"], { cwd })).code).toBe(0);
     expect(await run("heal")).toBe("no link is cut\n");
-    expect(await run("kill", "3")).toBe("node 3 was ended by SIGKILL\n");
+    expect(await run("kill", "3")).toBe("node 3 was terminated by SIGKILL\n");
     const wrong = await dt(["dev", "cut", "1"], { cwd });
     expect(wrong).toMatchObject({
       code: 2,
       stderr: expect.stringContaining("cut ID ID") as unknown,
     });
-    expect((await dt(["dev", "stop", "9"], { cwd })).stderr).toContain("only 1, 3, 4");
+    expect((await dt(["dev", "stop", "9"], { cwd })).stderr).toContain("the nodes are 1, 3, 4");
     expect(await dev.stop("SIGINT")).toBe(0);
     expect((await dt(["dev", "status"], { cwd })).stderr).toContain("DT_CLI_NO_DEV");
 

@@ -61,13 +61,13 @@ it("refuses what makes no sense before anything changes, with a code", async () 
     expect(exit).not.toBe(CliExit.ok);
   };
   const invalid = "DT_SERVER_GROUP_INVALID";
-  await refused(invalid, "know no kind counter, only tree", "add-group", "--kind", "counter");
-  await refused(invalid, "node 9 is no member of the cluster", "add-group", "--nodes", "1,9");
-  await refused(invalid, "the id is not within 2..4294967295", "add-group", "--id", "1");
-  await refused("--nodes", "A node is named twice", "add-group", "--nodes", "1,1");
+  await refused(invalid, "not support kind counter, only tree", "add-group", "--kind", "counter");
+  await refused(invalid, "node 9 is not a member of the cluster", "add-group", "--nodes", "1,9");
+  await refused(invalid, "the id must be within 2..4294967295", "add-group", "--id", "1");
+  await refused("--nodes", "A node is listed twice", "add-group", "--nodes", "1,1");
   await refused("DT_SERVER_GROUP_UNKNOWN", "dt cluster groups", "remove-group", "77", "--yes");
   expect(await dt("add-group", "--id", "50", "--nodes", "2")).toMatchObject({ code: CliExit.ok });
-  await refused("DT_SERVER_GROUP_EXISTS", "leave out --id", "add-group", "--id", "50");
+  await refused("DT_SERVER_GROUP_EXISTS", "omit --id", "add-group", "--id", "50");
   expect(await groups()).toHaveLength(2);
 });
 
@@ -181,6 +181,6 @@ it("notices that a backup of several groups has lost its end", async () => {
     writeFileSync(join(directory, "cut.backup"), bytes.subarray(0, end));
     const { code, stderr } = await run(["backup", "verify", "cut.backup"], { cwd: directory });
     expect({ end, code }).toEqual({ end, code: CliExit.usage });
-    expect(stderr).toContain("it is not whole");
+    expect(stderr).toContain("the file is incomplete");
   }
 });

@@ -63,10 +63,10 @@ it("shows what a key and a directory have been, and brings it back", async () =>
   expect(dry).toContain("nothing was stored\n");
   // A value cannot take the place of a directory in one write.
   expect((await run(`kv rollback ${then} /app`)).stdout).toMatch(
-    /^6 keys are as after revision \d+: 2 writes, revision \d+\n$/u,
+    /^rolled back 6 keys to revision \d+: 2 writes, revision \d+\n$/u,
   );
   expect((await run(`kv diff ${then}`)).stdout).toBe("");
-  expect((await run(`kv rollback ${then}`)).stdout).toBe("everything is as it was then\n");
+  expect((await run(`kv rollback ${then}`)).stdout).toBe("nothing to roll back\n");
 });
 
 it("prints JSON of what is in a directory, and of what a rollback does", async () => {
@@ -111,15 +111,17 @@ it("lists all pages of one revision, as long as the history has it", async () =>
 it("says which revisions there are when it is asked for another one", async () => {
   const last = await put("old/a", "1");
   const future = (await run(`kv diff ${last + 1000}`)).stderr.split("\n  ");
-  expect(future[0]).toBe("dt: DT_KV_FUTURE_REVISION: the store has not come to this revision yet");
-  expect(future[2]).toBe("see which revisions there are: dt kv history -r KEY\n");
+  expect(future[0]).toBe("dt: DT_KV_FUTURE_REVISION: the requested revision is a future revision");
+  expect(future[2]).toBe("list the available revisions: dt kv history -r KEY\n");
   const endpoints = cluster.nodes.map(({ port }) => ({ host: "127.0.0.1", port }));
   await using raft = new RaftClient({ endpoints });
   await new KvClient(raft, { groupId: KV_GROUP_ID }).compact(last + 1);
   const read = await run(`kv get old/a --rev ${last - 1}`);
-  expect(read.stderr).toMatch(new RegExp(`; the oldest one is ${last}\\b`, "u"));
+  expect(read.stderr).toMatch(new RegExp(`; the oldest available revision is ${last}\\b`, "u"));
   const watch = await run(`kv watch old/a --from ${last}`);
-  expect(watch.stderr).toMatch(new RegExp(`; the oldest one is ${last + 1}\\b`, "u"));
+  expect(watch.stderr).toMatch(
+    new RegExp(`; the oldest available revision is ${last + 1}\\b`, "u"),
+  );
   const lease = await run("kv lock old --ttl 5 -- true");
   expect(lease.stderr).toMatch(/^dt: DT_KV_LEASE_TTL: .*\n {2}leader: .*\n$/u);
 });
@@ -130,7 +132,7 @@ it("rolls back many keys only when it is told so", async () => {
   await run("kv txn -", JSON.stringify({ success: puts }));
   const refused = await run(`kv rollback ${before} many`);
   expect(refused).toMatchObject({ code: 2 });
-  expect(refused.stderr).toContain("120 keys are not as after revision");
+  expect(refused.stderr).toContain("120 keys differ from revision");
   expect((await run(`kv rollback ${before} many --yes`)).stdout).toContain("one write");
   expect((await run("kv list many -o raw")).stdout).toBe("many/0\n");
 });
@@ -161,7 +163,7 @@ it("keeps as much history as it is told to", async () => {
   expect([gone.code, gone.stderr]).toEqual([1, expect.stringContaining("DT_KV_COMPACTED")]);
   expect((await run("kv keep --bytes none")).code).toBe(2);
   expect((await run("kv keep --age 1d --bytes 1GiB")).stdout).toMatch(
-    /^the last 2 revisions and those of 1d are kept, up to 1GiB\nthe oldest one is \d+\n$/,
+    /^history retention: the last 2 revisions and the last 1d, up to 1GiB\noldest revision: \d+\n$/,
   );
   const second = await put("kept", "6");
   await put("kept", "7");

@@ -84,7 +84,7 @@ describe("import and export", () => {
     expect(code).toBe(CliExit.usage);
     expect(stderr).toContain(`problems/big: the value is larger than ${MAX_VALUE_BYTES} bytes`);
     expect(stderr).toContain("the key is longer than 8192 bytes");
-    expect(stderr).toContain("problems/bad: the text is not valid Unicode");
+    expect(stderr).toContain("problems/bad: the string is not valid Unicode");
     expect((await dt(["kv", "get", "problems/fine"])).code).toBe(CliExit.notFound);
   });
 
@@ -93,8 +93,8 @@ describe("import and export", () => {
     ["yaml", "a: !secret x\n", /Unresolved tag/u],
     ["yaml", "? {a: 1}\n: 2\n", /line 1: a map or a list cannot be a key/u],
     ["yaml", "a: 1\nb: 2\na: 3\n", /line 3: the key a is given twice/u],
-    ["yaml", "a: &a [*a]\n", /an alias stands inside of what it is an alias of/u],
-    ["yaml", "a: *nothing\n", /line 1: the alias \*nothing stands for nothing/u],
+    ["yaml", "a: &a [*a]\n", /circular alias/u],
+    ["yaml", "a: *nothing\n", /line 1: the alias \*nothing is not defined/u],
     ["yaml", "? !!binary gA==\n: 2\n", /line 1: binary data cannot be a key/u],
     ["json", '{"a": }', /not JSON/u],
   ])("refuse %s that is not a tree: %j", async (format, stdin, message) => {
@@ -106,7 +106,7 @@ describe("import and export", () => {
 
   it.each([
     ["values", "x", /the document has more than 1000000 leaves/u],
-    ["what cannot be stored", String.raw`"\ud800"`, /the text is not valid Unicode/u],
+    ["what cannot be stored", String.raw`"\ud800"`, /the string is not valid Unicode/u],
     ["what cannot be read", "{[]: 1}", /a map or a list cannot be a key/u],
   ])("refuse aliases that make a thousand million of %s", async (_name, leaf, message) => {
     const argv = ["kv", "import", "-", "--prefix", "copies"];
@@ -120,7 +120,7 @@ describe("import and export", () => {
     const stdin = "a: { b: 1 }\nc: 2\n";
     const { code, stderr } = await dt(["kv", "import", "-", "--prefix", "mixed"], { stdin });
     expect(code).toBe(CliExit.failed);
-    expect(stderr).toContain("1 leaves are stored, 1 were refused");
+    expect(stderr).toContain("1 leaves are stored, 1 were rejected");
     expect(stderr).toContain("mixed/a/b: DT_KV_PARENT_IS_VALUE");
     expect((await dt(["kv", "get", "mixed/c"])).stdout).toBe("2");
   });
@@ -140,7 +140,7 @@ describe("import and export", () => {
     await dt(["kv", "put", "odd/list/name", "key"]);
     const { code, stderr } = await dt(["kv", "export", "odd", "--prefix", "odd"]);
     expect(code).toBe(CliExit.usage);
-    expect(stderr).toContain("odd/list: holds both items of a list");
+    expect(stderr).toContain("odd/list: has both list items");
     const nothing = await dt(["kv", "export", "odd", "--prefix", "never/stored"]);
     expect(nothing.code).toBe(CliExit.notFound);
   });
@@ -148,7 +148,9 @@ describe("import and export", () => {
   it("do not write to JSON what it has no word for", async () => {
     await dt(["kv", "import", "-", "--prefix", "infinite"], { stdin: "a: [.inf]\n" });
     const argv = ["kv", "export", "-", "--prefix", "infinite"];
-    expect((await dt([...argv, "--format", "json"])).stderr).toContain("a[0]: JSON has no .inf");
+    expect((await dt([...argv, "--format", "json"])).stderr).toContain(
+      "a[0]: JSON cannot represent .inf",
+    );
     expect((await dt(argv)).stdout).toBe("a:\n  - .inf\n");
   });
 });
@@ -238,7 +240,7 @@ describe("import", () => {
     expect(await listed("dry")).toEqual(before);
     const blocked = await importText("other: {x: 1}\n", "--prefix", "dry", "--dry-run");
     expect(blocked.code).toBe(CliExit.failed);
-    expect(blocked.stderr).toContain("1 keys of the store are in the way, such as dry/other");
+    expect(blocked.stderr).toContain("1 stored keys conflict with the document, such as dry/other");
   });
 
   it("and export say as JSON what they do", async () => {

@@ -40,7 +40,7 @@ it.runIf(hasIpv6)("members at IPv6 addresses are added, changed and removed", as
   // Nobody runs there: it follows from when it does.
   const halfway = await dt("cluster", "add", `3=[${HOST}]:${other}`, "--timeout", "5000");
   expect(halfway.code).toBe(CliExit.failed);
-  expect(halfway.stderr).toContain("node 3 is an observer now, which does not vote");
+  expect(halfway.stderr).toContain("node 3 has not caught up and remains a non-voting observer");
   expect(halfway.stderr).toContain("dt cluster remove 3");
   expect(await dt("cluster", "remove", "3")).toMatchObject({ code: CliExit.ok, stderr: "" });
   server.kill("SIGTERM");

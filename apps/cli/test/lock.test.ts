@@ -27,7 +27,7 @@ it("lock runs one command at a time, with a token, and ends as it does", async (
   const first = locked("echo $DT_LOCK_TOKEN; exec sleep 1000");
   await vi.waitFor(() => expect(first.stdout).toMatch(/^\d+\n$/u), 60_000);
   const refused = await dt(["kv", "lock", "job", "--no-wait", "--", "true"], { env });
-  expect(refused).toMatchObject({ code: 4, stderr: "dt: somebody else has the lock job\n" });
+  expect(refused).toMatchObject({ code: 4, stderr: "dt: another client holds the lock job\n" });
   const second = locked("echo $DT_LOCK_TOKEN; exit 7");
   first.kill("SIGTERM");
   expect(await first.exit).toBe(128 + 15);
@@ -49,7 +49,7 @@ it("lock says that there is no such command, and leaves the lock to others", asy
   const missing = await dt(["kv", "lock", "none", "--", "/no/such/command"], { env });
   expect(missing).toMatchObject({
     code: 2,
-    stderr: "dt: DT_CLI_FILE: /no/such/command: it cannot be started: ENOENT\n",
+    stderr: "dt: DT_CLI_FILE: /no/such/command: cannot start the command: ENOENT\n",
   });
   const next = await dt(["kv", "lock", "none", "--no-wait", "--", "true"], { env });
   expect(next).toMatchObject({ code: 0 });

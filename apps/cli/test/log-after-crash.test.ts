@@ -237,7 +237,7 @@ describe.each(["the journal", "bundles"])("after a crash with entries only in %s
     const verified = await dt(["log", "verify", path]);
     expect(verified.code).toBe(CliExit.failed);
     expect(verified.stdout).toMatch(/^ *2 .*DT_LOG_CORRUPT/mu);
-    expect((await dt(["log", "repair", path])).stdout).toMatch(/^ *2 .* are damaged/mu);
+    expect((await dt(["log", "repair", path])).stdout).toMatch(/^ *2 .* are corrupt/mu);
   });
 
   test("recover continues every group with all its entries", async () => {

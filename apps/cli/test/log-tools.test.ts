@@ -82,7 +82,7 @@ describe("log repair", () => {
     writeFileSync(segment, bytes);
     const dry = await run("log", "repair", "torn", "--dry-run");
     expect(dry.code).toBe(CliExit.failed);
-    expect(dry.stdout).toMatch(/ 100 .* to be repaired$/mu);
+    expect(dry.stdout).toMatch(/ 100 .* needs repair$/mu);
     expect(readFileSync(segment).equals(bytes)).toBe(true);
     const done = await run("log", "repair", "torn", "--yes", "-o", "json");
     expect(done.code).toBe(CliExit.ok);
@@ -100,7 +100,7 @@ describe("log repair", () => {
     writeFileSync(segment, bytes);
     const { code, stdout } = await run("log", "repair", "damaged", "--yes");
     expect(code).toBe(CliExit.failed);
-    expect(stdout).toContain("the node gets them from others");
+    expect(stdout).toContain("the node fetches them from its peers");
     const both = await run("log", "repair", "damaged", "--yes", "--dry-run");
     expect(both.code).toBe(CliExit.usage);
   });
@@ -136,7 +136,7 @@ describe("log adopt", () => {
     expect((await run("log", "repair", "cloned", "--yes")).code).toBe(CliExit.failed);
     expect((await run("log", "adopt", "cloned", "--yes")).code).toBe(CliExit.ok);
     expect((await run("log", "repair", "cloned", "--yes")).code).toBe(CliExit.ok);
-    expect((await run("log", "adopt", "cloned")).stdout).toContain("no copy");
+    expect((await run("log", "adopt", "cloned")).stdout).toContain("not a copy");
   });
 });
 

@@ -84,7 +84,7 @@ describe("log verify", () => {
     writeFileSync(file, bytes);
     const cut = await run("log", "verify", "cut", NODES[1] ?? "");
     expect(cut.code).toBe(CliExit.failed);
-    expect(cut.stdout).toMatch(/entries up to \d+ had been acknowledged$/mu);
+    expect(cut.stdout).toMatch(/entries up to \d+ were acknowledged$/mu);
     expect(cut.stdout.match(/ good$/gmu)).toHaveLength(1);
   });
 

@@ -56,8 +56,10 @@ describe("dt cluster", () => {
     const halfway = await dt("cluster", "add", place, "--timeout", "5000");
     expect(halfway.code).toBe(CliExit.failed);
     expect(halfway.stderr).toContain("DT_RAFT_MEMBERS_BEHIND");
-    expect(halfway.stderr).toContain("node 7 is an observer now, which does not vote");
-    expect(halfway.stderr).toContain(`Does it run, with cluster.join, at 127.0.0.1:${port}?`);
+    expect(halfway.stderr).toContain("node 7 has not caught up and remains a non-voting observer");
+    expect(halfway.stderr).toContain(
+      `Check that it is running at 127.0.0.1:${port} with cluster.join.`,
+    );
     expect(halfway.stderr).toContain("dt cluster remove 7");
     expect(await dt("cluster", "remove", "7")).toMatchObject({ code: CliExit.ok, stderr: "" });
   });
@@ -67,7 +69,7 @@ describe("dt cluster", () => {
     const { address = "" } = (await members()).members.find(({ nodeId }) => nodeId === 3) ?? {};
     const moved = await dt("cluster", "add", `3=127.0.0.1:${port}`);
     expect(moved.code).toBe(CliExit.ok);
-    expect(moved.stderr).toContain(`node 3 does not answer at 127.0.0.1:${port}`);
+    expect(moved.stderr).toContain(`node 3 does not respond at 127.0.0.1:${port}`);
     expect(moved.stderr).toContain(`dt cluster add 3=${address}`);
     expect(await dt("cluster", "add", `3=${address}`)).toMatchObject({ code: 0, stderr: "" });
   });
@@ -76,13 +78,13 @@ describe("dt cluster", () => {
     const again = await dt("cluster", "add", `4=${formatAddress(joining)}`);
     expect(again.code).toBe(CliExit.failed);
     expect(again.stderr).toContain("DT_RAFT_MEMBERS_INVALID");
-    expect(again.stderr).toContain("node 4: was a member before");
+    expect(again.stderr).toContain("node 4: was removed from the group");
     const unknown = await dt("cluster", "remove", "9");
     expect(unknown.code).toBe(CliExit.failed);
     expect(unknown.stderr).toContain("node 9: not a member");
     const nobody = await dt("cluster", "change");
     expect(nobody.code).toBe(CliExit.failed);
-    expect(nobody.stderr).toContain("voters: empty");
+    expect(nobody.stderr).toContain("voters: must not be empty");
     const target = await dt("cluster", "transfer", "9");
     expect(target.stderr).toContain("DT_RAFT_TRANSFER_TARGET");
     expect((await dt("cluster", "add", "four")).code).toBe(CliExit.usage);

@@ -37,7 +37,7 @@ it("creates a topic, and prints the messages that were sent", async () => {
   expect(partitions).toMatchObject([{ startOffset: 0, nextOffset: 5001 }]);
   expect(
     (await dt(["topic", "trim", "orders", "--partition", "0", "--before", "5000"])).stdout,
-  ).toBe("partition 0 begins at 5000\n");
+  ).toBe("partition 0 starts at offset 5000\n");
   expect((await dt(["consume", "orders"])).stdout).toBe("line 4999\n");
 });
 
@@ -218,7 +218,7 @@ it("leaves the messages in the queue when it cannot deal with any", async () => 
   const unread = [work("b"), work("c", "--", "cat")];
   unread.forEach((process) => process.closeOutput());
   expect(await unread[0]?.finished()).toMatchObject({ code: CliExit.ok, stderr: "" });
-  expect((await unread[1]?.finished())?.stderr).toContain("cat: nobody reads its output");
+  expect((await unread[1]?.finished())?.stderr).toContain("cat: its output pipe was closed");
 
   expect((await dt(["consume", "buried"])).stdout).toBe("");
   const { stdout } = await dt(["queue", "list", "kept"]);
@@ -274,7 +274,7 @@ it("records what its other commands do before it ends because nobody reads its o
   ];
   const env = { DT_ENDPOINTS: cluster.endpoints };
   const { code, stderr } = await new DtProcess(argv, { cwd: directory, env }).finished();
-  expect(stderr).toContain("sh: nobody reads its output");
+  expect(stderr).toContain("sh: its output pipe was closed");
   expect(code).toBe(CliExit.usage);
   expect((await dt(["queue", "list", "both"])).stdout).toMatch(/^q +0 +1$/mu);
 });

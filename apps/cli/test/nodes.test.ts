@@ -24,18 +24,20 @@ it("adds no group with fewer members than usual because a node is down", async (
   await last.stop(60_000);
   const refused = await dt("add-group");
   expect(refused.stderr).toContain("DT_SERVER_GROUP_INVALID");
-  expect(refused.stderr).toContain("node 3 does not answer");
+  expect(refused.stderr).toContain("node 3 does not respond");
   await last.start();
 });
 
 it("drains a node after it has said what its absence means, and says so until that ends", async () => {
   expect(await dt("add-group", "--id", "7")).toMatchObject({ code: CliExit.ok });
   const drained = await dt("drain", "1");
-  expect(drained.stderr).toBe("dt: while node 1 is stopped, one failure stops groups 1, 7\n");
+  expect(drained.stderr).toBe(
+    "dt: while node 1 is stopped, groups 1, 7 cannot tolerate a failure\n",
+  );
   expect(drained.stdout).toMatch(/^1 +\S+ +voter +drained +2 +0$/mu);
-  expect((await dt("status")).stdout).toContain("until it starts again: node 1\n");
+  expect((await dt("status")).stdout).toContain("until it restarts): node 1\n");
   const early = await dt("balance");
-  expect(early.stderr).toContain("DT_SERVER_NODES_AWAY: node 1: it is drained");
+  expect(early.stderr).toContain("DT_SERVER_NODES_AWAY: node 1: drained");
   expect(early.stderr).toContain("dt cluster drain ID --end");
   const [first] = await json<NodeRow[]>("drain", "1", "--end");
   expect(first).toMatchObject({ nodeId: 1, isDrained: false, groups: 2 });
@@ -96,12 +98,14 @@ it("replaces a node in every group, and removes one after it has said what that 
   expect(unknown.stderr).toContain("node 9: not a member");
   const late = await dt("replace", "3", "8=127.0.0.1:1", "--timeout", "5000");
   expect(late.code).toBe(CliExit.failed);
-  expect(late.stderr).toContain("node 8 is an observer now");
+  expect(late.stderr).toContain("node 8 has not caught up and remains a non-voting observer");
   expect(late.stderr).toContain("dt cluster remove 8");
   expect(await dt("remove", "8")).toMatchObject({ code: CliExit.ok, stderr: "" });
 
   const removed = await dt("remove", "3");
-  expect(removed.stderr).toContain("dt: after this, one failure stops groups 1, 7, 8\n");
+  expect(removed.stderr).toContain(
+    "dt: after this change, groups 1, 7, 8 cannot tolerate a failure\n",
+  );
   expect(removed).toMatchObject({ code: CliExit.ok });
   expect((await json<NodeRow[]>("nodes")).map(({ nodeId }) => nodeId)).toEqual([1, 4]);
 });

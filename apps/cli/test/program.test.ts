@@ -14,7 +14,7 @@ it("a Node that is too old is told so in a sentence", () => {
     encoding: "utf8",
   });
   expect([status, stdout]).toEqual([1, ""]);
-  expect(stderr).toMatch(/^dt needs Node 24\.11 or later, and this is Node 20\.20\.2 .*\n$/u);
+  expect(stderr).toMatch(/^dt needs Node 24\.11 or later, but this is Node 20\.20\.2 .*\n$/u);
 });
 
 it.runIf(process.platform === "linux")("dt server has the flags of a server process", async () => {

@@ -121,7 +121,7 @@ test("M14 a pair elects nobody by what its witness said before the cluster's own
     );
   const pair = await vi.waitUntil(find, { timeout: PATIENCE_MS, interval: 200 });
   expect(pair).toMatchObject({ leaderId: 0 });
-  expect(pair?.outlook.advice).toContain("dt cluster take-over 2 says what would be lost");
+  expect(pair?.outlook.advice).toContain("dt cluster take-over 2 shows what would be lost");
   expect(await dt("cluster", "take-over", "2", "--yes")).toMatchObject({ code: CliExit.ok });
   expect(await tree.get("first")).toMatchObject({ kind: "value" });
 });

@@ -161,7 +161,7 @@ describe("dt rpc replay", () => {
     const args = ["rpc", "replay", "damaged.dtr", "--endpoint", endpoint];
     const { code, stderr } = await dt(args, { cwd: directory });
     expect(stderr).toMatch(
-      /DT_CLI_FILE: damaged.dtr: it is damaged: its last \d+ bytes cannot be/u,
+      /DT_CLI_FILE: damaged.dtr: the recording is corrupt: its last \d+ bytes cannot be/u,
     );
     expect(code).toBe(CliExit.usage);
   });
@@ -190,7 +190,7 @@ describe("dt rpc replay", () => {
     const other = await dt(["rpc", "replay", "other.dtr", "--endpoint", endpoint], {
       cwd: directory,
     });
-    expect(other.stderr).toContain("DT_CLI_FILE: other.dtr: no recording");
+    expect(other.stderr).toContain("DT_CLI_FILE: other.dtr: the file is not a recording");
     expect((await replay("nowhere")).stderr).toContain("DT_CLI_ENDPOINTS");
     const nobody = await replay("127.0.0.1:1");
     expect(nobody.stderr).toContain("DT_RPC_CONNECT");

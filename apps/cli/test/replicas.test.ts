@@ -140,7 +140,7 @@ it("adds the witness after an interrupted resize, and not to a pair created with
   await Promise.all([expectVotes(ORDERS, 2, 0), expectVotes(groupId, 2, 0)]);
   await expect
     .poll(async () => (await dt("cluster groups")).stdout, { timeout: PATIENCE_MS })
-    .toContain(`group ${ORDERS}: its two replicas have no witness yet`);
+    .toContain(`group ${ORDERS}: the group has two replicas and no witness yet`);
   await output("cluster balance");
   await Promise.all([expectVotes(ORDERS, 2, 1), expectVotes(groupId, 2, 0)]);
   expect((await admin.groups.get(ORDERS))?.entry).not.toHaveProperty("wantsWitness");
@@ -154,7 +154,7 @@ it.each([
   ["2 --group 5,99", "DT_SERVER_GROUP_UNKNOWN"],
   ["2 --group 5,1", "use dt cluster add or dt cluster remove"],
   ["2 --topic none", "DT_MQ_TOPIC_UNKNOWN"],
-  ["0 --group 5", "Not a positive integer"],
+  ["0 --group 5", "Expected a positive integer"],
   ["2", "pass --group or --topic"],
 ])("rejects set-replicas %s and changes nothing", async (words, message) => {
   const { code, stderr } = await dt(`cluster set-replicas ${words}`);

@@ -51,7 +51,7 @@ it("gives a user rights to keys, shows them, and takes them", async () => {
   expect(await run("root", "auth user scram:alice --add dev,ops")).toBe("done\n");
   expect(await run("root", "auth user scram:alice --remove ops")).toBe("done\n");
   expect(await run("root", "auth enable")).toBe("done\n");
-  expect(await run("root", "auth enable")).toBe("it was like that before\n");
+  expect(await run("root", "auth enable")).toBe("no change\n");
   expect(await run("root", "auth role")).toBe(
     "ROLE  RIGHT  PREFIX  GROUP\ndev   write  app/db  1\n",
   );
@@ -64,7 +64,7 @@ it("gives a user rights to keys, shows them, and takes them", async () => {
     "yes: scram:alice: the role dev may write app/db\n",
   );
   expect(await run("alice", "auth can-i read app")).toBe(
-    "no: scram:alice: no role of this user has the right\n",
+    "no: scram:alice: no role of this user grants the permission\n",
   );
   expect(await run("root", "auth can-i admin / --as scram:alice")).toMatch(/^no: scram:alice/u);
   expect(await run("alice", "auth user")).toMatch(/^1 dt: DT_SERVER_RIGHTS_DENIED: /u);

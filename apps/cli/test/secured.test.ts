@@ -150,12 +150,8 @@ describe("a cluster of three processes over TLS and SCRAM", () => {
       "DT_RPC_UNAUTHENTICATED",
     ],
     ["no login", { DT_TLS_CA: "ca.crt" }, "DT_RPC_UNAUTHENTICATED"],
-    ["no TLS", {}, "the node speaks TLS: name whose certificates to trust with --tls-ca"],
-    [
-      "another authority",
-      { DT_TLS_CA: "other.crt" },
-      "see whose certificates are trusted (--tls-ca)",
-    ],
+    ["no TLS", {}, "the node requires TLS: pass the CA certificate with --tls-ca"],
+    ["another authority", { DT_TLS_CA: "other.crt" }, "check the trusted CA (--tls-ca)"],
     [
       "another name",
       { DT_TLS_CA: "ca.crt", DT_TLS_SERVER_NAME: "elsewhere" },
@@ -169,7 +165,7 @@ describe("a cluster of three processes over TLS and SCRAM", () => {
       env: { ...env, DT_ENDPOINTS: cluster.endpoints },
     });
     expect(exit).toBe(CliExit.unavailable);
-    expect(stderr).toContain("0 of 3 nodes answer");
+    expect(stderr).toContain("0 of 3 nodes respond");
     expect(stderr).toContain(reason);
     const status = await run(["cluster", "status"], {
       cwd: directory,
@@ -227,8 +223,10 @@ describe("a cluster of three processes over TLS and SCRAM", () => {
     );
     file("users", "bob nonsense\n");
     process.kill(node.pid, "SIGHUP");
-    await until("the complaint", () => readFileSync(node.logFile, "utf8").includes("stay as they"));
-    expect(readFileSync(node.logFile, "utf8")).toContain("line 1: not a secret");
+    await until("the complaint", () =>
+      readFileSync(node.logFile, "utf8").includes("keeping the previous"),
+    );
+    expect(readFileSync(node.logFile, "utf8")).toContain("line 1: expected a secret");
     expect(await dt(["kv", "get", "app/host"])).toMatchObject({ code: 0, stdout: "10.0.0.6" });
     expect(node.pid).toBe(pid);
   });
@@ -242,15 +240,18 @@ it("a node that does not speak TLS is told at once", async () => {
   const { code, stderr } = await run(argv, { cwd: directory, env });
   await server.close();
   expect(code).toBe(CliExit.unavailable);
-  expect(stderr).toContain("the node does not speak TLS: leave out --tls-ca");
+  expect(stderr).toContain("the node does not use TLS: omit --tls-ca");
 });
 
 describe("the flags of TLS and login", () => {
   it.each([
-    [["--user", "alice"], "--user and --password-file belong together"],
-    [["--tls-cert", "node.crt"], "TLS needs --tls-ca"],
-    [["--tls-ca", "ca.crt", "--tls-cert", "node.crt"], "--tls-cert and --tls-key belong together"],
-    [["--token-file", "alice.password"], "a token needs --tls-ca"],
+    [["--user", "alice"], "--user and --password-file must be used together"],
+    [["--tls-cert", "node.crt"], "TLS requires --tls-ca"],
+    [
+      ["--tls-ca", "ca.crt", "--tls-cert", "node.crt"],
+      "--tls-cert and --tls-key must be used together",
+    ],
+    [["--token-file", "alice.password"], "a token requires --tls-ca"],
     [["--tls-ca", "missing"], "DT_CLI_FILE: missing: "],
     [
       ["--tls-ca", "ca.crt", "--tls-cert", "users", "--tls-key", "users"],

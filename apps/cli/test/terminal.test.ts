@@ -10,15 +10,15 @@ const SECRET = [process.execPath, DT, "auth", "secret", "bob"];
 
 it.runIf(hasTerminal)("a password is asked for twice, and not shown", async () => {
   const seen = await typeInto(SECRET, [
-    ["Password of bob: ", "wonderland\r"],
-    ["The same again: ", "wonderland\r"],
+    ["Password for bob: ", "wonderland\r"],
+    ["Repeat the password: ", "wonderland\r"],
   ]);
   expect(seen).not.toContain("wonderland");
   expect(seen).toMatch(/^bob SCRAM-SHA-256\$/mu);
 });
 
 it.runIf(hasTerminal)("Ctrl-C at a question ends the command, with a word", async () => {
-  const seen = await typeInto(SECRET, [["Password of bob: ", "won\u0003"]]);
+  const seen = await typeInto(SECRET, [["Password for bob: ", "won\u0003"]]);
   expect(seen).toContain("DT_CLI_INTERRUPTED: interrupted; nothing was changed");
 });
 

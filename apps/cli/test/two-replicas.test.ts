@@ -53,13 +53,17 @@ it("says why a group with two replicas stands still, and gives up a node only wi
   await untilGroup("behind", ({ outlook }) => outlook.advice.includes("may lack acknowledged"));
   const shown = await dt("groups");
   expect(shown.code).toBe(CliExit.failed);
-  expect(shown.stdout).toMatch(/^2 +tree +wanted +2,3 +- .* stands still /mu);
-  expect(shown.stdout).toContain(`Start node ${leaderId}. If it is gone for good, dt cluster take`);
+  expect(shown.stdout).toMatch(/^2 +tree +wanted +2,3 +- .* unavailable /mu);
+  expect(shown.stdout).toContain(
+    `Start node ${leaderId}. If it is permanently lost, dt cluster take`,
+  );
 
   const asked = await dt("take-over", "2");
   expect(asked.code).toBe(CliExit.usage);
   expect(asked.stderr).toMatch(/node \d has every entry up to \d+, written 20.*Z\n/u);
-  expect(asked.stderr).toContain(`given up for ever: node ${leaderId}; what it acknowledged after`);
+  expect(asked.stderr).toContain(
+    `permanently abandoned: node ${leaderId}; the entries that it acknowledged after`,
+  );
   expect(asked.stderr).toContain(`make sure that node ${leaderId} is stopped`);
   expect((await untilGroup("there", () => true)).leaderId).toBe(0);
 
@@ -86,7 +90,7 @@ it("says why a group with two replicas stands still, and gives up a node only wi
   await leader.kill();
   const unled = await within(10_000, "groups");
   expect(unled.code).toBe(CliExit.unavailable);
-  expect(unled.stderr).toContain("nobody leads the cluster's own group");
-  expect(unled.stdout).toMatch(/^group 1: it has stood still for .* Start node 1/mu);
+  expect(unled.stderr).toContain("the config group has no leader");
+  expect(unled.stdout).toMatch(/^group 1: unavailable for .* Start node 1/mu);
   expect(unled.stdout).toMatch(/^2 +tree +wanted /mu);
 });

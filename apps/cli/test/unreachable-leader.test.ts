@@ -44,11 +44,11 @@ it("does not say that a group stands still whose leader only this machine cannot
 
   keepAwayFrom(cluster.node(leaderId));
   const pair = await run("groups");
-  expect(pair.stdout).not.toContain("still");
-  expect(pair.stdout).toContain("group 2: its leader does not answer");
+  expect(pair.stdout).not.toContain("unavailable");
+  expect(pair.stdout).toContain("group 2: the leader does not respond");
   // Its other node has everything from it.
   const refused = await run("take-over", "2", "--yes");
-  expect(refused.stderr).toContain(`node ${leaderId} leads it`);
+  expect(refused.stderr).toContain(`node ${leaderId} is the leader`);
 });
 
 it("names the leader of the cluster's own group that only this machine cannot reach", async () => {
@@ -56,7 +56,7 @@ it("names the leader of the cluster's own group that only this machine cannot re
   keepAwayFrom(cluster.node(nodeId));
   const { code, stdout, stderr } = await run("groups");
   expect(code).toBe(CliExit.unavailable);
-  expect(stderr).toContain("the leader of the cluster's own group does not answer");
+  expect(stderr).toContain("the leader of the config group does not respond");
   expect(stdout).toMatch(new RegExp(`^1 +config +wanted +1,2,3 +${nodeId} +\\d+ +0 +0 `, "mu"));
-  expect(stdout).toContain("group 1: its leader does not answer");
+  expect(stdout).toContain("group 1: the leader does not respond");
 });

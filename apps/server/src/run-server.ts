@@ -153,7 +153,7 @@ async function serveUntilStopped(
       throw error;
     }
     // The files of a failed log may also fail to close, which is not a separate failure.
-    logger.error({ error }, "closing failed");
+    logger.error({ error }, "failed to close the node");
   }
   logger.info({}, "stopped");
   return cause.kind === "group" ? ExitCode.group : ExitCode.ok;

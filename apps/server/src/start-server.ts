@@ -107,7 +107,9 @@ export async function startServer(
     };
   } catch (error) {
     // The operator needs the reason for the failed start, even if closing fails too.
-    await close().catch((failure: unknown) => logger.error({ error: failure }, "closing failed"));
+    await close().catch((failure: unknown) =>
+      logger.error({ error: failure }, "failed to close the node"),
+    );
     throw error;
   }
 }

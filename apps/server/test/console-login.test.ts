@@ -160,7 +160,7 @@ it("a session that ends in one tab ends in all", async (context) => {
   await first.getByLabel("User").fill("alice");
   await first.getByLabel("Password").fill("wrong");
   await first.getByRole("button", { name: "Log in" }).click();
-  await first.getByRole("alert").getByText("Check the name and the password.").waitFor();
+  await first.getByRole("alert").getByText("Check the user name and password.").waitFor();
   await first.getByLabel("Password").fill(PASSWORD);
   await first.getByRole("button", { name: "Log in" }).click();
   await first.getByRole("heading", { name: "All keys" }).waitFor();

@@ -143,7 +143,9 @@ test("an administrator gives rights as with etcd", async () => {
   // The next one of this name begins without the users of that one.
   await (await root.role("ops").create()).grant(permission);
   await expect(bob.get("/ops/a").exec()).rejects.toThrow("permission denied");
-  await expect(root.user("carol").create("secret")).rejects.toThrow("users are in the files");
+  await expect(root.user("carol").create("secret")).rejects.toThrow(
+    "users are defined in the nodes' configuration files",
+  );
 });
 
 test("the gateway takes tokens", async () => {

@@ -382,7 +382,7 @@ it("says how to write a path that no server can read", async () => {
   expect(await json("GET", path)).toMatchObject({
     status: 400,
     code: "DT_HTTP_REQUEST",
-    message: "characters beyond ASCII stand in a path as % and two digits for each byte",
+    message: "non-ASCII characters in a path must be percent-encoded",
   });
 });
 

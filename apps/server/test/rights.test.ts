@@ -109,7 +109,7 @@ it("are off until they are switched on", async () => {
   expect(await new ClusterAcl(connect("alice")).canI({ right: "write", key: "x" })).toEqual({
     isAllowed: true,
     user: "scram:alice",
-    reason: "rights are off: everybody may read and write",
+    reason: "access control is disabled, so every user may read and write",
   });
   await rights.turn(true);
   await expect(alice.put("other/key", "2")).rejects.toMatchObject(DENIED);

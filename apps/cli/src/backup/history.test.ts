@@ -22,7 +22,7 @@ describe("the history of a restore", () => {
       { ...RESTORED, groups: [[2, { members: [1] }]] },
       { ...RESTORED, members: parseMembers("1=a:1,2=b:3") },
     ]) {
-      expect(() => readHistory(text, other)).toThrow("began with another file");
+      expect(() => readHistory(text, other)).toThrow("was created with a different file");
     }
     expect(() => readHistory("first", RESTORED)).toThrow("DT_CLI_USAGE");
   });

@@ -9,5 +9,5 @@ it("a change that was made is not told as one that was not, when nobody says who
     Promise.reject(new RaftError({ code: "DT_RAFT_NO_LEADER", timeoutMs: 10, tried: 3 })),
   );
   expect(view).toBeNull();
-  expect(stderr.read()).toMatch(/^dt: it is done, but .*: DT_RAFT_NO_LEADER: [^\n]+\n$/u);
+  expect(stderr.read()).toMatch(/^dt: the change succeeded, but .*: DT_RAFT_NO_LEADER: [^\n]+\n$/u);
 });

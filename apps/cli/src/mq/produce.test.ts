@@ -20,7 +20,10 @@ it("says that messages may be stored rather than that a later line is bad", asyn
   async function* input(): AsyncGenerator<Message> {
     yield { value: "good" };
     await sent.promise;
-    throw new CliError({ code: "DT_CLI_USAGE", message: "line 2 of the input is no message" });
+    throw new CliError({
+      code: "DT_CLI_USAGE",
+      message: "line 2 of the input is not a valid message",
+    });
   }
   await using producer = new MqClient(channel).producer();
   const progress = { advance: () => {}, stop: () => {} };

@@ -130,7 +130,7 @@ describe("YAML", () => {
     const { stored, reading } = read(text, "yaml");
     expect(stored).toEqual({ "a/x": "1", "a/y": "3", "list/@0": "4" });
     expect(reading.notes).toEqual([
-      "2 values stand in several documents, and the last one counts: a/y ...",
+      "2 values are defined in several documents, and the last one wins: a/y ...",
     ]);
   });
 
@@ -139,7 +139,7 @@ describe("YAML", () => {
     const plain = read(text, "yaml");
     expect(plain.stored).toMatchObject({ "prod/<</x": "1", "prod/y": "3" });
     expect(plain.reading.hints).toEqual([
-      "line 2: << is stored as a key like others; --merge-keys merges it",
+      "line 2: << is stored as an ordinary key; pass --merge-keys to merge it",
     ]);
     const merged = { "base/x": "1", "base/y": "2", "prod/x": "1", "prod/y": "3" };
     expect(storedOf(text, "yaml", { mergeKeys: true })).toEqual(merged);
@@ -216,7 +216,7 @@ describe(".properties", () => {
     });
     for (const text of ["a=1\na.b=2\n", "a.b=2\na=1\n"]) {
       const { reading } = read(text, "properties", options);
-      expect(reading.problems[0]?.message).toContain("both a value and the beginning");
+      expect(reading.problems[0]?.message).toContain("both a value and the parent");
     }
   });
 });
@@ -258,7 +258,7 @@ describe(".env", () => {
   it("is refused where a line would be left out", () => {
     const { reading } = read('A=1\nno pair\n\nB="open\nC=1\n', "env");
     expect(reading.problems.map(({ message }) => message)).toEqual([
-      "line 2: not NAME=VALUE",
+      "line 2: expected NAME=VALUE",
       'line 4: the value of B has no closing "',
     ]);
   });

@@ -282,7 +282,7 @@ describe("keys that are nested as deeply as they can be", () => {
     const written = writeTree(tree, format, problems);
     // How deep the stack is differs.
     expect(problems.map(({ message }) => message).join()).toMatch(
-      written.includes("d") ? /^$/u : /^nested too deeply, or too long, for a document$/u,
+      written.includes("d") ? /^$/u : /^the document is nested too deeply or is too long$/u,
     );
   });
 });

@@ -96,13 +96,9 @@ describe("aliases", () => {
     [
       "of nothing",
       `${MINIMAL}log: { level: *nothing }\n`,
-      /^line 9, .* \*nothing stands for nothing$/u,
+      /^line 9, .* \*nothing is not defined$/u,
     ],
-    [
-      "of what they stand in",
-      `${MINIMAL}log: &log { level: [*log] }\n`,
-      /stands for what it stands in$/u,
-    ],
+    ["of what they stand in", `${MINIMAL}log: &log { level: [*log] }\n`, /is circular$/u],
     ["of any number of copies", MINIMAL + copies.join(""), /^Excessive alias count/u],
   ])("%s are refused", (_name, text, message) => {
     expect(problemsOf(text)).toEqual([{ path: "", message: expect.stringMatching(message) }]);

@@ -28,5 +28,5 @@ it("takes a password as it is from the same machine alone, unless TLS hides it",
 
   const logins = new EtcdLogins(access, () => ({}) as RaftClient, {} as EtcdGroup);
   const login = logins.logIn(from("192.0.2.1"), "alice", "secret");
-  await expect(login).rejects.toThrow("passwords are taken over TLS only");
+  await expect(login).rejects.toThrow("passwords are only accepted over TLS");
 });

@@ -22,7 +22,7 @@ test("a node tells its version, its disk, and which certificate ends soon", asyn
   const view = await look({ topic: "", partitionGroups: [] });
   const day = new Date(soonMs).toISOString().slice(0, 10);
   expect(view.alarms.filter((alarm) => !alarm.includes("disk"))).toEqual([
-    `node.pem ends on ${day}`,
+    `node.pem expires on ${day}`,
   ]);
   expect(view.version).toMatch(/^\d+\.\d+\.\d+/u);
   expect(view.sizeBytes).toBeGreaterThan(view.freeBytes);

@@ -19,6 +19,6 @@ it.each([
   expect(endingSoon([validity], lifeMs - noticeMs - 1)).toEqual([]);
   expect(endingSoon([validity], lifeMs - noticeMs + 1)).toEqual([validity]);
   expect(invalidity(validity, lifeMs)).toBeNull();
-  expect(invalidity(validity, lifeMs + 1)).toMatch(/^ended at 197/u);
-  expect(invalidity(validity, -1)).toBe("does not begin before 1970-01-01T00:00:00.000Z");
+  expect(invalidity(validity, lifeMs + 1)).toMatch(/^expired at 197/u);
+  expect(invalidity(validity, -1)).toBe("is not valid before 1970-01-01T00:00:00.000Z");
 });

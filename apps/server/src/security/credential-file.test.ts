@@ -11,9 +11,9 @@ it("reads users and says which lines are wrong, without quoting them", async () 
   expect([...users.keys()]).toEqual(["alice"]);
   expect(users.get("alice")?.iterations).toBe(4096);
   expect(problems).toEqual([
-    "line 6: not a name and a value",
-    "line 4: not a secret as dt auth secret prints it",
-    "line 5: alice is there twice",
+    "line 6: expected a name and a value",
+    "line 4: expected a secret as printed by dt auth secret",
+    "line 5: duplicate user alice",
   ]);
 });
 
@@ -22,7 +22,7 @@ it("keeps users by the form of their names that clients send", async () => {
   const problems: string[] = [];
   const users = parseUsers(`\uff41lice ${secret}\nI\u00adX ${secret}\nIX ${secret}\n`, problems);
   expect([...users.keys()]).toEqual(["alice", "IX"]);
-  expect(problems).toEqual(["line 3: IX is there twice"]);
+  expect(problems).toEqual(["line 3: duplicate user IX"]);
 });
 
 it("reads tokens, several of one name", () => {
@@ -32,7 +32,7 @@ it("reads tokens, several of one name", () => {
     { name: "ci", sha256: one },
     { name: "ci", sha256: other },
   ]);
-  expect(problems).toEqual(["line 3: not the SHA-256 of a token as 64 hexadecimal digits"]);
+  expect(problems).toEqual(["line 3: expected the SHA-256 of a token as 64 hexadecimal digits"]);
 });
 
 it.each([

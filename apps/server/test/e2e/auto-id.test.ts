@@ -60,7 +60,7 @@ class Pods {
   }
 }
 
-const WAITING = "a new cluster begins when all of its members are there";
+const WAITING = "waiting for all initial members before bootstrapping the cluster";
 
 test("pods find their ids, keep them, and come back as new nodes in their places when a disk is lost", async () => {
   const pods = new Pods(await freePorts(4));
@@ -127,7 +127,9 @@ test("two pods that have lost their disks begin no second cluster while the thir
   const kept = pods.start(2);
   await kept.untilLogged("serving");
   // They want to join it, which needs the majority that is gone: an operator decides.
-  await Promise.all(lost.map((pod) => pod.untilLogged("the cluster cannot take in this node yet")));
+  await Promise.all(
+    lost.map((pod) => pod.untilLogged("this node cannot join the cluster yet; retrying")),
+  );
   expect(await Promise.all([0, 1, 2].map((pod) => pods.idOf(pod)))).toEqual([
     undefined,
     undefined,

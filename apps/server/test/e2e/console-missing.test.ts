@@ -25,7 +25,7 @@ test("a server without the console's package serves, unless it is to show the co
   const wrong = writeConfig(directory, port, { http: { listen, console: true } });
   const refused = new ServerProcess(["--config", wrong], env);
   expect(await refused.exit).toBe(2);
-  expect(refused.stderr).toContain("cannot show the console without the package @dt/console");
+  expect(refused.stderr).toContain("cannot serve the console without the package @dt/console");
   const plain = writeConfig(directory, port, { http: { listen, api: true } });
   const server = new ServerProcess(["--config", plain], env);
   await server.untilLogged("serving");

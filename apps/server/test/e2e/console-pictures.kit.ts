@@ -36,14 +36,14 @@ try {
   await writeKeys();
   const working = work();
   await sleep(LOAD_MS - LAST_MS);
-  await take(page, "overview", "/", "Time to answer, in milliseconds");
+  await take(page, "overview", "/", "Latency in milliseconds");
   await working;
   await take(page, "keys", "/keys/shop%2Fcheckout", "Written", async () => {
     await page.getByText("History").click();
-    await page.getByText("That is all.").waitFor();
+    await page.getByText("No older versions.").waitFor();
   });
-  await take(page, "configuration", "/config/web", "Time line");
-  await take(page, "queue", "/queue/orders", "Messages that consumer groups have still to read");
+  await take(page, "configuration", "/config/web", "History");
+  await take(page, "queue", "/queue/orders", "Consumer group lag in messages");
   await take(page, "nodes", "/nodes", "Maintenance", async () => {
     await page.getByLabel("Node", { exact: true }).selectOption("2");
   });

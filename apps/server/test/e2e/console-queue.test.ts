@@ -44,7 +44,7 @@ test.skipIf(CHROMIUM === null)(
     const numbers = (from: number, to: number): string[] =>
       Array.from({ length: to - from }, (_, at) => String(from + at));
     expect(await shown()).toEqual(numbers(50, 100));
-    await page.getByRole("button", { name: "Later partitions" }).click();
+    await page.getByRole("button", { name: "Next partitions" }).click();
     await expect.poll(shown, { timeout: TIMEOUT_MS }).toEqual(numbers(100, 120));
     await page.getByLabel("from", { exact: true }).fill("7");
     await page.keyboard.press("Enter");
@@ -60,7 +60,7 @@ test.skipIf(CHROMIUM === null)(
     const page = await scratchPage();
     await page.clock.install();
     await page.goto(consoleAddress(cluster, "/queue"));
-    await page.getByText("There are no topics.").waitFor();
+    await page.getByText("No topics yet.").waitFor();
     for (let at = 0; at <= 100; at++) {
       await topics.create({ name: `topic-${String(at).padStart(3, "0")}` });
     }
@@ -68,10 +68,10 @@ test.skipIf(CHROMIUM === null)(
     const count = (): Promise<number> => names.count();
     await page.clock.runFor(60_000);
     await expect.poll(count, { timeout: TIMEOUT_MS }).toBe(100);
-    await page.getByLabel("Find a topic or a consumer group").fill("C-100");
+    await page.getByLabel("Search topics and consumer groups").fill("C-100");
     await page.clock.runFor(1000);
     await expect.poll(count, { timeout: TIMEOUT_MS }).toBe(1);
-    await page.getByLabel("Find a topic or a consumer group").fill("");
+    await page.getByLabel("Search topics and consumer groups").fill("");
     await page.clock.runFor(1000);
     await page.getByRole("button", { name: "Show more topics" }).click();
     await expect.poll(count, { timeout: TIMEOUT_MS }).toBe(101);

@@ -43,7 +43,7 @@ test.skipIf(CHROMIUM === null)(
     for (const typed of [TYPED_WRONG, PASSWORD]) {
       await page.getByLabel("Password").fill(typed);
       await page.getByRole("button", { name: "Log in" }).click();
-      await page.getByText(typed === PASSWORD ? "All keys" : "Check the name").waitFor();
+      await page.getByText(typed === PASSWORD ? "All keys" : "Check the user name").waitFor();
     }
     await page.getByText("New key").click();
     await page.getByRole("textbox", { name: "Name" }).fill("made");

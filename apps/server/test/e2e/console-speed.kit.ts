@@ -13,7 +13,12 @@ const BATCH = 500;
 
 /** `text` is only there once the page has its data; `answer` is a part of the address where those come from. */
 const PAGES = [
-  { name: "overview", place: "/", text: /Any one node may fail/u, answer: "/console/overview" },
+  {
+    name: "overview",
+    place: "/",
+    text: /The cluster tolerates the failure of any one node/u,
+    answer: "/console/overview",
+  },
   { name: "nodes and groups", place: "/nodes", text: /^Maintenance$/u, answer: "/console/cluster" },
   { name: "keys", place: "/keys/many", text: /^key-00000$/u, answer: "/v1/list/" },
   { name: "topics", place: "/queue", text: /^Consumer groups$/u, answer: "/console/queue/" },

@@ -70,12 +70,16 @@ test("the overview says what the next failure costs, while nodes end and come ba
   const others = cluster.nodes.filter((node) => node !== leader);
   await open("/", others[0]);
   const verdict = page.locator(".verdict");
-  await verdict.getByText("All nodes answer. Any one node may fail.").waitFor();
+  await verdict
+    .getByText("All nodes are up. The cluster tolerates the failure of any one node.")
+    .waitFor();
   await leader?.kill("SIGKILL");
-  const gone = `Node ${leader?.nodeId} does not answer. One more failure stops group 1.`;
+  const gone = `Node ${leader?.nodeId} is unreachable. Group 1 cannot tolerate another failure.`;
   await verdict.getByText(gone).waitFor();
   await leader?.start();
-  await verdict.getByText("All nodes answer. Any one node may fail.").waitFor();
+  await verdict
+    .getByText("All nodes are up. The cluster tolerates the failure of any one node.")
+    .waitFor();
 });
 
 test("when too few nodes run, the overview says which ones, and a step says what keeps it", async () => {
@@ -83,19 +87,21 @@ test("when too few nodes run, the overview says which ones, and a step says what
   const [second, third] = others as [ClusterNode, ClusterNode];
   await third.kill("SIGKILL");
   await open("/nodes", here);
-  await page.getByText("does not answer").waitFor();
-  await page.getByRole("button", { name: "Show the plan" }).click();
+  await page.getByText("unreachable (").waitFor();
+  await page.getByRole("button", { name: "Show plan" }).click();
   const alert = page.getByRole("alert");
   await alert.getByText("DT_SERVER_NODES_AWAY").waitFor();
-  await alert.getByText("Start them, or let them lead again, and repeat it.").waitFor();
+  await alert.getByText("Start the nodes or end their drain, then try again.").waitFor();
   await second.kill("SIGKILL");
   await open("/", here);
   const verdict = page.locator(".verdict");
-  const gone = `Nodes ${second.nodeId}, ${third.nodeId} do not answer. Group 1 cannot write: too few voters.`;
+  const gone = `Nodes ${second.nodeId}, ${third.nodeId} are unreachable. Group 1 cannot accept writes: too few voters.`;
   await verdict.getByText(gone).waitFor();
-  await page.getByText("Requests and messages a second").waitFor();
+  await page.getByText("Requests and messages per second").waitFor();
   await Promise.all([second.start(), third.start()]);
-  await verdict.getByText("All nodes answer. Any one node may fail.").waitFor();
+  await verdict
+    .getByText("All nodes are up. The cluster tolerates the failure of any one node.")
+    .waitFor();
 });
 
 test("plots can be read when it gets dark", async () => {
@@ -132,7 +138,7 @@ test("whoever watches a value while its leader dies sees the next one, and the l
   await kv.put("watched/value", "after");
   await expect.poll(shown, { timeout: TIMEOUT_MS }).toBe("after");
   await open("/", other);
-  await page.getByText("Requests and messages a second").waitFor();
+  await page.getByText("Requests and messages per second").waitFor();
   const load = await fetch(`http://127.0.0.1:${other.httpPort}/console/load`);
   const { points } = (await load.json()) as Load;
   expect(points.find(({ at }) => at === slot * SLOT_SECONDS)?.writes).toMatchObject({
@@ -168,7 +174,7 @@ test("a key is found below a directory by a part of its name", async () => {
   await kv.put("deep/other", "x");
   await open("/keys/deep");
   await page.getByRole("link", { name: "other" }).waitFor();
-  await page.getByLabel("Find a name").fill("MAIL");
+  await page.getByLabel("Search by name").fill("MAIL");
   await page.getByText("1 of 4").waitFor();
   await page.getByRole("link", { name: "down/in/mail-host" }).click();
   await page.getByRole("heading", { name: "mail-host" }).waitFor();
@@ -180,7 +186,7 @@ test("large values and bytes are shown as what they are", async () => {
   await open("/keys/big%2Ftext");
   await page.getByText("The first 100,000 of 1,048,576 characters.").waitFor();
   await open("/keys/big%2Fbytes");
-  await page.getByText("3 bytes that are no text.").waitFor();
+  await page.getByText("3 bytes of binary data.").waitFor();
 });
 
 /** Keeps back what the page hears of the next thing that it has done, until the function is called that this resolves with. */
@@ -209,7 +215,7 @@ test("what somebody types stays when the setting before it has been kept", async
   await page.getByRole("button", { name: "Edit a" }).click();
   const giveAnswer = await holdAnswer("**/console/config/typed");
   await page.getByRole("textbox", { name: "a", exact: true }).fill("new");
-  await page.getByRole("button", { name: "Keep in the draft" }).click();
+  await page.getByRole("button", { name: "Save to draft" }).click();
   await page.getByRole("button", { name: "Edit b" }).click();
   const other = page.getByRole("textbox", { name: "b", exact: true });
   await other.fill("half of it");
@@ -236,15 +242,15 @@ test("a setting is changed, compared, published to some and then to all, and tak
 
   await page.getByRole("button", { name: "Edit port" }).click();
   await page.getByRole("textbox", { name: "port" }).fill("8080");
-  await page.getByRole("button", { name: "Keep in the draft" }).click();
+  await page.getByRole("button", { name: "Save to draft" }).click();
   const draft = (): Promise<string[]> => page.locator(".draft tbody td").allInnerTexts();
   await expect.poll(draft, { timeout: TIMEOUT_MS }).toEqual(["port", "80", "8080"]);
-  await page.getByLabel("some of them").check();
+  await page.getByLabel("selected instances").check();
   await page.getByRole("button", { name: "there", exact: true }).click();
-  await page.getByText("now there", { exact: true }).waitFor();
+  await page.getByText("matches there", { exact: true }).waitFor();
   await page.getByRole("button", { name: "here", exact: true }).click();
-  expect(await page.getByLabel("Which instances").inputValue()).toBe("zone=eu");
-  await page.getByText("now here", { exact: true }).waitFor();
+  expect(await page.getByLabel("Target instances").inputValue()).toBe("zone=eu");
+  await page.getByText("matches here", { exact: true }).waitFor();
   await page.getByLabel("Comment").fill(`a port of its own ${SCRIPT}`);
   await page.getByRole("button", { name: "Publish" }).click();
   await page.getByText("zone=eu: release 2; all others: release 1.").waitFor();
@@ -254,7 +260,7 @@ test("a setting is changed, compared, published to some and then to all, and tak
   const [made] = await new Releases(kv, "shop").history(1);
   expect(made).toMatchObject({ comment: `a port of its own ${SCRIPT}` });
 
-  await page.getByRole("button", { name: "Give release 2 to others" }).click();
+  await page.getByRole("button", { name: "Roll out release 2" }).click();
   // The page hears of the change before it has the answer, and somebody goes on.
   const giveAnswer = await holdAnswer("**/console/config/shop");
   await page.getByRole("button", { name: "Release", exact: true }).click();
@@ -284,8 +290,10 @@ test("a release that an instance cannot use is seen at once", async () => {
   await open("/config/narrow");
   await page.getByText("All instances get release 1.", { exact: true }).waitFor();
   await publish("many");
-  await page.getByText("1 of 1 instances cannot use theirs, and run what they had.").waitFor();
-  await page.getByText(/^runs release 1, is to run 2: DT_KV_SETTINGS_INVALID/u).waitFor();
+  await page
+    .getByText("1 of 1 instances cannot apply their release and still run the previous one.")
+    .waitFor();
+  await page.getByText(/^runs release 1, assigned 2: DT_KV_SETTINGS_INVALID/u).waitFor();
   expect(settings.current.port).toBe(80);
 });
 
@@ -375,12 +383,12 @@ test("consumer groups show how far they are behind, and dead letters go back", a
   await page.getByRole("link", { name: "dead", exact: true }).click();
   // The page does not ask for new messages by itself.
   const lookAgain = async (): Promise<number> => {
-    await page.getByRole("button", { name: "The last ones" }).click();
+    await page.getByRole("button", { name: "Latest" }).click();
     return page.locator(".reason", { hasText: "no such address" }).count();
   };
   await expect.poll(lookAgain, { timeout: TIMEOUT_MS }).toBe(1);
-  await page.getByRole("button", { name: "Send them back" }).click();
-  await page.getByText("1 sent back to jobs.").waitFor();
+  await page.getByRole("button", { name: "Resend" }).click();
+  await page.getByText("Resent 1 to jobs.").waitFor();
   await expect.poll(() => seen.length, { timeout: TIMEOUT_MS }).toBe(2);
   const [first, second] = seen.map((text) => JSON.parse(text) as Record<string, unknown>);
   expect(second).toMatchObject({ key: "k", value: SCRIPT, headers: { own: "header" } });
@@ -397,10 +405,10 @@ test("a lock counts down, and ends when somebody says so", async () => {
   await page.getByRole("link", { name: "a/worker" }).waitFor();
   expect(await page.locator("tbody a").allInnerTexts()).toEqual(["lock nightly", "a/worker"]);
   await lease.release();
-  await page.getByRole("button", { name: "End lock nightly" }).click();
-  await page.getByLabel("Name of what is ended").fill("nightly");
-  await page.getByRole("button", { name: "End", exact: true }).click();
-  await page.getByText("Nobody holds one.").waitFor();
+  await page.getByRole("button", { name: "Revoke lock nightly" }).click();
+  await page.getByLabel("Name of the lock or key to revoke").fill("nightly");
+  await page.getByRole("button", { name: "Revoke", exact: true }).click();
+  await page.getByText("No leases.").waitFor();
   await expect.poll(() => lock.signal.aborted, { timeout: TIMEOUT_MS }).toBe(true);
 });
 
@@ -409,20 +417,20 @@ test("a node is drained by whoever types its number, and leads again", async () 
   const id = String(leader?.nodeId);
   await open("/nodes");
   await page.getByLabel("Node", { exact: true }).selectOption(id);
-  await page.getByText(/one more failure stops groups? 1\b/u).waitFor();
+  await page.getByText(/groups? 1\b.* cannot tolerate another failure/u).waitFor();
   const drain = page.getByRole("button", { name: "Drain" });
   expect(await drain.isDisabled()).toBe(true);
-  await page.getByLabel("Number of the node").fill(id);
+  await page.getByLabel("Node id").fill(id);
   await drain.click();
-  await page.getByText("It leads no group any more, and can be stopped.").waitFor();
+  await page.getByText("The node is drained and can be stopped.").waitFor();
   expect(await cluster.leader()).not.toBe(leader);
-  await page.getByLabel("What happens to it").selectOption("is back, and may lead again");
-  await page.getByLabel("Number of the node").fill(id);
-  await page.getByRole("button", { name: "Let it lead" }).click();
-  await page.getByText("It was not drained.").waitFor();
-  await page.getByRole("button", { name: "Show the plan" }).click();
+  await page.getByLabel("Operation").selectOption("End the drain");
+  await page.getByLabel("Node id").fill(id);
+  await page.getByRole("button", { name: "End drain" }).click();
+  await page.getByText("The node is not drained.").waitFor();
+  await page.getByRole("button", { name: "Show plan" }).click();
   await page
-    .getByText(/^Group \d+: nodes|There is nothing to move/u)
+    .getByText(/^Group \d+: nodes|Nothing to move/u)
     .first()
     .waitFor();
 });
@@ -431,11 +439,11 @@ test("the lead of a group is moved to the node that somebody names", async () =>
   const leader = await cluster.leader();
   const other = cluster.nodes.find((node) => node !== leader);
   await open("/nodes");
-  const rows = page.getByRole("button", { name: /^Move the lead of group/u });
+  const rows = page.getByRole("button", { name: /^Transfer leadership of group/u });
   await expect.poll(() => rows.count(), { timeout: TIMEOUT_MS }).toBeGreaterThan(1);
-  await page.getByLabel("Filter the groups").fill("config");
+  await page.getByLabel("Filter groups").fill("config");
   await expect.poll(() => rows.count(), { timeout: TIMEOUT_MS }).toBe(1);
-  await page.getByRole("button", { name: "Move the lead of group 1", exact: true }).click();
+  await page.getByRole("button", { name: "Transfer leadership of group 1", exact: true }).click();
   await page.getByRole("button", { name: String(other?.nodeId), exact: true }).click();
   await expect.poll(() => cluster.leader(), { timeout: TIMEOUT_MS }).toBe(other);
 });
@@ -445,12 +453,12 @@ test("another node takes the place of one that somebody names", async () => {
   const old = cluster.nodes[2] as ClusterNode;
   await open("/nodes");
   await page.getByLabel("Node", { exact: true }).selectOption(String(old.nodeId));
-  await page.getByLabel("What happens to it").selectOption("leaves for good");
-  await page.getByText("one more failure stops").waitFor();
-  await page.getByLabel("What happens to it").selectOption("gives its place to another one");
+  await page.getByLabel("Operation").selectOption("Remove permanently");
+  await page.getByText("cannot tolerate another failure").waitFor();
+  await page.getByLabel("Operation").selectOption("Replace with a new node");
   const successor = `${joining.nodeId}=${joining.host}:${joining.port}`;
   await page.getByLabel("New node").fill(successor);
-  await page.getByLabel("Number of the node").fill(String(old.nodeId));
+  await page.getByLabel("Node id").fill(String(old.nodeId));
   await page.getByRole("button", { name: "Replace" }).click();
   const ids = (): Promise<string[]> =>
     page.locator("section:first-of-type tbody td:first-child").allInnerTexts();
@@ -487,11 +495,11 @@ test("a value shows what it was, who watches it and when it goes", async () => {
   watch.close();
   await own.close();
   await page.getByText("History").click();
-  await page.getByText("That is all.").waitFor();
+  await page.getByText("No older versions.").waitFor();
   const changed = page.locator(".history .compared span");
   const lines = (await changed.allInnerTexts()).map((line) => line.trim());
   expect(lines).toEqual(["- first", "+ second", "+ first"]);
-  await page.getByRole("button", { name: "Edit from here" }).click();
+  await page.getByRole("button", { name: "Edit this version" }).click();
   await page.getByRole("button", { name: "Save" }).click();
   await expect
     .poll(async () => (await kv.get("was/here"))?.version, { timeout: TIMEOUT_MS })
@@ -559,9 +567,9 @@ test("a key is made, and deleted by whoever types its name", async () => {
   await page.getByText("Delete", { exact: true }).first().click();
   const button = page.getByRole("button", { name: "Delete" });
   expect(await button.isDisabled()).toBe(true);
-  await page.getByLabel("Name of what is deleted").fill("made/here");
+  await page.getByLabel("Name of the key to delete").fill("made/here");
   await button.click();
-  await page.getByText("Nothing is in here.").waitFor();
+  await page.getByText("This directory is empty.").waitFor();
   expect(await kv.get("made/here")).toBeNull();
   expect(complaints).toEqual([]);
 });

@@ -86,7 +86,7 @@ it("takes deletes on a disk without any space, and refuses puts until there is s
   expect(await tree.count("old")).toMatchObject({ count: 9 });
 
   rmSync(ballast, { recursive: true });
-  await waitFor("puts are taken again", async () =>
+  await waitFor("puts are accepted again", async () =>
     (await codeOf(tree.put("new", "x"))) === "" ? true : null,
   );
 });

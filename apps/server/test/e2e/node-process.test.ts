@@ -55,7 +55,7 @@ describe("the process of a server", () => {
       await tree.put("a", String(line));
     }
     server.stdout.resume();
-    const isMissing = /"lines":\d+,"msg":"lines of this log are missing/u;
+    const isMissing = /"lines":\d+,"msg":"log lines were dropped/u;
     await waitFor("the count of missing lines", () => {
       server.kill("SIGHUP");
       return isMissing.test(text) ? true : null;

@@ -78,7 +78,7 @@ describe("a server process", () => {
       await server.untilLogged("serving");
       const groups = Array.from({ length: 60 }, () => ({ kind: "tree", members: [1] }));
       await new ClusterAdmin(clientAt(port)).groups.addAll(groups);
-      await server.untilLogged("a group cannot follow the directory");
+      await server.untilLogged("failed to reconcile replica with the cluster metadata");
       const admin = new ClusterAdmin(clientAt(port));
       const rows = await waitFor("each group runs or has failed", async () => {
         const found = (await admin.look()).groups;
@@ -95,7 +95,7 @@ describe("a server process", () => {
       // Whoever comes now is served, too: the groups have left some files.
       const late = new ClusterAdmin(clientAt(port));
       expect((await late.look()).groups).toHaveLength(rows.length);
-      expect(server.logged("too many open files: connections are turned away")).toEqual([]);
+      expect(server.logged("too many open files; rejecting connections")).toEqual([]);
     },
   );
 
@@ -230,7 +230,7 @@ describe("a server process", () => {
 
   it("is not ended by a SIGHUP while it starts, and reads its files again then", async () => {
     const server = strangeServer("hangup", scratchDirectory(), await freePort());
-    await server.untilLogged("read certificates, users and tokens again");
+    await server.untilLogged("reloaded certificates, users and tokens");
     expect(server.logged("serving")).toHaveLength(1);
     server.kill("SIGTERM");
     expect(await server.exit).toBe(ExitCode.ok);
@@ -241,7 +241,7 @@ describe("a server process", () => {
     const late = strangeServer("no-close", scratchDirectory(), port);
     expect(await late.exit).toBe(ExitCode.listen);
     expect(late.stderr).toContain("DT_RPC_LISTEN");
-    expect(late.logged("closing failed")).toHaveLength(1);
+    expect(late.logged("failed to close the node")).toHaveLength(1);
   });
 
   it("ends with 4 when its log fails, also when its files do not close", async () => {
@@ -256,7 +256,7 @@ describe("a server process", () => {
     const writes = Array.from({ length: 50 }, (_, i) => tree.put(`key-${i}`, "x".repeat(3000)));
     await Promise.allSettled(writes);
     expect(await server.exit).toBe(ExitCode.group);
-    expect(server.logged("closing failed")).toHaveLength(1);
+    expect(server.logged("failed to close the node")).toHaveLength(1);
   });
 
   it("does not end with 0 when its files do not close", async () => {

@@ -48,7 +48,7 @@ it("finds the replica whose memory is wrong by one bit, says so loudly, and unti
     expect(after < FLIPPED_KEY && (to === "" || to >= FLIPPED_KEY)).toBe(true);
   }
   const log = readFileSync((await cluster.leader())?.logFile ?? "", "utf8");
-  expect(log).toMatch(/"level":50.*"a replica differs from its leader's"/u);
+  expect(log).toMatch(/"level":50.*"replica differs from the leader"/u);
 
   await tree.put(FLIPPED_KEY, "right again");
   await waitFor("no difference", async () => ((await differences()).length === 0 ? true : null));

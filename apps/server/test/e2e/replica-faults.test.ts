@@ -221,7 +221,7 @@ test.each([
     return (group?.outlook.aloneMs ?? 0) > 0 ? group : null;
   });
   expect(alone).toMatchObject({ leaderId: kept, outlook: { spare: 0 } });
-  expect(alone?.outlook.advice).toContain(`start node ${lost.nodeId}, or give its place`);
+  expect(alone?.outlook.advice).toContain(`start node ${lost.nodeId}, or replace it`);
 
   const fresh = await cluster.startJoining();
   const place = { nodeId: fresh.nodeId, host: fresh.host, port: fresh.port };

@@ -62,9 +62,9 @@ it("refuses messages first when the disk gets full, and the configuration tree g
     (await codeOfSend()) === "" ? true : null,
   );
   const log = readFileSync(cluster.nodes[0]?.logFile ?? "", "utf8");
-  expect(log.match(/the disk (is nearly full|has space again)/gu)).toEqual([
-    "the disk is nearly full",
-    "the disk has space again",
+  expect(log.match(/disk is nearly full|disk space is available again/gu)).toEqual([
+    "disk is nearly full",
+    "disk space is available again",
   ]);
 });
 

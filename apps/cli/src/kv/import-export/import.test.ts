@@ -62,7 +62,7 @@ describe("an import that fails", () => {
     const error = await failureOf(["a", "b", "c"], treeThat({ b: [noLeader], c: [unknown] }));
     const { exitCode, text } = describeFailure(error);
     expect(exitCode).toBe(CliExit.outcomeUnknown);
-    expect(text).toContain("1 of 3 leaves are stored, and perhaps some more");
+    expect(text).toContain("1 of 3 leaves are stored, and possibly more");
   });
 
   it("is of unknown outcome when an earlier attempt was, whatever the last one says", async () => {
