@@ -1,4 +1,4 @@
-// Hosts two counters, each in a raft group of its own. Arguments: the data directory and the port.
+// Hosts two counters, each in its own raft group. Arguments: the data directory and the port.
 import { GroupAdmin, startNode, type GroupKind } from "@dt/cluster";
 import { failRequest, RaftClient } from "@dt/raft";
 

@@ -8,10 +8,9 @@ import { scratch } from "./scratch.ts";
 
 const PACKAGE = new URL("../../", import.meta.url);
 const read = (path: string): string => readFileSync(new URL(path, PACKAGE), "utf8");
-const README = read("README.md");
 
 test("the example counts, and keeps its counters across runs", async () => {
-  expect(README).toContain(`\`\`\`ts\n${read("examples/counters.ts")}\`\`\``);
+  expect(read("README.md")).toContain(`\`\`\`ts\n${read("examples/counters.ts")}\`\`\``);
   const program = fileURLToPath(new URL("dist/examples/counters.js", PACKAGE));
   const args = [program, scratch(), String(await freePorts(1))];
   for (const count of [1, 2]) {
@@ -20,13 +19,13 @@ test("the example counts, and keeps its counters across runs", async () => {
   }
 });
 
-test("lists every error code that this package produces", () => {
+test("the reference lists every error code that this package produces", () => {
   const sources = readdirSync(new URL("src", PACKAGE), { recursive: true, encoding: "utf8" })
     .filter((name) => name.endsWith(".ts") && !name.includes(".test."))
     .map((name) => read(`src/${name}`))
     // Declarations and messages also cover the codes of @dt/server.
     .map((text) => text.replaceAll(/(?:readonly code:|case) "\w+"/gu, ""));
   const produced = sources.join("").match(/(?<=")DT_SERVER_\w+/gu);
-  const listed = README.match(/(?<=^\| `)DT_\w+/gmu);
+  const listed = read("../../docs/reference/cluster.md").match(/(?<=^\| `)DT_\w+/gmu);
   expect(new Set(listed)).toEqual(new Set(produced));
 });

@@ -1,10 +1,9 @@
-import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { CodecError, type CodecFault } from "./errors.ts";
 
 type Code = CodecFault["code"];
 
-/** One of each: the compiler refuses this table when a code is missing or no longer exists. */
+/** One fault per code. The compiler rejects this table if a code is missing or does not exist. */
 const faults: { readonly [C in Code]: Extract<CodecFault, { code: C }> } = {
   DT_CODEC_TRUNCATED: { code: "DT_CODEC_TRUNCATED", wantedBytes: 4, leftBytes: 3 },
   DT_CODEC_TRAILING_BYTES: { code: "DT_CODEC_TRAILING_BYTES", leftBytes: 3 },
@@ -21,14 +20,7 @@ const faults: { readonly [C in Code]: Extract<CodecFault, { code: C }> } = {
 };
 
 describe("CodecError", () => {
-  it("has exactly the codes of the README's table", () => {
-    const readme = readFileSync(new URL("../../README.md", import.meta.url), "utf8");
-    const listed = [...readme.matchAll(/^\| `(DT_CODEC_\w+)` \|/gm)].map((match) => match[1]);
-    expect(new Set(listed)).toEqual(new Set(Object.keys(faults)));
-    expect(listed).toHaveLength(Object.keys(faults).length);
-  });
-
-  it("carries the fault and says its facts", () => {
+  it("keeps the fault and includes its fields in the message", () => {
     for (const fault of Object.values(faults)) {
       const cause = new Error("below");
       const error = new CodecError(fault, { cause });

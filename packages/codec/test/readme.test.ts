@@ -1,14 +1,18 @@
 import { readFileSync } from "node:fs";
-import { describe, expect, it } from "vitest";
+import { expect, test } from "vitest";
 import { received } from "../examples/frames.ts";
 
-const folder = new URL("../../", import.meta.url);
-const readme = readFileSync(new URL("README.md", folder), "utf8");
+const PACKAGE = new URL("../../", import.meta.url);
+const read = (path: string): string => readFileSync(new URL(path, PACKAGE), "utf8");
 
-describe("the README", () => {
-  it("shows the example as it is run here", () => {
-    const example = readFileSync(new URL("examples/frames.ts", folder), "utf8");
-    expect(readme).toContain(`\`\`\`ts\n${example}\`\`\``);
-    expect(received).toEqual(["42 hello"]);
-  });
+test("the README example decodes a frame", () => {
+  expect(read("README.md")).toContain(`\`\`\`ts\n${read("examples/frames.ts")}\`\`\``);
+  expect(received).toEqual(["42 hello"]);
+});
+
+test("the reference lists every error code once", () => {
+  const declared = new Set(read("src/errors.ts").match(/(?<=code: ")DT_CODEC_\w+/gu));
+  const listed = read("../../docs/reference/codec.md").match(/(?<=^\| `)DT_CODEC_\w+/gmu) ?? [];
+  expect(declared.size).toBeGreaterThan(0);
+  expect(listed.toSorted()).toEqual([...declared].toSorted());
 });

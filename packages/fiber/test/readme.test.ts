@@ -14,8 +14,9 @@ import {
 
 const packageRoot = new URL("../../", import.meta.url);
 const readme = await readFile(new URL("README.md", packageRoot), "utf8");
+const reference = await readFile(new URL("../../docs/reference/fiber.md", packageRoot), "utf8");
 
-// The type checker refuses a code too many here and one that is missing.
+// The compiler rejects this table if a code is missing or does not exist.
 const codes = {
   DT_FIBER_ARGUMENT: true,
   DT_FIBER_BAD_YIELD: true,
@@ -36,12 +37,12 @@ const codes = {
 } satisfies Record<FiberErrorCode, true>;
 
 function tableRows(heading: string): string[][] {
-  const section = readme.split(`\n## ${heading}\n`)[1]?.split("\n## ")[0] ?? "";
+  const section = reference.split(`\n## ${heading}\n`)[1]?.split("\n## ")[0] ?? "";
   const rows = section.split("\n").filter((line) => line.startsWith("| `"));
   return rows.map((row) => row.split("|").map((cell) => cell.trim().replaceAll("`", "")));
 }
 
-test("the example in the README is the one that runs, and does what it looks like", async () => {
+test("the README example prints both lines", async () => {
   const source = await readFile(new URL("test/readme-example.ts", packageRoot), "utf8");
   expect(readme).toContain(`\`\`\`ts\n${source}\`\`\``);
   const compiled = new URL("dist/test/readme-example.js", packageRoot);
@@ -49,16 +50,16 @@ test("the example in the README is the one that runs, and does what it looks lik
   expect(stdout).toBe("one\ntwo\n");
 });
 
-test("the README lists every error code, once and in order, with what to do", () => {
+test("the reference describes every error code, in order", () => {
   const rows = tableRows("Errors");
   expect(rows.map((row) => row[1])).toEqual(Object.keys(codes));
   for (const row of rows) {
-    expect(row.slice(1, 6).every((cell) => cell.length > 0)).toBe(true);
+    expect(row.slice(1, 4).every((cell) => cell.length > 0)).toBe(true);
   }
 });
 
-test("the README states the defaults there are", () => {
-  const stated = new Map(tableRows("Options").map((row) => [row[1], row[3]?.replaceAll(" ", "")]));
+test("the reference states the actual defaults", () => {
+  const stated = new Map(tableRows("Options").map((row) => [row[1], row[3]?.replaceAll(",", "")]));
   expect(stated.get("turnBudget")).toBe(String(DISPATCHER_DEFAULTS.turnBudget));
   expect(stated.get("name")).toBe(DISPATCHER_DEFAULTS.name);
   expect(stated.get("priority")).toBe(String(GROUP_DEFAULTS.priority));
@@ -66,12 +67,4 @@ test("the README states the defaults there are", () => {
   const { wallStartMs, maxCallbacksPerInstant } = VIRTUAL_CLOCK_DEFAULTS;
   expect(stated.get("wallStartMs")).toBe(new Date(wallStartMs).toISOString().slice(0, 10));
   expect(stated.get("maxCallbacksPerInstant")).toBe(String(maxCallbacksPerInstant));
-});
-
-test("the files to read first exist", async () => {
-  const links = [...readme.matchAll(/\]\((src\/[^)]+)\)/g)].map((match) => match[1] ?? "");
-  expect(links.length).toBeGreaterThan(3);
-  for (const link of links) {
-    expect((await readFile(new URL(link, packageRoot), "utf8")).length).toBeGreaterThan(0);
-  }
 });

@@ -1,5 +1,4 @@
-// A durable counter: one node that adds to a number and finds it again after a restart. Run it twice:
-// node durable-counter.ts ./counter-data 7654
+// A counter on one node that survives restarts. Arguments: the data directory and the port.
 import { RaftServer } from "@dt/raft";
 import type { EntryCursor, RaftGroup, StateMachine } from "@dt/raft";
 import { DataDirectory } from "@dt/raft-log-file";
@@ -30,9 +29,12 @@ const server = new RaftServer({ clusterId: "counter", nodeId: 1, members });
 const log = data.log(1);
 const group = await server.addGroup({ groupId: 1, stateMachine: new Counter(), log });
 await new Promise<void>((ready, fail) => {
-  const waitForLead = (): void =>
-    group.read({ ready, fail: (e) => (e.mayHaveExecuted ? fail(e) : setTimeout(waitForLead, 10)) });
-  waitForLead();
+  const waitForLeader = (): void =>
+    group.read({
+      ready,
+      fail: (e) => (e.mayHaveExecuted ? fail(e) : setTimeout(waitForLeader, 10)),
+    });
+  waitForLeader();
 });
 process.stdout.write(`${await add(group, 7)}\n`);
 await server.close();

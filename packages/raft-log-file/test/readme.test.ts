@@ -11,8 +11,9 @@ import type { SnapshotFault } from "../src/snapshot/snapshot-error.ts";
 
 const packageRoot = new URL("../../", import.meta.url);
 const readme = await readFile(new URL("README.md", packageRoot), "utf8");
+const reference = await readFile(new URL("../../docs/reference/storage.md", packageRoot), "utf8");
 
-// The type checker refuses a code too many here and one that is missing.
+// The compiler rejects these two tables if a code is missing or does not exist.
 const CODES = {
   DT_LOG_CORRUPT: true,
   DT_LOG_FORMAT: true,
@@ -41,16 +42,15 @@ const SNAPSHOT_CODES = {
   DT_SNAPSHOT_CLOSED: true,
 } satisfies Record<SnapshotFault["code"], true>;
 
-function tableRows(heading: string): string[][] {
-  const section = readme.split(`\n## ${heading}\n`)[1]?.split("\n## ")[0] ?? "";
-  const rows = section.split("\n").filter((line) => line.startsWith("| `"));
+/** Returns the body rows of the reference's table whose first column has this heading. */
+function tableRows(firstHeading: string): string[][] {
+  const table = reference.split(`\n| ${firstHeading} |`)[1]?.split("\n\n")[0] ?? "";
+  const rows = table.split("\n").filter((line) => line.startsWith("| `"));
   return rows.map((row) => row.split("|").map((cell) => cell.trim().replaceAll("`", "")));
 }
 
-test("the example in the README is the one that runs, and finds its log again", async () => {
-  const source = await readFile(new URL("test/readme-example.ts", packageRoot), "utf8");
-  expect(readme).toContain(`\`\`\`ts\n${source}\`\`\``);
-  const program = fileURLToPath(new URL("dist/test/readme-example.js", packageRoot));
+test("the standalone example keeps its log across runs", async () => {
+  const program = fileURLToPath(new URL("dist/examples/standalone-log.js", packageRoot));
   const cwd = await mkdtemp(join(tmpdir(), "readme-"));
   onTestFinished(() => rm(cwd, { recursive: true }));
   const run = promisify(execFile);
@@ -58,25 +58,24 @@ test("the example in the README is the one that runs, and finds its log again", 
   expect((await run(process.execPath, [program], { cwd })).stdout).toBe("2: hello\n");
 });
 
-test("the lines about a data directory are those of a program that runs", async () => {
+// tools/test/pack.test.ts runs this example.
+test("the README shows the durable counter example", async () => {
   const source = await readFile(new URL("examples/durable-counter.ts", packageRoot), "utf8");
-  const [, first = ""] = /```ts\n([^]*?)```/u.exec(readme) ?? [];
-  expect(first).toContain("DataDirectory.open");
-  expect(source).toContain(first);
+  expect(readme).toContain(`\`\`\`ts\n${source}\`\`\``);
 });
 
-test("the README lists every error code, once and in order, with what to do", () => {
-  const rows = tableRows("Errors");
+test("the reference describes every error code, in order", () => {
+  const rows = tableRows("Code");
   expect(rows.map((row) => row[1])).toEqual(Object.keys(CODES));
-  const ofSnapshots = tableRows("Snapshot errors");
+  const ofSnapshots = tableRows("Snapshot code");
   expect(ofSnapshots.map((row) => row[1])).toEqual(Object.keys(SNAPSHOT_CODES));
   for (const row of [...rows, ...ofSnapshots]) {
-    expect(row.slice(1, 6).every((cell) => cell.length > 0)).toBe(true);
+    expect(row.slice(1, 4).every((cell) => cell.length > 0)).toBe(true);
   }
 });
 
-test("the README states the options and defaults there are", () => {
-  const stated = tableRows("Options").map((row) => [row[1], row[2]]);
+test("the reference states the actual options and defaults", () => {
+  const stated = tableRows("Log option").map((row) => [row[1], row[2]]);
   const { segmentBytes, durability, readerFiles, dropDelayMs } = DEFAULT_FILE_LOG_OPTIONS;
   expect(stated).toEqual([
     ["segmentBytes", `${segmentBytes / (1 << 20)} MiB`],
@@ -84,17 +83,8 @@ test("the README states the options and defaults there are", () => {
     ["readerFiles", String(readerFiles)],
     ["retainBytes", "0"],
     ["retainMs", "0"],
-    ["onRecovery", "none"],
-    ["onFlush", "none"],
+    ["onRecovery", "None"],
+    ["onFlush", "None"],
     ["dropDelayMs", `${dropDelayMs / 1000} s`],
   ]);
-});
-
-test("the files to read first exist", async () => {
-  const section = readme.split("\n## Files to read first\n")[1] ?? "";
-  const paths = [...section.matchAll(/`([^`]+)`/g)].map((match) => match[1] ?? "");
-  expect(paths.length).toBeGreaterThan(4);
-  for (const path of paths) {
-    expect((await readFile(new URL(path, packageRoot), "utf8")).length).toBeGreaterThan(0);
-  }
 });

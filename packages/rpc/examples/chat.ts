@@ -1,4 +1,4 @@
-// A chat over bidirectional streams of proto/chat.proto: who is in a room hears what the others say.
+// A chat over the bidirectional streams of proto/chat.proto. Each line goes to the other members of its room.
 import { RpcClient, RpcServer, ServiceError, Status, createClient, errorDetail } from "@dt/rpc";
 import { LineQueue } from "./line-queue.ts";
 import { ChatDefinition, RoomFull } from "./src/gen/chat.ts";
@@ -7,7 +7,7 @@ import type { Line } from "./src/gen/chat.ts";
 const MAX_MEMBERS = 2;
 const rooms = new Map<string, Set<LineQueue<Line>>>();
 
-/** Ends when the member leaves, or its connection does. */
+/** Returns when the member leaves or its connection closes. */
 async function listen(lines: AsyncIterable<Line>, member: LineQueue<Line>): Promise<void> {
   for await (const line of lines) {
     const { room } = line;

@@ -1,5 +1,5 @@
-// A way to authenticate of one's own: the server sends a number used once, the client signs it with
-// the key both know. And a rule who may send which command.
+// A custom login mechanism: the server sends a nonce, and the client signs it with a shared key.
+// `authorize` then decides which commands each user may send.
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
 import { RpcClient, RpcError, RpcServer } from "@dt/rpc";
 import type { ClientCredentials, ServerExchange, ServerMechanism } from "@dt/rpc";
@@ -21,7 +21,7 @@ function exchange(): ServerExchange {
         name = data.toString();
         return { kind: "challenge", data: nonce };
       }
-      // An unknown name is compared too, so that its refusal takes as long.
+      // An unknown name is compared too, so that its rejection takes equally long.
       const expected = sign(KEYS.get(name) ?? randomBytes(16).toString("hex"), nonce);
       return data.length === expected.length && timingSafeEqual(data, expected)
         ? { kind: "accept", identity: { kind: "signed", name }, data: Buffer.alloc(0) }

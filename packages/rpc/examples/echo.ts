@@ -1,4 +1,4 @@
-// A command and a call of it: bytes in, bytes out.
+// An echo command and three concurrent calls.
 import { RpcClient, RpcServer } from "@dt/rpc";
 import type { ByteWriter } from "@dt/rpc";
 
@@ -16,7 +16,7 @@ const address = await server.listen({ host: "127.0.0.1", port: 0 });
 
 const client = new RpcClient({ address });
 await client.connect();
-// Every call of one turn of the event loop leaves in the same write.
+// Calls from the same event-loop turn are sent in one write.
 const words = ["one", "two", "three"];
 const calls = words.map((word) => client.call(ECHO, 0, 1000, writeText, word, readText));
 process.stdout.write(`${(await Promise.all(calls)).join(" ")}\n`);

@@ -1,5 +1,5 @@
-// HTTP and rpc in one process on one port: the first byte of a connection says which it is. The length
-// of an rpc handshake starts with 0, a request of HTTP with a letter.
+// Serves HTTP and RPC on one port. The first byte of a connection selects the protocol: an RPC
+// handshake starts with 0, and an HTTP request starts with a letter.
 import { createServer as createHttpServer } from "node:http";
 import { createServer } from "node:net";
 import { RpcClient, RpcServer } from "@dt/rpc";
@@ -15,7 +15,7 @@ const http = createHttpServer((_request, response) => {
 const rpc = new RpcServer();
 rpc.commands.on(COUNT, (request) => request.reply((writer, count) => writer.u32(count), hits));
 
-// Until its first byte has come a connection belongs to neither, so it has its own time limit.
+// Neither server owns a connection before its first byte, so it needs a separate timeout.
 const FIRST_BYTE_MS = 5000;
 const waiting = new Set<Socket>();
 const front = createServer({ noDelay: true }, (socket) => {

@@ -1,4 +1,4 @@
-/** Lines from many writers to one reader, as an async iterable; the oldest go when it lags behind. */
+/** A queue with many writers and one reader. It drops the oldest lines if the reader lags. */
 export class LineQueue<T> implements AsyncIterable<T> {
   readonly #maxLines: number;
   readonly #lines: T[] = [];
@@ -18,7 +18,7 @@ export class LineQueue<T> implements AsyncIterable<T> {
     this.#wake();
   }
 
-  /** The reader gets what is left, and then the error if it is one. */
+  /** The reader receives the remaining lines. It then throws `error` if that is an Error. */
   close(error: unknown): void {
     this.#isClosed = true;
     this.#error = error instanceof Error ? error : null;

@@ -1,4 +1,4 @@
-// Both sides of a connection are alike: a server calls its clients and sends them one-ways.
+// Connections are symmetric: this server calls its client and sends it one-way messages.
 import { RpcClient, RpcServer } from "@dt/rpc";
 import type { ByteWriter } from "@dt/rpc";
 
@@ -15,12 +15,12 @@ server.commands.on(SUBSCRIBE, (request) => {
   const { connection } = request;
   request.replyEmpty();
   for (const price of ["101", "102", "103"]) {
-    // False would mean that the client does not read fast enough: this price is left out.
+    // If the client reads too slowly, oneWay returns false and the price is dropped.
     connection.oneWay(PRICE, 0, writeText, price);
   }
-  // One-ways and calls arrive in the order they were made.
-  void connection.call(CONFIRM, 0, 1000, writeText, "103", readText).then((answer) => {
-    process.stdout.write(`the client says ${answer}\n`);
+  // One-way messages and calls arrive in the order in which they were sent.
+  void connection.call(CONFIRM, 0, 1000, writeText, "103", readText).then((response) => {
+    process.stdout.write(`the client says ${response}\n`);
   });
 });
 const address = await server.listen({ host: "127.0.0.1", port: 0 });

@@ -6,7 +6,7 @@ import { describe, expect, test } from "vitest";
 
 const packageRoot = new URL("../../", import.meta.url);
 
-/** What each example prints. */
+/** The expected output of each example. */
 const OUTPUT: Readonly<Record<string, readonly string[]>> = {
   echo: ["one two three"],
   "server-push": ["the client says 101 102 103, last 103"],
@@ -17,7 +17,7 @@ const OUTPUT: Readonly<Record<string, readonly string[]>> = {
 };
 
 describe("examples", () => {
-  test.each(Object.entries(OUTPUT))("%s runs and does what it looks like", async (name, lines) => {
+  test.each(Object.entries(OUTPUT))("%s prints the expected output", async (name, lines) => {
     const compiled = fileURLToPath(new URL(`dist/examples/${name}.js`, packageRoot));
     const { stdout, stderr } = await promisify(execFile)(process.execPath, [compiled]);
     expect([stdout, stderr]).toEqual([`${lines.join("\n")}\n`, ""]);

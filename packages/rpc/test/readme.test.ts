@@ -1,32 +1,21 @@
 import { execFile } from "node:child_process";
-import { access, readFile, readdir } from "node:fs/promises";
+import { readFile, readdir } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
-import { DEFAULTS, type AnswerCode, type RpcFault } from "../src/index.ts";
+import {
+  DEFAULTS,
+  RpcServer,
+  anonymousAuth,
+  type ResponseCode,
+  type RpcFault,
+} from "../src/index.ts";
 
 const packageRoot = new URL("../../", import.meta.url);
-const PAGES = [
-  "README.md",
-  "../../docs/internals/rpc-protocol.md",
-  "docs/calls.md",
-  "docs/errors.md",
-  "docs/limits.md",
-  "docs/observing.md",
-  "docs/options.md",
-  "docs/security.md",
-  "docs/services.md",
-];
-const pages = new Map<string, string>();
-for (const name of PAGES) {
-  pages.set(name, await readFile(new URL(name, packageRoot), "utf8"));
-}
+const readme = await readFile(new URL("README.md", packageRoot), "utf8");
+const reference = await readFile(new URL("../../docs/reference/rpc.md", packageRoot), "utf8");
 
-function page(name: string): string {
-  return pages.get(name) ?? "";
-}
-
-// The type checker refuses a code too many in these two and one that is missing.
+// The compiler rejects these two tables if a code is missing or does not exist.
 const faults = {
   DT_RPC_BAD_REPLY: true,
   DT_RPC_CANCELLED: true,
@@ -60,7 +49,7 @@ const faults = {
   DT_RPC_UNAUTHENTICATED: true,
 } satisfies Record<RpcFault["code"], true>;
 
-const answers = {
+const responses = {
   DT_RPC_BAD_COMPRESSION: true,
   DT_RPC_BAD_REQUEST: true,
   DT_RPC_CERTIFICATE: true,
@@ -95,11 +84,11 @@ const answers = {
   DT_RPC_UNKNOWN_COMMAND: true,
   DT_RPC_UNKNOWN_FLAG: true,
   DT_RPC_UNKNOWN_STREAM: true,
-} satisfies Record<AnswerCode, true>;
+} satisfies Record<ResponseCode, true>;
 
-/** The cells of the rows of a page's tables that begin with this heading, without the headers. */
-function tableRows(name: string, firstHeading: string): string[][] {
-  const tables = page(name).split(`\n| ${firstHeading} |`).slice(1);
+/** Returns the body rows of the reference's tables whose first column has this heading. */
+function tableRows(firstHeading: string): string[][] {
+  const tables = reference.split(`\n| ${firstHeading} |`).slice(1);
   const rows = tables.flatMap((table) => (table.split("\n\n")[0] ?? "").split("\n"));
   return rows
     .filter((line) => line.startsWith("| `"))
@@ -111,49 +100,34 @@ function tableRows(name: string, firstHeading: string): string[][] {
     );
 }
 
-/** What GitHub makes of a heading. */
-function anchorOf(heading: string): string {
-  return heading
-    .toLowerCase()
-    .replaceAll(/[^\p{L}\p{N} -]/gu, "")
-    .replaceAll(" ", "-");
-}
-
-test("the example in the README is the one that runs, and does what it looks like", async () => {
+test("the README example prints a greeting", async () => {
   const source = await readFile(new URL("test/readme-example.ts", packageRoot), "utf8");
-  expect(page("README.md")).toContain(`\`\`\`ts\n${source}\`\`\``);
+  expect(readme).toContain(`\`\`\`ts\n${source}\`\`\``);
   const compiled = new URL("dist/test/readme-example.js", packageRoot);
   const { stdout } = await promisify(execFile)(process.execPath, [fileURLToPath(compiled)]);
   expect(stdout).toBe("hello world\n");
 });
 
-test("the typed service in the pages is the example that runs", async () => {
-  const source = await readFile(new URL("examples/archive.ts", packageRoot), "utf8");
-  expect(page("docs/services.md")).toContain(`\`\`\`ts\n${source}\`\`\``);
-});
-
-test("the pages list every error code, once and in order, with what to do", () => {
-  const rows = tableRows("docs/errors.md", "code");
+test("the reference describes every local error code, in order", () => {
+  const rows = tableRows("Code");
   expect(rows.map((row) => row[0])).toEqual(Object.keys(faults));
   for (const row of rows) {
-    expect(row.map((cell) => cell !== "")).toEqual([true, true, true, true, true]);
+    expect(row.map((cell) => cell !== "")).toEqual([true, true, true, true]);
   }
 });
 
-test("the pages list every code that rpc answers with", () => {
-  expect(tableRows("docs/errors.md", "remote code").map((row) => row[0])).toEqual(
-    Object.keys(answers),
-  );
+test("the reference lists every remote error code", () => {
+  expect(tableRows("Remote code").map((row) => row[0])).toEqual(Object.keys(responses));
 });
 
-test("the pages state the defaults there are", () => {
-  const stated = new Map(tableRows("docs/options.md", "option").map((row) => [row[0], row[2]]));
+test("the reference states the actual defaults", () => {
+  const stated = new Map(tableRows("Option").map((row) => [row[0], row[2]]));
   for (const [name, value] of Object.entries(DEFAULTS)) {
     expect([name, stated.get(name)]).toEqual([name, String(value)]);
   }
 });
 
-test("every code of the pages occurs in a test", async () => {
+test("every documented code occurs in a test", async () => {
   const sources: string[] = [];
   for (const folder of ["src", "test"]) {
     const files = await readdir(new URL(folder, packageRoot), { recursive: true });
@@ -164,28 +138,16 @@ test("every code of the pages occurs in a test", async () => {
     }
   }
   const text = sources.join("\n");
-  const codes = [
-    ...tableRows("docs/errors.md", "code"),
-    ...tableRows("docs/errors.md", "remote code"),
-  ].map((row) => row[0] ?? "");
+  const codes = [...tableRows("Code"), ...tableRows("Remote code")].map((row) => row[0] ?? "");
   const untested = codes.filter((code) => !new RegExp(`\\b${code}\\b`).test(text));
   expect(untested).toEqual([]);
 });
 
-test("every link between the pages leads somewhere", async () => {
-  for (const [name, text] of pages) {
-    for (const [, target = ""] of text.matchAll(/\]\((?!https?:)([^)]+)\)/gu)) {
-      const [path = "", anchor] = target.split("#");
-      const url =
-        path === "" ? new URL(name, packageRoot) : new URL(path, new URL(name, packageRoot));
-      await access(url);
-      if (anchor !== undefined) {
-        const headings = (await readFile(url, "utf8")).matchAll(/^#+ (.+)$/gmu);
-        expect([name, [...headings].map(([, heading = ""]) => anchorOf(heading))]).toEqual([
-          name,
-          expect.arrayContaining([anchor]),
-        ]);
-      }
-    }
-  }
-});
+test.each(["maxLoginFailures", "loginFailureMs", "maxLoginAddresses"])(
+  "the reference lists auth.%s, and the server validates it",
+  (option) => {
+    expect(reference).toContain(`| \`auth.${option}\` |`);
+    const auth = { mechanisms: [anonymousAuth()], [option]: -1 };
+    expect(() => new RpcServer({ auth })).toThrow(`auth.${option}: -1`);
+  },
+);

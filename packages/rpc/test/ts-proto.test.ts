@@ -120,17 +120,19 @@ const KINDS = [
 test("services that ts-proto has generated are served and called as they are, with ids of each type", async () => {
   const path = `${BIN}${delimiter}${process.env["PATH"] ?? ""}`;
   const options = { cwd: directory, env: { ...process.env, PATH: path } };
-  const page = join(directory, "node_modules", "@dt", "rpc", "docs", "services.md");
-  const template =
-    /```yaml\n(?<yaml>[\s\S]*?)```/u.exec(readFileSync(page, "utf8"))?.groups?.["yaml"] ?? "";
+  const guide = readFileSync(new URL("../../../../docs/guides/rpc.md", import.meta.url), "utf8");
+  // This test compiles to JavaScript, so the imports end in .js.
+  const template = (/```yaml.*\n(?<yaml>[\s\S]*?)```/u.exec(guide)?.groups?.["yaml"] ?? "")
+    .replace("tasks.proto", "proto/ledger.proto")
+    .replace("importSuffix=.ts", "importSuffix=.js");
   for (const { name, values } of KINDS) {
     const source = join(directory, "src", name);
-    const ofKind = template.replace("src/gen", `src/${name}/gen`);
+    const ofKind = template.replace("out: gen", `out: src/${name}/gen`);
     writeFileSync(
       join(directory, "buf.gen.yaml"),
       name === "number" ? ofKind : ofKind.replace("]", `, forceLong=${name}]`),
     );
-    await run("buf", ["generate", "proto"], options);
+    await run("buf", ["generate"], options);
     const imports = name === "long" ? 'import Long from "long";\n' : "";
     writeFileSync(join(source, "main.ts"), imports + program(values));
   }

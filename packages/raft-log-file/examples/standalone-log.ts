@@ -1,3 +1,4 @@
+// Appends an entry to a log and reads it back, without a raft group.
 import { BatchBuilder, EntryType, type Write } from "@dt/raft";
 import { DataDirectory } from "@dt/raft-log-file";
 
@@ -11,7 +12,7 @@ const batches = builder.seal(lastIndex + 1, term, Date.now(), lastChain);
 const io = { term, sequence: 1 };
 const change = { hardState: { ...hardState, term }, reset: null, truncateFrom: 0 };
 const write: Write = { io, ...change, batches };
-await new Promise<void>((stored, refused) => log.write(write, (e) => (e ? refused(e) : stored())));
+await new Promise<void>((stored, failed) => log.write(write, (e) => (e ? failed(e) : stored())));
 const [batch] = await log.read(lastIndex + 1, lastIndex + 1, 1024);
 process.stdout.write(`${batch?.firstIndex}: ${batch?.bytes.toString("utf8", 40, 45)}\n`);
 await data.close();

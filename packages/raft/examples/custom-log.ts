@@ -1,4 +1,4 @@
-// The code of docs/guides/raft.md: replicated counters with a codec and a log of their own, in one process.
+// Replicated counters with a custom codec and a custom log. The three nodes run in one process.
 import type { MessageCodec } from "@dt/codec";
 import { MemoryLog, RaftClient, RaftServer, failRequest } from "@dt/raft";
 import type { EntryCursor, KeptResults, RaftLog, SnapshotSource, StateMachine } from "@dt/raft";
@@ -15,23 +15,23 @@ const ADD_CODEC: MessageCodec<Add> = {
   decode: (bytes) => {
     const { name, amount } = JSON.parse(Buffer.from(bytes).toString("utf8")) as Partial<Add>;
     if (typeof name !== "string" || typeof amount !== "number") {
-      throw new TypeError("no Add");
+      throw new TypeError("expected a name and an amount");
     }
     return { name, amount };
   },
 };
 
-/** The new value, or null: it would be below zero, and nothing was changed. */
-type Answer = number | null;
+/** The new value, or null if the addition was rejected because the value would be negative. */
+type Result = number | null;
 
-class Counters implements StateMachine<Answer>, KeptResults<Answer> {
+class Counters implements StateMachine<Result>, KeptResults<Result> {
   readonly #values = new Map<string, number>();
 
   read(name: string): number {
     return this.#values.get(name) ?? 0;
   }
 
-  applyBatch(entries: EntryCursor, results: Answer[]): void {
+  applyBatch(entries: EntryCursor, results: Result[]): void {
     while (entries.next()) {
       const { name, amount } = ADD_CODEC.decode(entries.buf.subarray(entries.start, entries.end));
       const value = this.read(name) + amount;
@@ -64,12 +64,12 @@ class Counters implements StateMachine<Answer>, KeptResults<Answer> {
     values.forEach(([name, value]) => this.#values.set(name, value));
   }
 
-  encodeResult(answer: Answer): Buffer {
-    return Buffer.from(JSON.stringify(answer));
+  encodeResult(result: Result): Buffer {
+    return Buffer.from(JSON.stringify(result));
   }
 
-  decodeResult(bytes: Buffer): Answer {
-    return JSON.parse(bytes.toString("utf8")) as Answer;
+  decodeResult(bytes: Buffer): Result {
+    return JSON.parse(bytes.toString("utf8")) as Result;
   }
 }
 
@@ -99,7 +99,7 @@ async function embed(
   nodeId: number,
   members: readonly { nodeId: number; host: string; port: number }[],
 ): Promise<Embedded> {
-  const server = new RaftServer({ clusterId: "guide", nodeId, members });
+  const server = new RaftServer({ clusterId: "counters", nodeId, members });
   const counters = new Counters();
   const log = new MeasuredLog();
   const group = await server.addGroup({ groupId: 1, stateMachine: counters, log });
@@ -131,16 +131,16 @@ async function embed(
   return { server, counters, log };
 }
 
-/** What clients were told, and what each node holds. */
-export interface GuideReport {
+/** The responses that the client received, and the state of each node. */
+export interface Report {
   readonly sum: number;
   readonly value: number;
-  readonly refusal: unknown;
+  readonly rejection: unknown;
   readonly nodes: readonly Embedded[];
 }
 
 /** Runs three nodes and calls them. */
-export async function runGuide(ports: readonly number[]): Promise<GuideReport> {
+export async function runCounters(ports: readonly number[]): Promise<Report> {
   const members = ports.map((port, i) => ({ nodeId: i + 1, host: "127.0.0.1", port }));
   const nodes = await Promise.all(members.map(({ nodeId }) => embed(nodeId, members)));
 
@@ -161,11 +161,11 @@ export async function runGuide(ports: readonly number[]): Promise<GuideReport> {
     );
 
   const sum = (await add("apples", 40)) + (await add("pears", 2));
-  const refusal: unknown = await add("pears", -3).catch((error: unknown) => error);
+  const rejection: unknown = await add("pears", -3).catch((error: unknown) => error);
   const value = await read("apples");
   await client.close();
   await Promise.all(nodes.map(({ server }) => server.close()));
-  return { sum, value, refusal, nodes };
+  return { sum, value, rejection, nodes };
 }
 
 export { ADD_CODEC, Counters };

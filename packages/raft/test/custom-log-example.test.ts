@@ -1,17 +1,17 @@
 import { expect, test } from "vitest";
-import { ADD_CODEC, Counters, runGuide } from "../examples/guide.ts";
+import { ADD_CODEC, Counters, runCounters } from "../examples/custom-log.ts";
 import { SimCluster, simulateStateMachine } from "../testing/index.ts";
 import { freePorts } from "../testing/free-ports.ts";
 
-test("the service of the guide adds, reads and refuses, on every node", async () => {
-  const { sum, value, refusal, nodes } = await runGuide(await freePorts(3));
+test("the example adds, reads and rejects, and writes to every node's log", async () => {
+  const { sum, value, rejection, nodes } = await runCounters(await freePorts(3));
   expect([sum, value]).toEqual([42, 40]);
-  expect(refusal).toMatchObject({ remoteCode: "BELOW_ZERO", mayHaveExecuted: false });
+  expect(rejection).toMatchObject({ remoteCode: "BELOW_ZERO", mayHaveExecuted: false });
   expect(nodes.some(({ counters }) => counters.read("pears") === 2)).toBe(true);
   expect(nodes.every(({ log }) => log.entries >= 3)).toBe(true);
 });
 
-test("its state machine is restored from a snapshot, and its codec refuses nonsense", async () => {
+test("the example restores a snapshot, and its codec rejects invalid input", async () => {
   const [from, to] = [new Counters(), new Counters()];
   async function* once(): AsyncGenerator<Buffer> {
     yield Buffer.from('[["apples",7]]');
@@ -28,7 +28,7 @@ test("its state machine is restored from a snapshot, and its codec refuses nonse
   expect(() => ADD_CODEC.decode(Buffer.from("{}"))).toThrow(TypeError);
 });
 
-test("its replicas stay equal through crashes and snapshots", async () => {
+test("the example's replicas agree after crashes and snapshots", async () => {
   for (let seed = 1; seed <= 3; seed++) {
     const report = await simulateStateMachine(seed, {
       create: () => new Counters(),
@@ -42,7 +42,7 @@ test("its replicas stay equal through crashes and snapshots", async () => {
   }
 });
 
-test("its simulated cluster settles", () => {
+test("a simulated cluster recovers after its leader is partitioned", () => {
   const others = [1, 2, 3];
   const cluster = new SimCluster({ seed: 1, nodeCount: 3 });
   const leader = cluster.runUntilLeader();
