@@ -17,7 +17,7 @@ import { GuardedLogger } from "./logging/guarded-logger.ts";
 import { Listeners } from "./util/listeners.ts";
 import { RpcError, noConnection, withoutStack } from "./errors.ts";
 import { GroupDispatcher } from "./incoming/group-dispatcher.ts";
-import { acceptEveryone, isFaultOfProgram, type AsyncOnHandshake } from "./handshake/handshake.ts";
+import { acceptEveryone, isCallbackFailure, type AsyncOnHandshake } from "./handshake/handshake.ts";
 import { callChain, type CallChain } from "./interceptor/call-chain.ts";
 import { requestChain, type RequestChain } from "./interceptor/request-chain.ts";
 import { SILENT_LOGGER, type Logger } from "./logging/logger.ts";
@@ -89,7 +89,7 @@ export class RpcClient extends Caller {
   #connectedMs = 0;
   #onDialEnded: (() => void) | null = null;
   /** The last error if an early retry would fail again, otherwise null. */
-  #refusal: RpcError | null = null;
+  #permanentError: RpcError | null = null;
   #isStarted = false;
   #isClosed = false;
   /** Set once `close` was called. */
@@ -154,8 +154,8 @@ export class RpcClient extends Caller {
     if (this.isConnected) {
       return Promise.resolve();
     }
-    if (this.#refusal !== null && this.#retryTimer !== null) {
-      return Promise.reject(this.#refusal);
+    if (this.#permanentError !== null && this.#retryTimer !== null) {
+      return Promise.reject(this.#permanentError);
     }
     const promise = this.#waiters.wait(wanted);
     if (!this.#isStarted) {
@@ -273,7 +273,7 @@ export class RpcClient extends Caller {
       this.#onDialEnded?.();
       return;
     }
-    this.#refusal = null;
+    this.#permanentError = null;
     this.#backoff.onConnected();
     this.#connectedMs = performance.now();
     const connection = new Connection({
@@ -298,7 +298,7 @@ export class RpcClient extends Caller {
       this.#onLost(connection, error);
     });
     this.#waiters.onConnected();
-    this.#connectListeners.tellOr(connection.onListenerFailed, connection);
+    this.#connectListeners.emitOr(connection.onListenerFailed, connection);
   }
 
   /** Called on a goaway and on close. Whichever comes first starts the next attempt. */
@@ -309,26 +309,26 @@ export class RpcClient extends Caller {
     this.#connection = null;
     this.#backoff.onLost(performance.now() - this.#connectedMs);
     this.#retry();
-    this.#disconnectListeners.tell(error);
+    this.#disconnectListeners.emit(error);
   }
 
   #onFailed(error: RpcError): void {
     this.#dial = null;
     this.counters.attemptsFailed++;
-    if (isFaultOfProgram(error)) {
+    if (isCallbackFailure(error)) {
       this.counters.callbackErrors++;
       this.#errorLog.report(error.cause, { code: error.code }, "handshake callback failed");
     } else {
       this.#logger.debug({ err: error, address: this.#address }, "cannot connect");
     }
-    this.#refusal = isHopeless(error) ? error : null;
-    if (this.#refusal !== null) {
+    this.#permanentError = isPermanentFailure(error) ? error : null;
+    if (this.#permanentError !== null) {
       this.#backoff.skipToLongest();
     }
-    this.#waiters.onFailed(error, this.#refusal !== null);
+    this.#waiters.onFailed(error, this.#permanentError !== null);
     this.#retry();
     this.#onDialEnded?.();
-    this.#failureListeners.tell(error);
+    this.#failureListeners.emit(error);
   }
 
   #retry(): void {
@@ -342,7 +342,7 @@ export class RpcClient extends Caller {
 }
 
 /** Rejected credentials and certificates are rejected again until an operator fixes them. */
-function isHopeless(error: RpcError): boolean {
+function isPermanentFailure(error: RpcError): boolean {
   return (
     error.status === Status.unauthenticated ||
     error.status === Status.denied ||

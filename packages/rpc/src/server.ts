@@ -9,7 +9,7 @@ import { ErrorLog } from "./logging/error-log.ts";
 import { GuardedLogger } from "./logging/guarded-logger.ts";
 import { Listeners } from "./util/listeners.ts";
 import { GroupDispatcher } from "./incoming/group-dispatcher.ts";
-import { acceptEveryone, isFaultOfProgram, type AsyncOnHandshake } from "./handshake/handshake.ts";
+import { acceptEveryone, isCallbackFailure, type AsyncOnHandshake } from "./handshake/handshake.ts";
 import { callChain, type CallChain } from "./interceptor/call-chain.ts";
 import { requestChain, type RequestChain } from "./interceptor/request-chain.ts";
 import { SILENT_LOGGER, type Logger } from "./logging/logger.ts";
@@ -57,7 +57,7 @@ export class RpcServer {
   readonly #listener: Listener;
   readonly #connections = new Set<api.Connection>();
   readonly #listeners: Listeners<[connection: api.Connection]>;
-  readonly #refusalListeners: Listeners<[error: RpcError]>;
+  readonly #rejectionListeners: Listeners<[error: RpcError]>;
   /** Set once `close` was called. */
   #closing: Promise<void> | null = null;
 
@@ -69,7 +69,7 @@ export class RpcServer {
     const errorLog = new ErrorLog(this.#logger);
     this.#errorLog = errorLog;
     this.#listeners = new Listeners("onConnection", this.counters, errorLog);
-    this.#refusalListeners = new Listeners("onRefused", this.counters, errorLog);
+    this.#rejectionListeners = new Listeners("onRefused", this.counters, errorLog);
     this.#requestChain = requestChain(deps.interceptors ?? [], this.counters, errorLog);
     this.#callChain = callChain(deps.interceptors ?? [], this.counters, errorLog);
     this.#acceptor = new Acceptor({
@@ -78,8 +78,8 @@ export class RpcServer {
       onPeer: (socket, peer) => this.#onPeer(socket, peer),
       onFailed: (error) => this.#onFailed(error),
     });
-    const { take, refuseForFiles } = this.#acceptor;
-    this.#listener = new Listener(take, refuseForFiles, this.#logger);
+    const { take, rejectForFiles } = this.#acceptor;
+    this.#listener = new Listener(take, rejectForFiles, this.#logger);
   }
 
   /** The established connections. */
@@ -106,7 +106,7 @@ export class RpcServer {
 
   /** Adds a listener for connections that close before their handshake completes. */
   onRefused(listener: Callback<[error: RpcError]>): void {
-    this.#refusalListeners.add(listener);
+    this.#rejectionListeners.add(listener);
   }
 
   /**
@@ -158,13 +158,13 @@ export class RpcServer {
 
   #onFailed(error: RpcError): void {
     this.counters.handshakesFailed++;
-    if (isFaultOfProgram(error)) {
+    if (isCallbackFailure(error)) {
       this.counters.callbackErrors++;
       this.#errorLog.report(error.cause, { code: error.code }, "handshake callback failed");
     } else {
       this.#logger.warn({ err: error }, "handshake failed");
     }
-    this.#refusalListeners.tell(error);
+    this.#rejectionListeners.emit(error);
   }
 
   #onPeer(socket: Socket, peer: PeerInfo): void {
@@ -187,6 +187,6 @@ export class RpcServer {
     connection.onClose(() => {
       this.#connections.delete(connection);
     });
-    this.#listeners.tellOr(connection.onListenerFailed, connection);
+    this.#listeners.emitOr(connection.onListenerFailed, connection);
   }
 }

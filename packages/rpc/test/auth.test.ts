@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { encodeAnswer } from "../src/handshake/auth-step-frame.ts";
+import { encodeChallengeResponse } from "../src/handshake/auth-step-frame.ts";
 import { encodeAcceptance, encodeOffer } from "../src/handshake/handshake-frame.ts";
 import {
   RpcClient,
@@ -183,7 +183,7 @@ describe("a server that wants to know", () => {
     peer.sendBytes(offer("ENDLESS", ""));
     for (let seq = 1; seq <= 7; seq++) {
       await peer.frame();
-      peer.sendBytes(encodeAnswer(seq, Buffer.alloc(10_000)));
+      peer.sendBytes(encodeChallengeResponse(seq, Buffer.alloc(10_000)));
     }
     expect(await peer.frame()).toContain(hex("DT_RPC_FIRST_FRAME"));
     await peer.closed();
@@ -305,7 +305,7 @@ test("bad options of an authentication are all listed", async () => {
   const { RpcServer } = await import("../src/index.ts");
   const auth = { mechanisms: [tokens, tokens], maxLoginFailures: -1, what: 1 };
   expect(() => new RpcServer({ auth })).toThrow(
-    /"TOKEN" is there twice.*auth\.what: unknown.*auth\.maxLoginFailures/u,
+    /"TOKEN" is a duplicate.*auth\.what: unknown.*auth\.maxLoginFailures/u,
   );
   expect(() => new RpcServer({ auth: { mechanisms: [] } })).toThrow(
     /auth\.mechanisms: must not be empty/u,

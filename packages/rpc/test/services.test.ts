@@ -84,10 +84,10 @@ describe("a service", () => {
     );
     server.commands.on(300, () => {});
     expect(() => server.addService(ChatDefinition, plain, { commands: { join: 300 } })).toThrow(
-      /taken/,
+      /already registered/,
     );
     server.addService(ChatDefinition, plain);
-    expect(() => server.addService(ChatDefinition, plain)).toThrow(/taken/);
+    expect(() => server.addService(ChatDefinition, plain)).toThrow(/already registered/);
   });
 
   test("has the commands that both sides have chosen", async () => {

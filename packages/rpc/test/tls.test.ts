@@ -323,11 +323,11 @@ test("bad options of TLS are all listed", () => {
 describe("what holds no certificate is refused, and never stands for the authorities of Node", () => {
   const damaged = ours.cert.replace(/\n[\w+/]{8}/u, "\n!");
   test.each([
-    ["an empty text", "", "no certificate in PEM form"],
-    ["an empty buffer", Buffer.alloc(0), "no certificate in PEM form"],
+    ["an empty text", "", "no certificate in PEM format"],
+    ["an empty buffer", Buffer.alloc(0), "no certificate in PEM format"],
     ["an empty list", [], "an empty list"],
-    ["a list with an empty text", [ours.cert, ""], "no certificate in PEM form"],
-    ["a key", server1.key, "no certificate in PEM form"],
+    ["a list with an empty text", [ours.cert, ""], "no certificate in PEM format"],
+    ["a key", server1.key, "no certificate in PEM format"],
     [
       "a bundle with a damaged one",
       `${ours.cert}\n${damaged}`,
@@ -353,7 +353,7 @@ describe("what holds no certificate is refused, and never stands for the authori
 
   test("an empty text as cert and key", () => {
     expect(() => new RpcServer({ tls: { cert: "", key: " \n" } })).toThrow(
-      "tls.cert: no certificate in PEM form; tls.key: empty",
+      "tls.cert: no certificate in PEM format; tls.key: empty",
     );
   });
 });

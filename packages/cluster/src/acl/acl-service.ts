@@ -75,7 +75,7 @@ export function addAclService(table: CommandTable, parts: AclParts): void {
       if (user !== nameOf(identity)) {
         requireAdmin(security, identity);
       }
-      return answer(parts, user, request);
+      return checkPermission(parts, user, request);
     },
     show: async (_request: object, { connection }: ServiceContext): Promise<RightsBook> => {
       requireAdmin(security, connection.peer.identity);
@@ -97,7 +97,7 @@ export function addAclService(table: CommandTable, parts: AclParts): void {
       };
     },
     change: (change: RightsChange, { connection }: ServiceContext): Promise<RightsChanged> => {
-      const changed = last.then(() => carryOut(parts, connection.peer.identity, change));
+      const changed = last.then(() => applyChange(parts, connection.peer.identity, change));
       last = changed.catch(() => {}); // The caller receives the error.
       return changed;
     },
@@ -105,7 +105,7 @@ export function addAclService(table: CommandTable, parts: AclParts): void {
   addService(table, RightsDefinition, implementation, { commands: ACL_COMMANDS });
 }
 
-function answer(
+function checkPermission(
   { acl, security }: AclParts,
   user: string,
   { right: wanted, key, groupId, isTopic }: CanIRequest,
@@ -137,7 +137,7 @@ function answer(
       };
 }
 
-async function carryOut(
+async function applyChange(
   parts: AclParts,
   identity: AuthIdentity,
   change: RightsChange,

@@ -23,9 +23,9 @@ export async function addPlacedGroups(
 ): Promise<number[]> {
   const clusterStatus = await cluster.look();
   const ids = clusterStatus.nodes.filter(({ reason }) => reason === "").map(({ nodeId }) => nodeId);
-  const places = placeTogether(count, size, siblings, toPlaced(clusterStatus.groups), ids);
+  const placements = placeTogether(count, size, siblings, toPlaced(clusterStatus.groups), ids);
   // Two replicas need a witness, because neither is a majority.
-  const wanted = places.map((members) => ({
+  const wanted = placements.map((members) => ({
     kind,
     members,
     replicas: size,

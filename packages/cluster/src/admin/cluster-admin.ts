@@ -181,9 +181,9 @@ export class ClusterAdmin {
   /** Chooses the least loaded nodes for a new group. */
   async choose(size: number): Promise<readonly number[]> {
     const { nodes, groups } = await this.look();
-    const heard = nodes.filter(isReachable);
+    const reachable = nodes.filter(isReachable);
     // A node that is down does not reduce the size of a group. Adding the group reports that node.
-    const ids = (heard.length < size ? nodes : heard).map(({ nodeId }) => nodeId);
+    const ids = (reachable.length < size ? nodes : reachable).map(({ nodeId }) => nodeId);
     const wanted = { groupId: 0, members: [], leaderId: 0, size };
     // Existing groups are not rebalanced.
     const others = toPlaced(groups).map((group) => ({ ...group, isFixed: true }));

@@ -130,9 +130,9 @@ function firstRow(first: ConfigGroupStatus, responses: readonly NodeResponse[]):
   const lags = progress
     .filter(({ nodeId }) => members.includes(nodeId))
     .map(({ matchIndex }) => lastIndex - matchIndex);
-  const said = { term, lag: Math.max(0, ...lags), aloneMs: 0, leaderlessMs, witnessFault: "" };
+  const reported = { term, lag: Math.max(0, ...lags), aloneMs: 0, leaderlessMs, witnessFault: "" };
   const row = { groupId: CONFIG_GROUP_ID, voters: members, hasWitness: false, leaderId };
-  const running = nodes.map(({ nodeId }) => ({ ...said, nodeId }));
+  const running = nodes.map(({ nodeId }) => ({ ...reported, nodeId }));
   return {
     ...row,
     kind: "config",
@@ -152,9 +152,11 @@ function otherRows(
   responses: readonly NodeResponse[],
   config: GroupRow,
 ): GroupRow[] {
-  const heard = new Set(responses.flatMap(({ nodeId, report }) => (report === null ? [] : nodeId)));
+  const reachable = new Set(
+    responses.flatMap(({ nodeId, report }) => (report === null ? [] : nodeId)),
+  );
   const nodes = new Set(responses.map(({ nodeId }) => nodeId));
-  const cluster = { config, nodes, heard, withoutWitness, wantedReplicas };
+  const cluster = { config, nodes, reachable, withoutWitness, wantedReplicas };
   const wanted = new Map(groups.map((group) => [group.groupId, group]));
   const found = Map.groupBy(
     responses.flatMap(({ nodeId, report }) =>
@@ -174,14 +176,14 @@ type Found = NonNullable<NodeResponse["report"]>["groups"][number] & { readonly 
 interface Around extends Omit<Listed, "groups"> {
   readonly config: GroupRow;
   readonly nodes: ReadonlySet<number>;
-  readonly heard: ReadonlySet<number>;
+  readonly reachable: ReadonlySet<number>;
 }
 
 function rowOf(
   groupId: number,
   listed: ListedGroup | undefined,
   found: readonly Found[],
-  { config, nodes, heard, withoutWitness, wantedReplicas }: Around,
+  { config, nodes, reachable, withoutWitness, wantedReplicas }: Around,
 ): GroupRow {
   const entry = listed === undefined || listed.entry instanceof ServerError ? null : listed.entry;
   // A stalled leader may not know yet that it was replaced.
@@ -198,12 +200,12 @@ function rowOf(
     ? NO_RECORD_SPARE
     : recordSpareOf(config.outlook.spare, config.voters, there);
   const followed = followedIn(found);
-  const silentId = heard.has(followed) ? 0 : followed;
+  const silentId = reachable.has(followed) ? 0 : followed;
   const leader = { leaderId: there.includes(leaderId) ? leaderId : silentId };
   const facts = { groupId, hasWitness, recordSpare, ...leader, running };
   const members = entry?.members ?? voters;
   // If no member responds, only the cluster metadata names them.
-  const isSilent = !members.some((id) => heard.has(id));
+  const isSilent = !members.some((id) => reachable.has(id));
   const outlook = healthOf({ ...facts, voters: isSilent ? members : voters });
   const replicas = countReplicas(members, voters, nodes);
   const wanted = wantedReplicas.get(groupId) ?? replicas;

@@ -57,9 +57,9 @@ export function healthOf(facts: GroupFacts): GroupHealth {
 
 /** The leader that the nodes of a group report for the highest term, or 0. */
 export function followedIn(
-  said: readonly { readonly term: number; readonly leaderId: number }[],
+  reports: readonly { readonly term: number; readonly leaderId: number }[],
 ): number {
-  return said.toSorted((a, b) => b.term - a.term || b.leaderId - a.leaderId)[0]?.leaderId ?? 0;
+  return reports.toSorted((a, b) => b.term - a.term || b.leaderId - a.leaderId)[0]?.leaderId ?? 0;
 }
 
 /**
@@ -107,28 +107,28 @@ function adviceOnOutage(facts: GroupFacts, up: number): string {
   const { groupId, voters, running, hasWitness } = facts;
   const missing = voters.filter((id) => !running.some(({ nodeId }) => nodeId === id));
   const sinceMs = Math.max(0, ...running.map(({ leaderlessMs }) => leaderlessMs));
-  const still = sinceMs === 0 ? "unavailable" : `unavailable for ${span(sinceMs)}`;
+  const outage = sinceMs === 0 ? "unavailable" : `unavailable for ${span(sinceMs)}`;
   if (up === 0) {
     return voters.length === 0 ? "" : `no node of the group responds: start ${nodes(missing)}`;
   }
   const faults = running.map(({ witnessFault }) => witnessFault);
   if (hasWitness && faults.includes("silent")) {
     const start = missing.length === 0 ? "" : `. Start ${nodes(missing)}`;
-    return `${still}: the config group, which stores the witness, does not respond${start}`;
+    return `${outage}: the config group, which stores the witness, does not respond${start}`;
   }
-  const giveUp = `dt cluster take-over ${groupId} shows what would be lost`;
+  const takeOverHint = `dt cluster take-over ${groupId} shows what would be lost`;
   const help = missing.length === 0 ? "" : `Start ${nodes(missing)}. If it is permanently lost, `;
   if (hasWitness && faults.includes("absent")) {
     const cause =
       "the witness record is lost; once both nodes are running, dt cluster renew-witnesses creates a new one";
-    return `${still}: ${cause}. ${help}${giveUp}`;
+    return `${outage}: ${cause}. ${help}${takeOverHint}`;
   }
   if (hasWitness && faults.includes("behind")) {
     const cause = `${nodes(running.map(({ nodeId }) => nodeId))} may lack acknowledged entries`;
-    return `${still}: ${cause}. ${help}${giveUp}`;
+    return `${outage}: ${cause}. ${help}${takeOverHint}`;
   }
   return spareOf(facts, up) < 0
-    ? `${still}: too few nodes of the group are running. Start ${nodes(missing)}`
+    ? `${outage}: too few nodes of the group are running. Start ${nodes(missing)}`
     : "";
 }
 

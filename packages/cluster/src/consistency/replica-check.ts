@@ -71,12 +71,12 @@ export class ReplicaCheck {
 
   #schedule(): void {
     if (this.#everyMs > 0 && !this.#isClosed) {
-      this.#timer = setTimeout(() => void this.#look(), this.#everyMs).unref();
+      this.#timer = setTimeout(() => void this.#check(), this.#everyMs).unref();
     }
   }
 
   /** Never rejects. */
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     try {
       for (const group of this.#raft.groups()) {
         if (group.stateMachine instanceof KvStateMachine && this.#leads(group)) {
@@ -152,31 +152,31 @@ export class ReplicaCheck {
     const { groupId } = group;
     const found: ReplicaDifference[] = [];
     let after = "";
-    let repeats = 0;
+    let retries = 0;
     while (replicas.size > 0 && this.#leads(group) && !this.#isClosed) {
       const tree = isDirectory ? stateMachine.directory : stateMachine.tree;
       const part = digestNext(tree, after, PART_BYTES);
-      const verdicts = await Promise.all(
+      const results = await Promise.all(
         [...replicas].map(async ([nodeId, replica]) => ({
           nodeId,
-          verdict: await judge(replica, groupId, isDirectory, part),
+          result: await compareDigest(replica, groupId, isDirectory, part),
         })),
       );
-      const isForgotten = verdicts.some(({ verdict }) => verdict === "forgotten");
-      const isRepeated = isForgotten && ++repeats <= MAX_RETRIES;
-      for (const { nodeId, verdict } of verdicts) {
-        if (verdict === "different") {
+      const isForgotten = results.some(({ result }) => result === "forgotten");
+      const isRetried = isForgotten && ++retries <= MAX_RETRIES;
+      for (const { nodeId, result } of results) {
+        if (result === "different") {
           const { revision } = part;
           const [from, to] = [part.after, part.to].map(keyText) as [string, string];
           const leaderId = this.#raft.nodeId;
           found.push({ groupId, nodeId, leaderId, revision, after: from, to });
         }
-        if (verdict !== "equal" && !(isRepeated && verdict === "forgotten")) {
+        if (result !== "equal" && !(isRetried && result === "forgotten")) {
           replicas.delete(nodeId);
         }
       }
-      if (!isRepeated) {
-        repeats = 0;
+      if (!isRetried) {
+        retries = 0;
         after = part.to;
         if (after === "") {
           return found;
@@ -191,7 +191,7 @@ export class ReplicaCheck {
   }
 }
 
-async function judge(
+async function compareDigest(
   replica: Replicas,
   groupId: number,
   isDirectory: boolean,

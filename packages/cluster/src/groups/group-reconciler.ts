@@ -131,7 +131,7 @@ export class GroupReconciler {
   }
 
   /** Schedules a reconciliation. Must be called whenever the cluster metadata or a replica may have changed. */
-  look(): void {
+  schedule(): void {
     this.#nextPass ??= setImmediate(() => {
       this.#nextPass = null;
       this.#pass(false);
@@ -146,20 +146,20 @@ export class GroupReconciler {
   /** Reports the groups that are on this node, or should be. */
   reports(): GroupReport[] {
     const entries = this.#parts.source.entries();
-    return [...this.#groups.values()].map((followed) => {
-      const { groupId, record, problem, failure } = followed;
+    return [...this.#groups.values()].map((replica) => {
+      const { groupId, record, problem, failure } = replica;
       const seen = entries.get(groupId)?.entry;
       const entry = record?.entry ?? (seen instanceof ServerError ? null : (seen ?? null));
       return {
         groupId,
         kind: entry?.kind ?? "",
         incarnation: entry?.incarnation ?? 0,
-        phase: followed.phase(this.#stepOf(followed, entries.get(groupId) ?? null).kind),
+        phase: replica.phase(this.#stepOf(replica, entries.get(groupId) ?? null).kind),
         // Only the current leader reports on the membership change.
-        problem: failure?.error ?? problem ?? (followed.isLeading ? followed.changeProblem : null),
-        voters: followed.group === null ? [] : replicasOf(followed.group.configuration),
-        leaderId: followed.group?.leader()?.nodeId ?? 0,
-        status: followed.group?.status() ?? null,
+        problem: failure?.error ?? problem ?? (replica.isLeading ? replica.changeProblem : null),
+        voters: replica.group === null ? [] : replicasOf(replica.group.configuration),
+        leaderId: replica.group?.leader()?.nodeId ?? 0,
+        status: replica.group?.status() ?? null,
       };
     });
   }
@@ -194,18 +194,18 @@ export class GroupReconciler {
       }
     }
     let mustConfirm = false;
-    for (const followed of this.#groups.values()) {
-      if (!followed.isBusy) {
-        const seen = entries.get(followed.groupId) ?? null;
-        const step = this.#stepOf(followed, seen);
-        const revision = seen?.revision ?? followed.record?.revision ?? 0;
-        this.#note(followed, step);
-        if (followed.isPausing(revision)) {
+    for (const replica of this.#groups.values()) {
+      if (!replica.isBusy) {
+        const seen = entries.get(replica.groupId) ?? null;
+        const step = this.#stepOf(replica, seen);
+        const revision = seen?.revision ?? replica.record?.revision ?? 0;
+        this.#note(replica, step);
+        if (replica.isPausing(revision)) {
           this.#later();
         } else if (step.kind === "join" && !isNewest) {
           mustConfirm = true;
         } else {
-          this.#follow(followed, step, revision);
+          this.#follow(replica, step, revision);
         }
       }
     }
@@ -223,16 +223,16 @@ export class GroupReconciler {
     return nextStep(groupId, this.#parts.nodeId, record, before ?? seen);
   }
 
-  #note(followed: ReconciledGroup, step: Step): void {
+  #note(replica: ReconciledGroup, step: Step): void {
     const problem = "problem" in step ? step.problem : null;
-    if (problem !== null && problem.message !== followed.problem?.message) {
-      const { groupId } = followed;
+    if (problem !== null && problem.message !== replica.problem?.message) {
+      const { groupId } = replica;
       this.#parts.logger.warn(
         { groupId, error: problem },
         "replica does not match the cluster metadata",
       );
     }
-    followed.problem = problem;
+    replica.problem = problem;
   }
 
   #confirm(): void {
@@ -255,8 +255,8 @@ export class GroupReconciler {
   }
 
   /** Starts the next step for a group. */
-  #follow(followed: ReconciledGroup, step: Step, revision: number): void {
-    const { record, group, groupId } = followed;
+  #follow(replica: ReconciledGroup, step: Step, revision: number): void {
+    const { record, group, groupId } = replica;
     switch (step.kind) {
       case "none":
         this.#groups.delete(groupId);
@@ -264,156 +264,156 @@ export class GroupReconciler {
       case "rest":
         return;
       case "join":
-        this.#begin(followed, revision, () => this.#join(followed, step.entry, revision));
+        this.#begin(replica, revision, () => this.#join(replica, step.entry, revision));
         return;
       case "remove":
-        this.#begin(followed, revision, () => this.#remove(followed));
+        this.#begin(replica, revision, () => this.#remove(replica));
         return;
       case "leave":
       case "run":
         if (group === null) {
-          this.#begin(followed, revision, () => this.#open(followed));
+          this.#begin(replica, revision, () => this.#open(replica));
           return;
         }
-        if (followed.isLeading && !("problem" in step && step.problem !== null)) {
-          this.#changeMembers(followed, step.entry);
+        if (replica.isLeading && !("problem" in step && step.problem !== null)) {
+          this.#changeMembers(replica, step.entry);
         }
         if (step.kind === "leave") {
-          this.#leave(followed, revision);
+          this.#leave(replica, revision);
         } else if (step.problem === null && revision > (record?.revision ?? 0)) {
-          this.#begin(followed, revision, () => this.#update(followed, step.entry, revision));
+          this.#begin(replica, revision, () => this.#update(replica, step.entry, revision));
         }
     }
   }
 
   /** Runs one step for a group. Never rejects. */
-  #begin(followed: ReconciledGroup, revision: number, work: () => Promise<void>): void {
-    followed.isBusy = true;
+  #begin(replica: ReconciledGroup, revision: number, work: () => Promise<void>): void {
+    replica.isBusy = true;
     const run = async (): Promise<void> => {
       try {
         await work();
-        followed.failure = null;
+        replica.failure = null;
       } catch (cause) {
         const error = asError(cause);
-        this.#failed(followed, revision, error);
+        this.#failed(replica, revision, error);
       }
       this.#work.delete(running);
-      followed.isBusy = false;
-      this.look();
+      replica.isBusy = false;
+      this.schedule();
     };
     const running = Promise.resolve().then(run);
     this.#work.add(running);
   }
 
-  #failed(followed: ReconciledGroup, revision: number, error: Error): void {
-    const { groupId, failure } = followed;
+  #failed(replica: ReconciledGroup, revision: number, error: Error): void {
+    const { groupId, failure } = replica;
     if (!this.#isClosed && failure?.error.message !== error.message) {
       this.#parts.logger.error(
         { groupId, error },
         "failed to reconcile replica with the cluster metadata",
       );
     }
-    followed.fail(revision, error, this.#parts.retryMs ?? RETRY_MS);
+    replica.fail(revision, error, this.#parts.retryMs ?? RETRY_MS);
   }
 
-  async #join(followed: ReconciledGroup, entry: GroupEntry, revision: number): Promise<void> {
-    const { groupId } = followed;
+  async #join(replica: ReconciledGroup, entry: GroupEntry, revision: number): Promise<void> {
+    const { groupId } = replica;
     // If the members have changed since the group was created, the leader adds this node.
     const { founders = [], members } = entry;
     const isBootstrapping = areSameNodes(founders, members);
     const began = isBootstrapping ? founders.map((nodeId) => this.#memberOf(groupId, nodeId)) : [];
     const record = { entry, revision, phase: "here", began } as const;
     await this.#parts.records.write(groupId, record);
-    followed.record = record;
+    replica.record = record;
     // All members compute the same first leader, and the partitions of a topic get evenly spread leaders.
     const firstLeader = began[groupId % began.length]?.nodeId ?? null;
-    await this.#open(followed, firstLeader);
+    await this.#open(replica, firstLeader);
   }
 
   /** See `GroupStart` for `firstLeader`. */
-  async #open(followed: ReconciledGroup, firstLeader: number | null = null): Promise<void> {
-    const { groupId, record } = followed;
+  async #open(replica: ReconciledGroup, firstLeader: number | null = null): Promise<void> {
+    const { groupId, record } = replica;
     if (record === null || record.entry === null) {
       return;
     }
     const start = { members: record.began, firstLeader };
-    followed.group = await this.#parts.hosted.open(groupId, record.entry, start, {
+    replica.group = await this.#parts.hosted.open(groupId, record.entry, start, {
       onLeading: (term) => {
-        followed.isLeading = term !== null;
-        this.look();
+        replica.isLeading = term !== null;
+        this.schedule();
       },
       onFailed: (error) => {
-        followed.group = null;
-        this.#failed(followed, followed.record?.revision ?? 0, error);
-        this.look();
+        replica.group = null;
+        this.#failed(replica, replica.record?.revision ?? 0, error);
+        this.schedule();
       },
     });
     const { kind, incarnation } = record.entry;
     this.#parts.logger.info({ groupId, kind, incarnation }, "group started");
   }
 
-  async #update(followed: ReconciledGroup, entry: GroupEntry, revision: number): Promise<void> {
-    const { groupId, record } = followed;
+  async #update(replica: ReconciledGroup, entry: GroupEntry, revision: number): Promise<void> {
+    const { groupId, record } = replica;
     await this.#parts.hosted.update(groupId, entry);
     const next = { began: [], ...record, entry, revision, phase: "here" } as const;
     await this.#parts.records.write(groupId, next);
-    followed.record = next;
+    replica.record = next;
   }
 
-  async #remove(followed: ReconciledGroup): Promise<void> {
-    const { groupId, record } = followed;
+  async #remove(replica: ReconciledGroup): Promise<void> {
+    const { groupId, record } = replica;
     const removing = { entry: null, revision: 0, began: [], ...record, phase: "removing" } as const;
     // After this write the replica never runs again, regardless of the metadata after a restart.
     await this.#parts.records.write(groupId, removing);
-    followed.record = removing;
+    replica.record = removing;
     await this.#parts.hosted.remove(groupId);
     await this.#parts.records.remove(groupId);
-    followed.record = null;
-    followed.group = null;
-    followed.isLeading = false;
+    replica.record = null;
+    replica.group = null;
+    replica.isLeading = false;
     this.#parts.logger.info({ groupId }, "group removed and its data deleted");
   }
 
   /** Stops a replica once a voter has confirmed that this node was removed, or if it never was a member. */
-  #leave(followed: ReconciledGroup, revision: number): void {
-    const { group, groupId, record } = followed;
+  #leave(replica: ReconciledGroup, revision: number): void {
+    const { group, groupId, record } = replica;
     const isMember =
       group?.configuration.members.length !== 0 && group?.status().isRemoved !== true;
     if (record === null || isMember) {
       this.#later();
       return;
     }
-    this.#begin(followed, revision, async () => {
+    this.#begin(replica, revision, async () => {
       const left = { ...record, phase: "left" } as const;
       await this.#parts.records.write(groupId, left);
-      followed.record = left;
+      replica.record = left;
       await this.#parts.hosted.stop(groupId);
-      followed.group = null;
+      replica.group = null;
       this.#parts.logger.info({ groupId }, "node left the group; its data is kept");
     });
   }
 
   /** Takes the next step from the current voters to those in the cluster metadata. */
-  #changeMembers(followed: ReconciledGroup, entry: GroupEntry): void {
-    const { group, groupId } = followed;
+  #changeMembers(replica: ReconciledGroup, entry: GroupEntry): void {
+    const { group, groupId } = replica;
     const { members, retiredWitness } = entry;
     const wanted = entry.witness ?? (retiredWitness === undefined ? undefined : NO_WITNESS);
     const witness = nextWitness(group?.configuration ?? {}, wanted);
     const next = group === null ? null : this.#nextReplicas(group.configuration, members, witness);
-    if (followed.change !== null && !areSameNodes(followed.change.wanted, members)) {
+    if (replica.change !== null && !areSameNodes(replica.change.wanted, members)) {
       // A node that is no longer wanted might never catch up.
-      followed.change.abort.abort();
+      replica.change.abort.abort();
     }
-    if (group === null || next === null || followed.change !== null) {
-      followed.changeProblem = next === null ? null : followed.changeProblem;
+    if (group === null || next === null || replica.change !== null) {
+      replica.changeProblem = next === null ? null : replica.changeProblem;
       return;
     }
     const change = async (): Promise<void> => {
       const abort = new AbortController();
-      followed.change = { wanted: members, abort };
+      replica.change = { wanted: members, abort };
       try {
         const known = group.configuration.members;
-        const all = next.map((id) => this.#placeIn(known, id) ?? this.#memberOf(groupId, id));
+        const all = next.map((id) => this.#addressIn(known, id) ?? this.#memberOf(groupId, id));
         // A node that replaces a lost disk has the address of the old member, and is added after
         // that member is removed.
         const voters = all.filter((one) => !known.some((other) => sharesAddress(one, other)));
@@ -426,20 +426,20 @@ export class GroupReconciler {
         await group.changeMembers(target, { force, mayReturn: true, signal: abort.signal });
         const ids = voters.map(({ nodeId }) => nodeId);
         this.#parts.logger.info({ groupId, voters: ids }, "group membership changed");
-        this.look();
+        this.schedule();
       } catch (cause) {
         if (abort.signal.aborted) {
-          this.look();
+          this.schedule();
           return;
         }
         const error = asError(cause);
-        if (!this.#isClosed && error.message !== followed.changeProblem?.message) {
+        if (!this.#isClosed && error.message !== replica.changeProblem?.message) {
           this.#parts.logger.warn({ groupId, error }, "group membership change failed");
         }
-        followed.changeProblem = error;
+        replica.changeProblem = error;
         this.#later();
       } finally {
-        followed.change = null;
+        replica.change = null;
       }
     };
     void change();
@@ -457,7 +457,7 @@ export class GroupReconciler {
     const replicas = replicasOf(configuration);
     const { members } = configuration;
     const known = members.filter(({ nodeId }) => replicas.includes(nodeId));
-    const hasMoved = known.some((member) => this.#placeIn(members, member.nodeId) !== member);
+    const hasMoved = known.some((member) => this.#addressIn(members, member.nodeId) !== member);
     const next = nextStepOf(configuration, wanted, witness, this.#parts.nodeId);
     return next ?? (hasMoved || configuration.observers.length > 0 ? replicas : null);
   }
@@ -466,15 +466,15 @@ export class GroupReconciler {
    * The address of a group member according to the cluster. Falls back to the address in the group if the node
    * has left the cluster, or if another member still has its new address. Null for a non-member.
    */
-  #placeIn(members: readonly Member[], id: number): Member | null {
+  #addressIn(members: readonly Member[], id: number): Member | null {
     const known = members.find(({ nodeId }) => nodeId === id) ?? null;
-    const place = this.#parts.source.member(id);
+    const address = this.#parts.source.member(id);
     const hasMoved =
       known !== null &&
-      place !== null &&
-      !isSameAddress(known, place) &&
-      !members.some((other) => sharesAddress(place, other));
-    return hasMoved ? place : known;
+      address !== null &&
+      !isSameAddress(known, address) &&
+      !members.some((other) => sharesAddress(address, other));
+    return hasMoved ? address : known;
   }
 
   /** Throws DT_SERVER_GROUP_INVALID for a node that is not in this cluster. */
@@ -491,7 +491,7 @@ export class GroupReconciler {
     if (this.#timer === null && !this.#isClosed) {
       this.#timer = setTimeout(() => {
         this.#timer = null;
-        this.look();
+        this.schedule();
       }, this.#parts.retryMs ?? RETRY_MS);
       this.#timer.unref();
     }

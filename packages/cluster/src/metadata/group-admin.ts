@@ -202,9 +202,9 @@ export class GroupAdmin {
       const before = await this.get(groupId);
       const previous = removedIncarnation(before);
       // Another caller may have taken the free id. Then the next one is tried.
-      const mayLookAgain = group.groupId === undefined && performance.now() < endMs;
+      const mayRetry = group.groupId === undefined && performance.now() < endMs;
       if (before !== null && previous === null) {
-        if (mayLookAgain) {
+        if (mayRetry) {
           continue;
         }
         throw new ServerError({ code: "DT_SERVER_GROUP_EXISTS", groupId });
@@ -214,7 +214,7 @@ export class GroupAdmin {
       const isRunning = responses.some(({ report }) =>
         report?.groups.some((each) => each.groupId === groupId),
       );
-      if (mayLookAgain && before === null && isRunning) {
+      if (mayRetry && before === null && isRunning) {
         await sleep(PAUSE_MS);
         continue;
       }
@@ -261,7 +261,7 @@ export class GroupAdmin {
    */
   async change(groupId: number, change: GroupChange): Promise<ListedGroup> {
     if (change.members !== undefined) {
-      await this.#whenBegun(groupId);
+      await this.#whenStarted(groupId);
     }
     return this.#edit(groupId, (entry) => {
       if (entry.state === "removed") {
@@ -383,7 +383,7 @@ export class GroupAdmin {
     });
   }
 
-  async #whenBegun(groupId: number): Promise<void> {
+  async #whenStarted(groupId: number): Promise<void> {
     const endMs = performance.now() + this.#timeoutMs;
     while (!(await this.#isLed(groupId))) {
       const entry = (await this.get(groupId))?.entry;

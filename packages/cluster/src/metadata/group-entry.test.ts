@@ -26,7 +26,9 @@ describe("an entry of a group", () => {
       expect(problemsOf(id, ENTRY)).toContain("the id must be within 2..4294967295");
     }
     const wrong = { ...ENTRY, kind: "A tree", members: [1, 1], incarnation: 0 };
-    expect(problemsOf(2, wrong)).toMatch(/kind: .*; members: names a node twice; incarnation: /u);
+    expect(problemsOf(2, wrong)).toMatch(
+      /kind: .*; members: contains a node twice; incarnation: /u,
+    );
     expect(problemsOf(2, { ...ENTRY, members: [] })).toContain("members");
     expect(problemsOf(2, { ...ENTRY, previous: 1 })).toContain(
       "previous: must be less than incarnation",

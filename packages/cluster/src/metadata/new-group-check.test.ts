@@ -42,7 +42,7 @@ it("lets a group begin whose members answer and know its kind", () => {
     "node 1 does not support kind counter, only tree",
   ]);
   expect(problemsOf({ ...WANTED, kind: "counter" }, null, [response(1), response(2)])).toEqual([
-    "nodes 1, 2 know no kind counter, only tree",
+    "nodes 1, 2 do not support kind counter, only tree",
   ]);
 });
 

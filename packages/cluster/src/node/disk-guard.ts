@@ -7,10 +7,10 @@ import { askNodes } from "../admin/node-reports.ts";
 import { DiskSpace, type Space } from "./disk-space.ts";
 import type { NodeClient } from "./node-client.ts";
 
-const LOOK_MS = 500;
+const POLL_MS = 500;
 const ASK_MS = 2000;
 /** The interval between attempts to transfer leadership to a node with free space. */
-const HAND_OVER_MS = 10_000;
+const TRANSFER_MS = 10_000;
 /** The reserve and its file are each this fraction of the file system, up to the limits below. */
 const SHARE = 0.01;
 const MAX_LEFT_BYTES = 64 << 20;
@@ -35,7 +35,7 @@ export class DiskGuard {
   /** The size of the reserve file, or 0 if there is none. */
   #heldBytes = -1;
   #isLow = false;
-  #looking: Promise<void> | null = null;
+  #checking: Promise<void> | null = null;
   #triedMs = -Infinity;
 
   /** `path` is the data directory. */
@@ -51,10 +51,10 @@ export class DiskGuard {
     this.#disk = new DiskSpace(path);
     this.#file = join(path, RESERVE_FILE);
     this.#timer = setInterval(() => {
-      this.#looking ??= this.#look().finally(() => {
-        this.#looking = null;
+      this.#checking ??= this.#check().finally(() => {
+        this.#checking = null;
       });
-    }, LOOK_MS).unref();
+    }, POLL_MS).unref();
   }
 
   /** Reported to other nodes, so that they do not transfer leadership to this one. */
@@ -64,15 +64,15 @@ export class DiskGuard {
 
   async close(): Promise<void> {
     clearInterval(this.#timer);
-    await this.#looking;
+    await this.#checking;
   }
 
   /** Never rejects. */
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     try {
       const space = await this.#disk.read();
       if (space !== null) {
-        await this.#judge(space);
+        await this.#update(space);
       }
     } catch (error) {
       this.#logger.debug(
@@ -82,7 +82,7 @@ export class DiskGuard {
     }
   }
 
-  async #judge({ freeBytes, sizeBytes }: Space): Promise<void> {
+  async #update({ freeBytes, sizeBytes }: Space): Promise<void> {
     if (this.#heldBytes < 0) {
       this.#heldBytes = await sizeOf(this.#file);
     }
@@ -100,7 +100,7 @@ export class DiskGuard {
       this.#heldBytes = held;
     }
     if (this.#isLow) {
-      await this.#handOver();
+      await this.#transferLeadership();
     }
     if (this.hasSpace === this.#isLow) {
       this.hasSpace = !this.#isLow;
@@ -114,10 +114,10 @@ export class DiskGuard {
   }
 
   /** Transfers the leadership of trees to nodes with free space, if there are any. */
-  async #handOver(): Promise<void> {
+  async #transferLeadership(): Promise<void> {
     const nowMs = performance.now();
     const led = this.#raft.groups().filter((group) => this.#leadsTree(group));
-    if (led.length === 0 || nowMs - this.#triedMs < HAND_OVER_MS) {
+    if (led.length === 0 || nowMs - this.#triedMs < TRANSFER_MS) {
       return;
     }
     this.#triedMs = nowMs;

@@ -1,7 +1,7 @@
 import type { RaftGroup, RaftServer } from "@dt/raft";
 
 /** The interval between checks. The node may be elected again at any time. */
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 
 /** Transfers the leadership of all groups away from a node before maintenance. A restart ends the drain. */
 export class Drain {
@@ -20,8 +20,8 @@ export class Drain {
   }
 
   begin(): void {
-    this.#timer ??= setInterval(() => this.#look(), LOOK_MS).unref();
-    this.#look();
+    this.#timer ??= setInterval(() => this.#check(), POLL_MS).unref();
+    this.#check();
   }
 
   end(): void {
@@ -29,7 +29,7 @@ export class Drain {
     this.#timer = null;
   }
 
-  #look(): void {
+  #check(): void {
     for (const group of this.#raft.groups()) {
       const leads = group.leader()?.nodeId === this.#raft.nodeId && group.stopped === null;
       if (leads && group.configuration.voters.length > 1 && !this.#leaving.has(group.groupId)) {

@@ -19,11 +19,11 @@ export function logRecovery(
   nowMs: () => number = () => performance.now(),
 ): (progress: RecoveryProgress) => void {
   const startMs = nowMs();
-  let saidMs = startMs;
+  let loggedMs = startMs;
   return (progress) => {
     const now = nowMs();
-    if (now - saidMs >= PAUSE_MS) {
-      saidMs = now;
+    if (now - loggedMs >= PAUSE_MS) {
+      loggedMs = now;
       const elapsedMs = Math.round(now - startMs);
       logger.info({ groupId, elapsedMs, ...progress }, "recovering the log");
     }

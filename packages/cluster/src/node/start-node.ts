@@ -232,10 +232,10 @@ class NodeHost {
       logger: groupsLogger,
     });
     this.#reconciler = reconciler;
-    onChange(stateMachine.directory, GROUPS, () => reconciler.look());
+    onChange(stateMachine.directory, GROUPS, () => reconciler.schedule());
     onApplied = () => {
       if (source.hasOtherNodes()) {
-        reconciler.look();
+        reconciler.schedule();
       }
     };
     onChange(stateMachine.directory, ACL_ROOT, () => guard.renew());

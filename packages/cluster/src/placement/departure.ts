@@ -101,10 +101,10 @@ function movesOf(
       const own = { groupId, members, leaderId: 0, size: members.length };
       const others = placed.filter((group) => group.groupId !== groupId);
       // An unreachable member stays. Otherwise it would be replaced instead of the node that leaves.
-      const place = placing([own, ...others], [...new Set([...ids, ...rest])], new Map());
+      const placement = placing([own, ...others], [...new Set([...ids, ...rest])], new Map());
       // If no node is available, the group shrinks.
-      const isPlace = place?.groupId === groupId && !place.members.includes(nodeId);
-      next = isPlace ? place.members : rest;
+      const isPlaced = placement?.groupId === groupId && !placement.members.includes(nodeId);
+      next = isPlaced ? placement.members : rest;
     }
     if (next.length === 0) {
       const problems = [`node ${nodeId} is the last member: remove the group, or add a node`];

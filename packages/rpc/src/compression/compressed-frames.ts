@@ -52,17 +52,17 @@ export class CompressedFrames {
       return plain;
     }
     this.#counters.badCompressedBodies++;
-    this.#refuse(plain, buf, start);
+    this.#reject(plain, buf, start);
     return null;
   }
 
   /** An invalid body fails only its own request, call, one-way message or stream. */
-  #refuse(bad: BadBody, buf: Buffer, start: number): void {
+  #reject(bad: BadBody, buf: Buffer, start: number): void {
     const kindByte = buf[start];
     const command = readUint16(buf, start + COMMAND_AT);
     const seq = readInt32(buf, start + SEQ_AT);
     if (kindByte === REQUEST_BYTE) {
-      this.#dispatcher.refuse(command, seq, bad);
+      this.#dispatcher.reject(command, seq, bad);
     } else if (kindByte === RESPONSE_BYTE) {
       const cause = new Error(`${bad.code}: ${bad.message}`, { cause: bad.cause });
       this.#calls.fail(seq, withoutStack({ code: "DT_RPC_BAD_REPLY" }, { cause }));

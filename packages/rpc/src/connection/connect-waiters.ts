@@ -38,7 +38,7 @@ const MAX_TIMER_MS = 2 ** 31 - 1;
 /** One call of `connect`. */
 class ConnectWaiter {
   /** Whether it keeps waiting after a failed attempt. */
-  readonly isPatient: boolean;
+  readonly waitsThroughFailures: boolean;
   readonly #resolve: () => void;
   readonly #reject: (error: RpcError) => void;
   readonly #signal: AbortSignal | null;
@@ -52,7 +52,7 @@ class ConnectWaiter {
     onTimeout: (waiter: ConnectWaiter) => void,
     onAbort: (waiter: ConnectWaiter) => void,
   ) {
-    this.isPatient = timeoutMs > 0;
+    this.waitsThroughFailures = timeoutMs > 0;
     this.#resolve = resolve;
     this.#reject = reject;
     this.#signal = signal ?? null;
@@ -61,7 +61,7 @@ class ConnectWaiter {
       listenForAbort(this.#signal, this.#onAbort);
     }
     this.#timer =
-      this.isPatient && timeoutMs !== Infinity
+      this.waitsThroughFailures && timeoutMs !== Infinity
         ? setTimeout(() => onTimeout(this), Math.min(timeoutMs, MAX_TIMER_MS))
         : null;
   }
@@ -128,7 +128,7 @@ export class ConnectWaiters {
   onFailed(error: RpcError, isFinal: boolean): void {
     this.#lastError = error;
     for (const waiter of this.#waiters) {
-      if (isFinal || !waiter.isPatient) {
+      if (isFinal || !waiter.waitsThroughFailures) {
         this.#settle(waiter, error);
       }
     }

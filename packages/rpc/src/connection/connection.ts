@@ -107,7 +107,7 @@ export class Connection extends Caller implements api.Connection {
     }
     this.#decisions ??= new OrderedQueue();
     const { promise, resolve } = Promise.withResolvers<Decision>();
-    this.#decisions.add(answerBy(decision, resolve));
+    this.#decisions.add(resolveInTurn(decision, resolve));
     return promise.then(isYes);
   }
 
@@ -137,7 +137,7 @@ export class Connection extends Caller implements api.Connection {
       const { calls } = pipeline;
       return calls.start(command, groupId, timeoutMs, encode, argument, completion, null);
     }
-    pipeline.outcome.fail(completion, withoutStack(this.#lifecycle.refusal));
+    pipeline.outcome.fail(completion, withoutStack(this.#lifecycle.callFault));
     return 0;
   }
 
@@ -171,7 +171,7 @@ export class Connection extends Caller implements api.Connection {
     }
     const pipeline = this.#pipeline;
     if (pipeline.state !== ConnectionState.open) {
-      pipeline.outcome.fail(outcome, withoutStack(this.#lifecycle.refusal));
+      pipeline.outcome.fail(outcome, withoutStack(this.#lifecycle.callFault));
       return 0;
     }
     const asksNote = parent !== null && parent.asksNote === true;
@@ -198,7 +198,7 @@ export class Connection extends Caller implements api.Connection {
     const hasRoom = out.bufferedBytes < this.#deps.options.maxSendBufferBytes;
     if (state !== ConnectionState.open || !hasRoom || groupId > maxGroupId) {
       if (!hasRoom) {
-        this.#pipeline.onWritable ??= () => this.#writableListeners?.tell();
+        this.#pipeline.onWritable ??= () => this.#writableListeners?.emit();
       }
       return false;
     }
@@ -271,8 +271,8 @@ export class Connection extends Caller implements api.Connection {
     } else if (command === Command.nack) {
       const nack = readNack(body, start, end);
       if (nack !== null) {
-        const { groupId, status, command: refused } = nack;
-        this.#nackListeners.tellOr(this.onListenerFailed, groupId, status, refused);
+        const { groupId, status, command: nacked } = nack;
+        this.#nackListeners.emitOr(this.onListenerFailed, groupId, status, nacked);
       }
     }
   }
@@ -285,10 +285,10 @@ function isYes(decision: Decision): boolean {
   return decision;
 }
 
-async function answerBy(
+async function resolveInTurn(
   wanted: Decision | Promise<Decision>,
-  answer: (decision: Decision) => void,
+  resolve: (decision: Decision) => void,
 ): Promise<() => void> {
   const decision = await wanted;
-  return () => answer(decision);
+  return () => resolve(decision);
 }

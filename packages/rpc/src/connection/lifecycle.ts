@@ -56,7 +56,7 @@ export class Lifecycle {
   }
 
   /** The error for new calls once the connection is no longer open. */
-  get refusal(): RpcFault {
+  get callFault(): RpcFault {
     const { state, dispatcher } = this.#pipeline;
     return dispatcher.isStopping || state === ConnectionState.closed
       ? noConnection(dispatcher.isStopping, this.#deps.peer.address)
@@ -163,7 +163,7 @@ export class Lifecycle {
     pipeline.close(error);
     this.#idleWatch.check();
     logger.debug({ err: error, peer: peer.address }, "connection closed");
-    this.#closeListeners.tell(error);
+    this.#closeListeners.emit(error);
     return true;
   }
 }

@@ -47,7 +47,7 @@ export class Liveness implements DeadlineEntry {
   readonly #wheel: DeadlineWheel;
   readonly #options: LivenessOptions;
   readonly #ping: () => void;
-  readonly #giveUp: (silentMs: number) => void;
+  readonly #disconnect: (silentMs: number) => void;
   readonly #reading: ReadingProgress;
   readonly #onStuck: (stuckMs: number) => void;
   /** The value of `#lastReceivedMs` when the current wait started. */
@@ -62,14 +62,14 @@ export class Liveness implements DeadlineEntry {
     wheel: DeadlineWheel,
     options: LivenessOptions,
     ping: () => void,
-    giveUp: (silentMs: number) => void,
+    disconnect: (silentMs: number) => void,
     reading: ReadingProgress,
     onStuck: (stuckMs: number) => void,
   ) {
     this.#wheel = wheel;
     this.#options = options;
     this.#ping = ping;
-    this.#giveUp = giveUp;
+    this.#disconnect = disconnect;
     this.#reading = reading;
     this.#onStuck = onStuck;
     this.#seenMs = this.#lastReceivedMs;
@@ -121,7 +121,7 @@ export class Liveness implements DeadlineEntry {
     } else {
       this.#silentMs += this.#waitMs;
       if (this.#silentMs >= peerTimeoutMs) {
-        this.#giveUp(Math.round(this.#silentMs));
+        this.#disconnect(Math.round(this.#silentMs));
         return;
       }
       this.#ping();

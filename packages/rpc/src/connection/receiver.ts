@@ -260,10 +260,10 @@ export class Receiver implements FrameSink {
       return;
     }
     // Read before the call is settled, so that an unreadable response still fails the call when the connection closes.
-    const answer = readErrorResponse(buf, flags, start, end);
+    const response = readErrorResponse(buf, flags, start, end);
     const completion = this.#calls.settle(seq);
     if (completion !== null) {
-      this.#outcome.fail(completion, remoteError(status, answer));
+      this.#outcome.fail(completion, remoteError(status, response));
     }
   }
 

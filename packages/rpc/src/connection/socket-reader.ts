@@ -28,15 +28,15 @@ export class SocketReader {
   readonly #pace: ReadPace | null;
   readonly #maxReplyBacklogBytes: number;
   readonly #events: ReceiverEvents;
-  readonly #giveUp: (error: RpcError) => void;
+  readonly #disconnect: (error: RpcError) => void;
   #isStopped = false;
 
-  /** The socket stays paused until `start`. `giveUp` closes the connection immediately. */
+  /** The socket stays paused until `start`. `disconnect` closes the connection immediately. */
   constructor(
     { socket, options, counters, errorLog, wheel }: PipelineDeps,
     { receiver, out, control }: Pipeline,
     events: ReceiverEvents,
-    giveUp: (error: RpcError) => void,
+    disconnect: (error: RpcError) => void,
   ) {
     this.#socket = socket;
     this.#counters = counters;
@@ -44,13 +44,13 @@ export class SocketReader {
     this.#receiver = receiver;
     this.#out = out;
     this.#events = events;
-    this.#giveUp = giveUp;
+    this.#disconnect = disconnect;
     this.#maxReplyBacklogBytes = options.maxReplyBacklogBytes;
     this.#liveness = new Liveness(
       wheel,
       options,
       () => control.ping(),
-      (silentMs) => giveUp(new RpcError({ code: "DT_RPC_PEER_SILENT", silentMs })),
+      (silentMs) => disconnect(new RpcError({ code: "DT_RPC_PEER_SILENT", silentMs })),
       out,
       (stuckMs) => this.#onSlowPeer(stuckMs),
     );
@@ -98,7 +98,7 @@ export class SocketReader {
       // A local error. The decoder has stopped, so the connection must close.
       this.#counters.callbackErrors++;
       this.#errorLog.report(error, {}, "failed to process data from the peer");
-      this.#giveUp(new RpcError({ code: "DT_RPC_LISTENER" }, { cause: error }));
+      this.#disconnect(new RpcError({ code: "DT_RPC_LISTENER" }, { cause: error }));
       return;
     }
     this.#counters.malformedFrames++;
@@ -122,6 +122,6 @@ export class SocketReader {
     const { bufferedBytes } = this.#out;
     const limitBytes = this.#maxBufferedBytes();
     const fault = { code: "DT_RPC_SLOW_PEER", bufferedBytes, limitBytes, stuckMs } as const;
-    this.#giveUp(new RpcError(fault));
+    this.#disconnect(new RpcError(fault));
   }
 }

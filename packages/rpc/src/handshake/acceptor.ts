@@ -13,22 +13,22 @@ import type { ResolvedServerOptions } from "../options.ts";
 import type { PeerInfo, Rejection } from "./peer.ts";
 import type { ServerTls } from "../tls/tls-options.ts";
 
-const FULL = refusal(
+const FULL = rejection(
   Status.flowControl,
   "DT_RPC_TOO_MANY_CONNECTIONS",
   "the server has reached its connection limit",
 );
-const NO_FILES = refusal(
+const NO_FILES = rejection(
   Status.flowControl,
   "DT_RPC_TOO_MANY_CONNECTIONS",
   "the server has no file descriptors left for connections",
 );
-const TOO_MANY_HANDSHAKES = refusal(
+const TOO_MANY_HANDSHAKES = rejection(
   Status.flowControl,
   "DT_RPC_TOO_MANY_HANDSHAKES",
   "too many handshakes are in progress, and this one was the oldest",
 );
-const STOPPING = refusal(Status.stopping, "DT_RPC_STOPPING", "the server is stopping");
+const STOPPING = rejection(Status.stopping, "DT_RPC_STOPPING", "the server is stopping");
 /** The most rejected sockets that stay open to receive the reason. Further ones are closed immediately. */
 const MAX_LINGERING = 1024;
 
@@ -71,22 +71,22 @@ export class Acceptor {
   readonly take = (socket: Socket): void => {
     const isFull = this.#sockets.size >= this.#deps.options.maxConnections;
     if (this.#isStopping || isFull) {
-      this.#turnDown(socket, this.#isStopping ? STOPPING : FULL);
+      this.#reject(socket, this.#isStopping ? STOPPING : FULL);
       return;
     }
     this.#makeRoom();
     this.#sockets.add(socket);
     socket.once("close", () => this.#sockets.delete(socket));
     if (this.#acceptor === null) {
-      this.#shake(socket);
+      this.#startHandshake(socket);
     } else {
       this.#secure(this.#acceptor, socket);
     }
   };
 
   /** Rejects a socket because the process is short of file descriptors. */
-  readonly refuseForFiles = (socket: Socket): void => {
-    this.#turnDown(socket, this.#isStopping ? STOPPING : NO_FILES);
+  readonly rejectForFiles = (socket: Socket): void => {
+    this.#reject(socket, this.#isStopping ? STOPPING : NO_FILES);
   };
 
   /** At the limit, aborts the oldest TLS handshake or the oldest RPC handshake, whichever kind has more. */
@@ -99,7 +99,7 @@ export class Acceptor {
       oldest?.destroy();
     } else {
       const [oldest] = this.#arriving.values();
-      oldest?.giveUp(TOO_MANY_HANDSHAKES);
+      oldest?.abort(TOO_MANY_HANDSHAKES);
     }
   }
 
@@ -147,16 +147,16 @@ export class Acceptor {
   #onSecure(socket: Socket, distrust: string | null): void {
     this.#securing.delete(keyOf(socket) ?? "");
     if (this.#isStopping) {
-      this.#turnDown(socket, STOPPING);
+      this.#reject(socket, STOPPING);
     } else if (distrust === null) {
-      this.#shake(socket);
+      this.#startHandshake(socket);
     } else {
       const message = `invalid client certificate: ${distrust}`;
-      this.#turnDown(socket, refusal(Status.unauthenticated, "DT_RPC_CERTIFICATE", message));
+      this.#reject(socket, rejection(Status.unauthenticated, "DT_RPC_CERTIFICATE", message));
     }
   }
 
-  #shake(socket: Socket): void {
+  #startHandshake(socket: Socket): void {
     const { options, onHandshake } = this.#deps;
     const handshake = new ServerHandshake({
       socket,
@@ -177,7 +177,7 @@ export class Acceptor {
   }
 
   /** A TLS client gets no reason before the TLS handshake, because it could not read it. */
-  #turnDown(socket: Socket, why: Rejection): void {
+  #reject(socket: Socket, why: Rejection): void {
     // Errors of a rejected connection are ignored.
     socket.on("error", ignore);
     const isMute = this.#acceptor !== null && this.#isRaw(socket);
@@ -202,6 +202,6 @@ function keyOf({ remoteAddress, remotePort }: Socket): string | null {
   return remoteAddress === undefined ? null : `${remoteAddress} ${remotePort ?? 0}`;
 }
 
-function refusal(status: Status, code: ConnectionRejectionCode, message: string): Rejection {
+function rejection(status: Status, code: ConnectionRejectionCode, message: string): Rejection {
   return { status, code, message };
 }

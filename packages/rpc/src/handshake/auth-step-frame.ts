@@ -20,7 +20,7 @@ export function encodeChallenge(seq: number, data: Uint8Array): Buffer {
 }
 
 /** The response to the challenge with the same seq. */
-export function encodeAnswer(seq: number, data: Uint8Array): Buffer {
+export function encodeChallengeResponse(seq: number, data: Uint8Array): Buffer {
   return encodeAuthStep(RESPONSE_BYTE, seq, data);
 }
 

@@ -1,6 +1,6 @@
 import { AuthFailure, type ClientCredentials, type ClientExchange } from "../auth/mechanism.ts";
 import { Handshake, type HandshakeDeps } from "./handshake.ts";
-import { encodeAnswer, readAuthStep } from "./auth-step-frame.ts";
+import { encodeChallengeResponse, readAuthStep } from "./auth-step-frame.ts";
 import { encodeOffer, readFirstFrame, type AuthMessage } from "./handshake-frame.ts";
 import { Kind } from "../wire/frame.ts";
 
@@ -26,14 +26,14 @@ export class ClientHandshake extends Handshake {
       this.#offer(null);
       return;
     }
-    const onError = (error: unknown): void => this.#distrust(error);
+    const onError = (error: unknown): void => this.#onAuthFailed(error);
     const onExchange = (exchange: ClientExchange): void => {
       this.#exchange = exchange;
       const onFirst = (first: Uint8Array): void =>
         this.#offer({ mechanism: credentials.name, data: Buffer.from(first) });
-      this.ask(() => exchange.first(), isBytes, onFirst, onError);
+      this.invoke(() => exchange.first(), isBytes, onFirst, onError);
     };
-    this.ask(() => credentials.start(), isObject, onExchange, onError);
+    this.invoke(() => credentials.start(), isObject, onExchange, onError);
   }
 
   #offer(auth: AuthMessage | null): void {
@@ -45,26 +45,26 @@ export class ClientHandshake extends Handshake {
     const exchange = this.#exchange;
     const challenge = exchange === null ? null : readAuthStep(frame, Kind.request);
     if (exchange === null || challenge === null) {
-      this.#onAnswer(frame, exchange);
+      this.#onResponse(frame, exchange);
       return;
     }
     const { seq, data } = challenge;
-    this.ask(
+    this.invoke(
       () => exchange.step(data),
       isBytes,
-      (answer) => void this.deps.socket.write(encodeAnswer(seq, answer)),
-      (error) => this.#distrust(error),
+      (result) => void this.deps.socket.write(encodeChallengeResponse(seq, result)),
+      (error) => this.#onAuthFailed(error),
     );
   }
 
-  #onAnswer(frame: Buffer, exchange: ClientExchange | null): void {
+  #onResponse(frame: Buffer, exchange: ClientExchange | null): void {
     const first = readFirstFrame(frame, Kind.response, this.address);
-    if (first.kind === "refusal") {
+    if (first.kind === "rejection") {
       this.fail(first.error);
       return;
     }
     if (first.kind === "violation") {
-      this.violate(first.seq, first.refusal);
+      this.violate(first.seq, first.rejection);
       return;
     }
     const { peer, auth } = first;
@@ -74,7 +74,7 @@ export class ClientHandshake extends Handshake {
       return;
     }
     // A client with credentials requires the server to use them, and verifies the final message.
-    this.ask(
+    this.invoke(
       () => {
         if (auth === null || auth.mechanism !== this.#credentials?.name) {
           throw new AuthFailure("the server skipped authentication");
@@ -83,24 +83,24 @@ export class ClientHandshake extends Handshake {
       },
       () => true,
       onTrusted,
-      (error) => this.#distrust(error),
+      (error) => this.#onAuthFailed(error),
     );
   }
 
-  #distrust(error: unknown): void {
+  #onAuthFailed(error: unknown): void {
     if (error instanceof AuthFailure) {
-      this.refuseUnauthenticated(0, error.reason, error.reason);
+      this.rejectUnauthenticated(0, error.reason, error.reason);
     } else {
       const message = "the client could not continue the authentication";
-      this.refuseUnauthenticated(0, String(error), message, { cause: error });
+      this.rejectUnauthenticated(0, String(error), message, { cause: error });
     }
   }
 }
 
-function isObject(answer: unknown): boolean {
-  return typeof answer === "object" && answer !== null;
+function isObject(result: unknown): boolean {
+  return typeof result === "object" && result !== null;
 }
 
-function isBytes(answer: unknown): boolean {
-  return answer instanceof Uint8Array;
+function isBytes(result: unknown): boolean {
+  return result instanceof Uint8Array;
 }

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { encodeAnswer, encodeChallenge, readAuthStep } from "./auth-step-frame.ts";
+import { encodeChallengeResponse, encodeChallenge, readAuthStep } from "./auth-step-frame.ts";
 import { FrameCollector } from "./frame-collector.ts";
 import {
   encodeAcceptance,
@@ -78,7 +78,7 @@ describe("the first frames", () => {
 
   test("of an authentication are these bytes", () => {
     const challenge = encodeChallenge(1, Buffer.from("ask"));
-    const answer = encodeAnswer(1, Buffer.from("tell"));
+    const answer = encodeChallengeResponse(1, Buffer.from("tell"));
     expect(challenge.toString("hex")).toBe("0000000f" + "11000005" + "0000000100000000" + "61736b");
     expect(answer.toString("hex")).toBe("00000010" + "12000005" + "0000000100000000" + "74656c6c");
     const step = { seq: 1, data: Buffer.from("ask") };
@@ -107,7 +107,7 @@ describe("the first frames", () => {
   test("that refuse are read back as an error", () => {
     const refusal = { status: Status.denied, code: "NO", message: "why" };
     const first = read(encodeRejection(1, refusal), Kind.response);
-    expect(first.kind === "refusal" && first.error).toMatchObject({
+    expect(first.kind === "rejection" && first.error).toMatchObject({
       code: "DT_RPC_REFUSED",
       status: Status.denied,
       remoteCode: "NO",
@@ -133,7 +133,7 @@ describe("the first frames", () => {
     ["another major version", patched(22, "02"), "DT_RPC_PROTOCOL_VERSION", Status.notSupported],
     ["a body that is no message", patched(16, "ff"), "DT_RPC_FIRST_FRAME", Status.invalid],
   ])("with %s are refused", (_name, bytes, code, status) => {
-    expect(read(bytes)).toMatchObject({ kind: "violation", refusal: { code, status } });
+    expect(read(bytes)).toMatchObject({ kind: "violation", rejection: { code, status } });
   });
 
   test.each([
@@ -144,7 +144,7 @@ describe("the first frames", () => {
   ])("with %s are refused", (_name, who, what) => {
     expect(read(encodeOffer(who, what))).toMatchObject({
       kind: "violation",
-      refusal: { code: "DT_RPC_FIRST_FRAME" },
+      rejection: { code: "DT_RPC_FIRST_FRAME" },
     });
   });
 
@@ -152,7 +152,7 @@ describe("the first frames", () => {
     const bytes = encodeRejection(1, { status: Status.denied, code: "NO", message: "why" });
     bytes[bytes.indexOf("NO")] = 0xff;
     const first = read(bytes, Kind.response);
-    expect(first.kind === "refusal" && first.error).toMatchObject({
+    expect(first.kind === "rejection" && first.error).toMatchObject({
       code: "DT_RPC_REFUSED",
       status: Status.denied,
       remoteCode: null,

@@ -88,23 +88,23 @@ function encodeHello(
 /** Reads a rejection with which the client aborts the handshake. Returns null for any other frame. */
 export function readRejectionFrame(frame: Buffer): RpcError | null {
   const status = statusFromWire(frame.readUInt32BE(WORD_AT));
-  const isRefusal =
+  const isRejection =
     frame.readUInt8(0) === RESPONSE_BYTE &&
     frame.readUInt16BE(COMMAND_AT) === Command.handshake &&
     status !== Status.ok;
-  return isRefusal ? readRefusal(frame, frame.readUInt8(FLAGS_AT), status) : null;
+  return isRejection ? readRejection(frame, frame.readUInt8(FLAGS_AT), status) : null;
 }
 
 /** A response that rejects a handshake, or the whole connection if `seq` is 0. */
-export function encodeRejection(seq: number, refusal: Rejection): Buffer {
+export function encodeRejection(seq: number, rejection: Rejection): Buffer {
   const writer = new ByteWriter();
   writer.ensure(HEADER_BYTES);
   writer.pos = HEADER_BYTES;
-  writeErrorExtension(writer, refusal.code, null, undefined);
-  writer.utf8(refusal.message.toWellFormed());
+  writeErrorExtension(writer, rejection.code, null, undefined);
+  writer.utf8(rejection.message.toWellFormed());
   const { buf, pos } = writer;
   const command = Command.handshake;
-  writeHeader(buf, 0, pos, RESPONSE_BYTE, FLAG_EXTENSION, command, seq, refusal.status, 0);
+  writeHeader(buf, 0, pos, RESPONSE_BYTE, FLAG_EXTENSION, command, seq, rejection.status, 0);
   return buf.subarray(0, pos);
 }
 
@@ -117,8 +117,8 @@ export type FirstFrame =
       readonly peer: PeerInfo;
       readonly auth: AuthMessage | null;
     }
-  | { readonly kind: "refusal"; readonly error: RpcError }
-  | { readonly kind: "violation"; readonly seq: number; readonly refusal: Rejection };
+  | { readonly kind: "rejection"; readonly error: RpcError }
+  | { readonly kind: "violation"; readonly seq: number; readonly rejection: Rejection };
 
 /**
  * Reads the first frame of a connection, which has at least 12 bytes after its length field. It must
@@ -145,7 +145,7 @@ export function readFirstFrame(
   if (expected === Kind.response) {
     const status = statusFromWire(frame.readUInt32BE(WORD_AT));
     if (status !== Status.ok) {
-      return { kind: "refusal", error: readRefusal(frame, flags, status) };
+      return { kind: "rejection", error: readRejection(frame, flags, status) };
     }
   }
   if (flags !== 0) {
@@ -201,7 +201,7 @@ function readHello(frame: Buffer, seq: number, address: string): FirstFrame {
   return { kind: "hello", seq, peer, auth };
 }
 
-function readRefusal(frame: Buffer, flags: number, status: Status): RpcError {
+function readRejection(frame: Buffer, flags: number, status: Status): RpcError {
   let bodyStart = MIN_FRAME_BYTES;
   let code: string | null = null;
   if (flags === FLAG_EXTENSION) {
@@ -237,5 +237,5 @@ function violation(
   code: ConnectionRejectionCode,
   message: string,
 ): FirstFrame {
-  return { kind: "violation", seq, refusal: { status, code, message } };
+  return { kind: "violation", seq, rejection: { status, code, message } };
 }

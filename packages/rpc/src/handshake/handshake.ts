@@ -16,7 +16,7 @@ import type { PeerInfo, Rejection } from "./peer.ts";
 const MAX_HANDSHAKE_BYTES = 64 * 1024;
 
 /** How long a socket stays open after it was evicted by `maxHandshakes`. */
-const GIVE_UP_LINGER_MS = 10;
+const ABORT_LINGER_MS = 10;
 
 /** Accepts or rejects a peer after it has sent its Hello and authenticated. Only null accepts it. */
 export type OnHandshake = (peer: PeerInfo) => Rejection | null;
@@ -43,7 +43,7 @@ export abstract class Handshake {
   protected readonly deps: HandshakeDeps;
   readonly #frames = new FrameCollector(MAX_HANDSHAKE_BYTES);
   readonly #timer: NodeJS.Timeout;
-  #lastLook: NodeJS.Immediate | null = null;
+  #finalRead: NodeJS.Immediate | null = null;
   /** An async callback is pending, and no frames are processed. */
   #isBusy = false;
   #isOver = false;
@@ -53,7 +53,7 @@ export abstract class Handshake {
     // The socket is read once more after the timeout, so that data that arrived while this process
     // was stalled is in time.
     this.#timer = setTimeout(() => {
-      this.#lastLook = setImmediate(this.#onTimeout);
+      this.#finalRead = setImmediate(this.#onTimeout);
     }, deps.options.handshakeTimeoutMs);
   }
 
@@ -71,48 +71,48 @@ export abstract class Handshake {
    * Calls an application function, and reads nothing until it has a result. `onError` receives its
    * error, or a TypeError for an invalid result.
    */
-  protected ask<T>(
-    question: () => T | Promise<T>,
-    isAnswer: (answer: unknown) => boolean,
-    onAnswer: (answer: T) => void,
+  protected invoke<T>(
+    callback: () => T | Promise<T>,
+    isValid: (result: unknown) => boolean,
+    onResult: (result: T) => void,
     onError: (error: unknown) => void,
   ): void {
-    const take = (answer: unknown): void => {
-      if (isAnswer(answer)) {
-        onAnswer(answer as T);
+    const take = (result: unknown): void => {
+      if (isValid(result)) {
+        onResult(result as T);
       } else {
-        onError(new TypeError(`a handshake callback returned the invalid value ${String(answer)}`));
+        onError(new TypeError(`a handshake callback returned the invalid value ${String(result)}`));
       }
     };
-    let answer: unknown;
+    let result: unknown;
     try {
-      answer = question();
+      result = callback();
     } catch (error) {
       onError(error);
       return;
     }
-    if (!isPromise(answer)) {
-      take(answer);
+    if (!isPromise(result)) {
+      take(result);
       return;
     }
     this.#isBusy = true;
     this.deps.socket.pause();
-    answer.then(
-      (value) => this.#goOn(() => take(value)),
-      (error: unknown) => this.#goOn(() => onError(error)),
+    result.then(
+      (value) => this.#resume(() => take(value)),
+      (error: unknown) => this.#resume(() => onError(error)),
     );
   }
 
   /** Calls `onHandshake`, and sends its rejection, if any, to the peer. */
   protected decide(peer: PeerInfo, seq: number, onAccepted: () => void): void {
-    this.ask(
+    this.invoke(
       () => this.deps.onHandshake(peer),
       isDecision,
-      (refusal) => {
-        if (refusal === null) {
+      (rejection) => {
+        if (rejection === null) {
           onAccepted();
         } else {
-          this.refuse(seq, refusal, rejectedError(refusal));
+          this.reject(seq, rejection, rejectedError(rejection));
         }
       },
       (error) => this.#onDecisionFailed(seq, error),
@@ -121,13 +121,13 @@ export abstract class Handshake {
 
   #onDecisionFailed(seq: number, cause: unknown): void {
     if (cause instanceof ServiceError) {
-      this.refuse(seq, cause, rejectedError(cause));
+      this.reject(seq, cause, rejectedError(cause));
       return;
     }
     const code: ConnectionRejectionCode = "DT_RPC_HANDSHAKE_FAILED";
     const message = "the handshake callback failed; see the log of the rejecting side";
     const error = new RpcError({ code: "DT_RPC_LISTENER" }, { cause });
-    this.refuse(seq, { status: Status.internal, code, message }, error);
+    this.reject(seq, { status: Status.internal, code, message }, error);
   }
 
   protected done(peer: PeerInfo): void {
@@ -141,14 +141,14 @@ export abstract class Handshake {
   }
 
   /** Aborts the handshake for a local reason, and sends the reason to the peer. */
-  giveUp(refusal: Rejection): void {
-    this.refuse(0, refusal, rejectedError(refusal), GIVE_UP_LINGER_MS);
+  abort(rejection: Rejection): void {
+    this.reject(0, rejection, rejectedError(rejection), ABORT_LINGER_MS);
   }
 
   /** Sends the rejection to the peer, and then closes. */
-  protected refuse(
+  protected reject(
     seq: number,
-    refusal: Rejection,
+    rejection: Rejection,
     error: RpcError,
     lingerMs: number = LINGER_MS,
   ): void {
@@ -156,20 +156,20 @@ export abstract class Handshake {
     this.#stop();
     // The outcome is decided, so later socket errors are ignored.
     socket.on("error", ignore);
-    const { code, message } = refusal;
-    const status = errorStatus(refusal.status);
+    const { code, message } = rejection;
+    const status = errorStatus(rejection.status);
     closeGracefully(socket, encodeRejection(seq, { status, code, message }), lingerMs);
     this.deps.onFailed(error);
   }
 
-  protected violate(seq: number, refusal: Rejection): void {
-    const { code, message } = refusal;
+  protected violate(seq: number, rejection: Rejection): void {
+    const { code, message } = rejection;
     const error = new RpcError({ code: "DT_RPC_PROTOCOL", violation: code, fact: message });
-    this.refuse(seq, refusal, error);
+    this.reject(seq, rejection, error);
   }
 
   /** `reason` stays local, and `message` is sent to the peer. `options.cause` is the application's error. */
-  protected refuseUnauthenticated(
+  protected rejectUnauthenticated(
     seq: number,
     reason: string,
     message: string,
@@ -177,7 +177,7 @@ export abstract class Handshake {
   ): void {
     const code: ConnectionRejectionCode = "DT_RPC_UNAUTHENTICATED";
     const error = new RpcError({ code, address: this.address, reason }, options);
-    this.refuse(seq, { status: Status.unauthenticated, code, message }, error);
+    this.reject(seq, { status: Status.unauthenticated, code, message }, error);
   }
 
   protected fail(error: RpcError): void {
@@ -215,7 +215,7 @@ export abstract class Handshake {
     }
   }
 
-  #goOn(proceed: () => void): void {
+  #resume(proceed: () => void): void {
     if (this.#isOver) {
       return;
     }
@@ -230,7 +230,7 @@ export abstract class Handshake {
     const error = new RpcError({ code: "DT_RPC_HANDSHAKE_TIMEOUT", timeoutMs });
     const code: ConnectionRejectionCode = "DT_RPC_HANDSHAKE_TIMEOUT";
     const message = `no handshake within ${timeoutMs} ms`;
-    this.refuse(0, { status: Status.timeout, code, message }, error);
+    this.reject(0, { status: Status.timeout, code, message }, error);
   };
 
   readonly #onError = (error: Error): void => {
@@ -245,8 +245,8 @@ export abstract class Handshake {
     const { socket } = this.deps;
     this.#isOver = true;
     clearTimeout(this.#timer);
-    if (this.#lastLook !== null) {
-      clearImmediate(this.#lastLook);
+    if (this.#finalRead !== null) {
+      clearImmediate(this.#finalRead);
     }
     socket.off("data", this.#onData);
     socket.off("error", this.#onError);
@@ -259,18 +259,18 @@ function rejectedError({ code: reason, message: fact }: Rejection): RpcError {
   return new RpcError({ code: "DT_RPC_REJECTED", reason, fact });
 }
 
-function isDecision(answer: unknown): boolean {
+function isDecision(result: unknown): boolean {
   return (
-    answer === null ||
-    (typeof answer === "object" &&
-      "code" in answer &&
-      typeof answer.code === "string" &&
-      "message" in answer &&
-      typeof answer.message === "string")
+    result === null ||
+    (typeof result === "object" &&
+      "code" in result &&
+      typeof result.code === "string" &&
+      "message" in result &&
+      typeof result.message === "string")
   );
 }
 
 /** Whether a handshake failed because of a local application callback. `cause` is then its error. */
-export function isFaultOfProgram({ code, cause }: RpcError): boolean {
+export function isCallbackFailure({ code, cause }: RpcError): boolean {
   return code === "DT_RPC_LISTENER" || (code === "DT_RPC_UNAUTHENTICATED" && cause !== undefined);
 }

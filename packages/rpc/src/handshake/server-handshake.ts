@@ -46,18 +46,18 @@ export class ServerHandshake extends Handshake {
     if (this.#exchange === null) {
       this.#onHello(frame);
     } else {
-      this.#onAnswer(frame, this.#exchange);
+      this.#onResponse(frame, this.#exchange);
     }
   }
 
   #onHello(frame: Buffer): void {
     const first = readFirstFrame(frame, Kind.request, this.address);
     switch (first.kind) {
-      case "refusal":
+      case "rejection":
         this.fail(first.error);
         return;
       case "violation":
-        this.violate(first.seq, first.refusal);
+        this.violate(first.seq, first.rejection);
         return;
       case "hello":
         this.#helloSeq = first.seq;
@@ -74,12 +74,12 @@ export class ServerHandshake extends Handshake {
     const mechanism = auth.find(message?.mechanism ?? "");
     if (mechanism === null) {
       const asked = message === null ? "no credentials" : "unsupported mechanism";
-      this.refuseUnauthenticated(this.#helloSeq, asked, `this server accepts ${auth.names}`);
+      this.rejectUnauthenticated(this.#helloSeq, asked, `this server accepts ${auth.names}`);
       return;
     }
     this.#mechanism = mechanism.name;
     this.#isGuessable = mechanism.isGuessable ?? true;
-    this.ask(
+    this.invoke(
       () => mechanism.start({ socket: this.deps.socket }),
       isExchange,
       (exchange) => {
@@ -90,27 +90,27 @@ export class ServerHandshake extends Handshake {
     );
   }
 
-  #onAnswer(frame: Buffer, exchange: ServerExchange): void {
-    const refusal = readRejectionFrame(frame);
-    if (refusal !== null) {
-      this.fail(refusal);
+  #onResponse(frame: Buffer, exchange: ServerExchange): void {
+    const rejection = readRejectionFrame(frame);
+    if (rejection !== null) {
+      this.fail(rejection);
       return;
     }
-    const answer = readAuthStep(frame, Kind.response);
-    if (answer === null || answer.seq !== this.#challengeSeq) {
+    const result = readAuthStep(frame, Kind.response);
+    if (result === null || result.seq !== this.#challengeSeq) {
       const code: ConnectionRejectionCode = "DT_RPC_FIRST_FRAME";
       const message = "expected the response to the challenge";
       this.violate(this.#helloSeq, { status: Status.invalid, code, message });
       return;
     }
-    this.#step(exchange, answer.data);
+    this.#step(exchange, result.data);
   }
 
   #step(exchange: ServerExchange, data: Buffer): void {
     if (this.#mustWait()) {
       return;
     }
-    this.ask(
+    this.invoke(
       () => exchange.step(data),
       isStep,
       (step) => this.#onStep(step),
@@ -148,7 +148,7 @@ export class ServerHandshake extends Handshake {
     if (user !== null) {
       this.#auth?.limit.failed(this.#host, user, performance.now());
     }
-    this.refuseUnauthenticated(this.#helloSeq, reason, FAILED, options);
+    this.rejectUnauthenticated(this.#helloSeq, reason, FAILED, options);
   }
 
   /** Rejects the client if its user and address have too many failed logins. */
@@ -162,7 +162,7 @@ export class ServerHandshake extends Handshake {
     const code: ConnectionRejectionCode = "DT_RPC_LOGIN_LIMIT";
     const message = `too many failed logins for this user and address, wait ${Math.ceil(waitMs)} ms`;
     const error = new RpcError({ code: "DT_RPC_REJECTED", reason: code, fact: this.#host });
-    this.refuse(this.#helloSeq, { status: Status.flowControl, code, message }, error);
+    this.reject(this.#helloSeq, { status: Status.flowControl, code, message }, error);
     return true;
   }
 
@@ -191,13 +191,13 @@ function frozen({ kind, name }: AuthIdentity): AuthIdentity {
   return Object.freeze({ kind, name });
 }
 
-function isExchange(answer: unknown): boolean {
-  return typeof answer === "object" && answer !== null && "step" in answer;
+function isExchange(result: unknown): boolean {
+  return typeof result === "object" && result !== null && "step" in result;
 }
 
 /** An accepting step must name the identity with strings. A promise of a name is invalid. */
-function isStep(answer: unknown): boolean {
-  const step = answer as Partial<Record<"kind" | "data" | "reason" | "identity", unknown>> | null;
+function isStep(result: unknown): boolean {
+  const step = result as Partial<Record<"kind" | "data" | "reason" | "identity", unknown>> | null;
   if (typeof step !== "object" || step === null) {
     return false;
   }

@@ -128,7 +128,7 @@ export class GroupDispatcher {
     if (group?.state === GroupState.running) {
       group.stop(GroupState.draining);
     }
-    return whenAnswered(group ?? this.#leaving.get(groupId));
+    return whenDrained(group ?? this.#leaving.get(groupId));
   }
 
   /**
@@ -169,7 +169,7 @@ export class GroupDispatcher {
   }
 }
 
-function whenAnswered(group: Group | undefined): Promise<void> {
+function whenDrained(group: Group | undefined): Promise<void> {
   return group === undefined || group.inFlight === 0
     ? Promise.resolve()
     : new Promise((resolve) => {

@@ -82,22 +82,22 @@ export class IncomingRequest implements api.IncomingRequest {
   }
 
   reply<A>(encode: Encode<A>, argument: A): void {
-    this.#answer();
+    this.#markResponded();
     this.#replies.ok(this, encode, argument);
   }
 
   replyEmpty(): void {
-    this.#answer();
+    this.#markResponded();
     this.#replies.ok(this, encodeNothing, undefined);
   }
 
   replyBytes(bytes: Uint8Array): void {
-    this.#answer();
+    this.#markResponded();
     this.#replies.ok(this, encodeBytes, bytes);
   }
 
   fail(status: Status, code: string, message: string): void {
-    this.#answer();
+    this.#markResponded();
     this.#replies.error(this, status, code, message, null, undefined);
   }
 
@@ -108,7 +108,7 @@ export class IncomingRequest implements api.IncomingRequest {
     encodeDetail: Encode<A>,
     argument: A,
   ): void {
-    this.#answer();
+    this.#markResponded();
     this.#replies.error(this, status, code, message, encodeDetail, argument);
   }
 
@@ -159,11 +159,11 @@ export class IncomingRequest implements api.IncomingRequest {
   }
 
   drop(): void {
-    this.#answer();
+    this.#markResponded();
     this.#replies.drop(this);
   }
 
-  #answer(): void {
+  #markResponded(): void {
     if (this.#isAnswered) {
       throw new Error(`a request for command ${this.command} already has a response`);
     }

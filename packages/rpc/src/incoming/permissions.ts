@@ -30,20 +30,20 @@ export class Permissions {
 
   decide(command: number, groupId: number): Decision | Promise<Decision> {
     try {
-      const answer: unknown = this.#authorize(this.#identity, command, groupId);
-      return answer === true || (isPromise(answer) && this.#decideLater(answer, command, groupId));
+      const result: unknown = this.#authorize(this.#identity, command, groupId);
+      return result === true || (isPromise(result) && this.#decideLater(result, command, groupId));
     } catch (error) {
       return this.#failed(error, command, groupId);
     }
   }
 
   async #decideLater(
-    answer: PromiseLike<unknown>,
+    result: PromiseLike<unknown>,
     command: number,
     groupId: number,
   ): Promise<Decision> {
     try {
-      return (await answer) === true;
+      return (await result) === true;
     } catch (error) {
       return this.#failed(error, command, groupId);
     }

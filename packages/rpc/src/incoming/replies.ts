@@ -66,7 +66,7 @@ export class Replies {
     const out = this.#out;
     if (out.bufferedBytes > this.#options.maxReplyBacklogBytes) {
       const message = "the response was dropped because too many bytes are waiting to be read";
-      this.refuse(
+      this.reject(
         request.command,
         request.seq,
         Status.flowControl,
@@ -89,14 +89,14 @@ export class Replies {
       out.abandon();
       this.report(request, error, "failed to encode a response");
       const message = "the response could not be encoded";
-      this.refuse(request.command, request.seq, Status.internal, "DT_RPC_REPLY_ENCODE", message);
+      this.reject(request.command, request.seq, Status.internal, "DT_RPC_REPLY_ENCODE", message);
       this.#ended(request, Status.internal, "DT_RPC_REPLY_ENCODE", true);
       return;
     }
     if (out.frameBytes > this.#options.maxPeerFrameBytes) {
       const message = `the response of ${out.frameBytes} bytes exceeds the caller's frame limit`;
       out.abandon();
-      this.refuse(request.command, request.seq, Status.tooLarge, "DT_RPC_REPLY_TOO_LARGE", message);
+      this.reject(request.command, request.seq, Status.tooLarge, "DT_RPC_REPLY_TOO_LARGE", message);
       this.#ended(request, Status.tooLarge, "DT_RPC_REPLY_TOO_LARGE", true);
       return;
     }
@@ -146,18 +146,18 @@ export class Replies {
   }
 
   /** Sends an error for a request that has no IncomingRequest, or whose response could not be sent. */
-  refuse(
+  reject(
     command: number,
     seq: number,
     status: Status,
     code: RequestRejectionCode,
     message: string,
   ): void {
-    this.refuseAs(command, seq, status, code, message);
+    this.rejectAs(command, seq, status, code, message);
   }
 
   /** Like the method above, with an application error code. */
-  refuseAs(command: number, seq: number, status: Status, code: string, message: string): void {
+  rejectAs(command: number, seq: number, status: Status, code: string, message: string): void {
     if (this.isOpen) {
       this.#error(command, seq, status, code, message, null, undefined);
     }

@@ -87,7 +87,7 @@ export class RequestDispatcher {
     if (command === Command.ping) {
       this.#deps.control.pong(seq);
     } else if (this.isStopping) {
-      this.#replies.refuse(
+      this.#replies.reject(
         command,
         seq,
         Status.stopping,
@@ -108,8 +108,8 @@ export class RequestDispatcher {
   }
 
   /** Rejects a request whose body cannot be read. */
-  refuse(command: number, seq: number, bad: BadBody): void {
-    this.#replies.refuse(command, seq, bad.status, bad.code, bad.message);
+  reject(command: number, seq: number, bad: BadBody): void {
+    this.#replies.reject(command, seq, bad.status, bad.code, bad.message);
   }
 
   /** Rejects a one-way message whose body cannot be read. */
@@ -125,7 +125,7 @@ export class RequestDispatcher {
         return;
       }
       const nowMs = this.#out.nowMs();
-      if (this.#isGivenUp(queued, nowMs)) {
+      if (this.#isAbandoned(queued, nowMs)) {
         this.#replies.release(queued.frameBytes);
       } else {
         this.handle(queued, nowMs, queued.body, 0, queued.body.length);
@@ -281,7 +281,7 @@ export class RequestDispatcher {
   /** Returns null if the frame was dropped or rejected. */
   #handlerOf(frame: QueuedRequest, decision: Decision, nowMs: number): Handler | null {
     const { command, groupId, seq, frameBytes } = frame;
-    if (this.#isGivenUp(frame, nowMs)) {
+    if (this.#isAbandoned(frame, nowMs)) {
       this.#replies.release(frameBytes);
       return null;
     }
@@ -332,7 +332,7 @@ export class RequestDispatcher {
   }
 
   /** Whether the request was cancelled, has expired, or has lost its connection. */
-  #isGivenUp({ isCancelled, deadlineMs }: QueuedRequest, nowMs: number): boolean {
+  #isAbandoned({ isCancelled, deadlineMs }: QueuedRequest, nowMs: number): boolean {
     const { counters } = this.#deps;
     if (isCancelled) {
       counters.cancelledBeforeHandling++;
@@ -372,11 +372,11 @@ class Rejections {
     if (seq === 0) {
       this.#control.nack(groupId, status, command);
     } else if (status === Status.groupNotFound) {
-      replies.refuse(command, seq, status, "DT_RPC_GROUP_NOT_FOUND", `no group ${groupId}`);
+      replies.reject(command, seq, status, "DT_RPC_GROUP_NOT_FOUND", `no group ${groupId}`);
     } else if (status === Status.groupStopped) {
-      replies.refuse(command, seq, status, "DT_RPC_GROUP_STOPPED", `group ${groupId} is stopping`);
+      replies.reject(command, seq, status, "DT_RPC_GROUP_STOPPED", `group ${groupId} is stopping`);
     } else {
-      replies.refuse(command, seq, status, "DT_RPC_UNKNOWN_COMMAND", `no command ${command}`);
+      replies.reject(command, seq, status, "DT_RPC_UNKNOWN_COMMAND", `no command ${command}`);
     }
   }
 
@@ -386,10 +386,10 @@ class Rejections {
       this.#control.nack(groupId, Status.denied, command);
     } else if (decision instanceof ServiceError) {
       const { status, code, message } = decision;
-      this.#replies.refuseAs(command, seq, errorStatus(status), String(code), message);
+      this.#replies.rejectAs(command, seq, errorStatus(status), String(code), message);
     } else {
       const message = `command ${command} is not allowed`;
-      this.#replies.refuse(command, seq, Status.denied, "DT_RPC_DENIED", message);
+      this.#replies.reject(command, seq, Status.denied, "DT_RPC_DENIED", message);
     }
   }
 
@@ -399,7 +399,7 @@ class Rejections {
     if (seq === 0) {
       this.#control.nack(groupId, Status.flowControl, command);
     } else {
-      this.#replies.refuse(command, seq, Status.flowControl, "DT_RPC_RECEIVER_FULL", message);
+      this.#replies.reject(command, seq, Status.flowControl, "DT_RPC_RECEIVER_FULL", message);
     }
   }
 }

@@ -10,7 +10,7 @@ import type { Interceptor } from "./interceptor.ts";
 import type * as api from "../api.ts";
 
 /** Reading the clock is a large part of a response's cost. */
-const ANSWERS_PER_CLOCK_READ = 64;
+const RESPONSES_PER_CLOCK_READ = 64;
 
 /** The request interceptors of one server or client. */
 export class RequestChain {
@@ -21,11 +21,11 @@ export class RequestChain {
   readonly #errorLog: ErrorLog;
   /** A cached performance.now() for consecutive responses. */
   #nowMs = 0;
-  #answersLeft = 0;
+  #responsesLeft = 0;
   /** Whether the cached time is scheduled to be cleared after the current callback. */
   #isWaiting = false;
   readonly #forgetTime = (): void => {
-    this.#answersLeft = 0;
+    this.#responsesLeft = 0;
     this.#isWaiting = false;
   };
 
@@ -53,7 +53,7 @@ export class RequestChain {
       return true;
     }
     // Invalidate the cached time, because the handler may take long.
-    this.#answersLeft = 0;
+    this.#responsesLeft = 0;
     const context = new RequestContext(request, body, start, end, nowMs, this);
     if (!request.isOneWay) {
       request.context = context;
@@ -104,9 +104,9 @@ export class RequestChain {
   }
 
   #clock(): number {
-    if (--this.#answersLeft < 0) {
+    if (--this.#responsesLeft < 0) {
       this.#nowMs = performance.now();
-      this.#answersLeft = ANSWERS_PER_CLOCK_READ - 1;
+      this.#responsesLeft = RESPONSES_PER_CLOCK_READ - 1;
       if (!this.#isWaiting) {
         this.#isWaiting = true;
         afterCallback(this.#forgetTime);

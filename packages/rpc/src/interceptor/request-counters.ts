@@ -8,13 +8,13 @@ import type { Interceptor } from "./interceptor.ts";
 /** Notifies the counting interceptors of one server or client. */
 export class RequestCounters {
   readonly #atArrival: readonly Interceptor[];
-  readonly #atAnswer: readonly Interceptor[];
+  readonly #atResponse: readonly Interceptor[];
   readonly #counters: Counters;
   readonly #errorLog: ErrorLog;
 
   constructor(counting: readonly Interceptor[], counters: Counters, errorLog: ErrorLog) {
     this.#atArrival = counting.filter((each) => each.onArrival !== undefined);
-    this.#atAnswer = counting.filter((each) => each.onAnswer !== undefined);
+    this.#atResponse = counting.filter((each) => each.onAnswer !== undefined);
     this.#counters = counters;
     this.#errorLog = errorLog;
   }
@@ -36,7 +36,7 @@ export class RequestCounters {
 
   answered(request: IncomingRequest, status: Status, code: string | null, nowMs: number): void {
     const durationMs = Math.max(0, nowMs - request.startedMs);
-    const counting = this.#atAnswer;
+    const counting = this.#atResponse;
     for (let index = 0; index < counting.length; index++) {
       try {
         counting[index]?.onAnswer?.(request, status, code, durationMs);

@@ -128,9 +128,9 @@ export function tracing(options: TracingOptions = {}): Interceptor {
 }
 
 /** A promise counts as false, because sampling must be decided synchronously. */
-function isYes(answer: unknown): boolean {
-  forget(answer);
-  return !isPromise(answer) && Boolean(answer);
+function isYes(result: unknown): boolean {
+  forget(result);
+  return !isPromise(result) && Boolean(result);
 }
 
 function spanIds(traceparent: string, parent: string | undefined) {

@@ -17,7 +17,7 @@ export class PoolEndpoint {
   readonly #options: HealthOptions;
   #failures = 0;
   /** A performance.now() time. 0 while the endpoint is healthy. */
-  #leftOutUntilMs = 0;
+  #excludedUntilMs = 0;
 
   constructor(address: Address, client: RpcClient, options: HealthOptions) {
     this.address = address;
@@ -31,7 +31,7 @@ export class PoolEndpoint {
 
   /** False while the endpoint is excluded because it is connected but not serving. */
   get isHealthy(): boolean {
-    return this.#leftOutUntilMs === 0;
+    return this.#excludedUntilMs === 0;
   }
 
   /** Whether a call may use this endpoint. After an exclusion expires, a single failure excludes it again. */
@@ -39,22 +39,22 @@ export class PoolEndpoint {
     if (!this.client.isConnected) {
       return false;
     }
-    if (this.#leftOutUntilMs !== 0) {
-      if (performance.now() < this.#leftOutUntilMs) {
+    if (this.#excludedUntilMs !== 0) {
+      if (performance.now() < this.#excludedUntilMs) {
         return false;
       }
-      this.#leftOutUntilMs = 0;
+      this.#excludedUntilMs = 0;
     }
     return true;
   }
 
   onReply(): void {
     this.#failures = 0;
-    this.#leftOutUntilMs = 0;
+    this.#excludedUntilMs = 0;
   }
 
   onFail(error: RpcError): void {
-    if (!isUseless(error)) {
+    if (!isNotServing(error)) {
       // `isConnected` covers connection loss. Any other remote error shows that the server is serving.
       if (error.code === "DT_RPC_REMOTE") {
         this.onReply();
@@ -64,13 +64,13 @@ export class PoolEndpoint {
     const { unhealthyAfter, unhealthyMs } = this.#options;
     this.#failures = Math.min(this.#failures + 1, unhealthyAfter);
     if (this.#failures === unhealthyAfter) {
-      this.#leftOutUntilMs = performance.now() + unhealthyMs;
+      this.#excludedUntilMs = performance.now() + unhealthyMs;
     }
   }
 }
 
 /** Whether the error shows that the server is connected but not serving. */
-function isUseless({ code, status, mayHaveExecuted }: RpcError): boolean {
+function isNotServing({ code, status, mayHaveExecuted }: RpcError): boolean {
   return (
     // A call that expired before it was sent says nothing about the server.
     (code === "DT_RPC_TIMEOUT" && mayHaveExecuted) ||

@@ -61,7 +61,7 @@ export interface ReplayResult {
   readonly unreadBytes: number;
 }
 
-interface Answer {
+interface ResponseDigest {
   readonly status: Status;
   readonly code: string;
   readonly bodyBytes: number;
@@ -69,7 +69,7 @@ interface Answer {
 }
 
 interface Script {
-  readonly answers: Map<number, Answer[]>;
+  readonly responses: Map<number, ResponseDigest[]>;
   readonly total: number;
   readonly unreadBytes: number;
 }
@@ -112,7 +112,7 @@ function keyOf(record: RecordedFrame): number {
 
 async function readScript(file: string): Promise<Script> {
   const reader = await RecordingReader.open(file);
-  const answers = new Map<number, Answer[]>();
+  const responses = new Map<number, ResponseDigest[]>();
   let total = 0;
   try {
     for (let record = await reader.next(); record !== null; record = await reader.next()) {
@@ -121,21 +121,21 @@ async function readScript(file: string): Promise<Script> {
         continue;
       }
       const key = keyOf(record);
-      const answer = answerOf(statusFromWire(record.word), record.code, record.body);
-      const before = answers.get(key);
+      const response = digestOf(statusFromWire(record.word), record.code, record.body);
+      const before = responses.get(key);
       if (before === undefined) {
-        answers.set(key, [answer]);
+        responses.set(key, [response]);
       } else {
-        before.push(answer);
+        before.push(response);
       }
     }
-    return { answers, total, unreadBytes: reader.unreadBytes };
+    return { responses, total, unreadBytes: reader.unreadBytes };
   } finally {
     await reader.close();
   }
 }
 
-function answerOf(status: Status, code: string, body: Buffer): Answer {
+function digestOf(status: Status, code: string, body: Buffer): ResponseDigest {
   return { status, code, bodyBytes: body.length, digest: hash("sha256", body) };
 }
 
@@ -208,29 +208,33 @@ class Replay {
     }
     this.#requests++;
     this.#inFlight++;
-    const expected = this.#script.answers.get(keyOf(record))?.shift() ?? null;
-    const completion = new ReplayedCall((answer) => this.#end(record, expected, answer));
+    const expected = this.#script.responses.get(keyOf(record))?.shift() ?? null;
+    const completion = new ReplayedCall((response) => this.#end(record, expected, response));
     client.start(command, groupId, timeoutMs, encodeBytes, body, completion);
   }
 
   /** The outcome is an error if the call failed locally. */
-  #end(record: RecordedFrame, expected: Answer | null, answer: Answer | RpcError): void {
+  #end(
+    record: RecordedFrame,
+    expected: ResponseDigest | null,
+    response: ResponseDigest | RpcError,
+  ): void {
     this.#inFlight--;
     if (expected === null) {
       this.#unrecorded++;
-    } else if (answer instanceof Error) {
+    } else if (response instanceof Error) {
       this.#missing++;
-      this.#note(record, expected, { status: "", code: answer.code, bodyBytes: 0 });
-    } else if (isEqual(expected, answer)) {
+      this.#note(record, expected, { status: "", code: response.code, bodyBytes: 0 });
+    } else if (isEqual(expected, response)) {
       this.#equal++;
     } else {
       this.#different++;
-      this.#note(record, expected, describe(answer));
+      this.#note(record, expected, describe(response));
     }
     this.#wake?.();
   }
 
-  #note(record: RecordedFrame, expected: Answer, replayed: ReplayedResponse): void {
+  #note(record: RecordedFrame, expected: ResponseDigest, replayed: ReplayedResponse): void {
     if (this.#differences.length < MAX_DIFFERENCES) {
       const { command, groupId, atMicros } = record;
       this.#differences.push({
@@ -261,30 +265,30 @@ class Replay {
 }
 
 class ReplayedCall implements CallCompletion {
-  readonly #onEnd: (answer: Answer | RpcError) => void;
+  readonly #onEnd: (response: ResponseDigest | RpcError) => void;
 
-  constructor(onEnd: (answer: Answer | RpcError) => void) {
+  constructor(onEnd: (response: ResponseDigest | RpcError) => void) {
     this.#onEnd = onEnd;
   }
 
   onReply(body: Buffer, start: number, end: number): void {
-    this.#onEnd(answerOf(Status.ok, "", body.subarray(start, end)));
+    this.#onEnd(digestOf(Status.ok, "", body.subarray(start, end)));
   }
 
   onFail(error: RpcError): void {
     const { fault } = error;
     this.#onEnd(
       fault.code === "DT_RPC_REMOTE"
-        ? answerOf(fault.status, fault.remoteCode ?? "", Buffer.alloc(0))
+        ? digestOf(fault.status, fault.remoteCode ?? "", Buffer.alloc(0))
         : error,
     );
   }
 }
 
-function isEqual(a: Answer, b: Answer): boolean {
+function isEqual(a: ResponseDigest, b: ResponseDigest): boolean {
   return a.status === b.status && a.code === b.code && a.digest === b.digest;
 }
 
-function describe({ status, code, bodyBytes }: Answer): ReplayedResponse {
+function describe({ status, code, bodyBytes }: ResponseDigest): ReplayedResponse {
   return { status: statusName(status), code, bodyBytes };
 }

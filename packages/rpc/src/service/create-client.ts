@@ -153,12 +153,12 @@ function failedResponses(error: unknown): MessageQueue<unknown> {
 /** The responses of a call that waits for a connection. */
 class LateResponses implements Responses<unknown> {
   readonly #responses: Promise<Responses<unknown>>;
-  readonly #giveUp: () => void;
+  readonly #abort: () => void;
 
   /** `responses` never rejects. A failure to start is reported when the responses are read. */
-  constructor(responses: Promise<Responses<unknown>>, giveUp: () => void) {
+  constructor(responses: Promise<Responses<unknown>>, abort: () => void) {
     this.#responses = responses;
-    this.#giveUp = giveUp;
+    this.#abort = abort;
   }
 
   async next(): Promise<IteratorResult<unknown, undefined>> {
@@ -166,7 +166,7 @@ class LateResponses implements Responses<unknown> {
   }
 
   async return(): Promise<IteratorResult<unknown, undefined>> {
-    this.#giveUp();
+    this.#abort();
     await (await this.#responses).return?.();
     return { value: undefined, done: true };
   }

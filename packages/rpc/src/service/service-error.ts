@@ -42,7 +42,7 @@ export class ServiceError extends Error {
       return detail === null ? passedOn : passedOn.with(RAW, detail);
     }
     const message = `a call to another service got no response: ${error.code}`;
-    return new ServiceError(statusWithoutAnswer(error), error.code, message, { cause: error });
+    return new ServiceError(statusWithoutResponse(error), error.code, message, { cause: error });
   }
 
   /** Attaches a protobuf message of at most 64 KiB as the detail, and returns this error. */
@@ -54,7 +54,7 @@ export class ServiceError extends Error {
 }
 
 /** A status that preserves `mayHaveExecuted` for the caller. */
-function statusWithoutAnswer({ code, mayHaveExecuted }: RpcError): Exclude<Status, 0> {
+function statusWithoutResponse({ code, mayHaveExecuted }: RpcError): Exclude<Status, 0> {
   if (mayHaveExecuted) {
     return code === "DT_RPC_TIMEOUT" ? Status.timeout : Status.internal;
   }

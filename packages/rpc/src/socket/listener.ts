@@ -18,7 +18,7 @@ export class Listener {
   readonly #server: Server;
   readonly #logger: Logger;
   /** Aborts the pending attempt to listen. */
-  #giveUp: ((error: Error) => void) | null = null;
+  #abort: ((error: Error) => void) | null = null;
   #isClosed = false;
   /** Whether the last connection was rejected to preserve file descriptors. */
   #isFull = false;
@@ -26,7 +26,7 @@ export class Listener {
   /** The second callback rejects a socket because the process is short of file descriptors. */
   constructor(
     onSocket: (socket: Socket) => void,
-    refuse: (socket: Socket) => void,
+    reject: (socket: Socket) => void,
     logger: Logger,
   ) {
     this.#server = createServer({ noDelay: true }, (socket) => {
@@ -37,8 +37,8 @@ export class Listener {
         return;
       }
       this.#noteFull();
-      if (room === "refuse") {
-        refuse(socket);
+      if (room === "reject") {
+        reject(socket);
       } else {
         socket.on("error", () => {}); // The socket is destroyed anyway.
         socket.destroy();
@@ -64,7 +64,7 @@ export class Listener {
   /** Stops accepting. Resolves when every accepted socket has closed. */
   close(): Promise<void> {
     this.#isClosed = true;
-    this.#giveUp?.(closedError());
+    this.#abort?.(closedError());
     return new Promise((resolve) => {
       this.#server.close(() => resolve());
     });
@@ -93,10 +93,10 @@ export class Listener {
         reject(closedError());
         return;
       }
-      this.#giveUp = reject;
+      this.#abort = reject;
       server.once("error", reject);
       server.listen({ ...address }, () => {
-        this.#giveUp = null;
+        this.#abort = null;
         server.off("error", reject);
         server.on("error", this.#onError);
         const bound = server.address();

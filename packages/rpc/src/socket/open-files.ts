@@ -4,7 +4,7 @@ import type { Socket } from "node:net";
 /** File descriptors reserved for uses other than connections, such as the next log segment. */
 const RESERVED_FILES = 64;
 /** The fraction of the reserve that connections may use briefly to receive their rejection. */
-const PART_FOR_REFUSALS = 0.25;
+const REJECTION_SHARE = 0.25;
 
 /** Read lazily, because the process may change its limit at startup. */
 let limit: number | null = null;
@@ -34,7 +34,7 @@ function limitOfReport(): number {
 }
 
 /** How to treat a new connection, given the remaining file descriptors. */
-export type Room = "serve" | "refuse" | "drop";
+export type Room = "serve" | "reject" | "drop";
 
 /**
  * Estimates the number of open files from the socket's descriptor, since the system assigns the
@@ -49,5 +49,5 @@ export function roomFor(socket: Socket): Room {
   if (number <= firstReserved) {
     return "serve";
   }
-  return number <= firstReserved + reserved * PART_FOR_REFUSALS ? "refuse" : "drop";
+  return number <= firstReserved + reserved * REJECTION_SHARE ? "reject" : "drop";
 }

@@ -184,7 +184,7 @@ export class SendBuffer {
   /** Checks the result of an encode function. Throws a TypeError if the frame cannot be sent. */
   checkEncoded(result: unknown): void {
     if (result !== undefined) {
-      this.#refuseAsync(result);
+      this.#rejectAsync(result);
     }
     if (!(this.writer.pos >= this.#frameStart)) {
       throw new TypeError("an encode function wrote something without a length");
@@ -195,7 +195,7 @@ export class SendBuffer {
    * An async encode function could later overwrite other frames, so it keeps the old writer and the
    * buffer gets a new one.
    */
-  #refuseAsync(result: unknown): void {
+  #rejectAsync(result: unknown): void {
     if (isPromise(result)) {
       forget(result);
       const { buf, pos } = this.writer;

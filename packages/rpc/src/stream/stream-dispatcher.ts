@@ -62,7 +62,7 @@ export class StreamDispatcher {
     }
     const holder = this.#table.find(seq, word);
     if (holder === null) {
-      this.#refuse(seq, word);
+      this.#reject(seq, word);
       return true;
     }
     const { stream } = holder;
@@ -144,7 +144,7 @@ export class StreamDispatcher {
   }
 
   /** Rejects a frame for an unknown or closed stream. */
-  #refuse(seq: number, word: number): void {
+  #reject(seq: number, word: number): void {
     this.#counters.lateStreamFrames++;
     const side = word === StreamSide.opener ? StreamSide.acceptor : StreamSide.opener;
     const code: ResponseCode = "DT_RPC_UNKNOWN_STREAM";

@@ -178,14 +178,14 @@ export class Streams {
    */
   listen(seq: number, target: CancelTarget): void {
     if (this.#lost !== null) {
-      this.#tellCancelled(target, this.#lost);
+      this.#notifyCancelled(target, this.#lost);
       return;
     }
     const { cancellable } = this.#table;
     const twin = cancellable.get(seq);
     cancellable.set(seq, target);
     if (twin !== undefined) {
-      this.#tellCancelled(twin, withoutStack({ code: "DT_RPC_CANCELLED", wasSent: true }));
+      this.#notifyCancelled(twin, withoutStack({ code: "DT_RPC_CANCELLED", wasSent: true }));
     }
   }
 
@@ -278,7 +278,7 @@ export class Streams {
     }
   }
 
-  #tellCancelled(target: CancelTarget, reason: RpcError): void {
+  #notifyCancelled(target: CancelTarget, reason: RpcError): void {
     try {
       this.#watch(target.onCancel(reason));
     } catch (error) {
@@ -311,7 +311,7 @@ export class Streams {
     const targets = [...this.#table.cancellable.values()];
     this.#table.cancellable.clear();
     for (const target of targets) {
-      this.#tellCancelled(target, lost);
+      this.#notifyCancelled(target, lost);
     }
     this.#waiting.clear();
   }

@@ -27,8 +27,8 @@ export function readCertificates(pem: Pem): X509Certificate[] {
     try {
       return new X509Certificate(`-----BEGIN ${block}`);
     } catch (error) {
-      const place = `${index + 1} of ${found.length}`;
-      throw new RangeError(`certificate ${place} cannot be read`, { cause: error });
+      const position = `${index + 1} of ${found.length}`;
+      throw new RangeError(`certificate ${position} cannot be read`, { cause: error });
     }
   });
 }

@@ -4,7 +4,7 @@ export type AbortListener = (signal: AbortSignal) => void;
 /** The listeners of each signal that calls are waiting on. */
 const listenersOf = new WeakMap<AbortSignal, Set<AbortListener>>();
 
-const tellAll = ({ target }: Event): void => {
+const notifyAll = ({ target }: Event): void => {
   const signal = target as AbortSignal;
   const listeners = listenersOf.get(signal) ?? [];
   for (const listener of listeners) {
@@ -22,7 +22,7 @@ export function listenForAbort(signal: AbortSignal, listener: AbortListener): vo
   if (listeners === undefined) {
     listeners = new Set();
     listenersOf.set(signal, listeners);
-    signal.addEventListener("abort", tellAll, { once: true });
+    signal.addEventListener("abort", notifyAll, { once: true });
   }
   listeners.add(listener);
 }
@@ -32,6 +32,6 @@ export function forgetAbort(signal: AbortSignal, listener: AbortListener): void 
   const listeners = listenersOf.get(signal);
   if (listeners?.delete(listener) === true && listeners.size === 0) {
     listenersOf.delete(signal);
-    signal.removeEventListener("abort", tellAll);
+    signal.removeEventListener("abort", notifyAll);
   }
 }

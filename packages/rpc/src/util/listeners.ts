@@ -30,12 +30,12 @@ export class Listeners<Event extends readonly unknown[]> {
     this.#listeners.push(listener);
   }
 
-  tell(...event: Event): void {
-    this.tellOr(ignore, ...event);
+  emit(...event: Event): void {
+    this.emitOr(ignore, ...event);
   }
 
   /** `onFailed` receives thrown errors after all listeners have run, and rejections when they occur. */
-  tellOr(onFailed: (error: unknown) => void, ...event: Event): void {
+  emitOr(onFailed: (error: unknown) => void, ...event: Event): void {
     if (this.#listeners === null) {
       return;
     }
