@@ -49,24 +49,24 @@ const CONVERSATIONS: readonly [heading: string, frames: number, auth: ClientCred
 ];
 
 describe("docs/internals/rpc-protocol.md", () => {
-  test.each(CONVERSATIONS)("has %s as a server answers it", async (heading, count) => {
+  test.each(CONVERSATIONS)("the vectors of %s match a server", async (heading, count) => {
     const frames = conversation(heading);
     expect(frames).toHaveLength(count);
     await play(await rawConnect(await startServer()), frames);
   });
 
-  test.each(CONVERSATIONS)("has %s as a client sends it", async (heading, _count, auth) => {
+  test.each(CONVERSATIONS)("the vectors of %s match a client", async (heading, _count, auth) => {
     const { address, peers } = await rawServer();
     const { processId, role } = RAW_IDENTITY;
     const client = new RpcClient({ ...RAW_LIMITS, address, auth, identity: { processId, role } });
     onTestFinished(() => client.close());
-    const isRefused = auth === WRONG_TOKEN;
-    const connected = isRefused ? failureOf(client.connect()) : client.connect();
+    const isRejected = auth === WRONG_TOKEN;
+    const connected = isRejected ? failureOf(client.connect()) : client.connect();
     await until(() => peers.length > 0, "the client's connection");
     await playServer(peers[0]!, conversation(heading));
     expect(await connected).toEqual(
-      isRefused ? expect.objectContaining({ remoteCode: "DT_RPC_UNAUTHENTICATED" }) : undefined,
+      isRejected ? expect.objectContaining({ remoteCode: "DT_RPC_UNAUTHENTICATED" }) : undefined,
     );
-    expect(client.isConnected).toBe(!isRefused);
+    expect(client.isConnected).toBe(!isRejected);
   });
 });

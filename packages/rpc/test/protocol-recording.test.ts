@@ -21,7 +21,7 @@ afterAll(() => {
 const VECTORS = conversation("Recordings");
 const [HEADER, ...RECORDS] = VECTORS.map(({ hex }) => hex);
 
-/** What differs from one recording to the next: crc, time and the time that a request has left. */
+/** Masks the fields that vary between recordings: the CRC, the time and a request's remaining time. */
 function withoutTimes(record: string): string {
   const isRequest = record.slice(16, 18) === "01";
   const word = isRequest ? "xxxxxxxx" : record.slice(48, 56);
@@ -29,7 +29,7 @@ function withoutTimes(record: string): string {
 }
 
 describe("docs/internals/rpc-protocol.md", () => {
-  test("has a recording as it is read, from which the same bytes can be written", async () => {
+  test("the recording vectors can be read and written back unchanged", async () => {
     const file = join(directory, "page.rec");
     await writeFile(file, Buffer.from(VECTORS.map(({ hex }) => hex).join(""), "hex"));
     const reader = await RecordingReader.open(file);
@@ -70,7 +70,7 @@ describe("docs/internals/rpc-protocol.md", () => {
     expect(writer.buf.toString("hex", 0, writer.pos)).toBe([HEADER, ...RECORDS].join(""));
   });
 
-  test("has the records that a recorder makes of such requests", async () => {
+  test("the recording vectors match a recorder", async () => {
     const file = join(directory, "recorded.rec");
     const recorder = await TrafficRecorder.create(file);
     const server = createInteropServer({}, { interceptors: [recorder] });

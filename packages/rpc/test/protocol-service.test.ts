@@ -6,7 +6,7 @@ import { startServer } from "./support/pair.ts";
 import { conversation, play } from "./support/protocol-page.ts";
 import { rawConnect } from "./support/raw-peer.ts";
 
-test("docs/internals/rpc-protocol.md has frames of typed services that a server answers so", async () => {
+test("the typed service vectors of docs/internals/rpc-protocol.md match a server", async () => {
   const { server, address } = await startServer({
     streamWindowMessages: 4,
     streamWindowBytes: 4096,
@@ -45,20 +45,20 @@ test.each([
   ["limits", "4a0d088080800810e8071880808020", ""],
   ["max_in_flight_bytes", "4a0d088080800810e8071880808020", "4a08088080800810e807"],
 ])(
-  "a Hello without %s is refused, as docs/internals/rpc-protocol.md says",
+  "a Hello without %s is rejected, as docs/internals/rpc-protocol.md specifies",
   async (_name, field, instead) => {
     const { address } = await startServer();
     const [hello] = conversation("Handshake");
     const body = (hello?.hex ?? "").slice(8).replace(field, instead);
     const peer = await rawConnect(address);
     peer.send((body.length / 2).toString(16).padStart(8, "0") + body);
-    const refusal = await peer.frame();
-    expect(refusal.slice(8, 16)).toBe("12020001");
+    const rejection = await peer.frame();
+    expect(rejection.slice(8, 16)).toBe("12020001");
     await peer.closed();
   },
 );
 
-test("a Hello whose limits come in two parts is taken as one, as protobuf demands", async () => {
+test("merges limits that a Hello sends in two parts, as protobuf requires", async () => {
   const { address } = await startServer();
   const [hello] = conversation("Handshake");
   const [one, other] = ["4a050880808008", "4a0810e8071880808020"];

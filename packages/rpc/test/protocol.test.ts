@@ -15,7 +15,7 @@ async function listen(server: RpcServer): Promise<Address> {
   return server.listen(LOOPBACK);
 }
 
-/** A conversation behind the handshake. */
+/** Plays frames after the handshake. */
 async function playAfterHello(server: RpcServer, frames: readonly Frame[]): Promise<void> {
   const peer = await rawConnect(await listen(server));
   peer.send(HELLO?.hex ?? "");
@@ -24,7 +24,7 @@ async function playAfterHello(server: RpcServer, frames: readonly Frame[]): Prom
 }
 
 describe("docs/internals/rpc-protocol.md", () => {
-  test("has the handshake as a server answers it", async () => {
+  test("the handshake vectors match a server", async () => {
     const frames = conversation("Handshake");
     expect(frames).toHaveLength(2);
     await play(await rawConnect(await listen(createInteropServer())), frames);
@@ -35,25 +35,25 @@ describe("docs/internals/rpc-protocol.md", () => {
     ["Errors", 6],
     ["Control frames", 5],
     ["Streams", 9],
-  ])("has frames below %s that a server answers so", async (heading, count) => {
+  ])("the vectors of %s match a server", async (heading, count) => {
     const frames = conversation(heading);
     expect(frames).toHaveLength(count);
     await playAfterHello(createInteropServer(), frames);
   });
 
-  test("has a compressed request that a server understands", async () => {
+  test("a server accepts the compressed request", async () => {
     const frames = conversation("Compression");
     expect(frames).toHaveLength(2);
     await playAfterHello(createInteropServer({ compressAboveBytes: 100 }), frames);
   });
 
-  test("has the refusal of a first frame that is none", async () => {
-    const frames = conversation("Refusals");
+  test("a server rejects a first frame that is not a Hello", async () => {
+    const frames = conversation("Rejections");
     expect(frames).toHaveLength(2);
     await play(await rawConnect(await listen(createInteropServer())), frames);
   });
 
-  test("has the frames that a client sends", async () => {
+  test("the request vectors match a client", async () => {
     const { address, peers } = await rawServer();
     const client = new RpcClient({
       address,
@@ -81,7 +81,7 @@ describe("docs/internals/rpc-protocol.md", () => {
     for (const { title, hex } of wanted.slice(0, 4)) {
       expect([title, await peer.frame()]).toEqual([title, hex]);
     }
-    // The next request, seq 4, opens a stream as the page has it with seq 9.
+    // The next request opens a stream with seq 4. The page uses seq 9.
     const near = client.connection;
     const { outcome } = openStream(near!, 300, SMALL_WINDOW);
     const [open] = conversation("Streams");

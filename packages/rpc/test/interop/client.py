@@ -1,6 +1,6 @@
-"""A client of @dt/rpc in Python, standard library only, written after docs/internals/rpc-protocol.md.
+"""A client of @dt/rpc that uses only the standard library and implements docs/internals/rpc-protocol.md.
 
-Run as `python3 client.py PORT`: tries the server of server.ts and prints what it has seen, a line for each step.
+Run `python3 client.py PORT` against server.ts. It prints one line for each step.
 """
 
 import os
@@ -48,7 +48,7 @@ def read_varint(data, at):
 
 
 def fields(data):
-    """The fields of a protobuf message, by number, each a list."""
+    """Decodes a protobuf message to a list of values for each field number."""
     found, at = {}, 0
     while at < len(data):
         key, at = read_varint(data, at)
@@ -71,10 +71,10 @@ class Client:
         hello = b"\x0d" + struct.pack("<I", MAGIC) + field(2, 1) + field(4, os.urandom(16))
         hello += field(7, b"python") + field(8, b"groups") + field(9, limits)
         self.send(REQUEST, 0, HANDSHAKE, 1, 0, hello)
-        answer = fields(self.response(1))
-        assert answer[1][0] == struct.pack("<I", MAGIC) and answer[2][0] == 1
-        self.capabilities = [name.decode() for name in answer[8]]
-        self.max_frame_bytes = fields(answer[9][0])[1][0]
+        reply = fields(self.response(1))
+        assert reply[1][0] == struct.pack("<I", MAGIC) and reply[2][0] == 1
+        self.capabilities = [name.decode() for name in reply[8]]
+        self.max_frame_bytes = fields(reply[9][0])[1][0]
 
     def send(self, kind, flags, command, seq, word, rest=b""):
         header = struct.pack(">IBBHII", 12 + len(rest), kind, flags, command, seq, word)
@@ -85,12 +85,12 @@ class Client:
         while len(data) < count:
             chunk = self.socket.recv(count - len(data))
             if not chunk:
-                raise ConnectionError("the server has closed")
+                raise ConnectionError("the server closed the connection")
             data += chunk
         return data
 
     def frame(self):
-        """The next frame: kind, flags, command, seq, word, and all behind the header."""
+        """Reads the next frame: kind, flags, command, seq, word and the bytes after the header."""
         length = struct.unpack(">I", self.read(4))[0]
         kind, flags, command, seq, word = struct.unpack(">BBHII", self.read(12))
         return kind, flags, command, seq, word, self.read(length - 12)
@@ -122,7 +122,7 @@ class Client:
 
 def failure(call):
     try:
-        return f"no failure but {call()}"
+        return f"expected a failure, got {call()}"
     except RemoteError as error:
         return f"{error.status} {error.code} {(error.detail or b'').decode()}".strip()
 

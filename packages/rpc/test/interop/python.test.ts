@@ -9,13 +9,11 @@ const SERVER = fileURLToPath(new URL("./server.js", import.meta.url));
 
 const hasPython = spawnSync("python3", ["-c", ""], { stdio: "ignore" }).status === 0;
 if (!hasPython) {
-  process.stderr.write(
-    "SKIPPED: python3 is not installed, so no client of another language is tried\n",
-  );
+  process.stderr.write("SKIPPED: python3 is not installed, so the Python client is not tested\n");
 }
 
 test.skipIf(!hasPython)(
-  "a client in Python, written after docs/internals/rpc-protocol.md, is served",
+  "serves a Python client that implements docs/internals/rpc-protocol.md",
   async () => {
     const server = spawn(process.execPath, [SERVER], { stdio: ["pipe", "pipe", "inherit"] });
     onTestFinished(() => {

@@ -1,4 +1,4 @@
-// Run as a process of its own: the server that clients in other languages are tried against. Prints its port.
+// A server process for testing clients in other languages. It prints its address.
 import { createInteropServer } from "./target.ts";
 
 const server = createInteropServer({ maxFrameBytes: 4096 });

@@ -13,8 +13,8 @@ export const COUNT = 300;
 export const GROUP = 5;
 
 /**
- * The server that docs/internals/rpc-protocol.md speaks to: command 256 echoes, also in group 5; 258 fails; 259 is for
- * one-ways; 300 takes a stream, sends each message back and answers with how many there were.
+ * The server of the examples in docs/internals/rpc-protocol.md. Command 256 echoes, also in group 5; 258 fails; 259 accepts
+ * one-way messages; 300 echoes the messages of a stream and responds with their count.
  */
 export function createInteropServer(options: ServerOptions = {}, deps: ServerDeps = {}): RpcServer {
   const identity = { processId: "00112233445566778899aabbccddeeff", role: "server" };

@@ -11,7 +11,7 @@ export interface Frame {
   /** ">" to the server, "<" from it. */
   readonly direction: string;
   readonly hex: string;
-  /** What the page says it is. */
+  /** The frame's label on the page. */
   readonly title: string;
 }
 
