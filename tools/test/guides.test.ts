@@ -20,6 +20,14 @@ for (const page of globSync("docs/guides/*.md", { cwd: root })) {
   });
 }
 
+test("the README's examples work", async () => {
+  const [first, ...examples] = stepsOf(read("README.md"));
+  // The first block has the commands of a clone. checkout.test.ts runs `npm start`, which starts this cluster.
+  expect(first).toMatchObject({ text: expect.stringMatching(/^npm start /u) as unknown });
+  const start = { text: "npx dt dev --nodes 3", expected: ["The cluster serves"] };
+  await follow([{ line: 0, kind: "background", ...start }, ...examples]);
+});
+
 test.each(globSync("packages/*/README.md", { cwd: root }))("%s type-checks", async (page) => {
   const blocks = [...read(page).matchAll(/^```ts.*\n([^]*?)^```/gmu)];
   expect(blocks).not.toEqual([]);

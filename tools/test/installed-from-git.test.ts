@@ -60,7 +60,7 @@ describe.runIf(existsSync(join(root, ".git")))("installed from git", () => {
     const layers = LAYERS.map((name) => `import "dt/${name}";`).join("\n");
     writeFileSync(join(project, "layers.mjs"), layers);
     run(process.execPath, "layers.mjs");
-    writeFileSync(join(project, "hello.mts"), readmeExample());
+    writeFileSync(join(project, "hello.mts"), readmeExample("packages/rpc"));
     expect(run(process.execPath, "hello.mts").trim()).toBe("hello world");
 
     const dt = join(project, "node_modules", ".bin", "dt");
@@ -99,8 +99,8 @@ describe.runIf(existsSync(join(root, ".git")))("installed from git", () => {
   });
 });
 
-/** The first program in the README of the repository, or of a package: a project that has all of them names them otherwise. */
-function readmeExample(directory = ""): string {
+/** The first program in a package's README, with the import names of a git install. */
+function readmeExample(directory: string): string {
   const readme = readFileSync(join(root, directory, "README.md"), "utf8");
   const program = /```ts\n([\s\S]*?)```/u.exec(readme)?.[1] ?? "";
   return program.replaceAll('"@dt/', '"dt/');

@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 const root = fileURLToPath(new URL("../../../", import.meta.url));
 const PAGES = globSync("**/*.md", {
   cwd: root,
-  exclude: (name) => name === "node_modules" || name === "dist",
+  exclude: (name) => name === "node_modules" || name === "dist" || name === "api",
 });
 
 interface Link {
@@ -15,7 +15,7 @@ interface Link {
   readonly heading: string;
 }
 
-/** The links of a page to files of this repository. Code has none. */
+/** The links from a page to files in this repository, outside code. */
 function linksOf(page: string): Link[] {
   const text = readFileSync(join(root, page), "utf8").replaceAll(
     /```[^]*?```|`[^`\n]*`/gu,
@@ -30,7 +30,7 @@ function linksOf(page: string): Link[] {
   );
 }
 
-/** As GitHub names the headings of a page. */
+/** The anchors that GitHub generates for a page's headings. */
 function headingsOf(file: string): string[] {
   const lines = readFileSync(file, "utf8").matchAll(/^#+ (.+)$/gmu);
   return [...lines].map(([, title = ""]) =>
@@ -41,7 +41,7 @@ function headingsOf(file: string): string[] {
   );
 }
 
-test("every link between the pages leads to a file and a heading that are there", () => {
+test("every link resolves to a file and a heading", () => {
   expect(PAGES).toContain("ARCHITECTURE.md");
   const broken = PAGES.flatMap((page) =>
     linksOf(page)
@@ -57,8 +57,8 @@ test("every link between the pages leads to a file and a heading that are there"
   expect(broken).toEqual([]);
 });
 
-test("each failure in ARCHITECTURE is shown by a test with the title that it gives", () => {
-  const tests = linksOf("ARCHITECTURE.md").filter(({ file }) => file.endsWith(".test.ts"));
+test("each test that the failure page cites has the cited title", () => {
+  const tests = linksOf("docs/internals/failures.md").filter(({ file }) => file.endsWith(".test.ts"));
   expect(tests.length).toBeGreaterThan(30);
   const wrong = tests.filter(
     ({ text, file }) => text !== basename(file) && !readFileSync(file, "utf8").includes(text),
