@@ -46,7 +46,7 @@ export class FreshAcl {
   /** Throws DT_KV_DENIED. */
   check(caller: Caller, right: KvRight, key: string, isPrefix: boolean = false): void {
     if (!this.allows(caller, right, key, isPrefix)) {
-      const reason = "the caller lacks the permission for this key";
+      const reason = "permission denied for this key";
       throw new KvError({ code: "DT_KV_DENIED", reason, key });
     }
   }
