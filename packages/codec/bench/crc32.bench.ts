@@ -1,4 +1,4 @@
-// From which length on is native code cheaper than the tables?
+// Finds the length at which native code becomes faster than the lookup tables.
 import { crc32 as zlibCrc32 } from "node:zlib";
 import { crc32 } from "@dt/codec";
 import { heading, measure } from "./measure.ts";
@@ -6,7 +6,7 @@ import { heading, measure } from "./measure.ts";
 const data = Buffer.allocUnsafeSlow(65_536).map((_, at) => (at * 31) ^ (at >> 8));
 const buf = Buffer.from(data.buffer);
 
-/** The tables alone: ranges too short for native code, chained. */
+/** Forces the table implementation by chaining ranges that are too short for native code. */
 function tables(start: number, end: number, seed: number): number {
   let sum = seed;
   for (let pos = start; pos < end; pos += 256) {

@@ -1,4 +1,4 @@
-// What does a field cost, and from which length on is a native copy cheaper than a loop?
+// Measures the cost per field, and the length at which a native copy becomes faster than a loop.
 import { ByteReader, ByteWriter } from "@dt/codec";
 import { heading, measure } from "./measure.ts";
 

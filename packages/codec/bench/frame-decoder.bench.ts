@@ -1,4 +1,4 @@
-// What does a frame cost when it lies in a chunk, and when every frame straddles two?
+// Measures the cost per frame, both within one chunk and across chunk boundaries.
 import { FrameDecoder } from "@dt/codec";
 import { heading, measure } from "./measure.ts";
 

@@ -2,16 +2,15 @@ import { cpus } from "node:os";
 
 const ROUNDS = 9;
 const ROUND_MS = 15;
-/** Rounds that do not count, so that the compiler has finished. */
+/** Unmeasured rounds that let the JIT compiler finish. */
 const WARM_UP_ROUNDS = 8;
 
-/** Something that cannot be computed away: benchmarks return a value that depends on their work. */
+/** Collects the benchmarks' results so that the compiler cannot eliminate their work. */
 let sink = 0;
 
 /**
- * Runs `body(count)`, which does its work `count` times, and prints the nanoseconds for one: the
- * least and the median of several rounds. On a machine with other work the least is the steadier
- * number.
+ * Runs `body(count)`, which performs `count` operations, and prints the minimum and median
+ * nanoseconds per operation over several rounds. The minimum is more stable on a busy machine.
  */
 export function measure(name: string, body: (count: number) => number): void {
   let count = 100;
@@ -33,10 +32,10 @@ export function measure(name: string, body: (count: number) => number): void {
   print(`${name.padEnd(48)} ${least.toFixed(1).padStart(8)} ${median.toFixed(1).padStart(8)}`);
 }
 
-/** Prints what the numbers below it were measured on. */
+/** Prints the title, the Node version and the hardware. */
 export function heading(title: string): void {
   const [cpu] = cpus();
-  print(`${title} (ns: least, median of ${ROUNDS})`);
+  print(`${title} (ns: minimum, median of ${ROUNDS})`);
   print(`node ${process.version}, ${cpu?.model ?? "unknown"}, ${cpus().length} cores`);
 }
 

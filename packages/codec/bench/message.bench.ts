@@ -1,4 +1,4 @@
-// What does a generated message cost here, and on the runtime that its generator assumes?
+// Compares generated message code on this runtime with ts-proto's default runtime.
 import { BinaryWriter as PlainWriter } from "@bufbuild/protobuf/wire";
 import {
   BinaryReader,
@@ -87,7 +87,7 @@ measure("skip 5 unknown fields: decodeMessage", (count) => {
   return sum;
 });
 const reader = new BinaryReader(buf);
-measure("make a BinaryReader", (count) => {
+measure("create a BinaryReader", (count) => {
   let sum = 0;
   for (let at = 0; at < count; at++) {
     sum += new BinaryReader(buf).len;

@@ -1,4 +1,4 @@
-// What does the streaming parser cost per message, beside decoding it into an object?
+// Compares the streaming parser with decoding the message into an object.
 import { ByteWriter, PbParser, type PbSink, decodeMessage, encodeMessage } from "@dt/codec";
 import { Sample } from "../test/src/gen/sample.ts";
 import { heading, measure } from "./measure.ts";
@@ -54,7 +54,7 @@ for (const step of [length, 50, 1]) {
     return counter.sum | 0;
   });
 }
-measure("decodeMessage of the whole", (count) => {
+measure("decodeMessage, whole message", (count) => {
   let sum = 0;
   for (let at = 0; at < count; at++) {
     sum += decodeMessage(Sample, buf, 0, length).aUint32;

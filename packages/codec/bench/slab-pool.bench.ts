@@ -1,4 +1,4 @@
-// What does a pooled slab cost beside an allocated one?
+// Compares a pooled slab with a newly allocated one.
 import { SlabPool } from "@dt/codec";
 import { heading, measure } from "./measure.ts";
 

@@ -1,4 +1,4 @@
-// Up to which length is a loop over ASCII cheaper than native code?
+// Finds the length up to which an ASCII loop is faster than native code.
 import { readUtf8, utf8Length, writeUtf8 } from "@dt/codec";
 import { heading, measure } from "./measure.ts";
 
@@ -37,11 +37,11 @@ for (const length of [4, 8, 12, 16, 24, 32, 64, 128]) {
   );
   const joined = texts.map((text) => text.slice(0, 2) + text.slice(2));
   measure(
-    `${length} chars:   Buffer.write, joined text`,
+    `${length} chars:   Buffer.write, concatenated`,
     each((_text, at) => buf.write(joined[at & 63] ?? "", at)),
   );
   measure(
-    `${length} chars:   loop, joined text`,
+    `${length} chars:   loop, concatenated`,
     each((_text, at) => loop(buf, at, joined[at & 63] ?? "")),
   );
   measure(

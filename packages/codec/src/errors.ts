@@ -1,9 +1,6 @@
 import { OptionChecker } from "./options/option-checker.ts";
 
-/**
- * What went wrong, with the facts that belong to it. The README lists every code with what to do
- * about it.
- */
+/** The code and details of a `CodecError`. */
 export type CodecFault =
   | {
       readonly code: "DT_CODEC_TRUNCATED";
@@ -53,7 +50,7 @@ export class CodecError extends Error {
   }
 }
 
-/** Throws DT_CODEC_OPTIONS for the class named `owner`. */
+/** Returns a checker that throws DT_CODEC_OPTIONS for the class named `owner`. */
 export function checkerOf(owner: string): OptionChecker {
   return new OptionChecker(
     (problems) => new CodecError({ code: "DT_CODEC_OPTIONS", owner, problems }),
@@ -63,23 +60,23 @@ export function checkerOf(owner: string): OptionChecker {
 function describe(fault: CodecFault): string {
   switch (fault.code) {
     case "DT_CODEC_TRUNCATED":
-      return `${fault.wantedBytes} bytes wanted, ${fault.leftBytes} left`;
+      return `expected ${fault.wantedBytes} bytes, but only ${fault.leftBytes} remain`;
     case "DT_CODEC_TRAILING_BYTES":
-      return `${fault.leftBytes} bytes left after the last field`;
+      return `${fault.leftBytes} trailing bytes after the last field`;
     case "DT_CODEC_INT32_RANGE":
-      return `${fault.value} does not fit into the 32 bits of its field`;
+      return `${fault.value} is out of range for a 32-bit field`;
     case "DT_CODEC_UINT64_RANGE":
-      return `${fault.value} is outside the integers a number holds exactly`;
+      return `${fault.value} is not a safe integer in the range of the field`;
     case "DT_CODEC_VARINT":
-      return `no end of the varint at offset ${fault.offset}`;
+      return `unterminated varint at offset ${fault.offset}`;
     case "DT_CODEC_UTF8":
-      return `not well-formed UTF-8 at offset ${fault.offset}`;
+      return `invalid UTF-8 at offset ${fault.offset}`;
     case "DT_CODEC_WRITER_FULL":
-      return `${fault.neededBytes} bytes needed, the writer holds at most ${fault.maxBytes}`;
+      return `${fault.neededBytes} bytes exceed the writer's limit of ${fault.maxBytes}`;
     case "DT_CODEC_FRAME_TOO_LARGE":
-      return `frame of ${fault.frameBytes} bytes, the limit is ${fault.maxFrameBytes}`;
+      return `frame of ${fault.frameBytes} bytes exceeds the limit of ${fault.maxFrameBytes}`;
     case "DT_CODEC_FRAME_TOO_SMALL":
-      return `frame of ${fault.frameBytes} bytes, the minimum is ${fault.minFrameBytes}`;
+      return `frame of ${fault.frameBytes} bytes is below the minimum of ${fault.minFrameBytes}`;
     case "DT_CODEC_MESSAGE":
       return `${fault.reason} at offset ${fault.offset}`;
     case "DT_CODEC_MESSAGE_TYPE":

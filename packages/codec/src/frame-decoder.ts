@@ -1,20 +1,19 @@
-// Hot path: per frame. Bench: bench/frame-decoder.bench.ts. No closures, no allocation for a whole
-// frame.
+// Hot path: per frame. Bench: bench/frame-decoder.bench.ts. No closures; no allocation for an unsplit frame.
 import { checkerOf, CodecError } from "./errors.ts";
 import { checkNames } from "./options/option-checker.ts";
 import * as is from "./options/rules.ts";
 
 export interface FrameDecoderOptions {
   /**
-   * The largest length that a frame may declare, in bytes, the four of the length itself not
-   * counted: 1..2^31-1. No default: it is what one peer may make this side hold.
+   * Maximum frame length in bytes, excluding the 4-byte prefix: 1..2^31-1. Required, because it
+   * bounds the memory that a peer can make the decoder hold.
    */
   readonly maxFrameBytes: number;
-  /** The smallest length that a frame may declare, 0..maxFrameBytes. No default. */
+  /** Minimum frame length in bytes, 0..maxFrameBytes. Required. */
   readonly minFrameBytes: number;
 }
 
-/** Throws DT_CODEC_OPTIONS naming every problem. */
+/** Validates the options. Throws DT_CODEC_OPTIONS listing every problem. */
 export function resolveFrameDecoderOptions(
   input: FrameDecoderOptions,
 ): Readonly<FrameDecoderOptions> {
@@ -30,29 +29,26 @@ export function resolveFrameDecoderOptions(
 }
 
 export interface FrameSink {
-  /** buf[start, end) is the frame without its length. It may be read until onFrame returns. */
+  /** buf[start, end) is the frame without its length prefix. It is valid until `onFrame` returns. */
   onFrame(buf: Buffer, start: number, end: number): void;
 }
 
-/** Where frames are put together that come in several chunks. */
+/** Provides the buffers in which a `FrameDecoder` reassembles frames that span chunks. */
 export interface FrameMemory {
-  /** A buffer of at least `bytes` bytes, with anything in them. */
+  /** Returns a buffer of at least `bytes` bytes with unspecified contents. */
   take(bytes: number): Buffer;
-  /** The frame in it has been handed out, or will not be. */
+  /** Called when the decoder no longer needs the buffer. */
   release(buf: Buffer): void;
 }
 
-/** Each frame gets memory of its own, which may be read for as long as one likes. */
+/** Allocates a new buffer per frame, which stays valid indefinitely. */
 const OWN_MEMORY: FrameMemory = {
   take: (bytes) => Buffer.allocUnsafe(bytes),
   release: () => {},
 };
 
 const PREFIX_BYTES = 4;
-/**
- * A frame that straddles chunks starts with at most this much memory, then grows with what has
- * arrived.
- */
+/** Maximum initial buffer size for a frame that spans chunks. The buffer grows as data arrives. */
 const FIRST_PART_BYTES = 64 * 1024;
 const GROWTH = 4;
 const NOTHING: Buffer = Buffer.alloc(0);
@@ -61,11 +57,10 @@ const State = { ready: 0, pushing: 1, stopped: 2 } as const;
 type State = (typeof State)[keyof typeof State];
 
 /**
- * Cuts a stream of bytes into frames, each a big-endian u32 length and that many bytes.
+ * Splits a byte stream into frames, each prefixed with its length as a big-endian u32.
  *
- * Frames that lie inside one chunk are handed out as views of it; only a frame that straddles
- * chunks is copied. When a frame is refused or the sink throws, push throws that error and the
- * decoder is stopped: the rest of the chunk and all later chunks are dropped until `reset`.
+ * A frame within one chunk is delivered without copying; only a frame that spans chunks is copied. If a frame is
+ * rejected or the sink throws, `push` throws the error and the decoder stops. It then drops all input until `reset`.
  */
 export class FrameDecoder {
   readonly #maxFrameBytes: number;
@@ -73,11 +68,11 @@ export class FrameDecoder {
   readonly #sink: FrameSink;
   readonly #memory: FrameMemory;
   #state: State = State.ready;
-  /** Counts calls of reset and stop, so that a push notices one made by its own sink. */
+  /** Incremented by `reset` and `stop`, so that `push` can detect a call made by the sink. */
   #epoch = 0;
   #prefix = 0;
   #prefixBytes = 0;
-  /** The straddling frame: `#partLength` bytes declared, `#partBytes` of them in `#part`. */
+  /** The partial frame: `#partLength` bytes are declared, and `#partBytes` of them are in `#part`. */
   #part: Buffer = NOTHING;
   #partLength = 0;
   #partBytes = 0;
@@ -90,7 +85,7 @@ export class FrameDecoder {
     this.#memory = memory;
   }
 
-  /** Bytes of an unfinished frame that are held in memory of the decoder. */
+  /** Size in bytes of the buffer that holds an incomplete frame. */
   get heldBytes(): number {
     return this.#part.length;
   }
@@ -100,15 +95,15 @@ export class FrameDecoder {
   }
 
   /**
-   * Takes chunk[0, end). The sink may call `stop` and `reset`, but not `push`. The chunk may be reused when push has
-   * returned.
+   * Decodes chunk[0, end). The sink may call `stop` and `reset`, but not `push`. The caller may
+   * reuse the chunk after `push` returns.
    */
   push(chunk: Buffer, end: number = chunk.length): void {
     if (this.#state === State.stopped) {
       return;
     }
     if (this.#state === State.pushing) {
-      throw new Error("push was called by the sink of the same decoder");
+      throw new Error("push must not be called from the decoder's own sink");
     }
     this.#state = State.pushing;
     const epoch = this.#epoch;
@@ -123,15 +118,12 @@ export class FrameDecoder {
     }
   }
 
-  /** Drops the rest of the current chunk, and everything pushed from now on. */
+  /** Drops the rest of the current chunk and all later input. */
   stop(): void {
     this.#forget(State.stopped);
   }
 
-  /**
-   * Drops what is unfinished, and the rest of the current chunk; the next chunk begins with a new
-   * frame.
-   */
+  /** Drops any incomplete frame and the rest of the current chunk. The next chunk starts a new frame. */
   reset(): void {
     this.#forget(State.ready);
   }
@@ -170,10 +162,7 @@ export class FrameDecoder {
     }
   }
 
-  /**
-   * Continues an unfinished frame. Returns where the next one starts, or -1 when the chunk is used
-   * up.
-   */
+  /** Continues an incomplete frame. Returns the start of the next frame, or -1 if the chunk is exhausted. */
   #resume(chunk: Buffer, end: number): number {
     let pos = 0;
     if (this.#partLength === 0) {
@@ -225,7 +214,7 @@ export class FrameDecoder {
     this.#part = this.#memory.take(Math.min(length, FIRST_PART_BYTES));
   }
 
-  /** Copies what the chunk has of the frame and returns the position after it. */
+  /** Copies the frame's bytes from the chunk and returns the position after them. */
   #collect(chunk: Buffer, pos: number, end: number): number {
     const count = Math.min(this.#partLength - this.#partBytes, end - pos);
     const filled = this.#partBytes + count;

@@ -1,5 +1,4 @@
-// What does one fiber switch cost, and how much does it allocate?
-// Run: node dist/bench/switch.bench.js
+// Measures the time and allocation per fiber switch. Run: node dist/bench/switch.bench.js
 import { cpus } from "node:os";
 import { getHeapStatistics } from "node:v8";
 
@@ -21,7 +20,7 @@ const ROUNDS = 7;
 const SWITCHES_PER_ROUND = 1_000_000;
 const FIBER_COUNT = 64;
 
-/** Starts fibers that switch about `switchCount` times in all and then end. */
+/** Starts fibers that switch about `switchCount` times in total and then exit. */
 type Load = (group: FiberGroup, switchCount: number) => void;
 
 const loads: readonly [name: string, load: Load][] = [
@@ -123,7 +122,7 @@ function futurePair(group: FiberGroup, n: number): void {
   });
 }
 
-/** The floor: resuming bare generators in a loop, without a scheduler. */
+/** The baseline: resumes bare generators in a loop, without a scheduler. */
 function bareGenerators(switchCount: number): number {
   const bodies = Array.from({ length: FIBER_COUNT }, () => count(switchCount / FIBER_COUNT));
   const startNs = process.hrtime.bigint();
@@ -159,13 +158,13 @@ function measure(load: Load): { ns: number; bytes: number } {
   return { ns, bytes };
 }
 
-/** Bytes allocated since the start of the process; NaN where Node does not count them. */
+/** Bytes allocated since the process started, or NaN if this Node version does not report them. */
 function allocatedBytes(): number {
   const statistics: { readonly total_allocated_bytes?: number } = getHeapStatistics();
   return statistics.total_allocated_bytes ?? Number.NaN;
 }
 
-/** One turn per switch: what a wake-up from outside, such as a finished write, costs. */
+/** Runs one turn per switch, to measure an external wake-up such as a completed write. */
 async function measureTurns(clock: Clock): Promise<number> {
   const turns = 20_000;
   const dispatcher = new Dispatcher({ clock, turnBudget: 1 });

@@ -1,5 +1,5 @@
-// The public types that refer to each other: a dispatcher has groups, a group has fibers, and each knows its owner.
-// The classes that implement them depend on this file and not on each other.
+// The mutually referring public types: dispatcher, group and fiber. The implementing classes import
+// this file instead of each other, which avoids an import cycle.
 import type { BufferPool } from "./scheduler/buffer-pool.ts";
 import type { Clock } from "./clock/clock.ts";
 import type { FiberError } from "./fiber-error.ts";
@@ -10,98 +10,98 @@ import type { Runnable } from "./scheduler/scheduling-policy.ts";
 import type { WaitList } from "./wait/wait-list.ts";
 
 /**
- * Runs the fibers of its groups on the thread that made it. When something becomes ready it asks
- * the clock for one turn; the turn runs whatever is ready, and becomes ready meanwhile, until
- * nothing is left or `turnBudget` runnables have run. Then timers and I/O get their chance.
+ * Runs the fibers of its groups on the current thread. When a fiber becomes ready, the dispatcher schedules
+ * a turn on the clock. A turn runs ready fibers, including those that become ready during it, until none is
+ * left or `turnBudget` is reached. The dispatcher then yields to timers and I/O.
  */
 export interface Dispatcher {
   readonly name: string;
   readonly clock: Clock;
-  /** Where its fibers take working buffers from. */
+  /** The pool of scratch buffers for this dispatcher's fibers. */
   readonly buffers: BufferPool;
   /** The groups that have not ended. */
   readonly groups: readonly FiberGroup[];
-  /** Makes a group. It lives until its shutdown is requested. */
+  /** Creates a group, which runs until its shutdown is requested. */
   group(name: string, options?: FiberGroupOptions): FiberGroup;
   /**
-   * Requests the shutdown of all groups; resolves when they have ended. Rejects with what made one fail (an
-   * AggregateError for several), at once, also when others have not ended: `whenEnded` tells when they have.
+   * Requests shutdown of all groups and resolves when they have ended. If a group fails, rejects immediately with
+   * its error (an AggregateError for several). Use `whenEnded` to wait for the remaining groups.
    */
   close(): Promise<void>;
-  /** Resolves when `close` was called and every group has ended, also by an error. Never rejects. */
+  /** Resolves once `close` has been called and every group has ended, with or without an error. Never rejects. */
   whenEnded(): Promise<void>;
-  /** For fibers and groups: `runnable` can go on. */
+  /** Called by fibers and groups to schedule `runnable`. */
   enqueue(runnable: Runnable): void;
-  /** For groups: one has failed; `isSeen` tells whether somebody waited for its end. */
+  /** Called by a group that has failed. `isSeen` is true if its `shutdownFuture` has a waiter or listener. */
   report(failure: Error, isSeen: boolean): void;
-  /** For groups: this one has ended. */
+  /** Called by a group that has ended. */
   removeEnded(group: FiberGroup): void;
 }
 
 /**
- * Fibers that belong together and share state: only they, and the tasks posted to the group, touch
- * it, one at a time. Made by `Dispatcher.group`.
+ * A set of fibers that share state. Only the group's fibers and posted tasks should access that
+ * state, and they run one at a time. Create one with `Dispatcher.group`.
  */
 export interface FiberGroup {
   readonly name: string;
   readonly dispatcher: Dispatcher;
   readonly clock: Clock;
   /**
-   * Completes when the group has ended. Fails with the error that nobody handled (an AggregateError for several): at
-   * once, also when other fibers of the group go on.
+   * Completes when the group has ended. Fails immediately on an unhandled error (an AggregateError
+   * for several), even if other fibers of the group are still running.
    */
   readonly shutdownFuture: FiberFuture<void>;
-  /** For sleepUntilShutdown: fibers to wake when the shutdown is requested. */
+  /** The fibers that wait in `sleepUntilShutdown`. */
   readonly shutdownWaiters: WaitList<Parking>;
-  /** True from the request of the shutdown on. */
+  /** True once shutdown has been requested. */
   readonly isShutdown: boolean;
-  /** True while the daemons are being ended, and after. */
+  /** True once the group has started to cancel its daemons. */
   readonly isEnding: boolean;
   readonly isEnded: boolean;
-  /** Starts a fiber; it first runs in a later turn. Throws DT_FIBER_GROUP_ENDED. */
+  /** Starts a fiber. The body does not run until the dispatcher schedules it. Throws DT_FIBER_GROUP_ENDED. */
   start<T>(name: string, body: () => FiberGen<T>, options?: FiberOptions): Fiber<T>;
   /**
-   * Starts a fiber for a caller outside of fibers. What it returns or throws goes to the promise
-   * and nowhere else; a group that has ended rejects with DT_FIBER_GROUP_ENDED.
+   * Starts a fiber and returns a promise of its result. An error goes only to the promise, not to
+   * the group. Rejects with DT_FIBER_GROUP_ENDED if the group has ended.
    */
   run<T>(name: string, body: () => FiberGen<T>): Promise<T>;
   /**
-   * Queues a function to be run between the group's fibers. It will run: the group does not end
-   * before. Throws DT_FIBER_GROUP_ENDED or DT_FIBER_TASKS_FULL when it will not.
+   * Queues a function to run between the group's fibers. The group does not end before the function
+   * has run. Throws DT_FIBER_GROUP_ENDED or DT_FIBER_TASKS_FULL if it cannot be queued.
    */
   post(task: () => void): void;
   /**
-   * Asks the fibers to come to an end: wakes those in `sleepUntilShutdown`. The group ends when
-   * all fibers but daemons have ended and no task is queued.
+   * Requests shutdown and wakes the fibers in `sleepUntilShutdown`. The group ends when all
+   * non-daemon fibers have ended and no task is queued.
    */
   requestShutdown(): void;
-  /** Every fiber that has not ended, and what it waits for. */
+  /** Lists the live fibers and what each is waiting for. */
   dump(): GroupDump;
-  /** For fibers: one has ended. */
+  /** Called by a fiber that has ended. */
   removeEnded(fiber: Fiber): void;
-  /** For the task queue: a posted function threw. */
+  /** Called by the task queue when a posted function throws. */
   reportTaskError(error: unknown): void;
-  /** For fibers: an error nobody caught. */
+  /** Called by a fiber on an uncaught error. */
   reportUncaught(error: FiberError): void;
-  /** For fibers and tasks: takes the next step towards the end if it is due. */
+  /** Called by fibers and tasks to advance the shutdown, if possible. */
   endIfDone(): void;
 }
 
 export interface FiberGroupOptions {
   /**
-   * Gets each error that no fiber or promise waits for, as DT_FIBER_UNCAUGHT. The group then goes on.
-   * Default null: the group shuts down and its shutdownFuture fails with that error.
+   * Receives each error that no fiber or promise is waiting for, as DT_FIBER_UNCAUGHT. The group keeps running.
+   * With the default, null, the group shuts down and its `shutdownFuture` fails with the error.
    */
   readonly onError?: ((error: FiberError, group: FiberGroup) => void) | null;
   /** For `PriorityPolicy`: 0 high, 1 normal, 2 low. Default 1. */
   readonly priority?: number;
-  /** Tasks that may be queued by `post`; one more throws DT_FIBER_TASKS_FULL. Default 100 000. */
+  /** Maximum number of tasks that `post` may queue before it throws DT_FIBER_TASKS_FULL. Default 100,000. */
   readonly maxQueuedTasks?: number;
 }
 
 /**
- * One line of execution: a generator that runs until it waits, and is resumed by its dispatcher.
- * Made by `FiberGroup.start`.
+ * A cooperative thread: a generator that runs until it waits and is then resumed by its dispatcher.
+ * Create one with `FiberGroup.start`.
  */
 export interface Fiber<T = unknown> {
   readonly name: string;
@@ -110,41 +110,40 @@ export interface Fiber<T = unknown> {
   readonly priority: number;
   /** The return value of the body, or the error that ended it. */
   readonly result: FiberFuture<T>;
-  /** For the primitives: the one wait this fiber can be in. */
+  /** The fiber's wait state, used by the synchronization primitives. */
   readonly parking: Parking;
   readonly state: FiberState;
   readonly isEnded: boolean;
-  /** What this fiber waits for, in words; null when it does not wait. */
+  /** Describes what the fiber is waiting for, or null if it is not waiting. */
   readonly waitingFor: string | null;
   readonly clock: Clock;
   readonly hasPendingInterrupt: boolean;
-  /** For the parking: a daemon of an ending group is unwound where it waits next. */
+  /** True for a daemon of an ending group, which is unwound at its next wait. */
   readonly isToBeCancelled: boolean;
-  /** Waits until this fiber has ended; returns its value or throws its error. */
+  /** Waits until the fiber has ended, then returns its value or throws its error. */
   join(timeoutMs?: number): FiberOp<T>;
   /**
-   * Throws DT_FIBER_INTERRUPTED, with `reason` as its cause, in the wait this fiber is in, or, when
-   * it does not wait, in the next one it begins. A wake-up already under way is not taken back.
-   * False when the fiber has ended.
+   * Makes the fiber's current or next wait throw DT_FIBER_INTERRUPTED, with `reason` as the cause. A wait
+   * that has already been woken completes normally. Returns false if the fiber has ended.
    */
   interrupt(reason?: unknown): boolean;
-  /** For the dispatcher: runs this fiber until it waits or ends. */
+  /** Called by the dispatcher to run the fiber until it waits or ends. */
   run(): void;
-  /** For the parking: the wait is over, the fiber can go on. */
+  /** Called when the fiber's wait is over, to schedule the fiber. */
   makeReady(): void;
-  /** For the group: unwinds this daemon through its finally blocks when it waits, or will wait. */
+  /** Called by the group to unwind this daemon through its finally blocks, at its current or next wait. */
   cancel(): void;
-  /** For the parking: the error of an interrupt, made where the fiber stands. */
+  /** Clears the pending interrupt and returns its error, created on the fiber's own stack. */
   takeInterrupt(): FiberError;
-  /** For the parking: an error made elsewhere is about to be thrown in this fiber. */
+  /** Records that an error created elsewhere is about to be thrown in this fiber. */
   noteRethrow(error: unknown, frames: string): void;
-  /** For the locks: a fiber must not end holding one. */
+  /** Called by locks, to detect a fiber that ends while holding one. */
   noteLockHeld(lock: string): void;
   noteLockReleased(lock: string): void;
 }
 
 export interface FiberOptions {
-  /** A daemon does not keep its group alive; it is ended with the group. Default false. */
+  /** A daemon does not keep its group alive and is cancelled when the group ends. Default false. */
   readonly daemon?: boolean;
   /** For `PriorityPolicy`: 0 high, 1 normal, 2 low. Default: the group's. */
   readonly priority?: number;

@@ -1,4 +1,4 @@
-/** Everything this package can refuse or report. Codes never change their meaning. */
+/** The code and details of a `FiberError`. The meaning of a code never changes. */
 export type FiberFault =
   | { readonly code: "DT_FIBER_ARGUMENT"; readonly argument: string; readonly problem: string }
   | { readonly code: "DT_FIBER_BAD_YIELD"; readonly fiber: string }
@@ -44,15 +44,15 @@ function describe(fault: FiberFault): string {
     case "DT_FIBER_BAD_YIELD":
       return `fiber ${fault.fiber} yielded a value that is not a wait; use yield* on a primitive`;
     case "DT_FIBER_CANCELLED":
-      return `daemon fiber ${fault.fiber} was ended together with its group ${fault.group}`;
+      return `daemon fiber ${fault.fiber} was cancelled because its group ${fault.group} ended`;
     case "DT_FIBER_CLOCK_LIVELOCK":
-      return `virtual time does not move on: ${fault.callbackCount} callbacks ran at one instant`;
+      return `virtual time is not advancing: ${fault.callbackCount} callbacks ran at one instant`;
     case "DT_FIBER_CLOCK_REENTRY":
       return `${fault.method} was called from a callback of the same virtual clock`;
     case "DT_FIBER_DISPATCHER_CLOSED":
       return `dispatcher ${fault.dispatcher} is closed`;
     case "DT_FIBER_FUTURE_COMPLETED":
-      return `future ${fault.future} was completed before`;
+      return `future ${fault.future} is already completed`;
     case "DT_FIBER_GROUP_ENDED":
       return `fiber group ${fault.group} has ended`;
     case "DT_FIBER_INTERRUPTED":
@@ -60,7 +60,7 @@ function describe(fault: FiberFault): string {
     case "DT_FIBER_LOCK_MISUSE":
       return `lock ${fault.lock}: ${fault.problem}`;
     case "DT_FIBER_OPTIONS":
-      return `bad options: ${fault.problems.join("; ")}`;
+      return `invalid options: ${fault.problems.join("; ")}`;
     case "DT_FIBER_OUTSIDE_FIBER":
       return `${fault.operation} must be called by a running fiber`;
     case "DT_FIBER_TASKS_FULL":

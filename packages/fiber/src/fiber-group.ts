@@ -15,7 +15,7 @@ import type * as api from "./api.ts";
 const RUNNING = 0;
 /** Shutdown was requested. */
 const STOPPING = 1;
-/** Only daemons are left, and they are being ended. */
+/** Only daemons are left, and they are being cancelled. */
 const ENDING = 2;
 const ENDED = 3;
 const STAGE_NAMES = ["running", "stopping", "ending", "ended"] as const;
@@ -29,7 +29,7 @@ export class FiberGroup implements api.FiberGroup {
   readonly #options: ResolvedGroupOptions;
   readonly #fibers = new Set<api.Fiber>();
   readonly #tasks: TaskQueue;
-  /** Not reported yet. */
+  /** Failures that have not been reported yet. */
   #failures: FiberError[] = [];
   #isReportDue = false;
   #userFiberCount = 0;
@@ -144,7 +144,7 @@ export class FiberGroup implements api.FiberGroup {
     }
   }
 
-  /** The group may never end, when another fiber waits for this one: the report does not wait for that. */
+  /** Reports without waiting for the group to end, because another fiber may wait forever for the failed one. */
   #failBy(errors: readonly FiberError[]): void {
     this.#failures.push(...errors);
     if (!this.#isReportDue) {
@@ -187,7 +187,7 @@ export class FiberGroup implements api.FiberGroup {
     this.dispatcher.removeEnded(this);
   }
 
-  /** What made the group fail since the last report: null, the one error nobody handled, or all of them. */
+  /** Returns the unhandled error since the last report, an AggregateError for several, or null. */
   #takeFailure(): Error | null {
     const failures = this.#failures;
     this.#failures = [];

@@ -28,7 +28,7 @@ export class Fiber<T = unknown> implements api.Fiber<T> {
   #state: FiberState;
   #isInterruptPending: boolean;
   #interruptReason: unknown;
-  /** Those thrown in this fiber so far; null until the first. */
+  /** The interrupts thrown in this fiber so far, or null if there were none. */
   #thrownInterrupts: FiberError[] | null;
   #isCancelled: boolean;
   #resumesByReturn: boolean;
@@ -91,7 +91,7 @@ export class Fiber<T = unknown> implements api.Fiber<T> {
       throw new FiberError({
         code: "DT_FIBER_ARGUMENT",
         argument: "fiber",
-        problem: `fiber ${this.name} cannot wait for its own end`,
+        problem: `fiber ${this.name} cannot join itself`,
       });
     }
     return this.result.wait(timeoutMs);
@@ -121,7 +121,7 @@ export class Fiber<T = unknown> implements api.Fiber<T> {
           this.parking.abandon();
           step = this.#generator().throw(this.#badYield());
         } else if (!this.parking.isParked) {
-          // yieldNow: queued again already.
+          // `yieldNow` has already queued the fiber again.
           return;
         } else if (this.isToBeCancelled) {
           this.parking.abandon();
@@ -181,7 +181,7 @@ export class Fiber<T = unknown> implements api.Fiber<T> {
     }
   }
 
-  /** A step that is not the plain continuation: the start of the body, or its unwinding. */
+  /** Starts the body, or unwinds it after cancellation. */
   #firstOrLast(): IteratorResult<FiberWait, T> {
     const gen = this.#generator();
     if (!this.#resumesByReturn) {
@@ -191,20 +191,20 @@ export class Fiber<T = unknown> implements api.Fiber<T> {
     return this.#unwind(gen);
   }
 
-  /** Runs the finally blocks of the body; what they return is of no interest. */
+  /** Runs the body's finally blocks and ignores their return value. */
   #unwind(gen: FiberGen<T>): IteratorResult<FiberWait, T> {
     this.#isCancelled = true;
     return gen.return(undefined as T);
   }
 
   #generator(): FiberGen<T> {
-    // Called without `this`: stack traces then show the body under its own name.
+    // Call without `this`, so that stack traces show the body under its own name.
     const body = this.#body;
     this.#gen ??= this.#checked(body());
     return this.#gen;
   }
 
-  /** An async body has no waits that a fiber could take up; its promises would be asked for ever. */
+  /** Rejects async functions and async generators, whose promises would make the run loop spin forever. */
   #checked(gen: FiberGen<T>): FiberGen<T> {
     if (typeof gen?.next !== "function" || Symbol.asyncIterator in gen) {
       throw this.#badYield();
@@ -240,7 +240,7 @@ export class Fiber<T = unknown> implements api.Fiber<T> {
     this.parking.abandon();
     this.#state = "ended";
     setRunningFiber(null);
-    // Whoever waits for the result gets the error; with nobody there it is the group's.
+    // The error goes to the waiters on the result, or to the group if there are none.
     const isHandled = this.#isOwnInterrupt(error) || this.result.isObserved;
     try {
       this.result.fail(error);
@@ -252,7 +252,7 @@ export class Fiber<T = unknown> implements api.Fiber<T> {
     }
   }
 
-  /** Also the first one, thrown on after others came while the fiber cleaned up. */
+  /** Also matches an earlier interrupt that is rethrown after others arrived during cleanup. */
   #isOwnInterrupt(error: unknown): boolean {
     return this.#thrownInterrupts?.some((interrupt) => interrupt === error) === true;
   }
@@ -277,7 +277,7 @@ export class Fiber<T = unknown> implements api.Fiber<T> {
   }
 }
 
-/** `yield* join(fiber)` is `yield* fiber.join()`. */
+/** `yield* join(fiber)` is equivalent to `yield* fiber.join()`. */
 export function join<T>(fiber: api.Fiber<T>, timeoutMs: number = Infinity): FiberOp<T> {
   return fiber.join(timeoutMs);
 }

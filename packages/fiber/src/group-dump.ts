@@ -1,11 +1,11 @@
 export type FiberState = "ready" | "running" | "waiting" | "ended";
 
-/** The state of a group at one moment; plain data. */
+/** A snapshot of a group's state, as plain data. */
 export interface GroupDump {
   readonly name: string;
   readonly stage: "running" | "stopping" | "ending" | "ended";
   readonly queuedTaskCount: number;
-  /** In the order in which they were started. */
+  /** In start order. */
   readonly fibers: readonly FiberDump[];
 }
 
@@ -16,7 +16,7 @@ export interface FiberDump {
   readonly waitingFor: string | null;
 }
 
-/** A dump as text: one line for the group, one for each fiber. */
+/** Formats a dump with one line for the group and one per fiber. */
 export function formatDump(dump: GroupDump): string {
   const lines = [`group ${dump.name}: ${dump.stage}, ${dump.queuedTaskCount} queued tasks`];
   for (const fiber of dump.fibers) {

@@ -10,7 +10,7 @@ export const GROUP_DEFAULTS = {
 
 const KNOWN_KEYS: readonly string[] = ["onError", "priority", "maxQueuedTasks"];
 
-/** Checks and completes; throws DT_FIBER_OPTIONS with all problems at once. */
+/** Validates the options and applies defaults. Throws DT_FIBER_OPTIONS listing every problem. */
 export function resolveGroupOptions(options: FiberGroupOptions): ResolvedGroupOptions {
   const problems: string[] = [];
   for (const key of Object.keys(options)) {

@@ -2,7 +2,7 @@ import type * as api from "./api.ts";
 import type { DispatcherOptions } from "./scheduler/dispatcher-options.ts";
 import { Dispatcher as DispatcherClass } from "./scheduler/dispatcher.ts";
 
-// The name is an interface as a type, and the class that implements it as a value.
+// As a type, `Dispatcher` is the interface. As a value, it is the implementing class.
 export type Dispatcher = api.Dispatcher;
 export const Dispatcher: {
   new (options: DispatcherOptions): Dispatcher;
@@ -11,7 +11,7 @@ export const Dispatcher: {
 // The compiler needs a name for the interface itself to write inferred types into a user's declaration files.
 export type { Dispatcher as DispatcherApi } from "./api.ts";
 
-// For users.
+// Public API.
 export type { Clock, TimerHandle } from "./clock/clock.ts";
 export { DISPATCHER_DEFAULTS } from "./scheduler/dispatcher-options.ts";
 export type { DispatcherOptions } from "./scheduler/dispatcher-options.ts";
@@ -39,7 +39,7 @@ export { sleep, sleepUntilShutdown, yieldNow } from "./wait/sleep.ts";
 export { VIRTUAL_CLOCK_DEFAULTS, VirtualClock } from "./clock/virtual-clock.ts";
 export type { VirtualClockOptions } from "./clock/virtual-clock.ts";
 
-// For those who extend the dispatcher.
+// Extension points of the dispatcher.
 export type { BufferPool } from "./scheduler/buffer-pool.ts";
 export { FifoPolicy } from "./scheduler/fifo-policy.ts";
 export { GroupBudgetPolicy } from "./scheduler/group-budget-policy.ts";

@@ -1,6 +1,6 @@
 import { FiberError } from "./fiber-error.ts";
 
-/** The error a group's `onError` gets; its own stack is the virtual one. */
+/** Creates the error passed to a group's `onError`. Its `stack` is the fiber's virtual stack. */
 export function uncaughtError(
   group: string,
   fiber: string,

@@ -1,8 +1,8 @@
-/** Frames of the machinery between two calls of a fiber. */
+/** Matches the internal frames between two of a fiber's own calls. */
 const RESUMPTION =
   /^\s+at (.*\.)?(next|throw|return) \(<anonymous>\)$|^\s+at (Parking\.|#throwOutcome)/;
 
-/** The frame of the method that resumes fibers; what is below it belongs to the event loop. */
+/** Matches the frame that resumes a fiber. The frames below it belong to the event loop. */
 const RESUME_FRAME = /^\s+at Fiber\.run\b/;
 
 /**
@@ -26,7 +26,7 @@ export function fiberFrames(error: unknown): string {
   return frames.join("\n");
 }
 
-/** Frames kept of a fiber's stack where this package takes it: Node's own limit is 10. */
+/** The stack trace limit for traces captured by this package. Node's default is 10. */
 const FRAME_LIMIT = 50;
 
 /** The frames of the running fiber. */

@@ -1,5 +1,4 @@
-// Hot path: per field. Bench: bench/fields.bench.ts. No closures, no allocation but views and
-// strings.
+// Hot path: per field. Bench: bench/fields.bench.ts. No closures; allocates only views and strings.
 import { CodecError } from "../errors.ts";
 import { outOfRange, readUint64 } from "./uint64.ts";
 import { readUtf8 } from "./utf8.ts";
@@ -7,8 +6,8 @@ import { readUtf8 } from "./utf8.ts";
 const NOTHING: Buffer = Buffer.alloc(0);
 
 /**
- * Reads big-endian fields of buf[pos, end). Every read checks the bounds first and throws
- * DT_CODEC_TRUNCATED beyond them. One reader serves many buffers: `attach` starts on the next.
+ * Reads big-endian fields from buf[pos, end). A read past `end` throws DT_CODEC_TRUNCATED. Call
+ * `attach` to reuse the reader for another buffer.
  */
 export class ByteReader {
   buf: Buffer = NOTHING;
@@ -17,7 +16,9 @@ export class ByteReader {
 
   attach(buf: Buffer, start: number, end: number): this {
     if (!(start >= 0 && start <= end && end <= buf.length)) {
-      throw new RangeError(`no range [${start}, ${end}) in a buffer of ${buf.length} bytes`);
+      throw new RangeError(
+        `range [${start}, ${end}) is out of bounds for a buffer of ${buf.length} bytes`,
+      );
     }
     this.buf = buf;
     this.pos = start;
@@ -55,7 +56,7 @@ export class ByteReader {
     return readUint64(this.buf, this.#take(8));
   }
 
-  /** Throws DT_CODEC_VARINT when no byte of the ten ends it, DT_CODEC_UINT64_RANGE above 2^53-1. */
+  /** Throws DT_CODEC_VARINT if the varint exceeds ten bytes, and DT_CODEC_UINT64_RANGE above 2^53-1. */
   varint(): number {
     const first = this.u8();
     return first < 128 ? first : this.#longVarint(first & 127, 128);
@@ -72,9 +73,7 @@ export class ByteReader {
     return value;
   }
 
-  /**
-   * A view of the next `byteCount` bytes: it lives and changes with the buffer, copy it to keep it.
-   */
+  /** Returns a view of the next `byteCount` bytes. The view shares memory with the buffer; copy it to keep it. */
   view(byteCount: number): Buffer {
     const pos = this.#take(byteCount);
     return this.buf.subarray(pos, pos + byteCount);
@@ -99,7 +98,7 @@ export class ByteReader {
 
   #take(byteCount: number): number {
     const pos = this.pos;
-    // Written so that a negative count or NaN is refused as well.
+    // The negated form also rejects NaN.
     if (!(byteCount >= 0 && byteCount <= this.end - pos)) {
       throw this.#truncated(byteCount);
     }

@@ -1,4 +1,4 @@
-// Hot path: per field. Bench: bench/fields.bench.ts. No closures, no allocation but growth.
+// Hot path: per field. Bench: bench/fields.bench.ts. No closures; allocates only to grow.
 import { CodecError } from "../errors.ts";
 import { checkSigned, checkUnsigned, writeUint64 } from "./uint64.ts";
 import { utf8Length, writeUtf8 } from "./utf8.ts";
@@ -6,20 +6,17 @@ import { MAX_VARINT_BYTES, varintLength, writeVarint } from "./varint.ts";
 
 const INITIAL_BYTES = 256;
 const MAX_BYTES = 0x7fff_ffff;
-/** Up to this many bytes a loop costs less than a native copy. */
+/** A loop is faster than a native copy up to this many bytes. */
 const LOOP_MAX_BYTES = 32;
-/**
- * Up to this many characters the length of a string takes one byte, whatever the characters are.
- */
+/** The UTF-8 length of a string of up to this many characters always fits in a one-byte varint. */
 const SHORT_CHARS = 42;
 
 /**
- * Appends big-endian fields to one growing buffer.
+ * Appends big-endian fields to a growing buffer.
  *
- * `buf` and `pos` are public so that hot code can call `ensure(n)` and write n raw bytes itself.
- * Growth swaps `buf` for a larger one: read it again after every call that may grow. Fixed integers
- * keep their low bits, as a typed array does; 64-bit integers and varints are refused outside
- * 0..2^53-1.
+ * `buf` and `pos` are public so that hot code can call `ensure(n)` and write n raw bytes directly. Growing
+ * replaces `buf`, so read it again after any call that may grow it. Integers of up to 32 bits are truncated,
+ * as in a typed array. 64-bit integers and varints outside 0..2^53-1 are rejected.
  */
 export class ByteWriter {
   buf: Buffer;
@@ -28,8 +25,8 @@ export class ByteWriter {
   readonly #allocate: (bytes: number) => Buffer;
 
   /**
-   * Beyond `maxBytes` a write throws DT_CODEC_WRITER_FULL and leaves the writer as it was. `allocate` makes a buffer of so
-   * many bytes, or more, when the current one is full; what is in that is copied when it has returned.
+   * A write that would exceed `maxBytes` throws DT_CODEC_WRITER_FULL and leaves the writer unchanged. When the buffer
+   * is full, `allocate` must return one of at least the given size; the writer then copies its contents.
    */
   constructor(
     initialBytes: number = INITIAL_BYTES,
@@ -42,7 +39,7 @@ export class ByteWriter {
     this.#allocate = allocate;
   }
 
-  /** After it, `byteCount` bytes may be written at `pos` without a further check. */
+  /** Makes room for `byteCount` bytes at `pos`. */
   ensure(byteCount: number): void {
     if (this.buf.length - this.pos < byteCount) {
       this.#grow(byteCount);
@@ -94,11 +91,10 @@ export class ByteWriter {
     this.pos = writeVarint(this.buf, this.pos, value);
   }
 
-  /** Signed integers as protobuf's sint64 has them: 0, -1, 1, -2, ... */
+  /** Writes a signed integer in protobuf's sint64 (zigzag) encoding: 0, -1, 1, -2, ... */
   zigzag(value: number): void {
     checkSigned(value);
-    // Doubling could leave the exact range, so the lowest six bits and the sign go first, the rest
-    // follows.
+    // Doubling could exceed the safe integer range, so write the sign and the low six bits first.
     const sign = value < 0 ? 1 : 0;
     const magnitude = value < 0 ? -(value + 1) : value;
     const first = ((magnitude & 63) << 1) | sign;
@@ -114,7 +110,7 @@ export class ByteWriter {
     this.pos = writeVarint(this.buf, this.pos + 1, rest);
   }
 
-  /** Copies all of `source`, without a length before it. */
+  /** Copies all of `source`, without a length prefix. */
   bytes(source: Uint8Array): void {
     const length = source.length;
     this.ensure(length);
@@ -122,10 +118,12 @@ export class ByteWriter {
     this.pos += length;
   }
 
-  /** Copies source[start, end), without a length before it. Throws a RangeError beyond `source`. */
+  /** Copies source[start, end), without a length prefix. Throws a RangeError if the range is out of bounds. */
   range(source: Buffer, start: number, end: number): void {
     if (!(start >= 0 && start <= end && end <= source.length)) {
-      throw new RangeError(`no range [${start}, ${end}) in ${source.length} bytes`);
+      throw new RangeError(
+        `range [${start}, ${end}) is out of bounds for a buffer of ${source.length} bytes`,
+      );
     }
     const length = end - start;
     this.ensure(length);
@@ -140,9 +138,7 @@ export class ByteWriter {
     this.pos += length;
   }
 
-  /**
-   * Writes `text` as UTF-8, without a length before it. Throws DT_CODEC_UTF8 for a lone surrogate.
-   */
+  /** Writes `text` as UTF-8, without a length prefix. Throws DT_CODEC_UTF8 for a lone surrogate. */
   utf8(text: string): void {
     if (this.buf.length - this.pos < text.length * 3) {
       this.ensure(utf8Length(text));
@@ -150,7 +146,7 @@ export class ByteWriter {
     this.pos = writeUtf8(this.buf, this.pos, text);
   }
 
-  /** Varint length in bytes, then the text as UTF-8. */
+  /** Writes the byte length as a varint, followed by `text` as UTF-8. */
   lenUtf8(text: string): void {
     const start = this.pos + 1;
     if (text.length > SHORT_CHARS || this.buf.length - start < text.length * 3) {
@@ -164,7 +160,7 @@ export class ByteWriter {
     this.pos = end;
   }
 
-  /** Varint length, then the bytes. */
+  /** Writes the length as a varint, followed by the bytes. */
   lenBytes(source: Uint8Array): void {
     const length = source.length;
     this.ensure(varintLength(length) + length);
@@ -173,7 +169,7 @@ export class ByteWriter {
     this.pos = start + length;
   }
 
-  /** Starts again at position 0; the buffer is kept. */
+  /** Rewinds to position 0 and keeps the buffer. */
   reset(): void {
     this.pos = 0;
   }

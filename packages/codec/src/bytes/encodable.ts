@@ -2,21 +2,20 @@ import { ByteWriter } from "./byte-writer.ts";
 import { type MessageCodec, encodeMessage } from "../protobuf/message-codec.ts";
 
 /**
- * An outgoing body that can be written in parts, so that one larger than a send buffer never exists
- * as a whole. It keeps no position of its own: the caller does, and may send the same body to
- * several receivers.
+ * An outgoing body that can be encoded in parts, so a body larger than the send buffer need not be in memory
+ * at once. The caller tracks the offset, so the same body can be sent to several receivers.
  */
 export interface Encodable {
-  /** Bytes of the whole encoding. It stays the same while the body is being sent. */
+  /** The total encoded length in bytes. Must not change while the body is being sent. */
   encodedLength(): number;
   /**
-   * Appends bytes of the encoding from `offset` on, at most `maxBytes`, and returns how many: 0
-   * only when `offset` is the encoded length or `maxBytes` is 0.
+   * Appends up to `maxBytes` of the encoding, starting at `offset`, and returns the number of bytes
+   * written. Returns 0 only if `offset` equals the encoded length or `maxBytes` is 0.
    */
   encodeTo(writer: ByteWriter, offset: number, maxBytes: number): number;
 }
 
-/** A body that is bytes already. They must not change until it is sent. */
+/** A body of raw bytes. Do not modify the bytes until the body has been sent. */
 export class BytesBody implements Encodable {
   readonly #bytes: Buffer;
 
@@ -35,7 +34,7 @@ export class BytesBody implements Encodable {
   }
 }
 
-/** A body that is a message. It is encoded once, when its length is first needed. */
+/** A body that holds a message. The message is encoded once, on first use. */
 export class MessageBody<T> implements Encodable {
   readonly #codec: MessageCodec<T>;
   readonly #message: T;
@@ -64,7 +63,7 @@ export class MessageBody<T> implements Encodable {
   }
 }
 
-/** Bodies one after the other, such as a header message and the bytes it describes. */
+/** A concatenation of bodies, such as a header message followed by its payload. */
 export class SequenceBody implements Encodable {
   readonly #parts: readonly Encodable[];
 

@@ -4,17 +4,11 @@ import { checkerOf } from "../errors.ts";
 import * as is from "../options/rules.ts";
 
 export interface SlabPoolOptions {
-  /** Size of each slab in bytes, 1..2^30. Default 64 KiB, what a socket delivers at once. */
+  /** Size of each slab in bytes, 1..2^30. Default 64 KiB, the size of one socket read. */
   readonly slabBytes?: number;
-  /**
-   * Free slabs that are kept; released beyond it, a slab is left to the garbage collector. 0 keeps
-   * none. Default 64.
-   */
+  /** Maximum number of free slabs to keep; further ones are garbage collected. 0 keeps none. Default 64. */
   readonly maxFreeSlabs?: number;
-  /**
-   * Finds slabs that are used after release, at the price of an allocation per release. Default
-   * false.
-   */
+  /** Detects use after release, at the cost of one allocation per release. Default false. */
   readonly debug?: boolean;
 }
 
@@ -24,7 +18,7 @@ export const SLAB_POOL_DEFAULTS: Readonly<Required<SlabPoolOptions>> = Object.fr
   debug: false,
 });
 
-/** Throws DT_CODEC_OPTIONS naming every problem. */
+/** Validates the options and applies defaults. Throws DT_CODEC_OPTIONS listing every problem. */
 export function resolveSlabPoolOptions(
   input: SlabPoolOptions,
 ): Readonly<Required<SlabPoolOptions>> {
@@ -36,12 +30,11 @@ export function resolveSlabPoolOptions(
 }
 
 /**
- * Reusable buffers of one size for receiving and encoding. A slab belongs to whoever acquired it
- * until it is released; views of it die with the release.
+ * A pool of fixed-size buffers for receiving and encoding. The caller owns a slab from `acquire`
+ * until `release`. Releasing a slab invalidates all views of it.
  *
- * In debug mode a release takes the memory away from the slab and all its views: they become empty,
- * Node's and the language's methods on them throw, an index finds nothing, `isLive` is false, and a
- * second release is an assertion failure.
+ * In debug mode, `release` detaches the slab's memory. The slab and its views become empty, built-in methods on them
+ * throw, indexing returns undefined, `isLive` returns false, and a second release fails an assertion.
  */
 export class SlabPool {
   readonly options: Readonly<Required<SlabPoolOptions>>;
@@ -60,17 +53,17 @@ export class SlabPool {
     return this.#inUseCount;
   }
 
-  /** Its contents are undefined. */
+  /** Returns a slab with unspecified contents. */
   acquire(): Buffer {
     this.#inUseCount++;
     return this.#free.pop() ?? Buffer.allocUnsafeSlow(this.options.slabBytes);
   }
 
-  /** Takes back a slab that `acquire` returned, not a view of it. */
+  /** Returns a slab to the pool. Pass the buffer that `acquire` returned, not a view of it. */
   release(slab: Buffer): void {
     assert(
       slab.length === this.options.slabBytes && slab.byteOffset === 0,
-      slab.length === 0 ? "the slab was released before" : "not a slab of this pool",
+      slab.length === 0 ? "the slab was already released" : "not a slab of this pool",
     );
     assert(this.#inUseCount > 0, "more slabs were released than acquired");
     this.#inUseCount--;
@@ -80,7 +73,7 @@ export class SlabPool {
     }
   }
 
-  /** Whether a slab or a view of one still has its memory. Always true without debug mode. */
+  /** Whether a slab or a view of it is still attached to its memory. Always true outside debug mode. */
   isLive(view: Buffer): boolean {
     const { buffer } = view;
     return !(buffer instanceof ArrayBuffer && buffer.detached);

@@ -2,14 +2,14 @@
 import { CodecError } from "../errors.ts";
 
 export const TWO_32 = 0x1_0000_0000;
-/** Exact, and a product is faster than a quotient. */
+/** The reciprocal is exact, and multiplying is faster than dividing. */
 const PER_TWO_32 = 1 / TWO_32;
 /** The high half of 2^53-1. */
 const MAX_HIGH = 0x1f_ffff;
 
 /**
- * Reads a big-endian u64 as a number. The caller has checked that 8 bytes are there.
- * Throws DT_CODEC_UINT64_RANGE above 2^53-1.
+ * Reads a big-endian u64 as a number. The caller must check that 8 bytes are available. Throws
+ * DT_CODEC_UINT64_RANGE above 2^53-1.
  */
 export function readUint64(buf: Uint8Array, pos: number): number {
   const high =
@@ -20,12 +20,12 @@ export function readUint64(buf: Uint8Array, pos: number): number {
 }
 
 /**
- * Writes `value` as a big-endian u64. The caller has checked that there is room for 8 bytes.
- * Throws DT_CODEC_UINT64_RANGE, before writing, unless it is an integer in 0..2^53-1.
+ * Writes `value` as a big-endian u64. The caller must ensure room for 8 bytes. Throws
+ * DT_CODEC_UINT64_RANGE, before writing, unless `value` is an integer in 0..2^53-1.
  */
 export function writeUint64(buf: Uint8Array, pos: number, value: number): void {
   const low = value >>> 0;
-  // Fractions, negative numbers, infinities and NaN all leave a quotient that is no u21.
+  // For fractions, negative numbers, infinities and NaN, the quotient is not a 21-bit unsigned integer.
   const high = (value - low) * PER_TWO_32;
   if (high >>> 0 !== high || high > MAX_HIGH) {
     throw outOfRange(value);
@@ -40,16 +40,16 @@ export function writeUint64(buf: Uint8Array, pos: number, value: number): void {
   buf[pos + 7] = low;
 }
 
-/** The number whose unsigned 32-bit halves are given. Throws DT_CODEC_UINT64_RANGE above 2^53-1. */
+/** Combines two unsigned 32-bit halves into a number. Throws DT_CODEC_UINT64_RANGE above 2^53-1. */
 export function joinUint64(high: number, low: number): number {
   if (high > MAX_HIGH) {
     throw outOfRange(bits(high, low));
   }
-  // A product would be a floating-point number to V8, and every field that ever holds it a box for one.
+  // V8 treats the product as a double, and would box every field that ever stores it.
   return high === 0 ? low : high * TWO_32 + low;
 }
 
-/** The same for two's complement. Throws DT_CODEC_UINT64_RANGE beyond -(2^53-1) and 2^53-1. */
+/** Like `joinUint64`, for two's complement. Throws DT_CODEC_UINT64_RANGE outside the safe integer range. */
 export function joinInt64(high: number, low: number): number {
   const value = (high | 0) * TWO_32 + low;
   if (!Number.isSafeInteger(value)) {
@@ -58,7 +58,7 @@ export function joinInt64(high: number, low: number): number {
   return value;
 }
 
-/** The same for protobuf's zigzag of sint64, where the lowest bit is the sign. */
+/** Like `joinInt64`, for protobuf's sint64 (zigzag) encoding, where the lowest bit is the sign. */
 export function joinSint64(high: number, low: number): number {
   const magnitude = (high >>> 1) * TWO_32 + (((low >>> 1) | (high << 31)) >>> 0);
   const value = (low & 1) === 0 ? magnitude : -magnitude - 1;

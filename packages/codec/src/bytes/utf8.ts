@@ -2,16 +2,14 @@
 import { isUtf8 } from "node:buffer";
 import { CodecError } from "../errors.ts";
 
-/** Up to this many characters a loop over ASCII costs less than a call into native code. */
+/** An ASCII loop is faster than a native call up to this many characters. */
 const LOOP_MAX_CHARS = 16;
-/** The same for writing: keys are mostly joined from parts, and for such text native code takes twice as long. */
+/** The threshold for writing. Most keys are concatenated strings, for which native code takes twice as long. */
 const WRITE_LOOP_MAX_CHARS = 32;
-/** The same for the bytes of a text that is read. */
+/** The threshold for reading, in bytes. */
 const READ_LOOP_MAX_BYTES = 12;
 
-/**
- * Bytes that `text` takes as UTF-8; a lone surrogate counts as the three bytes of its replacement.
- */
+/** Returns the UTF-8 length of `text` in bytes. A lone surrogate counts as 3, like the replacement character. */
 export function utf8Length(text: string): number {
   const length = text.length;
   if (length <= LOOP_MAX_CHARS) {
@@ -27,9 +25,8 @@ export function utf8Length(text: string): number {
 }
 
 /**
- * Writes `text` as UTF-8 and returns the position after it. The caller has made room: three bytes
- * per character always suffice. Throws DT_CODEC_UTF8 for a lone surrogate, which UTF-8 cannot
- * carry; what is then in `buf` after `pos` is undefined.
+ * Writes `text` as UTF-8 and returns the position after it. The caller must ensure enough room; three bytes per
+ * character always suffice. Throws DT_CODEC_UTF8 for a lone surrogate, leaving `buf` unspecified from `pos` on.
  */
 export function writeUtf8(buf: Buffer, pos: number, text: string): number {
   const length = text.length;
@@ -47,7 +44,7 @@ export function writeUtf8(buf: Buffer, pos: number, text: string): number {
     }
   }
   const written = buf.write(text, pos);
-  // One byte per character is ASCII, where nothing can be ill-formed.
+  // One byte per character means ASCII, which is always well-formed.
   if (written !== length && !text.isWellFormed()) {
     throw new CodecError({ code: "DT_CODEC_UTF8", offset: pos });
   }
@@ -65,7 +62,7 @@ export function readUtf8(buf: Buffer, start: number, end: number): string {
     }
   }
   const text = buf.toString(undefined, start, end);
-  // The native decoder puts U+FFFD where the input is ill-formed, but it may also have been sent.
+  // The native decoder replaces ill-formed input with U+FFFD, but valid input can contain that character too.
   if (text.includes("\ufffd") && !isUtf8(buf.subarray(start, end))) {
     throw new CodecError({ code: "DT_CODEC_UTF8", offset: start });
   }

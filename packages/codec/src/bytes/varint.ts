@@ -1,13 +1,10 @@
 // Hot path: per field. Bench: bench/fields.bench.ts.
 import { checkUnsigned } from "./uint64.ts";
 
-/** The longest encoding of a 64-bit varint. */
+/** The maximum length of a 64-bit varint in bytes. */
 export const MAX_VARINT_BYTES = 10;
 
-/**
- * Bytes that `value` takes as a varint. Throws DT_CODEC_UINT64_RANGE unless it is an integer in
- * 0..2^53-1.
- */
+/** Returns the length of `value` as a varint. Throws DT_CODEC_UINT64_RANGE unless it is an integer in 0..2^53-1. */
 export function varintLength(value: number): number {
   checkUnsigned(value);
   let length = 1;
@@ -19,7 +16,7 @@ export function varintLength(value: number): number {
 
 /**
  * Writes `value` as a little-endian base-128 varint and returns the position after it. The caller
- * has made room and checked that the value is an integer in 0..2^53-1.
+ * must ensure enough room and that `value` is an integer in 0..2^53-1.
  */
 export function writeVarint(buf: Uint8Array, pos: number, value: number): number {
   let at = pos;

@@ -2,7 +2,7 @@
 import { nativeChecksums } from "./native-checksums.ts";
 import { slicingTables } from "./slicing-tables.ts";
 
-/** From this many bytes on, native code pays for the call and for the view that it needs. */
+/** From this length on, native code is faster despite the cost of the call and the view. */
 const NATIVE_MIN_BYTES = 384;
 
 const native = nativeChecksums.crc32;
@@ -11,8 +11,8 @@ const POLYNOMIAL = 0xedb8_8320;
 const [T0, T1, T2, T3, T4, T5, T6, T7, T8, T9, T10, T11, T12, T13, T14, T15] = separateTables();
 
 /**
- * CRC-32 as zlib, gzip and Ethernet define it, over buf[start, end), as an unsigned number. To go
- * on with a sum, pass it as the seed for the next range.
+ * Returns the unsigned CRC-32 (as in zlib, gzip and Ethernet) of buf[start, end). To continue a
+ * checksum over another range, pass the previous result as `seed`.
  */
 export function crc32(buf: Buffer, start: number, end: number, seed: number = 0): number {
   if (end - start >= NATIVE_MIN_BYTES) {

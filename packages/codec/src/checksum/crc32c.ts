@@ -5,11 +5,11 @@ import { slicingTables } from "./slicing-tables.ts";
 
 const POLYNOMIAL = 0x82f6_3b78;
 const T = slicingTables(POLYNOMIAL);
-/** From this many bytes on, native code pays for the call and for the view that it needs. */
+/** From this length on, native code is faster despite the cost of the call and the view. */
 const NATIVE_MIN_BYTES = 512;
 const native = nativeChecksums.crc32c;
 
-/** CRC-32C, as iSCSI, SCTP and ext4 have it, over buf[start, end), as an unsigned number. */
+/** Returns the unsigned CRC-32C (as in iSCSI, SCTP and ext4) of buf[start, end). */
 export function crc32c(buf: Buffer, start: number, end: number): number {
   return native !== null && end - start >= NATIVE_MIN_BYTES
     ? native(buf.subarray(start, end))

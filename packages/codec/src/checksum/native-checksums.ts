@@ -5,11 +5,11 @@ type Checksum = (bytes: Uint8Array, seed?: number) => number;
 
 interface NativeChecksums {
   readonly crc32: Checksum;
-  /** Null where there is no build of it for this machine. */
+  /** Null if no native build exists for this platform. */
   readonly crc32c: Checksum | null;
 }
 
-/** @node-rs/crc32 takes half of zlib's time, and has CRC-32C; zlib is there on every machine. */
+/** Uses `@node-rs/crc32`, which is twice as fast as zlib and supports CRC-32C. Falls back to zlib. */
 export const nativeChecksums: NativeChecksums = load();
 
 function load(): NativeChecksums {

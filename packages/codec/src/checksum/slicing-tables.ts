@@ -1,4 +1,4 @@
-/** Sixteen tables in one; number n advances a byte through n further zero bytes, so that sixteen need no carry. */
+/** Builds the slicing-by-16 tables in one array. Table n advances a byte through n further zero bytes. */
 export function slicingTables(polynomial: number): Int32Array {
   const all = new Int32Array(16 * 256);
   for (let byte = 0; byte < 256; byte++) {

@@ -20,7 +20,7 @@ export function describeValue(value: unknown): string {
   return String(value);
 }
 
-/** Makes a rule from a predicate. `expected` completes the sentence "name: value is not ...". */
+/** Creates a rule from a predicate. `expected` completes the sentence "name: value is not ...". */
 export function matching(expected: string, accepts: (value: never) => boolean): Rule {
   return (value, name, problems) => {
     const isValid = accepts(value as never);

@@ -1,8 +1,7 @@
 // Hot path: per field. Bench: bench/message.bench.ts.
 //
-// Built on protobufjs like its counterpart in binary-writer.ts, with 64-bit fields as numbers and
-// text checked. `view` and `size` are not in protobufjs' public types; binary-reader.test.ts fails
-// when one of them changes.
+// Extends the protobufjs reader to return 64-bit fields as numbers and to validate UTF-8. `view` and
+// `size` are not in protobufjs' public types; binary-reader.test.ts fails if either changes.
 import protobuf from "protobufjs/minimal.js";
 import { CodecError } from "../errors.ts";
 import { joinInt64, joinSint64, joinUint64 } from "../bytes/uint64.ts";
@@ -28,31 +27,28 @@ interface ReaderBase {
   bool(): boolean;
   size(): number;
   string(): string;
-  /** A view: it lives and changes with the buffer that is decoded. Copy it to keep it. */
+  /** Returns a view that shares memory with the input buffer. Copy it to keep it. */
   bytes(): Uint8Array;
 }
 
 const ReaderBase = protobuf.BufferReader as unknown as new (buf: Buffer) => ReaderBase;
 
-/**
- * The value of an absent bytes field. One for all, so that decoding does not allocate it per
- * message.
- */
+/** The value of an absent bytes field. Shared, to avoid an allocation per message. */
 export const EMPTY: Uint8Array = Buffer.alloc(0);
 
 /**
- * What generated `decode` functions read from. 64-bit fields are numbers, refused with
- * DT_CODEC_UINT64_RANGE where a number is not exact. Malformed input may throw errors of protobufjs
- * as well: `decodeMessage` makes them one.
+ * The reader used by generated `decode` functions. Returns 64-bit fields as numbers and throws
+ * DT_CODEC_UINT64_RANGE outside the safe integer range. Malformed input may also throw protobufjs
+ * errors, which `decodeMessage` converts to DT_CODEC_MESSAGE.
  */
 export class BinaryReader extends ReaderBase {
   #depth = 0;
-  /** What `len` was for the messages around the one being read. */
+  /** The saved `len` of each enclosing message. */
   readonly #outerEnds: number[] = [];
   #isTorn = false;
-  /** The last number that uint32 read: for a nested message, its length. */
+  /** The last value that `uint32` read. On entering a nested message, this is its length. */
   #lastUint32 = 0;
-  /** The high half of the varint that #varint read; the low half is its result. */
+  /** The high half of the last varint. `#varint` returns the low half. */
   #high = 0;
 
   constructor(bytes: Uint8Array) {
@@ -72,7 +68,7 @@ export class BinaryReader extends ReaderBase {
     this.#isTorn = false;
   }
 
-  /** Whether a nested message ended before its last byte, which generated code does not look at. */
+  /** Whether a nested message ended before its declared length. Generated code does not check this. */
   get isTorn(): boolean {
     return this.#isTorn;
   }
@@ -82,14 +78,14 @@ export class BinaryReader extends ReaderBase {
   }
 
   /**
-   * Generated code counts the nesting here, to bound it. A message inside another is entered right
-   * after its length was read, so this is also where reading is confined to that length.
+   * Generated code sets this to limit the nesting depth. It does so right after reading a nested
+   * message's length, so the setter also restricts reading to that length.
    */
   set __tsProtoDecodeDepth(depth: number) {
     if (depth > this.#depth) {
       if (this.#depth > 0) {
         if (this.#lastUint32 > this.len - this.pos) {
-          throw malformed("nested message longer than the one around it", this.pos);
+          throw malformed("nested message is longer than the enclosing message", this.pos);
         }
         this.#outerEnds.push(this.len);
         this.len = this.pos + this.#lastUint32;
@@ -113,7 +109,7 @@ export class BinaryReader extends ReaderBase {
     return this.#lastUint32;
   }
 
-  /** Passes over the value of an unknown field. Groups are refused. */
+  /** Skips the value of an unknown field. Rejects protobuf groups. */
   skip(wireType: number): this {
     switch (wireType) {
       case 0:
@@ -126,7 +122,7 @@ export class BinaryReader extends ReaderBase {
       case 5:
         return this.#advance(4);
       default:
-        throw malformed(`wire type ${wireType}`, this.pos);
+        throw malformed(`unsupported wire type ${wireType}`, this.pos);
     }
   }
 
@@ -163,10 +159,10 @@ export class BinaryReader extends ReaderBase {
     return joinInt64(this.fixed32(), low);
   }
 
-  /** Reads 64 bits, bits beyond them are dropped. */
+  /** Reads a varint and discards bits beyond the 64th. */
   #varint(): number {
     const buf = this.buf;
-    // A short message ends the loop, a long one the tenth byte.
+    // Stop at the end of the message or after ten bytes.
     const last = Math.min(this.len, this.pos + 10);
     let low = 0;
     let high = 0;
@@ -187,7 +183,7 @@ export class BinaryReader extends ReaderBase {
         return low >>> 0;
       }
     }
-    throw malformed(last === this.len ? "truncated" : "varint of more than ten bytes", this.pos);
+    throw malformed(last === this.len ? "truncated" : "varint longer than ten bytes", this.pos);
   }
 
   #advance(byteCount: number): this {

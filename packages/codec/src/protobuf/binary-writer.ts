@@ -1,10 +1,9 @@
 // Hot path: per field. Bench: bench/message.bench.ts.
 //
-// Built on protobufjs, because its writer appends to one flat buffer and so can append to ours;
-// ts-proto's code expects another writer's names. Three members used here are not in protobufjs'
-// public types: `_reserve`, which every write of the base calls before it touches the buffer,
-// `view`, which the base caches for `buf`, and `states`, the open forks. The version is pinned, and
-// binary-writer.test.ts fails when one of them changes.
+// Extends the protobufjs writer because it appends to one flat buffer, which can be a ByteWriter's. It adds
+// the method names that ts-proto's code expects. Three members used here are not in protobufjs' public types:
+// `_reserve` (called before every write), `view` (a cached DataView of `buf`) and `states` (the open forks).
+// The version is pinned, and binary-writer.test.ts fails if any of them changes.
 import protobuf from "protobufjs/minimal.js";
 import type { ByteWriter } from "../bytes/byte-writer.ts";
 import { CodecError } from "../errors.ts";
@@ -12,9 +11,7 @@ import { TWO_32, outOfRange } from "../bytes/uint64.ts";
 import { utf8Length, writeUtf8 } from "../bytes/utf8.ts";
 import { isWide, signedBits, unsignedBits, zigzagBits, type Integer } from "./wide-integer.ts";
 
-/**
- * Up to this many characters the length of a string takes one byte, whatever the characters are.
- */
+/** The UTF-8 length of a string of up to this many characters always fits in a one-byte varint. */
 const SHORT_CHARS = 42;
 const NOTHING: Buffer = Buffer.alloc(0);
 
@@ -47,17 +44,14 @@ interface WriterBase {
 const WriterBase = protobuf.BufferWriter as unknown as new () => WriterBase;
 
 /**
- * What generated `encode` functions write to: memory of its own, or a ByteWriter after `attach`.
- * Integers that their field cannot hold are refused with DT_CODEC_INT32_RANGE and
- * DT_CODEC_UINT64_RANGE; 64-bit ones may be numbers, bigints, text or objects with the text.
+ * The writer used by generated `encode` functions. Writes to its own buffer, or to a `ByteWriter` after
+ * `attach`. Out-of-range integers throw DT_CODEC_INT32_RANGE or DT_CODEC_UINT64_RANGE. A 64-bit value may
+ * be a number, a bigint, a string, or an object whose `toString` returns the integer.
  */
 export class BinaryWriter extends WriterBase {
   #target: ByteWriter | null = null;
 
-  /**
-   * Goes on where `target` stands and lets it grow its own buffer. Its `pos` is the caller's to set
-   * afterwards.
-   */
+  /** Continues at `target.pos` and grows through `target`. The caller must update `target.pos` afterwards. */
   attach(target: ByteWriter): void {
     this.#target = target;
     this.buf = target.buf;
@@ -76,7 +70,7 @@ export class BinaryWriter extends WriterBase {
     }
   }
 
-  /** Ends what `fork` began. */
+  /** Ends the length-delimited field that `fork` started. */
   join(): this {
     return this.ldelim();
   }
@@ -185,7 +179,7 @@ export class BinaryWriter extends WriterBase {
     return this;
   }
 
-  /** Appends bytes as they are: generated code keeps unknown fields so. */
+  /** Appends raw bytes. Generated code uses this to preserve unknown fields. */
   raw(chunk: Uint8Array): this {
     this._reserve(chunk.length);
     this.buf.set(chunk, this.pos);
@@ -201,7 +195,7 @@ export class BinaryWriter extends WriterBase {
     return super.fixed32(Number(bits & 0xffff_ffffn)).fixed32(Number(bits >> 32n));
   }
 
-  /** The varint of the 64 bits whose unsigned halves are given. */
+  /** Writes a 64-bit varint from its unsigned 32-bit halves. */
   #varint(low: number, high: number): this {
     this._reserve(10);
     const buf = this.buf;

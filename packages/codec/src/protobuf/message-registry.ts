@@ -2,20 +2,20 @@ import type { ByteWriter } from "../bytes/byte-writer.ts";
 import { CodecError } from "../errors.ts";
 import { type MessageCodec, decodeMessage, encodeMessage } from "./message-codec.ts";
 
-/** Type numbers are small, so that they index an array and fit into two bytes of a header. */
+/** Type numbers index an array and must fit in two header bytes. */
 const MAX_TYPE = 0xffff;
 
-/** Maps the type number that travels with a message to the codec of the message. */
+/** Maps message type numbers to codecs. */
 export class MessageRegistry {
   readonly #codecs: (MessageCodec<unknown> | null)[] = [];
 
-  /** Throws a RangeError for a number that is taken or outside 0..65535. */
+  /** Throws a RangeError if `type` is already registered or outside 0..65535. */
   register<T>(type: number, codec: MessageCodec<T>): this {
     if (!Number.isInteger(type) || type < 0 || type > MAX_TYPE) {
       throw new RangeError(`message type ${type} is not in 0..${MAX_TYPE}`);
     }
     if (this.has(type)) {
-      throw new RangeError(`message type ${type} is registered already`);
+      throw new RangeError(`message type ${type} is already registered`);
     }
     while (this.#codecs.length <= type) {
       this.#codecs.push(null);
@@ -41,7 +41,7 @@ export class MessageRegistry {
     encodeMessage(writer, this.codec(type), message);
   }
 
-  /** Decodes as `decodeMessage` does: bytes fields are views of `buf`. */
+  /** Decodes like `decodeMessage`. Bytes fields are views of `buf`. */
   decode(type: number, buf: Buffer, start: number, end: number): unknown {
     return decodeMessage(this.codec(type), buf, start, end);
   }

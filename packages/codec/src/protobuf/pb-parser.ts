@@ -3,21 +3,19 @@ import assert from "node:assert";
 import { CodecError } from "../errors.ts";
 
 /**
- * Receives the fields of one message in the order in which they arrive. Numbers come as two
- * unsigned 32-bit halves, because only the receiver knows the type of the field: take `low` for
- * 32-bit fields, and joinUint64, joinInt64 or joinSint64 for 64-bit ones. Fields it does not know
- * it ignores.
+ * Receives the fields of one message in wire order, and should ignore unknown ones. Integers arrive
+ * as two unsigned 32-bit halves because the parser does not know the field types. Use `low` for
+ * 32-bit fields, and `joinUint64`, `joinInt64` or `joinSint64` for 64-bit fields.
  */
 export interface PbSink {
-  /** First call, with the length of the message. */
+  /** Called first, with the length of the message. */
   begin(byteCount: number): void;
   varNumber(field: number, high: number, low: number): void;
   fixed32(field: number, value: number): void;
   fixed64(field: number, high: number, low: number): void;
   /**
-   * A part of a length-delimited field of `byteCount` bytes: buf[start, end) are its bytes from
-   * `offset` on, valid during the call. Parts come in order and without gaps, the last one ends at
-   * `byteCount`; an empty field is one empty part.
+   * Receives part of a length-delimited field of `byteCount` bytes. buf[start, end) holds the bytes from `offset` on
+   * and is valid only during the call. Parts arrive in order, without gaps. An empty field arrives as one empty part.
    */
   bytes(
     field: number,
@@ -27,7 +25,7 @@ export interface PbSink {
     start: number,
     end: number,
   ): void;
-  /** Last call, exactly once after `begin`: false when the message was malformed or given up. */
+  /** Called last, exactly once per `begin`. `isComplete` is false if the message was malformed or aborted. */
   end(isComplete: boolean): void;
 }
 
@@ -38,30 +36,26 @@ const UNFINISHED = -1;
 const TOO_LONG = -2;
 
 /**
- * Parses a protobuf message that arrives in pieces, without collecting it. Any split of the input
- * gives the same calls, except for the parts of `bytes`. It holds no bytes and allocates nothing,
- * whatever the input declares.
+ * A streaming protobuf parser. It buffers and allocates nothing, whatever lengths the input
+ * declares. How the input is split affects only the parts passed to `bytes`.
  *
- * Malformed input ends the message with `end(false)` and throws DT_CODEC_MESSAGE. What the sink
- * throws ends it the same way and goes through. The sink may call `abort`. After `end` the parser
- * is idle and may start again.
+ * On malformed input, the parser calls `end(false)` and throws DT_CODEC_MESSAGE. If the sink throws, the parser calls
+ * `end(false)` and rethrows. The sink may call `abort`. After `end`, the parser is idle and can be reused.
  */
 export class PbParser {
   #sink: PbSink | null = null;
   #state: State = State.idle;
-  /** Changes when a message ends, so that a push notices that its own sink has ended it. */
+  /** Incremented when a message ends, so that `push` can detect that the sink ended it. */
   #epoch = 0;
-  /**
-   * Bytes of the message that there are, and that have been parsed by the pushes before this one.
-   */
+  /** The message length, and the number of bytes parsed by earlier pushes. */
   #length = 0;
   #parsed = 0;
   #field = 0;
-  /** The number being read, and how many of its bits (varint) or bytes (fixed) are there. */
+  /** The integer being read, and how many of its bits (varint) or bytes (fixed) have arrived. */
   #high = 0;
   #low = 0;
   #filled = 0;
-  /** The length-delimited field being read: its length, and the bytes handed out. */
+  /** The length of the current length-delimited field, and the number of bytes delivered. */
   #fieldBytes = 0;
   #fieldOffset = 0;
 
@@ -69,10 +63,13 @@ export class PbParser {
     return this.#state === State.idle;
   }
 
-  /** Begins a message of `byteCount` bytes. An empty one also ends at once. */
+  /** Starts a message of `byteCount` bytes. An empty message ends immediately. */
   start(byteCount: number, sink: PbSink): void {
-    assert(this.#sink === null, "the message before has not ended");
-    assert(Number.isSafeInteger(byteCount) && byteCount >= 0, "not a length");
+    assert(this.#sink === null, "the previous message has not ended");
+    assert(
+      Number.isSafeInteger(byteCount) && byteCount >= 0,
+      "byteCount must be a non-negative integer",
+    );
     this.#sink = sink;
     this.#length = byteCount;
     this.#parsed = 0;
@@ -90,8 +87,8 @@ export class PbParser {
   }
 
   /**
-   * Parses buf[start, end) up to the end of the message and returns the position after what it has
-   * used. When idle it uses nothing.
+   * Parses buf[start, end), up to the end of the message, and returns the position after the
+   * consumed bytes. An idle parser consumes nothing.
    */
   push(buf: Buffer, start: number, end: number): number {
     const sink = this.#sink;
@@ -119,7 +116,7 @@ export class PbParser {
     return pos;
   }
 
-  /** Gives the message up: its sink gets `end(false)`. Does nothing when idle. */
+  /** Aborts the message and calls `end(false)` on its sink. Does nothing if the parser is idle. */
   abort(): void {
     this.#end(this.#epoch, false);
   }
@@ -139,7 +136,7 @@ export class PbParser {
       const isFixed = this.#state === State.fixed32 || this.#state === State.fixed64;
       const after = isFixed ? this.#fixed(buf, pos, last) : this.#varint(buf, pos, last);
       if (after === TOO_LONG) {
-        throw malformed("varint of more than ten bytes", this.#offsetOf(pos, messageEnd));
+        throw malformed("varint longer than ten bytes", this.#offsetOf(pos, messageEnd));
       }
       if (after === UNFINISHED) {
         return last;
@@ -150,7 +147,7 @@ export class PbParser {
     return pos;
   }
 
-  /** A number is complete: the one that begins a field, or the value of a field. */
+  /** Handles a complete integer: a tag, a length or a field value. */
   #number(buf: Buffer, pos: number, messageEnd: number, sink: PbSink): void {
     const field = this.#field;
     const high = this.#high >>> 0;
@@ -184,7 +181,7 @@ export class PbParser {
         return;
       case State.idle:
       case State.bytes:
-        assert.fail("no number is read in this state");
+        assert.fail("unexpected parser state");
     }
   }
 
@@ -192,7 +189,7 @@ export class PbParser {
     this.#state = valueState(tag & 7);
     this.#field = tag >>> 3;
     if (high !== 0 || this.#field === 0 || this.#state === State.idle) {
-      throw malformed(`tag ${tag}`, offset);
+      throw malformed(`invalid tag ${tag}`, offset);
     }
   }
 
@@ -208,10 +205,7 @@ export class PbParser {
     return after;
   }
 
-  /**
-   * Returns the position after the varint, or UNFINISHED when it goes on behind `last`, or
-   * TOO_LONG.
-   */
+  /** Returns the position after the varint, UNFINISHED if it continues past `last`, or TOO_LONG. */
   #varint(buf: Buffer, start: number, last: number): number {
     let shift = this.#filled;
     for (let pos = start; pos < last; pos++, shift += 7) {
@@ -235,7 +229,7 @@ export class PbParser {
     return UNFINISHED;
   }
 
-  /** The same for a little-endian number of 4 or 8 bytes. */
+  /** Like `#varint`, for a little-endian integer of 4 or 8 bytes. */
   #fixed(buf: Buffer, start: number, last: number): number {
     const byteCount = this.#state === State.fixed32 ? 4 : 8;
     for (let pos = start; pos < last; pos++) {
@@ -274,10 +268,7 @@ export class PbParser {
   }
 }
 
-/**
- * How the value of a field is read; idle for the wire types of groups and for those that do not
- * exist.
- */
+/** Returns the state that reads a value of this wire type, or idle for groups and invalid wire types. */
 function valueState(wireType: number): State {
   switch (wireType) {
     case 0:

@@ -1,9 +1,9 @@
 import { outOfRange } from "../bytes/uint64.ts";
 
-/** What an integer field may be given as: generated code passes the keys of maps as strings. */
+/** The accepted types of an integer field. Generated code passes map keys as strings. */
 export type Integer = number | string | bigint | { toString(): string };
 
-/** Whether it is an integer that a number does not hold exactly, given as a bigint, as text or as an object. */
+/** Whether the value is a bigint, string or object that does not convert to a safe integer. */
 export function isWide(value: Integer): boolean {
   return typeof value !== "number" && !Number.isSafeInteger(Number(value));
 }
@@ -17,12 +17,12 @@ export function unsignedBits(value: Integer): bigint {
   return integer;
 }
 
-/** The same in two's complement. Throws DT_CODEC_UINT64_RANGE. */
+/** The 64 bits in two's complement. Throws DT_CODEC_UINT64_RANGE. */
 export function signedBits(value: Integer): bigint {
   return BigInt.asUintN(64, toSigned(value));
 }
 
-/** As protobuf's zigzag has them, with the sign in the lowest bit. Throws DT_CODEC_UINT64_RANGE. */
+/** The 64 bits in zigzag encoding, with the sign in the lowest bit. Throws DT_CODEC_UINT64_RANGE. */
 export function zigzagBits(value: Integer): bigint {
   const integer = toSigned(value);
   return BigInt.asUintN(64, (integer << 1n) ^ (integer >> 63n));

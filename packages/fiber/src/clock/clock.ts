@@ -1,21 +1,21 @@
 /**
- * Time as fibers see it: the only way this package reaches the outside world.
- * `NodeClock` is the real one, `VirtualClock` the one a test moves by hand.
+ * The source of time and scheduling for fibers, and the package's only external dependency.
+ * `NodeClock` uses real time. `VirtualClock` is advanced manually, for tests.
  */
 export interface Clock {
-  /** Monotonic milliseconds with a fraction. Only differences mean anything. */
+  /** Monotonic time in fractional milliseconds. Only differences are meaningful. */
   nowMs(): number;
   /** Milliseconds since the epoch, an integer. May jump; never used for timeouts. */
   wallMs(): number;
-  /** Calls `fn` once when `nowMs()` has reached `atMs`, never from inside this call. */
+  /** Calls `fn` once when `nowMs()` reaches `atMs`, never synchronously. */
   setTimer(atMs: number, fn: () => void): TimerHandle;
   /** No effect on a timer that has fired or was cleared. */
   clearTimer(handle: TimerHandle): void;
-  /** Calls `fn` once soon, after what is now running has returned; in order of the calls. */
+  /** Calls `fn` soon after the current code returns. Deferred functions run in order. */
   defer(fn: () => void): void;
 }
 
-/** One pending timer. Belongs to the clock that made it. */
+/** A pending timer. Valid only with the clock that created it. */
 export interface TimerHandle {
   readonly atMs: number;
 }

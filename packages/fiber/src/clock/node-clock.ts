@@ -1,13 +1,13 @@
 import type { Clock, TimerHandle } from "./clock.ts";
 import { Timer, TimerHeap } from "./timer-heap.ts";
 
-/** The longest delay a Node timer takes; a later deadline is armed in steps. */
+/** The maximum delay of a Node timer. A later deadline is reached in several steps. */
 const MAX_DELAY_MS = 2 ** 31 - 1;
 
 /**
- * Real time. All pending timers share one Node timer, armed for the earliest deadline, so a
- * sleep costs a heap insertion. Accuracy: never early, usually within 2 ms after the deadline.
- * A pending timer keeps the process alive, as a Node timer does.
+ * The real-time clock. All timers share one Node timer, armed for the earliest deadline, so a sleep
+ * costs one heap insertion. Timers never fire early, and usually fire within 2 ms of the deadline.
+ * A pending timer keeps the process alive.
  */
 export class NodeClock implements Clock {
   readonly #timers = new TimerHeap();
@@ -32,8 +32,8 @@ export class NodeClock implements Clock {
   }
 
   clearTimer(handle: TimerHandle): void {
-    // The Node timer stays armed while others wait: firing once too often is cheaper than
-    // arming anew for each wait that ends before its timeout.
+    // Leave the Node timer armed while other timers are pending. A spurious wake-up is cheaper than
+    // rearming after every wait that ends before its timeout.
     if (handle instanceof Timer && this.#timers.remove(handle) && this.#timers.size === 0) {
       this.#disarm();
     }
@@ -46,7 +46,7 @@ export class NodeClock implements Clock {
   #fireDue(): void {
     this.#armed = null;
     this.#armedForMs = Infinity;
-    // Read once: a callback that sets a timer for now must not keep this loop alive.
+    // Read the time once, so that a callback that sets an immediate timer cannot keep this loop running.
     const nowMs = this.nowMs();
     try {
       for (let due = this.#timers.popDue(nowMs); due !== undefined;) {

@@ -1,6 +1,6 @@
 import type { TimerHandle } from "./clock.ts";
 
-/** A timer in a `TimerHeap`. `index` is its slot, -1 when it is not in a heap. */
+/** A timer in a `TimerHeap`. `index` is its slot, or -1 if it is not in a heap. */
 export class Timer implements TimerHandle {
   readonly atMs: number;
   readonly seq: number;
@@ -15,10 +15,7 @@ export class Timer implements TimerHandle {
   }
 }
 
-/**
- * Pending timers ordered by deadline, then by the order in which they were set.
- * A timer knows its slot, so removing one from the middle costs no search.
- */
+/** Pending timers ordered by deadline, then by insertion. Each timer stores its slot, so removal needs no search. */
 export class TimerHeap {
   readonly #slots: Timer[] = [];
   #nextSeq = 0;
@@ -27,7 +24,7 @@ export class TimerHeap {
     return this.#slots.length;
   }
 
-  /** The earliest timer, left in place. */
+  /** Returns the earliest timer without removing it. */
   peek(): Timer | undefined {
     return this.#slots[0];
   }
@@ -40,7 +37,7 @@ export class TimerHeap {
     return timer;
   }
 
-  /** False when the timer is not in this heap any more. */
+  /** Returns false if the timer is no longer in this heap. */
   remove(timer: Timer): boolean {
     const index = timer.index;
     if (index < 0 || this.#slots[index] !== timer) {
@@ -57,7 +54,7 @@ export class TimerHeap {
     return true;
   }
 
-  /** Takes the earliest timer out if its deadline is not after `nowMs`. */
+  /** Removes and returns the earliest timer if it is due at `nowMs`. */
   popDue(nowMs: number): Timer | undefined {
     const first = this.#slots[0];
     if (first === undefined || first.atMs > nowMs) {

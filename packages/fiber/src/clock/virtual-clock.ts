@@ -4,11 +4,11 @@ import { RingQueue } from "../scheduler/ring-queue.ts";
 import { Timer, TimerHeap } from "./timer-heap.ts";
 
 export interface VirtualClockOptions {
-  /** What `wallMs` starts at, in ms since the epoch. Default: 2020-01-01T00:00:00Z. */
+  /** The initial value of `wallMs`, in ms since the epoch. Default: 2020-01-01T00:00:00Z. */
   readonly wallStartMs?: number;
   /**
-   * Callbacks at one instant after which the clock throws DT_FIBER_CLOCK_LIVELOCK, because
-   * something never lets time pass. At least 1, otherwise DT_FIBER_OPTIONS. Default 10 000 000.
+   * Maximum number of callbacks at one instant before the clock throws DT_FIBER_CLOCK_LIVELOCK. A
+   * value below 1 throws DT_FIBER_OPTIONS. Default 10,000,000.
    */
   readonly maxCallbacksPerInstant?: number;
 }
@@ -18,7 +18,7 @@ export const VIRTUAL_CLOCK_DEFAULTS = {
   maxCallbacksPerInstant: 10_000_000,
 } as const;
 
-/** Checks and completes; throws DT_FIBER_OPTIONS with all problems at once. */
+/** Validates the options and applies defaults. Throws DT_FIBER_OPTIONS listing every problem. */
 function resolveVirtualClockOptions(options: VirtualClockOptions): Required<VirtualClockOptions> {
   const {
     wallStartMs = VIRTUAL_CLOCK_DEFAULTS.wallStartMs,
@@ -38,10 +38,9 @@ function resolveVirtualClockOptions(options: VirtualClockOptions): Required<Virt
 }
 
 /**
- * Time that moves only when told to. Deferred calls run in the order of `defer`, timers in the
- * order of their deadline and then of `setTimer`; all timers of one instant fire before the
- * calls they defer run, as on Node. An error thrown by a callback leaves `advance`,
- * `runUntilIdle` or `runUntil`; the clock stays usable and goes on with the next callback.
+ * A clock that is advanced manually. Deferred calls run in order. Timers fire by deadline, then in the order they were
+ * set. As in Node, all timers of one instant fire before the calls that they defer. An error in a callback propagates
+ * from `advance`, `runUntilIdle` or `runUntil`; the next call continues with the following callback.
  */
 export class VirtualClock implements Clock {
   readonly #timers = new TimerHeap();
@@ -90,12 +89,12 @@ export class VirtualClock implements Clock {
     return this.#deferred.size;
   }
 
-  /** When the earliest timer is due; null without one. */
+  /** The deadline of the earliest timer, or null if there is none. */
   get nextTimerMs(): number | null {
     return this.#timers.peek()?.atMs ?? null;
   }
 
-  /** Runs deferred calls until none is left. Timers due now fire too; time does not move. */
+  /** Runs deferred calls and due timers until none is left. Does not advance time. */
   runUntilIdle(): void {
     this.#enter("runUntilIdle");
     try {
@@ -105,7 +104,7 @@ export class VirtualClock implements Clock {
     }
   }
 
-  /** Moves time on by `ms`, stopping at each timer on the way. */
+  /** Advances time by `ms` and fires each timer at its deadline. */
   advance(ms: number): void {
     if (!(ms >= 0 && ms < Infinity)) {
       throw new FiberError({
@@ -128,8 +127,8 @@ export class VirtualClock implements Clock {
   }
 
   /**
-   * Moves from timer to timer until `condition` holds; it is asked each time nothing is left to
-   * run. False when `maxMs` passed or no timer was left before it held.
+   * Advances from timer to timer until `condition` is true, checking it whenever nothing is left to
+   * run. Returns false if `maxMs` elapses or no timer is left first.
    */
   runUntil(condition: () => boolean, maxMs: number): boolean {
     if (Number.isNaN(maxMs)) {
@@ -160,7 +159,7 @@ export class VirtualClock implements Clock {
     this.#callbackCount = 0;
   }
 
-  /** Sets the time of the next timer; false when there is none up to `untilMs`. */
+  /** Advances to the next timer. Returns false if none is due by `untilMs`. */
   #stepTo(untilMs: number): boolean {
     const next = this.#timers.peek();
     if (next === undefined || next.atMs > untilMs) {

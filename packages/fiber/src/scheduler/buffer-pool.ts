@@ -1,15 +1,15 @@
 /**
- * Lends working buffers to the fibers of one dispatcher. A buffer belongs to whoever acquired it until it is
- * released once; views of it die with the release. `SlabPool` of `@dt/codec` is one.
+ * Provides scratch buffers to the fibers of one dispatcher. The caller owns a buffer from `acquire` until `release`,
+ * and must release it only once. Releasing invalidates all views of it. `SlabPool` in `@dt/codec` implements this.
  */
 export interface BufferPool {
-  /** Of the pool's own size; its contents are undefined. */
+  /** Returns a buffer of the pool's size, with unspecified contents. */
   acquire(): Buffer;
-  /** Takes back what `acquire` returned, not a view of it. */
+  /** Returns a buffer to the pool. Pass the buffer that `acquire` returned, not a view of it. */
   release(buffer: Buffer): void;
 }
 
-/** Keeps nothing: every buffer is new and goes to the garbage collector. */
+/** Allocates a new buffer every time. */
 export class UnpooledBuffers implements BufferPool {
   readonly #bufferBytes: number;
 
@@ -22,6 +22,6 @@ export class UnpooledBuffers implements BufferPool {
   }
 
   release(_buffer: Buffer): void {
-    // Nobody else has it.
+    // The garbage collector frees the buffer.
   }
 }

@@ -6,17 +6,17 @@ import type { PerfCallback } from "./perf-callback.ts";
 import type { SchedulingPolicy } from "./scheduling-policy.ts";
 
 export interface DispatcherOptions {
-  /** Where time, timers and turns come from. Required. */
+  /** The source of time, timers and turns. Required. */
   readonly clock: Clock;
-  /** The run queue, made for this dispatcher alone. Default: a new `FifoPolicy`. */
+  /** The run queue. Must not be shared with another dispatcher. Default: a new `FifoPolicy`. */
   readonly policy?: SchedulingPolicy;
-  /** Observes turns and resumptions; null measures nothing and costs nothing. Default null. */
+  /** Observes turns and resumptions. The default, null, has no overhead. */
   readonly perf?: PerfCallback | null;
-  /** Working buffers for the fibers of all its groups. Default: new ones of 64 KiB, not kept. */
+  /** Scratch buffers for the fibers of all groups. Default: unpooled buffers of 64 KiB. */
   readonly buffers?: BufferPool;
   /**
-   * Runnables resumed in one turn before timers and I/O get a chance, 1 to 1 000 000.
-   * Default 1000. Less means earlier I/O under load, more means fewer event-loop rounds.
+   * Maximum number of runnables resumed per turn before yielding to timers and I/O, 1 to 1,000,000. Default
+   * 1000. A lower value reduces I/O latency under load; a higher one saves event loop iterations.
    */
   readonly turnBudget?: number;
   /** Used in errors. Default "dispatcher". */
@@ -34,7 +34,7 @@ export const DISPATCHER_DEFAULTS = {
 const MAX_TURN_BUDGET = 1_000_000;
 const KNOWN_KEYS: readonly string[] = ["clock", "policy", "perf", "buffers", "turnBudget", "name"];
 
-/** Checks and completes; throws DT_FIBER_OPTIONS with all problems at once. */
+/** Validates the options and applies defaults. Throws DT_FIBER_OPTIONS listing every problem. */
 export function resolveDispatcherOptions(options: DispatcherOptions): ResolvedDispatcherOptions {
   const problems: string[] = [];
   for (const key of Object.keys(options)) {

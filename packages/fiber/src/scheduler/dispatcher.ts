@@ -22,7 +22,7 @@ export class Dispatcher implements api.Dispatcher {
   readonly #failures: Error[] = [];
   #isTurnAsked = false;
   #closing: Promise<void> | null = null;
-  /** Settles `close()`; null before it and after. */
+  /** Settles the promise of `close()`. Null unless that promise is pending. */
   #endClosing: (() => void) | null = null;
   readonly #ended = Promise.withResolvers<void>();
 
@@ -87,7 +87,7 @@ export class Dispatcher implements api.Dispatcher {
       this.#failures.push(failure);
       this.clock.defer(() => this.#endClosing?.());
     } else if (!isSeen) {
-      // Nobody looks at the group's end: fail as loudly as an error in any other callback.
+      // Nothing observes the group's `shutdownFuture`, so raise an uncaught exception.
       this.clock.defer(() => {
         throw failure;
       });

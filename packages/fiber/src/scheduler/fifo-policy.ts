@@ -2,7 +2,7 @@
 import { RingQueue } from "./ring-queue.ts";
 import type { Runnable, SchedulingPolicy } from "./scheduling-policy.ts";
 
-/** Runs what became ready first. */
+/** Runs fibers in the order in which they became ready. */
 export class FifoPolicy implements SchedulingPolicy {
   readonly #ready = new RingQueue<Runnable>();
 

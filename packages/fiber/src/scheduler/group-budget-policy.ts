@@ -3,12 +3,12 @@ import { RingQueue } from "./ring-queue.ts";
 import type { Runnable, SchedulingPolicy } from "./scheduling-policy.ts";
 
 /**
- * Gives the groups turns: each runs up to `resumesPerTurn` of its runnables in order, then the next
- * group that has some. A group with thousands of ready fibers delays another by one turn at most.
+ * Schedules groups round-robin. Each group runs up to `resumesPerTurn` of its runnables in order,
+ * so a group with thousands of ready fibers delays another by at most one turn.
  */
 export class GroupBudgetPolicy implements SchedulingPolicy {
   readonly #queues = new WeakMap<object, RingQueue<Runnable>>();
-  /** Queues that hold something, in the order of their turns; the current one is not in it. */
+  /** The non-empty queues in round-robin order, excluding the current one. */
   readonly #waiting = new RingQueue<RingQueue<Runnable>>();
   readonly #resumesPerTurn: number;
   #current: RingQueue<Runnable> | null = null;

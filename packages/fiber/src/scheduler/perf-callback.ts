@@ -1,17 +1,17 @@
-/** What a `PerfCallback` is told about. */
+/** The kinds of measurement reported to a `PerfCallback`. */
 export const PerfKind = {
-  /** One turn of the dispatcher; count: runnables resumed. */
+  /** One dispatcher turn. The count is the number of runnables resumed. */
   turn: 1,
-  /** One runnable from its resumption to its next wait; count: 1. */
+  /** One runnable, from its resumption to its next wait. The count is 1. */
   resume: 2,
-  /** Event at the start of a turn; value: runnables that were ready. */
+  /** An event at the start of a turn. The value is the number of ready runnables. */
   readyCount: 3,
 } as const;
 export type PerfKind = (typeof PerfKind)[keyof typeof PerfKind];
 
 /**
- * Observes a dispatcher. Called inside its loop: must be quick, must not throw and must not
- * touch fibers. Starts and ends are properly nested: a turn holds its resumes.
+ * Observes a dispatcher. The methods run inside the dispatch loop, so they must be fast, must not throw
+ * and must not use fibers. Start and end calls are nested: a turn encloses its resumes.
  */
 export interface PerfCallback {
   onEvent(kind: PerfKind, value: number): void;

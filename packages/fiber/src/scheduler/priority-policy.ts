@@ -3,8 +3,8 @@ import { RingQueue } from "./ring-queue.ts";
 import type { Runnable, SchedulingPolicy } from "./scheduling-policy.ts";
 
 /**
- * Runs the highest priority first, and in order within one. A priority that was passed over by
- * `fairnessLimit` runs in a row gets one, so nothing starves.
+ * Runs the highest priority first, and FIFO within a priority. To prevent starvation, a priority
+ * that has been skipped `fairnessLimit` times in a row runs next.
  */
 export class PriorityPolicy implements SchedulingPolicy {
   readonly #levels: readonly RingQueue<Runnable>[] = [
@@ -13,7 +13,7 @@ export class PriorityPolicy implements SchedulingPolicy {
     new RingQueue(),
   ];
   readonly #fairnessLimit: number;
-  /** For each level, the runs in a row that were given to a higher one while it waited. */
+  /** For each priority, the number of consecutive times it was skipped while it had runnables. */
   readonly #passedOver = [0, 0, 0];
   #size = 0;
 
@@ -49,7 +49,7 @@ export class PriorityPolicy implements SchedulingPolicy {
     return runnable;
   }
 
-  /** The lowest level that was passed over too often, else the highest that waits. */
+  /** Returns the lowest starved priority, or else the highest one with runnables. */
   #next(): number {
     let highest = 0;
     for (let level = this.#levels.length - 1; level >= 0; level--) {

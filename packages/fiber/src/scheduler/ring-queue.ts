@@ -1,6 +1,6 @@
 // Hot path: per fiber switch. Bench: bench/switch.bench.ts. No closures, no allocation unless it grows.
 
-/** A first-in first-out queue over one array, doubled when full, never shifted. */
+/** A FIFO queue in a ring buffer that doubles when full. */
 export class RingQueue<T> {
   #slots: (T | undefined)[];
   #mask: number;

@@ -1,7 +1,7 @@
-/** What a dispatcher runs: a fiber that is ready, or the queued tasks of a group. */
+/** A unit of scheduling: a ready fiber, or the queued tasks of a group. */
 export interface Runnable {
   readonly name: string;
-  /** Two runnables of one group have the same object here. */
+  /** Identifies the group. Runnables of the same group share this object. */
   readonly group: object;
   /** 0 high, 1 normal, 2 low. */
   readonly priority: number;
@@ -9,13 +9,12 @@ export interface Runnable {
 }
 
 /**
- * The run queue of one dispatcher: decides which runnable is next. Each `push` is answered by
- * exactly one `pop`. A policy belongs to one dispatcher and must depend on nothing but the calls
- * it gets, or a simulated run cannot be repeated.
+ * The run queue of one dispatcher, which decides what runs next. `pop` must return each pushed
+ * runnable exactly once. A policy must be deterministic, or simulations cannot be reproduced.
  */
 export interface SchedulingPolicy {
   readonly size: number;
   push(runnable: Runnable): void;
-  /** The next one to run; null when none is queued. */
+  /** Returns the next runnable, or null if the queue is empty. */
   pop(): Runnable | null;
 }

@@ -1,14 +1,11 @@
 import type { Runnable, SchedulingPolicy } from "./scheduling-policy.ts";
 
-/**
- * Runs any of what is ready, chosen by a random sequence that depends on `seed` alone. With a
- * `VirtualClock` one seed is one run, and many seeds are many interleavings.
- */
+/** Picks a ready runnable pseudo-randomly from `seed`. With a `VirtualClock`, each seed reproduces one interleaving. */
 export class SeededPolicy implements SchedulingPolicy {
   readonly #ready: Runnable[] = [];
   #random: number;
 
-  /** `seed`: any integer; its lower 32 bits count. */
+  /** `seed` may be any integer. Only its low 32 bits are used. */
   constructor(seed: number) {
     this.#random = seed | 0;
   }
@@ -36,7 +33,7 @@ export class SeededPolicy implements SchedulingPolicy {
     return chosen;
   }
 
-  /** The next of 2^32 values: a Weyl sequence, mixed (the finaliser of MurmurHash3). */
+  /** A Weyl sequence with period 2^32, mixed by the MurmurHash3 finalizer. */
   #next(): number {
     this.#random = (this.#random + 0x9e3779b9) | 0;
     let mixed = this.#random;

@@ -3,10 +3,10 @@ import { RingQueue } from "./ring-queue.ts";
 import { setRunningFiber } from "../wait/parking.ts";
 import type { Runnable } from "./scheduling-policy.ts";
 
-/** Tasks run before other runnables get their chance. */
+/** Maximum number of tasks to run before yielding to other runnables. */
 const TASKS_PER_RESUME = 1000;
 
-/** The plain functions handed to a group from outside. They run in order, each to its end. */
+/** The functions posted to a group. They run in order, each to completion. */
 export class TaskQueue implements Runnable {
   readonly name = "tasks";
   readonly group: FiberGroup;
@@ -24,7 +24,7 @@ export class TaskQueue implements Runnable {
     return this.#tasks.size;
   }
 
-  /** True when no task waits and none is running. */
+  /** True if no task is queued or running. */
   get isIdle(): boolean {
     return this.#tasks.size === 0 && !this.#isRunning;
   }
@@ -34,7 +34,7 @@ export class TaskQueue implements Runnable {
     this.#enqueue();
   }
 
-  /** For the dispatcher: runs the tasks that are queued now, but not those they post. */
+  /** Called by the dispatcher. Runs the currently queued tasks, but not the tasks that they post. */
   run(): void {
     this.#isQueued = false;
     this.#isRunning = true;

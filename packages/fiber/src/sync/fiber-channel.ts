@@ -4,10 +4,7 @@ import type { FiberOp, WaitFinisher, Parking } from "../wait/parking.ts";
 import { RingQueue } from "../scheduler/ring-queue.ts";
 import { WaitList, type WaitTarget } from "../wait/wait-list.ts";
 
-/**
- * A bounded queue between any code of the thread and fibers. Items come out in the order they went
- * in, and takers are served in the order they came.
- */
+/** A bounded FIFO queue between fibers and other code on the same thread. Takers are served in arrival order. */
 export class FiberChannel<T extends NonNullable<unknown>> {
   readonly name: string;
   readonly capacity: number;
@@ -33,7 +30,7 @@ export class FiberChannel<T extends NonNullable<unknown>> {
     this.#putTarget = { describeWait: () => `room in channel ${name}` };
   }
 
-  /** Items in the queue; those of fibers that wait in `put` are not counted. */
+  /** The number of queued items, excluding those of fibers that wait in `put`. */
   get size(): number {
     return this.#items.size;
   }
@@ -42,9 +39,9 @@ export class FiberChannel<T extends NonNullable<unknown>> {
     return this.#isClosed;
   }
 
-  /** Adds an item without waiting; false, and nothing done, when full or closed. */
+  /** Adds an item without waiting. Returns false if the channel is full or closed. */
   offer(item: T): boolean {
-    // While fibers wait in put() the queue is full: they are let in as soon as there is room.
+    // This cannot overtake a fiber that waits in put(), because waiters are admitted as soon as there is room.
     if (this.#isClosed || this.#items.size >= this.capacity) {
       return false;
     }
@@ -52,7 +49,7 @@ export class FiberChannel<T extends NonNullable<unknown>> {
     return true;
   }
 
-  /** Adds an item, waiting for room; false when closed or when `timeoutMs` passed first. */
+  /** Adds an item, waiting for room. Returns false if the channel is closed or `timeoutMs` elapses. */
   put(item: T, timeoutMs: number = Infinity): FiberOp<boolean> {
     const wait = beginWait<boolean>(this.#putTarget, false, timeoutMs);
     if (this.#isClosed) {
@@ -66,7 +63,7 @@ export class FiberChannel<T extends NonNullable<unknown>> {
     return wait;
   }
 
-  /** The oldest item; null when there is none. */
+  /** Removes and returns the oldest item, or null if the channel is empty. */
   tryTake(): T | null {
     const item = this.#items.shift();
     if (item === undefined) {
@@ -76,7 +73,7 @@ export class FiberChannel<T extends NonNullable<unknown>> {
     return item;
   }
 
-  /** Waits for an item: null when closed and empty, or when `timeoutMs` passed first. */
+  /** Waits for an item. Returns null if the channel is closed and empty, or if `timeoutMs` elapses. */
   take(timeoutMs: number = Infinity): FiberOp<T | null> {
     const wait = beginWait<T | null>(this.#takeTarget, null, timeoutMs);
     const item = this.tryTake();
@@ -90,9 +87,9 @@ export class FiberChannel<T extends NonNullable<unknown>> {
   }
 
   /**
-   * Waits for at least one item and appends all there are to `into`, those included that came
-   * between the wake-up and the resumption: how many. 0 when closed and empty, or when `timeoutMs`
-   * passed first.
+   * Waits for at least one item, appends all available items to `into`, and returns their number.
+   * This includes items that arrive between the wake-up and the resumption. Returns 0 if the
+   * channel is closed and empty, or if `timeoutMs` elapses.
    */
   takeAll(into: T[], timeoutMs: number = Infinity): FiberOp<number> {
     const wait = beginWait<number>(this.#takeTarget, 0, timeoutMs);
@@ -107,7 +104,7 @@ export class FiberChannel<T extends NonNullable<unknown>> {
     return wait;
   }
 
-  /** Refuses further items and ends all waits; items in the queue can still be taken. */
+  /** Rejects further items and wakes all waiters. Queued items can still be taken. */
   close(): void {
     this.#isClosed = true;
     for (let node = this.#takers.head; node !== null; node = this.#takers.head) {
@@ -118,7 +115,7 @@ export class FiberChannel<T extends NonNullable<unknown>> {
     }
   }
 
-  /** Gives an item to the longest waiting taker, or queues it. */
+  /** Passes an item to the longest-waiting taker, or queues it. */
   #accept(item: T): void {
     const taker = this.#takers.head;
     if (taker === null) {
@@ -134,14 +131,14 @@ export class FiberChannel<T extends NonNullable<unknown>> {
   #admitPutter(): void {
     const putter = this.#putters.head;
     if (putter !== null) {
-      // put() is the only one to enlist here, and its payload is a T.
+      // Only put() adds to this list, and its payload is a T.
       this.#items.push(putter.payload as T);
       putter.parking.wake(true);
     }
   }
 }
 
-/** A taker that wants everything: the item that wakes it is put into `into` at once. */
+/** The state of a `takeAll` call. The item that wakes the taker is appended to `into` immediately. */
 class Drain<T extends NonNullable<unknown>> implements WaitFinisher {
   readonly into: T[];
   readonly #channel: FiberChannel<T>;

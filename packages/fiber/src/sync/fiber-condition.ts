@@ -5,8 +5,8 @@ import type { FiberOp, Parking } from "../wait/parking.ts";
 import { WaitList, type WaitTarget } from "../wait/wait-list.ts";
 
 /**
- * A place to wait for a change of shared state. A signal is not remembered: check the state, then
- * wait, in a loop. As nothing else runs between the check and the wait, no signal can get lost.
+ * A condition variable. Signals are not stored, so check the state and wait in a loop. No other
+ * code runs between the check and the wait, so a signal cannot be missed.
  */
 export class FiberCondition implements WaitTarget {
   readonly name: string;
@@ -16,12 +16,12 @@ export class FiberCondition implements WaitTarget {
     this.name = name;
   }
 
-  /** True while a fiber waits for it. */
+  /** True while a fiber is waiting. */
   get hasWaiters(): boolean {
     return !this.#waiters.isEmpty;
   }
 
-  /** Waits for a signal: true when it came, false when `timeoutMs` passed first. */
+  /** Waits for a signal. Returns false if `timeoutMs` elapses first. */
   wait(timeoutMs: number = Infinity): FiberOp<boolean> {
     const wait = beginWait<boolean>(this, false, timeoutMs);
     wait.enlist(this.#waiters, true);
@@ -30,8 +30,8 @@ export class FiberCondition implements WaitTarget {
   }
 
   /**
-   * Waits for a signal of any of `conditions`: the index of the one that came, -1 when `timeoutMs`
-   * passed first. The wait uses up one signal of one condition and leaves the others.
+   * Waits for a signal on any of `conditions` and returns that condition's index, or -1 if
+   * `timeoutMs` elapses first. Consumes exactly one signal.
    */
   static waitAny(
     conditions: readonly FiberCondition[],
@@ -42,7 +42,7 @@ export class FiberCondition implements WaitTarget {
       throw new FiberError({
         code: "DT_FIBER_ARGUMENT",
         argument: "conditions",
-        problem: "must hold at least one condition",
+        problem: "must contain at least one condition",
       });
     }
     const wait = beginWait<number>(target, -1, timeoutMs);
@@ -56,7 +56,7 @@ export class FiberCondition implements WaitTarget {
     return wait;
   }
 
-  /** Wakes the fiber that has waited longest; false when none waits. */
+  /** Wakes the longest-waiting fiber. Returns false if none is waiting. */
   signal(): boolean {
     const node = this.#waiters.head;
     if (node === null) {
@@ -66,7 +66,7 @@ export class FiberCondition implements WaitTarget {
     return true;
   }
 
-  /** Wakes every fiber that waits now, in the order they came; how many there were. */
+  /** Wakes all waiting fibers in arrival order and returns their number. */
   signalAll(): number {
     let count = 0;
     while (this.signal()) {

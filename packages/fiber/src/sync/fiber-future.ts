@@ -14,9 +14,8 @@ const COMPLETED = 1;
 const FAILED = 2;
 
 /**
- * A value, or an error, that will be there later. Any code of the thread may complete it; the
- * fibers that wait for it become ready, each in its own group and dispatcher, and run after the
- * code that completed it has returned or waits.
+ * A value or error that becomes available later. Any code on the thread may complete it. Waiting fibers then
+ * become ready in their own groups and dispatchers, and run after the completing code returns or waits.
  */
 export class FiberFuture<T> implements WaitTarget {
   readonly name: string;
@@ -44,21 +43,21 @@ export class FiberFuture<T> implements WaitTarget {
     return !this.#waiters.isEmpty || this.#listeners !== null;
   }
 
-  /** Sets the value. Throws DT_FIBER_FUTURE_COMPLETED the second time. */
+  /** Sets the value. Throws DT_FIBER_FUTURE_COMPLETED if the future is already done. */
   complete(value: T): void {
     if (!this.tryComplete(value)) {
       throw new FiberError({ code: "DT_FIBER_FUTURE_COMPLETED", future: this.name });
     }
   }
 
-  /** Sets the error its waiters will throw. Throws DT_FIBER_FUTURE_COMPLETED the second time. */
+  /** Sets the error that waiters throw. Throws DT_FIBER_FUTURE_COMPLETED if the future is already done. */
   fail(error: unknown): void {
     if (!this.tryFail(error)) {
       throw new FiberError({ code: "DT_FIBER_FUTURE_COMPLETED", future: this.name });
     }
   }
 
-  /** Like `complete`, but false instead of an error when it was done before. */
+  /** Like `complete`, but returns false if the future is already done. */
   tryComplete(value: T): boolean {
     if (this.#state !== PENDING) {
       return false;
@@ -72,7 +71,7 @@ export class FiberFuture<T> implements WaitTarget {
     return true;
   }
 
-  /** Like `fail`, but false instead of an error when it was done before. */
+  /** Like `fail`, but returns false if the future is already done. */
   tryFail(error: unknown): boolean {
     if (this.#state !== PENDING) {
       return false;
@@ -87,8 +86,8 @@ export class FiberFuture<T> implements WaitTarget {
   }
 
   /**
-   * Waits for the outcome: returns the value or throws the error. Throws DT_FIBER_TIMEOUT when
-   * `timeoutMs` pass first; the future itself goes on.
+   * Waits for the outcome, then returns the value or throws the error. Throws DT_FIBER_TIMEOUT if
+   * `timeoutMs` elapses first; the future stays pending.
    */
   wait(timeoutMs: number = Infinity): FiberOp<T> {
     const wait = beginWait<T>(this, THROW_ON_TIMEOUT, timeoutMs);
@@ -103,12 +102,12 @@ export class FiberFuture<T> implements WaitTarget {
     return wait;
   }
 
-  /** `yield* future` is `yield* future.wait()`. */
+  /** `yield* future` is equivalent to `yield* future.wait()`. */
   [Symbol.iterator](): Iterator<FiberWait, T, unknown> {
     return this.wait()[Symbol.iterator]();
   }
 
-  /** Calls `listener` when done, at once if it is done already. */
+  /** Calls `listener` when the future is done, or immediately if it already is. */
   listen(listener: FutureListener<T>): void {
     if (this.#state === PENDING) {
       this.#listeners ??= [];
@@ -136,7 +135,7 @@ export class FiberFuture<T> implements WaitTarget {
     if (this.#state === FAILED) {
       listener.onError(this.#error);
     } else {
-      // Only tryComplete leads here, and it has stored a T.
+      // Only tryComplete sets this state, and it stores a T.
       listener.onValue(this.#value as T);
     }
   }

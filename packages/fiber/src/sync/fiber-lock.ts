@@ -9,10 +9,7 @@ import {
 } from "../wait/parking.ts";
 import { WaitList, type WaitTarget } from "../wait/wait-list.ts";
 
-/**
- * Keeps a piece of work that waits in the middle from being entered twice. Fair: the lock is
- * handed over in the order in which fibers asked. Not reentrant.
- */
+/** A mutex for critical sections that contain waits. Fibers acquire it in FIFO order. Not reentrant. */
 export class FiberLock implements WaitTarget {
   readonly name: string;
   readonly #waiters = new WaitList<Parking>();
@@ -26,12 +23,12 @@ export class FiberLock implements WaitTarget {
     return this.#owner !== null;
   }
 
-  /** Waits for the lock: true when it is held, false when `timeoutMs` passed first. */
+  /** Waits for the lock. Returns true once it is acquired, or false if `timeoutMs` elapses first. */
   acquire(timeoutMs: number = Infinity): FiberOp<boolean> {
     const wait = beginWait<boolean>(this, false, timeoutMs);
     if (this.#owner === wait.fiber) {
       wait.abandon();
-      this.#refuse(`fiber ${wait.fiber.name} holds it already`);
+      this.#refuse(`fiber ${wait.fiber.name} already holds it`);
     }
     if (this.#owner === null) {
       this.#grant(wait.fiber);
@@ -43,9 +40,9 @@ export class FiberLock implements WaitTarget {
     return wait;
   }
 
-  /** Takes the lock if it is free; false when it is not. */
+  /** Acquires the lock without waiting. Returns false if it is held. */
   tryAcquire(): boolean {
-    const fiber = requireFiber(`taking lock ${this.name}`);
+    const fiber = requireFiber(`acquiring lock ${this.name}`);
     if (this.#owner !== null) {
       return false;
     }
@@ -53,7 +50,7 @@ export class FiberLock implements WaitTarget {
     return true;
   }
 
-  /** Hands the lock to the fiber that has waited longest. Only its holder may call this. */
+  /** Releases the lock to the longest-waiting fiber. Only the holder may call this. */
   release(): void {
     const fiber = requireFiber(`releasing lock ${this.name}`);
     if (this.#owner !== fiber) {

@@ -7,8 +7,8 @@ const READ = "read";
 const WRITE = "write";
 
 /**
- * Many readers or one writer. Fair: requests are granted in the order they came, so neither side
- * starves; readers next to each other in the queue go in together. Not reentrant, no upgrade.
+ * A lock for many readers or one writer. Requests are granted in FIFO order, so neither side starves. Adjacent
+ * readers in the queue are admitted together. The lock is not reentrant and cannot be upgraded.
  */
 export class FiberReadWriteLock implements WaitTarget {
   readonly name: string;
@@ -28,12 +28,12 @@ export class FiberReadWriteLock implements WaitTarget {
     return this.#writer !== null;
   }
 
-  /** Waits for a share of the lock; false when `timeoutMs` passed first. */
+  /** Acquires the lock in shared mode. Returns false if `timeoutMs` elapses first. */
   acquireRead(timeoutMs: number = Infinity): FiberOp<boolean> {
     return this.#acquire(READ, timeoutMs);
   }
 
-  /** Waits for the lock alone; false when `timeoutMs` passed first. */
+  /** Acquires the lock in exclusive mode. Returns false if `timeoutMs` elapses first. */
   acquireWrite(timeoutMs: number = Infinity): FiberOp<boolean> {
     return this.#acquire(WRITE, timeoutMs);
   }
@@ -41,7 +41,7 @@ export class FiberReadWriteLock implements WaitTarget {
   releaseRead(): void {
     const fiber = requireFiber(`releasing lock ${this.name}`);
     if (!this.#readers.delete(fiber)) {
-      this.#refuse(`fiber ${fiber.name} released a read it does not hold`);
+      this.#refuse(`fiber ${fiber.name} released a read lock it does not hold`);
     }
     fiber.noteLockReleased(this.name);
     this.#grantWaiting();
@@ -50,7 +50,7 @@ export class FiberReadWriteLock implements WaitTarget {
   releaseWrite(): void {
     const fiber = requireFiber(`releasing lock ${this.name}`);
     if (this.#writer !== fiber) {
-      this.#refuse(`fiber ${fiber.name} released a write it does not hold`);
+      this.#refuse(`fiber ${fiber.name} released a write lock it does not hold`);
     }
     this.#writer = null;
     fiber.noteLockReleased(this.name);
@@ -67,10 +67,10 @@ export class FiberReadWriteLock implements WaitTarget {
     const { fiber } = wait;
     if (this.#isHeldBy(fiber)) {
       wait.abandon();
-      this.#refuse(`fiber ${fiber.name} holds it already`);
+      this.#refuse(`fiber ${fiber.name} already holds it`);
     }
     wait.enlist(this.#waiters, mode);
-    // Granting wakes the wait before it has begun when the lock is free and nobody is ahead.
+    // If the lock is free and the queue was empty, this completes the wait before the fiber suspends.
     this.#grantWaiting();
     if (!this.#isHeldBy(fiber)) {
       wait.limit(timeoutMs);
@@ -78,7 +78,7 @@ export class FiberReadWriteLock implements WaitTarget {
     return wait;
   }
 
-  /** Lets in as many from the head of the queue as can hold the lock together. */
+  /** Admits as many waiters from the head of the queue as can hold the lock together. */
   #grantWaiting(): void {
     for (let node = this.#waiters.head; node !== null; node = this.#waiters.head) {
       const isFree = this.#writer === null && (node.payload === READ || this.#readers.size === 0);

@@ -1,6 +1,6 @@
 import { FiberFuture } from "./fiber-future.ts";
 
-/** A future of a promise's outcome: `yield* fromPromise(promise)` in a fiber. */
+/** Converts a promise to a future. In a fiber, use `yield* fromPromise(promise)`. */
 export function fromPromise<T>(promise: PromiseLike<T>, name = "promise"): FiberFuture<T> {
   const future = new FiberFuture<T>(name);
   promise.then(
@@ -10,7 +10,7 @@ export function fromPromise<T>(promise: PromiseLike<T>, name = "promise"): Fiber
   return future;
 }
 
-/** A promise of a future's outcome, for code that is not a fiber. */
+/** Converts a future to a promise, for code outside fibers. */
 export function toPromise<T>(future: FiberFuture<T>): Promise<T> {
   return new Promise<T>((resolve, reject) => {
     future.listen({ onValue: resolve, onError: reject });

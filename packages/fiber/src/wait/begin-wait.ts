@@ -4,8 +4,8 @@ import { runningFiber, type Parking, type THROW_ON_TIMEOUT } from "./parking.ts"
 import type { WaitTarget } from "./wait-list.ts";
 
 /**
- * Begins a wait of the running fiber. `onTimeout` is what the wait returns when its time is up,
- * or THROW_ON_TIMEOUT. `timeoutMs` is only checked: `Parking.limit` starts the time.
+ * Starts a wait for the running fiber. `onTimeout` is the result on timeout, or THROW_ON_TIMEOUT.
+ * This only validates `timeoutMs`; `Parking.limit` starts the timer.
  */
 export function beginWait<T>(
   target: WaitTarget,
@@ -21,7 +21,7 @@ export function beginWait<T>(
   }
   const parking = fiber.parking;
   parking.arm(target, onTimeout);
-  // The fiber's one parking serves waits of every type, one after the other.
+  // A fiber reuses one object for waits of every result type.
   return parking as Parking<T>;
 }
 

@@ -4,19 +4,19 @@ import { FiberError } from "../fiber-error.ts";
 import { currentFrames } from "../virtual-stack.ts";
 import { WaitNode, type WaitList, type WaitTarget } from "./wait-list.ts";
 
-/** What a fiber yields while it waits. Only the primitives of this package make one. */
+/** The value that a fiber yields while it waits. Only this package's primitives create one. */
 export type FiberWait = Parking;
 
 /** The body of a fiber, or a part of one called with `yield*`. */
 export type FiberGen<T> = Generator<FiberWait, T, unknown>;
 
 /**
- * A wait that has begun and must be consumed with `yield*` at once. It is the fiber's own,
- * reused object: keep the result, never the wait.
+ * A started wait, which must be consumed with `yield*` immediately. The fiber reuses this object,
+ * so store only the result.
  */
 export type FiberOp<T> = Iterable<FiberWait, T, unknown>;
 
-/** The part of a fiber that waits and locks use. */
+/** The subset of a fiber that waits and locks use. */
 export interface WaitingFiber {
   readonly name: string;
   readonly clock: Clock;
@@ -31,7 +31,7 @@ export interface WaitingFiber {
   noteLockReleased(lock: string): void;
 }
 
-/** The fiber whose code runs at this moment; null outside of fibers. */
+/** The currently running fiber, or null outside fibers. */
 export let runningFiber: WaitingFiber | null = null;
 
 /** For the dispatcher only. */
@@ -39,7 +39,7 @@ export function setRunningFiber(fiber: WaitingFiber | null): void {
   runningFiber = fiber;
 }
 
-/** The running fiber; throws DT_FIBER_OUTSIDE_FIBER without one. */
+/** Returns the running fiber. Throws DT_FIBER_OUTSIDE_FIBER if there is none. */
 export function requireFiber(operation: string): WaitingFiber {
   if (runningFiber === null) {
     throw new FiberError({ code: "DT_FIBER_OUTSIDE_FIBER", operation });
@@ -52,20 +52,20 @@ export interface WaitFinisher {
   finishWait(): unknown;
 }
 
-/** Nothing is waited for. */
+/** No wait is in progress. */
 const IDLE = 0;
-/** A primitive has registered the wait; `yield*` has not taken it up yet. */
+/** A primitive has registered the wait, but `yield*` has not consumed it yet. */
 const ARMED = 1;
-/** Like ARMED, but the fiber only lets others run. */
+/** Like ARMED, for `yieldNow`. */
 const YIELDING = 2;
-/** The fiber is suspended in it. */
+/** The fiber is suspended. */
 const PARKED = 3;
-/** The outcome is known and not handed over yet. */
+/** The outcome is known but has not been delivered. */
 const SETTLED = 4;
-/** The fiber has let others run and is queued again. */
+/** The fiber has yielded and is back in the run queue. */
 const QUEUED = 5;
 
-/** As `onTimeout`: the wait throws DT_FIBER_TIMEOUT. */
+/** Pass as `onTimeout` to make the wait throw DT_FIBER_TIMEOUT. */
 export const THROW_ON_TIMEOUT: unique symbol = Symbol("throw on timeout");
 
 const RETURNED = 0;
@@ -74,15 +74,15 @@ const TIMED_OUT = 2;
 const INTERRUPTED = 3;
 
 /**
- * The one wait a fiber can be in. It is the iterator behind `yield*` too, so parking on a list
- * allocates nothing: node, outcome and result objects belong to the fiber for life.
+ * A fiber's wait state, and also the iterator that `yield*` consumes. Waiting allocates nothing,
+ * because the fiber reuses the list node and the result objects for its lifetime.
  */
 export class Parking<T = unknown> implements Iterator<FiberWait, T, unknown> {
   readonly fiber: WaitingFiber;
   readonly #pendingResult: { done: false; value: FiberWait };
   readonly #doneResult: { done: true; value: T };
   readonly #node: WaitNode<Parking>;
-  /** Nodes after the first one, for a wait on several lists; filled on first use. */
+  /** Additional nodes for a wait on several lists, created on first use. */
   readonly #moreNodes: WaitNode<Parking>[];
   #phase: number;
   #outcome: number;
@@ -98,7 +98,7 @@ export class Parking<T = unknown> implements Iterator<FiberWait, T, unknown> {
   constructor(fiber: WaitingFiber) {
     this.fiber = fiber;
     this.#pendingResult = { done: false, value: this };
-    // The value is set before the object is handed out; see next().
+    // next() sets the value before it returns this object.
     this.#doneResult = { done: true, value: undefined as T };
     this.#node = new WaitNode<Parking>(this);
     this.#moreNodes = [];
@@ -126,17 +126,17 @@ export class Parking<T = unknown> implements Iterator<FiberWait, T, unknown> {
     return this.#phase === IDLE;
   }
 
-  /** Begun, and yielded itself instead of by `yield*`. */
+  /** True if the fiber passed the wait to `yield` instead of `yield*`. */
   get isUntaken(): boolean {
     return this.#phase !== PARKED && this.#phase !== QUEUED;
   }
 
-  /** What the fiber waits for now, in words; null when it does not wait. */
+  /** Describes the current wait, or returns null if the fiber is not waiting. */
   describe(): string | null {
     return this.#phase === PARKED && this.#target !== null ? this.#target.describeWait() : null;
   }
 
-  /** Taken up by `yield*`: first to suspend, then, resumed, to hand over the outcome. */
+  /** Called by `yield*`, first to suspend the fiber and then to deliver the outcome. */
   next(): IteratorResult<FiberWait, T> {
     const isOwn = runningFiber === this.fiber;
     if (isOwn && this.#phase === ARMED) {
@@ -159,12 +159,12 @@ export class Parking<T = unknown> implements Iterator<FiberWait, T, unknown> {
       value = this.#finisher.finishWait();
     }
     const result = this.#doneResult;
-    // beginWait() fixed T; what wakes the wait hands over a value of that type.
+    // beginWait() fixed T, and the waker passes a value of that type.
     result.value = value as T;
     return result;
   }
 
-  /** Starts a wait. An interrupt that came while the fiber did not wait is thrown here. */
+  /** Starts a wait. Throws a pending interrupt, if there is one. */
   arm(target: WaitTarget, onTimeout: unknown): void {
     if (this.#phase !== IDLE) {
       this.#refuseUnused();
@@ -179,7 +179,7 @@ export class Parking<T = unknown> implements Iterator<FiberWait, T, unknown> {
     this.#onTimeout = onTimeout;
   }
 
-  /** Queues this wait in `list`; the node's payload is `payload`. */
+  /** Appends this wait to `list`, with `payload` in its node. */
   enlist(list: WaitList<Parking>, payload: unknown): void {
     const count = this.#nodeCount;
     let node = this.#node;
@@ -196,14 +196,14 @@ export class Parking<T = unknown> implements Iterator<FiberWait, T, unknown> {
     this.#finisher = finisher;
   }
 
-  /** Ends the wait by itself after `timeoutMs`; Infinity means never, 0 at the next timer tick. */
+  /** Ends the wait after `timeoutMs`. Infinity means never, and 0 means the next timer tick. */
   limit(timeoutMs: number): void {
     if (timeoutMs !== Infinity) {
       this.#startTimer(timeoutMs);
     }
   }
 
-  /** Ends the wait as soon as everything that is ready now has run. */
+  /** Ends the wait after all currently ready runnables have run. */
   requeue(): void {
     this.#phase = YIELDING;
   }
@@ -225,7 +225,7 @@ export class Parking<T = unknown> implements Iterator<FiberWait, T, unknown> {
     list?.noteLeft();
   }
 
-  /** Forgets the wait; the fiber will be resumed by other means or has ended. */
+  /** Discards the wait. The fiber has ended or will be resumed some other way. */
   abandon(): void {
     const list = this.#node.list;
     this.#detach();
@@ -234,7 +234,7 @@ export class Parking<T = unknown> implements Iterator<FiberWait, T, unknown> {
     list?.noteLeft();
   }
 
-  /** A fiber ended, or waits anew, although a wait it began was never given to `yield*`. */
+  /** The error for a fiber that ends or waits again without having passed its previous wait to `yield*`. */
   unusedError(): FiberError {
     const waitingFor = this.#target?.describeWait() ?? "nothing";
     return new FiberError({
@@ -253,7 +253,7 @@ export class Parking<T = unknown> implements Iterator<FiberWait, T, unknown> {
 
   #yieldTurn(): IteratorResult<FiberWait, T> {
     if (this.fiber.isToBeCancelled) {
-      // Stays parked and out of the run queue, for the fiber to find and unwind.
+      // Stay out of the run queue, so that Fiber.run unwinds the fiber.
       this.#phase = PARKED;
     } else {
       this.#phase = QUEUED;
@@ -285,7 +285,7 @@ export class Parking<T = unknown> implements Iterator<FiberWait, T, unknown> {
     this.#value = value;
     const wasParked = this.#phase === PARKED;
     this.#phase = SETTLED;
-    // Armed but not parked: the fiber is running and will find the outcome at its yield*.
+    // If the fiber is not parked, it is still running and receives the outcome at its yield*.
     if (wasParked) {
       this.fiber.makeReady();
     }
@@ -306,7 +306,7 @@ export class Parking<T = unknown> implements Iterator<FiberWait, T, unknown> {
     }
   }
 
-  /** Errors are made here, inside the fiber, so that their stack is the fiber's own. */
+  /** Creates errors inside the fiber, so that they carry the fiber's stack. */
   #throwOutcome(value: unknown): never {
     if (this.#outcome === INTERRUPTED) {
       throw this.fiber.takeInterrupt();

@@ -6,14 +6,14 @@ const SLEEP: WaitTarget = { describeWait: () => "time to pass" };
 const SHUTDOWN: WaitTarget = { describeWait: () => "shutdown or time to pass" };
 const TURN: WaitTarget = { describeWait: () => "its turn" };
 
-/** Waits for `ms` milliseconds: not less, and at least until the next timer tick. */
+/** Waits at least `ms` milliseconds, and at least until the next timer tick. */
 export function sleep(ms: number): FiberOp<void> {
   const wait = beginWait<void>(SLEEP, undefined, ms);
   wait.limit(ms);
   return wait;
 }
 
-/** Sleeps, but not past the shutdown of the fiber's group: true when that was requested. */
+/** Like `sleep`, but wakes early and returns true if shutdown of the fiber's group is requested. */
 export function sleepUntilShutdown(ms: number = Infinity): FiberOp<boolean> {
   const wait = beginWait<boolean>(SHUTDOWN, false, ms);
   const { group } = wait.fiber;
@@ -26,7 +26,7 @@ export function sleepUntilShutdown(ms: number = Infinity): FiberOp<boolean> {
   return wait;
 }
 
-/** Lets everything else that is ready run first. */
+/** Yields to the other ready fibers. */
 export function yieldNow(): FiberOp<void> {
   const wait = beginWait<void>(TURN, undefined, Infinity);
   wait.requeue();

@@ -1,14 +1,14 @@
 // Hot path: per park and wake. Bench: bench/switch.bench.ts. No closures, no allocation.
 
-/** What a fiber can wait for; dumps and timeout errors quote it. */
+/** Something a fiber can wait for. Its description appears in dumps and timeout errors. */
 export interface WaitTarget {
   describeWait(): string;
 }
 
-/** The place of one parked fiber in one wait list. Reused for all waits of that fiber. */
+/** A fiber's entry in a wait list. Reused for all waits of that fiber. */
 export class WaitNode<P> {
   readonly parking: P;
-  /** What the waiter left for whoever wakes it: its meaning is the list owner's business. */
+  /** Data that the waiter passes to the waker. The list's owner defines its meaning. */
   payload: unknown;
   list: WaitList<P> | null;
   prev: WaitNode<P> | null;
@@ -23,13 +23,13 @@ export class WaitNode<P> {
   }
 }
 
-/** Parked fibers in the order they came; any of them can leave from the middle. */
+/** A doubly linked FIFO list of waiting fibers. */
 export class WaitList<P> {
   readonly #onLeave: (() => void) | null;
   #head: WaitNode<P> | null = null;
   #tail: WaitNode<P> | null = null;
 
-  /** `onLeave` is called after a waiter gave up: its time was up or it was interrupted. */
+  /** `onLeave` is called after a waiter times out or is interrupted. */
   constructor(onLeave: (() => void) | null = null) {
     this.#onLeave = onLeave;
   }
@@ -75,7 +75,7 @@ export class WaitList<P> {
     node.payload = undefined;
   }
 
-  /** For the parking: a node was removed without having been woken by the owner of the list. */
+  /** Called when a node was removed by something other than the list's owner. */
   noteLeft(): void {
     this.#onLeave?.();
   }

@@ -14,14 +14,14 @@ import { ADMIN_COMMAND } from "../transport/wire/commands.ts";
 import type { RaftClient } from "./raft-client.ts";
 
 export interface AdminCallOptions {
-  /** Milliseconds for the whole call. Default 60 000. */
+  /** Timeout for the whole call in milliseconds. Default 60,000. */
   readonly timeoutMs?: number;
 }
 
 export interface ChangeMembersOptions extends AdminCallOptions {
-  /** Make voters of nodes that have not caught up: the group may stand still until they have. Default false. */
+  /** Promotes nodes to voters even if they have not caught up. The group may stall until they do. Default false. */
   readonly force?: boolean;
-  /** Take nodes back that were members before, see `ChangeOptions` of a group. Default false. */
+  /** Allows former members to rejoin; see `ChangeOptions.mayReturn`. Default false. */
   readonly mayReturn?: boolean;
 }
 
@@ -33,16 +33,18 @@ export interface PreparedChange {
 }
 
 const DEFAULT_TIMEOUT_MS = 60_000;
-/** A change of members leaves this part of its time, within the limit, for the answer that says what holds it up. */
+/**
+ * A membership change reserves this fraction of its timeout, up to the limit, so the leader can report what blocks it.
+ */
 const RESPONSE_PART = 0.2;
 const MAX_RESPONSE_MS = 1000;
-/** The longest time that a request can carry. */
+/** The maximum timeout that a request can carry. */
 const MAX_CHANGE_MS = 0x7fff_ffff;
 
 /**
- * Administration of one group, by way of its leader. Every call is repeated at the next leader when it has to be,
- * and may be repeated after any error: what is done stays done. Rejects with a `RaftError`, or with an `RpcError`
- * whose `remoteCode` names why the leader refused.
+ * Administers one group through its leader. Calls are retried on a new leader as needed, and the
+ * caller may retry after any error without undoing completed steps. Calls reject with a `RaftError`,
+ * or with an `RpcError` whose `remoteCode` is the leader's reason for the rejection.
  */
 export class RaftAdmin {
   readonly #client: RaftClient;
@@ -53,7 +55,7 @@ export class RaftAdmin {
     this.#groupId = groupId;
   }
 
-  /** The group as its leader sees it: the members, and how far each is. */
+  /** Returns the leader's view of the group, including the members and their replication progress. */
   async status(options?: AdminCallOptions): Promise<GroupStatus> {
     const { status } = await this.#call({ ...NOTHING, look: {} }, options?.timeoutMs);
     if (status === undefined) {
@@ -62,7 +64,7 @@ export class RaftAdmin {
     return status;
   }
 
-  /** The whole way to other members; resolves when they are decided and nothing is left to do. */
+  /** Performs a complete membership change. Resolves when the final configuration is committed. */
   async changeMembers(target: MemberTarget, options: ChangeMembersOptions = {}): Promise<void> {
     const timeoutMs = options.timeoutMs ?? DEFAULT_TIMEOUT_MS;
     const answerMs = Math.min(timeoutMs * RESPONSE_PART, MAX_RESPONSE_MS);
@@ -71,17 +73,17 @@ export class RaftAdmin {
       target: setOf(target),
       force: options.force === true,
       mayReturn: options.mayReturn === true,
-      /** Read for each attempt: the next leader has what is left. */
+      /** Evaluated per attempt, so that a new leader gets the remaining time. */
       get timeoutMs(): number {
         const leftMs = Math.ceil(endMs - performance.now());
-        // 0 leaves the time to the leader.
+        // 0 selects the leader's default.
         return timeoutMs === 0 ? 0 : Math.min(Math.max(1, leftMs), MAX_CHANGE_MS);
       },
     };
     await this.#call({ ...NOTHING, change }, timeoutMs);
   }
 
-  /** Makes the configuration joint; resolves with its index when it is committed. */
+  /** Enters a joint configuration. Resolves with its index when it is committed. */
   async prepareConfigChange(change: PreparedChange, options?: AdminCallOptions): Promise<number> {
     const prepare = {
       oldVoters: [...change.oldVoters],
@@ -92,21 +94,21 @@ export class RaftAdmin {
     return (await this.#call({ ...NOTHING, prepare }, options?.timeoutMs)).index;
   }
 
-  /** Ends the joint configuration of that index in favour of the new members. */
+  /** Leaves the joint configuration at `prepareIndex` and adopts the new members. */
   async commitConfigChange(prepareIndex: number, options?: AdminCallOptions): Promise<number> {
     const commit = { prepareIndex };
     return (await this.#call({ ...NOTHING, commit }, options?.timeoutMs)).index;
   }
 
-  /** Ends the joint configuration of that index in favour of the old members. */
+  /** Leaves the joint configuration at `prepareIndex` and reverts to the old members. */
   async abortConfigChange(prepareIndex: number, options?: AdminCallOptions): Promise<number> {
     const abort = { prepareIndex };
     return (await this.#call({ ...NOTHING, abort }, options?.timeoutMs)).index;
   }
 
-  /** Makes a voter the leader, 0 = the one that has most of the log; resolves with who leads. */
+  /** Transfers leadership to a voter, or to the most up-to-date one if `to` is 0. Resolves with the new leader's id. */
   async transferLeadership(to: NodeId = 0, options?: AdminCallOptions): Promise<NodeId> {
-    // Repeated without a name, it would take the lead from whoever has just got it.
+    // Without a target, a retry would take leadership away from the new leader.
     const request = { ...NOTHING, transfer: { to } };
     return (await this.#call(request, options?.timeoutMs, to !== 0)).leaderId;
   }

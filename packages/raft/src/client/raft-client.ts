@@ -40,30 +40,31 @@ const ALL_GROUPS: ReadonlySet<number> = new Set();
 const REFRESH_MS = 5000;
 const LOCATE_MS = 1000;
 const MAX_WAITING_CALLS = 500_000;
-/** What the answer to gathered calls may need. */
+/** The frame size that the response to a batch of calls may need. */
 const GATHERED_FRAME_BYTES = 128 << 10;
-/** The longest time that a timer takes. */
+/** The maximum delay of a Node timer. */
 const MAX_TIMER_MS = 0x7fff_ffff;
 
 export interface RaftClientOptions {
-  /** Some nodes of the cluster; the others are learned from hints. */
+  /** Addresses of one or more cluster nodes. The client discovers the others. */
   readonly endpoints: readonly Endpoint[];
-  /** Milliseconds that a call may take, retries included. Default 10 000. */
+  /** Default timeout of a call in milliseconds, including retries. Default 10,000. */
   readonly timeoutMs?: number | undefined;
-  /** Milliseconds between looks at who the members are. Default 5000. */
+  /** Interval between membership refreshes in milliseconds. Default 5000. */
   readonly refreshMs?: number | undefined;
   /**
-   * Calls to one group that may wait until its leader is known or has room for them; more fail with DT_RPC_FLOW_CONTROL.
-   * Default 500 000, which take about 270 MB with small keys and values.
+   * Maximum number of calls per group that may wait for a leader or for connection capacity. Further calls fail
+   * with DT_RPC_FLOW_CONTROL. Default 500,000, which takes about 270 MB with small keys and values.
    */
   readonly maxWaitingCalls?: number | undefined;
-  /** For the connections; see @dt/rpc. */
+  /** Connection options; see `@dt/rpc`. */
   readonly rpc?: LinkOptions | undefined;
 }
 
 /**
- * Calls the leader of a group, whoever that is. What certainly was not executed (no connection, not the leader,
- * stopping) is repeated until the deadline; what may have been executed is repeated only when it is idempotent.
+ * A client that finds and calls the leader of a group. A call that definitely did not execute (no
+ * connection, not the leader, node stopping) is retried until its deadline. A call that may have
+ * executed is retried only if it is idempotent or runs in a session.
  */
 export class RaftClient {
   readonly #timeoutMs: number;
@@ -115,16 +116,21 @@ export class RaftClient {
     );
   }
 
-  /** What a call may take that has no time of its own. */
+  /** The default timeout of a call in milliseconds. */
   get timeoutMs(): number {
     return this.#timeoutMs;
   }
 
   /**
-   * One call to the leader of `groupId`. Rejects with DT_RAFT_NO_LEADER (never executed),
-   * DT_RAFT_GROUP_NOT_FOUND (no node has the group), DT_RAFT_OUTCOME_UNKNOWN (may have been executed), DT_RAFT_CANCELLED
-   * (by the signal), DT_RAFT_OPTIONS for a time that is no number, or the `RpcError` of a coded rejection; those of the group
-   * itself have its code, such as DT_RAFT_NO_SPACE.
+   * Calls the leader of `groupId`. Rejects with one of:
+   *
+   * - DT_RAFT_NO_LEADER: the call did not execute.
+   * - DT_RAFT_GROUP_NOT_FOUND: no node hosts the group.
+   * - DT_RAFT_OUTCOME_UNKNOWN: the call may have executed.
+   * - DT_RAFT_CANCELLED: the signal was aborted.
+   * - DT_RAFT_OPTIONS: the timeout is NaN.
+   * - The `RpcError` of a coded rejection. If the group rejected the call, `code` is the group's,
+   *   such as DT_RAFT_NO_SPACE.
    */
   call<A, T>(
     command: number,
@@ -147,9 +153,10 @@ export class RaftClient {
   }
 
   /**
-   * For who gathers calls to send them as one. `send` runs once, before the next call to the group, whoever makes or gathers it, and
-   * before this client closes: so no later call overtakes them. False, and it never runs, where each call has to count by itself:
-   * while calls wait for a leader or for room, and with frames of less than 128 KiB.
+   * Registers a flush function for a caller that batches calls. `send` runs once, before the next call
+   * or batch for the group and before the client closes, so later calls cannot overtake the batch.
+   * Returns false, and never runs `send`, if calls must be sent individually: while they wait for a
+   * leader or for capacity, or if frames are limited to less than 128 KiB.
    */
   gather(groupId: number, send: () => void): boolean {
     const route = this.#router.routeOf(groupId);
@@ -193,12 +200,12 @@ export class RaftClient {
   }
 
   /**
-   * Opens a stream at the leader of `groupId`, and opens it again after a break: `request` makes the request of each
-   * attempt from the last message that has come, null before the first one. It is called when the reader has taken every
-   * message and asks for more, so a request for what follows that message misses nothing and gets nothing twice.
+   * Opens a stream on the leader of `groupId` and reopens it after an interruption. `request` builds each attempt's
+   * request from the last message received, or from null before the first. It is called only after the reader has
+   * consumed all messages and asks for more, so resuming after `last` neither skips nor duplicates a message.
    *
-   * The loop ends when the node ends the stream in good order. It throws as `call` rejects; `mayHaveExecuted` then
-   * speaks of the last attempt.
+   * Iteration ends when the node ends the stream normally. It throws the same errors as `call`;
+   * `mayHaveExecuted` refers to the last attempt.
    */
   stream<D extends ServiceDefinition, K extends StreamingKey<D>>(
     method: ServiceMethod<D, K>,
@@ -222,7 +229,7 @@ export class RaftClient {
     return this.#streams.open(method, groupId, next, options, this.#timeoutMs);
   }
 
-  /** What the node at `endpoint` says about itself and its groups. */
+  /** Returns the status of the node at `endpoint` and of its groups. */
   status(endpoint: Endpoint, timeoutMs: number = this.#timeoutMs): Promise<StatusReply> {
     return this.#statusOf(endpoint, ALL_GROUPS, timeoutMs);
   }
@@ -238,7 +245,7 @@ export class RaftClient {
     return client.call(STATUS_COMMAND, 0, timeoutMs, encodeGroupIds, groupIds, decodeStatusReply);
   }
 
-  /** Has one node take a snapshot of a group now; resolves when it is durable there. */
+  /** Makes one node take a snapshot of a group now. Resolves when the snapshot is durable on that node. */
   async takeSnapshot(
     endpoint: Endpoint,
     groupId: number,
@@ -258,25 +265,26 @@ export class RaftClient {
   }
 
   /**
-   * For services of one node, whatever its groups are: `createClient` of @dt/rpc calls them, with `waitForConnection: true`.
+   * Returns a channel for calling a specific node's services. Pass it to `createClient` of
+   * `@dt/rpc` with `waitForConnection: true`.
    */
   channelTo(endpoint: Endpoint): Channel {
     return this.#links.hold(endpoint).client;
   }
 
-  /** As `channelTo`, with a connection. Rejects as soon as an attempt to connect fails, and when `signal` is aborted. */
+  /** Like `channelTo`, but connects first. Rejects if a connection attempt fails or `signal` is aborted. */
   async connectTo(endpoint: Endpoint, signal?: AbortSignal): Promise<Channel> {
     const { client } = this.#links.hold(endpoint);
     await client.connect(signal === undefined ? {} : { signal });
     return client;
   }
 
-  /** The nodes this client knows, configured and learned. */
+  /** Returns the known nodes, both configured and discovered. */
   endpoints(): Endpoint[] {
     return this.#links.all().map((link) => link.endpoint);
   }
 
-  /** Fails what is in flight and closes every connection. Idempotent. */
+  /** Fails all in-flight calls and closes all connections. Idempotent. */
   async close(): Promise<void> {
     for (const route of this.#router.routes()) {
       route.sendGathered();
@@ -291,7 +299,7 @@ export class RaftClient {
     return this.close();
   }
 
-  /** Has the signal end the call; false when it has done so already. */
+  /** Attaches the signal to the call. Returns false if the signal is already aborted. */
   #heed(signal: AbortSignal, call: ClientCall): boolean {
     call.abort = new CallAbort(signal, () => this.#router.cancel(call));
     if (signal.aborted) {
@@ -300,7 +308,7 @@ export class RaftClient {
     return !signal.aborted;
   }
 
-  /** Where nodes say that a group lives which they do not have; those of earlier versions say nothing. */
+  /** Asks connected nodes where a group is hosted. Nodes of older versions do not support this request. */
   async #locate(groupId: number): Promise<Endpoint[]> {
     const answers = await Promise.allSettled(
       this.#links
@@ -313,7 +321,7 @@ export class RaftClient {
     return answers.flatMap((answer) => (answer.status === "fulfilled" ? answer.value : []));
   }
 
-  /** A node that is no member any more. What it has been asked it answers or refuses within a moment. */
+  /** Drops a node that is no longer a member. Such a node completes or rejects its pending calls promptly. */
   #forget(name: string): void {
     const link = this.#links.remove(name);
     if (link !== null) {

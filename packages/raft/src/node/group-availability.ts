@@ -1,17 +1,17 @@
 import type { RaftCore } from "../core/raft-core.ts";
 import { type LeaderHint, RaftError } from "../errors.ts";
 
-/** Why a group refuses: it does not lead, takes nothing more, or runs no more. */
+/** Tracks why a group rejects requests: it is not the leader, is draining, or has stopped. */
 export class GroupAvailability {
   readonly #core: RaftCore;
   readonly #nowMs: () => number;
-  /** -1 = a leader is known. */
+  /** -1 while a leader is known. */
   #leaderlessSinceMs: number;
-  /** Made when somebody needs it: elections of thousands of groups would make as many stack traces. */
+  /** Created lazily, so that elections in thousands of groups do not each capture a stack trace. */
   #notLeader: RaftError | null = null;
-  /** Why the group runs no more: it was closed, or has failed. */
+  /** Set when the group has been closed or has failed. */
   stopped: RaftError | null = null;
-  /** What every new write and read gets: set before the group stops when it is to end well. */
+  /** The error for new writes and reads. A graceful shutdown sets it before the group stops. */
   rejection: RaftError | null = null;
 
   constructor(core: RaftCore, nowMs: () => number) {
@@ -20,13 +20,13 @@ export class GroupAvailability {
     this.#leaderlessSinceMs = nowMs();
   }
 
-  /** What everybody gets who asks this node for what only the leader does. */
+  /** The error for requests that only the leader can serve. */
   get notLeader(): RaftError {
     this.#notLeader ??= new RaftError({ code: "DT_RAFT_NOT_LEADER", leader: this.leader() });
     return this.#notLeader;
   }
 
-  /** The group runs on only for what it has taken. */
+  /** Rejects new requests and lets accepted ones complete. */
   drain(rejection: RaftError): void {
     this.rejection ??= rejection;
   }
@@ -36,18 +36,18 @@ export class GroupAvailability {
     this.rejection = error;
   }
 
-  /** The leader as this node knows it, or null. */
+  /** Returns the known leader, or null. */
   leader(): LeaderHint | null {
     const { leaderId, configuration } = this.#core;
     return configuration.members.find((member) => member.nodeId === leaderId) ?? null;
   }
 
-  /** For how long this node has known no leader; 0 = it knows one. */
+  /** How long this node has been without a known leader; 0 if it has one. */
   get leaderlessMs(): number {
     return this.#leaderlessSinceMs < 0 ? 0 : Math.max(1, this.#nowMs() - this.#leaderlessSinceMs);
   }
 
-  /** Another one leads, or it or its address is known only now. */
+  /** Called when the leader or its address has changed or become known. */
   onLeaderChange(): void {
     if (this.#core.leaderId !== 0) {
       this.#leaderlessSinceMs = -1;

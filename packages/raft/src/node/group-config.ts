@@ -19,43 +19,40 @@ import type { RaftTransport } from "./transport.ts";
 
 export type { Member } from "../entry/config-payload.ts";
 
-/** The third vote of a group with two replicas, see the README. */
+/** The witness of a group with two replicas: a tie-breaking voter that stores no log. */
 export interface GroupWitness {
   readonly store: WitnessStore;
-  /** The witness that the group starts with; counts as long as the log holds no configuration. Default none. */
+  /** The id of the group's initial witness. Applies only while the log has no configuration. Default: none. */
   readonly nodeId?: NodeId | undefined;
 }
 
-/** The members of `GroupConfig` that the parts of a group read. */
+/** The fields of `GroupConfig` that the group's components read. */
 export interface BaseGroupConfig<R> extends GroupHooks {
   readonly groupId: number;
-  /** Which life of its id the group is, the same on every member. Default 1. */
+  /** Distinguishes groups that reuse the same id. Must be equal on all members. Default 1. */
   readonly incarnation?: number | undefined;
   readonly nodeId: NodeId;
-  /**
-   * The voters that the group starts with; counts as long as the log holds no configuration. Empty for a node
-   * that waits to be added by the others.
-   */
+  /** The initial voters. Applies only while the log has no configuration. Empty for a node that waits to be added. */
   readonly members: readonly Member[];
   readonly stateMachine: StateMachine<R>;
   /** Opened and closed by the group. */
   readonly log: RaftLog;
-  /** Opened and closed by the group. Without one it takes no snapshots and its log is never cut. */
+  /** Opened and closed by the group. Without a store, the group takes no snapshots and never compacts its log. */
   readonly snapshots?: SnapshotStore | undefined;
-  /** Default: a group without a witness. */
+  /** Default: no witness. */
   readonly witness?: GroupWitness | undefined;
-  /** Names this start of this node's store to witnesses. */
+  /** Identifies this run of the node's store to witnesses. */
   readonly storeRun?: StoreRun | undefined;
-  /** As in `ServedGroup`. */
+  /** See `ServedGroup.firstLeader`. */
   readonly firstLeader?: NodeId | undefined;
-  /** As in `ServedGroup`. */
+  /** See `ServedGroup.assumedLevel`. */
   readonly assumedLevel?: number | undefined;
   readonly options: ResolvedGroupOptions;
-  /** Seeds the election timeouts; different on every node. */
+  /** Seeds the election timeouts. Must differ between nodes. */
   readonly seed: number;
-  /** Called once when the group stops by itself, because its log or its state machine failed. */
+  /** Called once if the group stops because its log or state machine failed. */
   readonly onFailed?: ((error: RaftError) => void) | undefined;
-  /** Called once when a group that was open is closed, whoever did it. */
+  /** Called once when an open group is closed, for any reason. */
   readonly onClosed?: (() => void) | undefined;
 }
 
@@ -64,26 +61,26 @@ export interface GroupDeps {
   readonly clock: Clock;
   readonly transport: RaftTransport;
   readonly logger: Logger;
-  /** Default: nothing is measured. */
+  /** Collects the group's metrics. Default: none. */
   readonly meter?: GroupMeter | undefined;
-  /** Hears what those throw who wait for writes and reads. Default: it stops the group, as a mistake of its own does. */
+  /** Receives errors thrown by the callbacks of writes and reads. By default, such an error stops the group. */
   readonly onWaiterError?: ((error: unknown) => void) | undefined;
-  /** 64 bits that nobody can guess, for the secret of a session; only where this node leads. */
+  /** Returns 64 unpredictable bits for a session secret. Called only on the leader. */
   readonly drawSecret: () => bigint;
-  /** Snapshots on their way, over all groups of the host. Default: a group for itself. */
+  /** Limits concurrent snapshot transfers across the node's groups. Default: not shared. */
   readonly snapshotSlots?: SnapshotSlots;
-  /** What all groups of the node share of its memory. Default: a group for itself. */
+  /** The memory budget shared by the node's groups. Default: not shared. */
   readonly memory?: NodeMemory;
-  /** What all groups of the node get their ticks from. Default: a group for itself. */
+  /** The ticker shared by the node's groups. Default: not shared. */
   readonly ticker?: Ticker;
-  /** Where the groups of the node sleep that have nothing to do. Default: they stay awake. */
+  /** Lets the node's idle groups become quiescent and stop sending their own heartbeats. Default: they never do. */
   readonly sleeping?: QuiescentGroups;
   /** @deprecated Ignored. */
   readonly crowd?: unknown;
   /** @deprecated Ignored. */
   readonly cruising?: unknown;
-  /** Aborted when the server closes: ends a repair of the log that is in flight, and closes a log that is too damaged. */
+  /** Aborted when the server closes. Cancels a log repair in progress and closes a log that is too corrupt to use. */
   readonly closing?: AbortSignal;
-  /** Called before a damaged log is repaired: the others must be able to ask this node meanwhile. */
+  /** Called before a corrupt log is repaired. The host must let other members query this node during the repair. */
   readonly onRepair?: () => Promise<void>;
 }

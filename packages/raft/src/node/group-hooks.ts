@@ -6,20 +6,16 @@ import type { GroupAvailability } from "./group-availability.ts";
 import type { Logger } from "./logger.ts";
 
 /**
- * What a program hears of its group. Both are called after a turn of the group, so they may call anything of it. One
- * that throws, or rejects, is logged and counted, and the group goes on.
+ * Callbacks for group events. They run after a turn, so they may call any method of the group. If
+ * one throws or rejects, the error is logged and counted, and the group continues.
  */
 export interface GroupHooks {
   /**
-   * With the term when this node leads and its state machine holds everything that was committed before, so that a
-   * proposal makes sense; with null when it leads no more, also when the group stops. The two alternate, and the terms
-   * ascend.
+   * Called with the term once this node is the leader and has applied all previously committed entries. Called with
+   * null when it loses leadership or the group stops. Terms and null alternate, and terms increase.
    */
   readonly onLeading?: ((term: number | null) => void) | undefined;
-  /**
-   * After a turn in which entries were applied, or a snapshot of another member took their place: once, with the
-   * newest index.
-   */
+  /** Called with the applied index, once after each turn that applied entries or installed a snapshot. */
   readonly onApplied?: ((index: number) => void) | undefined;
 }
 
@@ -36,13 +32,13 @@ export class HookCaller {
   readonly #parts: HookParts;
   readonly #onLeading: (term: number | null) => unknown;
   readonly #onApplied: (index: number) => unknown;
-  /** What `onLeading` was told last; 0 = null, or nothing yet. */
+  /** The last term passed to `onLeading`; 0 for null or if it has not been called. */
   #toldTerm = 0;
   #toldIndex: number;
-  /** The last term in which this node was seen to lead, and what was committed then. */
+  /** The last term in which this node was seen as leader, and the commit index at that time. */
   #seenTerm = 0;
   #committedIndex = 0;
-  /** Calls that threw or rejected. */
+  /** The number of hook calls that threw or rejected. */
   failures = 0;
 
   constructor(parts: HookParts, { onLeading = ignore, onApplied = ignore }: GroupHooks) {
@@ -68,7 +64,7 @@ export class HookCaller {
     }
   }
 
-  /** This node leads no more. */
+  /** Reports the loss of leadership. */
   stop(): void {
     if (this.#toldTerm !== 0) {
       this.#toldTerm = 0;
@@ -101,10 +97,10 @@ export class HookCaller {
   readonly #onFailure = (error: unknown): void => {
     const { groupId, logger } = this.#parts;
     this.failures++;
-    logger.error({ groupId, err: error }, "a hook of the group failed");
+    logger.error({ groupId, err: error }, "group hook failed");
   };
 }
 
 function ignore(): void {
-  // The group has only the other hook.
+  // The default for a hook that is not set.
 }

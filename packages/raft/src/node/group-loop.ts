@@ -26,18 +26,18 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
   readonly #clock: Clock;
   readonly #stateMachine: StateMachine<R>;
   #isInTurn = false;
-  /** With so many bytes written the group is looked at soon. */
+  /** When the total of written bytes reaches this, the group requests an early tick. */
   #lookBytes = 0;
   readonly #config: BaseGroupConfig<R>;
   readonly #deps: GroupDeps;
   readonly #ticks: GroupTicks<R>;
-  /** The group cannot go on. */
+  /** Stops the group after a fatal error. */
   readonly #onError: (cause: unknown) => void;
   readonly #readFastPath: ReadFastPath<R>;
   #nextRetryMs = 0;
-  /** As the log of the program says; 0 for none. */
+  /** The last leader that was logged; 0 for none. */
   #leaderId = 0;
-  /** A signal given within a turn is followed by the next one at once: nothing else would run in between. */
+  /** Run deferred, because a signal given within a turn starts the next turn without letting other work run. */
   readonly #goOn = (): void => this.#parts.signal.give();
 
   constructor(
@@ -64,7 +64,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
         : new TurnTimes(config.groupId, meter, parts.core, () => clock.nowMs());
   }
 
-  /** The group's fiber: there are turns as long as it lives. */
+  /** The group's fiber. Turns run for as long as it is alive. */
   *run(): FiberGen<void> {
     const { hooks, signal } = this.#parts;
     signal.start(this);
@@ -86,7 +86,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
     }
   }
 
-  /** The disk is full: writes are tried again in a while. */
+  /** Schedules a retry of the writes after the disk was full. */
   onNoSpace(): void {
     this.#nextRetryMs = this.#clock.nowMs() + this.#config.options.noSpaceRetryMs;
     this.#ticks.hurry();
@@ -139,7 +139,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
     while (availability.stopped === null && core.hasOutput) {
       const output = core.take();
       if (output.leadershipLost) {
-        // Whose entry is committed already gets its answer.
+        // Respond to the proposals that are already committed.
         this.#apply(nowMs, wallMs, true);
         proposals.loseLeadership(wasTransferring, nowMs);
       }
@@ -148,7 +148,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
     executor.endTurn();
     this.#apply(nowMs, wallMs, reads.queue.count > 0);
     if (reads.queue.count > 0 && (core.isRemoved || core.isForsaken(nowMs))) {
-      // What they wait for is applied elsewhere, and not here any more.
+      // This node will never apply the entries that these reads are waiting for.
       reads.queue.failAll(availability.notLeader);
     }
     proposals.releaseHeld(nowMs);
@@ -203,7 +203,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
     const { levels, snapshots, availability } = this.#parts;
     this.#ticks.hurry();
     if (output.level !== null) {
-      this.#deps.logger.info({ groupId, level: output.level }, "the log reaches a level");
+      this.#deps.logger.info({ groupId, level: output.level }, "log reached a new feature level");
       levels.raise(output.level);
       this.#deps.transport.setLevel?.(groupId, output.level);
     }
@@ -214,7 +214,7 @@ export class GroupLoop<R> implements TurnTaker, WriteListener {
       availability.onLeaderChange();
     }
     if (output.roleChange !== null) {
-      // Groups that find no leader try forever, and a node may have thousands of them.
+      // Log leaderless rounds at debug level. They repeat indefinitely, possibly in thousands of groups.
       const { leaderId } = output.roleChange;
       const level = leaderId === 0 && this.#leaderId === 0 ? "debug" : "info";
       this.#leaderId = leaderId;

@@ -3,45 +3,45 @@ import { KNOWN_LEVEL } from "../entry/level-payload.ts";
 import { DEFAULT_CORE_OPTIONS, type CoreOptions } from "../core/options.ts";
 import { checker } from "../errors.ts";
 
-/** Timing and limits of one group. All optional; unknown names are refused. */
+/** Timing and limits of a group. All are optional. Unknown names are rejected. */
 export interface GroupOptions extends Partial<CoreOptions> {
   /**
-   * Milliseconds between looks at the clock. Default 50; at most half of `heartbeatMs`. Where the election timeouts are
-   * less than four of them apart, the group looks more often.
+   * Interval between timer checks in milliseconds, at most half of `heartbeatMs`. The group ticks
+   * faster if the election timeout range spans fewer than four ticks. Default 50.
    */
   readonly tickMs?: number;
-  /** Writes that may wait. Default 50 000. Beyond it a write gets DT_RAFT_PROPOSALS_FULL. */
+  /** Maximum number of pending writes. Further writes fail with DT_RAFT_PROPOSALS_FULL. Default 50,000. */
   readonly maxPendingProposals?: number;
-  /** Bytes of the writes that may wait. Default 256 MiB. */
+  /** Maximum total size of pending writes in bytes. Default 256 MiB. */
   readonly maxPendingBytes?: number;
-  /** Reads that may wait for a confirmation. Default 100 000. */
+  /** Maximum number of reads waiting for confirmation. Default 100,000. */
   readonly maxPendingReads?: number;
   /**
-   * Bytes of committed entries that a leader keeps in memory because its own disk has not taken them. Beyond it another
-   * voter is to lead, else writes get DT_RAFT_PROPOSALS_FULL. Default 64 MiB.
+   * Maximum bytes of committed entries that a leader holds in memory because its own disk has not synced them. Beyond
+   * this, it transfers leadership or, failing that, rejects writes with DT_RAFT_PROPOSALS_FULL. Default 64 MiB.
    */
   readonly maxUnsyncedBytes?: number;
-  /** Largest payload of one entry. Default 2 MiB; must fit into a frame and a log segment. */
+  /** Maximum payload size of an entry. Must fit in a frame and in a log segment. Default 2 MiB. */
   readonly maxEntryBytes?: number;
-  /** Milliseconds between tries to write when the disk is full. Default 1000. */
+  /** Interval between write retries in milliseconds while the disk is full. Default 1000. */
   readonly noSpaceRetryMs?: number;
-  /** Milliseconds after which a snapshot is taken, when anything was applied. Default 3 600 000. */
+  /** Takes a snapshot after this many milliseconds, if any entry was applied. Default 3,600,000. */
   readonly snapshotEveryMs?: number;
-  /** Bytes of log after which a snapshot is taken. Default 1 GiB. */
+  /** Takes a snapshot after this many bytes of log. Default 1 GiB. */
   readonly snapshotEveryBytes?: number;
-  /** Entries after which a snapshot is taken. Default 100 000 000. */
+  /** Takes a snapshot after this many entries. Default 100,000,000. */
   readonly snapshotEveryEntries?: number;
-  /** Snapshots kept. Default 2, so that a damaged one has another behind it. */
+  /** Number of snapshots to keep. Default 2, which leaves a fallback if the latest is corrupt. */
   readonly snapshotKeep?: number;
-  /** Entries kept in the log behind the oldest snapshot, for followers that lag. Default 100 000. */
+  /** Number of log entries to keep before the oldest snapshot, for lagging followers. Default 100,000. */
   readonly snapshotTailEntries?: number;
-  /** Fewer of them where they would take more, by the mean size of the entries applied. Default: no limit. */
+  /** Limits those entries to this many bytes, estimated from the mean size of applied entries. Default: no limit. */
   readonly snapshotTailBytes?: number;
-  /** Bytes of one message of a snapshot transfer. Default 256 KiB; must fit into a frame. */
+  /** Chunk size of a snapshot transfer in bytes. Must fit in a frame. Default 256 KiB. */
   readonly snapshotChunkBytes?: number;
-  /** Messages of a transfer without an answer. Default 4. */
+  /** Maximum number of unacknowledged chunks in a snapshot transfer. Default 4. */
   readonly snapshotWindowChunks?: number;
-  /** A transfer without an answer for this long has failed. Default 3000. */
+  /** A snapshot transfer fails after this many milliseconds without a response. Default 3000. */
   readonly snapshotTimeoutMs?: number;
 }
 
@@ -68,7 +68,7 @@ export const DEFAULT_GROUP_OPTIONS: ResolvedGroupOptions = Object.freeze({
   snapshotTimeoutMs: 3000,
 });
 
-/** An option that is not listed is a positive integer. */
+/** Options without a specific rule must be positive integers. */
 const RULES = {
   ...Object.fromEntries(Object.keys(DEFAULT_GROUP_OPTIONS).map((name) => [name, is.integer(1)])),
   preVote: is.boolean,
@@ -83,7 +83,7 @@ const RULES = {
   ),
 };
 
-/** Fills in the defaults and checks ranges and relations; throws DT_RAFT_OPTIONS with every problem. */
+/** Applies defaults and validates the options. Throws DT_RAFT_OPTIONS listing every problem. */
 export function resolveGroupOptions(input: GroupOptions = {}): ResolvedGroupOptions {
   const options = checker.resolve(input, DEFAULT_GROUP_OPTIONS, RULES);
   checker.reject(conflictsOf(options));
@@ -91,8 +91,8 @@ export function resolveGroupOptions(input: GroupOptions = {}): ResolvedGroupOpti
 }
 
 /**
- * Timeouts fall due at ticks. Where they differ by less than that, two candidates would begin together, and split the votes,
- * again and again.
+ * Returns a tick short enough to resolve the election timeout range. Timeouts fire on ticks, so a
+ * coarse tick would make candidates start together and split the vote repeatedly.
  */
 export function fineTick(options: ResolvedGroupOptions): number {
   const { tickMs, electionTimeoutMinMs, electionTimeoutMaxMs } = options;
@@ -115,7 +115,9 @@ function conflictsOf(options: ResolvedGroupOptions): string[] {
     );
   }
   if (options.tickMs * 2 > options.heartbeatMs) {
-    problems.push(`tickMs: ${options.tickMs} is over half of heartbeatMs (${options.heartbeatMs})`);
+    problems.push(
+      `tickMs: ${options.tickMs} is more than half of heartbeatMs (${options.heartbeatMs})`,
+    );
   }
   if (options.windowBytes < options.maxAppendBytes) {
     problems.push(

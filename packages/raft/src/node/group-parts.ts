@@ -30,27 +30,27 @@ import { WitnessClient } from "./witness-client.ts";
 import { WriteStage } from "./pipeline/write-stage.ts";
 
 /**
- * Batches, and the slabs they are built in, are at most this large: small slabs come back from the allocator while
- * they are still in the cache, which is what copying a payload costs most.
+ * Maximum size of a batch and its slab. Small slabs are reused while still in the CPU cache, and
+ * cache misses dominate the cost of copying a payload.
  */
 const MAX_BATCH_BYTES = 256 << 10;
 
 /**
- * What a group consists of, and who wakes whom. Whatever arrives is put down and gives the signal; the turn takes it from there.
+ * The components of a group. Each event is queued and raises the signal, and the next turn processes it.
  *
  * ```
- *  who comes             puts it into                       the turn (`GroupLoop`)
+ *   source               queue                           turn (`GroupLoop`)
  *
- *  a request  ---------> proposals, reads --+             1. arrivals, proposals, reads --> core
- *  the transport ------> arrivals ----------+             2. core --> carrier --> transport
- *  writes (durable) ---> arrivals ----------+-> signal ->                     '--> writes --> levels --> log
- *  the ticker ---------> arrivals ----------+                      --> snapshots, witnesses
- *  snapshots, witnesses, admin --> onInput -+             3. applies --> state machine --> who waits in proposals
- *  applies (entries read from the log) -----'             4. who waits in reads and at the desk; hooks
+ *   requests ----------> proposals, reads --+            1. inbox, proposals, reads --> core
+ *   transport ---------> inbox -------------+            2. core --> executor --> transport
+ *   durable writes ----> inbox -------------+-> signal                       '--> writes --> levels --> log
+ *   ticker ------------> inbox -------------+                    --> snapshots, witnesses
+ *   snapshots, witnesses, admin --> onInput +            3. applies --> state machine --> proposal callbacks
+ *   applies (entries read from the log) ----'            4. read callbacks, admin requests, hooks
  * ```
  *
- * Heartbeats, answers, finished writes and a single entry need not wait for the signal: see `GroupLoop.onMessage`. `availability` and
- * `disk` wake nobody; they say why something is refused.
+ * Only `ReadFastPath` bypasses the signal; see `GroupLoop.onMessage`. `availability` and `disk`
+ * never start a turn. They provide the reason for rejecting a request.
  */
 export interface GroupParts<R> {
   readonly core: RaftCore;
@@ -61,7 +61,7 @@ export interface GroupParts<R> {
   readonly reads: ReadStage;
   readonly writes: WriteStage;
   readonly disk: DiskHandover;
-  /** What writes pass on their way to the log. */
+  /** Sits between `writes` and the log. */
   readonly levels: LevelGate;
   readonly applies: ApplyStage<R>;
   /** Null for a group that takes no snapshots. */
@@ -69,24 +69,24 @@ export interface GroupParts<R> {
   readonly executor: OutputExecutor;
   readonly witnesses: WitnessClient;
   readonly admin: GroupAdmin;
-  /** Where the requests of `admin` wait. */
+  /** The pending requests of `admin`. */
   readonly adminRequests: PendingAdminRequests;
   /** Null for a group without hooks. */
   readonly hooks: HookCaller | null;
-  /** Steps the core with it in the next turn. */
+  /** Queues an input for the core's next turn. */
   readonly onInput: (input: Input) => void;
   readonly onUnreachable: (peer: NodeId) => void;
 }
 
 export interface GroupPartsEvents {
-  /** Something failed for good: the group has to stop. */
+  /** A fatal error occurred, and the group must stop. */
   onFailed(error: RaftError): void;
   onNoSpace(): void;
-  /** Something has happened that may need the next tick. */
+  /** Requests the next tick instead of a later one. */
   onHurry(): void;
 }
 
-/** Puts the parts of a group together. */
+/** Creates and connects the components of a group. */
 export function makeGroupParts<R>(
   config: BaseGroupConfig<R>,
   deps: GroupDeps,
@@ -128,7 +128,7 @@ export function makeGroupParts<R>(
         disk.cause = error;
         signal.give();
       },
-      onSpaceReturned: () => logger.info({ groupId }, "disk has space again"),
+      onSpaceReturned: () => logger.info({ groupId }, "disk space is available again"),
       onFailed: onLogFailed,
     },
     clock,
@@ -263,7 +263,7 @@ function makeSnapshotStage<R>(
   });
 }
 
-/** Whether nobody looks at a batch any more when the core has let go of it. */
+/** Whether a batch's memory can be reused once the core has released it. */
 export function reusesMemory(log: RaftLog, transport: RaftTransport): boolean {
   return log.keepsNoBatches === true && transport.encodesAtOnce === true;
 }

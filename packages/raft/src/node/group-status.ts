@@ -5,50 +5,53 @@ import type { RaftCore } from "../core/raft-core.ts";
 import type { RaftError } from "../errors.ts";
 
 /**
- * `behind`: another replica may have acknowledged entries that this one lacks. `absent`: there is no record. `silent`: the store
- * of the record does not answer.
+ * Why a witness does not vote for this node. `behind`: another replica may have acknowledged entries that this one
+ * lacks. `absent`: the witness record does not exist. `silent`: the witness store is not responding.
  */
 export type WitnessFault = "" | "behind" | "absent" | "silent";
 
 export type RoleName = "follower" | "preCandidate" | "candidate" | "leader";
 
-/** One group as this node sees it at one moment. */
+/** One node's current view of a group. */
 export interface GroupStatus {
   readonly groupId: number;
   readonly nodeId: NodeId;
   readonly role: RoleName;
   readonly term: number;
-  /** 0 = not known. */
+  /** 0 if unknown. */
   readonly leaderId: NodeId;
   readonly commitIndex: number;
-  /** The highest commit index that a leader has named to this node: above its own while it lags. */
+  /** The highest commit index received from a leader. Exceeds `commitIndex` while this node lags. */
   readonly heardCommitIndex: number;
   readonly appliedIndex: number;
   readonly lastIndex: number;
   /** Last index that is synced on this node's disk. */
   readonly durableIndex: number;
   readonly pendingProposals: number;
-  /** Linearizable reads that wait. */
+  /** The number of pending linearizable reads. */
   readonly pendingReads: number;
-  /** The newest snapshot on this node: its last entry, and the time timestamp of that; null for none. */
+  /** The index and timestamp of the last entry in this node's latest snapshot, or null if it has none. */
   readonly snapshot: { readonly index: number; readonly timestampMs: number } | null;
-  /** The members as this node's log has them; not decided as long as `index` is above the commit index. */
+  /** The latest configuration in this node's log. It is uncommitted while its `index` is above the commit index. */
   readonly configuration: Configuration;
-  /** On the leader: up to where the others have its log durably. */
+  /** On the leader: the last index that each other member has durably replicated. */
   readonly progress: readonly { readonly nodeId: NodeId; readonly matchIndex: number }[];
-  /** On the leader of a group with a witness: for how long it has had the only copy of what is new; 0 = others have it, too. */
+  /**
+   * On the leader of a group with a witness: how long it has run degraded, holding the only copy of
+   * new entries. 0 if it is not degraded.
+   */
   readonly aloneMs: number;
-  /** For how long this node has known no leader; 0 = it knows one. */
+  /** How long this node has been without a known leader; 0 if it has one. */
   readonly leaderlessMs: number;
-  /** Why the witness gives no vote to this node while nobody leads; empty where it does, or nobody has asked it. */
+  /** Why the witness does not vote for this node while there is no leader. Empty if it does or was not asked. */
   readonly witnessFault: WitnessFault;
-  /** When the last entry was written, in milliseconds since 1970, by the clock of its leader; 0 = not known. */
+  /** Timestamp of the last entry by its leader's clock, in milliseconds since the epoch; 0 if unknown. */
   readonly lastStampMs: number;
-  /** A voter has told this node that it is no member any more. */
+  /** A voter has notified this node that it is no longer a member. */
   readonly isRemoved: boolean;
-  /** What all replicas do alike at the applied index, see the README. */
+  /** The group's feature level at the applied index. */
   readonly level: number;
-  /** Calls of `onLeading` and `onApplied` that failed: mistakes of the program. */
+  /** The number of `onLeading` and `onApplied` calls that threw or rejected. */
   readonly hookFailures: number;
   /** Code of the error that stopped the group; empty while it runs. */
   readonly stoppedCode: string;

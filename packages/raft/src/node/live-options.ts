@@ -9,19 +9,18 @@ import {
 import type { MemoryLimits } from "./node-memory.ts";
 
 /**
- * The options of a group, changed while it runs: every part of the group holds the one object and reads it when it needs
- * it.
+ * A group's options, which can change at runtime. All components share one object and read it on each use.
  *
- * A change of heartbeats and election timeouts has to reach the members before it may count against them: the leader
- * must not miss answers to heartbeats that it has not sent yet, nor followers a heartbeat that is not due yet. So of old
- * and new, the shorter heartbeat and the longer timeouts are used for as long as an election may take by the old ones.
+ * New heartbeat and election timings must reach all members before they are enforced, or a member would
+ * expect heartbeats or responses that are not due yet. For one old election timeout, the group therefore
+ * uses the shorter heartbeat interval and the longer timeouts of the old and new settings.
  */
 export class LiveOptions {
-  /** Its fields change, the object does not. */
+  /** The effective options. The object is mutated in place. */
   readonly current: ResolvedGroupOptions;
-  /** What was asked for last. */
+  /** The most recently requested options. */
   wanted: ResolvedGroupOptions;
-  /** When it is used in full; Infinity = it is. */
+  /** When `wanted` takes full effect; Infinity if it already has. */
   #settlesAtMs = Infinity;
 
   constructor(options: ResolvedGroupOptions) {
@@ -29,19 +28,19 @@ export class LiveOptions {
     this.wanted = options;
   }
 
-  /** Throws DT_RAFT_OPTIONS with every problem, and then nothing has changed. Options that are left out stay. */
+  /** Merges and validates a change without applying it. Throws DT_RAFT_OPTIONS listing every problem. */
   resolve(change: GroupOptions): ResolvedGroupOptions {
     const next = resolveGroupOptions({ ...this.wanted, ...definedFields(change) });
     const { electionTimeoutMinMs: before, leaseReads } = this.wanted;
     if (next.electionTimeoutMinMs !== before && (leaseReads || next.leaseReads)) {
-      // A voter that starts again with a shorter one keeps no promise that it gave before.
+      // A voter that restarts with a shorter timeout could break a lease that it granted earlier.
       const problem = `electionTimeoutMinMs: cannot change from ${before} while leaseReads is true`;
       throw new RaftError({ code: "DT_RAFT_OPTIONS", problems: [problem] });
     }
     return next;
   }
 
-  /** Takes over what `resolve` gave. */
+  /** Applies options returned by `resolve`. */
   change(next: ResolvedGroupOptions, nowMs: number): void {
     const { current } = this;
     const { heartbeatMs, tickMs, electionTimeoutMinMs, electionTimeoutMaxMs } = current;
@@ -55,7 +54,7 @@ export class LiveOptions {
     });
   }
 
-  /** How much memory the group may use for the time being: never more than was asked for. */
+  /** Sets the group's current memory limits, which never exceed the configured ones. */
   limit({ tailBytes, windowBytes }: MemoryLimits): void {
     const { current } = this;
     if (tailBytes !== current.tailBytes || windowBytes !== current.windowBytes) {
@@ -63,7 +62,7 @@ export class LiveOptions {
     }
   }
 
-  /** What was asked for last is in force. */
+  /** Whether the requested options are in full effect. */
   get isSettled(): boolean {
     return this.#settlesAtMs === Infinity;
   }

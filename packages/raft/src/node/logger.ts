@@ -1,6 +1,6 @@
 import { ignore } from "@dt/codec/internal";
 
-/** The part of a pino logger that this package uses: facts as an object, then a fixed message. */
+/** The subset of a pino logger that this package uses: an object of fields, followed by a constant message. */
 export interface Logger {
   debug(facts: object, message: string): void;
   info(facts: object, message: string): void;

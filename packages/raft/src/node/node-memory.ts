@@ -1,25 +1,25 @@
 import type { CoreOptions } from "../core/options.ts";
 
-/** What a group may use of memory: for entries kept for followers, and for those on their way to one of them. */
+/** A group's memory limits for entries cached for followers, and for entries in flight to one follower. */
 export type MemoryLimits = Pick<CoreOptions, "tailBytes" | "windowBytes">;
 
-/** A group is busy that wrote more lately, or has more on its way to a follower. */
+/** A group is busy if it recently wrote more than this, or has more than this in flight to a follower. */
 const BUSY_BYTES = 128 << 10;
 const LATELY_MS = 1000;
-/** However many groups are busy, one may have so much of each. */
+/** The minimum of each limit, however many groups are busy. */
 const LEAST_BYTES = 256 << 10;
-/** What so many groups may have by their options is there for all that are busy. */
+/** Busy groups share this multiple of one group's configured limit. */
 const FULL_TAILS = 4;
 const FULL_WINDOWS = 2;
 
 /**
- * Memory that the groups of a node share: few busy ones have all that their options allow, and many have equal parts of what
- * few have.
+ * The memory budget shared by a node's groups. A few busy groups each get their configured limits.
+ * Beyond that, they divide the same total equally.
  */
 export class NodeMemory {
   busyGroups = 0;
 
-  /** What a busy group may have now, when its options allow `wanted`. */
+  /** Returns the current limits for a busy group with the given configured limits. */
   limits({ tailBytes, windowBytes }: MemoryLimits): MemoryLimits {
     return {
       tailBytes: part(tailBytes, FULL_TAILS / this.busyGroups),
@@ -28,11 +28,11 @@ export class NodeMemory {
   }
 }
 
-/** One group's part in the memory of its node. */
+/** One group's share of the node's memory budget. */
 export class GroupMemory {
   readonly #node: NodeMemory;
   #isBusy = false;
-  /** What it had written at `#markedMs`. */
+  /** The total bytes written as of `#markedMs`. */
   #markedBytes = 0;
   #markedMs = 0;
 
@@ -40,7 +40,7 @@ export class GroupMemory {
     this.#node = node;
   }
 
-  /** Now and then: the group has written so much since it began, and so much is on its way to a follower. */
+  /** Called periodically with the group's total bytes written and the bytes in flight to a follower. */
   note(writtenBytes: number, windowBytes: number, nowMs: number): void {
     const isBusy = Math.max(writtenBytes - this.#markedBytes, windowBytes) > BUSY_BYTES;
     const isOver = nowMs - this.#markedMs >= LATELY_MS;
@@ -57,7 +57,7 @@ export class GroupMemory {
     return this.#node.limits(wanted);
   }
 
-  /** The group has ended. */
+  /** Called when the group has stopped. */
   release(): void {
     this.#count(false);
   }

@@ -38,18 +38,18 @@ import type { TransportReceiver } from "./transport.ts";
 import { nodeIdOf, type Configuration } from "../core/membership/membership.ts";
 
 export interface GroupConfig<R> extends BaseGroupConfig<R> {
-  /** Called when the group has its data, before the first message or request to it can arrive. */
+  /** Called after recovery, before any message or request can reach the group. */
   onOpened?(group: RaftGroup<R>): void;
 }
 
 /**
- * One member of one group: drives the pure core with what arrives, and does what it says. All state is touched
- * only by the turns of `GroupLoop`; everything else hands in and gives the signal, so whatever arrives in one
- * turn of the event loop becomes one batch.
+ * One replica of a Raft group. It feeds inputs to the pure core and executes the core's output.
+ * State changes in the turns of `GroupLoop`; other code only queues inputs, so everything that
+ * arrives in one event loop iteration forms one batch.
  */
 export class RaftGroup<R = unknown> implements TransportReceiver {
   readonly groupId: number;
-  /** Which life of its id the group is. */
+  /** Distinguishes groups that reuse the same id. */
   readonly incarnation: number;
   readonly nodeId: NodeId;
   readonly stateMachine: StateMachine<R>;
@@ -67,8 +67,8 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   #stopping: Promise<void> | null = null;
 
   /**
-   * Recovers the log, has the other members repair what is damaged in it, and starts taking part. Rejects with
-   * the log's error when it cannot be opened, with DT_RAFT_LOG_DAMAGED when nobody has what is missing.
+   * Recovers the log, repairs corrupt entries from other members, and starts the replica. Rejects with the log's
+   * error if it cannot be opened, and with DT_RAFT_LOG_DAMAGED if no member has the missing entries.
    */
   static async open<R>(config: GroupConfig<R>, deps: GroupDeps): Promise<RaftGroup<R>> {
     const opened = await openState(config, deps);
@@ -141,7 +141,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     this.#newMembers = new NewMembers(groupId, core, deps.transport);
   }
 
-  /** From now on messages and requests arrive. */
+  /** Starts accepting messages and requests. */
   #start(): void {
     const { groupId } = this;
     const { transport } = this.#deps;
@@ -158,9 +158,9 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   }
 
   /**
-   * Proposes an entry with this payload; copies the bytes before it returns. A rejection calls `proposal.fail`
-   * before it returns: DT_RAFT_NOT_LEADER, DT_RAFT_PROPOSALS_FULL, DT_RAFT_ENTRY_TOO_LARGE, DT_RAFT_NO_SPACE,
-   * DT_RAFT_GROUP_STOPPED. Entries of one caller are applied in the order of the calls.
+   * Proposes an entry with payload[start, end), which is copied before the call returns. Entries are applied in
+   * call order. An immediate rejection calls `proposal.fail` synchronously with DT_RAFT_NOT_LEADER,
+   * DT_RAFT_PROPOSALS_FULL, DT_RAFT_ENTRY_TOO_LARGE, DT_RAFT_NO_SPACE or DT_RAFT_GROUP_STOPPED.
    */
   propose(
     bizType: number,
@@ -173,19 +173,20 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   }
 
   /**
-   * Opens a session for `owner`, 64 bits that stand for whoever it is. Calls in it are applied once, however often
-   * they are proposed. Fails with DT_RAFT_NO_SESSIONS, and like `propose`.
+   * Opens a session for `owner`, a 64-bit client identity. A call in a session is applied once,
+   * however often it is proposed. Fails with DT_RAFT_NO_SESSIONS or the errors of `propose`.
    */
   openSession(owner: bigint, opening: SessionWaiter): void {
     this.#parts.proposals.openSession(owner, opening);
   }
 
   /**
-   * Whatever `handIn` proposes, one entry at most, is the call `call` of its session: applied the first time, later only
-   * answered with the first result. That holds however late it proposes, after everything that it awaits, until the entry
-   * is applied, or `isAnswered` says that the call needs none any more. Work that it hands to a queue or a fiber is of the
-   * call when it is bound to it, by `AsyncLocalStorage.bind` of Node. Besides what `propose` fails with: DT_RAFT_SESSION_EXPIRED, also for a secret that
-   * is not the session's, and DT_RAFT_SESSION_SEQUENCE, also for a second entry.
+   * Runs `handIn` as a session call. It may propose at most one entry, which is applied the first time; a retry gets
+   * the first result. The association survives `await` and lasts until the entry is applied or `isAnswered` returns
+   * true. To extend it to work passed to a queue or a fiber, wrap that work with Node's `AsyncLocalStorage.bind`.
+   *
+   * Fails with the errors of `propose`, with DT_RAFT_SESSION_EXPIRED (also for a wrong secret), and
+   * with DT_RAFT_SESSION_SEQUENCE (also for a second entry).
    */
   inSession(
     call: SessionCallId,
@@ -197,30 +198,30 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   }
 
   /**
-   * True when the state machine may be read at this very moment as a linearizable read: this node leads, its
-   * lease holds by the clock now, and everything committed is applied. The answer ends with the current call.
+   * Whether reading the state machine right now is linearizable: this node is the leader, holds a valid lease,
+   * and has applied all committed entries. The result is valid only until the caller yields.
    */
   canReadNow(): boolean {
     return this.#parts.reads.canReadNow();
   }
 
   /**
-   * Waits until a linearizable read may be served; by the lease, else by one round of heartbeats. A node that does
-   * not lead refuses, or with `mayAskLeader` asks who does up to where it has to apply: observers may serve too.
+   * Waits until a linearizable read may be served, using the lease or a heartbeat round. A non-leader rejects the read,
+   * unless `mayAskLeader` is set. It then gets a read index from the leader, which also works on observers.
    */
   read(waiter: ReadWaiter, mayAskLeader = false): void {
     this.#parts.reads.read(waiter, mayAskLeader);
   }
 
-  /** How old what a stale read sees may be. */
+  /** Returns an upper bound on the staleness of a local read. */
   freshness(): Freshness {
     return this.#parts.reads.freshness();
   }
 
   /**
-   * Committed entries from `firstIndex` on, as the state machine gets them, about `maxBytes` of them: from memory, or from
-   * the log. Rejects with DT_RAFT_COMPACTED when a snapshot stands for the first of them, with DT_RAFT_GROUP_STOPPED, and
-   * with the log's error.
+   * Reads about `maxBytes` of committed state machine entries, starting at `firstIndex`, from
+   * memory or the log. Rejects with DT_RAFT_COMPACTED if the first entry has been compacted, with
+   * DT_RAFT_GROUP_STOPPED, or with the log's error.
    */
   entries(firstIndex: number, maxBytes: number): Promise<GroupEntries> {
     return this.stopped === null
@@ -228,7 +229,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
       : Promise.reject(this.stopped);
   }
 
-  /** As `entries`, for those who read much and look into the records themselves. */
+  /** Like `entries`, but returns raw batches, for high-volume readers that parse the records themselves. */
   batches(firstIndex: number, maxBytes: number): Promise<GroupBatches> {
     return this.stopped === null
       ? readBatches(this.#entrySource, firstIndex, maxBytes)
@@ -236,43 +237,45 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   }
 
   /**
-   * The state machine of this node `lacksSpace`, or that of a follower that this node leads and hears; so does a follower whose
-   * disk is full.
+   * True if this node's state machine reports `lacksSpace`. On the leader, also true if a
+   * responsive follower reports it or has a full disk.
    */
   get lacksSpace(): boolean {
     return this.stateMachine.lacksSpace === true || this.#parts.disk.isFollowerLow;
   }
 
-  /** The leader as this node knows it, or null. */
+  /** Returns the known leader, or null. */
   leader(): LeaderHint | null {
     return this.#parts.availability.leader();
   }
 
-  /** The members as this node's log has them, the newest entry counts. */
+  /** The latest configuration in this node's log. */
   get configuration(): Configuration {
     return this.#parts.core.configuration;
   }
 
   /**
-   * Hands leadership to a voter, 0 = the one that has most of the log; writes wait meanwhile and are then refused
-   * with where to go. Resolves with who leads. Rejects with DT_RAFT_NOT_LEADER, DT_RAFT_TRANSFER_TARGET or
-   * DT_RAFT_TRANSFER_FAILED, and this node goes on leading.
+   * Transfers leadership to a voter, or to the most up-to-date one if `to` is 0, and resolves with the new leader's
+   * id. Writes are held during the transfer and then rejected with a leader hint. Rejects with DT_RAFT_NOT_LEADER,
+   * DT_RAFT_TRANSFER_TARGET or DT_RAFT_TRANSFER_FAILED; a leader stays the leader in that case.
    */
   transferLeadership(to: NodeId = 0): Promise<NodeId> {
     return this.#parts.admin.transfer(to);
   }
 
   /**
-   * Makes this replica of a group with a witness the leader although another one may have acknowledged entries that it lacks:
-   * these are lost forever. Only for an operator who knows that the other one is stopped and does not come back. Remove it
-   * from the members afterwards. Resolves when this node leads. Rejects with DT_RAFT_MEMBERS_INVALID where there is no
-   * witness, with DT_RAFT_CANNOT_CAMPAIGN where somebody leads, and with the error of the store.
+   * Forces this replica of a group with a witness to become the leader. Acknowledged entries that
+   * only the other replica has are lost permanently. Use it only if the other replica is stopped
+   * and will not return, and remove that member afterwards.
+   *
+   * Resolves when this node is the leader. Rejects with DT_RAFT_MEMBERS_INVALID if the group has no
+   * witness, with DT_RAFT_CANNOT_CAMPAIGN if it has a leader, or with the witness store's error.
    */
   async takeOver(): Promise<void> {
     const { admin, core, witnesses } = this.#parts;
     const [witness] = core.configuration.witnesses ?? [];
     if (witness === undefined) {
-      const problems = ["the group has no witness that could take this node for the only one"];
+      const problems = ["the group has no witness, which a takeover requires"];
       throw new RaftError({ code: "DT_RAFT_MEMBERS_INVALID", problems });
     }
     if (core.leaderId !== 0) {
@@ -282,11 +285,11 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     await admin.takeOver();
   }
 
-  /** One step of a change of members by hand; resolves with the configuration's index when it is committed. */
+  /** Performs one step of a manual membership change. Resolves with the configuration's index when it is committed. */
   async changeConfiguration(request: ConfigRequest): Promise<number> {
     if (request.action === "prepare") {
       const { next, isForced } = request;
-      // Voters that do not follow yet are refused for that.
+      // Unless the change is forced, the core rejects new voters that are not replicating yet.
       const ids = isForced ? [...next.voters, ...next.observers] : next.observers;
       await this.#newMembers.check(request, ids);
     }
@@ -294,8 +297,8 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   }
 
   /**
-   * The whole way to other members: new voters follow first, vote when they have caught up, and the old ones leave.
-   * Safe to repeat; rejects with DT_RAFT_NOT_LEADER when another node has to go on.
+   * Performs a complete membership change: new nodes join as observers, become voters once they have caught up, and old
+   * members leave. Safe to retry. Rejects with DT_RAFT_NOT_LEADER if the change must continue on another node.
    */
   async changeMembers(target: MemberTarget, options?: ChangeOptions): Promise<void> {
     const { voters, observers } = target;
@@ -307,14 +310,16 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     return this.#parts.admin.change(target, beganMs, options);
   }
 
-  /** As they were asked for last. A change of heartbeats and election timeouts takes one election timeout to be in force. */
+  /**
+   * The most recently requested options. Heartbeat and election timing changes take effect after one election timeout.
+   */
   get options(): ResolvedGroupOptions {
     return this.#options.wanted;
   }
 
   /**
-   * Changes timing and limits; those that are left out stay. Throws DT_RAFT_OPTIONS with every problem, and then nothing
-   * has changed: also for `electionTimeoutMinMs` while `leaseReads` is true, and with what `check` throws.
+   * Changes timing and limits; omitted options keep their values. Throws DT_RAFT_OPTIONS listing every problem, or
+   * whatever `check` throws, and then changes nothing. `electionTimeoutMinMs` cannot change while `leaseReads` is true.
    */
   updateOptions(
     change: GroupOptions,
@@ -328,8 +333,8 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   }
 
   /**
-   * Refuses new writes and reads with DT_RAFT_GROUP_STOPPED, and resolves when those that wait are answered, or after
-   * `maxMs`. The group goes on as a member until it is closed.
+   * Rejects new writes and reads with DT_RAFT_GROUP_STOPPED. Resolves when the pending ones have
+   * completed, or after `maxMs`. The replica remains a member until it is closed.
    */
   async drain(maxMs: number): Promise<void> {
     const { adminRequests, proposals, reads, availability } = this.#parts;
@@ -339,7 +344,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     const endMs = clock.nowMs() + maxMs;
     const isOver = (): boolean =>
       (proposals.count === 0 && reads.queue.count === 0) || clock.nowMs() >= endMs;
-    await adminRequests.until(() => (isOver() ? DONE : null)).catch(() => {}); // It has stopped: nothing waits.
+    await adminRequests.until(() => (isOver() ? DONE : null)).catch(() => {}); // A stopped group has no pending requests.
   }
 
   /** The error that stopped this group, or null while it runs. */
@@ -375,13 +380,13 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   }
 
   onUnreachable(peer: NodeId): void {
-    // Nothing is on its way to a group that sleeps, and node heartbeats say whether the node is there.
+    // A quiescent group has no messages in flight, and node heartbeats track the peer's liveness.
     if (!this.#ticks.quiescence.isQuiescent) {
       this.#parts.onUnreachable(peer);
     }
   }
 
-  /** Refuses new work, fails what waits, finishes what is queued for the disk and releases the log. */
+  /** Rejects new requests, fails pending ones, completes queued disk writes and closes the log. */
   close(): Promise<void> {
     this.#stop(
       new RaftError({ code: "DT_RAFT_GROUP_STOPPED", groupId: this.groupId, taken: false }),
@@ -391,8 +396,8 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   }
 
   /**
-   * Takes a snapshot now, whatever the policy says; resolves when it is durable, with what it stands for. Rejects
-   * with DT_RAFT_NO_SNAPSHOTS, DT_RAFT_SNAPSHOT_FAILED, DT_RAFT_GROUP_STOPPED.
+   * Takes a snapshot now, regardless of the snapshot policy. Resolves with its metadata when it is
+   * durable. Rejects with DT_RAFT_NO_SNAPSHOTS, DT_RAFT_SNAPSHOT_FAILED or DT_RAFT_GROUP_STOPPED.
    */
   takeSnapshot(): Promise<SnapshotMeta> {
     if (this.stopped !== null) {
@@ -446,7 +451,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   }
 }
 
-/** Gives back what the group was to close, all of it. */
+/** Closes the log and the snapshot store, even if the first fails. */
 async function release<R>({ log, snapshots }: GroupConfig<R>): Promise<void> {
   try {
     await log.close();

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 
 let version: string | null = null;
 
-/** The version of this package, for people who have to install it elsewhere; empty where a bundle has no manifest. */
+/** This package's version, for upgrade hints. Empty in a bundle that has no package.json. */
 export function softwareVersion(): string {
   version ??= readVersion();
   return version;

@@ -3,125 +3,125 @@ import type { EntryCursor } from "./pipeline/entry-cursor.ts";
 import type { SessionKey } from "../entry/session-prefix.ts";
 
 /**
- * What a group replicates. Every replica gets the same entries in the same order and must end in the same
- * state: no clock, no random source, nothing of the process in here.
+ * The application state that a group replicates. Every replica applies the same entries in the same order and must
+ * reach the same state, so it must not depend on clocks, randomness or other process-local input.
  *
- * @typeParam R what a write is answered with on the leader
+ * @typeParam R the result of a write, returned on the leader
  */
 export interface StateMachine<R = unknown> {
   /**
-   * Applies committed entries in index order. Pushes exactly one result per entry to `results`; a rejection
-   * (a failed compare, a missing key) is a result too. Bytes of the cursor are valid during the call: copy
-   * what is kept. An exception stops the group, because replicas would part otherwise.
+   * Applies committed entries in index order and pushes exactly one result per entry to `results`. A
+   * rejection, such as a failed comparison or a missing key, is also a result. The cursor's bytes are valid
+   * only during the call. An exception stops the group, because replicas would otherwise diverge.
    */
   applyBatch(entries: EntryCursor, results: R[]): void;
 
   /**
-   * Whether an entry with this `bizType` can be applied while the group works at `level`. Where it cannot, a leader
-   * refuses to append one with DT_RAFT_ENTRY_UNKNOWN, and a replica that meets one stops instead of parting from the
-   * others: an earlier version in the middle of an upgrade. Asked from level 1 on. Default: every one can.
+   * Whether an entry with this `bizType` can be applied at feature level `level`. If not, a leader rejects the proposal
+   * with DT_RAFT_ENTRY_UNKNOWN. A replica that finds such an entry in its log, such as an older version during an
+   * upgrade, stops instead of diverging. Called at level 1 and above. Default: all entries are accepted.
    */
   accepts?(bizType: number, level: number): boolean;
 
   /**
-   * The state as it is now, to be read while entries go on being applied: whatever is applied later
-   * does not show in it. Returns at once. One at a time. Without it the group takes no snapshots and
-   * its log is never cut. `level` is that of the group: every member that gets the snapshot knows it.
+   * Returns a point-in-time view of the state, which is read while later entries are applied. Must return
+   * immediately. Only one snapshot is open at a time. `level` is the group's feature level, which every
+   * recipient supports. Without this method, the group takes no snapshots and never compacts its log.
    */
   takeSnapshot?(level: number): SnapshotSource;
 
   /**
-   * Replaces the state by what `takeSnapshot` gave, on this member or another one; the chunks are
-   * cut differently. Rejects, with the state as it was, when the bytes make no sense or `chunks` throws.
-   * `level` is the one that `takeSnapshot` got.
+   * Replaces the state with a snapshot from `takeSnapshot` of any member. Chunk boundaries are not
+   * preserved. If the data is malformed or `chunks` throws, it must reject and leave the state
+   * unchanged. `level` is the value that `takeSnapshot` received.
    */
   restoreSnapshot?(chunks: AsyncIterable<Buffer>, level: number): Promise<void>;
 
   /**
-   * `restoreSnapshot` copies what it keeps of a chunk before it asks for the next one. Their memory is then used again, which
-   * spares a large state most of the garbage of a restart. Default false.
+   * Set to true if `restoreSnapshot` copies what it needs from each chunk before requesting the next. The chunks'
+   * memory is then reused, which avoids most of the garbage of restoring a large state. Default false.
    */
   readonly copiesChunks?: boolean;
 
   /**
-   * The first entry that has to stay in the log, for a state machine whose log is the data. Without it, a snapshot stands for
-   * what is before it. With it, the log and the snapshots reach back to this entry on every member, also on a new one, and
-   * what is before may go. It must come from what was applied, so that all members say the same, and never goes back.
-   * Called often.
+   * The first index that must stay in the log, for a state machine whose data is the log itself. Every
+   * member, including a new one, keeps its log and snapshots back to this index and may compact
+   * earlier entries. Without this method, any entry covered by a snapshot may be compacted. The value
+   * must derive from the applied state and never decrease. Called often.
    */
   firstRetainedIndex?(): number;
 
   /**
-   * Somebody waits at this member for what is applied, such as who watches it: the leader tells it of each commit at once,
-   * and not with the next heartbeat. Asked often. Default false.
+   * True while something on this member, such as a watch, waits for entries to be applied. The leader then
+   * announces each commit immediately instead of with the next heartbeat. Read often. Default false.
    */
   readonly isAwaited?: boolean;
 
   /**
-   * The disk of this member is to keep the space that it has left: the leader hears it with the next heartbeat, and its
-   * `RaftGroup.lacksSpace` says so. What comes of it is for the program to decide. Asked often. Default false.
+   * True while this member's disk is low on space. The next heartbeat response reports it to the leader, which
+   * exposes it as `RaftGroup.lacksSpace`. The application decides how to react. Read often. Default false.
    */
   readonly lacksSpace?: boolean;
 
-  /** Both of `KeptResults`, or none. */
+  /** Implement both methods of `KeptResults`, or neither. */
   encodeResult?(result: R): Buffer;
   decodeResult?(bytes: Buffer): R;
 }
 
 /**
- * A state machine whose results can be kept: then its group has sessions, in which a write that is repeated is
- * applied once and answered with its first result.
+ * Result serialization, which enables sessions. In a session, a retried write is applied once and
+ * returns its first result.
  */
 export interface KeptResults<R> {
-  /** The bytes of a result, kept from then on; small ones, all sessions together keep 16 MiB. */
+  /** Encodes a result. The group keeps the returned buffer. Keep results small: all sessions share 16 MiB. */
   encodeResult(result: R): Buffer;
-  /** Gets what `encodeResult` of this or an earlier version gave. */
+  /** Decodes the output of `encodeResult` from this or an earlier version. */
   decodeResult(bytes: Buffer): R;
 }
 
-/** A state that is being read, piece by piece. */
+/** A snapshot of a state machine that is read in chunks. */
 export interface SnapshotSource {
   /**
-   * The next bytes, about `maxBytes` of them; null at the end. Takes well under a millisecond for
-   * 64 KiB, because everything else waits for it. The bytes are valid until the next call.
+   * Returns about `maxBytes` of data, valid until the next call, or null at the end. It blocks the
+   * event loop, so it should take well under a millisecond per 64 KiB.
    */
   next(maxBytes: number): Buffer | null;
-  /** Called once, at the end or when the rest is not wanted. */
+  /** Called once, at the end or when the snapshot is abandoned. */
   close(): void;
 }
 
-/** Who waits for a write. Exactly one of the two is called, once. */
+/** The callbacks of a write. Exactly one of `succeed` and `fail` is called, once. */
 export interface Proposal<R> {
   /**
-   * The only term in which the entry may be appended, for one that was admitted by what was proposed before it. When another
-   * term has begun meanwhile, it fails with DT_RAFT_NOT_LEADER. Default: whichever term takes it.
+   * Restricts the entry to this term, for a write that was validated against earlier proposals. In
+   * any other term, it fails with DT_RAFT_NOT_LEADER. Default: any term.
    */
   readonly onlyInTerm?: number | undefined;
   /** The entry at `index` is committed and applied. */
   succeed(result: R, index: number): void;
-  /** `error.mayHaveExecuted` tells whether the entry can still be applied. */
+  /** `error.mayHaveExecuted` is true if the entry may still be applied. */
   fail(error: RaftError): void;
 }
 
-/** Who waits for a session to be open. Exactly one of the two is called, once. */
+/** The callbacks of `RaftGroup.openSession`. Exactly one is called, once. */
 export interface SessionWaiter {
   succeed(key: SessionKey): void;
-  /** `error.mayHaveExecuted`: a session may be open that nobody uses, and that is forgotten in time. */
+  /** If `error.mayHaveExecuted` is true, an unused session may have been opened. It eventually expires. */
   fail(error: RaftError): void;
 }
 
-/** What a stale read stands on. */
+/** How up to date a local read is. */
 export interface Freshness {
-  /** The state machine holds everything up to here. */
+  /** The last index applied to the state machine. */
   readonly appliedIndex: number;
   /**
-   * Milliseconds since this node held everything that was committed, as far as it was told; Infinity when it never
-   * heard a leader.
+   * Milliseconds since this node was last known to have every committed entry. Infinity if it has
+   * never heard from a leader.
    */
   readonly ageMs: number;
 }
 
-/** Who waits for a linearizable read. Exactly one of the two is called, once. */
+/** The callbacks of a linearizable read. Exactly one is called, once. */
 export interface ReadWaiter {
   /** The state machine now reflects every write acknowledged before the read began. Read it in this call. */
   ready(): void;

@@ -16,7 +16,7 @@ import type { Logger } from "./logger.ts";
 export interface WitnessClientParts {
   readonly groupId: number;
   readonly incarnation: number;
-  /** Null where the program has named none. */
+  /** Null if the application configured no witness store. */
   readonly store: WitnessStore | null;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -24,12 +24,12 @@ export interface WitnessClientParts {
   readonly onInput: (input: Input) => void;
 }
 
-/** Takes the core's questions to the store of witness records. Each is answered, at the latest after a while. */
+/** Sends the core's requests to the witness store. Every request gets a response, at the latest on timeout. */
 export class WitnessClient {
   readonly #parts: WitnessClientParts;
-  /** What went wrong last is logged once. */
+  /** The last fault, so that it is logged only once. */
   #fault: Exclude<WitnessFault, "behind"> = "";
-  /** What the store has said last. */
+  /** The last state that the store returned. */
   #seen: WitnessState | null = null;
 
   constructor(parts: WitnessClientParts) {
@@ -64,15 +64,15 @@ export class WitnessClient {
     );
   }
 
-  /** Why the witness gives no vote to this node. */
+  /** Returns why the witness does not vote for this node. */
   faultFor(core: RaftCore): WitnessFault {
     const isBehind = this.#seen !== null && core.isRefusedBy(this.#seen.record);
     return this.#fault === "" && isBehind ? "behind" : this.#fault;
   }
 
   /**
-   * Has the record say that it follows `self`, in a term that nobody else has reached, whatever it said before. Whoever was alone
-   * may have acknowledged more.
+   * Overwrites the witness record to name `self` as the leader, in a term that no other node has
+   * reached. A degraded leader may have acknowledged entries that `self` lacks.
    */
   async force(witness: number, term: number, self: StoreRun | undefined): Promise<void> {
     const store = this.#store();
@@ -84,7 +84,7 @@ export class WitnessClient {
         state = await store.read(witnessKey);
       }
       if (state === null) {
-        throw new Error(`no record can be made of witness ${witness}`);
+        throw new Error(`failed to create the record of witness ${witness}`);
       }
       const { isSwapped } = await store.swap(witnessKey, state.version, {
         term: Math.max(term, state.record.term) + FORCED_TERMS,
@@ -111,7 +111,7 @@ export class WitnessClient {
   #store(): WitnessStore {
     const { store } = this.#parts;
     if (store === null) {
-      throw new Error("the group was added without a store of witness records");
+      throw new Error("the group was added without a witness store");
     }
     return store;
   }
@@ -124,7 +124,7 @@ export class WitnessClient {
   #note(witness: number, fault: Exclude<WitnessFault, "behind">, err: unknown): void {
     const { groupId, logger } = this.#parts;
     if (fault !== "" && fault !== this.#fault) {
-      logger.warn({ groupId, witness, fault, err }, "the witness of the group gives no answer");
+      logger.warn({ groupId, witness, fault, err }, "witness is unavailable");
     }
     this.#fault = fault;
   }

@@ -4,7 +4,7 @@ import type { Logger } from "../node/logger.ts";
 import type { RaftGroup } from "../node/raft-group.ts";
 import type { RpcTransport } from "./peers/rpc-transport.ts";
 
-/** What groups do before they end here, so that nobody has to wait for an election, or loses an answer. */
+/** Shuts groups down gracefully, so that no election is needed and no response is lost. */
 export class GroupShutdown {
   readonly #transport: RpcTransport;
   readonly #requests: GroupDispatcher;
@@ -18,15 +18,15 @@ export class GroupShutdown {
     this.#logger = logger;
   }
 
-  /** Has other voters lead; ends at once when every other node is gone. Never rejects. */
+  /** Transfers leadership of the groups. Returns immediately if no other node is connected. Never rejects. */
   async handOver(groups: readonly RaftGroup<never>[]): Promise<void> {
     const transfers = Promise.all(groups.map((group) => this.#transfer(group)));
     await Promise.race([transfers, this.#transport.whenDisconnected()]);
   }
 
   /**
-   * Has another voter lead, then refuses new requests and waits for the answers to those that are there: for `drainMs`
-   * altogether. Never rejects.
+   * Transfers leadership, then rejects new requests and waits for pending ones, for at most
+   * `drainMs` in total. Never rejects.
    */
   async drain(group: RaftGroup<never>, drainMs: number): Promise<void> {
     const endMs = this.#clock.nowMs() + drainMs;
@@ -36,7 +36,7 @@ export class GroupShutdown {
     await Promise.race([this.#transfer(group), timeIsUp]);
     this.#clock.clearTimer(timer);
     await group.drain(leftMs());
-    // Handlers may wait for something else than the group.
+    // Handlers may be waiting for something other than the group.
     await this.#requests.retire(group.groupId, leftMs());
   }
 
@@ -47,7 +47,7 @@ export class GroupShutdown {
     try {
       await group.transferLeadership();
     } catch (error) {
-      this.#logger.info({ groupId: group.groupId, err: error }, "nobody took over");
+      this.#logger.info({ groupId: group.groupId, err: error }, "leadership transfer failed");
     }
   }
 }

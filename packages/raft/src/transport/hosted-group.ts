@@ -4,37 +4,37 @@ import { isUnrepairable } from "../node/recovery/log-repair.ts";
 import type { RaftGroup } from "../node/raft-group.ts";
 import type { ServedGroup } from "./server-config.ts";
 
-/** What a server does for each of its groups. */
+/** The server operations that a hosted group needs. */
 export interface GroupHost<R> {
-  /** Rejects soon after `ending` is aborted when something takes its time. `onClosed` runs when the group is closed. */
+  /** Opens the group. A slow open rejects soon after `ending` is aborted. `onClosed` runs when the group closes. */
   open(served: ServedGroup<R>, ending: AbortSignal, onClosed: () => void): Promise<RaftGroup<R>>;
-  /** Has the work of the group end well, within `drainMs`. Never rejects. */
+  /** Completes the group's pending work within `drainMs`. Never rejects. */
   drain(group: RaftGroup<R>, drainMs: number): Promise<void>;
-  /** Nothing hears messages and requests to the group any more. */
+  /** Stops delivering messages and requests to the group. */
   unregister(groupId: number): void;
-  /** It is over, and nothing is left to do for it. */
+  /** The group has ended and needs no further cleanup. */
   onEnded(hosted: HostedGroup<R>): void;
 }
 
 /**
- * One life of a group at a server, from when it is added until it is closed, and its data removed where that is asked for:
- * then another one may begin.
+ * The lifecycle of a group on a server, from being added until it is closed and, if requested, its
+ * data is deleted. Its id can then be added again.
  */
 export class HostedGroup<R> {
   readonly groupId: number;
   readonly #served: ServedGroup<R>;
   readonly #host: GroupHost<R>;
-  /** Aborted when it is to end: what opens it hears that. */
+  /** Aborted to end the group. Also cancels an open in progress. */
   readonly #ending = new AbortController();
   #opening: Promise<RaftGroup<R>> | null = null;
-  /** Null while it is being opened, and when it could not start. */
+  /** Null while the group is opening, or if it failed to start. */
   group: RaftGroup<R> | null = null;
-  /** Its log is too damaged to start with; what is good in it is there for the other members until the end. */
+  /** The log is too corrupt to start. Its intact entries stay available to other members until it is closed. */
   #isDamaged = false;
   #isOver = false;
   #removing: Promise<void> | null = null;
   #keepsData = true;
-  /** Calls of `remove` so far: one that comes while the next life waits is meant for that, too. */
+  /** The number of `remove` calls. A call made while a new `addGroup` waits also applies to that group. */
   removals = 0;
 
   constructor(served: ServedGroup<R>, host: GroupHost<R>) {
@@ -43,28 +43,28 @@ export class HostedGroup<R> {
     this.#host = host;
   }
 
-  /** It is closed: another life of the group may begin when it is not being removed. */
+  /** The group is closed. Its id can be added again unless a removal is in progress. */
   get isOver(): boolean {
     return this.#isOver;
   }
 
-  /** Settles when the removal has ended; null while there is none. */
+  /** Settles when the removal completes. Null if none is in progress. */
   get removing(): Promise<void> | null {
     return this.#removing;
   }
 
-  /** Once. Rejects with DT_RAFT_GROUP_STOPPED when the group is to end before it has begun. */
+  /** Call once. Rejects with DT_RAFT_GROUP_STOPPED if the group is aborted while opening. */
   open(): Promise<RaftGroup<R>> {
     this.#opening = this.#open();
     return this.#opening;
   }
 
-  /** The group when it is open. Rejects as `open` does. */
+  /** Resolves with the group once it is open. Rejects like `open`. */
   whenOpen(): Promise<RaftGroup<R>> {
     return this.#opening ?? Promise.reject(this.#stopped());
   }
 
-  /** Gives up what takes its time while it is being opened. */
+  /** Cancels slow steps of an open in progress. */
   abort(): void {
     this.#ending.abort();
   }
@@ -72,7 +72,7 @@ export class HostedGroup<R> {
   /** Closes whatever is open. Idempotent. */
   async close(): Promise<void> {
     this.abort();
-    // Who adds the group hears why it does not open.
+    // The caller of `addGroup` receives this error.
     await this.#opening?.catch(() => {});
     if (this.group !== null) {
       await this.group.close();
@@ -83,8 +83,8 @@ export class HostedGroup<R> {
   }
 
   /**
-   * Has the group end well and closes it; then deletes its data, unless every call says that it is kept. A call that comes
-   * meanwhile gets the same answer.
+   * Drains and closes the group, then deletes its data unless every call set `keepsData`.
+   * Concurrent calls share one result.
    */
   remove(keepsData: boolean, drainMs: number): Promise<void> {
     this.removals++;
@@ -103,7 +103,7 @@ export class HostedGroup<R> {
       this.group = group;
       return group;
     } catch (error) {
-      // Also when it is to end already: `close` waits for this, and does the rest.
+      // Record this even if the group is being closed, because `close` waits for this and then cleans up.
       this.#isDamaged = isUnrepairable(error);
       if (!this.#isDamaged) {
         this.#end();
@@ -119,7 +119,7 @@ export class HostedGroup<R> {
       if (this.group !== null && this.group.stopped === null) {
         await this.#host.drain(this.group, drainMs);
       }
-      // What cannot be closed may still be deleted.
+      // Try to delete the data even if closing fails.
       const failure = this.#isOver ? null : await this.close().then(() => null, asFailure);
       if (!this.#keepsData) {
         const { configuration = null } = this.group ?? {};

@@ -58,7 +58,7 @@ import { addSessionCommands } from "./handlers/session-commands.ts";
 
 const INTERVAL_MS = 1000;
 
-/** Logs what handlers throw when they are told of their write or read: once a second at most, with how often it came up. */
+/** Logs errors thrown by write and read callbacks, at most once a second and with the number suppressed. */
 class WaiterLog {
   readonly #logger: Logger;
   readonly #nowMs: () => number;
@@ -79,11 +79,11 @@ class WaiterLog {
     const facts = { groupId, err: error, suppressed: this.#suppressed };
     this.#loggedMs = nowMs;
     this.#suppressed = 0;
-    this.#logger.error(facts, "a handler failed when it was told of its write or read");
+    this.#logger.error(facts, "write or read callback failed");
   }
 }
 
-/** A member notices within this time that another one is gone, and finds it again. */
+/** Connection defaults that bound the time to detect a lost member and to reconnect. */
 const MEMBER_LINK = {
   connectTimeoutMs: 1000,
   reconnectMinMs: 50,
@@ -94,15 +94,15 @@ const MEMBER_LINK = {
   maxReplyBacklogBytes: 64 << 20,
 } as const;
 
-/** What this node tells other members, and compares them with. */
+/** The identity that this node announces and checks peers against. */
 interface Self extends Omit<MemberLinksConfig & OwnIdentity, "stores"> {
-  /** Those of the first log that has any, where the program named none. */
+  /** Defaults to the registry of the first log that has one. */
   stores: StoreRegistry | undefined;
 }
 
 /**
- * One process of a cluster: a listening port, connections to every other member, and any number of groups that
- * share both. Add the groups, then `listen`.
+ * One node of a cluster. It hosts any number of groups, which share its listening port and its
+ * connections to other members. Add the groups, then call `listen`.
  */
 export class RaftServer {
   readonly nodeId: NodeId;
@@ -114,7 +114,7 @@ export class RaftServer {
   readonly #logger: Logger;
   readonly #meter: RaftServerDeps["meter"];
   readonly #dispatcher: Dispatcher;
-  /** Also those that are being opened or removed, and those that could not start. */
+  /** Includes groups that are opening, being removed, or failed to start. */
   readonly #hosted = new Map<number, HostedGroup<never>>();
   readonly #startedAtMs: number;
   readonly #snapshotSlots: SnapshotSlots;
@@ -126,7 +126,7 @@ export class RaftServer {
   #listening: Promise<number> | null = null;
   #closing: Promise<void> | null = null;
 
-  /** Throws DT_RAFT_OPTIONS with everything that is wrong with the members. */
+  /** Throws DT_RAFT_OPTIONS listing every problem of the member list. */
   constructor(config: RaftServerConfig, deps: RaftServerDeps = {}) {
     checkMemberList(config);
     checkMembers(config.nodeId, config.members);
@@ -180,9 +180,9 @@ export class RaftServer {
   }
 
   /**
-   * Recovers the group's log and takes part in the group. Waits for the end of one with the same id that is being
-   * removed. Rejects with the log's error, with DT_RAFT_GROUP_STOPPED when the server closes or the group is removed
-   * meanwhile, or with DT_RAFT_OPTIONS when its options are wrong or its id is taken.
+   * Recovers a group's log and starts its replica. If a group with the same id is being removed, waits for that
+   * first. Rejects with the log's error, with DT_RAFT_GROUP_STOPPED if the server closes or the group is removed
+   * in the meantime, or with DT_RAFT_OPTIONS if the options are invalid or the id is in use.
    */
   async addGroup<R>(served: ServedGroup<R>): Promise<RaftGroup<R>> {
     checkParts(served);
@@ -190,7 +190,7 @@ export class RaftServer {
     const options = resolveGroupOptions(served.options);
     for (let earlier = this.#hosted.get(groupId); earlier?.removing;) {
       const { removals } = earlier;
-      await earlier.removing.catch(() => {}); // Who removes it hears of it.
+      await earlier.removing.catch(() => {}); // The caller of `removeGroup` receives this error.
       if (earlier.removals > removals) {
         try {
           await served.log.close();
@@ -216,10 +216,10 @@ export class RaftServer {
   }
 
   /**
-   * Takes no part in the group any more: gives up its leadership where another voter can take over, answers what waits,
-   * refuses new requests with DT_RAFT_GROUP_STOPPED, and deletes its data unless `keepData` is true. The id is free when
-   * it resolves; that of a group that is not here is. Rejects with DT_RAFT_OPTIONS, or with the error of a log that cannot
-   * be closed or deleted: the same call tries it again.
+   * Stops hosting a group. Transfers leadership if possible, completes pending requests, rejects new
+   * ones with DT_RAFT_GROUP_STOPPED, and deletes the data unless `keepData` is set. The id is free
+   * once this resolves; an unknown id is not an error. Rejects with DT_RAFT_OPTIONS, or with the
+   * log's error if closing or deleting fails; call it again to retry.
    */
   async removeGroup(groupId: number, options: RemoveOptions = {}): Promise<void> {
     const { keepData = false, drainMs = 1000 } = options;
@@ -228,13 +228,13 @@ export class RaftServer {
   }
 
   /**
-   * Changes timing and limits of a group while it runs; options that are left out stay. Rejects with DT_RAFT_OPTIONS and
-   * every problem, and then nothing has changed; see `RaftGroup.updateOptions`.
+   * Changes a running group's timing and limits; omitted options keep their values. Rejects with
+   * DT_RAFT_OPTIONS listing every problem, and then changes nothing. See `RaftGroup.updateOptions`.
    */
   async updateGroup(groupId: number, options: GroupOptions): Promise<void> {
     const hosted = this.#hosted.get(groupId);
     if (hosted === undefined || hosted.isOver) {
-      const problems = [`groupId: ${groupId} is no group of this server`];
+      const problems = [`groupId: this server does not host group ${groupId}`];
       throw new RaftError({ code: "DT_RAFT_OPTIONS", problems });
     }
     const group = await hosted.whenOpen();
@@ -293,13 +293,13 @@ export class RaftServer {
         memory: this.#memory,
         ticker: this.#ticker,
         closing: ending,
-        // Members with other damage may need what this one has.
+        // Other members may need this node's entries for their own repairs.
         onRepair: async () => void (await this.listen()),
       },
     );
   }
 
-  /** Stores that remember nothing are new with every process. */
+  /** Without a persistent store, each process counts as a new store. */
   #storeRun(): StoreRun {
     const { stores, processId } = this.#self;
     const starts = stores?.ownStart?.number ?? null;
@@ -308,7 +308,7 @@ export class RaftServer {
       : { storeId: stores.ownStore, starts };
   }
 
-  /** Adds the commands of a group to its table, all or none. */
+  /** Registers a group's commands atomically. */
   #serve<R>(served: ServedGroup<R>, group: RaftGroup<R>): void {
     try {
       const commands = this.commands(group.groupId);
@@ -327,25 +327,25 @@ export class RaftServer {
   }
 
   /**
-   * The commands of a group; add those that its clients may call, 256 and above or those of a package, with `commands`
-   * of `addGroup` or right after it.
+   * Returns a group's command table. Add client commands in `ServedGroup.commands` or right after
+   * `addGroup`. Application commands use numbers from 256 up; lower ones are assigned to dt packages.
    */
   commands(groupId: number): CommandTable {
     return this.transport.commands(groupId);
   }
 
-  /** The voters that new groups start with. */
+  /** The default initial voters of new groups. */
   get members(): readonly Member[] {
     return this.#config.members;
   }
 
-  /** A group of this process; null when it has none with that id, or not any more. */
+  /** Returns the hosted group with this id, or null. */
   group(groupId: number): RaftGroup<never> | null {
     const hosted = this.#hosted.get(groupId);
     return hosted === undefined || hosted.isOver ? null : hosted.group;
   }
 
-  /** The groups of this process. */
+  /** Returns the hosted groups. */
   groups(): RaftGroup<never>[] {
     const groups = [...this.#hosted.values()].map(({ group, isOver }) => (isOver ? null : group));
     return groups.filter((group) => group !== null);
@@ -366,7 +366,7 @@ export class RaftServer {
     return 0;
   }
 
-  /** Starts to accept connections; resolves with the port. Idempotent. */
+  /** Starts accepting connections and resolves with the port. Idempotent. */
   listen(): Promise<number> {
     this.#listening ??= this.#listen();
     return this.#listening;
@@ -380,8 +380,8 @@ export class RaftServer {
   }
 
   /**
-   * New connections in either direction get these keys and certificates; those there are keep theirs. Throws
-   * DT_RPC_OPTIONS, and then nothing has changed for what it names.
+   * Uses these keys and certificates for new incoming and outgoing connections. Existing connections are
+   * unaffected. Throws DT_RPC_OPTIONS for invalid settings, and leaves the side that it names unchanged.
    */
   reloadTls(server: ServerTls, client: ClientTls): void {
     this.rpc.reloadTls(server);
@@ -389,16 +389,17 @@ export class RaftServer {
   }
 
   /**
-   * Gives up the leadership of every group that this node leads, as far as somebody can take it over within an
-   * election timeout: so that its end makes nobody wait. Ends at once when every other node is gone, too. Never rejects.
+   * Transfers leadership of every group that this node leads, where another voter can take over
+   * within an election timeout. Call it before stopping the node to avoid an election. Returns
+   * immediately if no other node is connected. Never rejects.
    */
   async handOver(): Promise<void> {
     await this.#groupEnding.handOver(this.groups());
   }
 
   /**
-   * Refuses new requests, ends the groups one after the other, answers what waits and closes every connection.
-   * Idempotent. What fails to close keeps nothing else open, and makes it reject at the end.
+   * Rejects new requests, closes the groups one by one, completes pending requests and closes all connections.
+   * Idempotent. If a step fails, the remaining steps still run and the promise rejects at the end.
    */
   close(drainMs: number = 1000): Promise<void> {
     this.#closing ??= this.#close(drainMs);
@@ -416,7 +417,7 @@ export class RaftServer {
     hosted.forEach((each) => each.abort());
     for (const each of hosted) {
       await each.close().catch(keep);
-      await each.removing?.catch(() => {}); // Who removes it hears of it.
+      await each.removing?.catch(() => {}); // The caller of `removeGroup` receives this error.
     }
     this.#quiescent.close();
     await this.transport.close().catch(keep);
@@ -427,7 +428,7 @@ export class RaftServer {
     }
   }
 
-  /** Of these groups; null = of all. */
+  /** Returns the status of these groups, or of all if `groupIds` is null. */
   #status(groupIds: ReadonlySet<number> | null) {
     const asked =
       groupIds === null ? this.groups() : Array.from(groupIds, (groupId) => this.group(groupId));
@@ -452,7 +453,7 @@ function idOf({ groupId }: { readonly groupId: number }): number {
   return groupId;
 }
 
-/** Adds what clients and administrators may ask of every group. */
+/** Adds the session, snapshot and admin commands that every group has. */
 function addGroupCommands<R>(commands: CommandTable, group: RaftGroup<R>): void {
   addSessionCommands(commands, group);
   commands.on(SNAPSHOT_COMMAND, (request) => {

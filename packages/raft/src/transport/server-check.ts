@@ -4,10 +4,10 @@ import { checker } from "../errors.ts";
 import type { ResolvedGroupOptions } from "../node/group-options.ts";
 
 const MAX_GROUP_ID = 0xffff_ffff;
-/** Headers of a frame and of the message in it, a session's prefix and a snapshot's members, with room to spare. */
+/** A generous allowance for the frame and message headers, a session prefix and a snapshot's member list. */
 export const FRAME_OVERHEAD_BYTES = 4096;
 
-/** Throws DT_RAFT_OPTIONS with what is wrong with the limits of a host's snapshots. */
+/** Throws DT_RAFT_OPTIONS if the host's snapshot limits are invalid. */
 export function checkSnapshotLimits(limits: {
   readonly maxSnapshotSends?: number;
   readonly maxSnapshotReceives?: number;
@@ -16,7 +16,7 @@ export function checkSnapshotLimits(limits: {
   checker.check(limits, { maxSnapshotSends: limit, maxSnapshotReceives: limit });
 }
 
-/** Throws DT_RAFT_OPTIONS with everything for which a server cannot take part in a group. */
+/** Throws DT_RAFT_OPTIONS listing every reason why the server cannot host the group. */
 export function checkGroup(
   groupId: number,
   options: ResolvedGroupOptions,
@@ -29,36 +29,36 @@ export function checkGroup(
   is.integer(1, MAX_GROUP_ID)(groupId, "groupId", problems);
   is.integer(FIRST_INCARNATION)(incarnation, "incarnation", problems);
   if (isTaken) {
-    problems.push(`groupId: ${groupId} is the id of another group`);
+    problems.push(`groupId: ${groupId} is already in use`);
   }
-  // What does not fit is never heard of by the others, and holds up all that comes behind it.
+  // A message that exceeds a frame can never be delivered and would block all later ones.
   for (const name of ["maxEntryBytes", "maxAppendBytes", "snapshotChunkBytes"] as const) {
     if (options[name] + FRAME_OVERHEAD_BYTES > maxFrameBytes) {
-      const room = `${options[name]} and ${FRAME_OVERHEAD_BYTES} for headers`;
-      problems.push(`${name}: ${room} are over maxFrameBytes (${maxFrameBytes})`);
+      const room = `${options[name]} plus ${FRAME_OVERHEAD_BYTES} for headers`;
+      problems.push(`${name}: ${room} exceeds maxFrameBytes (${maxFrameBytes})`);
     }
   }
   checker.reject(problems);
 }
 
-/** Throws DT_RAFT_OPTIONS where a group lacks a part, as one can that a program without types describes. */
+/** Throws DT_RAFT_OPTIONS if a group lacks its state machine or log, which an untyped caller can cause. */
 export function checkParts(served: unknown): void {
   const needed = Object.entries({ stateMachine: "applyBatch", log: "open" });
   const isThere = ([part, method]: [string, string]): boolean =>
     typeof fieldOf(fieldOf(served, part), method) === "function";
   const missing = needed.filter((each) => !isThere(each));
-  checker.reject(missing.map(([part, method]) => `${part}: it has no method ${method}`));
+  checker.reject(missing.map(([part, method]) => `${part}: missing method ${method}`));
 }
 
-/** Throws DT_RAFT_OPTIONS where there is no list of members. */
+/** Throws DT_RAFT_OPTIONS unless `members` is a list of members. */
 export function checkMemberList(config: unknown): void {
   const members = fieldOf(config, "members");
   const isList =
     Array.isArray(members) && members.every((each) => fieldOf(each, "nodeId") !== undefined);
-  checker.reject(isList ? [] : ["members: no list of { nodeId, host, port }"]);
+  checker.reject(isList ? [] : ["members: not an array of { nodeId, host, port }"]);
 }
 
-/** Throws DT_RAFT_OPTIONS for a time that is none. */
+/** Throws DT_RAFT_OPTIONS for an invalid duration. */
 export function checkDrainTime(drainMs: number): void {
   checker.check({ drainMs }, { drainMs: is.atLeast(0) });
 }

@@ -14,36 +14,38 @@ import type { StateMachine } from "../node/state-machine.ts";
 import type { IsMember } from "./handshake/membership-check.ts";
 import type { StoreRegistry } from "./handshake/store-registry.ts";
 
-/** One group that a server takes part in. */
+/** The definition of a group for `RaftServer.addGroup`. */
 export interface ServedGroup<R> extends GroupHooks {
   /** 1 to 2^32-1, the same on every member. */
   readonly groupId: number;
   /**
-   * Which life of its id the group is, the same on every member: a group that takes the id of a removed one has a higher
-   * number, and sees nothing of what its members had, or still have, of that one. 1 to 2^53-1, default 1.
+   * Distinguishes groups that reuse the same id, and must be equal on all members. A group that
+   * reuses the id of a removed one needs a higher number, and is isolated from any data that
+   * members have of the old one. 1 to 2^53-1, default 1.
    */
   readonly incarnation?: number | undefined;
   /**
-   * The voters that the group starts with, this node included; counts as long as its log holds no others. Empty for a
-   * node that waits to be added to the group. Default: the `members` of the server.
+   * The initial voters, including this node. Applies only while the log has no configuration. Empty
+   * for a node that waits to be added to the group. Default: the server's `members`.
    */
   readonly members?: readonly Member[] | undefined;
   /**
-   * Adds the commands that clients of the group may call, 256 and above or those of a package. Called when the group
-   * has its data, before the first request can arrive.
+   * Registers the group's client commands. Application commands use numbers from 256 up; lower ones are
+   * assigned to dt packages. Called after recovery, before the first request can arrive.
    */
   commands?(commands: CommandTable, group: RaftGroup<R>): void;
   readonly stateMachine: StateMachine<R>;
-  /** Opened and closed by the server. One of a `DataDirectory` knows the `stores` of the members. */
+  /** Opened and closed by the server. A log from a `DataDirectory` also provides the members' `stores`. */
   readonly log: RaftLog & { readonly stores?: StoreRegistry };
-  /** Opened and closed by the server. Without one the group takes no snapshots and its log is never cut. */
+  /** Opened and closed by the server. Without a store, the group takes no snapshots and never compacts its log. */
   readonly snapshots?: SnapshotStore | undefined;
-  /** The third vote of a group with two replicas. Default none. */
+  /** The witness of a group with two replicas. Default: none. */
   readonly witness?: GroupWitness | undefined;
   readonly options?: GroupOptions;
   /**
-   * The member that leads first, the same on every member: then a new group has a leader at once, and not after an election
-   * timeout. Only for a group that begins with this call. One that ran before may have promised its leader to wait.
+   * The first leader, which lets a new group start without waiting for an election timeout. Must be equal on all
+   * members. Set it only when creating the group, because a replica that ran before may have granted a lease to its
+   * leader.
    */
   readonly firstLeader?: NodeId | undefined;
   /**
@@ -52,46 +54,46 @@ export interface ServedGroup<R> extends GroupHooks {
    * and its level rises when all members have responded.
    */
   readonly assumedLevel?: number | undefined;
-  /** Called once when the group stops by itself, because its log or its state machine failed. */
+  /** Called once if the group stops because its log or state machine failed. */
   readonly onFailed?: (error: RaftError) => void;
 }
 
-/** How a group is removed from a server. */
+/** Options for `RaftServer.removeGroup`. */
 export interface RemoveOptions {
-  /** Leave log and snapshots as they are, for a later `addGroup`. Default false: they are deleted, but for term and vote. */
+  /** Keeps the log and snapshots for a later `addGroup`. By default they are deleted, except for the term and vote. */
   readonly keepData?: boolean;
-  /** For how long another member may take over, and requests that are there may be answered. Default 1000. */
+  /** Time limit in milliseconds for transferring leadership and completing pending requests. Default 1000. */
   readonly drainMs?: number;
 }
 
 export interface RaftServerConfig {
-  /** Members of other clusters are refused. */
+  /** Members of other clusters are rejected. */
   readonly clusterId: string;
   readonly nodeId: NodeId;
   /**
-   * The voters that new groups start with, and the addresses under which members and clients reach them; this node
-   * included. Groups that have been changed since know better. Empty for a node that waits to be added.
+   * The initial voters of new groups, including this node, with their advertised addresses. A
+   * configuration in a group's log takes precedence. Empty for a node that waits to be added.
    */
   readonly members: readonly Member[];
-  /** Where to listen. Default: this node's own address among `members`. */
+  /** The listen address. Default: this node's address in `members`. */
   readonly listen?: { readonly host: string; readonly port: number };
-  /** Where others reach this node. Default: its address among `members`, else `listen`. */
+  /** The address at which others reach this node. Default: its address in `members`, or else `listen`. */
   readonly advertise?: { readonly host: string; readonly port: number };
   /**
-   * Which data directory each member had, such as the `peers` of a `DataDirectory`: a member that comes back
-   * with another one, or with an old copy of it, is refused. Default: those of the first log that has any.
+   * Records each member's data directory, such as the `peers` of a `DataDirectory`. A member that returns with a
+   * different directory or an old copy is rejected. Default: the registry of the first log that has one.
    */
   readonly stores?: StoreRegistry;
-  /** For connections that others open; see @dt/rpc. */
+  /** Options for incoming connections; see `@dt/rpc`. */
   readonly rpcServer?: Omit<ServerOptions, "identity">;
-  /** For connections to the other members; see @dt/rpc. */
+  /** Options for connections to other members; see `@dt/rpc`. */
   readonly rpcClient?: Omit<ClientOptions, "address" | "identity">;
   /**
-   * Whether a peer with this proved identity may take part as a member; see `auth` of @dt/rpc. Default: whoever
-   * says that it is one.
+   * Whether a peer with this authenticated identity may act as a member; see `auth` in `@dt/rpc`.
+   * Default: any peer that claims to be one.
    */
   readonly isMember?: IsMember | undefined;
-  /** Snapshots sent, and received, at the same time over all groups. Default 2 each. */
+  /** Maximum numbers of concurrent snapshot sends and receives across all groups. Default 2 each. */
   readonly maxSnapshotSends?: number;
   readonly maxSnapshotReceives?: number;
 }
@@ -99,8 +101,8 @@ export interface RaftServerConfig {
 export interface RaftServerDeps {
   readonly clock?: Clock;
   readonly logger?: Logger;
-  /** What sees the requests of every connection, such as `RpcMetrics`; see @dt/rpc. Default: nothing. */
+  /** Interceptors for the requests of all connections, such as `RpcMetrics`; see `@dt/rpc`. Default: none. */
   readonly interceptors?: readonly Interceptor[];
-  /** Is told how long commits and applies of all groups take. Default: nothing is measured. */
+  /** Receives the commit and apply durations of all groups. Default: none. */
   readonly meter?: GroupMeter;
 }

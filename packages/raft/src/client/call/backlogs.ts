@@ -1,31 +1,31 @@
 import type { ClientCall, GroupRoute } from "./client-call.ts";
 
-/** Milliseconds between looks at deadlines, and at connections that may have room although no answer came. */
+/** Interval for checking deadlines and retrying connections that may have capacity although no response arrived. */
 const LOOK_MS = 50;
 
 export interface BacklogEvents {
   routes(): Iterable<GroupRoute>;
-  /** The next call may go; comes back by `putFirst` when there was no room after all. */
+  /** Dispatches the next call. The call returns through `putFirst` if the connection is still full. */
   onTurn(call: ClientCall): void;
   onExpired(call: ClientCall): void;
 }
 
 /**
- * Calls that a connection has no room for: it takes as many as the other side handles at once, and some more. They go as
- * soon as others have ended, in the order of their start.
+ * Queues calls while their connection is at its flow control limit. They are sent in start order as
+ * other calls complete.
  */
 export class Backlogs {
   readonly #events: BacklogEvents;
   #timer: NodeJS.Timeout | null = null;
   #isFull = false;
-  /** Routes whose calls get their turn when the answers at hand are dealt with. */
+  /** Routes to drain after the current batch of responses. */
   readonly #due = new Set<GroupRoute>();
 
   constructor(events: BacklogEvents) {
     this.#events = events;
   }
 
-  /** The connection had no room for the call. */
+  /** Requeues a call that the connection could not accept. */
   putFirst(call: ClientCall): void {
     this.#isFull = true;
     call.route.backlog.unshift(call);
@@ -37,7 +37,7 @@ export class Backlogs {
     this.#look();
   }
 
-  /** Some call has ended. */
+  /** Called when a call has completed. */
   onRoom(route: GroupRoute): void {
     if (this.#due.size === 0) {
       setImmediate(() => {

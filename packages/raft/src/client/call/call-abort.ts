@@ -1,6 +1,6 @@
 import { forgetAbort, listenForAbort, type Connection } from "@dt/rpc";
 
-/** The signal that ends a call, and how to reach the attempt that is in flight. */
+/** Links a call's abort signal to its in-flight attempt. */
 export class CallAbort {
   readonly #signal: AbortSignal;
   readonly #onAbort: () => void;
@@ -17,13 +17,13 @@ export class CallAbort {
     return this.#signal.reason;
   }
 
-  /** An attempt has left; `number` is what `Connection.start` has returned. */
+  /** Records a started attempt. `number` is the result of `Connection.start`. */
   started(connection: Connection, number: number): void {
     this.#connection = connection;
     this.#number = number;
   }
 
-  /** Ends the attempt that is in flight; false when there is none. */
+  /** Cancels the in-flight attempt. Returns false if there is none. */
   cancelAttempt(): boolean {
     const connection = this.#connection;
     this.#connection = null;
@@ -31,12 +31,11 @@ export class CallAbort {
     return connection !== null;
   }
 
-  /** The attempt has ended. */
   attemptEnded(): void {
     this.#connection = null;
   }
 
-  /** The call has ended. */
+  /** Removes the abort listener when the call has completed. */
   stop(): void {
     forgetAbort(this.#signal, this.#onAbort);
   }

@@ -1,42 +1,42 @@
 import type { RpcError } from "@dt/rpc";
 
-/** Who has answered a call. */
+/** The node that responded to a call. */
 export interface Responder {
-  /** Of the node's cluster and its own, as it has introduced itself. */
+  /** The cluster id and node id that the node sent in its handshake. */
   readonly clusterId: string;
   readonly nodeId: number;
-  /** What the commands of the group say with each answer (`CommandTable.note`); null where they say nothing. */
+  /** The note that the group's commands attach to each response (`CommandTable.note`), or null. */
   readonly note: Buffer | null;
 }
 
-/** How one call is made. */
+/** Options for a single call. */
 export interface CallOptions {
-  /** Milliseconds that the call may take, retries included. Default: the client's. */
+  /** Timeout for the call in milliseconds, including retries. Default: the client's timeout. */
   readonly timeoutMs?: number | undefined;
   /**
-   * Ends the call as soon as it is aborted: with DT_RAFT_CANCELLED, whose cause is the signal's reason and whose
-   * `mayHaveExecuted` tells whether the request had left.
+   * Cancels the call with DT_RAFT_CANCELLED. The error's cause is the signal's reason, and its
+   * `mayHaveExecuted` is true if the request had been sent.
    */
   readonly signal?: AbortSignal | undefined;
   /**
-   * The call may be executed more than once without harm, such as a read: it is repeated after a lost answer.
-   * Default false: a lost answer is reported as DT_RAFT_OUTCOME_UNKNOWN and never repeated.
+   * Marks the call as safe to execute more than once, such as a read, so it is retried after a lost
+   * response. With the default, false, a lost response fails with DT_RAFT_OUTCOME_UNKNOWN.
    */
   readonly idempotent?: boolean | undefined;
   /**
-   * Make the call in a session of the group: it is executed once and answered with its first result, so it is
-   * repeated like an idempotent one. Default false. Costs one call to open the session, and 36 bytes.
+   * Makes the call in a client session. The group executes it once and returns the first result to every retry, so it
+   * is retried like an idempotent call. Costs one call to open the session and 36 bytes per call. Default false.
    */
   readonly session?: boolean | undefined;
-  /** Any member may answer, not the leader alone: each such call goes to the next one that is connected. */
+  /** Allows any member to respond, not only the leader. Such calls go round-robin to the connected members. */
   readonly anyMember?: boolean | undefined;
   /**
-   * Turns the coded rejection of a service into the error that the call rejects with. Default: the `RpcError`. The
-   * second argument is that of the call.
+   * Converts a service's coded rejection to the error that the call rejects with. The second
+   * parameter is the call's argument. Default: the `RpcError` itself.
    */
   readonly toError?: ((error: RpcError, argument: unknown) => Error) | undefined;
-  /** Told who gives the answer, just before the call resolves. What it throws, the call rejects with. */
+  /** Called with the responding node just before the call resolves. If it throws, the call rejects with that error. */
   readonly onAnswer?: ((answerer: Responder) => void) | undefined;
-  /** Names the call in the messages of this package's errors, such as `put "app/port"`. */
+  /** Describes the call in this package's error messages, for example `put "app/port"`. */
   readonly describe?: ((argument: unknown) => string) | undefined;
 }

@@ -1,18 +1,17 @@
-/** What the queue needs of a call. */
 interface QueuedCall {
   readonly deadlineMs: number;
   queueSlot: number;
 }
 
-/** Below this many taken slots the array is not moved together. */
+/** The array is not compacted until at least this many slots have been consumed. */
 const COMPACT_AFTER = 1024;
 
-/** Calls that wait, in the order of their start. */
+/** A FIFO queue of waiting calls. */
 export class CallQueue<Call extends QueuedCall> {
-  /** Null where a call was taken off. */
+  /** Null marks a removed call. */
   #calls: (Call | null)[] = [];
   #head = 0;
-  /** Slots that were there before the first one of the array: each call knows its own, counted from the beginning. */
+  /** The number of slots dropped from the front of the array. `queueSlot` is absolute and includes them. */
   #gone = 0;
   #count = 0;
 
@@ -40,7 +39,7 @@ export class CallQueue<Call extends QueuedCall> {
     return null;
   }
 
-  /** Gives back the call that `shift` has returned last: it stays the first. */
+  /** Puts the call last returned by `shift` back at the front. */
   unshift(call: Call): void {
     if (this.#head === 0) {
       this.#calls.unshift(null);
@@ -52,7 +51,7 @@ export class CallQueue<Call extends QueuedCall> {
     this.#count++;
   }
 
-  /** Takes a call off, wherever it is. */
+  /** Removes a call from any position. */
   remove(call: Call): void {
     const at = call.queueSlot - this.#gone;
     if (this.#calls[at] === call) {
@@ -61,7 +60,7 @@ export class CallQueue<Call extends QueuedCall> {
     }
   }
 
-  /** Takes off and returns the calls whose deadline has passed. */
+  /** Removes and returns the calls whose deadline has passed. */
   takeExpired(nowMs: number): Call[] {
     const expired: Call[] = [];
     for (let at = this.#head; at < this.#calls.length; at++) {

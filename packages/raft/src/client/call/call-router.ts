@@ -19,24 +19,24 @@ import type { Endpoint, Link } from "../discovery/link.ts";
 import type { Links } from "../discovery/links.ts";
 import { isLate, isUnseen, isWorthAnotherNode } from "./retry-rules.ts";
 
-/** NOT_LEADER answers in a row that one call follows before it waits for a search. */
+/** Maximum number of consecutive NOT_LEADER redirects that a call follows before it waits for a leader search. */
 const MAX_HOPS = 3;
 
-/** What calls and streams learn about nodes, and what is known of them. */
+/** The router's access to node discovery. */
 export interface NodeKnowledge {
-  /** What a node says of itself while a leader is looked for. */
+  /** A node reported its status during a leader search. */
   onStatus(reply: StatusReply): void;
-  /** A connected node does not answer. */
+  /** A connected node is not responding. */
   onSilent(link: Link): void;
-  /** A leader is looked for. */
+  /** A round of a leader search is starting. */
   onSearch(): void;
-  /** Names of the group's members, null as long as they are not known. */
+  /** Returns the link names of the group's members, or null if they are unknown. */
   membersOf(groupId: number): ReadonlySet<string> | null;
-  /** Asks the nodes where a group lives that they do not have. Never rejects. */
+  /** Asks the known nodes for the location of a group that they do not host. Never rejects. */
   locate(groupId: number): Promise<readonly Endpoint[]>;
 }
 
-/** Sends each call to the leader of its group, and decides about one that failed: again, elsewhere, or given up. */
+/** Routes each call to its group's leader, and decides whether to retry, redirect or fail a failed attempt. */
 export class CallRouter implements CallOwner {
   readonly #links: Links;
   readonly #nodes: NodeKnowledge;
@@ -48,7 +48,7 @@ export class CallRouter implements CallOwner {
   #lastRoute: GroupRoute | null = null;
   #isClosed = false;
 
-  /** Of each group at most `maxWaitingCalls` calls wait here. */
+  /** At most `maxWaitingCalls` calls may wait per group. */
   constructor(links: Links, nodes: NodeKnowledge, maxWaitingCalls: number) {
     this.#links = links;
     this.#nodes = nodes;
@@ -94,25 +94,25 @@ export class CallRouter implements CallOwner {
     return route;
   }
 
-  /** The first attempt of a call. */
+  /** Starts the first attempt of a call. */
   dispatch(call: ClientCall): void {
     const { leader, backlog } = call.route;
     if (this.#isClosed) {
       this.#rejectClosed(call);
     } else if (!(call.timeoutMs > 0)) {
-      // To a node it would mean that there is no limit.
+      // On the wire, a timeout of 0 would mean no limit.
       this.#expire(call);
     } else if (leader === null) {
       this.#awaitLeader(call);
     } else if (backlog.count > 0) {
-      // Those before it go first.
+      // Do not overtake queued calls.
       this.#awaitRoom(call);
     } else {
       this.#start(call, leader, call.timeoutMs);
     }
   }
 
-  /** To the next member that is connected, to the leader when none is. */
+  /** Sends the call to the next connected member, or to the leader if none is connected. */
   dispatchToAny(call: ClientCall): void {
     const members = this.#nodes.membersOf(call.route.groupId);
     const isOver = this.#isClosed || !(call.timeoutMs > 0);
@@ -165,10 +165,10 @@ export class CallRouter implements CallOwner {
     this.#backlogs.onRoom(route);
   }
 
-  /** The signal of the call was aborted. */
+  /** Called when the call's signal is aborted. */
   cancel(call: ClientCall): void {
     if (call.abort?.cancelAttempt() === true) {
-      // The attempt has ended by it, and the call with the attempt.
+      // Cancelling the attempt has also completed the call.
       return;
     }
     const { route } = call;
@@ -177,7 +177,7 @@ export class CallRouter implements CallOwner {
     this.#rejectCancelled(call);
   }
 
-  /** Finds a node for a stream: the leader, or the next member that is connected. */
+  /** Finds a node for a stream: the leader, or the next connected member. */
   seek(seeker: NodeSeeker): void {
     const found = seeker.takesAnyMember ? this.#anyMember(seeker) : seeker.route.leader;
     if (this.#isClosed) {
@@ -189,7 +189,7 @@ export class CallRouter implements CallOwner {
     }
   }
 
-  /** After a first try only a node that is known to have the group: else the search asks which ones have it. */
+  /** After the first attempt, returns only a known member. Otherwise the search finds the nodes that host the group. */
   #anyMember({ route, lastLink }: NodeSeeker): Link | null {
     const members = this.#nodes.membersOf(route.groupId);
     const link = this.#links.nextConnected(members, lastLink);
@@ -201,7 +201,7 @@ export class CallRouter implements CallOwner {
     seeker.route.waiting.delete(seeker);
   }
 
-  /** A node has ended a stream, or is lost. Returns whether the leader is known all the same. */
+  /** Handles a stream that the node ended or that lost its connection. Returns whether the leader is still known. */
   onStreamBroken(route: GroupRoute, link: Link, error: RpcError): boolean {
     if (error.status === Status.notLeader) {
       this.#takeHint(route, link, error);
@@ -214,7 +214,7 @@ export class CallRouter implements CallOwner {
     return route.leader !== null;
   }
 
-  /** The node is no member any more. */
+  /** Stops routing to a node that is no longer a member. */
   leave(link: Link): void {
     for (const route of this.#routes.values()) {
       if (route.leader === link) {
@@ -223,7 +223,7 @@ export class CallRouter implements CallOwner {
     }
   }
 
-  /** Fails the calls that wait. */
+  /** Fails all waiting calls. */
   close(): void {
     this.#isClosed = true;
     this.#search.close();
@@ -244,8 +244,8 @@ export class CallRouter implements CallOwner {
     call.attemptMs = remainingMs;
     const hasEnd = remainingMs < Infinity;
     call.startedMs = hasEnd ? call.deadlineMs - remainingMs : performance.now();
-    // Another node may lead by now: a call that can be repeated does not wait for one that hangs. One that was late and
-    // says that it leads all the same is busy, and gets the rest of the time.
+    // A retryable call does not wait for an unresponsive node, because another node may be leader by now. A node
+    // that timed out once but still claims leadership is busy, and gets the rest of the timeout.
     call.mayMove = call.isRepeatable && call.lateLink !== link;
     const isHurried = call.mayMove && command === SESSION_CALL_COMMAND;
     const attemptMs = isHurried ? call.patientMs : remainingMs;
@@ -268,7 +268,7 @@ export class CallRouter implements CallOwner {
     }
   }
 
-  /** An attempt after the call has waited, or after another one. */
+  /** Starts an attempt after a wait or a failed attempt. */
   #dispatchAgain(call: ClientCall): void {
     const { leader } = call.route;
     const remainingMs = call.deadlineMs - performance.now();
@@ -315,7 +315,7 @@ export class CallRouter implements CallOwner {
     this.#dispatchAgain(call);
   }
 
-  /** A node that does not lead may say which one does. */
+  /** Applies the leader hint of a NOT_LEADER response, if it has one. */
   #takeHint(route: GroupRoute, link: Link | null, error: RpcError): void {
     const hint = decodeLeaderHint(error.detail);
     if (route.leader === link) {
@@ -336,7 +336,7 @@ export class CallRouter implements CallOwner {
     }
   }
 
-  /** No leader was found, but streams that need none can go. */
+  /** No leader was found. Starts the streams that accept any member. */
   #onMembers(route: GroupRoute, members: readonly Link[]): void {
     if (members.length === 0) {
       return;
@@ -390,7 +390,7 @@ export class CallRouter implements CallOwner {
     call.reject(new RaftError(fault, { cause: call.abort?.reason }));
   }
 
-  /** `fault` is for a call that no attempt can have executed. */
+  /** Rejects with `fault` if no attempt can have executed, and with DT_RAFT_OUTCOME_UNKNOWN otherwise. */
   #endUnanswered(call: ClientCall, fault: RaftFault): void {
     const options = call.lastError === null ? {} : { cause: call.lastError };
     call.reject(new RaftError(call.isAmbiguous ? unknownOutcome(call) : fault, options));

@@ -1,4 +1,4 @@
-// Hot path: per call. No closures but the promise's own.
+// Hot path: per call. No closures except the promise executor.
 import { rejectAtCaller } from "@dt/codec/internal";
 import { RpcError, type CallCompletion, type Decode, type Encode } from "@dt/rpc";
 import type { CallAbort } from "./call-abort.ts";
@@ -8,22 +8,22 @@ import { asGroupRejection } from "./group-rejection.ts";
 import type { RaftFault } from "../../errors.ts";
 import { CallQueue } from "./call-queue.ts";
 
-/** Decides what becomes of a failed attempt. */
+/** Handles failed attempts. */
 export interface CallOwner {
   onAttemptFailed(call: ClientCall, link: Link | null, error: RpcError): void;
-  /** A call has ended while others wait for room on the connection. */
+  /** A call has completed while others are queued for the connection. */
   onRoom(route: GroupRoute): void;
 }
 
-/** A node gets this part of a repeatable call's time, within these limits, before another one is asked. */
+/** A node gets this fraction of a retryable call's timeout, clamped to these limits, before another node is tried. */
 const ATTEMPT_PART = 4;
 const MIN_ATTEMPT_MS = 200;
 const MAX_ATTEMPT_MS = 2500;
 
-/** Why an attempt is given up whose node does not answer anything. */
-export const HANGING: Error = new Error("the node does not answer");
+/** The cancellation reason for an attempt on an unresponsive node. */
+export const HANGING: Error = new Error("the node is not responding");
 
-/** One call from its start to the promise's end, over however many attempts. */
+/** The state of one call across all its attempts. */
 export class ClientCall implements CallCompletion {
   readonly route: GroupRoute;
   readonly command: number;
@@ -31,31 +31,30 @@ export class ClientCall implements CallCompletion {
   readonly argument: unknown;
   readonly decode: Decode<unknown>;
   readonly timeoutMs: number;
-  /** Of performance.now(). */
+  /** In performance.now() time. */
   readonly deadlineMs: number;
   readonly options: CallOptions | undefined;
-  /** Repeating the call is safe: it only reads, or is one of a session. */
+  /** The call is safe to retry, because it is idempotent or runs in a session. */
   readonly isRepeatable: boolean;
-  /** Attempts that have been made. */
   attempts = 0;
-  /** The link of the attempt that is in flight. */
+  /** The link of the in-flight attempt. */
   link: Link | null = null;
-  /** The link of an attempt that was not answered in its time. */
+  /** The link of an attempt that timed out. */
   lateLink: Link | null = null;
-  /** What was left of the call's time when the attempt began. */
+  /** The call's remaining time when the attempt started. */
   attemptMs: number;
-  /** Of performance.now(), when the attempt began. */
+  /** When the attempt started, in performance.now() time. */
   startedMs = 0;
-  /** Where the call stands in the queue that it waits in; see CallQueue. */
+  /** The call's position in its `CallQueue`. */
   queueSlot = -1;
-  /** Another node may be asked when the one that has the attempt hangs. */
+  /** The call may move to another node if the current one is unresponsive. */
   mayMove = false;
   lastError: RpcError | null = null;
   /** An attempt may have been executed. */
   isAmbiguous = false;
   /** Null for a call without a signal. */
   abort: CallAbort | null = null;
-  /** Who has the attempt; null unless the caller wants to know who answers. */
+  /** The node handling the attempt. Null unless the caller asked for the responder. */
   answerer: Responder | null = null;
   readonly #owner: CallOwner;
   readonly #resolve: (value: unknown) => void;
@@ -86,13 +85,13 @@ export class ClientCall implements CallCompletion {
     this.#resolve = resolve;
   }
 
-  /** Milliseconds that a node gets before another one is asked. */
+  /** Milliseconds to wait for a node before trying another. */
   get patientMs(): number {
     const partMs = Math.min(this.timeoutMs / ATTEMPT_PART, MAX_ATTEMPT_MS);
     return Math.min(this.attemptMs, Math.max(MIN_ATTEMPT_MS, partMs));
   }
 
-  /** Whether the attempt has had its time, at `nowMs` of performance.now(). */
+  /** Whether the attempt has waited long enough to move. `nowMs` is in performance.now() time. */
   isImpatient(nowMs: number): boolean {
     return this.mayMove && this.startedMs + this.patientMs <= nowMs;
   }
@@ -143,7 +142,7 @@ export class ClientCall implements CallCompletion {
     this.#rejectWith(error);
   }
 
-  /** Ends the call with a coded rejection of the group. */
+  /** Fails the call with a coded rejection from the group. */
   rejectWithCode(error: RpcError): void {
     const own = this.options?.toError?.(error, this.argument) ?? error;
     if (own === error) {
@@ -166,14 +165,14 @@ export class ClientCall implements CallCompletion {
   }
 }
 
-/** A stream that waits for a node to be opened at. */
+/** A stream that is waiting for a node. */
 export interface NodeSeeker {
   readonly route: GroupRoute;
-  /** Of performance.now(). */
+  /** In performance.now() time. */
   readonly deadlineMs: number;
-  /** It need not be the leader. */
+  /** The node need not be the leader. */
   readonly takesAnyMember: boolean;
-  /** Where it was opened last: others go first. */
+  /** The node of the previous attempt. Other nodes are preferred. */
   readonly lastLink: Link | null;
   onNode(link: Link): void;
   /** The deadline has passed. */
@@ -182,27 +181,27 @@ export interface NodeSeeker {
   onNoNode(fault: RaftFault): void;
 }
 
-/** What waits until the leader of its group is known. */
+/** A call or stream that is waiting for its group's leader. */
 export type LeaderWaiter = ClientCall | NodeSeeker;
 
-/** Where the calls of one group go. */
+/** The routing state of one group. */
 export class GroupRoute {
   readonly groupId: number;
-  /** The link to the leader, as far as known; null while it is being looked for. */
+  /** The link to the presumed leader, or null while it is unknown. */
   leader: Link | null = null;
-  /** Calls and streams that wait until the leader is known, in the order of their start. */
+  /** Calls and streams waiting for a leader, in start order. */
   readonly waiting: Set<LeaderWaiter> = new Set();
-  /** Calls that wait for room on the connection to the leader, in the order of their start. */
+  /** Calls waiting for capacity on the leader's connection, in start order. */
   readonly backlog: CallQueue<ClientCall> = new CallQueue();
   isSearching = false;
-  /** Sends calls that their maker still gathers; null for none. */
+  /** Flushes the calls that the caller is still batching, or null if there are none. */
   gathered: (() => void) | null = null;
 
   constructor(groupId: number) {
     this.groupId = groupId;
   }
 
-  /** What was made before a call leaves before it. */
+  /** Flushes the pending batch, so that a later call cannot overtake it. */
   sendGathered(): void {
     const send = this.gathered;
     if (send !== null) {
@@ -211,7 +210,7 @@ export class GroupRoute {
     }
   }
 
-  /** None of them waits any more. */
+  /** Removes and returns all waiters. */
   takeWaiting(): readonly LeaderWaiter[] {
     const waiters = [...this.waiting];
     this.waiting.clear();

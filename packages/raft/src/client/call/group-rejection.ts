@@ -3,8 +3,8 @@ import type { RpcError } from "@dt/rpc";
 const OWN_CODES = "DT_RAFT_";
 
 /**
- * A rejection of the group is known by its own code, as the README lists it: the error of the answer gets it as `code`. It stays an
- * `RpcError` with all the facts of the answer.
+ * Replaces the `code` of a remote error with the group's own DT_RAFT_ code. The error remains an
+ * `RpcError` and keeps its other fields.
  */
 export function asGroupRejection(error: RpcError): RpcError {
   const { fault } = error;

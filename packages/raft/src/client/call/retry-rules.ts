@@ -1,14 +1,14 @@
 import { Status, type RpcError } from "@dt/rpc";
 import type { RaftFault } from "../../errors.ts";
 
-/** The group has stopped on that node, and goes on without it. */
+/** Codes meaning that this node can no longer serve the call, but another member may. */
 const GONE_CODES: ReadonlySet<string> = new Set<RaftFault["code"]>([
   "DT_RAFT_LEADERSHIP_LOST",
   "DT_RAFT_GROUP_STOPPED",
   "DT_RAFT_LOG_FAILED",
 ]);
 
-/** Rejections of a group that has not looked at what is asked. */
+/** Codes for requests that the group rejected without evaluating them. */
 const UNSEEN_CODES: ReadonlySet<string> = new Set<RaftFault["code"]>([
   "DT_RAFT_PROPOSALS_FULL",
   "DT_RAFT_READS_FULL",
@@ -19,7 +19,7 @@ const UNSEEN_CODES: ReadonlySet<string> = new Set<RaftFault["code"]>([
   "DT_RAFT_SESSION_SEQUENCE",
 ]);
 
-/** Failures that say something about the node or the connection, not about the request. */
+/** Whether the failure concerns the node or the connection rather than the request. */
 export function isWorthAnotherNode(error: RpcError): boolean {
   switch (error.code) {
     case "DT_RPC_CONNECTION_LOST":
@@ -40,19 +40,19 @@ export function isWorthAnotherNode(error: RpcError): boolean {
   }
 }
 
-/** The attempt had its time, and the node has said nothing. */
+/** Whether the attempt timed out. */
 export function isLate(error: RpcError): boolean {
   return error.code === "DT_RPC_TIMEOUT" || error.status === Status.timeout;
 }
 
-/** Ends of a stream after which it can go on, here or at another node. */
+/** Whether a stream that ended with this error can be reopened, on this node or another. */
 export function isWorthReopening(error: RpcError): boolean {
   return (
     isWorthAnotherNode(error) ||
     isLate(error) ||
     error.status === Status.notLeader ||
     error.code === "DT_RPC_FLOW_CONTROL" ||
-    // The limit of streams is that of one connection: others have to end first, and the caller should know.
+    // The stream limit is per connection and clears only when other streams end, so report it to the caller.
     (error.status === Status.flowControl && error.remoteCode !== "DT_RPC_TOO_MANY_STREAMS")
   );
 }
@@ -70,8 +70,8 @@ function isNodeStatus(error: RpcError): boolean {
 }
 
 /**
- * Failures of one attempt that tell nothing about an earlier one: it failed on this side, or was refused before
- * anybody looked at what is asked. Everything else is an answer.
+ * Whether the failure leaves the outcome of an earlier attempt unknown, because it occurred locally
+ * or before the request was evaluated. Any other failure is a definitive response.
  */
 export function isUnseen({ status, remoteCode }: RpcError): boolean {
   return (

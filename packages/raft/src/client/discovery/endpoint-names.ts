@@ -4,29 +4,29 @@ import type { Link } from "./link.ts";
 import type { Links } from "./links.ts";
 import { addressText } from "../../core/membership/address-text.ts";
 
-/** A name is not looked up more often than this. */
+/** Minimum interval between lookups of one host name. */
 const PAUSE_MS = 1000;
 
 /**
- * Looks after endpoints that are names. Each attempt to connect looks its name up by itself; here are the two cases
- * where that is not enough: one name for several nodes, and a connection to an address that the name has left.
+ * Tracks endpoints given as host names. Each connection attempt resolves the name itself. This class handles the two
+ * remaining cases: a name with several addresses, and a connection to an address that the name no longer has.
  */
 export class EndpointNames {
   readonly #links: Links;
   readonly #lookup: LookupFunction;
   readonly #onMoved: (link: Link) => void;
-  /** Of performance.now(), when each was done last, by name of the link. */
+  /** The last time of each operation by link name, in performance.now() time. */
   readonly #spreadMs = new Map<string, number>();
   readonly #checkedMs = new Map<string, number>();
 
-  /** `onMoved` hears of a link that was replaced or taken off. */
+  /** `onMoved` is called for each link that is replaced or removed. */
   constructor(links: Links, lookup: LookupFunction | undefined, onMoved: (link: Link) => void) {
     this.#links = links;
     this.#lookup = lookup ?? (systemLookup as LookupFunction);
     this.#onMoved = onMoved;
   }
 
-  /** Has each address that a configured name stands for as a node of its own. Never rejects. */
+  /** Adds a link for each address of a configured host name. Never rejects. */
   async spread(): Promise<void> {
     const links = this.#links.configured().filter((link) => isDue(this.#spreadMs, link));
     await Promise.all(
@@ -43,7 +43,7 @@ export class EndpointNames {
     );
   }
 
-  /** A connected node does not answer. Connects anew when its name stands for other addresses now. Never rejects. */
+  /** Reconnects to an unresponsive node if its host name now resolves to other addresses. Never rejects. */
   async check(link: Link): Promise<void> {
     const peer = link.client.connection?.peer.address;
     if (peer === undefined || !isDue(this.#checkedMs, link)) {
@@ -57,7 +57,7 @@ export class EndpointNames {
     }
   }
 
-  /** Empty when the name is not known, or cannot be asked about now. */
+  /** Resolves to an empty array if the lookup fails. */
   #hostsOf(host: string): Promise<string[]> {
     return new Promise((resolve) => {
       try {
@@ -75,7 +75,7 @@ export class EndpointNames {
   }
 }
 
-/** Whether the endpoint is a name that was not asked about within the pause; notes that it is now. */
+/** Whether the endpoint is a host name that is due for a lookup. If so, records the time. */
 function isDue(lastMs: Map<string, number>, { name, endpoint }: Link): boolean {
   const nowMs = performance.now();
   const isTooSoon = nowMs - (lastMs.get(name) ?? -Infinity) < PAUSE_MS;

@@ -6,25 +6,25 @@ import type { Link } from "./link.ts";
 const RESPONSE_MS = 1000;
 
 export interface GroupQueriesEvents {
-  /** A node told about itself and the groups that it was asked about. */
+  /** A node reported its status and that of the requested groups. */
   onStatus(reply: StatusReply): void;
-  /** A connected node has not answered. */
+  /** A connected node did not respond. */
   onSilent(link: Link): void;
 }
 
-/** What is to be asked of a node as soon as it has answered the question before. */
+/** The query to send to a node when its previous query completes. */
 interface NextAsk {
   readonly groupIds: Set<number>;
   readonly answer: Promise<StatusReply>;
 }
 
 /**
- * Asks nodes about groups, one question at a time to each: when many groups look for their leaders at once, as after the
- * end of a node that led them, they share the next one.
+ * Queries nodes for group status, with one query in flight per node. Concurrent leader searches,
+ * such as those after a node failure, share the next query.
  */
 export class GroupQueries {
   readonly #events: GroupQueriesEvents;
-  /** What is in flight, by link. */
+  /** The in-flight query of each link. */
   readonly #asked = new WeakMap<Link, Promise<unknown>>();
   readonly #next = new WeakMap<Link, NextAsk>();
 
@@ -32,7 +32,7 @@ export class GroupQueries {
     this.#events = events;
   }
 
-  /** What a connected node says, about this group at least. Rejects when it does not answer. */
+  /** Returns a connected node's status, including at least this group. Rejects if the node does not respond. */
   ask(link: Link, groupId: number): Promise<StatusReply> {
     const underWay = this.#asked.get(link);
     if (underWay === undefined) {

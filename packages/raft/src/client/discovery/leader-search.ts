@@ -6,32 +6,31 @@ import type { Endpoint, Link } from "./link.ts";
 const PROBE_TIMEOUT_MS = 1000;
 const FIRST_PAUSE_MS = 20;
 const LONGEST_PAUSE_MS = 250;
-/** A group that no node has had for so long does not exist: one that is being added everywhere may be there later. */
+/** How long all nodes must deny having a group before it counts as missing. The group may still be starting. */
 const NO_GROUP_MS = 500;
 
 export interface LeaderSearchEvents extends GroupQueriesEvents {
-  /** Every node worth asking. */
+  /** The nodes to query. */
   links(): Link[];
-  /** A node was named that may not be among the links yet; true when it was not. */
+  /** Adds a node that may be new. Returns true if it was. */
   onNode(endpoint: Endpoint): boolean;
-  /** All nodes are about to be asked. */
+  /** A round of queries is about to start. */
   onRound(): void;
-  /** The leader is known: the calls that wait can go. */
+  /** The leader was found, so waiting calls can proceed. */
   onLeader(route: GroupRoute, link: Link): void;
-  /** None leads, but these nodes have the group. */
+  /** No leader was found, but these nodes host the group. */
   onMembers(route: GroupRoute, links: readonly Link[]): void;
-  /** Every node has said that it does not have the group. Resolves with nodes that are said to have it. */
+  /** Called when no known node hosts the group. Resolves with the nodes that reportedly do. */
   locate(groupId: number): Promise<readonly Endpoint[]>;
-  /** The deadline of what waits has passed. */
+  /** The waiter's deadline has passed. */
   onExpired(waiter: LeaderWaiter): void;
-  /** No node has the group. */
+  /** No node hosts the group. */
   onNoGroup(waiter: LeaderWaiter): void;
 }
 
 /**
- * Finds the leader of a group by asking every node, and holds the calls that wait for it: one search per group,
- * however many calls there are. The node that says it leads in the highest term wins; that it really leads is
- * only shown by its answers.
+ * Finds a group's leader by querying all nodes, and holds the calls that wait for it. One search runs per group,
+ * regardless of the number of calls. The first node that claims leadership wins; only its responses confirm the claim.
  */
 export class LeaderSearch {
   readonly #events: LeaderSearchEvents;
@@ -61,7 +60,7 @@ export class LeaderSearch {
     }
   }
 
-  /** Never rejects: a probe that fails is an answer like any other. */
+  /** Never rejects. A failed probe is a normal result. */
   async #search(route: GroupRoute): Promise<void> {
     let pauseMs = FIRST_PAUSE_MS;
     let hadGroupMs = performance.now();
@@ -83,7 +82,7 @@ export class LeaderSearch {
         if (endpoints.filter((endpoint) => this.#events.onNode(endpoint)).length > 0) {
           continue;
         }
-        // Nodes that are to have it may take their time until they do.
+        // The assigned nodes may need some time to start the group.
         hadGroupMs = endpoints.length > 0 ? performance.now() : hadGroupMs;
       }
       if (performance.now() - hadGroupMs >= NO_GROUP_MS) {
@@ -101,7 +100,7 @@ export class LeaderSearch {
     route.isSearching = false;
   }
 
-  /** Ends calls whose deadline has passed; false when none is left. */
+  /** Fails the calls whose deadline has passed. Returns false if no waiter is left. */
   #expire(route: GroupRoute): boolean {
     const now = performance.now();
     for (const waiter of route.waiting) {
@@ -114,9 +113,9 @@ export class LeaderSearch {
   }
 
   /**
-   * Resolves as soon as a node says that it leads, else when all have answered or had their time, which includes
-   * connecting: one that hangs holds up nobody. With the leaders that they name. A
-   * newer leader among slower answers shows itself by a NOT_LEADER hint of the older one.
+   * Resolves as soon as a node claims leadership, or when all have responded or timed out. The timeout includes
+   * connecting, so an unresponsive node does not block the search. The result includes the leaders that the nodes
+   * reported. If a stale leader responds first, its NOT_LEADER hint leads to the newer one.
    */
   #askAll(route: GroupRoute): Promise<Findings> {
     this.#events.onRound();
@@ -160,13 +159,13 @@ export class LeaderSearch {
     });
   }
 
-  /** What the node says about the group. Rejects when it cannot be reached. */
+  /** Queries one node about the group. Rejects if the node is unreachable. */
   async #ask(link: Link, groupId: number): Promise<NodeResponse> {
     await link.client.connect();
     const reply = await this.#asks.ask(link, groupId);
     const group = reply.groups.find((each) => each.groupId === groupId);
     const hasGroup = group !== undefined || reply.idleGroups.includes(groupId);
-    // A group that has stopped is shown as it was then, a leader perhaps.
+    // A stopped group reports its last role, which may be leader.
     const isServing = group?.stoppedCode === "";
     const leads = isServing && group.role === Role.leader;
     return { leads, hasGroup, isServing, leader: group?.leader ?? null };
@@ -195,10 +194,10 @@ function msToDeadline(route: GroupRoute): number {
 
 interface Findings {
   readonly leader: Link | null;
-  /** Nodes that have the group. */
+  /** The nodes that serve the group. */
   readonly members: readonly Link[];
   readonly named: readonly Endpoint[];
-  /** Every node has answered, and none has the group. */
+  /** Every node responded, and none hosts the group. */
   readonly isNowhere: boolean;
 }
 

@@ -5,28 +5,28 @@ import type { Link } from "./link.ts";
 import type { Links } from "./links.ts";
 
 const LOOK_MS = 100;
-/** A node that has answered a question, but no call, is asked again after so many looks. */
+/** The number of checks between probes of a node that responds to probes but not to calls. */
 const LOOKS_BETWEEN = 5;
 const RESPONSE_MS = 1000;
-/** No group has this id: the node is asked for itself alone. */
+/** No group has this id, so the node reports only its own status. */
 const NO_GROUP: ReadonlySet<number> = new Set([0]);
-/** A node that has not answered a question for so many looks hangs. */
+/** A node is unresponsive if a probe is still pending after this many checks. */
 const HANGING_LOOKS = 2;
 
-/** A node that has calls and answers none. */
+/** The state of a node that has pending calls and responds to none of them. */
 interface Silence {
-  /** Of the link, when it was last looked at. */
+  /** The link's response count at the last check. */
   readonly answers: number;
   looks: number;
   isAsked: boolean;
-  /** Looks since the node was asked; 0 when it has answered. */
+  /** Checks since the probe was sent; 0 once the node has responded. */
   unanswered: number;
 }
 
 /**
- * Looks whether nodes that have calls answer at all: a node that does is busy, or its handler takes its time. From one that
- * hangs, calls that can be repeated are taken back. A write that has left waits for its answer, since it must not be
- * repeated; but those that come after it need not go to a node that hangs while another one leads.
+ * Probes nodes whose calls make no progress. A node that responds to the probe is only busy. For an
+ * unresponsive node, retryable calls are cancelled and sent elsewhere. A non-retryable write that
+ * was already sent keeps waiting, but later calls search for the leader again.
  */
 export class LeaderWatch {
   readonly #links: Links;
@@ -39,7 +39,7 @@ export class LeaderWatch {
     this.#routes = routes;
   }
 
-  /** A call starts. */
+  /** Called when a call starts. */
   onStart(): void {
     if (this.#timer === null) {
       this.#timer = setInterval(() => this.#look(), LOOK_MS);
@@ -51,12 +51,12 @@ export class LeaderWatch {
     clearInterval(this.#timer ?? undefined);
   }
 
-  /** Ends the looks when no node has calls. */
+  /** Stops the timer when no node has pending calls. */
   #look(): void {
     const silences = new Map<Link, Silence>();
     for (const link of this.#links.all()) {
       const { connection } = link.client;
-      // Streams may be quiet for long; StreamWatch looks after them.
+      // Streams may be idle for long periods. StreamWatch monitors them.
       if (connection !== null && connection.pendingCalls > connection.streams.openedCount) {
         const { answers } = link;
         const before = this.#silences.get(link);

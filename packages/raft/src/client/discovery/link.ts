@@ -8,15 +8,15 @@ export interface Endpoint {
 
 export type LinkOptions = Omit<ClientOptions, "address">;
 
-/** One node as a client reaches it: the address and the connection that keeps itself up. */
+/** A node's address and the client's automatically reconnecting connection to it. */
 export class Link {
   readonly endpoint: Endpoint;
   readonly name: string;
   readonly client: RpcClient;
-  /** Calls that were answered; shows that the node is not hanging. */
+  /** The number of responses received, used to detect an unresponsive node. */
   answers = 0;
 
-  /** `serverName` is the name that the certificate is for, where the endpoint is one of its addresses. */
+  /** `serverName` is the host name to verify the certificate against when the endpoint is one of its IP addresses. */
   constructor(endpoint: Endpoint, options: LinkOptions, serverName: string | null = null) {
     this.endpoint = endpoint;
     this.name = addressText(endpoint);

@@ -1,22 +1,22 @@
 import { Link, type Endpoint, type LinkOptions } from "./link.ts";
 import { addressText } from "../../core/membership/address-text.ts";
 
-/** Calls that are in flight with a node that is left may take so long. */
+/** How long in-flight calls on a replaced link may take to complete. */
 const LEAVE_MS = 10_000;
 
-/** The nodes that a client knows, those of its options and those it has learned of. */
+/** The nodes known to a client, both configured and discovered. */
 export class Links {
   readonly #options: LinkOptions;
   readonly #links = new Map<string, Link>();
-  /** Names of the nodes that the options name, and the addresses behind them. */
+  /** Names of the configured endpoints and of the addresses that they resolve to. */
   readonly #configured = new Set<string>();
-  /** Names of the nodes that the program calls itself. */
+  /** Names of the nodes that the application calls directly. */
   readonly #held = new Set<string>();
-  /** Of the nodes that `addAddress` has made, the names that they stand behind. */
+  /** Maps each link created by `addAddress` to the configured endpoint that resolved to it. */
   readonly #behind = new Map<string, string>();
-  /** Replaced, with calls that have not ended. */
+  /** Replaced links that still have calls in flight. */
   readonly #leaving = new Set<Link>();
-  /** Of all links, which one `nextConnected` gave last. */
+  /** Index of the link that `nextConnected` last returned. */
   #last = 0;
 
   constructor(endpoints: readonly Endpoint[], options: LinkOptions) {
@@ -30,7 +30,7 @@ export class Links {
     return [...this.#links.values()];
   }
 
-  /** The nodes that the options name. */
+  /** The links of the configured endpoints. */
   configured(): Link[] {
     return this.all().filter(({ name }) => this.#configured.has(name));
   }
@@ -45,21 +45,21 @@ export class Links {
     return link;
   }
 
-  /** One that the program calls itself: it stays, whether it is a member of anything or not. */
+  /** Returns a link that the application calls directly. It is kept even if the node belongs to no group. */
   hold(endpoint: Endpoint): Link {
     const link = this.to(endpoint);
     this.#held.add(link.name);
     return link;
   }
 
-  /** True for a node that was not known. */
+  /** Adds a node. Returns true if it was unknown. */
   learn(endpoint: Endpoint): boolean {
     const before = this.#links.size;
     this.to(endpoint);
     return this.#links.size > before;
   }
 
-  /** One of several addresses behind a configured name: a node of its own. */
+  /** Adds a separate link for one of several addresses of a configured host name. */
   addAddress({ host: serverName, port }: Endpoint, host: string): void {
     const endpoint = { host, port };
     const name = addressText(endpoint);
@@ -70,7 +70,7 @@ export class Links {
     }
   }
 
-  /** Takes off nodes whose address a name has left, but for connected ones; closing them is left to the caller. */
+  /** Removes the disconnected links to addresses that a host name no longer has. The caller must close them. */
   dropAddresses(named: Endpoint, hosts: readonly string[]): Link[] {
     const { port } = named;
     const current = new Set(hosts.map((host) => addressText({ host, port })));
@@ -88,7 +88,7 @@ export class Links {
     return dropped;
   }
 
-  /** Names of the nodes that nobody has named. */
+  /** Names of the discovered nodes, which are neither configured nor held. */
   learned(): string[] {
     return [...this.#links.keys()].filter(
       (name) => !this.#configured.has(name) && !this.#held.has(name),
@@ -96,8 +96,7 @@ export class Links {
   }
 
   /**
-   * The next node that is connected, or null when none is. Those among `members` go first, and `last` comes after all
-   * others.
+   * Returns the next connected node in round-robin order, or null. Prefers `members`, and then nodes other than `last`.
    */
   nextConnected(members: ReadonlySet<string> | null = null, last: Link | null = null): Link | null {
     const links = this.all();
@@ -105,7 +104,7 @@ export class Links {
     let best: Link | null = null;
     let bestRank = -1;
     let bestAt = 0;
-    // Called per call that any member may answer: it ends with the first one that fits.
+    // This runs for every `anyMember` call, so stop at the first link of the highest rank.
     for (let i = 1; i <= links.length && bestRank < highestRank; i++) {
       const at = (this.#last + i) % links.length;
       const link = links[at];
@@ -122,14 +121,14 @@ export class Links {
     return best;
   }
 
-  /** Takes a node off; its connection is left to the caller. */
+  /** Removes a node. The caller must close its connection. */
   remove(name: string): Link | null {
     const link = this.#links.get(name) ?? null;
     this.#links.delete(name);
     return link;
   }
 
-  /** Connects anew to the endpoint of a link. What is in flight there may end. */
+  /** Replaces a link with a new connection to the same endpoint. Its in-flight calls may complete. */
   replace(link: Link): void {
     if (this.#links.get(link.name) === link) {
       this.#links.set(link.name, new Link(link.endpoint, this.#options));

@@ -6,35 +6,35 @@ import { addressText } from "../../core/membership/address-text.ts";
 
 export interface MemberWatchEvents {
   routes(): Iterable<GroupRoute>;
-  /** A member is there. */
+  /** A member was reported. */
   onMember(endpoint: Endpoint): void;
-  /** This endpoint is of no group any more, and has not been for a whole interval. */
+  /** The endpoint has not belonged to any group for a full interval. */
   onGone(name: string): void;
   /** Names of the endpoints that were learned, as opposed to configured. */
   learned(): Iterable<string>;
-  /** Asks a node about these groups; rejects when it does not answer. */
+  /** Queries a node for these groups. Rejects if it does not respond. */
   status(endpoint: Endpoint, groupIds: ReadonlySet<number>): Promise<StatusReply>;
 }
 
-/** Members of a group, as its newest configuration has them. */
+/** The members in a group's latest known configuration. */
 interface KnownMembers {
-  /** Where in the log the configuration begins. */
+  /** The configuration's log index. */
   readonly index: number;
   readonly endpoints: readonly Endpoint[];
   readonly names: ReadonlySet<string>;
 }
 
 /**
- * Follows changes of members: asks the leaders now and then, the other members where one does not answer, and takes in what
- * any status says.
+ * Tracks membership changes. Periodically polls each leader, or the other members if the leader
+ * does not respond, and also uses every status response that the client receives.
  */
 export class MemberWatch {
   readonly #events: MemberWatchEvents;
   readonly #timer: NodeJS.Timeout;
   readonly #membersOf = new Map<number, KnownMembers>();
-  /** Seen without a group the last time. */
+  /** Endpoints that belonged to no group at the last refresh. */
   #suspects = new Set<string>();
-  /** Groups of which none of their members knew anything at the last look. */
+  /** Groups that none of their members hosted at the last refresh. */
   #orphans = new Set<number>();
 
   constructor(events: MemberWatchEvents, refreshMs: number) {
@@ -47,17 +47,17 @@ export class MemberWatch {
     clearInterval(this.#timer);
   }
 
-  /** Names of the group's members; null as long as they are not known. */
+  /** Returns the link names of the group's members, or null if they are unknown. */
   membersOf(groupId: number): ReadonlySet<string> | null {
     return this.#membersOf.get(groupId)?.names ?? null;
   }
 
-  /** Takes in what a node says about its groups. */
+  /** Updates the membership from a node's status. */
   note(reply: StatusReply): void {
     for (const group of reply.groups) {
       const { groupId, configuration, configurationIndex } = group;
       const known = this.#membersOf.get(groupId);
-      // A leader is right even so: the group may have been removed and begun anew.
+      // Trust a leader even with a lower index, because the group may have been removed and recreated.
       const isOlder = known !== undefined && configurationIndex < known.index && !isLeading(group);
       if (configuration === undefined || isOlder) {
         continue;
@@ -74,7 +74,7 @@ export class MemberWatch {
     }
   }
 
-  /** Never rejects: who does not answer is asked again the next time. */
+  /** Never rejects. A node that does not respond is queried again at the next refresh. */
   async #refresh(): Promise<void> {
     const leaders = new Map<string, Endpoint>();
     const others = new Map<string, Endpoint>();
@@ -84,7 +84,7 @@ export class MemberWatch {
         leaders.set(leader.name, leader.endpoint);
       }
     }
-    // A node may have thousands that nobody here calls.
+    // Request only the groups in use, because a node may host thousands of others.
     const groupIds = new Set([...routes.map(({ groupId }) => groupId), ...this.#membersOf.keys()]);
     const answered = await this.#ask(leaders, groupIds);
     for (const { groupId, leader } of routes) {
@@ -101,7 +101,7 @@ export class MemberWatch {
     this.#forget();
   }
 
-  /** A group is gone when the members that answer have not had it for a whole interval. */
+  /** Forgets a group when none of its responding members has hosted it for a full interval. */
   #forgetGroups(answers: ReadonlyMap<string, ReadonlySet<number>>): void {
     const orphans = new Set<number>();
     for (const [groupId, { names }] of this.#membersOf) {
@@ -116,7 +116,7 @@ export class MemberWatch {
     this.#orphans = orphans;
   }
 
-  /** Returns which of the groups each node has that has answered, by name. */
+  /** Returns the hosted groups of each node that responded, by link name. */
   async #ask(
     endpoints: ReadonlyMap<string, Endpoint>,
     groupIds: ReadonlySet<number>,
@@ -130,7 +130,7 @@ export class MemberWatch {
           const serving = reply.groups.map(({ groupId }) => groupId);
           answers.set(name, new Set([...serving, ...reply.idleGroups]));
         } catch {
-          // Asked again the next time.
+          // The next refresh retries.
         }
       }),
     );

@@ -1,13 +1,13 @@
 import type { SessionCallId, SessionKey } from "../../transport/handlers/session-commands.ts";
 
-/** Calls of one session that may be open at once; the servers' window is a little larger. */
+/** Maximum number of open calls per session. The server's window is slightly larger. */
 const MAX_OPEN = 1000;
 
-/** One session of a group as its client keeps it: numbers for calls, and which of them have answers. */
+/** The client side of a session. Assigns sequence numbers and tracks which calls are still open. */
 class ClientSession {
   readonly #key: SessionKey;
   #next = 1;
-  /** Open calls, in the order of their numbers. */
+  /** Sequence numbers of the open calls, in ascending order. */
   readonly #open = new Set<number>();
 
   constructor(key: SessionKey) {
@@ -18,7 +18,7 @@ class ClientSession {
     return this.#key.session;
   }
 
-  /** The next call must wait for answers. */
+  /** True if the next call would exceed the window. */
   get isFull(): boolean {
     const [oldest] = this.#open;
     return oldest !== undefined && this.#next - oldest >= MAX_OPEN;
@@ -32,13 +32,13 @@ class ClientSession {
     return { session, secret, sequence, answered: oldest };
   }
 
-  /** The call has its answer, or nobody waits for it any more. */
+  /** Marks the call as completed or abandoned. */
   end({ sequence }: SessionCallId): void {
     this.#open.delete(sequence);
   }
 }
 
-/** A call that has begun in a session, and has to end in it. */
+/** A call's place in a session. The caller must release it with `session.end`. */
 export interface SessionSlot {
   readonly session: ClientSession;
   readonly id: SessionCallId;
@@ -49,26 +49,26 @@ interface Waiter {
   reject(error: unknown): void;
 }
 
-/** The session that calls to one group use: opened by the first one, replaced when it is full or forgotten. */
+/** The current session for one group. The first call opens it, and it is replaced when it is full or has expired. */
 export class GroupSessions {
   readonly #openSession: () => Promise<SessionKey>;
   #opened: ClientSession | null = null;
   #isOpening = false;
-  /** Calls that wait for a session. */
+  /** Calls waiting for a session. */
   #waiters: Waiter[] = [];
 
-  /** `openSession` asks the group for another session. */
+  /** `openSession` requests a new session from the group. */
   constructor(openSession: () => Promise<SessionKey>) {
     this.#openSession = openSession;
   }
 
-  /** Begins a call; null when it has to wait for a session. */
+  /** Starts a call, or returns null if it must wait for a session. */
   beginNow(): SessionSlot | null {
     const session = this.#opened;
     return session?.isFull === false ? { session, id: session.begin() } : null;
   }
 
-  /** Begins a call as soon as a session has room for it. A full one is left to its open calls. */
+  /** Starts a call as soon as a session has room. A full session is replaced, but its open calls continue. */
   begin(): Promise<SessionSlot> {
     return new Promise((resolve, reject) => {
       this.#waiters.push({ resolve, reject });
@@ -76,7 +76,7 @@ export class GroupSessions {
     });
   }
 
-  /** The group does not know the session of this call any more. */
+  /** Discards the call's session, which has expired on the server. */
   forget(call: SessionCallId): void {
     if (this.#opened?.id === call.session) {
       this.#opened = null;

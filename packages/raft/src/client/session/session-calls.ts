@@ -6,7 +6,7 @@ import type { CallOptions } from "../call/call-options.ts";
 
 const SESSION_EXPIRED_CODE = "DT_RAFT_SESSION_EXPIRED";
 
-/** The longest time that a timer takes. */
+/** The maximum delay of a Node timer. */
 const MAX_TIMER_MS = 0x7fff_ffff;
 
 const UNANSWERED_CODES: ReadonlySet<RaftError["code"]> = new Set([
@@ -14,9 +14,9 @@ const UNANSWERED_CODES: ReadonlySet<RaftError["code"]> = new Set([
   "DT_RAFT_OUTCOME_UNKNOWN",
 ] as const);
 
-/** How sessions reach their groups. */
+/** The client operations that sessions need. */
 export interface SessionPort {
-  /** Opens a session; one that is opened twice leaves one that nobody uses and that is forgotten in time. */
+  /** Opens a session. A retry may leave an unused session, which eventually expires. */
   open(groupId: number): Promise<SessionKey>;
   call<T>(
     groupId: number,
@@ -26,7 +26,7 @@ export interface SessionPort {
   ): Promise<T>;
 }
 
-/** Makes the calls of a client that are to be applied once, each in a session of its group. */
+/** Runs a client's exactly-once calls, each in a session of its group. */
 export class SessionCalls {
   readonly #timeoutMs: number;
   readonly #port: SessionPort;
@@ -38,8 +38,8 @@ export class SessionCalls {
   }
 
   /**
-   * A session that is not known any more is replaced, unless an earlier attempt may have been executed in it: that
-   * is DT_RAFT_OUTCOME_UNKNOWN.
+   * Retries in a new session if the current one has expired. If an earlier attempt may have
+   * executed in the expired session, fails with DT_RAFT_OUTCOME_UNKNOWN instead.
    */
   async call<T>(
     command: number,
@@ -86,7 +86,7 @@ export class SessionCalls {
   }
 }
 
-/** Calls share the opening of their session, and each waits for it in its own time. */
+/** Waits for a session. Calls share the request that opens it, but each has its own deadline. */
 async function beginWithin(
   sessions: GroupSessions,
   timeoutMs: number,
@@ -109,7 +109,7 @@ async function beginWithin(
       const beginning = isAborted ? null : orUnanswered(sessions.begin());
       const slot = await Promise.race([beginning, late]);
       if (slot === null || signal?.aborted === true) {
-        void beginning?.then(giveBack, () => {}); // Its caller does not wait for it.
+        void beginning?.then(giveBack, () => {}); // The caller is no longer waiting.
       }
       if (signal?.aborted === true) {
         throw new RaftError({ code: "DT_RAFT_CANCELLED", taken: false }, { cause: signal.reason });
@@ -130,8 +130,7 @@ async function beginWithin(
 }
 
 /**
- * Resolves to the error of an opening that was not answered in its time: another one may follow, because a session
- * that nobody hears of does no harm.
+ * Resolves with the error if opening the session timed out. Retrying is safe, because an unused session is harmless.
  */
 function orUnanswered(beginning: Promise<SessionSlot>): Promise<SessionSlot | RaftError> {
   return beginning.catch((error: unknown) => {
@@ -148,13 +147,13 @@ function giveBack(slot: SessionSlot | RaftError): void {
   }
 }
 
-/** The session is not known any more, and no attempt can have been executed in it. */
+/** The session has expired, and no attempt can have executed in it. */
 class SessionExpired extends Error {
   override readonly name = "SessionExpired" as const;
   readonly refusal: Error;
 
   constructor(rejection: Error) {
-    super("the session is not known any more");
+    super("the session has expired");
     this.refusal = rejection;
   }
 }

@@ -1,4 +1,4 @@
-// Hot path: per message of a stream. No closures, and no promise but the reader's own.
+// Hot path: per message of a stream. No closures, and no promise except the reader's.
 import {
   Backoff,
   forgetAbort,
@@ -18,20 +18,20 @@ import type { StreamMethod } from "./stream-method.ts";
 import type { StreamOptions } from "./stream-options.ts";
 import { STREAM_RESPONSE_MS } from "./stream-watch.ts";
 
-/** Pauses before a broken stream is opened again. */
+/** Backoff before reopening an interrupted stream. */
 const FIRST_PAUSE_MS = 50;
 const LONGEST_PAUSE_MS = 2000;
-/** A rejection that comes later than this ends a stream that was open, although nothing came. */
+/** A stream that lasts this long before it is rejected counts as established, even without messages. */
 const SETTLED_MS = 1000;
-/** Rejections in a row that name the leader, and that are followed at once. */
+/** Maximum number of consecutive leader redirects that are followed without backoff. */
 const MAX_HOPS = 3;
 
-/** Where streams find their nodes. */
+/** Finds nodes for streams and tracks their attempts. */
 export interface StreamHost {
-  /** Calls one of the functions of `seeker`, at once or later. */
+  /** Calls one of the seeker's callbacks, synchronously or later. */
   seek(seeker: NodeSeeker): void;
   stopSeeking(seeker: NodeSeeker): void;
-  /** Returns whether the leader is known all the same. */
+  /** Returns whether the leader is still known. */
   onStreamBroken(route: GroupRoute, link: Link, error: RpcError): boolean;
   onOpened(attempt: StreamAttempt): void;
   onClosed(attempt: StreamAttempt): void;
@@ -39,12 +39,12 @@ export interface StreamHost {
 }
 
 /**
- * The responses of a group's method, over however many nodes. A broken stream is opened again when its reader has taken
- * everything that had arrived and asks for more: what the reader knows then says where to go on.
+ * A response stream that survives node failures. An interrupted stream is reopened only after the reader has
+ * consumed all buffered messages and asks for more, so the reader's state determines where to resume.
  */
 export class GroupStream implements Responses<unknown>, NodeSeeker, AttemptOwner {
   readonly route: GroupRoute;
-  /** Of performance.now(): until then a node has to take the stream. */
+  /** The deadline for a node to accept the stream, in performance.now() time. */
   deadlineMs: number;
   takesAnyMember: boolean;
   lastLink: Link | null = null;
@@ -56,16 +56,16 @@ export class GroupStream implements Responses<unknown>, NodeSeeker, AttemptOwner
   readonly #backoff = new Backoff(FIRST_PAUSE_MS, LONGEST_PAUSE_MS, Math.random);
   #limitMs: number;
   #attempt: StreamAttempt | null = null;
-  /** The last message that has arrived. */
+  /** The last message received. */
   #last: unknown = null;
   #lastError: RpcError | null = null;
   #pause: NodeJS.Timeout | null = null;
   #isSeeking = false;
   #tried = 0;
   #hops = 0;
-  /** A node may have served it. */
+  /** A node may have executed the request. */
   #wasTaken = false;
-  /** Broken, and the reader has something left to read. */
+  /** The stream was interrupted, and reopening waits for the reader. */
   #isBroken = false;
   #isOver = false;
 
@@ -112,7 +112,7 @@ export class GroupStream implements Responses<unknown>, NodeSeeker, AttemptOwner
     return result;
   }
 
-  /** Ends the stream at the node, too. */
+  /** Ends the stream, also on the node. */
   return(): Promise<IteratorResult<unknown, undefined>> {
     return this.#messages.return();
   }
@@ -134,7 +134,7 @@ export class GroupStream implements Responses<unknown>, NodeSeeker, AttemptOwner
     this.#isSeeking = false;
     const { connection } = link.client;
     if (connection === null || !connection.isOpen) {
-      // Lost since it was found. The search connects to every node.
+      // The connection was lost after the node was found. The search reconnects to all nodes.
       if (this.route.leader === link) {
         this.route.leader = null;
       }
@@ -149,7 +149,7 @@ export class GroupStream implements Responses<unknown>, NodeSeeker, AttemptOwner
       return;
     }
     if (this.#isOver) {
-      return; // By the function of the caller.
+      return; // The caller's `request` function ended the stream.
     }
     this.#tried++;
     this.lastLink = link;
@@ -160,12 +160,12 @@ export class GroupStream implements Responses<unknown>, NodeSeeker, AttemptOwner
     try {
       attempt.open(this.route.groupId, request, Math.min(leftMs, STREAM_RESPONSE_MS));
     } catch (error) {
-      // Such as requests that are no iterable.
+      // For example, the requests are not iterable.
       this.#host.onClosed(attempt);
       this.#fail(error);
     }
     if (this.#isOver) {
-      // The requests have cancelled the stream before there was one.
+      // The request iterator cancelled the stream while it was being opened.
       attempt.cancel(null);
     }
   }
@@ -224,12 +224,12 @@ export class GroupStream implements Responses<unknown>, NodeSeeker, AttemptOwner
     }
   }
 
-  /** The client is closed. */
+  /** Called when the client closes. */
   close(): void {
     this.onNoNode({ code: "DT_RAFT_CLIENT_CLOSED" });
   }
 
-  /** The time to open it again begins when that is wanted. */
+  /** Starts the reopen timeout, unless it is already running. */
   #begin(): void {
     if (this.deadlineMs === Infinity) {
       this.deadlineMs = performance.now() + this.#limitMs;
@@ -254,7 +254,7 @@ export class GroupStream implements Responses<unknown>, NodeSeeker, AttemptOwner
   readonly #onAbort = (): void => {
     const cause: unknown = this.#options.signal?.reason;
     const taken = this.#wasTaken || this.#attempt !== null;
-    // What has arrived and was not read is not wanted any more.
+    // Discard buffered messages.
     this.#messages.cut();
     this.#fail(new RaftError({ code: "DT_RAFT_CANCELLED", taken }, { cause }));
   };
@@ -271,7 +271,7 @@ export class GroupStream implements Responses<unknown>, NodeSeeker, AttemptOwner
     }
   }
 
-  /** Nothing more is wanted of the node. */
+  /** Stops the stream and cancels the current attempt. */
   #stop(reason: unknown): void {
     if (!this.#isOver) {
       this.#isOver = true;

@@ -9,7 +9,7 @@ import { streamMethod, type GivenMethod } from "./stream-method.ts";
 import type { StreamOptions } from "./stream-options.ts";
 import { StreamWatch } from "./stream-watch.ts";
 
-/** The streams of a client that have not ended. */
+/** A client's open streams. */
 export class GroupStreams implements StreamHost {
   readonly #router: CallRouter;
   readonly #watch = new StreamWatch();
@@ -19,7 +19,7 @@ export class GroupStreams implements StreamHost {
     this.#router = router;
   }
 
-  /** Throws DT_RAFT_OPTIONS for what is no method or no time. */
+  /** Throws DT_RAFT_OPTIONS for an invalid method or timeout. */
   open(
     given: GivenMethod,
     groupId: number,

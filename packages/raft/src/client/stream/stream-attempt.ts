@@ -16,20 +16,20 @@ import type { StreamMethod } from "./stream-method.ts";
 
 export interface AttemptOwner {
   onMessage(message: unknown, byteCount: number): void;
-  /** Null when the node has ended the stream in good order. */
+  /** `error` is null if the node ended the stream normally. */
   onAttemptEnded(attempt: StreamAttempt, error: RpcError | null): void;
 }
 
-/** A stream at one node, from its opening to its end or to a break. */
+/** One attempt of a stream on one node. */
 export class StreamAttempt implements StreamConsumer, CallCompletion {
   readonly link: Link;
   readonly connection: Connection;
   readonly startMs: number = performance.now();
-  /** The node has shown that it is there since the stream was opened. */
+  /** The node has shown a sign of life since the stream was opened. */
   isTaken = false;
-  /** Messages that have arrived. */
+  /** The number of messages received. */
   received = 0;
-  /** `received` when the node was last looked at. */
+  /** The value of `received` at the last liveness check. */
   seen = 0;
   readonly #method: StreamMethod;
   readonly #owner: AttemptOwner;
@@ -48,7 +48,7 @@ export class StreamAttempt implements StreamConsumer, CallCompletion {
     return this.#method.name;
   }
 
-  /** `request` is the only one, or an iterable of them. The node must show within `answerMs` that it is there. */
+  /** `request` is a single request or an iterable of them. The node must show a sign of life within `responseMs`. */
   open(groupId: number, request: unknown, answerMs: number): void {
     const { command, encode, requestType } = this.#method;
     const { streams, streamWindow } = this.connection;
@@ -74,7 +74,7 @@ export class StreamAttempt implements StreamConsumer, CallCompletion {
       });
       this.#pump.start();
     }
-    // What has nothing to say yet, such as a watch, cannot be told from a node that hangs.
+    // Without a ping, an idle stream such as a watch is indistinguishable from an unresponsive node.
     askForLife(this.connection, answerMs, (isAlive) => {
       this.isTaken ||= isAlive || this.received > 0;
       if (!this.isTaken) {
@@ -83,12 +83,12 @@ export class StreamAttempt implements StreamConsumer, CallCompletion {
     });
   }
 
-  /** The reader has taken a message of so many bytes. */
+  /** Reports that the reader has consumed a message of `byteCount` bytes. */
   consumed(byteCount: number): void {
     this.#stream?.consumed(1, byteCount);
   }
 
-  /** Ends the stream, here and at the node. */
+  /** Cancels the stream on both sides. */
   cancel(reason: unknown): void {
     if (this.#stream !== null && !this.#hasEnded) {
       this.connection.cancel(this.#stream.id, reason);
@@ -102,7 +102,7 @@ export class StreamAttempt implements StreamConsumer, CallCompletion {
   }
 
   onEnd(): void {
-    // Of the opener's messages only.
+    // Applies only to the request direction.
   }
 
   onWritable(): void {
@@ -110,7 +110,7 @@ export class StreamAttempt implements StreamConsumer, CallCompletion {
   }
 
   onAbort(): void {
-    // `onFail` hears of every end.
+    // `onFail` handles every abort.
   }
 
   onReply(): void {
@@ -133,7 +133,7 @@ export class StreamAttempt implements StreamConsumer, CallCompletion {
   }
 }
 
-/** Tells whether the node answers within this time. That a connection is lost is told to its streams, not here. */
+/** Pings the node and reports whether it responds in time. A lost connection is reported to its streams instead. */
 export function askForLife(
   connection: Connection,
   answerMs: number,
@@ -142,7 +142,7 @@ export function askForLife(
   connection.start(PING_COMMAND, 0, answerMs, encodeNothing, null, {
     onReply: () => onKnown(true),
     onFail: (error) => {
-      // One that has waited behind other calls says nothing about the node.
+      // A ping that timed out in the local queue reveals nothing about the node.
       if (error.code === "DT_RPC_TIMEOUT" && error.mayHaveExecuted) {
         onKnown(false);
       }

@@ -9,23 +9,23 @@ import {
 import { RaftError } from "../../errors.ts";
 import type { StreamCommand } from "./stream-options.ts";
 
-/** What a stream calls, whose types are checked elsewhere. */
+/** A streaming method with its types erased. */
 export interface StreamMethod {
-  /** "examples.stock.Stock/Watch"; null for a command by number. */
+  /** For example "examples.stock.Stock/Watch". Null for a numeric command. */
   readonly name: string | null;
   readonly command: number;
   readonly encode: Encode<unknown>;
   readonly decode: Decode<unknown>;
-  /** Of the requests that follow in the open stream; null when the first one is the only one. */
+  /** The codec of streamed requests, or null if the method takes a single request. */
   readonly requestType: MessageCodec<unknown> | null;
 }
 
-/** What `RaftClient.stream` takes. */
+/** The method argument of `RaftClient.stream`. */
 export type GivenMethod =
   | { readonly service: ServiceDefinition; readonly method: string; readonly command?: number }
   | StreamCommand<never, unknown>;
 
-/** Throws DT_RAFT_OPTIONS when the service has no such method, or one that does not stream its responses. */
+/** Throws DT_RAFT_OPTIONS if the method does not exist or does not stream its responses. */
 export function streamMethod(given: GivenMethod): StreamMethod {
   if (!("service" in given)) {
     const { command, encode, decode } = given;
@@ -34,7 +34,7 @@ export function streamMethod(given: GivenMethod): StreamMethod {
   const { service, method: key } = given;
   const method = Object.hasOwn(service.methods, key) ? service.methods[key] : undefined;
   if (method?.responseStream !== true) {
-    const problem = `method: ${service.fullName} has no ${key} that streams its responses`;
+    const problem = `method: ${service.fullName} has no server-streaming method ${key}`;
     throw new RaftError({ code: "DT_RAFT_OPTIONS", problems: [problem] });
   }
   const requestType = method.requestType as MessageCodec<unknown>;
@@ -44,7 +44,7 @@ export function streamMethod(given: GivenMethod): StreamMethod {
     command: given.command ?? methodCommand(service.fullName, method.name),
     encode: (writer, request) => encodeMessage(writer, requestType, request),
     decode: (body, start, end) => {
-      // The reader may keep the message, whose bytes fields are views.
+      // Copy the body, because bytes fields are views and the reader may keep the message.
       const copy = Buffer.from(body.subarray(start, end));
       return decodeMessage(responseType, copy, 0, copy.length);
     },

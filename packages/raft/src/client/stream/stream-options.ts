@@ -9,42 +9,42 @@ import type {
   ServiceDefinition,
 } from "@dt/rpc";
 
-/** How one stream is opened. */
+/** Options for `RaftClient.stream`. */
 export interface StreamOptions {
-  /** Milliseconds until a node must have taken the stream. Default: the client's. */
+  /** Timeout in milliseconds for a node to accept the stream. Default: the client's timeout. */
   readonly timeoutMs?: number | undefined;
-  /** Milliseconds that it may take to open the stream again after a break. Default: no limit. */
+  /** Timeout in milliseconds for reopening the stream after an interruption. Default: no limit. */
   readonly reopenMs?: number | undefined;
-  /** Ends the stream as soon as it is aborted: the loop throws DT_RAFT_CANCELLED, whose cause is the signal's reason. */
+  /** Cancels the stream. Iteration throws DT_RAFT_CANCELLED, with the signal's reason as its cause. */
   readonly signal?: AbortSignal | undefined;
-  /** Any member may serve it, not the leader alone: each attempt goes to the next one that is connected. */
+  /** Allows any member to serve the stream, not only the leader. Each attempt goes to the next connected member. */
   readonly anyMember?: boolean | undefined;
-  /** Turns the coded rejection that ends the stream into the error that the loop throws. Default: the `RpcError`. */
+  /** Converts the coded rejection that ends the stream to the error that iteration throws. Default: the `RpcError`. */
   readonly toError?: ((error: RpcError) => Error) | undefined;
 }
 
-/** The methods of a service whose responses are streamed. */
+/** The keys of a service's server-streaming methods. */
 export type StreamingKey<D extends ServiceDefinition> = {
   [K in MethodKey<D>]: D["methods"][K]["responseStream"] extends true ? K : never;
 }[MethodKey<D>];
 
-/** A method of a service, as `addService` and `createClient` of @dt/rpc know it. */
+/** Identifies a method of a service defined for `addService` and `createClient` of `@dt/rpc`. */
 export interface ServiceMethod<D extends ServiceDefinition, K extends StreamingKey<D>> {
   readonly service: D;
   readonly method: K;
-  /** As given to `addService`. Default: the command that follows from the names. */
+  /** The command number passed to `addService`. Default: derived from the service and method names. */
   readonly command?: number;
 }
 
-/** What opens a stream of the method: one request, or with `requestStream` all that are to be sent. */
+/** The input of a streaming method: one request, or an iterable of requests if it has `requestStream`. */
 export type StreamRequest<M extends MethodDefinition> = M["requestStream"] extends true
   ? AsyncIterable<RequestOf<M>> | Iterable<RequestOf<M>>
   : RequestOf<M>;
 
-/** What a stream of the method brings. */
+/** The message type of a method's response stream. */
 export type StreamResponse<M extends MethodDefinition> = ResponseOf<M>;
 
-/** A command that takes one request and streams its responses, with codecs of its own. */
+/** A server-streaming command with custom codecs. */
 export interface StreamCommand<Q, R> {
   readonly command: number;
   readonly encode: Encode<Q>;

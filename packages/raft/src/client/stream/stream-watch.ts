@@ -2,14 +2,14 @@ import type { Connection } from "@dt/rpc";
 import { HANGING } from "../call/client-call.ts";
 import { askForLife, type StreamAttempt } from "./stream-attempt.ts";
 
-/** Milliseconds between looks at the nodes that serve streams. */
+/** Interval between liveness checks of the nodes that serve streams. */
 const LOOK_MS = 1000;
-/** A node that says nothing for so long hangs. If it led, another one leads by now. */
+/** A node that is silent for this long is unresponsive. If it was the leader, another has been elected by then. */
 export const STREAM_RESPONSE_MS = 2000;
 
 /**
- * Looks whether the nodes that serve streams are alive: a quiet stream and a node that hangs look alike. One question
- * serves all streams of a connection, and none is asked while messages come.
+ * Pings the nodes that serve idle streams, to detect unresponsive nodes. One ping covers all
+ * streams of a connection, and none is sent while messages arrive.
  */
 export class StreamWatch {
   readonly #attempts = new Set<StreamAttempt>();

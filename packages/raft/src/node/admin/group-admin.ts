@@ -10,18 +10,18 @@ import { MemberChange } from "./member-change.ts";
 
 export interface ChangeOptions {
   /**
-   * Milliseconds until a step that is in flight is given up, above 0; what was appended may still take effect.
-   * Default 60 000.
+   * Timeout in milliseconds; must be positive. Entries appended before the timeout may still take
+   * effect. Default 60,000.
    */
   readonly timeoutMs?: number;
-  /** Make voters of nodes that have not caught up. */
+  /** Promotes nodes to voters even if they have not caught up. */
   readonly force?: boolean;
   /**
-   * Take nodes back that were members before: with their data, or without it after `RaftServer.removeGroup`. One whose data
-   * directory was lost or replaced needs a new id. Default false: an id that was removed stays out.
+   * Allows former members to rejoin, either with their data or, after `RaftServer.removeGroup`, without it. A node
+   * whose data directory was lost or replaced needs a new id. Default false: a removed id is rejected.
    */
   readonly mayReturn?: boolean;
-  /** Ends the wait for nodes that have to catch up, as `timeoutMs` does. A step that is in flight goes on. */
+  /** Stops waiting for nodes to catch up, as `timeoutMs` does. A step already in progress continues. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -33,12 +33,14 @@ export interface AdminDeps {
 }
 
 const DEFAULT_TIMEOUT_MS = 60_000;
-/** The first one ends with a look at the record, which raises the term. */
+/**
+ * Election timeouts allowed for a takeover. The first round ends by reading the witness record, which raises the term.
+ */
 const TAKEOVER_ROUNDS = 10;
 
 /**
- * What administrators ask of one group, as promises: hands requests to the core, and looks after every turn
- * whether what they wait for has come. Every call may be repeated after an error: what is done stays done.
+ * A group's admin operations. Each submits a request to the core and then checks for its result after
+ * every turn. Any operation can be retried after an error without undoing completed steps.
  */
 export class GroupAdmin {
   readonly #deps: AdminDeps;
@@ -49,7 +51,7 @@ export class GroupAdmin {
     this.#adminRequests = deps.adminRequests;
   }
 
-  /** Makes `to`, or with 0 the voter that has most of the log, the leader; resolves with who leads. */
+  /** Transfers leadership to `to`, or to the most up-to-date voter if it is 0. Resolves with the new leader's id. */
   async transfer(to: NodeId): Promise<NodeId> {
     const { core, nowMs, options } = this.#deps;
     await this.#adminRequests.ask((token) => ({ kind: InputKind.transfer, token, to }));
@@ -71,7 +73,7 @@ export class GroupAdmin {
     return core.leaderId;
   }
 
-  /** Stands for election although committed entries may be missing here; resolves when this node leads. */
+  /** Campaigns even though this node may lack committed entries. Resolves when it is the leader. */
   async takeOver(): Promise<void> {
     const { core, nowMs, options } = this.#deps;
     await this.#adminRequests.ask((token) => ({ kind: InputKind.campaign, token, mayLose: true }));
@@ -88,9 +90,9 @@ export class GroupAdmin {
 
   /** Resolves with the index of the configuration when it is committed. */
   async step(request: ConfigRequest): Promise<number> {
-    // When the answer is heard, the node may be in a later term, and another entry stand at the index.
+    // Capture the term now. By the time of the response, a later term may have replaced the entry at that index.
     const { role, term, configuration } = this.#deps.core;
-    // The configuration of the start is at 0, and nobody prepared it.
+    // Index 0 is the initial configuration, which was never prepared.
     if (role === Role.leader && request.action !== "prepare" && !(request.prepareIndex > 0)) {
       throw this.#adminRequests.errorOf({ reason: "prepareIndex", active: configuration.index });
     }
@@ -103,11 +105,14 @@ export class GroupAdmin {
     return index;
   }
 
-  /** Makes `target` the members, see `MemberChange`. Its time counts from `beganMs`. */
+  /** Changes the members to `target`; see `MemberChange`. The timeout runs from `beganMs`. */
   async change(target: MemberTarget, beganMs: number, options: ChangeOptions = {}): Promise<void> {
     const { timeoutMs = DEFAULT_TIMEOUT_MS, force = false, mayReturn = false, signal } = options;
     if (!(timeoutMs > 0)) {
-      throw new RaftError({ code: "DT_RAFT_OPTIONS", problems: [`timeoutMs: ${timeoutMs}`] });
+      throw new RaftError({
+        code: "DT_RAFT_OPTIONS",
+        problems: [`timeoutMs: ${timeoutMs} is not a number above 0`],
+      });
     }
     const { core, nowMs } = this.#deps;
     const transfer = (to: NodeId): Promise<NodeId> => this.transfer(to);

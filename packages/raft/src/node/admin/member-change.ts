@@ -17,7 +17,7 @@ export interface MemberChangeParts {
   readonly core: RaftCore;
   readonly adminRequests: PendingAdminRequests;
   readonly nowMs: () => number;
-  /** Makes a voter the leader; rejects with DT_RAFT_TRANSFER_FAILED when it does not take over in time. */
+  /** Transfers leadership. Rejects with DT_RAFT_TRANSFER_FAILED if the voter does not take over in time. */
   readonly transfer: (to: NodeId) => Promise<NodeId>;
 }
 
@@ -25,18 +25,19 @@ export interface MemberChangeRules {
   readonly deadlineMs: number;
   readonly isForced: boolean;
   readonly mayReturn: boolean;
-  /** Nobody is waited for any more when it is aborted. */
+  /** Stops waiting for nodes when aborted. */
   readonly signal: AbortSignal | undefined;
 }
 
-/** Before a leader asks again whether a new voter has caught up. */
+/** Interval between checks of whether a new voter has caught up. */
 const RETRY_MS = 50;
 
 type Prepare = Extract<ConfigRequest, { action: "prepare" }>;
 
 /**
- * The whole way to other members: who is new follows first, and votes when it has caught up. A leader that is
- * not to vote any more hands over first, and then refuses with DT_RAFT_NOT_LEADER: the change goes on at the next one.
+ * A complete membership change. New nodes join as observers and become voters once they have caught
+ * up. A leader that will no longer vote first transfers leadership and then rejects with
+ * DT_RAFT_NOT_LEADER, so that the caller continues the change on the new leader.
  */
 export class MemberChange {
   readonly #parts: MemberChangeParts;
@@ -49,7 +50,7 @@ export class MemberChange {
     this.#rules = rules;
   }
 
-  /** Resolves when the target are the members; may be repeated after an error: what is done stays done. */
+  /** Resolves when the members match the target. Can be retried after an error without undoing completed steps. */
   async run(): Promise<void> {
     const { core, adminRequests } = this.#parts;
     await this.#untilSettled();
@@ -78,7 +79,7 @@ export class MemberChange {
     return signal?.aborted === true || this.#parts.nowMs() >= deadlineMs;
   }
 
-  /** Who is to vote and is no member yet follows first. */
+  /** Adds future voters that are not members yet as observers. */
   async #addObservers(): Promise<void> {
     const { voters } = this.#target;
     const { configuration } = this.#parts.core;
@@ -93,7 +94,7 @@ export class MemberChange {
     await this.#untilSettled();
   }
 
-  /** One after the other is asked, and all of them again, until one leads: somebody slow today is no reason to fail. */
+  /** Tries the successors round-robin until one takes over, so that one slow node does not fail the change. */
   async #handOverTo(successors: readonly NodeId[]): Promise<void> {
     for (let attempt = 0; ; attempt++) {
       try {
@@ -108,7 +109,9 @@ export class MemberChange {
     }
   }
 
-  /** Begins a change that the leader of the day ends; waits for who has to catch up first. */
+  /**
+   * Starts a change that the current leader, or its successor, completes automatically. Waits for lagging nodes first.
+   */
   async #prepare(
     next: MemberLists,
     members: readonly Member[],
@@ -133,7 +136,7 @@ export class MemberChange {
     }
   }
 
-  /** No change is in flight: the active configuration is not joint, and committed. */
+  /** Waits until the active configuration is committed and not joint. */
   #untilSettled(): Promise<void> {
     const { core, nowMs } = this.#parts;
     return this.#parts.adminRequests.until(() => {
@@ -155,14 +158,14 @@ export class MemberChange {
     });
   }
 
-  /** Some ticks later. */
+  /** Waits for RETRY_MS, rounded up to a tick. */
   #untilLater(): Promise<void> {
     const { nowMs } = this.#parts;
     const fromMs = nowMs();
     return this.#parts.adminRequests.until(() => (nowMs() >= fromMs + RETRY_MS ? DONE : null));
   }
 
-  /** Looks at all of it before the first step of several changes anything. */
+  /** Validates the whole target before the first step changes anything. */
   #assertMakesSense(): void {
     const { configuration } = this.#parts.core;
     const target = this.#target;
@@ -173,7 +176,7 @@ export class MemberChange {
     }
   }
 
-  /** The guided step from the members of now. */
+  /** Builds the request for a step from the current members to `next`. */
   #requestOf(next: MemberLists, members: readonly Member[]): Prepare {
     const { voters, observers } = this.#parts.core.configuration;
     return {
@@ -188,7 +191,7 @@ export class MemberChange {
     };
   }
 
-  /** Of the members that there are to be. */
+  /** The witnesses of the target configuration. */
   #witnesses(): readonly NodeId[] {
     const { witness } = this.#target;
     if (witness === undefined) {
@@ -205,7 +208,7 @@ export class MemberChange {
     };
   }
 
-  /** Throws when somebody else ended the change otherwise. */
+  /** Throws if a concurrent request ended the change with different members. */
   #assertMembers(): void {
     const { voters, observers } = this.#parts.core.configuration;
     const target = this.#lists();

@@ -7,7 +7,7 @@ import { RaftError } from "../../errors.ts";
 import { softwareVersion } from "../software-version.ts";
 import type { RaftTransport } from "../transport.ts";
 
-/** Asks nodes that are to become members what they know, before anything is appended. */
+/** Checks the feature level of prospective members before anything is appended. */
 export class NewMembers {
   readonly #groupId: number;
   readonly #core: RaftCore;
@@ -20,8 +20,8 @@ export class NewMembers {
   }
 
   /**
-   * Rejects with DT_RAFT_LEVEL when one of `asked` is no member yet and knows less than the group needs. One that does not answer may be added,
-   * and is refused when it does. What makes no sense is left to the core.
+   * Rejects with DT_RAFT_LEVEL if a new node in `asked` does not support the group's feature level. An
+   * unreachable node may be added, and is rejected when it connects. Invalid requests are left to the core.
    */
   async check(wanted: AskedMembers, asked: readonly NodeId[]): Promise<void> {
     const { configuration, level, role } = this.#core;

@@ -4,15 +4,15 @@ import { RaftError, type LeaderHint } from "../../errors.ts";
 
 export interface PendingAdminRequestsDeps {
   readonly onInput: (input: Input) => void;
-  /** Somebody begins to wait for what turns bring. */
+  /** Called when a request starts waiting for a later turn. */
   readonly onWaiting: () => void;
   readonly leader: () => LeaderHint | null;
 }
 
-/** Null as long as there is nothing to say, else the outcome. */
+/** Returns the outcome, or null to keep waiting. */
 export type Look = () => { readonly error: RaftError | null } | null;
 
-/** The outcome of what has come. */
+/** The successful outcome. */
 export const DONE = Object.freeze({ error: null });
 
 interface Wait {
@@ -21,11 +21,11 @@ interface Wait {
   readonly reject: (error: RaftError) => void;
 }
 
-/** Requests of administrators that wait: for the core's answer, or for something that a later turn may bring. */
+/** Admin requests that are waiting for the core's response or for a condition to become true. */
 export class PendingAdminRequests {
   readonly #deps: PendingAdminRequestsDeps;
   readonly #answers = new Map<number, (answer: AdminResponse) => void>();
-  /** Null while there are none. */
+  /** Null when empty. */
   #waits: Wait[] | null = null;
   #nextToken = 1;
   #stopped: RaftError | null = null;
@@ -38,7 +38,7 @@ export class PendingAdminRequests {
     return this.#waits !== null;
   }
 
-  /** Hands the input to the core; rejects with what the core refuses it for. */
+  /** Submits the input to the core. Rejects if the core rejects it. */
   async ask(make: (token: number) => Input): Promise<AdminResponse> {
     const answer = await this.answer(make);
     if (answer.refusal !== null) {
@@ -47,7 +47,7 @@ export class PendingAdminRequests {
     return answer;
   }
 
-  /** As `ask`, with a rejection as the answer. */
+  /** Like `ask`, but resolves with the core's rejection instead of throwing it. */
   answer(make: (token: number) => Input): Promise<AdminResponse> {
     if (this.#stopped !== null) {
       return Promise.reject(this.#stopped);
@@ -59,7 +59,7 @@ export class PendingAdminRequests {
     });
   }
 
-  /** Resolves after the turn in which `look` has something to say. */
+  /** Settles after the first turn in which `check` returns an outcome. */
   until(look: Look): Promise<void> {
     const outcome = this.#stopped === null ? look() : { error: this.#stopped };
     if (outcome !== null) {
@@ -71,7 +71,7 @@ export class PendingAdminRequests {
     });
   }
 
-  /** The group's turn is over: whoever waits for something may have it. */
+  /** Rechecks the waiting requests at the end of a turn. */
   onTurn(): void {
     for (const wait of this.#takeWaits()) {
       const outcome = wait.look();
@@ -118,7 +118,7 @@ export class PendingAdminRequests {
   }
 }
 
-/** What an administrator gets for a rejection of the core. Nothing was appended. */
+/** Converts a rejection from the core to an error. Nothing was appended. */
 function rejectionError(rejection: AdminRejection, leader: LeaderHint | null): RaftError {
   switch (rejection.reason) {
     case "notLeader":

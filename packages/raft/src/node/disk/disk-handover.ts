@@ -9,17 +9,20 @@ import { DiskPeers } from "./disk-peers.ts";
 import type { StateMachine } from "../state-machine.ts";
 import type { WriteStage } from "../pipeline/write-stage.ts";
 
-/** After a transfer that came to nothing. */
+/** Delay after a failed transfer. */
 const RETRY_MS = 10_000;
-/** A disk that was full is taken for full so much longer: space that comes and goes moves no leader. */
+/** A disk counts as full for this long after it recovers, so that fluctuating free space does not move leadership. */
 const FULL_LASTS_MS = 30_000;
 
 const LOOK_MS = 1000;
-/** A disk is slow whose writes take so many times as long as another member's, for so long, and at least so long each. */
+/**
+ * A disk is slow if its writes take SLOW_FACTOR times as long as another member's, and at least
+ * SLOW_WRITE_MS each, for SLOW_LASTS_MS.
+ */
 const SLOW_FACTOR = 5;
 const SLOW_LASTS_MS = 5000;
 const SLOW_WRITE_MS = 50;
-/** A new leader is not judged for its pace before. */
+/** Grace period before a new leader can be considered slow. */
 const SETTLED_MS = 10_000;
 
 export interface DiskHandoverParts {
@@ -32,14 +35,14 @@ export interface DiskHandoverParts {
   readonly nowMs: () => number;
 }
 
-/** What becomes of writes. */
+/** How to handle new writes. */
 export const DiskDecision = {
   takes: 0,
-  /** Somebody else is to take over: they wait. */
+  /** Hold them while leadership is transferred. */
   holds: 1,
-  /** They are refused: there is no space. */
+  /** Reject them because the disk is full. */
   full: 2,
-  /** They are refused: the disk has too much to catch up on. */
+  /** Reject them because too much data is unsynced. */
   behind: 3,
 } as const;
 export type DiskDecision = (typeof DiskDecision)[keyof typeof DiskDecision];
@@ -47,13 +50,13 @@ export type DiskDecision = (typeof DiskDecision)[keyof typeof DiskDecision];
 type Reason = "full" | "behind" | "slow";
 
 /**
- * Gives up the leadership when this node's disk does not keep up and another voter's does. Writes wait meanwhile as in
- * every transfer; where nobody can take over, a disk that takes nothing has them refused.
+ * Transfers leadership when this node's disk cannot keep up and another voter's can. Writes are held during the
+ * transfer. If no voter can take over, writes are rejected while the disk is full or too far behind.
  */
 export class DiskHandover {
   readonly #parts: DiskHandoverParts;
   readonly #peers: DiskPeers;
-  /** When the disk took nothing last. */
+  /** When the disk was last full or too far behind. */
   #fullMs = -Infinity;
   #isUnderWay = false;
   #decision: DiskDecision = DiskDecision.takes;
@@ -63,7 +66,7 @@ export class DiskHandover {
   #slowSinceMs = -1;
   /** Bytes of committed entries that are not durable here. */
   unsyncedBytes = 0;
-  /** What the disk said when it refused a write for lack of space. */
+  /** The error of the last write that failed for lack of space. */
   cause: Error | null = null;
 
   constructor(parts: DiskHandoverParts) {
@@ -71,17 +74,17 @@ export class DiskHandover {
     this.#peers = new DiskPeers(parts.core, parts.options);
   }
 
-  /** Writes are taken, by the last decision. */
+  /** Whether the last decision was to accept writes. */
   get isTaking(): boolean {
     return this.#decision === DiskDecision.takes;
   }
 
-  /** The disk of a follower is to keep the space that it has left. */
+  /** A follower's disk is low on space. */
   get isFollowerLow(): boolean {
     return this.#peers.isLow(this.#parts.nowMs());
   }
 
-  /** The answer to a leader, with what it should know of this node's disk. */
+  /** Adds this node's disk status to a heartbeat response. */
   tell(reply: HeartbeatReply): HeartbeatReply {
     const { stateMachine, writes, nowMs } = this.#parts;
     const now = nowMs();
@@ -95,12 +98,12 @@ export class DiskHandover {
     return { ...reply, diskSpace, diskWriteMs: writes.writeMs() };
   }
 
-  /** A follower has answered. */
+  /** Records the disk status in a follower's heartbeat response. */
   onReply(reply: HeartbeatReply): void {
     this.#peers.note(reply, this.#parts.nowMs());
   }
 
-  /** Once a turn; `sealedBytes` are those of entries that wait to be applied. */
+  /** Called once per turn. `sealedBytes` is the size of the entries waiting to be applied. */
   decide(sealedBytes: number, nowMs: number, wallMs: number): DiskDecision {
     this.#decision = this.#decide(sealedBytes, nowMs, wallMs);
     return this.#decision;
@@ -113,7 +116,7 @@ export class DiskHandover {
       this.#isUnderWay = false;
       return DiskDecision.takes;
     }
-    // Also one that somebody asked for: with two targets, both would campaign.
+    // This includes a transfer requested by an administrator. Two targets would both campaign.
     if (core.transferTo !== 0) {
       return this.#decision;
     }
@@ -125,7 +128,7 @@ export class DiskHandover {
     if (writes.isFull) {
       return this.#handOver("full", nowMs, wallMs) ? DiskDecision.holds : DiskDecision.full;
     }
-    // Writes are taken again when half of the bound is free.
+    // Resume accepting writes at half the limit.
     const isTaking = this.#decision === DiskDecision.takes;
     if (this.unsyncedBytes > options.maxUnsyncedBytes / (isTaking ? 1 : 2)) {
       return this.#handOver("behind", nowMs, wallMs) ? DiskDecision.holds : DiskDecision.behind;
@@ -158,7 +161,7 @@ export class DiskHandover {
     }
   }
 
-  /** False when no voter can do better, or the last try is not long ago. */
+  /** Starts a transfer. Returns false if no voter is better or the last attempt was too recent. */
   #handOver(reason: Reason, nowMs: number, wallMs: number): boolean {
     const { core, groupId, logger } = this.#parts;
     if (reason !== "slow") {
@@ -172,7 +175,7 @@ export class DiskHandover {
       this.#nextTryMs = nowMs + LOOK_MS;
       return false;
     }
-    logger.info({ groupId, reason, to }, "the disk does not keep up, another node is to lead");
+    logger.info({ groupId, reason, to }, "transferring leadership because the disk cannot keep up");
     core.step({ kind: InputKind.transfer, token: NO_TOKEN, to }, nowMs, wallMs);
     this.#isUnderWay = core.transferTo !== 0;
     return this.#isUnderWay;
@@ -191,5 +194,5 @@ export class DiskHandover {
   }
 }
 
-/** Nobody waits for the core's answer. */
+/** No request is waiting for the core's response. */
 const NO_TOKEN = 0;

@@ -1,23 +1,23 @@
 // Hot path: per write of a turn.
 
 const WINDOW_MS = 1000;
-/** What was measured longer ago says nothing about the present. */
+/** Older measurements are ignored. */
 const LASTS_MS = 10_000;
 
-/** How long the writes of this node take until they are durable. */
+/** Measures how long this node's writes take to become durable. */
 export class DiskLatency {
   #underWay = 0;
-  /** Start of the oldest write in flight, which mostly is the only one, and of those behind it. */
+  /** Start times of the oldest in-flight write, usually the only one, and of the later ones. */
   #oldestMs = 0;
   readonly #laterMs: number[] = [];
   #windowMs = 0;
   #sumMs = 0;
   #count = 0;
-  /** Mean of the last window in which writes ended, and when that was. */
+  /** The mean latency of the last window with completed writes, and the time of the last completion. */
   #lastMs = 0;
   #lastAtMs = -Infinity;
 
-  /** Writes that have started and not ended. */
+  /** The number of writes in flight. */
   get underWay(): number {
     return this.#underWay;
   }
@@ -30,7 +30,7 @@ export class DiskLatency {
     }
   }
 
-  /** The oldest write has ended. */
+  /** Records that the oldest write has completed. */
   ended(nowMs: number): void {
     const startedMs = this.#oldestMs;
     if (--this.#underWay > 0) {
@@ -45,7 +45,9 @@ export class DiskLatency {
     this.#lastAtMs = nowMs;
   }
 
-  /** Milliseconds of a write; as long as one hangs, at least its age. 0 = none was made lately. */
+  /**
+   * Returns the write latency in ms, at least the age of the oldest in-flight write. 0 if there were no recent writes.
+   */
   writeMs(nowMs: number): number {
     const oldestMs = this.#underWay > 0 ? this.#oldestMs : nowMs;
     const isFresh = nowMs - this.#lastAtMs < LASTS_MS;
@@ -60,5 +62,5 @@ export class DiskLatency {
   }
 }
 
-/** Tells a disk that is faster than the clock from one that was not used. */
+/** The minimum reported latency. Distinguishes a disk that is faster than the clock's resolution from an idle one. */
 const MEASURED_MS = 0.01;

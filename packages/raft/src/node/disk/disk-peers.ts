@@ -6,18 +6,18 @@ import type { ResolvedGroupOptions } from "../group-options.ts";
 interface PeerDisk {
   readonly heardMs: number;
   readonly space: DiskSpace;
-  /** 0 = unknown. */
+  /** 0 if unknown. */
   readonly writeMs: number;
 }
 
-/** What the followers of a leader have told of their disks. */
+/** The disk status that followers have reported to the leader. */
 export class DiskPeers {
   readonly #core: RaftCore;
   readonly #options: Pick<ResolvedGroupOptions, "electionTimeoutMinMs" | "heartbeatMs">;
   readonly #disks = new Map<NodeId, PeerDisk>();
-  /** Nodes that tell nothing and were to take over once: whether they have space is not known. */
+  /** Nodes that do not report disk status and have already been tried as a transfer target. */
   readonly #tried = new Set<NodeId>();
-  /** When one of them said last that it has no space, or none for this group. */
+  /** When a follower last reported that it is full or low on space for this group. */
   #lowMs = -Infinity;
 
   constructor(
@@ -33,29 +33,29 @@ export class DiskPeers {
     if (said === DiskSpace.low || said === DiskSpace.fullAndLow) {
       this.#lowMs = nowMs;
     }
-    // It can lead: there is room for what gives space back.
+    // A node that is low on space can still lead, because it has room for the writes that free space.
     const space = said === DiskSpace.low ? DiskSpace.free : said;
     this.#disks.set(from, { heardMs: nowMs, space, writeMs: diskWriteMs ?? 0 });
   }
 
-  /** One of them has no space for this group. Who is silent does not count: nothing gets to its disk. */
+  /** Whether a follower recently reported low space. Silent followers do not count, because they receive no entries. */
   isLow(nowMs: number): boolean {
     return nowMs - this.#lowMs < this.#freshMs;
   }
 
-  /** The voter that has most of the log among those that have space; 0 = there is none. */
+  /** Returns the most up-to-date voter that has space, or 0. */
   withSpace(nowMs: number): NodeId {
     return this.#first(nowMs, ({ space }) => space === DiskSpace.free);
   }
 
-  /** The same among those that also write within `maxWriteMs`. */
+  /** Like `withSpace`, among the voters whose write latency is below `maxWriteMs`. */
   faster(maxWriteMs: number, nowMs: number): NodeId {
     return this.#first(nowMs, ({ space, writeMs }) => {
       return space === DiskSpace.free && writeMs > 0 && writeMs < maxWriteMs;
     });
   }
 
-  /** One that tells nothing of its disk, each only once; 0 = there is none. */
+  /** Returns a voter that does not report disk status, each at most once, or 0. */
   untried(nowMs: number): NodeId {
     const id = this.#first(nowMs, ({ space }, peer) => {
       return space === DiskSpace.unknown && !this.#tried.has(peer);
@@ -68,7 +68,7 @@ export class DiskPeers {
     this.#tried.clear();
   }
 
-  /** For so long an answer is news: longer than heartbeats are apart. */
+  /** How long a report stays valid. Longer than the maximum heartbeat interval. */
   get #freshMs(): number {
     const { electionTimeoutMinMs, heartbeatMs } = this.#options;
     return Math.max(electionTimeoutMinMs, (MOST_INTERVALS + 1) * heartbeatMs);

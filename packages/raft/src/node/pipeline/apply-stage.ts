@@ -9,36 +9,37 @@ import type { SessionStage } from "../sessions/session-stage.ts";
 import type { StateMachine } from "../state-machine.ts";
 
 /**
- * What is committed at once is applied in up to four turns, within these limits for each. Meanwhile the first answers leave and the
- * next writes reach the disk; else the calls of a busy client go round as one lump, for which client, disk and server wait in turn.
- * The last of these turns takes all that is committed by then: freshness and reads by a lease need a state that has caught up.
+ * A large commit is applied over up to four turns, within these per-turn limits. In between, the first
+ * responses go out and the next writes reach the disk. Otherwise a busy client's calls would move as one
+ * batch, and client, disk and server would wait for each other. The last turn applies everything
+ * committed by then, because freshness and lease reads need an up-to-date state.
  */
 const TURNS = 4;
 const MIN_TURN_BYTES = 256 << 10;
 const MAX_TURN_BYTES = 8 << 20;
-/** Entries fetched from the log at once when memory does not hold them. */
+/** Bytes per log read for entries that are no longer in memory. */
 const READ_BYTES = 1 << 20;
 
 export interface ApplyStageEvents {
-  /** Entries were read from the log: `run` has something to do again. */
+  /** Entries were read from the log, so `run` can make progress. */
   onFetched(): void;
-  /** The state machine or the log failed at `index`; nothing beyond it will be applied. Called once. */
+  /** The state machine or the log failed at `index`, and no later entry will be applied. Called once. */
   onFailed(index: number, error: Error): void;
 }
 
-/** An entry that the state machine stands at. */
+/** The last entry applied to the state machine. */
 export interface AppliedPosition {
   readonly index: number;
   readonly term: number;
   readonly chain: number;
   readonly timestampMs: number;
-  /** Of the group; default 0. */
+  /** The group's feature level. Default 0. */
   readonly level?: number;
 }
 
 const START: AppliedPosition = { index: 0, term: 0, chain: 0, timestampMs: 0 };
 
-/** Hands committed entries to the state machine in index order and answers who waits for them. */
+/** Applies committed entries to the state machine in index order and completes their proposals. */
 export class ApplyStage<R> {
   readonly #core: RaftCore;
   readonly #log: RaftLog;
@@ -47,20 +48,20 @@ export class ApplyStage<R> {
   readonly #events: ApplyStageEvents;
   readonly #cursor: EntryCursor;
   readonly #sessions: SessionStage<R> | null;
-  /** Which entries the state machine takes. */
+  /** Checks which entry kinds the state machine accepts. */
   readonly kinds: KindCheck<R>;
   #appliedIndex: number;
-  /** Of the entry at the applied index. */
+  /** The term of the entry at the applied index. */
   appliedTerm: number;
   appliedChain = 0;
-  /** Leader's wall clock of the last normal entry applied; 0 before any. */
+  /** Timestamp of the last applied normal entry, by the leader's clock; 0 before the first. */
   timestampMs = 0;
-  /** The entries applied since the start, and their bytes. */
+  /** The number and total size of the entries applied since startup. */
   appliedEntries = 0;
   appliedBytes = 0;
-  /** Size of an entry, as of the last batch that was applied. */
+  /** Mean entry size of the last applied batch. */
   #entryBytes = 0;
-  /** Until everything is applied that is committed. */
+  /** Turns left until all committed entries must be applied. */
   #turnsLeft = TURNS;
   #isFetching = false;
   #fetched: readonly EntryBatch[] | null = null;
@@ -91,7 +92,7 @@ export class ApplyStage<R> {
     this.timestampMs = position.timestampMs;
   }
 
-  /** The state machine was restored from a snapshot: applying goes on behind it. */
+  /** Resumes applying after the snapshot from which the state machine was restored. */
   restored({ index, term, chain, timestampMs, level = 0 }: AppliedPosition): void {
     this.#cursor.startAt(level);
     this.#appliedIndex = index;
@@ -105,12 +106,15 @@ export class ApplyStage<R> {
     return this.#appliedIndex;
   }
 
-  /** What all replicas do alike at the applied index. */
+  /** The feature level at the applied index. */
   get level(): number {
     return this.#cursor.level;
   }
 
-  /** Applies what is committed and at hand, or unless it `isHurried` a part of it; returns true when it stopped only to let others run. */
+  /**
+   * Applies the available committed entries, or only part of them unless `isHurried`. Returns true
+   * if it stopped early to yield.
+   */
   run(isHurried: boolean = false): boolean {
     const core = this.#core;
     if (this.#failed || this.#isFetching || core.isStateMissing) {
@@ -140,14 +144,16 @@ export class ApplyStage<R> {
     return hasMore;
   }
 
-  /** What was read from the log for now; null for none. */
+  /** Returns the batches read from the log, or null if there are none or they are stale. */
   #takeFetched(): readonly EntryBatch[] | null {
     const fetched = this.#fetched;
     this.#fetched = null;
     return fetched?.[0]?.firstIndex === this.#appliedIndex + 1 ? fetched : null;
   }
 
-  /** What memory has dropped is on this disk; the commit index may be ahead of it. */
+  /**
+   * Reads entries that were evicted from memory. They are on disk, but the commit index may exceed the durable index.
+   */
   #fetch(): void {
     const firstIndex = this.#appliedIndex + 1;
     const lastIndex = Math.min(this.#core.commitIndex, this.#core.durableIndex);
@@ -191,7 +197,7 @@ export class ApplyStage<R> {
       }
       if (cursor.next() || results.length !== cursor.count) {
         throw new Error(
-          `the state machine answered ${results.length} of the entries ${batch.firstIndex} to ${batch.lastIndex}`,
+          `the state machine returned ${results.length} results for entries ${batch.firstIndex} to ${batch.lastIndex}; it must consume every entry and return one result for each`,
         );
       }
     } catch (error) {
@@ -225,7 +231,7 @@ export class ApplyStage<R> {
     let recordIndex = batch.firstIndex;
     for (const result of results) {
       if (denseFirstIndex === 0) {
-        // No-ops or configurations stand between the entries: find this one's index in the bytes.
+        // No-op or configuration entries are interleaved, so scan the records for this entry's index.
         while (batch.bytes[at + 8] !== EntryType.normal) {
           at += storedBytes(recordLength(batch.bytes, at));
           recordIndex++;

@@ -14,40 +14,40 @@ import { readSessionPrefix, SESSION_PREFIX_BYTES } from "../../entry/session-pre
 import { checker, RaftError } from "../../errors.ts";
 import { isCompacted, type RaftLog } from "../../log/raft-log.ts";
 
-/** A committed entry of the state machine. */
+/** A committed state machine entry. */
 export interface GroupEntry {
   readonly index: number;
   readonly term: number;
-  /** The leader's time timestamp. */
+  /** The timestamp assigned by the leader. */
   readonly timestampMs: number;
   readonly bizType: number;
-  /** May be kept unless `release` is called; nobody may change it. It keeps the batch that it came with in memory. */
+  /** Read-only, and valid until `release` is called. Holding it keeps its whole batch in memory. */
   readonly payload: Buffer;
   /**
-   * Of a call in a session, else null. A call that its client repeated is there more than once: it was applied the first
-   * time, if at all.
+   * The session call that this entry belongs to, or null. A retried call appears more than once,
+   * but at most its first occurrence was applied.
    */
   readonly call: { readonly session: number; readonly sequence: number } | null;
 }
 
-/** Consecutive entries, as far as they were asked for. */
+/** A range of committed entries, as returned by `RaftGroup.entries`. */
 export interface GroupEntries {
-  /** Without those of the group itself, such as configurations: there may be none although there are more behind. */
+  /** Excludes internal entries such as configurations, so it may be empty even though more entries follow. */
   readonly entries: readonly GroupEntry[];
-  /** Where to go on; one above the commit index when that was all. */
+  /** The index to read next. It is the commit index plus one if everything was read. */
   readonly nextIndex: number;
-  /** Says that nobody looks at the payloads any more: see `GroupBatches`. */
+  /** Allows the payloads' memory to be reused; see `GroupBatches.release`. */
   release(): void;
 }
 
-/** Consecutive batches as the log has them, with the entries of the group itself. */
+/** A range of committed batches in log format, including internal entries. */
 export interface GroupBatches {
   readonly batches: readonly EntryBatch[];
-  /** Where to go on; one above the commit index when that was all. */
+  /** The index to read next. It is the commit index plus one if everything was read. */
   readonly nextIndex: number;
   /**
-   * Says that nobody looks at the batches any more. Their memory holds other entries then, which saves making it anew; who
-   * keeps anything of them does not say it.
+   * Allows the batches' memory to be reused for other entries, which saves allocations. Do not call
+   * it if you keep a reference to any of their bytes.
    */
   release(): void;
 }
@@ -58,7 +58,7 @@ export interface EntrySource {
   readonly log: Pick<RaftLog, "read">;
 }
 
-/** As `RaftGroup.entries`. */
+/** Implements `RaftGroup.entries`. */
 export async function readCommitted(
   source: EntrySource,
   firstIndex: number,
@@ -72,7 +72,7 @@ export async function readCommitted(
   };
 }
 
-/** As `RaftGroup.batches`. */
+/** Implements `RaftGroup.batches`. */
 export async function readBatches(
   { groupId, core, log }: EntrySource,
   firstIndex: number,
@@ -90,7 +90,7 @@ export async function readBatches(
   }
   const kept = core.tailBatches(firstIndex, commitIndex, maxBytes);
   if (kept !== null) {
-    // The core has its own use of them.
+    // The core still uses these batches, so take another reference.
     kept.forEach(({ memory }) => memory?.keep());
     return new ReadBatches(kept, firstIndex);
   }
@@ -137,7 +137,7 @@ function entriesOf(batches: readonly EntryBatch[]): GroupEntry[] {
   return entries;
 }
 
-/** Null for an entry that the state machine does not get. */
+/** Returns null for an entry that is not passed to the state machine. */
 function entryAt(bytes: Buffer, at: number, index: number, term: number): GroupEntry | null {
   const type = recordType(bytes, at);
   const start = at + RECORD_HEADER_BYTES;

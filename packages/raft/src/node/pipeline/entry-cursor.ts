@@ -5,53 +5,54 @@ import { SESSION_PREFIX_BYTES } from "../../entry/session-prefix.ts";
 import { type LevelPayload, readLevel } from "../../entry/level-payload.ts";
 import { EntryType, RECORD_HEADER_BYTES, storedBytes } from "../../entry/record.ts";
 
-/** Decides about SESSION entries. */
+/** Decides whether SESSION entries are applied. */
 export interface SessionGate {
   admits(buf: Buffer, start: number, end: number, index: number, timestampMs: number): boolean;
-  /** Is told the timestamp of every entry of a group that works at a level. */
+  /** Receives the timestamp of every entry at feature level 1 and above. */
   readonly clock: { passTo(timestampMs: number): void };
 }
 
-/** Judges kinds of entries; throws for one that must not be passed over. */
+/** Checks entry kinds, and throws for an unknown kind that must not be skipped. */
 export interface KindChecker {
-  /** A LEVEL entry. */
+  /** Called for each LEVEL entry. */
   onLevel(payload: LevelPayload, index: number, timestampMs: number): void;
-  /** Asked once for each run of entries with the same bizType, at level 1 and above. */
+  /** Called once per run of entries with the same bizType, at feature level 1 and above. */
   onKind(bizType: number, level: number, index: number): void;
   onUnknownType(type: number, index: number): never;
 }
 
 /**
- * Walks the normal entries of one batch; those of the group itself, such as configurations, are stepped over. The
- * fields describe the entry that `next` stopped at. `[start, end)` of `buf` is its payload, valid until the cursor is
- * moved to another batch.
+ * Iterates over the state machine entries of one batch, skipping internal entries such as configurations. The fields
+ * describe the current entry. Its payload is buf[start, end), which is valid until the cursor moves to another batch.
  */
 export class EntryCursor {
   index = 0;
   term = 0;
   timestampMs = 0;
   bizType = 0;
-  /** What replicas do alike at this entry: 0 until every member knows level 1, and so on; never falls. */
+  /**
+   * The group's feature level at this entry. It rises once every member supports a higher level, and never decreases.
+   */
   level = 0;
   buf: Buffer = Buffer.alloc(0);
   start = 0;
   end = 0;
-  /** Normal entries stopped at so far. */
+  /** The number of entries returned so far. */
   count = 0;
   #at = 0;
-  /** Of the records in `buf`. */
+  /** The end of the records in `buf`. */
   #limit = 0;
   #indexAt = 0;
   #first = 0;
   #isDense = true;
-  /** Looks at SESSION entries first; null = they are stepped over. */
+  /** Filters SESSION entries. If null, they are skipped. */
   readonly #gate: SessionGate | null;
-  /** SESSION entries of this batch that were met. */
+  /** The number of SESSION entries seen in this batch. */
   sessionCount = 0;
-  /** After an admitted SESSION entry: its result is settled before the next entry is looked at. */
+  /** Set after an admitted SESSION entry, whose result must be stored before the next entry is read. */
   #isHeld = false;
   readonly #kindChecker: KindChecker | null;
-  /** The bizType that was judged last; -1 = none at this level. */
+  /** The last bizType checked, or -1 if none has been checked at this feature level. */
   #judged = -1;
   readonly #clock: SessionGate["clock"] | null;
 
@@ -61,7 +62,7 @@ export class EntryCursor {
     this.#kindChecker = kindChecker;
   }
 
-  /** The state machine stands at an entry of this level. */
+  /** Sets the current feature level. */
   startAt(level: number): void {
     this.level = level;
     this.#judged = -1;
@@ -71,7 +72,7 @@ export class EntryCursor {
     this.resetTo(batch.bytes, 0, batch.bytes.length, batch);
   }
 
-  /** As `reset`, for the records in `[start, end)` of `buf`. */
+  /** Like `reset`, for the records in buf[start, end). */
   resetTo(buf: Buffer, start: number, end: number, { firstIndex, term }: BatchBounds): void {
     this.buf = buf;
     this.term = term;
@@ -86,18 +87,18 @@ export class EntryCursor {
     this.#isHeld = false;
   }
 
-  /** The entry stopped at last is a SESSION entry, and `next` gives no more until `resume`. */
+  /** The current entry is a SESSION entry, and `next` returns false until `resume` is called. */
   get isHeld(): boolean {
     return this.#isHeld;
   }
 
-  /** Goes on behind a SESSION entry; true when the batch is not at its end. */
+  /** Continues after a SESSION entry. Returns true if the batch has more records. */
   resume(): boolean {
     this.#isHeld = false;
     return this.#at < this.#limit;
   }
 
-  /** Moves to the next normal entry; false when there is none. */
+  /** Moves to the next state machine entry. Returns false if there is none. */
   next(): boolean {
     const { buf } = this;
     let at = this.#at;
@@ -144,9 +145,9 @@ export class EntryCursor {
   }
 
   /**
-   * For a state machine that fetches into the processor's caches what entries are going to need: writes `start` and `end` of this
-   * entry, and of those right behind it with the same bizType, in pairs into `bounds`. Returns how many entries, at least 1. The
-   * cursor stays where it is.
+   * Writes the `start` and `end` of the current entry, and of the directly following entries with the
+   * same bizType, into `bounds` as pairs. Returns the number of entries, at least 1, and does not move
+   * the cursor. A state machine can use this to prefetch data into the CPU cache.
    */
   lookAhead(bounds: Int32Array): number {
     const { buf, bizType } = this;
@@ -165,7 +166,7 @@ export class EntryCursor {
     return count;
   }
 
-  /** Of a group that works at a level: its clock goes on with every entry, and no kind is passed over. */
+  /** At feature level 1 and above, every entry advances the session clock and has its kind checked. */
   #look(): void {
     this.#clock?.passTo(this.timestampMs);
     if (this.bizType !== this.#judged) {
@@ -175,7 +176,7 @@ export class EntryCursor {
   }
 
   #stepOver(type: number, here: number, length: number, index: number): void {
-    // For the report when the entry is of a kind that nobody here knows.
+    // Used in the error if the entry's kind is unknown.
     this.index = index;
     if (type === EntryType.level) {
       const payload = readLevel(this.buf, here + RECORD_HEADER_BYTES, here + length);
@@ -190,7 +191,7 @@ export class EntryCursor {
     const { buf } = this;
     const start = here + RECORD_HEADER_BYTES;
     const timestampMs = readUint64(buf, here + 28);
-    // For the report when the entry cannot be read.
+    // Used in the error if the entry is malformed.
     this.index = index;
     if (!gate.admits(buf, start, here + length, index, timestampMs)) {
       return false;
@@ -207,7 +208,7 @@ export class EntryCursor {
     return true;
   }
 
-  /** Index of the first normal entry when all of them are consecutive, else 0. */
+  /** The index of the first normal entry if all of them are consecutive, otherwise 0. */
   get denseFirstIndex(): number {
     return this.#isDense && this.count > 0 ? this.#first : 0;
   }

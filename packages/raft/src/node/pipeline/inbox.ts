@@ -4,7 +4,7 @@ import type { IoId } from "../../core/log/log-state.ts";
 import type { Message } from "../../core/message.ts";
 import type { RaftCore } from "../../core/raft-core.ts";
 
-/** What arrived for a group since its last turn. A list is null while it is empty. */
+/** The inputs that arrived since the group's last turn. An empty list is null. */
 export class Inbox {
   #messages: Input[] | null = null;
   #inputs: Input[] | null = null;
@@ -18,12 +18,12 @@ export class Inbox {
     this.#inputs = added(this.#inputs, input);
   }
 
-  /** Writes become durable in order: the newest one stands for all before it. */
+  /** Writes become durable in order, so the latest one implies all earlier ones. */
   persisted(io: IoId): void {
     this.#persisted = io;
   }
 
-  /** Steps everything: messages first, so that they are heard before time is held against their senders. */
+  /** Steps the core with all inputs. Messages go before ticks, so that their senders do not time out. */
   stepInto(core: RaftCore, nowMs: number, wallMs: number): void {
     const messages = this.#messages;
     const inputs = this.#inputs;

@@ -5,14 +5,14 @@ import type { SessionStage } from "../sessions/session-stage.ts";
 import type { StateMachine } from "../state-machine.ts";
 
 /**
- * Stops a replica before an entry that only another version can apply: to pass over it would part this replica from
- * the others without a word. Where a leader is asked to append such an entry, it refuses.
+ * Stops a replica before an entry that only another version can apply, because skipping it would
+ * make the replica diverge silently. A leader rejects proposals of such entries.
  */
 export class KindCheck<R> implements KindChecker {
   readonly #groupId: number;
   readonly #accepts: ((bizType: number, level: number) => boolean) | null;
   readonly #sessions: SessionStage<R> | null;
-  /** Of the software that raised the level. */
+  /** The software version that raised the feature level. */
   #version = "";
 
   constructor(
@@ -45,7 +45,7 @@ export class KindCheck<R> implements KindChecker {
     throw this.#unknown(`record type ${type}`, KNOWN_LEVEL, index);
   }
 
-  /** Why an entry with this bizType is not for the state machine, or null. `index` 0 = it is in no log yet. */
+  /** Returns an error if the state machine does not accept this bizType, or null. `index` is 0 for a proposal. */
   reject(bizType: number, level: number, index: number): RaftError | null {
     return level === 0 || this.#accepts === null || this.#accepts(bizType, level)
       ? null

@@ -7,8 +7,8 @@ interface HeldWrite {
 }
 
 /**
- * Lets writes through to a log. Those that come with a higher level wait until the log keeps away software that knows
- * less; where the disk has no room to note it, they are refused as writes are, and may come again.
+ * Passes writes to the log. A write at a higher feature level waits until the log has durably recorded that level,
+ * which keeps older versions from opening it. If that fails for lack of space, the writes fail too and can be retried.
  */
 export class LevelGate implements Pick<RaftLog, "write"> {
   readonly #log: RaftLog;
@@ -22,7 +22,7 @@ export class LevelGate implements Pick<RaftLog, "write"> {
     this.#promised = log.raiseLevel === undefined ? Infinity : 0;
   }
 
-  /** Writes from now on hold entries of this level. */
+  /** Declares that subsequent writes contain entries of this feature level. */
   raise(level: number): void {
     this.#wanted = Math.max(this.#wanted, level);
   }

@@ -1,4 +1,4 @@
-// Hot path: per turn. Bench: apps/bench raft. No promises but those of log reads.
+// Hot path: per turn. Bench: apps/bench raft. No promises except for log reads.
 import { InputKind, type Input } from "../../core/input.ts";
 import { type Message, MessageKind, type NodeId } from "../../core/message.ts";
 import type { LogReadRequest, Output } from "../../core/output.ts";
@@ -15,31 +15,31 @@ export interface OutputTargets {
   readonly groupId: number;
   readonly incarnation: number | undefined;
   readonly log: RaftLog;
-  /** Says what reads get whose leader stepped down. */
+  /** Provides the error for reads whose leader stepped down. */
   readonly availability: GroupAvailability;
   readonly writes: WriteStage;
   readonly reads: ReadQueue;
   readonly disk: DiskHandover;
   readonly transport: RaftTransport;
   readonly logger: Logger;
-  /** Takes what comes of it. */
+  /** Feeds results back to the core. */
   readonly onInput: (input: Input) => void;
   readonly onUnreachable: (peer: NodeId) => void;
-  /** An entry of the log is damaged: only a start from the beginning has it repaired. */
+  /** A log entry is corrupt. It can be repaired only when the group is reopened. */
   readonly onDamaged: (error: unknown) => void;
 }
 
-/** Does what the core asks of disk, network and waiting reads. */
+/** Executes the core's output: disk writes, messages, log reads and read grants. */
 export class OutputExecutor {
   readonly #to: OutputTargets;
-  /** What every message and write needs is at hand. */
+  /** Cached fields for the per-message and per-write path. */
   readonly #groupId: number;
   readonly #incarnation: number | undefined;
   readonly #transport: RaftTransport;
   readonly #writes: WriteStage;
-  /** Read from the log for followers, and used by the messages of the next turn. */
+  /** Batches read from the log for followers. The next turn's messages use them. */
   #read: EntryBatch[] | null = null;
-  /** Somebody waits for what is applied here: the leader hears of it. */
+  /** A reader is waiting for entries to be applied here. Append responses report this to the leader. */
   isAwaited = false;
 
   constructor(targets: OutputTargets) {
@@ -67,13 +67,13 @@ export class OutputExecutor {
       this.#to.reads.drop(token, this.#to.availability.notLeader);
     }
     if (output.proposeDrops.length > 0) {
-      // Batches are sealed right before the step, on the core's own position: a drop is a bug of the group.
+      // Batches are sealed at the core's last index right before the step, so a drop is a bug.
       const { length } = output.proposeDrops;
       throw new Error(`the core dropped ${length} batches of group ${this.#groupId}`);
     }
   }
 
-  /** Every message of the turn was sent. */
+  /** Called after all messages of the turn have been sent. */
   endTurn(): void {
     if (this.#read !== null) {
       for (const { memory } of this.#read) {
@@ -89,7 +89,7 @@ export class OutputExecutor {
     }
   }
 
-  /** Adds what only the host knows. */
+  /** Adds the fields that the core does not know. */
   #complete(message: Message): Message {
     if (message.kind === MessageKind.heartbeatReply) {
       return this.#to.disk.tell(message);
@@ -112,7 +112,7 @@ export class OutputExecutor {
       (error: unknown) => {
         logger.error(
           { groupId, peer: to, firstIndex, err: error },
-          "reading the log for a follower failed",
+          "failed to read the log for a follower",
         );
         onInput({ kind: InputKind.logRead, to, firstIndex, batches: [] });
         if (isCorrupt(error)) {

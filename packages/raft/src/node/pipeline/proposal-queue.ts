@@ -10,66 +10,67 @@ import { WaiterGuard } from "./waiter-guard.ts";
 const INITIAL_RING = 8;
 
 /**
- * The writes of a leader that wait: first for an index (pending), then for their entry to be applied
- * (sealed). Both keep the order of the calls, so a ring suffices whose positions are consecutive indexes but for few jumps.
+ * A leader's outstanding writes. Each waits first for an index (pending), then for its entry to be
+ * applied (sealed). Both stages preserve call order, so a ring buffer suffices: its slots map to
+ * consecutive indexes, apart from rare jumps.
  */
 export class ProposalQueue<R> {
-  /** Tells those who wait. */
+  /** Invokes the proposals' callbacks. */
   readonly waiters: WaiterGuard;
   readonly #builder: BatchBuilder;
   #ring: (Proposal<R> | null)[] = emptyRing<R>(INITIAL_RING);
-  /** Bytes of the entry at the same place of the ring. */
+  /** The size of the entry in each ring slot. */
   #sizes: number[] = zeros(INITIAL_RING);
   #head = 0;
   #count = 0;
-  /** Index of the entry that the ring's head waits for; means nothing while none is sealed. */
+  /** The log index of the ring's head. Meaningless while nothing is sealed. */
   #headIndex = 0;
   #sealed = 0;
-  /** Term of the sealed entries: one leadership's, which ends before another one's are sealed. */
+  /** The term of the sealed entries. They never span terms. */
   #term = 0;
-  /** The only term that the first pending write with such a wish may get; 0 = there is none. */
+  /** The `onlyInTerm` of the first pending write that has one, or 0. */
   #onlyTerm = 0;
-  /** How many waits were shifted out so far: names the head. */
+  /** The number of proposals removed so far, which identifies the head. */
   #headNumber = 0;
-  /** Index that the entry behind the last sealed one would have. */
+  /** The index after the last sealed entry. */
   #nextIndex = 0;
-  /** Where entries of the core, such as configurations, stand between those of the ring; nearly always empty. */
+  /** The gaps left by the core's own entries, such as configurations. Almost always empty. */
   readonly #jumps: { readonly number: number; readonly index: number }[] = [];
-  /** Bytes of all waiting entries, pending and sealed. */
+  /** Total size of the pending and sealed entries. */
   #bytes = 0;
 
-  /** The first two are as for a `BatchBuilder`. */
+  /** The first two parameters are passed to `BatchBuilder`. */
   constructor(maxBatchBytes: number, isReused = false, waiters: WaiterGuard = new WaiterGuard()) {
     this.waiters = waiters;
     this.#builder = new BatchBuilder(maxBatchBytes, isReused);
   }
 
-  /** Writes that wait. */
+  /** The number of outstanding writes. */
   get count(): number {
     return this.#count;
   }
 
-  /** Bytes of the entries that wait. */
+  /** Total size of the outstanding writes. */
   get byteLength(): number {
     return this.#bytes;
   }
 
-  /** Bytes of the entries that have an index and are not applied. */
+  /** Total size of the entries that have an index but are not yet applied. */
   get sealedBytes(): number {
     return this.#bytes - this.#builder.byteLength;
   }
 
-  /** Writes that have no index yet. */
+  /** The number of writes that have no index yet. */
   get pendingCount(): number {
     return this.#count - this.#sealed;
   }
 
-  /** One of the writes without an index must not get one in `term`. */
+  /** Whether a pending write is restricted to a term other than `term`. */
   isPendingBarredFrom(term: number): boolean {
     return this.#onlyTerm !== 0 && this.#onlyTerm !== term;
   }
 
-  /** Takes a write; copies the payload. */
+  /** Adds a write and copies its payload. */
   add(
     bizType: number,
     payload: Buffer,
@@ -93,7 +94,7 @@ export class ProposalQueue<R> {
     this.#bytes += bytes;
   }
 
-  /** Gives the pending writes the indexes from `firstIndex` on. */
+  /** Assigns indexes to the pending writes, starting at `firstIndex`. */
   seal(firstIndex: number, term: number, timestampMs: number, prevChain: number): EntryBatch[] {
     if (this.#sealed === 0) {
       this.#headIndex = firstIndex;
@@ -108,8 +109,8 @@ export class ProposalQueue<R> {
   }
 
   /**
-   * Who waits for the entry of `term` at `index`, or null; entries must be asked for in index order. What is applied in
-   * the turn in which the leadership is lost may be a successor's, in the place of what is waited for.
+   * Removes and returns the proposal for the entry at `index` and `term`, or null. Call it in index order. The term
+   * matters because, in the turn that loses leadership, the applied entry may be a new leader's replacement.
    */
   take(index: number, term: number): Proposal<R> | null {
     if (this.#sealed === 0 || index !== this.#headIndex || term !== this.#term) {
@@ -124,7 +125,7 @@ export class ProposalQueue<R> {
     return proposal;
   }
 
-  /** Answers who waits for the entry of `term` at `index`, if anybody does; as `take`. */
+  /** Completes the proposal that `take` returns, if any. */
   answer(index: number, term: number, result: R): void {
     const proposal = this.take(index, term);
     if (proposal !== null) {
@@ -132,7 +133,7 @@ export class ProposalQueue<R> {
     }
   }
 
-  /** Ends the waits for entries that have an index; the others go on waiting for one. */
+  /** Fails the sealed writes and keeps the pending ones. */
   failSealed(error: RaftError): void {
     const sealed = this.#sealed;
     this.#sealed = 0;
@@ -142,7 +143,7 @@ export class ProposalQueue<R> {
     }
   }
 
-  /** Ends the waits for an index; those for entries that have one go on. */
+  /** Fails the pending writes and keeps the sealed ones. */
   failPending(error: RaftError): void {
     const pending: (Proposal<R> | null)[] = [];
     for (let i = this.#sealed; i < this.#count; i++) {
@@ -159,7 +160,7 @@ export class ProposalQueue<R> {
     }
   }
 
-  /** Ends every wait: `pendingError` for writes without an index, `sealedError` for the others. */
+  /** Fails the pending writes with `pendingError` and the sealed ones with `sealedError`. */
   failAll(pendingError: RaftError, sealedError: RaftError): void {
     const sealed = this.#sealed;
     const count = this.#count;

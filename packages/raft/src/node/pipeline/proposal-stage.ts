@@ -1,5 +1,5 @@
-// Hot path: per write. Bench: apps/bench raft. No closures but for the opening of a session, no promises.
-// The global one is a getter, which would run for each write.
+// Hot path: per write. Bench: apps/bench raft. No promises, and no closures except to open a session.
+// `Buffer` is imported because the global is a getter, which would run for each write.
 import { Buffer } from "node:buffer";
 import { InputKind } from "../../core/input.ts";
 import { Role } from "../../core/output.ts";
@@ -24,7 +24,7 @@ import type { Proposal, SessionWaiter } from "../state-machine.ts";
 import type { RaftTransport } from "../transport.ts";
 import type { TurnSignal } from "../scheduler/turn-signal.ts";
 
-/** Up to this size, a write is not compared with the limits of the other members. */
+/** Writes up to this size are not checked against the other members' limits. */
 const SMALL_PAYLOAD_BYTES = 4096;
 
 export interface ProposalParts<R> {
@@ -34,7 +34,7 @@ export interface ProposalParts<R> {
   readonly queue: ProposalQueue<R>;
   readonly disk: DiskHandover;
   readonly applies: ApplyStage<R>;
-  /** Null when the state machine keeps no results. */
+  /** Null if the state machine does not support sessions. */
   readonly sessions: SessionStage<R> | null;
   readonly availability: GroupAvailability;
   readonly signal: TurnSignal;
@@ -42,16 +42,16 @@ export interface ProposalParts<R> {
   readonly drawSecret: () => bigint;
 }
 
-/** Takes the writes of a group or refuses them, and gives them to the core once a turn. */
+/** Accepts or rejects a group's writes, and passes them to the core once per turn. */
 export class ProposalStage<R> {
   readonly #parts: ProposalParts<R>;
   readonly #queue: ProposalQueue<R>;
-  /** A call of a session was ever handed in: proposals may be of one. */
+  /** Set by the first session call. Until then, proposals skip the session lookup. */
   #hasCalls = false;
   #decision: DiskDecision = DiskDecision.takes;
-  /** Writes wait for a successor to be known until then, see `loseLeadership`; 0 = they do not. */
+  /** The deadline until which writes are held for a new leader, or 0; see `loseLeadership`. */
   #heldUntilMs = 0;
-  /** This node led at the last `step`. */
+  /** This node was the leader at the last `step`. */
   #wasLeading = false;
 
   constructor(parts: ProposalParts<R>) {
@@ -59,23 +59,23 @@ export class ProposalStage<R> {
     this.#queue = parts.queue;
   }
 
-  /** Writes that wait. */
+  /** The number of outstanding writes. */
   get count(): number {
     return this.#queue.count;
   }
 
-  /** Writes are taken, and none waits for more than the other members. */
+  /** Writes are being accepted, and the outstanding ones are waiting only for replication. */
   get isFlowing(): boolean {
     const isTaking = this.#decision === DiskDecision.takes && this.#heldUntilMs === 0;
     return isTaking && (!this.#wasLeading || this.#queue.pendingCount === 0);
   }
 
-  /** They wait for a successor, for a time. */
+  /** Writes are being held until a new leader is known. */
   get isHeld(): boolean {
     return this.#heldUntilMs !== 0;
   }
 
-  /** As `RaftGroup.propose`. */
+  /** Implements `RaftGroup.propose`. */
   propose(
     bizType: number,
     payload: Buffer,
@@ -97,7 +97,7 @@ export class ProposalStage<R> {
     if (call === null) {
       this.#queue.add(bizType, payload, start, end, proposal);
     } else if (call.hasEntry) {
-      // It would be taken for a repetition of the first and answered with that one's result, and never be applied.
+      // A second entry would be treated as a retry of the first. It would get that result and never be applied.
       proposal.fail(this.#outOfSequence(call.id));
       return;
     } else {
@@ -108,7 +108,7 @@ export class ProposalStage<R> {
     this.#parts.signal.give();
   }
 
-  /** As `RaftGroup.openSession`. */
+  /** Implements `RaftGroup.openSession`. */
   openSession(owner: bigint, opening: SessionWaiter): void {
     const { sessions, drawSecret, signal } = this.#parts;
     const rejection = sessions === null ? this.#noSessions() : this.#reject(SESSION_OPENING_BYTES);
@@ -126,7 +126,7 @@ export class ProposalStage<R> {
     signal.give();
   }
 
-  /** As `RaftGroup.inSession`. */
+  /** Implements `RaftGroup.inSession`. */
   inSession(
     call: SessionCallId,
     handIn: () => void,
@@ -147,7 +147,7 @@ export class ProposalStage<R> {
     handleCall(new SessionCall(call, this, isAnswered), handIn);
   }
 
-  /** Gives what waits to the core, as batches. */
+  /** Seals the pending writes into batches and proposes them to the core. */
   step(isLeading: boolean, nowMs: number, wallMs: number): void {
     if (!isLeading && !this.#wasLeading) {
       return;
@@ -155,7 +155,7 @@ export class ProposalStage<R> {
     this.#wasLeading = isLeading;
     const { core, disk, availability } = this.#parts;
     if (isLeading && this.#queue.isPendingBarredFrom(core.term)) {
-      // They have waited through a transfer, and this node leads again.
+      // The writes were held during a transfer, and this node is now the leader of a later term.
       const hint = { code: "DT_RAFT_NOT_LEADER", leader: availability.leader() } as const;
       this.#queue.failPending(new RaftError(hint));
     }
@@ -175,7 +175,7 @@ export class ProposalStage<R> {
     }
   }
 
-  /** Writes that waited for a transfer wait on until the successor is known, so that they can be told where it is. */
+  /** After a transfer, pending writes are held until the new leader is known, so that their error can name it. */
   loseLeadership(wasTransferring: boolean, nowMs: number): void {
     const { core, options, availability } = this.#parts;
     const lost = new RaftError({ code: "DT_RAFT_LEADERSHIP_LOST", term: core.term });
@@ -188,7 +188,7 @@ export class ProposalStage<R> {
     }
   }
 
-  /** Lets those go that wait for a successor, when it is known or was waited for long enough. */
+  /** Releases the held writes once a leader is known or the wait has timed out. */
   releaseHeld(nowMs: number): void {
     if (this.#heldUntilMs === 0) {
       return;
@@ -202,7 +202,7 @@ export class ProposalStage<R> {
     }
   }
 
-  /** Nothing is taken any more. */
+  /** Fails all outstanding writes. */
   stop(error: RaftError): void {
     const taken =
       error.code === "DT_RAFT_GROUP_STOPPED"
@@ -222,7 +222,7 @@ export class ProposalStage<R> {
     if (core.role !== Role.leader && this.#heldUntilMs === 0) {
       return availability.notLeader;
     }
-    // An entry that a member cannot receive would block all later entries on their way to it.
+    // An entry that a member cannot receive would block replication of all later entries to it.
     const maxPayloadBytes =
       payloadBytes > SMALL_PAYLOAD_BYTES
         ? Math.min(
@@ -246,7 +246,7 @@ export class ProposalStage<R> {
       : availability.notLeader;
   }
 
-  /** A disk that takes nothing ends the waits when nobody takes over. */
+  /** Fails waiting writes if the disk cannot accept them and no voter can take over. */
   #onDecision(): void {
     const { disk } = this.#parts;
     const rejection = this.#diskRejection(disk.cause);
@@ -257,12 +257,12 @@ export class ProposalStage<R> {
         new RaftError({ code: "DT_RAFT_NO_SPACE", taken: true }, options),
       );
     } else if (rejection !== null) {
-      // Entries that have left for the others may be committed there.
+      // Keep the sealed writes. They have been sent to followers and may still commit.
       this.#queue.failPending(rejection);
     }
   }
 
-  /** What new writes get while the disk takes none; null when they are taken, perhaps to wait. */
+  /** Returns the error for new writes while the disk cannot accept them, or null if they are accepted or held. */
   #diskRejection(cause: Error | null): RaftError | null {
     if (this.#decision === DiskDecision.full) {
       const options = cause === null ? {} : { cause };
@@ -301,7 +301,7 @@ export class ProposalStage<R> {
   }
 }
 
-/** What a record could not hold: it would be taken for another kind of entry, or have bytes in it that nobody gave. */
+/** Rejects arguments that would corrupt a record: a bizType that would be truncated, or a range outside the payload. */
 function wrongEntry(
   bizType: number,
   payload: Buffer,
@@ -315,9 +315,9 @@ function wrongEntry(
   }
   const problems = isKind ? [] : [`bizType: ${bizType} is not within 0..65535`];
   if (!(payload instanceof Buffer)) {
-    problems.push("payload: it is no Buffer");
+    problems.push("payload: not a Buffer");
   } else if (!isRange || end > payload.length) {
-    problems.push(`payload: it has ${payload.length} bytes, and none from ${start} to ${end}`);
+    problems.push(`payload: range ${start} to ${end} is out of bounds for ${payload.length} bytes`);
   }
   return new RaftError({ code: "DT_RAFT_OPTIONS", problems });
 }

@@ -54,7 +54,7 @@ export class ReadFastPath<R> {
     parts.reads.onWaiting = () => this.#requestRound();
   }
 
-  /** Handles a heartbeat or its reply of the current term. Returns false for a message that needs a turn. */
+  /** Handles a heartbeat or heartbeat response of the current term. Returns false for a message that needs a turn. */
   tryHandle(message: Message): boolean {
     const { core, adminRequests, signal } = this.#parts;
     const isHandled =

@@ -2,17 +2,17 @@ import type { RaftError } from "../../errors.ts";
 import type { ReadWaiter } from "../state-machine.ts";
 import { WaiterGuard } from "./waiter-guard.ts";
 
-/** Reads that were confirmed by the same round and wait for the same index. */
+/** Reads that share a confirmation round and wait for the same index. */
 interface Round {
   readonly token: number;
   readonly waiters: ReadWaiter[];
-  /** Known when the round is granted; Infinity before. */
+  /** The read index; Infinity until the round is granted. */
   index: number;
 }
 
 /**
- * Linearizable reads that could not be served at once. All reads of one turn share one token, so one round of
- * heartbeats confirms them; a granted round waits until its index is applied.
+ * Linearizable reads that could not be served immediately. All reads of a turn share a token, so one
+ * heartbeat round confirms them. A granted round waits until its read index is applied.
  */
 export class ReadQueue {
   readonly #waiters: WaiterGuard;
@@ -25,7 +25,7 @@ export class ReadQueue {
     this.#waiters = waiters;
   }
 
-  /** Reads that wait. */
+  /** The number of waiting reads. */
   get count(): number {
     return this.#count;
   }

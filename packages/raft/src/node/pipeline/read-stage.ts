@@ -22,16 +22,16 @@ export interface ReadParts {
   readonly waiters?: WaiterGuard;
 }
 
-/** Reads of a group: whether they may be served now, and when the others may. */
+/** Decides when a group's reads may be served. */
 export class ReadStage {
-  /** Reads that wait. */
+  /** The waiting reads. */
   readonly queue: ReadQueue;
-  /** Told of each read that waits at a leader, instead of the signal for a turn. */
+  /** Called instead of starting a turn when a read is queued on the leader. */
   onWaiting: (() => void) | null = null;
-  /** Of the group; what it says of the others is looked up when it matters. */
+  /** Provides node heartbeat information on demand while the group is quiescent. */
   quiescence: GroupQuiescence | null = null;
   readonly #parts: ReadParts;
-  /** The clocks were compared in this turn of the event loop. */
+  /** The clocks have been compared in this event loop iteration. */
   #isClockSeen = false;
   readonly #onLoopTurn = (): void => {
     this.#isClockSeen = false;
@@ -42,7 +42,7 @@ export class ReadStage {
     this.#parts = parts;
   }
 
-  /** As `RaftGroup.canReadNow`. */
+  /** Implements `RaftGroup.canReadNow`. */
   canReadNow(): boolean {
     const { core, availability, applies } = this.#parts;
     return (
@@ -53,7 +53,7 @@ export class ReadStage {
     );
   }
 
-  /** As `RaftGroup.read`. */
+  /** Implements `RaftGroup.read`. */
   read(waiter: ReadWaiter, mayAskLeader: boolean): void {
     const { core, availability, signal, options } = this.#parts;
     if (availability.rejection !== null) {
@@ -72,7 +72,7 @@ export class ReadStage {
     }
   }
 
-  /** How old what a stale read sees may be. */
+  /** Implements `RaftGroup.freshness`. */
   freshness(): Freshness {
     const { core, applies, clock } = this.#parts;
     if (this.quiescence?.isQuiescent === true) {
@@ -87,14 +87,14 @@ export class ReadStage {
     };
   }
 
-  /** Has everything that waits since the last turn confirmed in one round. */
+  /** Confirms all reads queued since the last turn in one round. */
   step(nowMs: number, wallMs: number): void {
     if (!this.queue.hasPending) {
       return;
     }
     const { core } = this.#parts;
     const token = this.queue.openRound();
-    // A read may have begun later than the turn, and the process may have stood still in between.
+    // Check the lease against a fresh clock. A read may have started after the turn began, following a process pause.
     if (core.isReadable && this.#hasLease()) {
       this.queue.grant(token, core.commitIndex);
     } else {
@@ -113,14 +113,17 @@ export class ReadStage {
     return isHeld || (this.quiescence?.isQuiescent === true && this.#hasSleptOn(this.quiescence));
   }
 
-  /** Node heartbeats have renewed the lease, and the core has not heard of it. */
+  /** Whether node heartbeats have renewed the lease without the core knowing. */
   #hasSleptOn(quiescence: GroupQuiescence): boolean {
     const { core, clock } = this.#parts;
     quiescence.catchUp();
     return clock.nowMs() < core.leaseUntilMs();
   }
 
-  /** Once in a turn of the event loop: a machine stands still mostly while its processes wait for something. */
+  /**
+   * Detects a machine suspend. Once per event loop iteration is enough, because suspends mostly
+   * occur while processes wait.
+   */
   #compareClocks(): void {
     if (!this.#isClockSeen) {
       const { core, clock } = this.#parts;

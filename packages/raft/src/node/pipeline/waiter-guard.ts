@@ -2,14 +2,14 @@
 import type { RaftError } from "../../errors.ts";
 import type { Proposal, ReadWaiter } from "../state-machine.ts";
 
-/** As the interfaces of those who wait, whose functions may also be async. */
+/** The callback interface, allowing for async implementations. */
 interface Told<R> {
   succeed(result: R, index: number): unknown;
 }
 
 /**
- * Tells those who wait for writes and reads. They are code of the program: what one of them throws, or rejects with, is a
- * fault of one request, which `onError` hears of, and everybody else goes on. Without `onError` it is thrown.
+ * Invokes the application's write and read callbacks. If one throws or rejects, the error goes to
+ * `onError` and other requests are unaffected. Without `onError`, the error is rethrown.
  */
 export class WaiterGuard {
   readonly #onError: ((error: unknown) => void) | undefined;

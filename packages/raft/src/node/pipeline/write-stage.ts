@@ -6,35 +6,35 @@ import { DiskLatency } from "../disk/disk-latency.ts";
 import { byteLength } from "../../entry/entry-batch.ts";
 
 export interface WriteListener {
-  /** This write, and so every earlier one, is durable. */
+  /** This write and all earlier ones are durable. */
   onPersisted(io: IoId): void;
 }
 
 export interface WriteStageEvents {
-  /** The disk is full: everything outstanding is kept and will be tried again. */
+  /** The disk is full. Outstanding writes are kept for a retry. */
   onNoSpace(error: Error): void;
-  /** The first write after a full disk went through. */
+  /** A write succeeded after the disk was full. */
   onSpaceReturned(): void;
-  /** The log is poisoned. Called once. */
+  /** The log has failed permanently. Called once. */
   onFailed(error: Error): void;
 }
 
 /**
- * Hands the core's writes to the log in order. A write refused because the disk is full stays first in line
- * and is repeated by `retry`; any other error is final.
+ * Submits the core's writes to the log in order. A write that fails because the disk is full stays
+ * at the front of the queue until `retry`. Any other error is fatal.
  */
 export class WriteStage {
   listener: WriteListener | null = null;
   readonly #log: Pick<RaftLog, "write">;
   readonly #events: WriteStageEvents;
-  /** Refused for lack of space, oldest first; while there are any, nothing new goes to the log. */
+  /** Writes rejected for lack of space, oldest first. While there are any, new writes are held. */
   #refused: Write[] = [];
-  /** Submitted while there are refused ones; behind them. */
+  /** Writes queued after the rejected ones. */
   #held: Write[] = [];
   readonly #pace = new DiskLatency();
   readonly #clock: Pick<Clock, "nowMs">;
   #bytes = 0;
-  /** Bytes of all entries so far. */
+  /** Total bytes of all entries submitted. */
   totalBytes = 0;
   #isFull = false;
   #failed = false;
@@ -45,17 +45,17 @@ export class WriteStage {
     this.#clock = clock;
   }
 
-  /** Bytes of the entries that are not durable. */
+  /** Total size of the entries that are not yet durable. */
   get byteLength(): number {
     return this.#bytes;
   }
 
-  /** Milliseconds that a write takes at present; 0 = none was made lately. */
+  /** The current write latency in milliseconds; 0 if there were no recent writes. */
   writeMs(): number {
     return this.#pace.writeMs(this.#clock.nowMs());
   }
 
-  /** True from the first rejection for lack of space until a write goes through again. */
+  /** True from the first rejection for lack of space until a write succeeds again. */
   get isFull(): boolean {
     return this.#isFull;
   }
@@ -80,7 +80,7 @@ export class WriteStage {
     this.#log.write(write, (error) => this.#onDone(write, bytes, error));
   }
 
-  /** Tries the refused writes again; called now and then while `isFull`. */
+  /** Retries the rejected writes. Called periodically while `isFull`. */
   retry(): void {
     if (this.#pace.underWay > 0 || this.#refused.length === 0) {
       return;

@@ -6,7 +6,7 @@ import { Role } from "../../core/output.ts";
 import { quorumSize } from "../../core/membership/membership.ts";
 import type { QuiescenceNotice } from "./node-heartbeat.ts";
 
-/** What a group needs of its node's `QuiescentGroups`. */
+/** The subset of `QuiescentGroups` that a group uses. */
 interface QuiescenceHost {
   register(group: GroupQuiescence): void;
   unregister(group: GroupQuiescence): void;
@@ -21,41 +21,41 @@ interface QuiescenceHost {
   livenessOf(id: NodeId, sinceMs: number): NodeLiveness;
 }
 
-/** The group, as its sleep needs it. */
+/** The subset of a group that quiescence uses. */
 export interface Quiescible {
   readonly core: RaftCore;
   readonly options: Pick<
     CoreOptions,
     "electionTimeoutMinMs" | "electionTimeoutMaxMs" | "heartbeatMs"
   >;
-  /** Steps the core at once. */
+  /** Steps the core immediately. */
   step(input: Input): void;
-  /** Nothing waits, and nothing is in flight, but what the core knows of. */
+  /** No request is waiting, and no work is in progress outside the core. */
   isIdle(): boolean;
-  /** It needs ticks again, the first one at once. */
+  /** The group has woken and needs ticks again, starting immediately. */
   onAwake(): void;
-  /** Now and then while it sleeps: for what is due by time. */
+  /** Runs time-based maintenance. Called periodically while the group is quiescent. */
   onLook(): void;
 }
 
 /**
- * One member of a group that sleeps while there is nothing to do: it gets no ticks, and sends nothing. The leader decides
- * it for all. Whatever happens to one member wakes it, and it wakes the others.
+ * The quiescence state of one replica. A quiescent replica receives no ticks and sends no messages. The
+ * leader decides for the whole group. Any event wakes a replica, which then wakes the others.
  */
 export class GroupQuiescence {
   readonly groupId: number;
   readonly incarnation: number;
   isQuiescent = false;
   readonly #quiescible: Quiescible;
-  /** Null where groups do not sleep. */
+  /** Null if quiescence is disabled. */
   readonly #groups: QuiescenceHost | null;
-  /** Since when nothing was asked of the leader, and what had been until then. */
+  /** When the leader became idle, and its work count at that time. */
   #quietSinceMs = 0;
   #quietAt = -1;
   #quiescentSinceMs = 0;
-  /** The nodes that answer for those of its members that it depends on. */
+  /** The nodes whose node heartbeats this replica depends on. */
   #peers: readonly NodeId[] = [];
-  /** Members that were silent when the group fell asleep, or have been since. */
+  /** Members that were unresponsive when the group became quiescent, or have become so since. */
   #absent: readonly NodeId[] = [];
 
   constructor(
@@ -70,7 +70,7 @@ export class GroupQuiescence {
     groups?.register(this);
   }
 
-  /** How long a node may be silent before its groups wake: a part of the time after which they elect another leader. */
+  /** How long a node may be silent before its groups wake. This is shorter than the election timeout. */
   get patienceMs(): number {
     const { electionTimeoutMinMs, heartbeatMs } = this.#quiescible.options;
     return electionTimeoutMinMs - heartbeatMs;
@@ -80,7 +80,7 @@ export class GroupQuiescence {
     return this.#quiescible.options.heartbeatMs;
   }
 
-  /** At a tick of a group that is awake: a leader that had nothing to do for an election timeout puts it to sleep. */
+  /** Called on each tick of an active group. A leader that has been idle for an election timeout quiesces the group. */
   onTick(nowMs: number): void {
     const { core, options } = this.#quiescible;
     if (this.#groups === null || core.role !== Role.leader) {
@@ -108,7 +108,7 @@ export class GroupQuiescence {
     }
   }
 
-  /** The leader has nothing to do. False when this member has: it stays awake. */
+  /** Handles the leader's notice to quiesce. Returns false if this replica has work and must stay active. */
   onNotice(from: NodeId, { incarnation, term, index }: QuiescenceNotice, nowMs: number): boolean {
     const { core } = this.#quiescible;
     if (
@@ -125,7 +125,9 @@ export class GroupQuiescence {
     return true;
   }
 
-  /** Leader: goes on sleeping without its member on a node that is silent. False when the others are too few for that. */
+  /**
+   * On the leader: stays quiescent without an unresponsive member. Returns false if the rest would not form a quorum.
+   */
   goOnWithout(id: NodeId): boolean {
     const { voters, nextVoters, witnesses = [] } = this.#quiescible.core.configuration;
     const peers = this.#peers.filter((peer) => peer !== id);
@@ -140,7 +142,7 @@ export class GroupQuiescence {
     return true;
   }
 
-  /** Before anything else is done with the group, and when another member is awake. */
+  /** Must be called before any other use of the group, and when another member has woken. */
   wake(): void {
     if (this.isQuiescent) {
       this.catchUp();
@@ -151,7 +153,7 @@ export class GroupQuiescence {
     }
   }
 
-  /** Lets the core know what the nodes said of each other while the group slept; it sleeps on. */
+  /** Passes node heartbeat liveness to the core without waking the group. */
   catchUp(): void {
     const signs = this.#peers.flatMap(
       (id) => this.#groups?.livenessOf(id, this.#quiescentSinceMs) ?? [],
@@ -164,7 +166,7 @@ export class GroupQuiescence {
     this.#quiescible.onLook();
   }
 
-  /** The group ends here: the other members have to go on without this one. */
+  /** Wakes the other members, which must continue without this replica. */
   close(): void {
     this.wake();
     this.#groups?.unregister(this);

@@ -1,35 +1,35 @@
-/** What a node says of one group to another node. */
+/** Tells another node that a group has become quiescent or has woken. */
 export interface QuiescenceNotice {
   readonly groupId: number;
   readonly incarnation: number;
-  /** The group may sleep: its leader of this term, the sender, has nothing to do. 0 = it is awake. */
+  /** The term in which the sender leads the idle group, or 0 if the group has woken. */
   readonly term: number;
-  /** With a term: the last entry, committed. */
+  /** The last log index, which is committed. Set only with a term. */
   readonly index: number;
 }
 
 /**
- * Stands for the heartbeats of all sleeping groups between two nodes, or for the answers to them. Times are readings of
- * clocks that only come back to who read them, -1 or 0 where there is none.
+ * Replaces the heartbeats, or heartbeat responses, of all quiescent groups between two nodes. A clock
+ * reading is meaningful only when echoed to the node that took it. An absent reading is -1 or 0.
  */
 export interface NodeHeartbeat {
-  /** Names this run of the sender. */
+  /** Identifies the sender's current run. */
   readonly run: number;
-  /** Counts what this run has sent to the receiver, from 1 on: a gap shows that something was lost. */
+  /** A sequence number per run and receiver, starting at 1. A gap reveals a lost message. */
   readonly number: number;
-  /** The sender has missed node heartbeats of the receiver: no group sleeps with it any more. */
+  /** The sender missed node heartbeats from the receiver and has woken all groups that they share. */
   readonly hasMissed: boolean;
-  /** The sender's clock; -1 = it asks for no answer. */
+  /** The sender's clock, or -1 if no response is requested. */
   readonly sentAtMs: number;
-  /** Answer: `sentAtMs` of the node heartbeat that it answers; -1 = it is none. */
+  /** In a response, the `sentAtMs` of the request. Otherwise -1. */
   readonly answersMs: number;
-  /** Answer: what the sender's clock shows. */
+  /** In a response, the sender's clock. */
   readonly clockMs: number;
   /**
-   * A reading of the receiver's clock. The sender knows that it led its sleeping groups after that: what they have committed
-   * is all that was committed by then.
+   * A reading of the receiver's clock, after which the sender confirmed its leadership of its quiescent
+   * groups. Their commit indexes therefore cover everything committed up to that time.
    */
   readonly coveredMs: number;
-  /** These come first: what the rest says of the groups is said after them. */
+  /** Processed first. The other fields describe the state after these notices. */
   readonly notices: readonly QuiescenceNotice[];
 }

@@ -3,31 +3,31 @@ import type { NodeId } from "../../core/message.ts";
 import type { NodeHeartbeat, QuiescenceNotice } from "./node-heartbeat.ts";
 import type { GroupQuiescence } from "./group-quiescence.ts";
 
-/** Another node, as the groups of this one know it that sleep together with theirs on that one. */
+/** Another node with which this node shares quiescent groups. */
 export class PeerNode {
   readonly id: NodeId;
-  /** When it was asked for its first node heartbeat. */
+  /** When it was last asked for an initial node heartbeat. */
   greetedMs = -Infinity;
-  /** Its run, and the number of its newest node heartbeat; 0 = it was never heard. */
+  /** Its run and the sequence number of its latest node heartbeat; 0 if none was received. */
   run = 0;
   number = 0;
-  /** When it was heard last, and when that began to matter. */
+  /** When it was last heard from, and when monitoring began. */
   heardMs = -Infinity;
   watchedSinceMs = 0;
-  /** When the newest node heartbeat was sent that it has answered. */
+  /** The send time of the latest node heartbeat that it acknowledged. */
   ackedSentAtMs = -1;
-  /** What its clock showed. */
+  /** Readings of its clock. */
   readonly clocks: ClockReadings = new ClockReadings();
-  /** The reading of this node's clock that it gave back last. */
+  /** The last reading of this node's clock that it echoed. */
   coveredMs = 0;
-  /** Those that it follows, and those that it leads. */
+  /** The shared groups that this node leads, and those that the peer leads. */
   readonly led = new Set<GroupQuiescence>();
   readonly followed = new Set<GroupQuiescence>();
-  /** Led by this node, with a member on that one that was silent when they fell asleep. */
+  /** Quiescent groups led by this node in which the peer's member is unresponsive. */
   readonly missing = new Set<GroupQuiescence>();
-  /** So long it may be silent, for the group that is most easily alarmed. */
+  /** How long it may be silent: the minimum over the shared groups. */
   patienceMs = Infinity;
-  /** Node heartbeats of it were lost, and it has not been told yet. */
+  /** Some of its node heartbeats were lost, and it has not been notified yet. */
   hasMissed = false;
   #notices: QuiescenceNotice[] = [];
   #sent = 0;
@@ -70,7 +70,7 @@ export class PeerNode {
     return nowMs - Math.max(this.heardMs, this.watchedSinceMs) >= this.patienceMs;
   }
 
-  /** The next one to it, with all news. */
+  /** Builds the next node heartbeat, including all pending notices. */
   heartbeat(
     run: number,
     times: Pick<NodeHeartbeat, "sentAtMs" | "answersMs" | "clockMs">,
@@ -83,7 +83,7 @@ export class PeerNode {
     return { run, number: ++this.#sent, hasMissed, ...times, coveredMs, notices };
   }
 
-  /** Takes a node heartbeat that is the newest one. What another run had said and heard is void. */
+  /** Records the latest node heartbeat. A new run invalidates the state of the previous one. */
   note({ run, number, clockMs }: NodeHeartbeat, nowMs: number): void {
     if (run !== this.run) {
       this.run = run;

@@ -6,40 +6,42 @@ import type { GroupQuiescence } from "./group-quiescence.ts";
 import { PeerNode } from "./peer-node.ts";
 
 export interface QuiescenceParts {
-  /** Names this run of the node: above 0, and another one each time. */
+  /** Identifies this run of the node. Must be positive and differ between runs. */
   readonly run: number;
   readonly clock: Clock;
-  /** Best effort; node heartbeats to one node stay in order. */
+  /** Best effort, but in order per node. */
   readonly send: (to: NodeId, heartbeat: NodeHeartbeat) => void;
-  /** Whether the node is connected and knows node heartbeats. */
+  /** Whether the node is connected and supports node heartbeats. */
   readonly isAble: (id: NodeId) => boolean;
 }
 
-/** Each sleeping group is looked at once in so long. Clocks may go apart by less meanwhile than by a pause of the machine. */
+/**
+ * Maintenance interval of a quiescent group. Clock drift over this period is too small to look like a machine suspend.
+ */
 const LOOK_MS = 10_000;
-/** Between two tries to hear a node for the first time. */
+/** Interval between attempts to get a first node heartbeat from a node. */
 const GREETING_MS = 1000;
 
 /**
- * The groups of this node that sleep. Node heartbeats between the nodes stand for the heartbeats of all of them: a node that is
- * silent for most of an election timeout wakes those that need it, and one that has missed something wakes all that sleep
- * together with it.
+ * A node's quiescent groups. Node heartbeats replace their individual heartbeats. If a peer is
+ * silent for most of an election timeout, the groups that depend on it wake. If a node heartbeat is
+ * lost, all groups shared with that peer wake.
  */
 export class QuiescentGroups {
   readonly #parts: QuiescenceParts;
-  /** All groups of the node, awake ones too. */
+  /** All groups on the node, including active ones. */
   readonly #groups = new Map<number, GroupQuiescence>();
   readonly #quiescent = new Set<GroupQuiescence>();
-  /** Few: found by looking at each. */
+  /** Small enough for a linear search. */
   readonly #peerNodes: PeerNode[] = [];
-  /** The shortest heartbeat of those that sleep. */
+  /** The shortest heartbeat interval among the quiescent groups. */
   #nodeHeartbeatMs = Infinity;
   #timer: TimerHandle | null = null;
   #dueMs = 0;
   #wasLate = false;
   #isFlushDue = false;
   #isClosed = false;
-  /** Goes round those that sleep. */
+  /** Iterates round-robin over the quiescent groups. */
   #looks: Iterator<GroupQuiescence> = this.#quiescent.values();
   readonly #onTimer = (): void => this.#tick();
   readonly #flush = (): void => {
@@ -55,7 +57,7 @@ export class QuiescentGroups {
     this.#parts = parts;
   }
 
-  /** How many groups sleep. */
+  /** The number of quiescent groups. */
   get count(): number {
     return this.#quiescent.size;
   }
@@ -70,14 +72,14 @@ export class QuiescentGroups {
     }
   }
 
-  /** Whether groups can sleep together with their members on these nodes. One that was never heard is asked for a node heartbeat. */
+  /** Whether all these nodes support quiescence. Requests a node heartbeat from any that has not sent one yet. */
   areAble(nodes: readonly NodeId[]): boolean {
     return nodes.filter((id) => !this.#isAble(id)).length === 0;
   }
 
   /**
-   * The group sleeps, together with its members on these nodes, and without those on `absent` ones. `notice`: this node
-   * leads it and tells them.
+   * Records that a group is quiescent together with its members on `nodes`, and without those on
+   * `absent`. If this node is the leader, `notice` is sent to `nodes`.
    */
   add(
     group: GroupQuiescence,
@@ -101,7 +103,7 @@ export class QuiescentGroups {
     this.#arm(nowMs);
   }
 
-  /** The group is awake, and its members on these nodes hear of it. */
+  /** Records that a group has woken, and notifies its members on `nodes`. */
   remove(group: GroupQuiescence, nodes: readonly NodeId[], absent: readonly NodeId[]): void {
     this.#quiescent.delete(group);
     for (const id of nodes) {
@@ -114,7 +116,7 @@ export class QuiescentGroups {
     }
   }
 
-  /** What is known of a node since then, when a group fell asleep. */
+  /** Returns a node's liveness since `sinceMs`, the time at which a group became quiescent. */
   livenessOf(id: NodeId, sinceMs: number): NodeLiveness {
     const { heardMs, ackedSentAtMs, coveredMs } = this.#peerNode(id);
     return {
@@ -141,7 +143,7 @@ export class QuiescentGroups {
     for (const notice of heartbeat.notices) {
       this.#onNotice(node, notice);
     }
-    // Only now: it answered as a node on which all of that had happened.
+    // Update these last, because the acknowledgement applies to the state after the notices.
     node.ackedSentAtMs = Math.max(node.ackedSentAtMs, heartbeat.answersMs);
     node.coveredMs = Math.max(node.coveredMs, heartbeat.coveredMs);
     if (heartbeat.sentAtMs >= 0) {
@@ -152,7 +154,7 @@ export class QuiescentGroups {
     }
   }
 
-  /** The node says nothing any more. */
+  /** Stops sending node heartbeats. */
   close(): void {
     this.#isClosed = true;
     if (this.#timer !== null) {
@@ -189,7 +191,7 @@ export class QuiescentGroups {
       return;
     }
     const nowMs = this.#parts.clock.nowMs();
-    // After a pause of this process, what the others sent meanwhile is heard first.
+    // After a process pause, read the messages received in the meantime before declaring a node silent.
     const isLate = nowMs - this.#dueMs > this.#nodeHeartbeatMs && !this.#wasLate;
     this.#wasLate = isLate;
     const ledMs = this.#ledMs();
@@ -205,7 +207,7 @@ export class QuiescentGroups {
     this.#arm(nowMs);
   }
 
-  /** This node led all of its sleeping groups at that time: every member of each has answered what was sent then. */
+  /** The latest time at which this node provably led all its quiescent groups, because every peer acknowledged it. */
   #ledMs(): number {
     let ledMs = Infinity;
     for (const { led, ackedSentAtMs } of this.#peerNodes) {
@@ -226,14 +228,17 @@ export class QuiescentGroups {
     }
   }
 
-  /** Those that it led need another leader. Of those that this node leads, only they wake that cannot do without it. */
+  /**
+   * Handles a silent node. Groups that it led wake to elect a leader. Groups that this node leads
+   * wake only if they need it.
+   */
   #lose(node: PeerNode): void {
     wake(node.followed);
     for (const group of node.led) {
       if (group.goOnWithout(node.id)) {
         node.led.delete(group);
         node.missing.add(group);
-        // Were it there after all, it would not hear of what the others agree about from now on.
+        // Wake its replica in case the node is alive, because it will miss the group's further state changes.
         this.#tell(node, awake(group));
       } else {
         group.wake();
@@ -251,7 +256,7 @@ export class QuiescentGroups {
     this.#flushSoon();
   }
 
-  /** All news of a turn leave together. */
+  /** Batches the notices of one event loop iteration. */
   #flushSoon(): void {
     if (!this.#isFlushDue) {
       this.#isFlushDue = true;

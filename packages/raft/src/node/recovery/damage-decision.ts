@@ -5,23 +5,23 @@ import type { SnapshotMeta } from "../../log/snapshot-store.ts";
 import { FetchResult } from "./entry-fetch.ts";
 import type { Member } from "../group-config.ts";
 
-/** What a node with a damaged log knows of itself. */
+/** The local state of a node with a corrupt log. */
 export interface DamagedNode {
   readonly nodeId: NodeId;
-  /** Members that the group was started with. */
+  /** The group's initial members. */
   readonly start: readonly Member[];
-  /** The witness that it was started with: it votes, and has no entries to tell of. */
+  /** The group's initial witness, which votes but has no entries. */
   readonly startWitness?: NodeId | undefined;
   readonly state: LogState;
-  /** Its own, newest first. */
+  /** The node's snapshots, newest first. */
   readonly snapshots: readonly SnapshotMeta[];
 }
 
 type Membership = Pick<ConfigPayload, "members" | "voters" | "nextVoters">;
 
 /**
- * The answers without those that former members owe: the configuration before the range does not have them, nor does any
- * later one that is known. They may be gone forever, and decide about nothing.
+ * Drops the unknown results of former members, which are in neither the configuration before the range
+ * nor any known later one. They may be gone permanently and do not affect the decision.
  */
 export function withoutFormer(
   { firstIndex }: DamagedRange,
@@ -47,11 +47,13 @@ export function withoutFormer(
 }
 
 /**
- * Whether nothing from a damaged range on can be committed, so that it may be dropped: all other members are sure
- * that they have nothing of it, and those that decide about it are among them. What is committed has a majority of the
- * voters, in a joint configuration one of each half; the one that is active before the range decides about its first
- * entry, and so about all behind it. That entry may be the end of a joint configuration, which one half alone commits.
- * A node that is a majority by itself, of a half too, or does not know who votes, cannot tell.
+ * Whether no entry from the corrupt range on can be committed, so that the log may be truncated there.
+ * All other members, including every voter, must confirm that they do not have the range.
+ *
+ * A committed entry is on a majority of voters, or on a majority of each half of a joint
+ * configuration. The configuration before the range decides its first entry, and therefore all later
+ * ones. That entry may end a joint configuration, in which case one half commits it alone. So a node
+ * cannot tell if it is the only voter of either half, or does not know the voters.
  */
 export function isUndecided(
   { firstIndex }: DamagedRange,
@@ -72,14 +74,14 @@ export function isUndecided(
   return !isAlone && areAbsent && others.every((id) => results.has(id));
 }
 
-/** Every other node that decides about the entry at `index`; null when that is not known. */
+/** Returns the other voters for the entry at `index`, or null if they are unknown. */
 export function otherVotersOf(index: number, node: DamagedNode): NodeId[] | null {
   const active = membershipBefore(index, node);
   const ids = new Set([...(active?.voters ?? []), ...(active?.nextVoters ?? [])]);
   return active === null ? null : [...ids].filter((id) => id !== node.nodeId);
 }
 
-/** Who decides about the entry at `index`; null when that is not known. */
+/** Returns the configuration that decides the entry at `index`, or null if it is unknown. */
 function membershipBefore(
   index: number,
   { start, startWitness, state, snapshots }: DamagedNode,

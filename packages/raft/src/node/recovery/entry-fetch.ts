@@ -1,28 +1,28 @@
 import type { EntryBatch } from "../../entry/entry-batch.ts";
 import { isCompacted, isCorrupt, type RaftLog } from "../../log/raft-log.ts";
 
-/** Asks a member for entries that this node has lost. */
+/** A request to another member for entries that this node has lost. */
 export interface EntryRequest {
   readonly firstIndex: number;
   readonly lastIndex: number;
-  /** Chain of the entry before `firstIndex`. */
+  /** The chain checksum of the entry before `firstIndex`. */
   readonly prevChain: number;
-  /** About as many bytes; one entry at least. */
+  /** An approximate limit. At least one entry is returned. */
   readonly maxBytes: number;
-  /** Of the group that lost them. Default 1. */
+  /** The incarnation of the requesting group. Default 1. */
   readonly incarnation?: number | undefined;
 }
 
 export const FetchResult = {
-  /** `batches` follow `prevChain`; there may be more. */
+  /** `batches` continue from `prevChain`. More entries may follow. */
   entries: 1,
-  /** The member is sure that it holds no entry there that follows `prevChain`. */
+  /** The member definitely has no entry at that index that continues from `prevChain`. */
   absent: 2,
-  /** It held them once: a snapshot stands for them. */
+  /** The member has compacted the entries. */
   compacted: 3,
-  /** It cannot read them either. */
+  /** The member's copy is corrupt too. */
   damaged: 4,
-  /** It cannot tell now; asking again may help. */
+  /** The member cannot tell yet. A retry may succeed. */
   unknown: 5,
 } as const;
 export type FetchResult = (typeof FetchResult)[keyof typeof FetchResult];
@@ -31,11 +31,11 @@ export interface EntryResponse {
   readonly result: FetchResult;
   /** Empty unless `result` is `entries`. */
   readonly batches: readonly EntryBatch[];
-  /** The entry is on its way to the disk of the member, and so are others up to this one. */
+  /** Set if the entry is still being written to the member's disk: the last index of those pending entries. */
   readonly endIndex?: number | undefined;
 }
 
-/** Answers from a log; `lastIndex` of it includes entries that are not durable yet. */
+/** Serves a fetch from the log. `lastIndex` includes entries that are not durable yet. */
 export async function serveFetch(
   log: RaftLog,
   lastIndex: number,
@@ -61,7 +61,7 @@ export async function serveFetch(
   }
 }
 
-/** At least the first entry, where others behind it cannot be read. */
+/** Falls back to the first entry alone if a later one is corrupt. */
 async function readGood(
   log: RaftLog,
   firstIndex: number,
@@ -78,7 +78,7 @@ async function readGood(
   }
 }
 
-/** The last index up to `lastIndex` that can be read; `firstIndex` when there is none. */
+/** Returns the last readable index up to `lastIndex`, or `firstIndex` if there is none. */
 function lastHeld(log: RaftLog, firstIndex: number, lastIndex: number): number {
   let low = firstIndex;
   let high = lastIndex;

@@ -17,20 +17,20 @@ import { RaftError } from "../../errors.ts";
 import type { RaftLog } from "../../log/raft-log.ts";
 
 /**
- * Terms that are skipped: more than those who are gone can have entered without the survivors. Nothing that they
- * send is of a present term any more.
+ * The number of terms to skip. It exceeds what the lost members can have reached without the
+ * survivors, so all their messages are stale.
  */
 export const FORCED_TERMS = 1000;
 
-/** What an operator wants who has lost a majority for good. */
+/** The input for recovering a group that has permanently lost its majority. */
 export interface ForcedMembers {
-  /** Whose log it is: the voter among the survivors whose log is the newest. */
+  /** The owner of the log. It must be the surviving voter with the most up-to-date log. */
   readonly nodeId: NodeId;
-  /** The only voters from now on, this node among them, with where they are reached. */
+  /** The new voters and their addresses, including this node. */
   readonly voters: readonly Member[];
-  /** Members that the group was started with; counts only where log and snapshot hold no other. */
+  /** The group's initial members. Used only if neither the log nor the snapshot has a configuration. */
   readonly start: readonly Member[];
-  /** Configuration of the newest snapshot, see `SnapshotMeta`; null for none. */
+  /** The configuration of the latest snapshot (see `SnapshotMeta`), or null. */
   readonly snapshotConfig: ConfigEntry | null;
   readonly wallMs: number;
   /**
@@ -47,23 +47,23 @@ interface ForcedCommand {
   readonly payload: Buffer;
 }
 
-/** What forcing does to a log. */
+/** The planned effect of forcing new members on a log. */
 export interface ForcedPlan {
   readonly before: Configuration;
   readonly voters: readonly NodeId[];
-  /** They never come back under these ids: their data may hold what this log does not. */
+  /** The removed members. These ids must never rejoin, because their logs may have diverged. */
   readonly gone: readonly NodeId[];
   readonly term: number;
-  /** Of the entry that says who votes; everything before it counts as decided from now on. */
+  /** The index of the new configuration entry. All earlier entries become committed. */
   readonly index: number;
   readonly write: Write;
 }
 
 /**
- * The write that makes survivors the whole group (scenario M14). Nobody agrees to it: it is for an operator who
- * knows that a majority is gone for good, and safe only when no one who is gone ever starts again. What only they
- * had is lost, also writes that were acknowledged; what was not decided is decided by what this log holds. Throws
- * DT_RAFT_MEMBERS_INVALID with every problem.
+ * Plans the write that makes the survivors the entire group (scenario M14), bypassing consensus. Use
+ * it only if a majority is permanently lost; it is safe only if no removed member ever restarts.
+ * Writes that only those members had are lost, even if acknowledged, and uncommitted entries in this
+ * log become committed. Throws DT_RAFT_MEMBERS_INVALID listing every problem.
  */
 export function planForcedMembers(state: LogState, wanted: ForcedMembers): ForcedPlan {
   const before = activeIn(state, wanted);
@@ -99,19 +99,19 @@ export function planForcedMembers(state: LogState, wanted: ForcedMembers): Force
   if (command !== undefined) {
     append(EntryType.normal, command);
   }
-  // The vote keeps this node from electing another in the term of an entry that no leader made.
+  // Voting for itself keeps this node from electing another in the term of an entry that no leader wrote.
   const hardState = { ...state.hardState, term, vote: wanted.nodeId };
   const io = { term, sequence: 0 };
   const write = { io, hardState, reset: null, truncateFrom: 0, batches };
   return { before, voters, gone, term, index, write };
 }
 
-/** Does what was planned, to the log it was planned for, which nobody else has open. Rejects with the log's error. */
+/** Applies a plan to the log that it was made for. Nothing else may have the log open. Rejects with the log's error. */
 export function forceMembers(log: RaftLog, { write }: ForcedPlan): Promise<void> {
   return settled((done) => log.write(write, done));
 }
 
-/** As the node itself would have it when it starts. */
+/** The configuration that the node would use at startup. */
 function activeIn(state: LogState, { snapshotConfig, start }: ForcedMembers): Configuration {
   const newest = state.configs.at(-1) ?? snapshotConfig;
   return newest === null
@@ -138,18 +138,18 @@ function problemsOf(
 ): string[] {
   const ids = voters.map((member) => member.nodeId);
   const problems = damaged.map(
-    ({ firstIndex, lastIndex }) => `entries ${firstIndex} to ${lastIndex} are damaged`,
+    ({ firstIndex, lastIndex }) => `entries ${firstIndex} to ${lastIndex} are corrupt`,
   );
   if (!ids.includes(nodeId)) {
-    problems.push(`node ${nodeId}, whose log this is, is not among the voters`);
+    problems.push(`node ${nodeId} owns this log but is not among the voters`);
   }
   if (new Set(ids).size < ids.length) {
-    problems.push("a voter is named twice");
+    problems.push("a voter is listed twice");
   }
   problems.push(...problemsOfAddresses(voters));
   for (const id of ids) {
     if (!isVoterIn(before, id)) {
-      problems.push(`node ${id} does not vote in the configuration of index ${before.index}`);
+      problems.push(`node ${id} is not a voter in the configuration at index ${before.index}`);
     }
   }
   return problems;

@@ -13,24 +13,24 @@ import type { BaseGroupConfig, GroupDeps, Member } from "../group-config.ts";
 import { type LostEndLog, findEnd } from "./lost-end.ts";
 import type { TransportReceiver } from "../transport.ts";
 
-/** Bytes asked for at once. */
+/** Bytes per fetch request. */
 const FETCH_BYTES = 1 << 20;
 const RETRY_MS = 500;
 
 /**
- * A member whose log has lost entries that it may have acknowledged. Until it has them again it takes part
- * in nothing: it neither votes nor acknowledges nor campaigns, and only asks the other members for what is
- * missing, and gives them what it has itself. The chain at both ends of what is missing tells the entries
- * that were there from all others, so that it does not matter who sends them, or whether they are committed.
+ * Stands in for a replica whose log has lost entries that it may have acknowledged. Until the log is
+ * repaired, the replica does not vote, acknowledge or campaign. It only fetches the missing entries from
+ * other members and serves their fetches. The chain checksums at both ends of a gap identify the original
+ * entries, so it does not matter which member sends them or whether they are committed.
  */
 export class LogRepair<R> implements TransportReceiver {
   readonly isStandIn = true;
   readonly incarnation: number | undefined;
   readonly #config: BaseGroupConfig<R>;
   readonly #deps: GroupDeps;
-  /** This node's own, newest first. */
+  /** This node's snapshots, newest first. */
   readonly #snapshots: readonly SnapshotMeta[];
-  /** CONFIG entries of ranges that are filled: the log tells of them only when it is whole. */
+  /** CONFIG entries in the repaired ranges. The log reports them only once it is fully repaired. */
   readonly #filled: ConfigEntry[] = [];
   #state: LogState;
 
@@ -48,11 +48,11 @@ export class LogRepair<R> implements TransportReceiver {
   }
 
   onMessage(): void {
-    // Who does not know what it has acknowledged has no say.
+    // A replica that does not know what it acknowledged must not participate.
   }
 
   onUnreachable(): void {
-    // Asking again is what it does anyway.
+    // The repair loop retries anyway.
   }
 
   onFetch(request: EntryRequest): Promise<EntryResponse> {
@@ -64,9 +64,9 @@ export class LogRepair<R> implements TransportReceiver {
   }
 
   /**
-   * Resolves to the state of the repaired log. Rejects with DT_RAFT_LOG_DAMAGED when every other member, former ones
-   * apart, has said that it cannot help, and goes on answering those that miss something else; with DT_RAFT_GROUP_STOPPED when the server closes before, and with the log's
-   * error when that cannot take the entries.
+   * Resolves with the state of the repaired log. Rejects with DT_RAFT_LOG_DAMAGED if no current member can
+   * supply the entries; it then keeps serving other members' fetches. Also rejects with
+   * DT_RAFT_GROUP_STOPPED if the server closes, and with the log's error if the entries cannot be stored.
    */
   async run(): Promise<LogState> {
     const { transport, logger } = this.#deps;
@@ -75,7 +75,10 @@ export class LogRepair<R> implements TransportReceiver {
     transport.setMembers(groupId, this.#members());
     try {
       for (const range of this.#state.damaged ?? []) {
-        logger.error({ groupId, nodeId, ...range }, "entries are damaged, asking the others");
+        logger.error(
+          { groupId, nodeId, ...range },
+          "log entries are corrupt, fetching them from other members",
+        );
         if (!(await this.#fill(range))) {
           break;
         }
@@ -89,13 +92,13 @@ export class LogRepair<R> implements TransportReceiver {
       throw error;
     }
     transport.unregister(groupId);
-    logger.info({ groupId, nodeId, lastIndex: this.#state.lastIndex }, "the log is whole again");
+    logger.info({ groupId, nodeId, lastIndex: this.#state.lastIndex }, "log repaired");
     return this.#state;
   }
 
   /**
-   * Asks one member after the other, round after round, until the range is filled; false when it was dropped instead,
-   * with all behind it.
+   * Queries the members in rounds until the range is repaired. Returns false if the log was
+   * truncated at the range instead.
    */
   async #fill(range: DamagedRange): Promise<boolean> {
     for (;;) {
@@ -110,7 +113,10 @@ export class LogRepair<R> implements TransportReceiver {
       const known = this.#knownBy({ ...this.#state, configs: this.#configs() });
       const answers = withoutFormer(range, results, known);
       if (log.cutDamage !== undefined && isUndecided(range, answers, known)) {
-        this.#deps.logger.warn({ groupId, nodeId, ...range }, "nobody had them, dropping them");
+        this.#deps.logger.warn(
+          { groupId, nodeId, ...range },
+          "truncating corrupt uncommitted entries that no other member has",
+        );
         this.#state = await log.cutDamage();
         return false;
       }
@@ -121,7 +127,7 @@ export class LogRepair<R> implements TransportReceiver {
     }
   }
 
-  /** Takes over what the others have behind the last entry, where the log may have lost some there. */
+  /** Fetches the entries that other members have after the last local one, if the log may have lost its tail. */
   async #findEnd(): Promise<void> {
     const log: RaftLog & LostEndLog = this.#config.log;
     const { groupId, nodeId } = this.#config;
@@ -130,7 +136,7 @@ export class LogRepair<R> implements TransportReceiver {
       const firstIndex = lastIndex + 1;
       this.#deps.logger.error(
         { groupId, nodeId, firstIndex, ...position },
-        "entries may be lost, asking the others",
+        "log tail may be lost, checking with other members",
       );
       const voters = otherVotersOf(firstIndex, this.#knownBy(this.#state)) ?? this.#peers();
       const ask = (peer: NodeId, request: EntryRequest): Promise<EntryResponse> =>
@@ -153,7 +159,7 @@ export class LogRepair<R> implements TransportReceiver {
     return { nodeId, start, startWitness: witness?.nodeId, state, snapshots: this.#snapshots };
   }
 
-  /** Takes all that one member has for a range; true when that was everything. */
+  /** Fetches as much of a range as one member has. Returns true if the range is complete. */
   async #fillFrom(
     peer: NodeId,
     range: DamagedRange,
@@ -169,7 +175,7 @@ export class LogRepair<R> implements TransportReceiver {
       const { result, batches } = await this.#ask(peer, request);
       const last = batches.at(-1);
       if (result !== FetchResult.entries || last === undefined) {
-        // Who has the beginning may have what this node has promised to keep of it.
+        // A member that has the start of the range may hold entries that this node acknowledged.
         results.set(peer, result === FetchResult.absent ? (given ?? result) : result);
         return false;
       }
@@ -177,7 +183,7 @@ export class LogRepair<R> implements TransportReceiver {
       try {
         this.#state = (await log.repair?.(batches)) ?? this.#state;
       } catch (error) {
-        // It follows what is before the gap and does not lead to what is behind it: another history, in the end.
+        // The entries match the start of the gap but not its end, so they belong to a divergent history.
         if (errorCodeOf(error) === "DT_LOG_GAP") {
           results.set(peer, given);
           return false;
@@ -192,7 +198,7 @@ export class LogRepair<R> implements TransportReceiver {
     return true;
   }
 
-  /** Whether entries that do not lead to the range's end differ from those that stood there from the first one on. */
+  /** Whether entries that do not match the range's end already differ from the originals at the first index. */
   #isOther(range: DamagedRange, [first]: readonly EntryBatch[]): boolean {
     const { term } = this.#state.hardState;
     return range.firstIndex === range.lastIndex || (first !== undefined && first.term > term);
@@ -202,13 +208,13 @@ export class LogRepair<R> implements TransportReceiver {
     const { transport, closing } = this.#deps;
     const { groupId, incarnation } = this.#config;
     if (!this.#peers().includes(peer)) {
-      // A witness has acknowledged entries, and has none.
+      // A witness acknowledges entries but does not store them.
       return { result: FetchResult.damaged, batches: [] };
     }
     const nothing = { result: FetchResult.unknown, batches: [] };
     if (closing?.aborted !== true) {
       const asked = transport.fetch?.(groupId, peer, { ...request, incarnation });
-      // Not reachable, or not there yet: the next round asks again.
+      // The peer is unreachable or has not started. The next round retries.
       const answer = asked?.catch(() => nothing) ?? nothing;
       const heard = await this.#unlessClosing(answer);
       if (heard !== null) {
@@ -218,7 +224,9 @@ export class LogRepair<R> implements TransportReceiver {
     throw new RaftError({ code: "DT_RAFT_GROUP_STOPPED", groupId, taken: false });
   }
 
-  /** What it comes to; null when the server closes before: that does not wait for a member that hangs. */
+  /**
+   * Resolves with the value, or with null if the server closes first. Closing must not wait for an unresponsive member.
+   */
   async #unlessClosing<T>(coming: T | Promise<T>): Promise<T | null> {
     const { closing } = this.#deps;
     const { promise, resolve } = Promise.withResolvers<null>();
@@ -231,14 +239,14 @@ export class LogRepair<R> implements TransportReceiver {
     }
   }
 
-  /** Every other node that is or was to be a member, as far as this node knows. */
+  /** All other nodes that appear in any known configuration. */
   #peers(): NodeId[] {
     const { nodeId } = this.#config;
     const ids = this.#members().map((member) => member.nodeId);
     return ids.filter((id) => id !== nodeId);
   }
 
-  /** With the newest address of each. */
+  /** All known members, each with its latest address. */
   #members(): Member[] {
     const known = new Map(this.#config.members.map((member) => [member.nodeId, member]));
     const ofSnapshots = this.#snapshots.filter(({ membershipIndex }) => membershipIndex > 0);
@@ -251,7 +259,7 @@ export class LogRepair<R> implements TransportReceiver {
     return [...known.values()];
   }
 
-  /** Those of the log, ascending. */
+  /** The log's configurations in index order. */
   #configs(): ConfigEntry[] {
     return [...this.#state.configs, ...this.#filled].toSorted((a, b) => a.index - b.index);
   }
@@ -282,7 +290,7 @@ export class LogRepair<R> implements TransportReceiver {
   }
 }
 
-/** True when no other member can help; the log stays open for those that this one can help. */
+/** True if no member can supply the missing entries. The log stays open to serve other members' repairs. */
 export function isUnrepairable(error: unknown): boolean {
   return error instanceof RaftError && error.code === "DT_RAFT_LOG_DAMAGED";
 }

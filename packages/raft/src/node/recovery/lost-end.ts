@@ -6,37 +6,37 @@ import { configsOf } from "../../log/batch-configs.ts";
 import type { RaftLog } from "../../log/raft-log.ts";
 import { type EntryResponse, type EntryRequest, FetchResult } from "./entry-fetch.ts";
 
-/** Bytes asked for at once. */
+/** Bytes per fetch request. */
 const FETCH_BYTES = 1 << 20;
-/** For an entry that is on its way to the disk of a member. */
+/** Retry limit for an entry that a member is still writing to disk. */
 const MAX_TRIES = 10;
-/** Earlier versions do not say what they have in memory: it is on their disk when so many entries that were waited for are. */
+/** Older versions do not report their unsynced entries. Assume that those are on disk after this many waits. */
 const MAX_WAITS = 3;
 
-/** Where a log lost entries behind its last one, when nothing tells how many there were. */
+/** The position at which a log lost an unknown number of trailing entries. */
 export interface LostEnd {
   readonly file: string;
   readonly offset: number;
 }
 
-/** What a log adds to `RaftLog` that can lose its end in this way. */
+/** Optional extensions of a `RaftLog` that can detect a lost tail. */
 export interface LostEndLog {
-  /** Null for a log that has all that it acknowledged. */
+  /** Null if the log has every entry that it acknowledged. */
   readonly lostEnd?: LostEnd | null;
-  /** The log has all that was there: from now on it opens as any other. */
+  /** Records that the tail is complete, so that the log opens normally from now on. */
   confirmEnd?(): Promise<void>;
 }
 
 export interface EndSearchParts {
   readonly log: RaftLog & LostEndLog;
-  /** Every other node that votes. */
+  /** All other voters. */
   readonly voters: readonly NodeId[];
   readonly ask: (peer: NodeId, request: EntryRequest) => Promise<EntryResponse>;
-  /** Before a member is asked again. */
+  /** Waits before a retry. */
   readonly pause: () => Promise<void>;
 }
 
-/** How far the log of another member goes beyond this one. */
+/** The end of another member's log, if it extends past this one. */
 interface OtherEnd {
   readonly peer: NodeId;
   readonly term: number;
@@ -44,16 +44,16 @@ interface OtherEnd {
 }
 
 export interface EndSearch {
-  /** What the log holds now. */
+  /** The updated log state. */
   readonly state: LogState;
-  /** What the others have answered where the end is not known; null when the log has all that was there. */
+  /** The other members' results if the tail is still unknown, or null if the log is complete. */
   readonly answers: ReadonlyMap<NodeId, FetchResult> | null;
 }
 
 /**
- * Looks for entries behind the last one of a log that may have acknowledged some which it has no more. What is committed
- * with the word of this node is in the log of another voter, and so in the newest of all their logs, by term and index as
- * in an election. So every one of them has to answer, and this node takes over what the newest has.
+ * Recovers the tail of a log that may have lost acknowledged entries. An entry committed with this node's
+ * acknowledgement is also in another voter's log, and therefore in the most up-to-date of their logs (by term and
+ * index, as in an election). So every voter must respond, and this node copies the tail of the most up-to-date log.
  */
 export async function findEnd(parts: EndSearchParts, state: LogState): Promise<EndSearch> {
   const { log, voters } = parts;
@@ -82,7 +82,7 @@ export async function findEnd(parts: EndSearchParts, state: LogState): Promise<E
       found = await append(log, found, batch);
     });
     if (found.lastIndex < newest.index) {
-      // It cannot be read on, or was cut meanwhile: all are asked once more.
+      // The member's log is unreadable or was truncated in the meantime. Query all voters again.
       return { state: found, answers: answers.set(newest.peer, FetchResult.unknown) };
     }
   }
@@ -91,9 +91,9 @@ export async function findEnd(parts: EndSearchParts, state: LogState): Promise<E
 }
 
 /**
- * Goes through what a member has behind the end of a log, up to an index at least; `absent` when that was everything. While the
- * group is written to there is always more: what was not in the memory of that member when the first entry had to be waited for
- * cannot have been acknowledged before.
+ * Reads a member's entries after the end of this log, at least up to `untilIndex`. Returns `absent` when
+ * all were read. A group that takes writes always has more, so this stops at the member's last index as
+ * of the first wait. Later entries cannot have been acknowledged before the loss.
  */
 async function readBehind(
   { ask, pause }: EndSearchParts,
@@ -135,7 +135,7 @@ async function readBehind(
   }
 }
 
-/** Stores entries behind the last one, in a term that has them. */
+/** Appends a batch and raises the stored term to the batch's, if necessary. */
 async function append(log: RaftLog, state: LogState, batch: EntryBatch): Promise<LogState> {
   const isNewTerm = batch.term > state.hardState.term;
   const hardState = isNewTerm ? { ...state.hardState, term: batch.term, vote: 0 } : state.hardState;

@@ -21,7 +21,7 @@ import type { LostEndLog } from "./lost-end.ts";
 
 const READ_BYTES = 4 << 20;
 
-/** What the last entries of a log say, besides its state. */
+/** Information from the last log entries that `LogState` does not have. */
 interface LogEnd {
   /** Timestamp of the last entry; 0 when there is none. */
   readonly stampMs: number;
@@ -29,8 +29,8 @@ interface LogEnd {
 }
 
 /**
- * Looks at the end of an open log. Its level is that of the snapshot, unless the log has promised a higher one: then a
- * LEVEL entry is behind the snapshot, or was about to be written.
+ * Reads the last timestamp and the feature level of an open log. The level is the snapshot's, unless the log has
+ * recorded a higher one. In that case a LEVEL entry follows the snapshot or was about to be written.
  */
 async function lookAtEnd(
   log: RaftLog,
@@ -65,13 +65,12 @@ export interface OpenedState extends RecoveredState {
   readonly catalog: SnapshotCatalog | null;
   /** Null for a state machine that cannot be restored. */
   readonly target: RestoreTarget | null;
-  /** The sessions as the snapshot has them. */
+  /** The sessions restored from the snapshot. */
   readonly sessions: SessionTable;
-  /** Of the log. */
   readonly end: LogEnd;
 }
 
-/** Opens a group's log and snapshots and restores its state machine; closes what it opened when it fails. */
+/** Opens a group's log and snapshots and restores its state machine. Closes them on failure. */
 export async function openState<R>(
   config: BaseGroupConfig<R>,
   deps: GroupDeps,
@@ -114,8 +113,8 @@ export function targetOf<R>(
 }
 
 /**
- * Opens a group's log and lists its snapshots, and has the log repaired when it needs to be. When that fails the log
- * is closed: at once, or with the server when other members may need what is good in it.
+ * Opens a group's log, lists its snapshots, and repairs the log if needed. On failure, closes the
+ * log immediately, or at server shutdown if other members may need its intact entries.
  */
 export async function openLog<R>(
   config: BaseGroupConfig<R>,
@@ -125,12 +124,13 @@ export async function openLog<R>(
   const { log, groupId, incarnation = FIRST_INCARNATION } = config;
   log.setIncarnation?.(incarnation);
   const state = await log.open().catch(async (error: unknown) => {
-    // Another log of the group may be opened later. What was never open may refuse: why it is not open says more.
+    // Close it so that the group's log can be opened again. Ignore a close error, because the open
+    // error is more useful.
     await log.close().catch(() => {});
     throw error;
   });
   try {
-    // They know who the members are where the log has lost it.
+    // Snapshots provide the membership if the log has lost it.
     await catalog?.open();
     warnOfRemoval(state, config, deps);
     const isDamaged = (state.damaged ?? []).length > 0;
@@ -146,7 +146,7 @@ export async function openLog<R>(
   } catch (error) {
     if (isUnrepairable(error) && deps.closing?.aborted === false) {
       const onFailed = (err: unknown): void =>
-        deps.logger.error({ groupId, err }, "a damaged log failed to close");
+        deps.logger.error({ groupId, err }, "failed to close a corrupt log");
       const close = (): void => void log.close().catch(onFailed);
       deps.closing.addEventListener("abort", close, { once: true });
     } else {
@@ -156,7 +156,7 @@ export async function openLog<R>(
   }
 }
 
-/** Who made a new group under an old id would wait for its leader forever. */
+/** Warns because a new group created under a removed group's id would wait for a leader indefinitely. */
 function warnOfRemoval<R>(
   { lastIndex: index, termRuns, prevTerm, removedEnd }: LogState,
   { groupId }: BaseGroupConfig<R>,
@@ -166,7 +166,7 @@ function warnOfRemoval<R>(
   if (removedEnd !== undefined && endsBefore({ index, term }, removedEnd)) {
     logger.warn(
       { groupId, removedEnd },
-      "the log of this group was removed here: until its entries are back, this node does not lead, and votes for nobody who lacks them",
+      "this group's log was removed from this node; until the entries are replicated again, the node will not lead or vote for a candidate that lacks them",
     );
   }
 }

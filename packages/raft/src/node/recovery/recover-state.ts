@@ -15,11 +15,11 @@ import { restoreSnapshot, type RestoreTarget } from "../snapshots/restore-snapsh
 import type { SnapshotCatalog } from "../snapshots/snapshot-catalog.ts";
 
 export interface RecoveredState {
-  /** What the log holds now. */
+  /** The log state after recovery. */
   readonly state: LogState;
-  /** The snapshot that the state machine was restored from; null = none, it begins empty. */
+  /** The snapshot from which the state machine was restored, or null if it starts empty. */
   readonly snapshot: SnapshotMeta | null;
-  /** Of the group, as the snapshot has it. */
+  /** The snapshot's feature level. */
   readonly level: number;
 }
 
@@ -29,18 +29,18 @@ export interface RecoverParts {
   readonly catalog: SnapshotCatalog | null;
   readonly target: RestoreTarget | null;
   readonly nodeId: NodeId;
-  /** Members that the group was started with. */
+  /** The group's initial members. */
   readonly start: readonly NodeId[];
   readonly logger: Logger;
 }
 
 /**
- * Restores the newest snapshot that is good and that the log continues; the log is made to continue
- * it where it does not, because the process died between a snapshot's arrival and the log's reset.
+ * Restores the newest intact snapshot that leaves no gap before the log. If the log does not continue from it,
+ * because the process crashed between receiving the snapshot and resetting the log, resets the log.
  *
- * Without a good one a log that was cut at its head cannot rebuild the state: the group then starts
- * without it and gets a snapshot from its leader. Rejects with DT_RAFT_SNAPSHOT_MISSING where there is
- * nobody else, and with the state machine's or the log's error.
+ * A compacted log without a usable snapshot cannot rebuild the state. The group then starts without
+ * state and waits for a snapshot from the leader. Rejects with DT_RAFT_SNAPSHOT_MISSING if no other
+ * voter exists, or with the state machine's or the log's error.
  */
 export async function recoverState(parts: RecoverParts, opened: LogState): Promise<RecoveredState> {
   const { catalog, log, target, groupId } = parts;
@@ -60,14 +60,17 @@ export async function recoverState(parts: RecoverParts, opened: LogState): Promi
     if (isAlone(parts, opened, metas) || target === null || catalog === null) {
       throw new RaftError({ code: "DT_RAFT_SNAPSHOT_MISSING", groupId, firstIndex });
     }
-    parts.logger.error({ groupId, firstIndex }, "no good snapshot: waiting for the leader's");
+    parts.logger.error(
+      { groupId, firstIndex },
+      "no usable snapshot, waiting for one from the leader",
+    );
   }
   return { state: opened, snapshot: null, level: 0 };
 }
 
 /**
- * Nobody else could send what is missing: this node is the only voter of the newest configuration that is known to be
- * committed, and of all behind it. Damaged snapshots say who votes as good ones do.
+ * Whether no other node could send a snapshot: this node is the only voter in the latest committed
+ * configuration and in all later ones. The metadata of corrupt snapshots counts too.
  */
 function isAlone(
   { nodeId, start }: RecoverParts,
@@ -89,14 +92,14 @@ function votersOf(config: ConfigEntry): NodeId[] {
   return [...voters, ...nextVoters];
 }
 
-/** The CONFIG entry that came with a snapshot; null for the configuration of the start. */
+/** Returns a snapshot's CONFIG entry, or null for the initial configuration. */
 export function configOf(meta: SnapshotMeta | null): ConfigEntry | null {
   return meta === null || meta.membershipIndex === 0
     ? null
     : { index: meta.membershipIndex, term: meta.term, payload: meta.membership };
 }
 
-/** The level of a snapshot that was restored; null for one that is bad. */
+/** Restores a snapshot and returns its feature level, or null if it is unusable. */
 async function restoredLevel(
   catalog: SnapshotCatalog,
   target: RestoreTarget,

@@ -16,9 +16,10 @@ import {
 const NOTHING: Buffer = Buffer.alloc(0);
 
 /**
- * The entries of a batch for a group that begins with them. They continue `prevChain`, and the configurations of the group
- * that they come from are gone; indexes, terms, times and what the state machine gets stay. With `configuration`, a payload, the
- * first entry is that instead: for the first one of all, which is never one of the state machine.
+ * Rewrites a batch for a new group that starts from these entries. The result continues from
+ * `prevChain`, and the old group's configurations become no-ops. Indexes, terms, timestamps and state
+ * machine payloads are preserved. If `configuration` is given, that payload replaces the first entry;
+ * use this for the log's first entry, which is never a state machine entry.
  */
 export function renewEntries(
   { bytes, firstIndex, lastIndex, term }: EntryBatch,
@@ -35,7 +36,7 @@ export function renewEntries(
     let payload = bytes.subarray(at + RECORD_HEADER_BYTES, at + recordLength(bytes, at));
     if (configuration !== null && index === firstIndex) {
       if (type === EntryType.normal || type === EntryType.session) {
-        throw new Error(`entry ${index} is one of the state machine`);
+        throw new Error(`cannot replace state machine entry ${index} with a configuration`);
       }
       type = EntryType.config;
       bizType = ConfigKind.commit;

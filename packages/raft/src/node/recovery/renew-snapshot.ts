@@ -4,16 +4,16 @@ import type { SnapshotSource } from "../state-machine.ts";
 import { EnvelopeReader, EnvelopeSource } from "../snapshots/envelope.ts";
 import { LevelFault } from "../snapshots/restore-snapshot.ts";
 
-/** Makes the state of a new group out of the one that a snapshot holds, whose group worked at `level`. */
+/** Transforms a snapshot's state into the initial state of a new group. `level` is the snapshot's feature level. */
 export type RenewState = (
   chunks: AsyncIterable<Buffer>,
   level: number,
 ) => AsyncIterable<Buffer> | Iterable<Buffer>;
 
 /**
- * The bytes of a snapshot for a group that begins with it: the state as `renew` makes it, and no sessions, since what
- * their clients did later is not in the snapshot. Rejects for bytes that are no whole snapshot, or one of a level that this build
- * does not know, and with what `renew` throws.
+ * Rewrites a snapshot for a new group. `renew` transforms the state. Sessions are dropped, because
+ * their clients' later calls are not in the snapshot. Rejects if the snapshot is incomplete or has
+ * an unsupported feature level, or if `renew` throws.
  */
 export async function* renewSnapshot(
   chunks: AsyncIterable<Buffer>,
@@ -36,16 +36,16 @@ export async function* renewSnapshot(
   state.chunk = null;
   yield* after.next(0) ?? [];
   if (!before.isFinished) {
-    throw new Error("the state was not read to its end");
+    throw new Error("the snapshot state was not read to the end");
   }
 }
 
-/** The time of the log goes on. */
+/** Keeps the session clock. */
 function withoutSessions(bytes: Buffer): Buffer {
   return bytes.length === 0 ? bytes : encodeSessions(decodeSessions(bytes), new Map(), 0);
 }
 
-/** A state that comes from outside, chunk by chunk. */
+/** A snapshot source that is fed one chunk at a time. */
 class GivenState implements SnapshotSource {
   chunk: Buffer | null = null;
 

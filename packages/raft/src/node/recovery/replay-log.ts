@@ -18,23 +18,23 @@ import { SnapshotCatalog } from "../snapshots/snapshot-catalog.ts";
 const CHUNK_BYTES = 1 << 20;
 const START = { index: 0, term: 0, chain: 0, timestampMs: 0 };
 
-/** The data of a replica that does not run. */
+/** The stored data of a stopped replica. */
 export interface StoredReplica<R> {
   readonly groupId: number;
-  /** Open; `state` is what its `open` returned. */
+  /** An open log. `state` is the result of its `open`. */
   readonly log: RaftLog;
   readonly state: LogState;
   /** Not opened yet. The caller closes it. */
   readonly snapshots: SnapshotStore;
-  /** New. */
+  /** A newly created state machine. */
   readonly stateMachine: StateMachine<R>;
 }
 
 /**
- * Applies a log to the newest intact snapshot, and adds a snapshot of the result to the store. It applies uncommitted entries
- * too, so the replica must never run with this store again. It stops before the first damaged entry. Resolves with the
- * snapshot, or null for an empty log. Rejects with DT_RAFT_SNAPSHOT_MISSING, DT_RAFT_NO_SNAPSHOTS, and the errors of the log,
- * the store and the state machine.
+ * Applies a log to the newest intact snapshot, and adds a snapshot of the result to the store. It applies
+ * uncommitted entries too, so the replica must never run with this store again. It stops before the first
+ * corrupt entry. Resolves with the snapshot, or null for an empty log. Rejects with DT_RAFT_SNAPSHOT_MISSING,
+ * DT_RAFT_NO_SNAPSHOTS, and the errors of the log, the store and the state machine.
  */
 export async function replayLog<R>(replica: StoredReplica<R>): Promise<SnapshotMeta | null> {
   const { groupId, log, snapshots, stateMachine } = replica;

@@ -4,19 +4,19 @@ import { Role } from "../../core/output.ts";
 import type { RaftError } from "../../errors.ts";
 import type { ApplyStage } from "../pipeline/apply-stage.ts";
 
-/** Is told how long a group takes. Called within its turns, so it only counts, and never throws. */
+/** Receives a group's metrics. The methods run inside turns, so they must be fast and must not throw. */
 export interface GroupMeter {
-  /** Entries that this leader took in one turn are committed, so many milliseconds later. */
+  /** The entries that this leader appended in one turn were committed after `durationMs`. */
   committed(groupId: number, durationMs: number): void;
-  /** The state machine has taken the entries of one turn, and their answers are written. */
+  /** The entries of one turn were applied and their responses written in `durationMs`. */
   applied(groupId: number, durationMs: number): void;
-  /** This node knows another leader than before, or the same one in a later term. */
+  /** This node learned of a new leader, or of the same leader in a later term. */
   leaderChanged(groupId: number): void;
-  /** The group has stopped by itself, with this code. */
+  /** The group failed with this error code. */
   failed(groupId: number, code: RaftError["code"]): void;
 }
 
-/** What is looked at after a turn. */
+/** The core state that is read after a turn. */
 export type MeteredCore = Pick<
   RaftCore,
   "commitIndex" | "lastIndex" | "leaderId" | "role" | "term"
@@ -28,7 +28,7 @@ interface Appended {
   readonly startedMs: number;
 }
 
-/** Under load there is always one that waits: those before it leave then. */
+/** Under load the queue never empties, so compact it once this many items are done. */
 const MAX_DONE = 256;
 
 /** Measures the turns of one group for its meter. */
@@ -37,12 +37,12 @@ export class TurnTimes {
   readonly #meter: GroupMeter;
   readonly #core: MeteredCore;
   readonly #nowMs: () => number;
-  /** Not committed yet, oldest first; only of the term in which this node leads. */
+  /** Uncommitted appends of the current leadership term, oldest first. */
   #waiting: Appended[] = [];
-  /** How many of `#waiting` are committed: they leave together. */
+  /** The number of committed items at the front of `#waiting`. They are removed together. */
   #done = 0;
   #lastIndex = 0;
-  /** Of the leadership that `#waiting` belongs to; 0 = this node does not lead. */
+  /** The term that `#waiting` belongs to, or 0 if this node is not the leader. */
   #term = 0;
   #leaderId = 0;
   #leaderTerm = 0;
@@ -54,7 +54,7 @@ export class TurnTimes {
     this.#nowMs = nowMs;
   }
 
-  /** As `applies.run`. */
+  /** Calls `applies.run` and measures it. */
   run(applies: Pick<ApplyStage<never>, "appliedIndex" | "run">, isHurried = false): boolean {
     const { appliedIndex } = applies;
     if (appliedIndex >= this.#core.commitIndex) {
@@ -68,7 +68,7 @@ export class TurnTimes {
     return hasMore;
   }
 
-  /** At the end of each turn, with the time at which it began. */
+  /** Called at the end of each turn with the turn's start time. */
   afterTurn(nowMs: number): void {
     const { commitIndex, lastIndex, leaderId, role, term } = this.#core;
     if (leaderId !== 0 && (leaderId !== this.#leaderId || term !== this.#leaderTerm)) {

@@ -11,29 +11,28 @@ import { Ticker, type Ticking } from "./ticker.ts";
 
 export const TICK: Input = Object.freeze({ kind: InputKind.tick });
 
-/** A group that is awake is looked at as often, and when it has written so much since the last look. */
+/** An active group runs maintenance at this interval, and after writing this many bytes. */
 const LOOK_MS = 500;
 export const LOOK_BYTES: number = 64 << 10;
 
-/** Lets a group know that time passes, as long as it has something to do. */
+/** Delivers ticks to a group while it is active. */
 export class GroupTicks<R> implements Quiescible, Ticking {
   readonly core: RaftCore;
   readonly options: BaseGroupConfig<R>["options"];
-  /** Where the group sleeps meanwhile. */
   readonly quiescence: GroupQuiescence;
   readonly #deps: GroupDeps;
   readonly #parts: GroupParts<R>;
   readonly #live: LiveOptions;
-  /** One of a data directory keeps what leaders say of the commit index for the next start. */
+  /** A file-backed log persists the leader's commit index for the next startup. */
   readonly #log: { keepHeardCommit?(heard: HeardCommit): void };
   readonly #ticker: Ticker;
   readonly #memory: GroupMemory;
-  /** The group cannot go on. */
+  /** Stops the group after a fatal error. */
   readonly #onError: (cause: unknown) => void;
   #nextLookMs = 0;
-  /** What it had written at the last look. */
+  /** Total bytes written as of the last maintenance. */
   #lookedBytes = 0;
-  /** It gets no ticks for a while. */
+  /** The group is skipping ticks until its next deadline. */
   #isResting = false;
   /** `RaftCore.workCount` at the last tick. */
   #workCount = 0;
@@ -67,7 +66,6 @@ export class GroupTicks<R> implements Quiescible, Ticking {
     this.#ticker.add(this);
   }
 
-  /** The group ends here. */
   close(): void {
     this.quiescence.close();
     this.#isResting = false;
@@ -91,7 +89,7 @@ export class GroupTicks<R> implements Quiescible, Ticking {
     }
   }
 
-  /** Something has happened that may need the next tick. */
+  /** Requests the next tick if the group is skipping ticks. */
   hurry(): void {
     if (this.#isResting) {
       this.#isResting = false;
@@ -107,7 +105,7 @@ export class GroupTicks<R> implements Quiescible, Ticking {
   isIdle(): boolean {
     const { adminRequests, disk, proposals, reads, snapshots, writes } = this.#parts;
     const isWaitedFor = adminRequests.isBusy || proposals.count > 0 || reads.queue.count > 0;
-    // Nobody would hear when a follower has space again.
+    // A quiescent leader would not notice when a follower has space again.
     const isWorking = writes.isFull || disk.isFollowerLow || snapshots?.isBusy === true;
     return !isWaitedFor && !isWorking && this.#live.isSettled && !this.core.hasOutput;
   }
@@ -117,7 +115,7 @@ export class GroupTicks<R> implements Quiescible, Ticking {
     this.#parts.onInput(TICK);
   }
 
-  /** Between two turns: the state machine stands at the applied index. */
+  /** Runs between turns, when the state machine is at the applied index. */
   onLook(): void {
     this.#parts.snapshots?.onTick();
     this.#log.keepHeardCommit?.(this.core.heardCommit);
@@ -125,8 +123,9 @@ export class GroupTicks<R> implements Quiescible, Ticking {
   }
 
   /**
-   * Most ticks change nothing, and a node may have thousands of groups that are awake: only what comes of one gets a turn. What
-   * has arrived is heard before time is held against its sender. Returns as `onTick`.
+   * Steps the core directly and starts a turn only if the tick produces work, because most ticks do
+   * nothing and a node may have thousands of active groups. Queued messages are processed first, so
+   * their senders do not time out. Returns the same as `onTick`.
    */
   #tick(nowMs: number, wallMs: number): number {
     const { onInput, signal, availability, writes } = this.#parts;
@@ -145,7 +144,7 @@ export class GroupTicks<R> implements Quiescible, Ticking {
     if (isLookDue) {
       this.#live.onTick(nowMs);
       this.onLook();
-      // What was waited for may have come by the next tick.
+      // The awaited event may have happened by the next tick.
       this.#nextLookMs = isTimed ? 0 : nowMs + LOOK_MS;
       this.#lookedBytes = writes.totalBytes;
     }
@@ -156,7 +155,10 @@ export class GroupTicks<R> implements Quiescible, Ticking {
     return needsTurn || hasWritten || isGone ? 0 : this.#restUntilMs(nowMs);
   }
 
-  /** A rest is short, so that what nobody has thought of is only late. A leader without work has to see when it may sleep. */
+  /**
+   * Keeps the pause short, so that a missed wake-up causes only a delay. An idle leader needs ticks
+   * to decide when to quiesce.
+   */
   #restUntilMs(nowMs: number): number {
     const { core, options } = this;
     const { workCount } = core;
@@ -169,7 +171,7 @@ export class GroupTicks<R> implements Quiescible, Ticking {
     return Math.min(core.tickDueMs, nowMs + Math.min(options.heartbeatMs, LOOK_MS));
   }
 
-  /** Somebody waits for a time to come; writes only wait for the other members. */
+  /** Whether anything is waiting for a deadline. Writes are not: they wait only for other members. */
   #isTimed(): boolean {
     const { adminRequests, disk, proposals, reads, snapshots, writes } = this.#parts;
     const isHandingOver = proposals.isHeld || this.core.transferTo !== 0;

@@ -1,15 +1,15 @@
-// Hot path: for each group that is awake, many times a second. Bench: dt bench groups --kill-node.
+// Hot path: per active group, many times a second. Bench: dt bench groups --kill-node.
 import type { Clock, TimerHandle } from "@dt/fiber";
 
-/** A group, as long as it needs to know that time passes. */
+/** A group that needs ticks. */
 export interface Ticking {
-  /** Milliseconds between two ticks; may change. */
+  /** The tick interval in milliseconds. May change. */
   readonly tickMs: number;
-  /** Returns the time before which it needs no other tick, unless it is added again; 0 = it needs the next one. */
+  /** Returns the time until which the group needs no tick, unless it is added again. 0 requests the next tick. */
   onTick(nowMs: number, wallMs: number): number;
 }
 
-/** Tells the groups of a node that time passes, all of them at once: a timer for each would cost more than most ticks. */
+/** Ticks a node's groups from shared timers, because a timer per group would cost more than most ticks. */
 export class Ticker {
   readonly #clock: Clock;
   readonly #rounds = new Map<number, Round>();
@@ -18,7 +18,7 @@ export class Ticker {
     this.#clock = clock;
   }
 
-  /** The group gets the next tick, also one that is there already and rests. */
+  /** Schedules the group for the next tick, even if it is already registered and skipping ticks. */
   add(group: Ticking): void {
     const { tickMs } = group;
     let round = this.#rounds.get(tickMs);
@@ -36,18 +36,18 @@ export class Ticker {
   }
 }
 
-/** Those with the same time between two ticks. */
+/** The groups that share a tick interval. */
 class Round {
-  /** With the time until which each rests: those that do are not even looked at. */
+  /** Maps each group to the time until which it is skipped. */
   readonly #groups = new Map<Ticking, number>();
   readonly #clock: Clock;
   readonly #tickMs: number;
-  /** Gets those that want another time. */
+  /** Receives the groups whose interval has changed. */
   readonly #move: (group: Ticking) => void;
   #timer: TimerHandle | null = null;
   /** The timer has fired. */
   #isTurnDue = false;
-  /** What has arrived meanwhile is read from the sockets first: it counts before time is held against its sender. */
+  /** Defers the tick so that sockets are read first. Otherwise a sender whose message has arrived could time out. */
   readonly #onTimer = (): void => {
     this.#timer = null;
     this.#isTurnDue = true;

@@ -7,9 +7,9 @@ export interface TurnTaker {
 }
 
 /**
- * Says to a group that there is something to do: once per turn, however much arrives. The dispatcher runs the turn as it runs a
- * fiber; to wake one would cost a node with many groups a twentieth of its time. The turn serves everybody: it is of no call of a
- * session, whichever handler gave the signal.
+ * Schedules one turn of a group, however many events arrive. The dispatcher runs the turn directly,
+ * because waking a fiber would cost a node with many groups 5% of its time. The turn runs outside
+ * any session call, whichever handler raised the signal.
  */
 export class TurnSignal implements Runnable {
   readonly name = "turn";
@@ -24,18 +24,18 @@ export class TurnSignal implements Runnable {
     this.#dispatcher = group.dispatcher;
   }
 
-  /** A turn follows. */
+  /** A turn is scheduled. */
   get isGiven(): boolean {
     return this.#isGiven;
   }
 
-  /** Turns begin, the first one without a signal. */
+  /** Starts running turns and schedules the first. */
   start(taker: TurnTaker): void {
     this.#taker = taker;
     this.#dispatcher.enqueue(this);
   }
 
-  /** No turn follows any more. */
+  /** Stops running turns. */
   stop(): void {
     this.#taker = null;
     this.#isGiven = true;

@@ -1,19 +1,19 @@
-/** What one owner has of a table of sessions. */
+/** One owner's usage of a session table. */
 export interface OwnerShare {
   readonly owner: bigint;
   sessions: number;
-  /** Of the remembered results. */
+  /** Total size of the stored results. */
   resultBytes: number;
 }
 
 /**
- * Who has how much of a table that many owners share. Where there is too much, whoever has most gives way: so nobody
- * is pushed out by others that have more than they have.
+ * Tracks each owner's usage of a shared session table. When the table is full, the largest owner is
+ * evicted first, so an owner is never displaced by one that uses more.
  */
 export class OwnerShares {
   readonly #shares = new Map<bigint, OwnerShare>();
 
-  /** The share of an owner that opens a session; `close` ends it. */
+  /** Counts a new session and returns its owner's share. `close` reverses this. */
   open(owner: bigint): OwnerShare {
     let share = this.#shares.get(owner);
     if (share === undefined) {
@@ -47,7 +47,7 @@ export class OwnerShares {
     return most;
   }
 
-  /** Becomes what `other` is. */
+  /** Replaces this state with that of `other`. */
   takeOver(other: OwnerShares): void {
     this.#shares.clear();
     for (const [owner, share] of other.#shares) {

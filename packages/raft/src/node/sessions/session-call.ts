@@ -3,10 +3,10 @@ import type { SessionCallId } from "../../entry/session-prefix.ts";
 import type { RaftError } from "../../errors.ts";
 import type { Proposal } from "../state-machine.ts";
 
-/** A call of a session that is being handled: its first entry is the call's, and it has no second one. */
+/** A session call that is being handled. It may propose only one entry. */
 export class SessionCall {
   readonly id: SessionCallId;
-  /** The stage that it was handed in at: proposals to another group, or node, are not of this call. */
+  /** The stage that received the call. Proposals to another group or node do not belong to it. */
   readonly stage: object;
   readonly #isAnswered: () => boolean;
   hasEntry = false;
@@ -18,13 +18,13 @@ export class SessionCall {
     this.#isAnswered = isAnswered;
   }
 
-  /** What its handler still proposes is of no session. */
+  /** If true, further proposals from the handler are outside the session. */
   get isOver(): boolean {
     return this.isApplied || this.#isAnswered();
   }
 }
 
-/** Waits for the entry of a call. One that fails may be proposed again: as the same call it is applied once. */
+/** The proposal for a call's entry. After a failure, the entry may be proposed again and is still applied only once. */
 export class CallProposal<R> implements Proposal<R> {
   readonly #call: SessionCall;
   readonly #proposal: Proposal<R>;
@@ -36,7 +36,7 @@ export class CallProposal<R> implements Proposal<R> {
     this.#proposal = proposal;
   }
 
-  /** What an async one returns goes on to who calls. */
+  /** Returns the result, so that the caller can observe an async callback's promise. */
   succeed(result: R, index: number): unknown {
     this.#call.isApplied = true;
     return this.#proposal.succeed(result, index);
@@ -48,21 +48,21 @@ export class CallProposal<R> implements Proposal<R> {
   }
 }
 
-/** Goes with a handler through everything that it awaits. */
+/** Carries the current call across the handler's awaits. */
 const present = new AsyncLocalStorage<SessionCall | undefined>();
 
-/** Runs the handler of a call, which is the present one for whatever comes of it, however late. */
+/** Runs a call's handler. The call stays current in all asynchronous work that the handler starts. */
 export function handleCall(call: SessionCall, handler: () => void): void {
   present.run(call, handler);
 }
 
-/** The call whose handler is running, as far as it was handed in at this stage; null for none. */
+/** Returns the current call if this stage received it, or null. */
 export function presentCall(stage: object): SessionCall | null {
   const call = present.getStore();
   return call === undefined || call.stage !== stage || call.isOver ? null : call;
 }
 
-/** Runs work that serves everybody, whichever handler has set it off. */
+/** Runs shared work outside any session call, whichever handler triggered it. */
 export function outsideCalls<T>(work: (subject: T) => void, subject: T): void {
   if (present.getStore() === undefined) {
     work(subject);

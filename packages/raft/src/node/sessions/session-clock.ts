@@ -1,10 +1,12 @@
 // Hot path: per applied entry with a new timestamp. Bench: dt bench groups.
 
-/** The log's clock, by which sessions expire: part of the replicated state. It never goes back. */
+/** The monotonic log clock by which sessions expire. It is part of the replicated state. */
 export class SessionClock {
-  /** At level 0 the latest timestamp seen, from level 1 on the sum of the steps between timestamps, each counted up to a limit. */
+  /**
+   * At feature level 0, the latest timestamp. From level 1 on, the sum of the steps between timestamps, each capped.
+   */
   logMs = 0;
-  /** The latest timestamp seen; -1 at level 0. */
+  /** The latest timestamp; -1 at feature level 0. */
   stampMs = -1;
   readonly #maxStepMs: number;
 
@@ -12,12 +14,12 @@ export class SessionClock {
     this.#maxStepMs = maxStepMs;
   }
 
-  /** The group works at level 1 from an entry with this timestamp on. */
+  /** Switches to feature level 1 behavior at an entry with this timestamp. */
   countSteps(timestampMs: number): void {
     this.stampMs = Math.max(this.stampMs, timestampMs);
   }
 
-  /** An entry has this timestamp. */
+  /** Advances the clock to an entry's timestamp. */
   passTo(timestampMs: number): void {
     if (this.stampMs < 0) {
       this.logMs = Math.max(this.logMs, timestampMs);

@@ -3,15 +3,16 @@ import { writeBigUint64 } from "@dt/codec/internal";
 import type { Session } from "./session.ts";
 
 /**
- * The sessions in a snapshot, big-endian, in the order of their last use:
+ * The snapshot format of sessions. Big-endian, least recently used session first:
  *
  * ```
- * u8 version · u64 time of the log · u32 sessions, each:
- *   u64 id · u64 secret · u64 owner · u64 last used · u64 answered · u32 results, each: u64 sequence · u32 length · bytes
+ * u8 version · u64 log time · u32 sessions, each:
+ *   u64 id · u64 secret · u64 owner · u64 last used · u64 answered · u32 results, each: u64
+ *   sequence · u32 length · bytes
  * ```
  *
- * Version 3 begins with level 1 and has, behind the time of the log, u64 latest timestamp. Version 1 had neither secrets
- * nor owners.
+ * Version 3 is used from feature level 1 on and adds the latest timestamp (u64) after the log time.
+ * Version 1 had no secrets or owners.
  */
 const VERSION_WITH_TIMESTAMP = 3;
 const VERSION = 2;
@@ -20,7 +21,7 @@ const SESSION_BYTES = 44;
 
 export interface LogTime {
   readonly logMs: number;
-  /** -1 = none: the group is at level 0. */
+  /** -1 at feature level 0. */
   readonly stampMs: number;
 }
 
@@ -55,8 +56,8 @@ export function encodeSessions(
 export type DecodedSession = Omit<Session, "share"> & { readonly owner: bigint };
 
 /**
- * The sessions of version 1 cannot be told from strangers': none are left, and their clients hear that. Throws for
- * bytes that make no sense.
+ * Drops version 1 sessions, which cannot be authenticated; their clients see them as expired.
+ * Throws for malformed input.
  */
 export function decodeSessions(
   bytes: Buffer,
@@ -68,7 +69,7 @@ export function decodeSessions(
     return { logMs, stampMs: -1, sessions: [] };
   }
   if (version !== VERSION && version !== VERSION_WITH_TIMESTAMP) {
-    throw new RangeError(`sessions of version ${version}`);
+    throw new RangeError(`unsupported session table version ${version}`);
   }
   const stampMs = version === VERSION ? -1 : reader.u64();
   const sessions: DecodedSession[] = [];

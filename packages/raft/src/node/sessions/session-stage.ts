@@ -17,22 +17,22 @@ import { Admission, type SessionTable } from "./session-table.ts";
 
 /** A SESSION entry of the batch that is being applied. */
 interface Admitted {
-  /** Null for one that opened a session. */
+  /** Null for an entry that opens a session. */
   readonly call: SessionCallId | null;
   readonly admission: Admission | "opened";
-  /** The first result of a repeated call. */
+  /** The stored result of a retried call. */
   readonly kept: Buffer | null;
 }
 
 /**
- * Stands between the log and the state machine: lets through each call of a session once, and answers
- * the others with the first result.
+ * Deduplicates session calls between the log and the state machine. Each call is applied once, and
+ * retries get the first result.
  */
 export class SessionStage<R> {
   readonly #table: SessionTable;
   readonly #codec: KeptResults<R>;
   readonly #groupId: number;
-  /** Of the present batch, in the order of the entries. */
+  /** The SESSION entries of the current batch, in order. */
   #admitted: Admitted[] = [];
 
   constructor(table: SessionTable, codec: KeptResults<R>, groupId: number) {
@@ -42,8 +42,8 @@ export class SessionStage<R> {
   }
 
   /**
-   * Whether the session of a call will not be known to whoever applies it, as far as the table at `appliedIndex`
-   * can tell: an entry beyond may still open it.
+   * Whether the session is definitely unknown at `appliedIndex`. A higher session id may still be
+   * opened by a later entry.
    */
   isForgotten(key: SessionKey, appliedIndex: number): boolean {
     return key.session <= appliedIndex && !this.#table.holds(key);
@@ -53,7 +53,7 @@ export class SessionStage<R> {
     return this.#table.clock;
   }
 
-  /** The group works at `level` from an entry with this timestamp on. */
+  /** The group enters feature level `level` at an entry with this timestamp. */
   onLevel(level: number, timestampMs: number): void {
     if (level >= 1) {
       this.#table.clock.countSteps(timestampMs);
@@ -61,8 +61,8 @@ export class SessionStage<R> {
   }
 
   /**
-   * Whether the entry's payload, buf[start, end), is to be applied; its own begins behind the prefix. Throws for an
-   * entry of another version: to pass over it would lose a write that was acknowledged.
+   * Whether to apply the entry with payload buf[start, end). The state machine's payload follows the session prefix.
+   * Throws for another version's format, because skipping the entry would lose an acknowledged write.
    */
   admits(buf: Buffer, start: number, end: number, index: number, timestampMs: number): boolean {
     if (sessionEntryKind(buf, start, end) === SessionEntryKind.opening) {
@@ -72,7 +72,7 @@ export class SessionStage<R> {
     }
     const call = readSessionPrefix(buf, start, end);
     if (call === null) {
-      throw new Error(`entry ${index} is a call in a session as another version wrote it`);
+      throw new Error(`entry ${index} is a session call in the format of another version`);
     }
     const admission = this.#table.admit(call, timestampMs);
     const kept = admission === Admission.repeated ? this.#table.resultOf(call) : null;
@@ -80,7 +80,7 @@ export class SessionStage<R> {
     return admission === Admission.apply;
   }
 
-  /** The state machine has applied the call that was admitted last. */
+  /** Stores the result of the most recently admitted call. */
   keep(result: R): void {
     const call = this.#admitted.at(-1)?.call ?? null;
     if (call !== null) {
@@ -88,7 +88,7 @@ export class SessionStage<R> {
     }
   }
 
-  /** The batch is applied: answers who waits, in the order of the entries. */
+  /** Completes the proposals of an applied batch, in entry order. */
   settle(batch: EntryBatch, results: readonly R[], proposals: ProposalQueue<R>): void {
     const { bytes, term } = batch;
     let next = 0;
@@ -97,7 +97,7 @@ export class SessionStage<R> {
     for (let at = 0; at < bytes.length; at += storedBytes(recordLength(bytes, at))) {
       const type = recordType(bytes, at);
       if (type === EntryType.normal) {
-        // Every entry has a result, and not every one somebody who waits for it.
+        // Consume the result even if no proposal is waiting for it.
         const result = results[next++] as R;
         proposals.answer(index, term, result);
       } else if (type === EntryType.session) {
@@ -114,7 +114,7 @@ export class SessionStage<R> {
     this.#admitted = [];
   }
 
-  /** The batch was not applied to its end. */
+  /** Discards the state of a partially applied batch. */
   abandon(): void {
     this.#admitted = [];
   }

@@ -5,49 +5,45 @@ import { SessionClock } from "./session-clock.ts";
 import { type DecodedSession, decodeSessions, encodeSessions } from "./session-codec.ts";
 import type { Session } from "./session.ts";
 
-/**
- * Limits of the sessions of a group. Every member decides by them what is forgotten, so they are part
- * of what is replicated: constants, not options.
- */
+/** Limits of a group's sessions. They determine eviction on every replica, so they must be constants, not options. */
 export const SESSION_LIMITS = {
-  /** Beyond it the owner of most sessions loses the one that it used least recently. */
+  /** Above this, the owner with the most sessions loses its least recently used one. */
   maxSessions: 10_000,
-  /** Calls of one session from its oldest unanswered one on. */
+  /** Maximum number of calls in a session, counted from its oldest unacknowledged one. */
   window: 1024,
   /**
-   * Bytes of all remembered results, each counted with `resultOverheadBytes`; beyond it, the owner of most of them
-   * loses the session that it used least recently. One session alone may have more.
+   * Maximum total size of stored results, counting `resultOverheadBytes` for each. Above this, the owner with
+   * the most bytes loses its least recently used session. A single session may exceed the limit.
    */
   maxResultBytes: 16 << 20,
   resultOverheadBytes: 64,
-  /** A session that was not used for so long, by the leaders' clocks in the log, is forgotten. */
+  /** A session expires after this much idle time, measured by entry timestamps. */
   expiryMs: 3_600_000,
-  /** From level 1 on, a step between two timestamps counts for no more: clocks leap, and then no session is older. */
+  /** From feature level 1 on, caps each step between timestamps, so that a clock jump does not expire sessions. */
   maxStepMs: 60_000,
 } as const;
 
 export type SessionLimits = { readonly [K in keyof typeof SESSION_LIMITS]: number };
 
-/** What is to become of a call. */
+/** How to handle a session call. */
 export const Admission = {
-  /** Hand it to the state machine, then `remember` its result. */
+  /** Apply it, then `remember` its result. */
   apply: "apply",
-  /** It was applied before: its result is remembered. */
+  /** It was already applied, and its result is stored. */
   repeated: "repeated",
-  /** The session is not known, or not any more, or the secret is not its own: nobody is told which. */
+  /** The session is unknown or expired, or the secret is wrong. The client is not told which. */
   expired: "expired",
-  /** The client has said that it has the answer already. */
+  /** The client has already acknowledged the response. */
   answered: "answered",
-  /** Too far ahead of the session's oldest unanswered call. */
+  /** It is too far ahead of the session's oldest unacknowledged call. */
   beyondWindow: "beyondWindow",
 } as const;
 export type Admission = (typeof Admission)[keyof typeof Admission];
 
 /**
- * What the sessions of a group have done: part of the replicated state. It is changed only by entries,
- * in their order, and forgets by their timestamps, so all members hold the same. Sessions are kept in the order
- * of their last use. Where there are too many, or too much to remember, whoever has most of it loses what it has used
- * least recently: a client that opens sessions without end pushes out its own.
+ * A group's sessions and their results, part of the replicated state. Only log entries change the table and only their
+ * timestamps expire sessions, so it is identical on all replicas. When a limit is exceeded, the largest owner loses its
+ * least recently used session. A client that keeps opening sessions therefore evicts only its own.
  */
 export class SessionTable {
   readonly #limits: SessionLimits;
@@ -69,7 +65,7 @@ export class SessionTable {
     return this.#resultBytes;
   }
 
-  /** An entry at `index` opens a session. */
+  /** Opens a session for the entry at `index`. */
   open({ secret, owner }: SessionOpening, index: number, timestampMs: number): void {
     this.#forgetUnused(timestampMs);
     const usedMs = this.clock.logMs;
@@ -79,12 +75,12 @@ export class SessionTable {
     }
   }
 
-  /** Whether the session is open, and the secret its own. */
+  /** Whether the session is open and the secret matches. */
   holds({ session, secret }: SessionKey): boolean {
     return this.#sessions.get(session)?.secret === secret;
   }
 
-  /** Looks at a call. One with a wrong secret changes nothing of the session. */
+  /** Decides how to handle a call. A call with a wrong secret does not change the session. */
   admit(call: SessionCallId, timestampMs: number): Admission {
     this.#forgetUnused(timestampMs);
     const session = this.#sessions.get(call.session);
@@ -106,8 +102,8 @@ export class SessionTable {
   }
 
   /**
-   * The result of the call that was admitted last, before another entry is looked at: what is forgotten depends
-   * on it, and must not depend on how entries are batched.
+   * Stores the result of the most recently admitted call. Must be called before the next entry,
+   * because eviction depends on the result and must not depend on batching.
    */
   remember(call: SessionCallId, result: Buffer): void {
     const session = this.#sessions.get(call.session);
@@ -117,7 +113,7 @@ export class SessionTable {
     }
   }
 
-  /** The result of a call that was applied before, else null. */
+  /** Returns the stored result of a call, or null. */
   resultOf(call: SessionCallId): Buffer | null {
     return this.#sessions.get(call.session)?.results.get(call.sequence) ?? null;
   }
@@ -126,20 +122,20 @@ export class SessionTable {
     return encodeSessions(this.clock, this.#sessions, this.#resultBytes);
   }
 
-  /** Throws an `EnvelopeFault` for bytes that are none of `encode`. No bytes at all are an empty table. */
+  /** Throws an `EnvelopeFault` for malformed input. An empty buffer yields an empty table. */
   static decode(bytes: Buffer, limits: SessionLimits = SESSION_LIMITS): SessionTable {
     const table = new SessionTable(limits);
     if (bytes.length > 0) {
       try {
         table.#read(bytes);
       } catch (error) {
-        throw new EnvelopeFault("the sessions make no sense", { cause: error });
+        throw new EnvelopeFault("malformed session table", { cause: error });
       }
     }
     return table;
   }
 
-  /** Becomes what `other` is; `other` must not be used any more. */
+  /** Replaces this state with that of `other`, which must not be used afterwards. */
   takeOver(other: SessionTable): void {
     this.#sessions.clear();
     for (const [id, session] of other.#sessions) {
@@ -204,7 +200,7 @@ export class SessionTable {
     }
   }
 
-  /** The one used least recently. */
+  /** Returns the least recently used session that matches. */
   #oldest(isMeant: (session: Session) => boolean): Session | undefined {
     for (const session of this.#sessions.values()) {
       if (isMeant(session)) {

@@ -1,16 +1,16 @@
 import type { OwnerShare } from "./owner-shares.ts";
 
-/** What an open session has done. */
+/** The state of an open session. */
 export interface Session {
   /** Index of the entry that opened it. */
   readonly id: number;
   readonly secret: bigint;
-  /** Of all that its owner has open. */
+  /** The owner's usage across all its sessions. */
   readonly share: OwnerShare;
-  /** Time of the log when it was used last. */
+  /** Log time of the last use. */
   usedMs: number;
-  /** Calls below this number are answered and forgotten. */
+  /** Calls below this sequence number are acknowledged, and their results are discarded. */
   answered: number;
-  /** Encoded results by number of the call. */
+  /** Encoded results by sequence number. */
   readonly results: Map<number, Buffer>;
 }

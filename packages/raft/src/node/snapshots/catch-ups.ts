@@ -1,32 +1,32 @@
 import type { NodeId } from "../../core/message.ts";
 
 interface CatchUp {
-  /** The follower has the entries up to it, by the snapshot or by itself. */
+  /** The last index that the follower has, from the snapshot or from its log. */
   index: number;
-  /** Where the log ended when the follower had its snapshot; Infinity until then. */
+  /** The leader's last index when the follower installed the snapshot; Infinity until then. */
   goalIndex: number;
   movedMs: number;
 }
 
 /**
- * Followers that are sent a snapshot, and then the entries behind it. Newer snapshots may be there by then: were the log cut at
- * these, a follower would need one after the other, forever.
+ * Tracks followers that receive a snapshot and then the entries after it. Those entries must be retained:
+ * compacting them for a newer snapshot could make the follower need one snapshot after another indefinitely.
  */
 export class CatchUps {
   readonly #followers = new Map<NodeId, CatchUp>();
   readonly #timeoutMs: number;
 
-  /** Nothing is kept for a follower that has got nothing for `timeoutMs`. */
+  /** Entries are no longer retained for a follower that makes no progress for `timeoutMs`. */
   constructor(timeoutMs: number) {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** The snapshot at `index` is on its way to a follower. */
+  /** Starts tracking a follower that is being sent the snapshot at `index`. */
   begin(id: NodeId, index: number): void {
     this.#followers.set(id, { index, goalIndex: Infinity, movedMs: 0 });
   }
 
-  /** The follower has it, and the log ends at `lastIndex`. */
+  /** The follower has installed the snapshot, and the log ends at `lastIndex`. */
   follow(id: NodeId, lastIndex: number, nowMs: number): void {
     const follower = this.#followers.get(id);
     if (follower !== undefined) {
@@ -43,7 +43,7 @@ export class CatchUps {
     this.#followers.clear();
   }
 
-  /** The first entry that one of them still needs; Infinity when there is none. */
+  /** Returns the first index that any follower still needs, or Infinity. */
   firstNeeded(matchOf: (id: NodeId) => number, nowMs: number): number {
     let first = Infinity;
     for (const [id, follower] of this.#followers) {

@@ -2,17 +2,17 @@ import { crc32 } from "@dt/codec";
 import type { SnapshotSource } from "../state-machine.ts";
 
 /**
- * What a snapshot consists of, on disk and on the wire. All integers big-endian.
+ * The snapshot format, on disk and on the wire. All integers are big-endian.
  *
  * ```
- *  0  4  magic "DTSN"      4  2  version, 1      6  2  level of the group; above 0 the version is 2
- *  8  .. blocks: 1 kind · 4 length · bytes        kind 1 sessions, 2 state machine, 0 the end (length 0)
- *  .. 4  crc-32 of everything before it
+ *   0  4  magic "DTSN"      4  2  version, 1      6  2  feature level; above 0 the version is 2
+ *   8  .. blocks: 1 kind · 4 length · bytes        kind 1 sessions, 2 state machine, 0 end (length 0)
+ *   .. 4  CRC-32 of all preceding bytes
  * ```
  */
 const MAGIC = 0x4454_534e;
 const VERSION = 1;
-/** Of a group that works at a level: software that knows none must not read it. */
+/** Used above feature level 0, so that versions without feature levels reject the snapshot. */
 const VERSION_WITH_LEVEL = 2;
 const HEADER_BYTES = 8;
 const BLOCK_HEADER_BYTES = 5;
@@ -20,7 +20,7 @@ const DIGEST_BYTES = 4;
 
 const BlockKind = { end: 0, sessions: 1, stateMachine: 2 } as const;
 
-/** The bytes of a snapshot: sessions first, then the state machine's. */
+/** Produces the bytes of a snapshot: the sessions, then the state machine's data. */
 export class EnvelopeSource {
   readonly #sessions: Buffer;
   readonly #source: SnapshotSource;
@@ -34,7 +34,7 @@ export class EnvelopeSource {
     this.#level = level;
   }
 
-  /** The next bytes; null at the end. Valid as long as those of the state machine's source. */
+  /** Returns the next buffers, or null at the end. They stay valid as long as those of the state machine's source. */
   next(maxBytes: number): Buffer[] | null {
     switch (this.#step) {
       case "header": {
@@ -76,7 +76,7 @@ export class EnvelopeSource {
   }
 }
 
-/** Checks the whole as its bytes come in, without looking at what they mean. */
+/** Verifies a snapshot's checksum incrementally, without parsing it. */
 export class EnvelopeDigest {
   #crc = 0;
   /** The last bytes, which may be the digest. */
@@ -94,23 +94,23 @@ export class EnvelopeDigest {
   }
 }
 
-/** Why a snapshot's bytes were refused. */
+/** Thrown for a malformed snapshot. */
 export class EnvelopeFault extends Error {
   override readonly name = "EnvelopeFault" as const;
 }
 
-/** Takes a snapshot's bytes apart again. `sessions` and `level` are there before the state machine's first chunk. */
+/** Parses a snapshot. `sessions` and `level` are available before the first state machine chunk. */
 export class EnvelopeReader {
   readonly #chunks: AsyncIterator<Buffer>;
   readonly #isReusing: boolean;
   #rest: Buffer = EMPTY;
   #crc = 0;
   sessions: Buffer = EMPTY;
-  /** Of the group; one above those that this build knows is the reader's to refuse. */
+  /** The snapshot's feature level. The caller must reject an unsupported one. */
   level = 0;
   #isFinished = false;
 
-  /** With `isReusing` a chunk is valid until the next one is asked for, and so are those that `stateChunks` gives. */
+  /** With `isReusing`, each input chunk and each chunk from `stateChunks` is valid only until the next is requested. */
   constructor(chunks: AsyncIterable<Buffer>, isReusing: boolean = false) {
     this.#chunks = chunks[Symbol.asyncIterator]();
     this.#isReusing = isReusing;
@@ -121,17 +121,17 @@ export class EnvelopeReader {
     const header = await this.#take(HEADER_BYTES);
     const version = header.readUInt16BE(4);
     if (header.readUInt32BE(0) !== MAGIC || version < VERSION || version > VERSION_WITH_LEVEL) {
-      throw new EnvelopeFault("not a snapshot of this version");
+      throw new EnvelopeFault("not a snapshot, or an unsupported format version");
     }
     this.level = version === VERSION ? 0 : header.readUInt16BE(6);
     const { kind, length } = await this.#blockHeader();
     if (kind !== BlockKind.sessions) {
-      throw new EnvelopeFault(`a block of kind ${kind} where the sessions should be`);
+      throw new EnvelopeFault(`expected the sessions block, but found block kind ${kind}`);
     }
     this.sessions = await this.#take(length);
   }
 
-  /** The state machine's bytes. Throws an `EnvelopeFault` at the end unless the whole is right. */
+  /** Yields the state machine's bytes. Throws an `EnvelopeFault` at the end if the checksum does not match. */
   async *stateChunks(): AsyncGenerator<Buffer> {
     for (;;) {
       const { kind, length } = await this.#blockHeader();
@@ -140,7 +140,7 @@ export class EnvelopeReader {
         return;
       }
       if (kind !== BlockKind.stateMachine) {
-        throw new EnvelopeFault(`a block of unknown kind ${kind}`);
+        throw new EnvelopeFault(`unknown block kind ${kind}`);
       }
       for (let left = length; left > 0 && this.#isReusing;) {
         const some = await this.#takeSome(left);
@@ -153,7 +153,7 @@ export class EnvelopeReader {
     }
   }
 
-  /** Everything was read and is right. */
+  /** The whole snapshot has been read and verified. */
   get isFinished(): boolean {
     return this.#isFinished;
   }
@@ -162,7 +162,7 @@ export class EnvelopeReader {
     const crc = this.#crc;
     const digest = await this.#take(DIGEST_BYTES);
     if (digest.readUInt32BE(0) !== crc || this.#rest.length > 0) {
-      throw new EnvelopeFault("the digest of the whole is wrong");
+      throw new EnvelopeFault("snapshot checksum mismatch");
     }
     this.#isFinished = true;
   }
@@ -184,7 +184,7 @@ export class EnvelopeReader {
     return this.#counted(parts.length === 1 ? (parts[0] as Buffer) : Buffer.concat(parts));
   }
 
-  /** What is there already, up to so many bytes, and at least one. */
+  /** Returns between one and `bytes` bytes, reading only if nothing is buffered. */
   async #takeSome(bytes: number): Promise<Buffer> {
     while (this.#rest.length === 0) {
       await this.#readOn();
@@ -195,7 +195,7 @@ export class EnvelopeReader {
   async #readOn(): Promise<void> {
     const next = await this.#chunks.next();
     if (next.done === true) {
-      throw new EnvelopeFault("the snapshot ends too early");
+      throw new EnvelopeFault("the snapshot is truncated");
     }
     this.#rest = next.value;
   }

@@ -4,29 +4,31 @@ import { EnvelopeFault, EnvelopeReader } from "./envelope.ts";
 
 const READ_BYTES = 256 << 10;
 
-/** A snapshot is of a level that this build does not know; it is good all the same. */
+/** Thrown for an intact snapshot whose feature level this version does not support. */
 export class LevelFault extends Error {
   override readonly name = "LevelFault" as const;
 
   constructor(level: number) {
-    super(`the snapshot is of level ${level}; this version knows level ${KNOWN_LEVEL}`);
+    super(
+      `the snapshot requires feature level ${level}, but this version supports only level ${KNOWN_LEVEL}`,
+    );
   }
 }
 
-/** What is restored from a snapshot; each step leaves everything as it was when it throws. */
+/** The destination of a restore. A step that throws must leave the state unchanged. */
 export interface RestoreTarget {
-  /** `restoreState` is done with a chunk when it asks for the next one. */
+  /** `restoreState` no longer uses a chunk once it requests the next. */
   readonly copiesChunks?: boolean;
   restoreState(chunks: AsyncIterable<Buffer>, level: number): Promise<void>;
-  /** Takes over; called last. */
+  /** Replaces the sessions. Called last. */
   restoreSessions(bytes: Buffer): void;
-  /** Throws an `EnvelopeFault` for bytes that are no sessions. */
+  /** Throws an `EnvelopeFault` if the session table is malformed. */
   checkSessions(bytes: Buffer): void;
 }
 
 /**
- * Reads a snapshot into its target; resolves with its level. Rejects with the store's error, an `EnvelopeFault`, the
- * state machine's error, or a `LevelFault`.
+ * Restores a snapshot and resolves with its feature level. Rejects with an `EnvelopeFault`, a
+ * `LevelFault`, or the store's or state machine's error.
  */
 export async function restoreSnapshot(
   reader: SnapshotReader,
@@ -48,17 +50,17 @@ export async function restoreSnapshot(
     target.restoreSessions(envelope.sessions);
     return envelope.level;
   } finally {
-    // The reader is closed next: no read may be in flight then.
+    // No read may be in flight when the caller closes the reader.
     await chunks.return(undefined);
   }
 }
 
-/** Each chunk is read while the state machine is busy with the one before. With `isReusing` they share the memory of two. */
+/** Reads one chunk ahead of the state machine. With `isReusing`, the chunks alternate between two buffers. */
 async function* chunksOf(reader: SnapshotReader, isReusing: boolean): AsyncGenerator<Buffer> {
   const memory = isReusing ? [makeChunk(), makeChunk()] : [];
   const read = (at: number): Promise<Buffer> => {
     const chunk = reader.read(at, READ_BYTES, memory[(at / READ_BYTES) % 2]);
-    // It may fail before anybody waits for it.
+    // Avoid an unhandled rejection before the promise is awaited.
     chunk.catch(() => {});
     return chunk;
   };

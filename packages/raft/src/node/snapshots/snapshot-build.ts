@@ -2,31 +2,30 @@ import type { Clock } from "@dt/fiber";
 import type { SnapshotMeta, SnapshotStore, SnapshotWriter } from "../../log/snapshot-store.ts";
 import type { EnvelopeSource } from "./envelope.ts";
 
-/** Bytes asked of the state machine at once: little enough that nobody notices the pause. */
+/** Bytes requested from the state machine per step. Small enough to keep pauses unnoticeable. */
 const STEP_BYTES = 64 << 10;
 /**
- * A state machine keeps what is overwritten until its snapshot has been read. So that this stays a small part of the state, a
- * snapshot is urgent while it has less than PACE times the bytes that were applied since it began, beyond the first few.
+ * A state machine retains overwritten data until its snapshot has been read. To bound that memory, a snapshot is urgent
+ * while it has written less than PACE times the bytes applied since it began, not counting the first FREE_BYTES.
  */
 const PACE = 8;
 const FREE_BYTES = 1 << 20;
-/** An urgent one lets everything else run after so many steps. */
+/** An urgent snapshot yields after this many steps. */
 const URGENT_STEPS = 32;
 
-/** What a snapshot that is being written needs of its group. */
+/** The group state that a snapshot build needs. */
 export interface BuildContext {
   readonly clock: Clock;
   isWanted(): boolean;
-  /** Bytes of all entries that were applied so far. */
+  /** Total bytes of all applied entries. */
   appliedBytes(): number;
-  /** The store shows the snapshot when this has resolved. */
+  /** The snapshot is published only after this resolves. */
   mayEnd(): Promise<void>;
 }
 
 /**
- * Writes one snapshot into the store, a piece at a time; between two pieces everything else runs.
- * Rejects with the store's error or the state machine's, and then nothing is left behind. `begin` is
- * called before it returns: the state is that of the moment.
+ * Writes a snapshot to the store in steps, yielding between them. Calls `begin` synchronously to capture the
+ * current state. Rejects with the store's or state machine's error and leaves no partial snapshot.
  */
 export async function buildSnapshot(
   store: SnapshotStore,

@@ -6,7 +6,7 @@ import {
 } from "../../log/snapshot-store.ts";
 import type { Logger } from "../logger.ts";
 
-/** The finished snapshots of a group, newest first, as its store has them. */
+/** The completed snapshots in a group's store, newest first. */
 export class SnapshotCatalog {
   readonly store: SnapshotStore;
   readonly #logger: Logger;
@@ -31,14 +31,14 @@ export class SnapshotCatalog {
     return this.#metas[0] ?? null;
   }
 
-  /** The kept one that reaches back farthest; the log is needed from there on. */
+  /** The oldest retained snapshot. The log must be kept from there on. */
   get oldest(): SnapshotMeta | null {
     return this.#metas.at(-1) ?? null;
   }
 
   /**
-   * The one for a member whose log begins behind `leastIndex` at the earliest: the newest that lacks no entry from
-   * `firstRetained` on, else the one that lacks fewest. Null when there is none.
+   * Chooses a snapshot at or after `leastIndex` to send to a member: the newest one before
+   * `firstRetained`, or else the oldest. Returns null if there is none.
    */
   startFor(leastIndex: number, firstRetained: number): SnapshotMeta | null {
     const usable = this.#metas.filter(({ index }) => index >= leastIndex);
@@ -55,8 +55,8 @@ export class SnapshotCatalog {
   }
 
   /**
-   * Keeps the newest `count` of those before `firstRetained` and all behind them, and none that the log does not continue
-   * any more: it starts after `logBaseIndex`.
+   * Keeps the newest `count` snapshots before `firstRetained` and all later ones. Deletes the rest,
+   * and any snapshot before `logBaseIndex`, from which the log no longer continues.
    */
   retain(count: number, firstRetained: number, logBaseIndex: number): void {
     const isLater = ({ index }: SnapshotMeta): boolean => index >= firstRetained;
@@ -74,13 +74,13 @@ export class SnapshotCatalog {
     return this.store.read(meta.id);
   }
 
-  /** The bytes of a snapshot turned out to be bad or gone: the others are what there is. */
+  /** Drops a snapshot that is corrupt or missing. */
   discard(meta: SnapshotMeta, error: unknown): void {
     if (!this.#metas.includes(meta)) {
       return;
     }
     const { id, index } = meta;
-    this.#logger.error({ groupId: this.#groupId, id, index, err: error }, "snapshot is damaged");
+    this.#logger.error({ groupId: this.#groupId, id, index, err: error }, "snapshot is corrupt");
     this.#metas = this.#metas.filter((each) => each !== meta);
     if (!isSnapshotNotFound(error)) {
       this.#remove(id);
@@ -89,10 +89,10 @@ export class SnapshotCatalog {
 
   #remove(id: string): void {
     this.store.remove(id).catch((error: unknown) => {
-      // It is not listed any more; the next start lists it again and tries once more.
+      // The next startup lists the snapshot again and retries.
       this.#logger.error(
         { groupId: this.#groupId, id, err: error },
-        "cannot remove an old snapshot",
+        "failed to remove an old snapshot",
       );
     });
   }

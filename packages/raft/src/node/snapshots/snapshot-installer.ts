@@ -11,13 +11,13 @@ import { EnvelopeFault } from "./envelope.ts";
 import { restoreSnapshot } from "./restore-snapshot.ts";
 import type { SnapshotParts } from "./snapshot-parts.ts";
 
-/** Restores the state machine from a received snapshot, once the log continues it durably. */
+/** Restores the state machine from a received snapshot, once the log has been durably reset to continue from it. */
 export class SnapshotInstaller {
   readonly #parts: SnapshotParts;
-  /** The snapshot to restore from, and the write that must be durable before. */
+  /** The snapshot to restore, and the write that must be durable first. */
   #install: { readonly base: SnapshotBase; readonly sequence: number } | null = null;
   #isRestoring = false;
-  /** Up to here writes are durable; the core may not have heard of it yet. */
+  /** The last durable write. The core may not have been notified yet. */
   #durableSequence = 0;
   #askAtMs = 0;
   #isClosed = false;
@@ -26,7 +26,7 @@ export class SnapshotInstaller {
     this.#parts = parts;
   }
 
-  /** `sequence` is that of the write that makes the log continue the snapshot; 0 = it does already. */
+  /** `sequence` identifies the write that resets the log to the snapshot, or is 0 if no reset is needed. */
   install(base: SnapshotBase, sequence: number): void {
     this.#install = { base, sequence };
     if (sequence === 0) {
@@ -41,7 +41,9 @@ export class SnapshotInstaller {
     }
   }
 
-  /** The state is missing: says so to the leader, now and then, unless something is on its way. */
+  /**
+   * While the state is missing, periodically requests a snapshot from the leader, unless one is already in progress.
+   */
   askForOne(nowMs: number, isReceiving: boolean): void {
     const { core, options, send } = this.#parts;
     const isOnItsWay = this.#install !== null || this.#isRestoring || isReceiving;
@@ -72,7 +74,7 @@ export class SnapshotInstaller {
     }
     this.#install = null;
     const { applies, catalog, core } = this.#parts;
-    // An earlier restore may have brought back the state: entries are applied to it again.
+    // An earlier restore may have recovered the state, and entries may be being applied to it.
     const isStateMissing = applies.appliedIndex < core.firstIndex - 1;
     const meta = catalog.find(install.base.index);
     if (meta !== null && isStateMissing) {
@@ -110,7 +112,10 @@ export class SnapshotInstaller {
     this.#restoreNewer();
   }
 
-  /** Another one may have come meanwhile, and its write may be durable already: nobody says so again. */
+  /**
+   * Another snapshot may have arrived during the restore. If its write is already durable, no
+   * further event triggers it.
+   */
   #restoreNewer(): void {
     if (this.#install !== null && this.#install.sequence <= this.#durableSequence) {
       this.#restore();
@@ -121,7 +126,7 @@ export class SnapshotInstaller {
     const isBad =
       isSnapshotDamaged(error) || isSnapshotNotFound(error) || error instanceof EnvelopeFault;
     if (isBad) {
-      // The leader is asked for another one.
+      // `askForOne` requests another from the leader.
       this.#parts.catalog.discard(meta, error);
     } else if (!this.#isClosed) {
       const { groupId, onFailed } = this.#parts;

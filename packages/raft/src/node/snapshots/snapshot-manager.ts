@@ -7,20 +7,20 @@ import type { SnapshotParts } from "./snapshot-parts.ts";
 import { SnapshotPolicy } from "./snapshot-policy.ts";
 
 interface Waiter {
-  /** When there must be something to take. */
+  /** The request fails if no snapshot can be started by then. */
   readonly deadlineMs: number;
   readonly resolve: (meta: SnapshotMeta) => void;
   readonly reject: (error: RaftError) => void;
 }
 
 export interface SnapshotManagerEvents {
-  /** Another one is in the store, or could not be made. */
+  /** A snapshot build has finished or failed. */
   readonly onBuilt: () => void;
-  /** The log keeps the entries from this one on, whatever snapshots there are. */
+  /** The first index that the log must keep, regardless of snapshots. */
   readonly firstNeeded: () => number;
 }
 
-/** Takes snapshots when they are due or asked for, keeps the newest, and cuts the log behind them. */
+/** Takes snapshots on schedule or on request, retains the newest, and compacts the log up to the oldest. */
 export class SnapshotManager {
   readonly #parts: SnapshotParts;
   readonly #events: SnapshotManagerEvents;
@@ -28,11 +28,11 @@ export class SnapshotManager {
   #isBuilding = false;
   #isWanted = false;
   #waiters: Waiter[] = [];
-  /** What the log was last told to start at. */
+  /** The first index last passed to `log.dropHead`. */
   #headIndex = 1;
-  /** The snapshots kept are those that this one asks for. */
+  /** The value of `firstRetainedIndex` when retention last ran. */
   #firstRetained = Infinity;
-  /** The snapshot that is being taken waits until this disk has the log up to `index`. */
+  /** The snapshot being built is waiting for the log to be durable up to `index`. */
   #early: { readonly index: number; readonly end: () => void } | null = null;
   #isClosed = false;
 
@@ -43,17 +43,17 @@ export class SnapshotManager {
     this.#policy = new SnapshotPolicy(options, catalog.newest?.index ?? 0, clock.nowMs());
   }
 
-  /** One is being taken, or is to be. */
+  /** A snapshot is being built or has been requested. */
   get isBusy(): boolean {
     return this.#isBuilding || this.#isWanted;
   }
 
-  /** One is taken at the next tick, or when the one that is being taken is done. */
+  /** Requests a snapshot at the next tick, or after the current build. */
   want(): void {
     this.#isWanted = true;
   }
 
-  /** As `want`; resolves when it is durable. */
+  /** Like `want`, but resolves when the snapshot is durable. */
   take(): Promise<SnapshotMeta> {
     return new Promise((resolve, reject) => {
       const { clock, groupId, options, takeState } = this.#parts;
@@ -61,14 +61,14 @@ export class SnapshotManager {
         reject(new RaftError({ code: "DT_RAFT_NO_SNAPSHOTS", groupId }));
         return;
       }
-      // A member that has just started hears within about that time what is committed.
+      // A newly started member learns the commit index within about this time.
       const deadlineMs = clock.nowMs() + 2 * options.electionTimeoutMaxMs;
       this.#waiters.push({ deadlineMs, resolve, reject });
       this.#isWanted = true;
     });
   }
 
-  /** Refuses those that have waited long enough: `why` none can be taken. */
+  /** Rejects the requests whose deadline has passed. `why` explains why no snapshot can be taken. */
   expire(nowMs: number, why: string): void {
     const { groupId } = this.#parts;
     const expired = this.#waiters.filter(({ deadlineMs }) => nowMs >= deadlineMs);
@@ -79,7 +79,7 @@ export class SnapshotManager {
     }
   }
 
-  /** Between two turns: the state machine stands at the applied index. */
+  /** Runs between turns, when the state machine is at the applied index. */
   onTick(nowMs: number): void {
     if (this.#early !== null && this.#early.index <= this.#parts.core.durableIndex) {
       this.#endEarly();
@@ -94,7 +94,7 @@ export class SnapshotManager {
     }
   }
 
-  /** One that came from another member is in the store. */
+  /** Registers a snapshot received from another member. */
   received(meta: SnapshotMeta): void {
     const { applies, catalog, clock } = this.#parts;
     catalog.add(meta);
@@ -112,7 +112,7 @@ export class SnapshotManager {
   #build(nowMs: number): void {
     const { applies, catalog, clock, groupId, logger, takeState } = this.#parts;
     if (applies.appliedIndex === 0) {
-      this.expire(nowMs, "nothing was applied yet");
+      this.expire(nowMs, "no entry has been applied yet");
       return;
     }
     if (this.#isBuilding || takeState === null) {
@@ -145,7 +145,7 @@ export class SnapshotManager {
       },
       (error: unknown) => {
         this.#isBuilding = false;
-        logger.error({ groupId, err: error }, "taking a snapshot failed");
+        logger.error({ groupId, err: error }, "failed to take a snapshot");
         this.#events.onBuilt();
         const fault = { code: "DT_RAFT_SNAPSHOT_FAILED", groupId } as const;
         waiters.forEach((waiter) => waiter.reject(new RaftError(fault, { cause: error })));
@@ -154,8 +154,8 @@ export class SnapshotManager {
   }
 
   /**
-   * After a crash, a log that ends before the newest snapshot begins anew behind it. One that is the data would lose all of it:
-   * there no snapshot is ahead of the disk.
+   * After a crash, a log that ends before the newest snapshot is reset. A state machine whose data is
+   * the log would lose all of it, so its snapshots must not be ahead of the durable log.
    */
   #untilDurable(index: number): Promise<void> {
     const { core, firstRetainedIndex } = this.#parts;
@@ -203,8 +203,8 @@ export class SnapshotManager {
   }
 
   /**
-   * Lets go of what the oldest snapshot stands for, as far as it is applied, and on this disk: a log may be applied
-   * ahead of its disk, which may still hold other entries there.
+   * Compacts the log up to the oldest snapshot, but only entries that are applied and durable.
+   * Applying can run ahead of the disk, which may still hold other entries at those indexes.
    */
   #dropHead(): void {
     const { applies, catalog, core, log } = this.#parts;
@@ -213,7 +213,7 @@ export class SnapshotManager {
       return;
     }
     const done = Math.min(core.durableIndex, applies.appliedIndex);
-    // Who lags behind entries that nobody wants any more has nothing to go on with.
+    // Keep no tail for a state machine with its own retention, because the entries before it are no longer wanted.
     const tail = this.#firstRetained === Infinity ? this.#tailEntries() : 0;
     const wanted = Math.min(oldest, done) + 1 - tail;
     if (wanted <= this.#headIndex || core.isStateMissing) {

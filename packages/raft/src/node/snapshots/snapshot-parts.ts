@@ -12,7 +12,7 @@ import type { RestoreTarget } from "./restore-snapshot.ts";
 import type { SnapshotCatalog } from "./snapshot-catalog.ts";
 import type { SnapshotSlots } from "./snapshot-slots.ts";
 
-/** Where the state machine stands. */
+/** The state machine's position in the log. */
 interface Applied {
   readonly appliedIndex: number;
   readonly appliedTerm: number;
@@ -24,28 +24,28 @@ interface Applied {
   restored(position: AppliedPosition): void;
 }
 
-/** What a group's snapshots work with. */
+/** The dependencies of a group's snapshot components. */
 export interface SnapshotParts {
   readonly groupId: number;
   readonly core: RaftCore;
   readonly log: RaftLog;
   readonly applies: Applied;
-  /** Null for a state machine that cannot. */
+  /** Null if the state machine does not support snapshots. */
   readonly takeState: ((level: number) => SnapshotSource) | null;
   readonly target: RestoreTarget;
-  /** Entries from this one on stay, whatever snapshots there are; Infinity where these stand for all. */
+  /** The first index that must be kept regardless of snapshots, or Infinity if there is none. */
   readonly firstRetainedIndex: () => number;
-  /** The sessions as a snapshot holds them. */
+  /** Encodes the session table for a snapshot. */
   readonly encodeSessions: () => Buffer;
   readonly catalog: SnapshotCatalog;
   readonly slots: SnapshotSlots;
   readonly options: ResolvedGroupOptions;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** False when the message was dropped at once. */
+  /** Returns false if the message was dropped immediately. */
   readonly send: (message: Message) => boolean;
   readonly onInput: (input: Input) => void;
-  /** Something can be applied again. */
+  /** The state was restored, so applying can resume. */
   readonly onRestored: () => void;
   readonly onFailed: (error: RaftError) => void;
 }

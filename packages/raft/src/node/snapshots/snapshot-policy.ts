@@ -4,7 +4,7 @@ export interface SnapshotPolicyOptions {
   readonly snapshotEveryEntries: number;
 }
 
-/** When the next snapshot is due: so long, so many entries or so many bytes of log after the last one. */
+/** Decides when a snapshot is due, by the time, entries or log bytes since the last one. */
 export class SnapshotPolicy {
   readonly #options: SnapshotPolicyOptions;
   #lastIndex: number;
@@ -18,7 +18,7 @@ export class SnapshotPolicy {
     this.#lastMs = nowMs;
   }
 
-  /** `bytes` counts what was applied since the start of the process. */
+  /** `bytes` is the total applied since the process started. */
   isDue(index: number, bytes: number, nowMs: number): boolean {
     const { snapshotEveryBytes, snapshotEveryEntries, snapshotEveryMs } = this.#options;
     const entries = index - this.#lastIndex;
@@ -30,7 +30,7 @@ export class SnapshotPolicy {
     );
   }
 
-  /** One is being taken at `index`, or came from another member. */
+  /** Records that a snapshot at `index` was started or received. */
   taken(index: number, bytes: number, nowMs: number): void {
     this.#lastIndex = index;
     this.#lastBytes = bytes;

@@ -4,16 +4,16 @@ import type { ResolvedGroupOptions } from "../group-options.ts";
 import { EnvelopeDigest } from "./envelope.ts";
 import type { SnapshotSlots } from "./snapshot-slots.ts";
 
-/** Chunks that wait for the disk, at most; a sender keeps to far less. */
+/** Maximum number of chunks waiting for the disk. A sender's window is much smaller. */
 const MAX_QUEUED = 64;
-/** A transfer that stands still gives up its slot at once and its bytes after this many timeouts. */
+/** A stalled transfer releases its slot after one timeout, and discards its data after this many. */
 const KEPT_TIMEOUTS = 20;
 
 export interface ReceiverEvents {
   answer(chunk: SnapshotChunk, status: SnapshotStatus, offset: number): void;
-  /** The first part of one is about to be stored. */
+  /** Called before the first chunk of a snapshot is stored. */
   prepare(chunk: SnapshotChunk): Promise<void>;
-  /** A whole one, of this level at most, is in the store. */
+  /** A complete snapshot, of at most this feature level, is in the store. */
   received(meta: SnapshotMeta, level: number): void;
   failed(error: unknown): void;
 }
@@ -29,8 +29,8 @@ interface Incoming {
 }
 
 /**
- * Takes the chunks of one snapshot at a time, in order, into the store. What came in stays when the
- * sender is lost: another offer of the same snapshot goes on from there.
+ * Writes the chunks of one snapshot at a time to the store, in order. Received data is kept if the
+ * sender is lost, so a new offer of the same snapshot resumes from there.
  */
 export class SnapshotReceiver {
   readonly #store: SnapshotStore;
@@ -55,7 +55,7 @@ export class SnapshotReceiver {
     this.#events = events;
   }
 
-  /** A snapshot is on its way here. */
+  /** A snapshot is being received. */
   get isActive(): boolean {
     return this.#incoming?.hasSlot === true;
   }
@@ -83,7 +83,7 @@ export class SnapshotReceiver {
     }
   }
 
-  /** What came in is of no use any more. */
+  /** Discards any partial snapshot. */
   close(): void {
     this.#isClosed = true;
     this.#queue = [];
@@ -158,7 +158,7 @@ export class SnapshotReceiver {
     }
   }
 
-  /** The transfer that a chunk belongs to, with a slot; null when it cannot be taken now. */
+  /** Returns the chunk's transfer, holding a slot, or null if the chunk cannot be accepted now. */
   #incomingFor(chunk: SnapshotChunk): Incoming | null {
     let incoming = this.#incoming;
     if (incoming !== null && incoming.id !== chunk.id) {

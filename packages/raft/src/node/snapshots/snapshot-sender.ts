@@ -18,39 +18,42 @@ export interface SenderParts {
   readonly catalog: SnapshotCatalog;
   readonly slots: SnapshotSlots;
   readonly catchUps: CatchUps;
-  /** A follower that was busy is asked again after a heartbeat's time. */
+  /** A busy follower is retried after `heartbeatMs`. */
   readonly options: ResolvedGroupOptions;
   readonly logger: Logger;
   readonly nowMs: () => number;
   readonly term: () => number;
   readonly lastIndex: () => number;
-  /** The level of the group at an index, or a later one. */
+  /** The group's feature level at an index, or a later level. */
   readonly levelAt: (index: number) => number;
-  /** The one to begin with for a member whose own log begins behind `leastIndex`, or later; null when there is none. */
+  /** Chooses the snapshot to send, at or after `leastIndex`. Returns null if there is none. */
   readonly startFor: (leastIndex: number) => SnapshotMeta | null;
-  /** The node is a member, and this one leads it. */
+  /** Whether this node is the leader and `id` is a member. */
   readonly isFollower: (id: NodeId) => boolean;
-  /** Makes one that can be sent; it is heard of by `onSnapshot`. */
+  /** Requests a new snapshot. `onSnapshot` is called when the build has ended. */
   readonly build: () => void;
   readonly send: (chunk: SnapshotChunk) => boolean;
   readonly onInput: (input: Input) => void;
 }
 
-/** One follower's wait: for a slot, for a snapshot, for a later try, or for the transfer's end. */
+/** The state of sending to one follower: waiting for a slot, a snapshot or a retry, or transferring. */
 interface Delivery {
   readonly to: NodeId;
-  /** An older snapshot is of no use to it: its log begins later. */
+  /** The oldest snapshot index from which the follower's log can continue. */
   readonly leastIndex: number;
   readonly begin: () => void;
   hasSlot: boolean;
-  /** For a snapshot that can be sent, without a slot: building one may take long, and others have one to send. */
+  /**
+   * Waiting for a snapshot to be built. It holds no slot, because the build may be slow and others
+   * may be ready to send.
+   */
   isWaiting: boolean;
   isOpening: boolean;
   retryAtMs: number;
   transfer: SnapshotTransfer | null;
 }
 
-/** Sends snapshots to the followers that need one; each on its own, few at a time per host. */
+/** Sends snapshots to followers independently, within the host's concurrency limit. */
 export class SnapshotSender {
   readonly #parts: SenderParts;
   readonly #deliveries = new Map<NodeId, Delivery>();
@@ -63,7 +66,7 @@ export class SnapshotSender {
     return this.#deliveries.size === 0;
   }
 
-  /** The core wants `to` to get one, of `leastIndex` or later. */
+  /** Starts sending `to` a snapshot at or after `leastIndex`. */
   start(to: NodeId, leastIndex = 0): void {
     this.#stop(to);
     const begin = (): void => {
@@ -88,7 +91,7 @@ export class SnapshotSender {
     this.#deliveries.get(reply.from)?.transfer?.onReply(reply, this.#parts.nowMs());
   }
 
-  /** Another snapshot is in the store, or none could be made. */
+  /** A snapshot build has finished or failed. */
   onSnapshot(): void {
     for (const delivery of this.#deliveries.values()) {
       if (delivery.isWaiting) {
@@ -125,7 +128,7 @@ export class SnapshotSender {
     }
   }
 
-  /** This node leads no longer, or stops. */
+  /** Called when this node loses leadership or stops. */
   stopAll(): void {
     for (const to of this.#deliveries.keys()) {
       this.#stop(to);
@@ -152,7 +155,7 @@ export class SnapshotSender {
         delivery.isOpening = false;
         if (!this.#isCurrent(delivery) || delivery.transfer !== null) {
           reader.close().catch(() => {
-            // Nothing was written through it.
+            // Failing to close a reader loses no data.
           });
           return;
         }
@@ -186,7 +189,7 @@ export class SnapshotSender {
       catalog.discard(meta, error);
     } else {
       const { to } = delivery;
-      logger.info({ groupId, peer: to, id: meta.id, err: error }, "sending a snapshot failed");
+      logger.info({ groupId, peer: to, id: meta.id, err: error }, "failed to send a snapshot");
     }
     this.#end(delivery, 0);
   }

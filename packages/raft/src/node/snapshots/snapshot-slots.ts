@@ -1,10 +1,10 @@
-/** How many snapshots a host sends and receives at the same time, over all its groups. */
+/** Limits a host's concurrent snapshot sends and receives across all groups. */
 export class SnapshotSlots {
   readonly #maxReceives: number;
   #freeSends: number;
   #receives = 0;
   readonly #waiting: (() => void)[] = [];
-  /** Most sends and receives that were in flight at once. */
+  /** The peak number of concurrent sends. */
   maxSendsSeen = 0;
   readonly #maxSends: number;
 
@@ -14,13 +14,13 @@ export class SnapshotSlots {
     this.#maxReceives = maxReceives;
   }
 
-  /** Calls `begin` when there is room for one more send: at once, or in the order of the calls. */
+  /** Calls `begin` when a send slot is free, possibly synchronously. Requests are granted in order. */
   requestSend(begin: () => void): void {
     this.#waiting.push(begin);
     this.#grant();
   }
 
-  /** Gives up a request that waits; false when it was granted already. */
+  /** Cancels a waiting request. Returns false if it was already granted. */
   cancelSend(begin: () => void): boolean {
     const at = this.#waiting.indexOf(begin);
     if (at >= 0) {
@@ -34,7 +34,7 @@ export class SnapshotSlots {
     this.#grant();
   }
 
-  /** False when as many are received as may be. */
+  /** Acquires a receive slot. Returns false if none is free. */
   takeReceive(): boolean {
     if (this.#receives >= this.#maxReceives) {
       return false;

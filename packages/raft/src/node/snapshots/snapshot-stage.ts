@@ -17,7 +17,7 @@ import type { SnapshotParts } from "./snapshot-parts.ts";
 import { SnapshotReceiver } from "./snapshot-receiver.ts";
 import { SnapshotSender } from "./snapshot-sender.ts";
 
-/** Everything a group does about snapshots: takes, keeps, sends, receives and installs them. */
+/** Coordinates taking, retaining, sending, receiving and installing a group's snapshots. */
 export class SnapshotStage {
   readonly #parts: SnapshotParts;
   readonly #manager: SnapshotManager;
@@ -61,21 +61,21 @@ export class SnapshotStage {
       prepare: ({ level = 0 }) => this.#prepare(level),
       received: (meta, level) => this.#onReceived(meta, level),
       failed: (error) =>
-        logger.error({ groupId, err: error }, "the snapshot store failed to take a snapshot"),
+        logger.error({ groupId, err: error }, "failed to store a received snapshot"),
     });
   }
 
-  /** The newest one that is stored here. */
+  /** The newest local snapshot. */
   get newest(): SnapshotMeta | null {
     return this.#parts.catalog.newest;
   }
 
-  /** One is on its way, or is to be taken. */
+  /** A snapshot is being transferred or built, or has been requested. */
   get isBusy(): boolean {
     return !this.#sender.isIdle || this.#receiver.isActive || this.#manager.isBusy;
   }
 
-  /** What the core asks for. `sequence` is that of the write of the same output; 0 = it had none. */
+  /** Executes the core's snapshot work. `sequence` identifies the write of the same output, or is 0 if it had none. */
   execute(work: Readonly<SnapshotWork>, sequence: number): void {
     for (const to of work.sends) {
       const isWanted = ({ from, status }: SnapshotReply): boolean =>
@@ -105,7 +105,7 @@ export class SnapshotStage {
     this.#sender.stopAll();
   }
 
-  /** Between two turns: the state machine stands at the applied index. */
+  /** Runs between turns, when the state machine is at the applied index. */
   onTick(): void {
     const { clock, core, log, onInput } = this.#parts;
     const nowMs = clock.nowMs();
@@ -119,13 +119,16 @@ export class SnapshotStage {
     }
     if (core.isStateMissing) {
       this.#installer.askForOne(nowMs, this.#receiver.isActive);
-      this.#manager.expire(nowMs, "the state is missing: the leader's snapshot is waited for");
+      this.#manager.expire(
+        nowMs,
+        "the replica has no state and is waiting for a snapshot from the leader",
+      );
     } else {
       this.#manager.onTick(nowMs);
     }
   }
 
-  /** Takes one at the next tick, whatever the policy says; resolves when it is durable. */
+  /** Takes a snapshot at the next tick, regardless of the policy. Resolves when it is durable. */
   take(): Promise<SnapshotMeta> {
     return this.#manager.take();
   }
@@ -154,7 +157,7 @@ export class SnapshotStage {
     }
   }
 
-  /** Keeps software that knows no such level away from what is about to be stored. */
+  /** Records the snapshot's feature level before storing it, so that older versions do not open the data. */
   async #prepare(level: number): Promise<void> {
     const { groupId, log } = this.#parts;
     if (level > KNOWN_LEVEL) {

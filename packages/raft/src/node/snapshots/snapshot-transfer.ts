@@ -16,19 +16,18 @@ export interface TransferLimits {
 }
 
 export interface TransferEvents {
-  /** False when the message was dropped at once. */
+  /** Returns false if the message was dropped immediately. */
   send(chunk: SnapshotChunk): boolean;
-  /** The follower holds everything up to `index`. */
+  /** The follower has everything up to `index`. */
   done(index: number): void;
-  /** The follower cannot take it now. */
+  /** The follower is busy. */
   postponed(): void;
   failed(error: unknown): void;
 }
 
 /**
- * Sends one snapshot to one follower: an offer, whose answer tells where to begin, then chunks, a few
- * ahead of their answers. It never begins anew by itself: whoever ends it starts another one, and
- * that goes on where this one came to.
+ * Sends one snapshot to one follower. It first sends an offer, whose response gives the starting offset, and then a
+ * window of chunks. It does not retry; after a failure, a new transfer resumes at the follower's offset.
  */
 export class SnapshotTransfer {
   readonly to: NodeId;
@@ -42,7 +41,7 @@ export class SnapshotTransfer {
   #isStarted = false;
   #isEnded = false;
   #isReading = false;
-  /** The follower has everything before. */
+  /** The follower has acknowledged all bytes before this offset. */
   #acked = 0;
   #next = 0;
   #progressMs: number;
@@ -70,7 +69,7 @@ export class SnapshotTransfer {
     this.#progressMs = nowMs;
   }
 
-  /** Offers it. */
+  /** Sends the offer. */
   begin(): void {
     this.#sendChunk(0, NO_BYTES);
   }
@@ -89,7 +88,7 @@ export class SnapshotTransfer {
         this.#events.postponed();
         return;
       case SnapshotStatus.refused:
-        this.#fail(new Error("the follower refused the snapshot"));
+        this.#fail(new Error("the follower rejected the snapshot"));
         return;
       case SnapshotStatus.taken:
       case SnapshotStatus.rewind:
@@ -102,15 +101,15 @@ export class SnapshotTransfer {
 
   onTick(nowMs: number): void {
     if (!this.#isEnded && nowMs - this.#progressMs >= this.#limits.timeoutMs) {
-      this.#fail(new Error(`no answer at offset ${this.#acked} of ${this.meta.byteLength}`));
+      this.#fail(new Error(`no response at offset ${this.#acked} of ${this.meta.byteLength}`));
     }
   }
 
   onUnreachable(): void {
-    this.#fail(new Error("the follower is not reachable"));
+    this.#fail(new Error("the follower is unreachable"));
   }
 
-  /** Ends it without telling anybody. */
+  /** Ends the transfer without emitting an event. */
   close(): void {
     this.#end();
   }
@@ -188,7 +187,7 @@ export class SnapshotTransfer {
     if (!this.#isEnded) {
       this.#isEnded = true;
       this.#reader.close().catch(() => {
-        // Nothing was written through it.
+        // Failing to close a reader loses no data.
       });
     }
   }

@@ -16,7 +16,7 @@ import { nodeIdOf } from "../../core/membership/membership.ts";
 const NOTHING: AdminReply = { index: 0, leaderId: 0, status: undefined };
 const NOBODY: MemberSet = { voters: [], observers: [] };
 
-/** Adds what administrators may ask of a group to its table. */
+/** Adds the admin command to a group's command table. */
 export function addAdminCommands(table: CommandTable, group: RaftGroup<never>): void {
   table.on(ADMIN_COMMAND, (request, body, start, end) => {
     let asked: AdminRequest;
@@ -31,7 +31,7 @@ export function addAdminCommands(table: CommandTable, group: RaftGroup<never>): 
       request.fail(
         Status.invalid,
         "DT_RAFT_REQUEST_MALFORMED",
-        "it asks for nothing that is known",
+        "the admin request contains no known operation",
       );
       return;
     }

@@ -5,8 +5,9 @@ import type { Member } from "../../node/group-config.ts";
 import { LOCATE_COMMAND } from "../wire/commands.ts";
 
 /**
- * Has a node tell clients where a group lives that it does not host itself. `table` is that of group 0; `find` returns
- * the members of a group, and none for one that it does not know. A request is u32 group id, its answer a MemberSet.
+ * Lets a node tell clients the location of groups that it does not host. `table` is the command
+ * table of group 0. `find` returns a group's members, or none if the group is unknown. The request
+ * is a u32 group id, and the response is a MemberSet.
  */
 export function addLocateCommand(
   table: CommandTable,

@@ -4,8 +4,8 @@ import { LeaderHint } from "../../gen/raft.ts";
 import { encodeLeaderHint } from "../wire/status-codec.ts";
 
 /**
- * Answers a request with a raft error: the status that tells a client what to do, the code, and for NOT_LEADER
- * the address of the leader as detail.
+ * Fails a request with a Raft error's code and the matching RPC status. For NOT_LEADER, the detail
+ * carries the leader's address.
  */
 export function failRequest(request: IncomingRequest, error: RaftError): void {
   const { fault } = error;
@@ -17,8 +17,8 @@ export function failRequest(request: IncomingRequest, error: RaftError): void {
 }
 
 /**
- * As `failRequest`, for the methods of a service: throw what it returns. A stream that ends by it is opened again by its
- * client, where another node can go on.
+ * Converts a Raft error to the error that a service method should throw, with the same status as
+ * `failRequest`. If it ends a stream that another node can continue, the client reopens the stream.
  */
 export function asServiceError(error: RaftError): ServiceError {
   const { fault } = error;
@@ -29,7 +29,7 @@ export function asServiceError(error: RaftError): ServiceError {
     : rejection;
 }
 
-/** `internal` stands for an outcome that is not known: a client must not repeat a write after it. */
+/** `internal` signals an unknown outcome, after which a client must not retry a write. */
 function statusOf(error: RaftError): Status {
   if (error.mayHaveExecuted) {
     return Status.internal;

@@ -17,18 +17,18 @@ import { sessionOwner } from "./session-owner.ts";
 export type { SessionCallId, SessionKey } from "../../entry/session-prefix.ts";
 
 /**
- * A call in a session is the call itself with its place in the session before it: 34 bytes as in the entry
- * (entry/session-prefix.ts), u16 command, then the body of that command. Big-endian.
+ * The header of a session call, big-endian: the 34-byte session prefix (entry/session-prefix.ts)
+ * and the u16 inner command. The inner command's body follows.
  */
 const SESSION_CALL_BYTES: number = SESSION_PREFIX_BYTES + 2;
-/** The answer to who opens a session: u64 id, u64 secret. */
+/** The response to opening a session: u64 id, u64 secret. */
 const SESSION_KEY_BYTES = 16;
 
-/** Commands of raft, of administration and of rpc are no calls of a session. */
+/** Raft, admin and RPC commands cannot be called in a session. */
 const FIRST_SESSION_COMMAND = 32;
 const ADMINISTRATION = { from: 64, to: 95 } as const;
 
-/** Adds the commands of sessions to those of a group. */
+/** Adds the session commands to a group's command table. */
 export function addSessionCommands<R>(table: CommandTable, group: RaftGroup<R>): void {
   table.on(OPEN_SESSION_COMMAND, (request) =>
     group.openSession(sessionOwner(request.connection.peer), {
@@ -46,14 +46,14 @@ export function addSessionCommands<R>(table: CommandTable, group: RaftGroup<R>):
       return;
     }
     const bodyStart = start + SESSION_CALL_BYTES;
-    // The server was asked about the call in a session only, not about what it carries.
+    // The server has authorized only the outer command so far.
     const isAllowed = request.connection.allowsLater(inner, request.groupId);
     if (typeof isAllowed === "boolean") {
       const handIn = (): void => request.handleBy(handler, body, bodyStart, end);
       execute(group, request, inner, isAllowed, call, handIn);
       return;
     }
-    // The body is valid until this returns.
+    // The body is valid only until this handler returns.
     const copy = Buffer.from(body.subarray(bodyStart, end));
     const handIn = (): void => request.handleBy(handler, copy, 0, copy.length);
     isAllowed.then(
@@ -79,7 +79,7 @@ function execute<R>(
   }
 }
 
-/** What a client sends. */
+/** A session call on the client side. */
 export interface SessionCall<A> {
   readonly id: SessionCallId;
   readonly command: number;
@@ -97,7 +97,7 @@ export function encodeSessionCall(writer: ByteWriter, call: SessionCall<unknown>
 
 export function decodeSessionKey(body: Buffer, start: number, end: number): SessionKey {
   if (end - start !== SESSION_KEY_BYTES) {
-    throw new RangeError(`a session of ${end - start} bytes`);
+    throw new RangeError(`invalid session key length: ${end - start} bytes`);
   }
   return { session: readUint64(body, start), secret: body.readBigUInt64BE(start + 8) };
 }
@@ -113,6 +113,6 @@ function isSessionCommand(command: number): boolean {
 }
 
 function reject(request: IncomingRequest): void {
-  const reason = "not a call of a session, or of a command that this group does not have";
+  const reason = "malformed session call, or the group does not support its command";
   request.fail(Status.invalid, "DT_RAFT_SESSION_CALL", reason);
 }

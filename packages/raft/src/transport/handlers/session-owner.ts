@@ -2,8 +2,8 @@ import { createHash } from "node:crypto";
 import type { PeerInfo } from "@dt/rpc";
 
 /**
- * Stands for whoever opens a session: the identity that was proved, else the host that the connection comes from.
- * The same on every node.
+ * Derives a session's owner from the peer's authenticated identity, or else from its host. All
+ * nodes derive the same value.
  */
 export function sessionOwner({
   identity,
@@ -14,7 +14,7 @@ export function sessionOwner({
   return createHash("sha256").update(name).digest().readBigUInt64BE(0);
 }
 
-/** Of "host:port" or "[host]:port"; anything else stands for itself. */
+/** Strips the port from "host:port" or "[host]:port". Any other address is used whole. */
 function hostOf(address: string): string {
   const end = address.lastIndexOf(":");
   const host = end === -1 ? address : address.slice(0, end);

@@ -5,27 +5,28 @@ import type { StoreRegistry } from "./store-registry.ts";
 
 export interface OwnHistory {
   readonly nodeId: NodeId;
-  /** It was started as one of the first voters of its cluster, not to be added to one. */
+  /** The node was started as an initial member of its cluster, not to join one. */
   readonly isFounding?: boolean | undefined;
   readonly stores?: StoreRegistry | undefined;
 }
 
-/** Announces a member's history in the handshake. */
+/** The prefix of the handshake capability that carries a member's history id. */
 const PREFIX = "history:";
 const HISTORY = /^[0-9a-f]{32}$/;
 
-/** What a member announces about its history: nothing before a backup was restored. */
+/** The history capability to announce. There is none until a backup has been restored. */
 export function historyCapabilities(stores: StoreRegistry | undefined): string[] {
   const history = stores?.ownHistory ?? null;
   return history === null ? [] : [`${PREFIX}${history}`];
 }
 
 /**
- * Members of different histories would mix two logs: a restored backup begins a new one. A cluster that nobody restored
- * has no id, so a member without one compares what it has itself: it is new and takes over the history of the member
- * that it meets first, or it has taken part in elections and belongs to the time before the restore. A member that starts
- * a cluster with others takes over none: with others like it, it would elect a leader that has nothing of the backup.
- * The first release compares nothing, so a member with a history does it alone.
+ * Rejects a member with a different history, which would mix two logs. Restoring a backup starts a
+ * new history, and a cluster that was never restored has no history id.
+ *
+ * A member without an id adopts the first one that it sees if it is new. If it has taken part in elections, its data
+ * predates the restore. An initial member never adopts one, because several such members could elect a leader that has
+ * none of the backup. The first release does not compare histories, so a member with a history rejects it.
  */
 export function rejectHistory(
   { nodeId, isFounding = false, stores }: OwnHistory,
@@ -35,7 +36,7 @@ export function rejectHistory(
   const theirs = announced?.slice(PREFIX.length) ?? "";
   const own = stores?.ownHistory ?? null;
   if (own !== null && theirs === "" && !comparesHistories(peer.capabilities)) {
-    const message = `node ${peer.nodeId} runs a version that cannot show whether its data is of history ${own}, which began when a backup was restored: upgrade it`;
+    const message = `node ${peer.nodeId} runs a version that cannot report whether its data belongs to history ${own}, which started when a backup was restored; upgrade that node`;
     return { status: Status.denied, code: "DT_RAFT_WRONG_HISTORY", message };
   }
   if (stores?.takeHistory === undefined || !HISTORY.test(theirs)) {
@@ -45,10 +46,10 @@ export function rejectHistory(
     return null;
   }
   if (own === null && !isFounding && stores.takeHistory(theirs)) {
-    const message = `node ${nodeId} is new and takes over history ${theirs} of node ${peer.nodeId}: it can be reached in a moment`;
+    const message = `node ${nodeId} is new and is adopting history ${theirs} from node ${peer.nodeId}; retry shortly`;
     return { status: Status.notReady, code: "DT_RAFT_NEW_HISTORY", message };
   }
-  const ours = own === null ? "the time before a backup was restored" : `history ${own}`;
-  const message = `the data of node ${nodeId} is of ${ours}, that of node ${peer.nodeId} of history ${theirs}: restore the same backup there, too, or add the node under a new id, with an empty data directory`;
+  const ours = own === null ? "predates the restore of a backup" : `belongs to history ${own}`;
+  const message = `the data of node ${nodeId} ${ours}, but the data of node ${peer.nodeId} belongs to history ${theirs}; restore the same backup on both nodes, or add the node with a new id and an empty data directory`;
   return { status: Status.denied, code: "DT_RAFT_WRONG_HISTORY", message };
 }

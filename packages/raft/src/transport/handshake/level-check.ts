@@ -3,20 +3,20 @@ import { softwareVersion } from "../../node/software-version.ts";
 import { MEMBER_ROLE } from "./membership-check.ts";
 import { levelOf } from "./peer-features.ts";
 
-/** What a member of a group has to know. */
+/** The feature level that a group requires of its members. */
 export interface NeededLevel {
   readonly groupId: number;
   readonly level: number;
 }
 
-/** Looks at a member that is welcome otherwise: one that knows less than its groups need would part from the others. */
+/** Rejects a member that does not support the feature level of its groups, because it would diverge. */
 export function rejectLevel(peer: PeerInfo, { groupId, level }: NeededLevel): Refusal | null {
   const known = levelOf(peer.capabilities);
   if (peer.role !== MEMBER_ROLE || known >= level) {
     return null;
   }
   const message =
-    `group ${groupId} works at level ${level}, and node ${peer.nodeId} knows level ${known}: ` +
-    `install version ${softwareVersion()} or later on it; its data stays as it is`;
+    `group ${groupId} requires feature level ${level}, but node ${peer.nodeId} supports only level ${known}; ` +
+    `install version ${softwareVersion()} or later on that node, which keeps its data`;
   return { status: Status.denied, code: "DT_RAFT_LEVEL", message };
 }

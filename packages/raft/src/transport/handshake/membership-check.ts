@@ -7,14 +7,14 @@ import { type OwnHistory, rejectHistory } from "./history-check.ts";
 import { rejectStart } from "./start-check.ts";
 import { rejectStore } from "./store-check.ts";
 
-/** Role that members announce in the handshake; only they may send messages to groups. */
+/** The role that members announce in the handshake. Only members may send Raft messages. */
 export const MEMBER_ROLE = "member";
 
 export interface OwnIdentity extends OwnHistory {
   /** 32 hexadecimal digits, new for each start. */
   readonly processId: string;
   readonly clusterId: string;
-  /** Whether somebody with this proved identity may be a member. Default: whoever says so. */
+  /** Whether an authenticated identity may act as a member. Default: any peer that claims the role. */
   readonly isMember?: IsMember | undefined;
 }
 
@@ -22,12 +22,12 @@ export type IsMember = (identity: AuthIdentity) => boolean;
 
 const MAX_NODE_ID = 0xffff_ffff;
 
-/** Throws DT_RAFT_OPTIONS with every problem of a member list. */
+/** Throws DT_RAFT_OPTIONS listing every problem of a member list. */
 export function checkMembers(nodeId: NodeId, members: readonly Member[]): void {
   checker.reject(memberProblems(nodeId, members));
 }
 
-/** What is wrong with a member list. An empty one is that of a node that waits to be added. */
+/** Returns the problems of a member list. An empty list is valid for a node that waits to be added. */
 export function memberProblems(nodeId: NodeId, members: readonly Member[]): string[] {
   const problems: string[] = [];
   const ids = new Set<NodeId>();
@@ -54,49 +54,55 @@ export function memberProblems(nodeId: NodeId, members: readonly Member[]): stri
 }
 
 /**
- * Looks at who connects. A client is welcome unless it names another cluster; a member must be of this cluster and
- * not this very process. Who is a member of which group changes, and is for each group to judge by its log.
+ * Checks an incoming connection. A client is accepted unless it names another cluster. A member must belong to
+ * this cluster and must not be this process. Each group checks its own membership against its log.
  */
 export function rejectPeer(own: OwnIdentity, peer: PeerInfo): Refusal | null {
   if (peer.clusterId !== "" && peer.clusterId !== own.clusterId) {
     return deny(
       "DT_RAFT_WRONG_CLUSTER",
-      `this is cluster ${own.clusterId}, the peer is of ${peer.clusterId}`,
+      `this node belongs to cluster ${own.clusterId}, but the peer belongs to cluster ${peer.clusterId}`,
     );
   }
   if (peer.role !== MEMBER_ROLE) {
     return null;
   }
   if (peer.processId === own.processId || peer.nodeId === own.nodeId) {
-    return deny("DT_RAFT_SELF_CONNECTION", `the peer says it is node ${own.nodeId}, and so am I`);
+    return deny(
+      "DT_RAFT_SELF_CONNECTION",
+      `the peer has the same identity as this node, node ${own.nodeId}`,
+    );
   }
-  // An async one would answer with a promise, which is no yes.
+  // Require exactly true, because an async callback would return a truthy promise.
   const decision: unknown = own.isMember?.(peer.identity) ?? own.isMember === undefined;
   if (decision !== true) {
     const { kind, name } = peer.identity;
-    return deny("DT_RAFT_MEMBER_IDENTITY", `${kind} "${name}" may not take part as a member`);
+    return deny(
+      "DT_RAFT_MEMBER_IDENTITY",
+      `${kind} "${name}" is not allowed to connect as a member`,
+    );
   }
   return rejectData(own, peer);
 }
 
-/** Looks at who answers at a member's address: it must be that member. */
+/** Checks an outgoing connection. The peer must be the member expected at that address. */
 export function rejectMember(own: OwnIdentity, expected: NodeId, peer: PeerInfo): Refusal | null {
   if (peer.clusterId !== own.clusterId) {
     return deny(
       "DT_RAFT_WRONG_CLUSTER",
-      `cluster ${peer.clusterId} answers at the address of node ${expected} of ${own.clusterId}`,
+      `expected node ${expected} of cluster ${own.clusterId} at this address, but found cluster ${peer.clusterId}`,
     );
   }
   if (peer.nodeId !== expected) {
     return deny(
       "DT_RAFT_WRONG_MEMBER",
-      `node ${peer.nodeId} answers at the address of node ${expected}`,
+      `expected node ${expected} at this address, but found node ${peer.nodeId}`,
     );
   }
   return rejectData(own, peer);
 }
 
-/** Looks at the data directory that a member came with. */
+/** Checks the identity of a member's data directory. */
 function rejectData(own: OwnIdentity, peer: PeerInfo): Refusal | null {
   const { stores } = own;
   return rejectHistory(own, peer) ?? rejectStore(stores, peer) ?? rejectStart(stores, peer);

@@ -4,20 +4,20 @@ import type { Logger } from "../../node/logger.ts";
 const INTERVAL_MS = 3_600_000;
 const MAX_REASONS = 256;
 
-/** One reason, and how often it came up since it was logged. */
+/** When a reason was last logged, and how often it has recurred since. */
 interface Known {
   readonly loggedMs: number;
   suppressed: number;
 }
 
 /**
- * The log of a server that turns peers down. One that is refused comes back twice a second and gets the same answer: each
- * reason is logged once an hour, without a stack, since nothing is wrong with this node. All else is logged as it comes.
+ * Rate-limits logging of rejected peers, which reconnect twice a second. Each reason is logged once an hour,
+ * without a stack trace, because this node is not at fault. All other messages pass through.
  */
 export class RejectionLog implements Logger {
   readonly #logger: Logger;
   readonly #nowMs: () => number;
-  /** By reason; the one that was logged first is the first to be forgotten. */
+  /** Keyed by reason. The oldest entry is evicted first. */
   readonly #known = new Map<string, Known>();
 
   constructor(logger: Logger, nowMs: () => number) {
@@ -48,7 +48,7 @@ export class RejectionLog implements Logger {
 
   #refused({ code, message: reason }: RpcError): void {
     const nowMs = this.#nowMs();
-    // The port of a peer is another one each time.
+    // The peer's port differs on every connection.
     const key = reason.replaceAll(/:\d+/g, "");
     const known = this.#known.get(key);
     if (known !== undefined && nowMs < known.loggedMs + INTERVAL_MS) {
@@ -60,7 +60,7 @@ export class RejectionLog implements Logger {
     if (this.#known.size > MAX_REASONS) {
       this.#known.delete(this.#known.keys().next().value ?? "");
     }
-    this.#logger.warn({ code, reason, suppressed: known?.suppressed ?? 0 }, "a peer was refused");
+    this.#logger.warn({ code, reason, suppressed: known?.suppressed ?? 0 }, "peer rejected");
   }
 }
 

@@ -1,21 +1,21 @@
 import { Status, type PeerInfo, type Refusal } from "@dt/rpc";
 import type { StoreRegistry, StoreStart } from "./store-registry.ts";
 
-/** Announce the number of a member's start, and the ids of the latest ones. */
+/** The prefixes of the capabilities that carry a member's start count and its most recent start ids. */
 const NUMBER = "start:";
 const IDS = "start-ids:";
 const ID = /^[0-9a-f]{16}$/;
 const MAX_NUMBER = 0xffff_ffff;
 
-/** What a member announces about the starts of its data directory. */
+/** The capabilities that announce the starts of this node's data directory. */
 export function startCapabilities(stores: StoreRegistry | undefined): string[] {
   const start = stores?.ownStart ?? null;
   return start === null ? [] : [`${NUMBER}${start.number}`, `${IDS}${start.ids.join(".")}`];
 }
 
 /**
- * Every start of a node is counted in its data directory and gets an id there. A member whose directory does not know the
- * start that was seen last came with an old copy of it: it has forgotten votes and entries that it had promised to keep.
+ * Rejects a member that runs on an old copy of its data directory, which has lost votes and acknowledged entries. A
+ * data directory counts its starts and gives each an id, so an old copy lacks the last start seen here.
  */
 export function rejectStart(stores: StoreRegistry | undefined, peer: PeerInfo): Refusal | null {
   const start = announcedStart(peer);
@@ -30,17 +30,17 @@ export function rejectStart(stores: StoreRegistry | undefined, peer: PeerInfo): 
     }
     return null;
   }
-  const message = `node ${nodeId} comes with an old copy of its data directory: it counts ${start.number} starts and does not know start ${known.number}, which was seen here. Give the node a new id and an empty directory`;
+  const message = `node ${nodeId} is using an old copy of its data directory: it has recorded ${start.number} starts and lacks start ${known.number}, which this node has seen. Give the node a new id and an empty data directory`;
   return { status: Status.denied, code: "DT_RAFT_WRONG_STORE", message };
 }
 
-/** Of starts long ago a directory does not know the ids any more. */
+/** Whether the announced starts continue from the known one. A directory keeps only the ids of recent starts. */
 function goesOn(known: StoreStart, { number, ids }: StoreStart): boolean {
   const between = number - known.number;
   return between >= 0 && (between >= ids.length || ids[between] === known.ids[0]);
 }
 
-/** Null for a member that does not count, such as one of an earlier version. */
+/** Returns null for a member that does not count starts, such as an older version. */
 function announcedStart({ capabilities }: PeerInfo): StoreStart | null {
   const find = (prefix: string): string =>
     capabilities.find((each) => each.startsWith(prefix))?.slice(prefix.length) ?? "";

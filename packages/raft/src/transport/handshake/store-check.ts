@@ -3,18 +3,20 @@ import { historyCapabilities } from "./history-check.ts";
 import { startCapabilities } from "./start-check.ts";
 import type { StoreRegistry } from "./store-registry.ts";
 
-/** Announces a member's store in the handshake. */
+/** The prefix of the handshake capability that carries a member's store id. */
 const PREFIX = "store:";
 const STORE = /^[0-9a-f]{32}$/;
 
-/** What a member announces about its data directory. */
+/** The capabilities that identify this node's data directory. */
 export function storeCapabilities(stores: StoreRegistry | undefined): string[] {
   return stores === undefined
     ? []
     : [`${PREFIX}${stores.ownStore}`, ...historyCapabilities(stores), ...startCapabilities(stores)];
 }
 
-/** Looks at a member that is welcome otherwise; one that announces no store is not looked at. */
+/**
+ * Rejects a member whose data directory was replaced or is a copy of this node's. Accepts one that announces no store.
+ */
 export function rejectStore(stores: StoreRegistry | undefined, peer: PeerInfo): Refusal | null {
   const announced = peer.capabilities.find((each) => each.startsWith(PREFIX));
   const store = announced?.slice(PREFIX.length) ?? "";
@@ -30,8 +32,8 @@ export function rejectStore(stores: StoreRegistry | undefined, peer: PeerInfo): 
     return null;
   }
   const why = sharesOurs
-    ? `store ${store}, which is the one of this node: its data directory is a copy`
-    : `store ${store}; it had ${known}: its data directory was replaced. Give the node a new id`;
-  const message = `node ${peer.nodeId} comes with ${why}`;
+    ? `store ${store}, the same as this node: its data directory is a copy`
+    : `store ${store} instead of ${known}: its data directory was replaced. Give the node a new id`;
+  const message = `node ${peer.nodeId} is using ${why}`;
   return { status: Status.denied, code: "DT_RAFT_WRONG_STORE", message };
 }

@@ -1,35 +1,43 @@
 import type { NodeId } from "../../core/message.ts";
 
-/** One start of a node, as its data directory counts them. */
+/** One start of a node, as recorded in its data directory. */
 export interface StoreStart {
-  /** From 1 on. */
+  /** The start count, beginning at 1. */
   readonly number: number;
-  /** Random ids of this start and of those before, the latest first: 16 hexadecimal digits each, at least one. */
+  /**
+   * The random ids of this and earlier starts, newest first. There is at least one, and each has 16 hexadecimal digits.
+   */
   readonly ids: readonly string[];
 }
 
 /**
- * Remembers which store, that is which data directory, each member came with. A member that comes with
- * another one has lost what it promised: as long as it has its old id it must neither vote nor acknowledge.
+ * Records the store (data directory) of each member. A member with a different store has lost its
+ * votes and entries, so it must not vote or acknowledge under its old id.
  */
 export interface StoreRegistry {
-  /** Of this node's own directory: 32 hexadecimal digits, made with the directory. */
+  /** The id of this node's data directory: 32 hexadecimal digits, generated when it was created. */
   readonly ownStore: string;
-  /** The store that a member came with first; null for one that was not seen yet. */
+  /** Returns the first store seen for a member, or null if the member is new. */
   knownStore(nodeId: NodeId): string | null;
-  /** Takes effect at once and is durable soon. */
+  /** Records a member's store. Takes effect immediately and is persisted asynchronously. */
   remember(nodeId: NodeId, store: string): void;
-  /** This start of the node; null where the others may not compare it. */
+  /** This node's current start, or null if other members must not compare it. */
   readonly ownStart?: StoreStart | null;
-  /** The start that a member came with last, with its id alone; null for none. Without it starts are not compared. */
+  /**
+   * Returns a member's last seen start, with only that start's id, or null. Without this method,
+   * starts are not compared.
+   */
   knownStart?(nodeId: NodeId): StoreStart | null;
-  /** Takes effect at once and is durable soon. */
+  /** Records a member's start. Takes effect immediately and is persisted asynchronously. */
   rememberStart?(nodeId: NodeId, start: StoreStart): void;
-  /** The history that this directory belongs to: 32 hexadecimal digits, new with each restore of a backup; null before. */
+  /**
+   * The id of this directory's history: 32 hexadecimal digits, new with each backup restore. Null
+   * before the first restore.
+   */
   readonly ownHistory?: string | null;
   /**
-   * Begins to take over a member's history: `ownHistory` shows it when it is durable. False when this directory has
-   * entries of another one. Without it histories are not compared.
+   * Starts to adopt a member's history; `ownHistory` changes once that is durable. Returns false if this
+   * directory has entries of another history. Without this method, histories are not compared.
    */
   takeHistory?(history: string): boolean;
 }

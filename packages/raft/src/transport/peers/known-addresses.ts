@@ -3,18 +3,18 @@ import type { Member } from "../../node/group-config.ts";
 
 interface KnownAddress {
   readonly member: Member;
-  /** That name it. */
+  /** The number of groups that use this address. */
   groupCount: number;
 }
 
 export interface AddressChange {
-  /** Places that no group has named before. */
+  /** Addresses that no group used before. */
   readonly added: readonly Member[];
-  /** Nodes that no group names any more. */
+  /** Nodes that no longer belong to any group. */
   readonly gone: readonly NodeId[];
 }
 
-/** Where the other members of all groups are. Groups that disagree about a node are in the middle of a move. */
+/** The addresses of the other members of all groups. Groups can disagree about a node while its address is changing. */
 export class KnownAddresses {
   readonly #ownId: NodeId;
   readonly #membersOf = new Map<number, readonly Member[]>();
@@ -32,7 +32,7 @@ export class KnownAddresses {
     return Array.from(this.#nodes.get(nodeId)?.values() ?? [], ({ member }) => member);
   }
 
-  /** The members of a group from now on; none when the group is gone. */
+  /** Sets a group's members. Pass none when the group is removed. */
   set(groupId: number, members: readonly Member[]): AddressChange {
     const before = this.membersOf(groupId);
     if (members.length === 0) {
@@ -50,7 +50,7 @@ export class KnownAddresses {
     return nodeId !== this.#ownId && host !== "";
   }
 
-  /** Whether it is the first group that names the place. */
+  /** Returns true if this is the first group to use the address. */
   #count(member: Member): boolean {
     if (!this.#isElsewhere(member)) {
       return false;

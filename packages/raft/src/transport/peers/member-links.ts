@@ -24,72 +24,71 @@ export interface MemberLinksConfig {
   readonly clusterId: string;
   /** 32 hexadecimal digits, new for each start. */
   readonly processId: string;
-  /** Where others reach this node: told to everybody that it connects to. */
+  /** This node's advertised address, sent to every node that it connects to. */
   readonly address: { readonly host: string; readonly port: number };
-  /** This node starts its cluster with others, see history-check.ts. */
+  /** This node is an initial member of its cluster; see history-check.ts. */
   readonly isFounding?: boolean | undefined;
-  /** Which data directory each member had. */
+  /** The known data directory of each member. */
   readonly stores?: StoreRegistry | undefined;
-  /** For the connections to the other members; see @dt/rpc. */
+  /** Options for connections to other members; see `@dt/rpc`. */
   readonly rpc: Omit<ClientOptions, "address" | "identity">;
 }
 
 export interface MemberLink {
   readonly member: Member;
   readonly client: RpcClient;
-  /** For what must not wait behind entries and snapshots: another connection to the same node. */
+  /** A second connection to the same node, for messages that must not queue behind entries and snapshots. */
   readonly urgent: RpcClient;
-  /** Of performance.now(), when it was first dialed. */
+  /** When the link was created, in performance.now() time. */
   readonly sinceMs: number;
-  /** What the node announced in its newest handshake: bits of `Feature`. */
+  /** The `Feature` bits from the node's latest handshake. */
   features: number;
   /** The largest frame that the node receives; Infinity before the first connection. */
   maxFrameBytes: number;
-  /** The highest level that it announced there. */
+  /** The highest feature level from that handshake. */
   level: number;
-  /** Of no group: it called, and is answered. */
+  /** The node belongs to no group here. The link exists only to respond to it. */
   isGuest: boolean;
 }
 
 export interface LinkEvents {
   /** The connection to the node has ended. */
   onLost(peer: NodeId): void;
-  /** The node has refused a message: it does not have the group, not yet or not any more. */
+  /** The node rejected a message because it does not currently host the group. */
   onGroupMissing(peer: NodeId, groupId: number): void;
 }
 
 const NO_LEVEL: NeededLevel = { groupId: 0, level: 0 };
 
-/** Nodes of no group that are answered at the same time; the one that has been here longest goes first. */
+/** Maximum number of links to nodes that belong to no group. The oldest is dropped first. */
 const MAX_GUESTS = 32;
 
-/** A member that was not found for so long is looked for where else it may be. */
+/** After a member has been unreachable for this long, its other known addresses are tried. */
 const TRY_MS = 1000;
 
 /**
- * The connections to other nodes, dialed by this one: to every member of a group, as the groups say, and to nodes
- * that called without being one, such as the leader that adds this node, or a member that was removed and has to be
- * told.
+ * This node's outgoing connections. There is a link to every member of its groups, and to non-members that
+ * contacted it, such as a leader that is adding this node or a removed member that must be notified.
  */
 export class MemberLinks {
-  /** Of all connections, also those that have ended. */
+  /** Totals over all connections, including closed ones. */
   readonly counters: Counters = new Counters();
   readonly #config: MemberLinksConfig;
   readonly #logger: Logger;
   readonly #events: LinkEvents;
-  /** Few: found by looking at each. */
+  /** Small enough for a linear search. */
   readonly #links: MemberLink[] = [];
   readonly #addresses: KnownAddresses;
-  /** Where members have said that they are, which groups may not know yet. */
+  /** Addresses that members announced themselves, which the groups may not have yet. */
   readonly #announced = new Map<NodeId, Member>();
-  /** Of the groups that work at one above 0. */
+  /** The feature level of each group above level 0. */
   readonly #levels = new Map<number, number>();
   readonly #closing = new Set<Promise<void>>();
   readonly #rejections: MemberRejections;
-  /** How the next connection is made. */
+  /** Options for new connections. */
   #rpc: MemberLinksConfig["rpc"];
   #isClosed = false;
-  /** Of `whenDisconnected`, while somebody waits. */
+  /** The pending result of `whenDisconnected`, if any. */
   #disconnected: PromiseWithResolvers<void> | null = null;
 
   constructor(config: MemberLinksConfig, logger: Logger, events: LinkEvents) {
@@ -101,7 +100,7 @@ export class MemberLinks {
     this.#events = events;
   }
 
-  /** The connection to a node, or null when there is none to be had. */
+  /** Returns the link to a node, or null. */
   to(nodeId: NodeId): MemberLink | null {
     for (const link of this.#links) {
       if (link.member.nodeId === nodeId) {
@@ -111,12 +110,12 @@ export class MemberLinks {
     return null;
   }
 
-  /** Members without a connection because one of both refuses the other. */
+  /** The members that are disconnected because either side rejected the other. */
   refusals(): MemberRejection[] {
     return this.#rejections.list();
   }
 
-  /** The members of a group from now on; none when the group is gone. */
+  /** Sets a group's members. Pass none when the group is removed. */
   setMembers(groupId: number, members: readonly Member[]): void {
     const { added, gone } = this.#addresses.set(groupId, members);
     if (members.length === 0) {
@@ -143,7 +142,7 @@ export class MemberLinks {
     }
   }
 
-  /** A connection that works stays: the group that names another place may be behind. */
+  /** Keeps a working connection, because the group with the other address may be out of date. */
   #moveTo(member: Member, link: MemberLink): void {
     if (!isSameAddress(member, link.member) && !link.client.isConnected) {
       this.#drop(link);
@@ -151,7 +150,7 @@ export class MemberLinks {
     }
   }
 
-  /** The level of a group: connections to members that know less end, and are refused from now on. */
+  /** Sets a group's feature level. Disconnects members that do not support it, and rejects them from now on. */
   setLevel(groupId: number, level: number): void {
     this.#levels.set(groupId, level);
     for (const { nodeId } of this.#addresses.membersOf(groupId)) {
@@ -178,7 +177,7 @@ export class MemberLinks {
     }
   }
 
-  /** What a node has to know for the groups that it is a member of. */
+  /** Returns the highest feature level among the groups that a node belongs to. */
   neededLevel(nodeId: NodeId): NeededLevel {
     let needed = NO_LEVEL;
     for (const [groupId, level] of this.#levels) {
@@ -191,7 +190,7 @@ export class MemberLinks {
     return needed;
   }
 
-  /** What a node knows that is asked to become a member; null when it does not answer. */
+  /** Resolves with the feature level of a prospective member, or null if it is unreachable. */
   async levelOf(member: Member): Promise<number | null> {
     try {
       this.onCaller(member);
@@ -199,12 +198,12 @@ export class MemberLinks {
       await link?.client.connect();
       return link?.client.isConnected === true ? link.level : null;
     } catch {
-      // It does not answer, or nobody can dial such an address: whoever adds it will hear.
+      // The node is unreachable or its address is invalid. The membership change reports that later.
       return null;
     }
   }
 
-  /** A node has called and says where it is; it is who it says it is. */
+  /** Records the address that a verified peer announced. */
   onCaller(caller: Member): void {
     if (this.#isClosed || caller.nodeId === this.#config.nodeId) {
       return;
@@ -225,7 +224,7 @@ export class MemberLinks {
     this.#boundGuests();
   }
 
-  /** The next connections are made with these keys and certificates. Throws DT_RPC_OPTIONS. */
+  /** Uses these keys and certificates for new connections. Throws DT_RPC_OPTIONS. */
   reloadTls(tls: ClientTls): void {
     for (const { client, urgent } of this.#links) {
       client.reloadTls(tls);
@@ -242,7 +241,7 @@ export class MemberLinks {
     await Promise.all(this.#closing);
   }
 
-  /** Where a group says that the member is, or it has said so itself, one place after the other. */
+  /** Tries the member's next address, among those from its groups and the one that it announced. */
   #tryElsewhere(link: MemberLink): void {
     const { nodeId } = link.member;
     const known = this.#addresses.of(nodeId);
@@ -256,7 +255,7 @@ export class MemberLinks {
     }
   }
 
-  /** Who is no member any more may still ask, and has to be told. */
+  /** A former member may still send messages and must be told that it was removed. */
   #keepAsGuest(link: MemberLink): void {
     if (!link.client.isConnected) {
       this.#drop(link);
@@ -311,7 +310,7 @@ export class MemberLinks {
       maxFrameBytes: Infinity,
       isGuest,
     };
-    /** Whichever of both connects first: what goes there has to be as the node reads it. */
+    /** Runs for both connections, because either may connect first and messages must match the node's capabilities. */
     const meet = (connection: Connection): void => {
       link.features = featuresOf(connection.peer.capabilities);
       link.maxFrameBytes = connection.peer.limits.maxFrameBytes;
@@ -338,9 +337,9 @@ export class MemberLinks {
       }
     });
     urgent.onConnect(meet);
-    urgent.connect().catch(() => {}); // As the other one, which says so.
+    urgent.connect().catch(() => {}); // The main connection logs the failure.
     client.connect().catch((error: unknown) => {
-      // It goes on trying by itself; this is the first failure only.
+      // This is only the first failure. The client keeps reconnecting.
       this.#logger.info({ peer, err: error }, "member is not reachable yet");
       if (link.isGuest && this.#links.includes(link)) {
         this.#drop(link);

@@ -2,14 +2,14 @@ import type { RpcClient, RpcError } from "@dt/rpc";
 import type { NodeId } from "../../core/message.ts";
 import type { Logger } from "../../node/logger.ts";
 
-/** Why there is no connection to another member: one of the two does not take the other. */
+/** Why a member is disconnected: one side rejected the other. */
 export interface MemberRejection {
   readonly nodeId: NodeId;
   readonly code: string;
   readonly message: string;
 }
 
-/** The members that refuse this node, or that it refuses: for its status, and once for its log. */
+/** Tracks rejected member connections in either direction, for the node's status. Logs each rejection once. */
 export class MemberRejections {
   readonly #logger: Logger;
   readonly #rejections = new Map<RpcClient, MemberRejection>();
@@ -18,7 +18,7 @@ export class MemberRejections {
     this.#logger = logger;
   }
 
-  /** By member. */
+  /** Sorted by node id. */
   list(): MemberRejection[] {
     return [...this.#rejections.values()].toSorted((a, b) => a.nodeId - b.nodeId);
   }
@@ -32,7 +32,7 @@ export class MemberRejections {
       }
       if (this.#rejections.get(client)?.message !== rejection.message) {
         const { code, message } = rejection;
-        this.#logger.warn({ peer: nodeId, code, reason: message }, "no connection: refused");
+        this.#logger.warn({ peer: nodeId, code, reason: message }, "member connection rejected");
       }
       this.#rejections.set(client, rejection);
     });
@@ -43,7 +43,7 @@ export class MemberRejections {
   }
 }
 
-/** Null for a member that is only out of reach. */
+/** Returns null if the member is merely unreachable. */
 function rejectionOf(nodeId: NodeId, { code, fault, message }: RpcError): MemberRejection | null {
   switch (fault.code) {
     case "DT_RPC_REJECTED":

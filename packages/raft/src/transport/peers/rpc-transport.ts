@@ -72,20 +72,25 @@ class StandInTable extends CommandTable {
 
 const FETCH_TIMEOUT_MS = 10_000;
 
-/** Counters since the start; plain numbers for a sampler. */
+/** Cumulative transport counters. */
 export interface TransportCounters {
-  /** Messages dropped because the peer was not connected, its send buffer was full, or it takes none so large. */
+  /**
+   * Messages dropped because the peer was not connected, its send buffer was full, or they exceeded its frame limit.
+   */
   dropped: number;
-  /** Messages refused because their sender is not the member that it claims to be, or has another life of the group. */
+  /**
+   * Messages rejected because the sender is not the member that it claims to be, or has another
+   * incarnation of the group.
+   */
   foreign: number;
-  /** Bodies that could not be decoded or whose records were damaged. */
+  /** Messages that could not be decoded or contained corrupt records. */
   malformed: number;
 }
 
 /**
- * Carries the messages of all groups over two connections to each other member, dialed by the sender: entries and snapshots
- * over one, and what must not wait behind them over the other. Messages are one-way frames with the group's id; their order
- * holds on each connection, as long as it does.
+ * Carries the messages of all groups over two outgoing connections per member: one for entries and
+ * snapshots, and one for latency-sensitive messages. Messages are one-way frames tagged with the
+ * group id, and are ordered within a connection.
  */
 export class RpcTransport implements RaftTransport {
   readonly encodesAtOnce = true;
@@ -96,7 +101,7 @@ export class RpcTransport implements RaftTransport {
   readonly #links: MemberLinks;
   readonly #tables = new Map<number, CommandTable>();
   readonly #receivers = new Map<number, TransportReceiver>();
-  /** Of the message that is being encoded. */
+  /** The incarnation of the message being encoded. */
   #incarnation = FIRST_INCARNATION;
   readonly #encodeWithTail = (writer: ByteWriter, message: Message): void =>
     encodeWithTail(writer, message, this.#incarnation);
@@ -114,7 +119,7 @@ export class RpcTransport implements RaftTransport {
     );
   }
 
-  /** The command table of a group; other commands of the group are added to it. */
+  /** Returns a group's command table, to which the caller can add commands. */
   commands(groupId: number): CommandTable {
     let table = this.#tables.get(groupId);
     if (table === undefined) {
@@ -124,7 +129,7 @@ export class RpcTransport implements RaftTransport {
     return table;
   }
 
-  /** What was added for the group is forgotten. */
+  /** Discards a group's command table. */
   dropCommands(groupId: number): void {
     this.#tables.delete(groupId);
   }
@@ -155,7 +160,7 @@ export class RpcTransport implements RaftTransport {
       asyncHandler(async (request, body) => {
         if (!this.#isMember(request)) {
           this.counters.foreign++;
-          request.fail(Status.denied, "DT_RAFT_UNKNOWN_MEMBER", "only members may ask for entries");
+          request.fail(Status.denied, "DT_RAFT_UNKNOWN_MEMBER", "only members may fetch entries");
           return Buffer.alloc(0);
         }
         const asked = decodeFetchRequest(body);
@@ -187,17 +192,17 @@ export class RpcTransport implements RaftTransport {
     return this.#links.levelOf(member);
   }
 
-  /** What happened on the connections that this node dialed. */
+  /** The counters of this node's outgoing connections. */
   get dialed(): Counters {
     return this.#links.counters;
   }
 
-  /** Members without a connection because one of both refuses the other. */
+  /** The members that are disconnected because either side rejected the other. */
   refusals(): MemberRejection[] {
     return this.#links.refusals();
   }
 
-  /** Why a node that connects is no member that this one can work with, or null. */
+  /** Returns a rejection if a connecting member does not support the required feature level, or null. */
   rejectLevel(peer: PeerInfo): Refusal | null {
     return rejectLevel(peer, this.#links.neededLevel(peer.nodeId));
   }
@@ -214,8 +219,8 @@ export class RpcTransport implements RaftTransport {
         isSent = client.oneWay(messageCommand(message.kind), groupId, encode, message);
       }
     } catch (err) {
-      // Over what the peer takes in one frame: its limits are not ours. The group must not end because of it.
-      this.#logger.error({ peer: message.to, groupId, err }, "a message cannot be sent");
+      // The message exceeds the peer's frame limit, which may differ from this node's. That must not stop the group.
+      this.#logger.error({ peer: message.to, groupId, err }, "failed to send a message");
     }
     if (!isSent) {
       this.counters.dropped++;
@@ -235,7 +240,7 @@ export class RpcTransport implements RaftTransport {
     this.#links.to(to)?.urgent.oneWay(NODE_HEARTBEAT_COMMAND, 0, encodeNodeHeartbeat, heartbeat);
   }
 
-  /** The node is connected and knows node heartbeats. */
+  /** Whether the node is connected and supports node heartbeats. */
   supportsNodeHeartbeats(id: NodeId): boolean {
     const link = this.#links.to(id);
     return link !== null && link.urgent.isConnected && (link.features & Feature.beats) !== 0;
@@ -254,7 +259,7 @@ export class RpcTransport implements RaftTransport {
   /** @deprecated Sends nothing. */
   sendBundleReply(_to: NodeId, _reply: unknown): void {}
 
-  /** The member that has sent a one-way of no group; 0 = it is none. */
+  /** Returns the member that sent a node-level one-way message, or 0 if the sender is not a member. */
   senderOf(request: IncomingRequest): NodeId {
     if (!request.isOneWay) {
       rejectRequest(request);
@@ -279,7 +284,7 @@ export class RpcTransport implements RaftTransport {
         );
   }
 
-  /** The next connections to the other members are made with these. Throws DT_RPC_OPTIONS. */
+  /** Uses these keys and certificates for new connections to other members. Throws DT_RPC_OPTIONS. */
   reloadTls(tls: ClientTls): void {
     this.#links.reloadTls(tls);
   }
@@ -300,7 +305,7 @@ export class RpcTransport implements RaftTransport {
     }
   }
 
-  /** Who dials says where it can be reached: that is how a node answers one that it has never heard of. */
+  /** A connecting node announces its address, so that a node that does not know it can respond. */
   #onAddress(request: IncomingRequest, body: Buffer, start: number, end: number): void {
     if (!request.isOneWay) {
       rejectRequest(request);
@@ -342,7 +347,10 @@ export class RpcTransport implements RaftTransport {
     const { peer } = request.connection;
     if (message === null) {
       this.counters.malformed++;
-      this.#logger.error({ peer: peer.nodeId, groupId: request.groupId, fault }, "bad message");
+      this.#logger.error(
+        { peer: peer.nodeId, groupId: request.groupId, fault },
+        "malformed message",
+      );
       return;
     }
     const isTheirs = this.#isMember(request) && peer.nodeId === message.from;
@@ -362,13 +370,13 @@ function isBulk(kind: MessageKind): boolean {
   return kind === MessageKind.append || kind === MessageKind.snapshotChunk;
 }
 
-/** Members wait for no answers: who asks for one is none, or is broken. */
+/** Members never expect a response, so a two-way request comes from a non-member or a faulty peer. */
 function rejectRequest(request: IncomingRequest): void {
   const reason = "messages between members are one-way";
   request.fail(Status.invalid, "DT_RAFT_REQUEST_MALFORMED", reason);
 }
 
-/** Has the groups of a node sleep together with those of the nodes that know node heartbeats. */
+/** Creates a node's `QuiescentGroups` and connects it to the transport. */
 export function createQuiescentGroups(
   server: RpcServer,
   transport: RpcTransport,

@@ -1,27 +1,27 @@
 import { MessageKind } from "../../core/message.ts";
 
-/** Frame commands of this package: 16 to 31. A message between members is 16 + its kind. */
+/** This package uses frame commands 16 to 31. The command of a Raft message is 16 plus its kind. */
 const FIRST_MESSAGE_COMMAND = 16;
 
-/** A member tells another one where it listens; one-way, of no group. */
+/** Announces a member's address. One-way, node-level. */
 export const MEMBER_ADDRESS_COMMAND = 16;
-/** A heartbeat of no group: that of a node, for its groups that sleep. One-way; see node-heartbeat-codec.ts. */
+/** The node heartbeat for quiescent groups. One-way, node-level; see node-heartbeat-codec.ts. */
 export const NODE_HEARTBEAT_COMMAND = 23;
 export const STATUS_COMMAND = 30;
-/** What administrators ask of a group. */
+/** Admin requests to a group. */
 export const ADMIN_COMMAND = 31;
 
-/** Asks a member for entries that were lost; of the numbers for administration. */
+/** Fetches lost entries from a member. In the admin command range. */
 export const FETCH_COMMAND = 64;
 
-/** Takes a snapshot of a group on the node that is asked; of the numbers for administration. */
+/** Takes a snapshot of a group on the receiving node. In the admin command range. */
 export const SNAPSHOT_COMMAND = 65;
 
-/** Opens a session, and makes a call in one; see session-commands.ts. */
+/** Open a session and make a call in one; see session-commands.ts. */
 export const OPEN_SESSION_COMMAND = 66;
 export const SESSION_CALL_COMMAND = 67;
 
-/** Asks any node where a group lives; see locate.ts. 68 is the backup of apps/server. */
+/** Asks any node for a group's location; see locate.ts. 68 is the backup command. */
 export const LOCATE_COMMAND = 69;
 
 export const MESSAGE_KINDS: readonly MessageKind[] = Object.values(MessageKind);

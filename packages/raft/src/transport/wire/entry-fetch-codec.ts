@@ -8,13 +8,13 @@ import {
 } from "../../node/recovery/entry-fetch.ts";
 
 /**
- * Bodies of FETCH_COMMAND, all integers big-endian:
+ * The bodies of FETCH_COMMAND. All integers are big-endian.
  *
  * ```
- * request:  0  8  first index    8  8  last index    16  4  chain of the entry before    20  4  most bytes
- *          24  8  incarnation of the group, unless it is the first one, which the first release expects
- * answer:   0  1  result         1  8  first index    9  4  chain of the entry before    13 ..  records
- *           1  8  without records: the end of the log in memory, or 0
+ * request:   0  8  first index    8  8  last index    16  4  previous entry's chain    20  4  max bytes
+ *           24  8  group incarnation; omitted for the first, which the first release expects
+ * response:  0  1  result         1  8  first index    9  4  previous entry's chain    13 ..  records
+ *            1  8  without records: the last index in memory, or 0
  * ```
  */
 const REQUEST_BYTES = 24;
@@ -33,10 +33,10 @@ export function encodeFetchRequest(writer: ByteWriter, request: EntryRequest): v
   }
 }
 
-/** Throws a `CodecError` for anything else. */
+/** Throws a `CodecError` for a malformed request. */
 export function decodeFetchRequest(body: Buffer): EntryRequest {
   if (body.length !== REQUEST_BYTES && body.length !== LATER_BYTES) {
-    const reason = `a request for entries of ${body.length} bytes`;
+    const reason = `invalid fetch request length: ${body.length} bytes`;
     throw new CodecError({ code: "DT_CODEC_MESSAGE", reason, offset: 0 });
   }
   return {
@@ -62,7 +62,7 @@ export function encodeFetchResponse(answer: EntryResponse): Buffer {
   return writer.buf.subarray(0, writer.pos);
 }
 
-/** Copies the records: the log keeps them. Records that fail a check end the answer before them. */
+/** Copies the records, because the log keeps them. The response is truncated at the first invalid record. */
 export function decodeFetchResponse(buf: Buffer, start: number, end: number): EntryResponse {
   const result = end - start < RESPONSE_HEADER_BYTES ? 0 : buf.readUInt8(start);
   const known = Object.values(FetchResult).find((each) => each === result);

@@ -20,30 +20,30 @@ import {
 } from "./snapshot-codec.ts";
 
 /**
- * Bodies of the messages between members. Each starts with the same 16 bytes, then what its kind needs. All
- * integers big-endian; clock readings are IEEE doubles, because they only come back to who sent them.
+ * The bodies of Raft messages: a common 16-byte header, then the fields of the kind. All integers are
+ * big-endian. Clock readings are IEEE doubles, because they are only echoed to their sender.
  *
  * ```
- *  0  4  from    4  4  to    8  8  term
- * vote, pre-vote:        16  8  last index    24  8  last term    32  1  named successor
- * their replies:         16  1  granted       17  8  removed at index
- * append:                16  8  prev index    24  8  prev term    32  4  prev chain    36  8  commit index
- *                        44  8  sent at       52  8  read token   60 ..  records
- * append reply:          16  1  accepted      17  8  index        25  8  hint index    33  8  hint term
- *                        41  8  sent at       49  8  read token
- * heartbeat:             16  8  commit index  24  8  sent at      32  8  read token   40  8  leader's commit index
- * heartbeat reply:       16  8  sent at       24  8  read token
- * snapshot chunk and its reply: see snapshot-codec.ts
- * timeout now:           nothing more
- * read index:            16  4  run           20  8  token
- * its reply:             16  1  confirmed     17  4  run          21  8  token        29  8  index
+ *   0  4  from    4  4  to    8  8  term
+ *  vote, pre-vote:        16  8  last index    24  8  last term    32  1  named successor
+ *  their replies:         16  1  granted       17  8  removed at index
+ *  append:                16  8  prev index    24  8  prev term    32  4  prev chain    36  8  commit index
+ *                         44  8  sent at       52  8  read token   60 ..  records
+ *  append reply:          16  1  accepted      17  8  index        25  8  hint index    33  8  hint term
+ *                         41  8  sent at       49  8  read token
+ *  heartbeat:             16  8  commit index  24  8  sent at      32  8  read token   40  8  leader's commit index
+ *  heartbeat reply:       16  8  sent at       24  8  read token
+ *  snapshot chunk, reply: see snapshot-codec.ts
+ *  timeout now:           header only
+ *  read index:            16  4  run           20  8  token
+ *  read index reply:      16  1  confirmed     17  4  run          21  8  token        29  8  index
  * ```
  *
- * Trailing fields may stand behind all of that: see message-tail.ts.
+ * Trailing fields may follow; see message-tail.ts.
  */
 const APPEND_HEADER_BYTES = 60;
 
-/** Fixed bytes of each body; an append has records behind them, snapshots an id and more. */
+/** The fixed size of each body. Appends and snapshot messages also have a variable part. */
 const BODY_BYTES: Record<MessageKind, number> = {
   [MessageKind.preVote]: 33,
   [MessageKind.preVoteReply]: 25,
@@ -60,12 +60,12 @@ const BODY_BYTES: Record<MessageKind, number> = {
   [MessageKind.readIndexReply]: 37,
 };
 
-/** Why a body was refused; nothing of it reaches the core. */
+/** Why a body was rejected. A rejected message never reaches the core. */
 type MessageFault =
   | { readonly reason: "length"; readonly bytes: number }
   | { readonly reason: "kind"; readonly kind: number }
   | { readonly reason: "range" }
-  /** A snapshot chunk whose checksum or lengths are wrong, or a reply of an unknown status. */
+  /** A snapshot chunk with a wrong checksum or length, or a response with an unknown status. */
   | { readonly reason: "snapshot" }
   | { readonly reason: "records"; readonly record: RecordFault };
 
@@ -73,12 +73,12 @@ export type DecodedMessage =
   | { readonly message: Message; readonly fault: null }
   | { readonly message: null; readonly fault: MessageFault };
 
-/** Writes the body of a message for any peer; its kind travels as the frame's command. */
+/** Writes a message body in the format that all versions read. The kind is sent as the frame's command. */
 export function encodeMessageBody(writer: ByteWriter, message: Message): void {
   encodeBody(writer, message, 0);
 }
 
-/** The same with trailing fields, for a peer that announces `has:tails`. */
+/** Writes a message body with trailing fields, for a peer that announces `has:tails`. */
 export function encodeWithTail(
   writer: ByteWriter,
   message: Message,
@@ -185,8 +185,8 @@ export function messageBytes(message: Message): number {
 }
 
 /**
- * Reads a body. The records of an append are copied out of `buf`, once, because they are kept: for the disk, for
- * the state machine and for other followers. With `isReused`, who has them last gives their memory back. Never throws.
+ * Decodes a body. An append's records are copied out of `buf` once, because the disk, the state machine and other
+ * followers use them later. With `isReused`, the last user must release their memory. Never throws.
  */
 export function decodeMessageBody(
   kind: number,
@@ -223,7 +223,7 @@ export function decodeMessageBody(
   return { message: decodeFixed(kind, buf, start, tailAt, end), fault: null };
 }
 
-/** Records, or an id and more, stand behind the fixed bytes. */
+/** Whether a variable part follows the fixed bytes. */
 function isOpenEnded(kind: MessageKind): boolean {
   return (
     kind === MessageKind.append ||
@@ -236,7 +236,7 @@ function isMessageKind(kind: number): kind is MessageKind {
   return Object.hasOwn(BODY_BYTES, kind);
 }
 
-/** Offsets of the 64-bit integers of each body, the term aside. */
+/** Offsets of the 64-bit integers in each body, excluding the term. */
 const UINT64_AT: Record<MessageKind, readonly number[]> = {
   [MessageKind.preVote]: [16, 24],
   [MessageKind.preVoteReply]: [17],

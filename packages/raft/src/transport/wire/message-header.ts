@@ -1,15 +1,15 @@
 import { joinUint64 } from "@dt/codec";
 
-/** Every message begins with them: from, to and term. */
+/** The common header: from, to and term. */
 export const HEADER_BYTES = 16;
 
 /** The high half of 2^53-1. */
 const MAX_SAFE_HIGH = 0x1f_ffff;
 
-/** The first byte of the term counts the trailing fields. */
+/** Masks out the term's first byte, which holds the length of the trailing fields. */
 const TERM_HIGH = 0x00ff_ffff;
 
-/** The term of the message that starts at `start`, without the count in its first byte. */
+/** Reads the term of the message at `start`, without the length in its first byte. */
 export function readTerm(buf: Buffer, start: number): number {
   return joinUint64(buf.readUInt32BE(start + 8) & TERM_HIGH, buf.readUInt32BE(start + 12));
 }

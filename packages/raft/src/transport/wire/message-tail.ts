@@ -4,28 +4,28 @@ import { DiskSpace, MessageKind, type Message } from "../../core/message.ts";
 import { HEADER_BYTES } from "./message-header.ts";
 
 /**
- * Bytes of the trailing fields, at most 255. A peer that announces `has:tails` gets them behind the body of a message, and
- * the first byte of the term counts them, which is 0 without them:
+ * The size of the trailing fields, at most 255 bytes. They follow the message body if the peer
+ * announces `has:tails`. The first byte of the term holds their size, or 0 without them.
  *
  * ```
- * replies to votes:       0  8  wall clock
- * append, its reply:      0  8  clock         8  8  run of the clock's process
- *   the reply:           16  8  duration of the promise to the leader
- * heartbeat:              0  8  clock         8  8  run       16  8  1 = no lease counts on the receiver
- * heartbeat reply:        0  8  wall clock    8  8  disk space    16  8  duration of a disk write
- *                        24  8  clock        32  8  run       40  8  highest level that the sender goes along with
- *                        48  8  duration of the promise to the leader
- * snapshot chunk:         0  8  level
- * all, behind these:      8  incarnation of the group
- * reply to an append:    32  8  1 = somebody waits at the sender for what is committed
- * replies to votes:      16  8  highest level that the sender supports
+ * vote replies:           0  8  wall clock
+ * append, append reply:   0  8  clock         8  8  run of the clock's process
+ *   reply only:          16  8  duration of the lease promised to the leader
+ * heartbeat:              0  8  clock         8  8  run       16  8  1 = no lease depends on the receiver
+ * heartbeat reply:        0  8  wall clock    8  8  disk space    16  8  disk write latency
+ *                        24  8  clock        32  8  run       40  8  highest feature level that the sender accepts
+ *                        48  8  duration of the lease promised to the leader
+ * snapshot chunk:         0  8  feature level
+ * all, after these:       8  group incarnation
+ * append reply:          32  8  1 = a reader on the sender is waiting for commits
+ * vote replies:          16  8  highest feature level that the sender supports
  * append:                24  8  term of the entry at the commit index
- * heartbeat:             32  8  the same
+ * heartbeat:             32  8  term of the entry at the commit index
  * ```
  *
- * To add a field, make it an optional one of the message (core/message.ts), write it last in `encodeWithTail`, behind the
- * incarnation, count its bytes here and read it at its place with `tailNumber`, which gives 0 for "unknown" when the sender
- * has no such field. Never move or remove one: a decoder reads the fields that it knows and ignores the bytes behind them.
+ * To add a field, make it optional in core/message.ts, write it last in `encodeWithTail`, add its size
+ * here, and read it with `tailNumber`, which returns 0 (unknown) if the sender lacks the field. Never move
+ * or remove a field: a decoder reads the fields that it knows and ignores the rest.
  */
 export const TAIL_BYTES: Record<MessageKind, number> = {
   [MessageKind.preVote]: 8,
@@ -43,7 +43,7 @@ export const TAIL_BYTES: Record<MessageKind, number> = {
   [MessageKind.readIndexReply]: 8,
 };
 
-/** Where the incarnation of the group stands among the trailing fields. */
+/** The offset of the group incarnation in the trailing fields. */
 const INCARNATION_AT: Record<MessageKind, number> = {
   [MessageKind.preVote]: 0,
   [MessageKind.preVoteReply]: 8,
@@ -60,14 +60,14 @@ const INCARNATION_AT: Record<MessageKind, number> = {
   [MessageKind.readIndexReply]: 0,
 };
 
-/** Which incarnation of its group a body of a known kind is of; the first one for a sender that does not say. */
+/** Returns the group incarnation of a message of a known kind, or the first incarnation if the sender omits it. */
 export function incarnationOf(kind: MessageKind, buf: Buffer, start: number, end: number): number {
   const tailBytes = end - start < HEADER_BYTES ? 0 : buf.readUInt8(start + 8);
   const tailAt = Math.max(start, end - tailBytes);
   return tailNumber(buf, tailAt, end, INCARNATION_AT[kind]) || FIRST_INCARNATION;
 }
 
-/** What stands before the incarnation. */
+/** Writes the trailing fields that precede the incarnation. */
 export function writeTail(writer: ByteWriter, message: Message): void {
   switch (message.kind) {
     case MessageKind.preVoteReply:
@@ -100,7 +100,7 @@ export function writeTail(writer: ByteWriter, message: Message): void {
   }
 }
 
-/** A trailing number, `at` bytes behind the first one; 0 when the sender has no such field, or says nonsense. */
+/** Reads the trailing number at offset `at`. Returns 0 if the field is absent or not finite. */
 export function tailNumber(buf: Buffer, tailAt: number, end: number, at: number): number {
   const value = tailAt + at + 8 <= end ? buf.readDoubleBE(tailAt + at) : 0;
   return Number.isFinite(value) ? value : 0;

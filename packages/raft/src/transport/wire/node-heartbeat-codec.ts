@@ -3,13 +3,13 @@ import type { NodeHeartbeat, QuiescenceNotice } from "../../node/quiesce/node-he
 import { hasSafeUint64 } from "./message-header.ts";
 
 /**
- * Body of NODE_HEARTBEAT_COMMAND. All integers big-endian; clock readings are IEEE doubles, because they only come back to who
- * sent them.
+ * The body of NODE_HEARTBEAT_COMMAND. All integers are big-endian. Clock readings are IEEE doubles,
+ * because they are only echoed to their sender.
  *
  * ```
- *  0  4  run         4  8  number    12  1  has missed
- * 13  8  sent at    21  8  answers   29  8  clock      37  8  covered
- * 45 ..  notices:    0  4  group      4  8  incarnation   12  8  term   20  8  index
+ *   0  4  run         4  8  number    12  1  has missed
+ *  13  8  sent at    21  8  responds to   29  8  clock      37  8  covered
+ *  45 ..  notices:    0  4  group      4  8  incarnation   12  8  term   20  8  index
  * ```
  */
 const HEAD_BYTES = 45;
@@ -37,7 +37,7 @@ export function encodeNodeHeartbeat(writer: ByteWriter, heartbeat: NodeHeartbeat
   }
 }
 
-/** Null for what makes no sense. */
+/** Returns null for a malformed body. */
 export function decodeNodeHeartbeat(buf: Buffer, start: number, end: number): NodeHeartbeat | null {
   const noticeBytes = end - start - HEAD_BYTES;
   if (noticeBytes < 0 || noticeBytes % NOTICE_BYTES !== 0 || !hasSafeUint64(buf, start + 4)) {

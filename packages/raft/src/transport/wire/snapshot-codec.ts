@@ -8,21 +8,20 @@ import {
 import { readTerm } from "./message-header.ts";
 
 /**
- * Bodies of the messages about snapshots, behind the 16 bytes that every message starts with. All
- * integers big-endian.
+ * The bodies of snapshot messages, after the common 16-byte header. All integers are big-endian.
  *
  * ```
- * chunk:  16  8  index             24  8  term of that entry   32  4  its chain      36  8  its time
- *         44  8  membership index  52  8  bytes of the whole   60  8  offset
- *         68  2  id length         70  4  membership length    74 ..  id, membership, bytes of the snapshot
- *         ..  4  crc-32 of everything before it, these 16 bytes included
+ * chunk:  16  8  index             24  8  term of that entry   32  4  its chain      36  8  its timestamp
+ *         44  8  membership index  52  8  snapshot length      60  8  offset
+ *         68  2  id length         70  4  membership length    74 ..  id, membership, snapshot data
+ *         ..  4  CRC-32 of all preceding bytes, including the common header
  * reply:  16  1  status            17  8  offset               25  8  index          33 ..  id
  * ```
  */
 const CHUNK_HEADER_BYTES = 74;
 const CRC_BYTES = 4;
 const REPLY_HEADER_BYTES = 33;
-/** Longest id; those made here are shorter. */
+/** The maximum id length. The ids that this package generates are shorter. */
 const MAX_ID_BYTES = 200;
 
 export const MIN_CHUNK_BYTES: number = CHUNK_HEADER_BYTES + CRC_BYTES;
@@ -39,7 +38,7 @@ export function snapshotBytes(message: SnapshotChunk | SnapshotReply): number {
     : MIN_CHUNK_BYTES + idBytes + message.membership.length + message.bytes.length;
 }
 
-/** Behind the common header, which stands right before the writer's position. */
+/** The common header must directly precede the writer's position. */
 export function encodeChunk(writer: ByteWriter, chunk: SnapshotChunk): void {
   const start = writer.pos - 16;
   const id = Buffer.from(chunk.id);
@@ -66,7 +65,7 @@ export function encodeSnapshotReply(writer: ByteWriter, reply: SnapshotReply): v
   writer.range(id, 0, id.length);
 }
 
-/** Copies what is kept. Null for bytes that are damaged or contradict themselves. */
+/** Copies the fields out of `buf`. Returns null for a corrupt or inconsistent chunk. */
 export function decodeChunk(
   buf: Buffer,
   start: number,

@@ -13,7 +13,7 @@ import {
 import type { Configuration } from "../../core/membership/membership.ts";
 import type { MemberRejection } from "../peers/member-rejections.ts";
 
-/** Of a request for the status of a node: the groups that it is to tell about, all when there is none. */
+/** Encodes the groups of a status request. An empty set requests all groups. */
 export function encodeGroupIds(writer: ByteWriter, groupIds: ReadonlySet<number>): void {
   for (const groupId of groupIds) {
     writer.u32(groupId);
@@ -54,7 +54,7 @@ export function encodeLeaderHint(writer: ByteWriter, hint: LeaderHintFields): vo
   encodeMessage(writer, LeaderHint, { nodeId: hint.nodeId, host: hint.host, port: hint.port });
 }
 
-/** The hint in the detail of a NOT_LEADER answer; null when there is none or it makes no sense. */
+/** Decodes the hint in a NOT_LEADER response's detail. Returns null if it is absent or malformed. */
 export function decodeLeaderHint(detail: Buffer | null): LeaderHintFields | null {
   if (detail === null || detail.length === 0) {
     return null;
@@ -63,7 +63,7 @@ export function decodeLeaderHint(detail: Buffer | null): LeaderHintFields | null
     const hint = decodeMessage(LeaderHint, detail, 0, detail.length);
     return hint.nodeId > 0 && hint.host !== "" && hint.port > 0 ? hint : null;
   } catch {
-    // A hint is advice: without it the client searches.
+    // The hint is optional. Without it, the client searches for the leader.
     return null;
   }
 }
@@ -85,7 +85,7 @@ function mutable(configuration: Configuration): ConfigPayload {
 
 const ROLE_NUMBERS: Record<RoleName, Role> = Role;
 
-/** One node's answer to STATUS_COMMAND. */
+/** Builds a node's response to STATUS_COMMAND. */
 export function toStatusReply(
   nodeId: number,
   clusterId: string,
