@@ -214,7 +214,7 @@ describe("FrameDecoder", () => {
   it("refuses a push by its own sink", () => {
     const { frames, decoder } = setUp();
     frames.action = () => decoder.push(frame("nested"));
-    expect(() => decoder.push(frame("outer"))).toThrow("by the sink");
+    expect(() => decoder.push(frame("outer"))).toThrow("own sink");
     expect(frames.texts).toEqual(["outer"]);
   });
 

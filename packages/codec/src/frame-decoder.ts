@@ -3,6 +3,7 @@ import { checkerOf, CodecError } from "./errors.ts";
 import { checkNames } from "./options/option-checker.ts";
 import * as is from "./options/rules.ts";
 
+/** The frame size limits of a `FrameDecoder`. */
 export interface FrameDecoderOptions {
   /**
    * Maximum frame length in bytes, excluding the 4-byte prefix: 1..2^31-1. Required, because it
@@ -28,6 +29,7 @@ export function resolveFrameDecoderOptions(
   return Object.freeze({ maxFrameBytes, minFrameBytes });
 }
 
+/** Receives the frames that a `FrameDecoder` decodes. */
 export interface FrameSink {
   /** buf[start, end) is the frame without its length prefix. It is valid until `onFrame` returns. */
   onFrame(buf: Buffer, start: number, end: number): void;

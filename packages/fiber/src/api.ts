@@ -87,6 +87,7 @@ export interface FiberGroup {
   endIfDone(): void;
 }
 
+/** Options for `Dispatcher.group`. */
 export interface FiberGroupOptions {
   /**
    * Receives each error that no fiber or promise is waiting for, as DT_FIBER_UNCAUGHT. The group keeps running.
@@ -142,6 +143,7 @@ export interface Fiber<T = unknown> {
   noteLockReleased(lock: string): void;
 }
 
+/** Options for `FiberGroup.start`. */
 export interface FiberOptions {
   /** A daemon does not keep its group alive and is cancelled when the group ends. Default false. */
   readonly daemon?: boolean;

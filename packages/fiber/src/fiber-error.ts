@@ -23,8 +23,10 @@ export type FiberFault =
     }
   | { readonly code: "DT_FIBER_WAIT_UNUSED"; readonly fiber: string; readonly waitingFor: string };
 
+/** The `code` of a `FiberError`. */
 export type FiberErrorCode = FiberFault["code"];
 
+/** The error type of this package. Match on `code`; `fault` has the details. */
 export class FiberError extends Error {
   override readonly name = "FiberError";
   readonly code: FiberErrorCode;

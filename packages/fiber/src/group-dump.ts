@@ -1,3 +1,4 @@
+/** The scheduling state of a fiber. */
 export type FiberState = "ready" | "running" | "waiting" | "ended";
 
 /** A snapshot of a group's state, as plain data. */
@@ -9,6 +10,7 @@ export interface GroupDump {
   readonly fibers: readonly FiberDump[];
 }
 
+/** One fiber in a `GroupDump`. */
 export interface FiberDump {
   readonly name: string;
   readonly isDaemon: boolean;

@@ -2,8 +2,9 @@ import type * as api from "./api.ts";
 import type { DispatcherOptions } from "./scheduler/dispatcher-options.ts";
 import { Dispatcher as DispatcherClass } from "./scheduler/dispatcher.ts";
 
-// As a type, `Dispatcher` is the interface. As a value, it is the implementing class.
+/** Runs groups of fibers on the current thread. See `DispatcherApi` for its members. */
 export type Dispatcher = api.Dispatcher;
+/** Creates a dispatcher. Throws DT_FIBER_OPTIONS for invalid options. */
 export const Dispatcher: {
   new (options: DispatcherOptions): Dispatcher;
   readonly prototype: Dispatcher;

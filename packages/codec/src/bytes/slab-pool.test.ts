@@ -31,9 +31,9 @@ describe("SlabPool", () => {
     const slab = pool.acquire();
     const other = pool.acquire();
     pool.release(slab);
-    expect(() => pool.release(slab)).toThrow("released before");
+    expect(() => pool.release(slab)).toThrow("already released");
     const again = pool.acquire();
-    expect(() => pool.release(slab)).toThrow("released before");
+    expect(() => pool.release(slab)).toThrow("already released");
     expect([pool.isLive(again), pool.isLive(other), pool.inUseCount]).toEqual([true, true, 2]);
   });
 

@@ -3,6 +3,7 @@ import assert from "node:assert";
 import { checkerOf } from "../errors.ts";
 import * as is from "../options/rules.ts";
 
+/** Options for a `SlabPool`. */
 export interface SlabPoolOptions {
   /** Size of each slab in bytes, 1..2^30. Default 64 KiB, the size of one socket read. */
   readonly slabBytes?: number;
@@ -12,6 +13,7 @@ export interface SlabPoolOptions {
   readonly debug?: boolean;
 }
 
+/** The default values of `SlabPoolOptions`. */
 export const SLAB_POOL_DEFAULTS: Readonly<Required<SlabPoolOptions>> = Object.freeze({
   slabBytes: 64 * 1024,
   maxFreeSlabs: 64,

@@ -212,6 +212,6 @@ describe("PbParser", () => {
     const parser = new PbParser();
     parser.start(1, new EventLog());
     expect(() => parser.start(1, new EventLog())).toThrow("has not ended");
-    expect(() => new PbParser().start(-1, new EventLog())).toThrow("not a length");
+    expect(() => new PbParser().start(-1, new EventLog())).toThrow("must be a non-negative integer");
   });
 });

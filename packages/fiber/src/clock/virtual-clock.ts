@@ -3,6 +3,7 @@ import { FiberError } from "../fiber-error.ts";
 import { RingQueue } from "../scheduler/ring-queue.ts";
 import { Timer, TimerHeap } from "./timer-heap.ts";
 
+/** Options for a `VirtualClock`. */
 export interface VirtualClockOptions {
   /** The initial value of `wallMs`, in ms since the epoch. Default: 2020-01-01T00:00:00Z. */
   readonly wallStartMs?: number;
@@ -13,6 +14,7 @@ export interface VirtualClockOptions {
   readonly maxCallbacksPerInstant?: number;
 }
 
+/** The default values of `VirtualClockOptions`. */
 export const VIRTUAL_CLOCK_DEFAULTS = {
   wallStartMs: 1_577_836_800_000,
   maxCallbacksPerInstant: 10_000_000,

@@ -5,6 +5,7 @@ import { FifoPolicy } from "./fifo-policy.ts";
 import type { PerfCallback } from "./perf-callback.ts";
 import type { SchedulingPolicy } from "./scheduling-policy.ts";
 
+/** Options for a `Dispatcher`. */
 export interface DispatcherOptions {
   /** The source of time, timers and turns. Required. */
   readonly clock: Clock;
@@ -25,6 +26,7 @@ export interface DispatcherOptions {
 
 export type ResolvedDispatcherOptions = Readonly<Required<DispatcherOptions>>;
 
+/** The default values of `DispatcherOptions`. */
 export const DISPATCHER_DEFAULTS = {
   turnBudget: 1000,
   bufferBytes: 64 * 1024,

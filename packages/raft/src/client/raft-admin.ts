@@ -13,11 +13,13 @@ import {
 import { ADMIN_COMMAND } from "../transport/wire/commands.ts";
 import type { RaftClient } from "./raft-client.ts";
 
+/** Options for a `RaftAdmin` call. */
 export interface AdminCallOptions {
   /** Timeout for the whole call in milliseconds. Default 60,000. */
   readonly timeoutMs?: number;
 }
 
+/** Options for `RaftAdmin.changeMembers`. */
 export interface ChangeMembersOptions extends AdminCallOptions {
   /** Promotes nodes to voters even if they have not caught up. The group may stall until they do. Default false. */
   readonly force?: boolean;
@@ -25,6 +27,7 @@ export interface ChangeMembersOptions extends AdminCallOptions {
   readonly mayReturn?: boolean;
 }
 
+/** The input of `RaftAdmin.prepareConfigChange`: the expected current members and the new ones. */
 export interface PreparedChange {
   readonly oldVoters: readonly NodeId[];
   readonly oldObservers: readonly NodeId[];

@@ -45,6 +45,7 @@ const GATHERED_FRAME_BYTES = 128 << 10;
 /** The maximum delay of a Node timer. */
 const MAX_TIMER_MS = 0x7fff_ffff;
 
+/** Options for a `RaftClient`. */
 export interface RaftClientOptions {
   /** Addresses of one or more cluster nodes. The client discovers the others. */
   readonly endpoints: readonly Endpoint[];

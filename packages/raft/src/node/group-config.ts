@@ -56,6 +56,7 @@ export interface BaseGroupConfig<R> extends GroupHooks {
   readonly onClosed?: (() => void) | undefined;
 }
 
+/** The services that `RaftGroup.open` needs from its host. `RaftServer` provides them for its groups. */
 export interface GroupDeps {
   readonly dispatcher: Dispatcher;
   readonly clock: Clock;

@@ -41,7 +41,7 @@ describe("group options", () => {
   test("relations between options are checked", () => {
     assert.match(problemsOf({ electionTimeoutMinMs: 500 })[0] ?? "", /below 3 x heartbeatMs/);
     assert.match(problemsOf({ electionTimeoutMaxMs: 1500 })[0] ?? "", /not above/);
-    assert.match(problemsOf({ tickMs: 200 })[0] ?? "", /over half of heartbeatMs/);
+    assert.match(problemsOf({ tickMs: 200 })[0] ?? "", /more than half of heartbeatMs/);
     assert.match(problemsOf({ windowBytes: 1000 })[0] ?? "", /below maxAppendBytes/);
     assert.match(problemsOf({ maxPendingBytes: 1000 })[0] ?? "", /below maxEntryBytes/);
   });

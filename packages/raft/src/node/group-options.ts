@@ -45,8 +45,10 @@ export interface GroupOptions extends Partial<CoreOptions> {
   readonly snapshotTimeoutMs?: number;
 }
 
+/** `GroupOptions` with all defaults applied. */
 export type ResolvedGroupOptions = Readonly<Required<GroupOptions>>;
 
+/** The default values of `GroupOptions`. */
 export const DEFAULT_GROUP_OPTIONS: ResolvedGroupOptions = Object.freeze({
   ...DEFAULT_CORE_OPTIONS,
   maxLevel: KNOWN_LEVEL,

@@ -10,6 +10,7 @@ import type { RaftError } from "../errors.ts";
  */
 export type WitnessFault = "" | "behind" | "absent" | "silent";
 
+/** The Raft role of a replica. A pre-candidate is running a pre-vote. */
 export type RoleName = "follower" | "preCandidate" | "candidate" | "leader";
 
 /** One node's current view of a group. */

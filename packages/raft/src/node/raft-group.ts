@@ -37,6 +37,7 @@ import type {
 import type { TransportReceiver } from "./transport.ts";
 import { nodeIdOf, type Configuration } from "../core/membership/membership.ts";
 
+/** The definition of a replica for `RaftGroup.open`. Most applications use `RaftServer.addGroup` instead. */
 export interface GroupConfig<R> extends BaseGroupConfig<R> {
   /** Called after recovery, before any message or request can reach the group. */
   onOpened?(group: RaftGroup<R>): void;
@@ -53,6 +54,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
   readonly incarnation: number;
   readonly nodeId: NodeId;
   readonly stateMachine: StateMachine<R>;
+  /** See `TransportReceiver.reusesMemory`. */
   readonly reusesMemory: boolean;
   readonly #entrySource: EntrySource;
   readonly #config: GroupConfig<R>;
@@ -352,6 +354,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     return this.#parts.availability.stopped;
   }
 
+  /** Returns this node's current view of the group. */
   status(): GroupStatus {
     const { core, applies, hooks, proposals, reads, snapshots, availability, witnesses } =
       this.#parts;
@@ -371,6 +374,7 @@ export class RaftGroup<R = unknown> implements TransportReceiver {
     );
   }
 
+  /** Called by the transport; see `TransportReceiver`. */
   onMessage(message: Message): void {
     this.#loop.onMessage(message);
   }

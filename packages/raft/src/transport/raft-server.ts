@@ -106,7 +106,9 @@ interface Self extends Omit<MemberLinksConfig & OwnIdentity, "stores"> {
  */
 export class RaftServer {
   readonly nodeId: NodeId;
+  /** The RPC server that accepts clients and members. Add node-level services to it. */
   readonly rpc: RpcServer;
+  /** The connections to the other members. */
   readonly transport: RpcTransport;
   readonly #config: RaftServerConfig;
   readonly #self: Self;

@@ -66,6 +66,7 @@ export interface RemoveOptions {
   readonly drainMs?: number;
 }
 
+/** The identity, addresses and limits of a `RaftServer`. */
 export interface RaftServerConfig {
   /** Members of other clusters are rejected. */
   readonly clusterId: string;
@@ -98,6 +99,7 @@ export interface RaftServerConfig {
   readonly maxSnapshotReceives?: number;
 }
 
+/** Optional dependencies of a `RaftServer`. By default it uses real time and logs nothing. */
 export interface RaftServerDeps {
   readonly clock?: Clock;
   readonly logger?: Logger;

@@ -55,7 +55,7 @@ test("a group that works at a level refuses members of an earlier version, and s
   // Node 2 comes back with the earlier version.
   const client = new RpcClient({ address: one, identity: earlier(2) });
   onTestFinished(() => client.close());
-  const reason = `works at level ${KNOWN_LEVEL}, and node 2 knows level 0: install version`;
+  const reason = `requires feature level ${KNOWN_LEVEL}, but node 2 supports only level 0; install version`;
   await expect(client.connect()).rejects.toThrow(
     expect.objectContaining({ message: expect.stringMatching(`DT_RAFT_LEVEL.*${reason}`) }),
   );

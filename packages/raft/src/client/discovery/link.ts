@@ -1,6 +1,7 @@
 import { RpcClient, type ClientOptions } from "@dt/rpc";
 import { addressText } from "../../core/membership/address-text.ts";
 
+/** The network address of a node. */
 export interface Endpoint {
   readonly host: string;
   readonly port: number;

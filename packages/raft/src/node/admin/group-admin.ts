@@ -8,6 +8,7 @@ import { type PendingAdminRequests, DONE } from "./pending-admin-requests.ts";
 import type { ResolvedGroupOptions } from "../group-options.ts";
 import { MemberChange } from "./member-change.ts";
 
+/** Options for `RaftGroup.changeMembers`. */
 export interface ChangeOptions {
   /**
    * Timeout in milliseconds; must be positive. Entries appended before the timeout may still take

@@ -89,7 +89,7 @@ describe("forced members", () => {
   });
 
   test.each([
-    ["without the node whose log it is", wanted(1, [2]), /node 1, whose log this is/],
+    ["without the node whose log it is", wanted(1, [2]), /node 1 owns this log/],
     ["with a stranger", wanted(1, [1, 9]), /node 9 does not vote/],
     ["with a voter twice", wanted(1, [1, 1]), /twice/],
     ["without anybody", wanted(1, []), /node 1/],
@@ -106,6 +106,6 @@ describe("forced members", () => {
     const range = { firstIndex: 3, lastIndex: 4, prevTerm: 1, prevChain: 0, chain: 0 };
     const damaged = [{ ...range, file: "f", offset: 0, reason: "crc" }];
     const state = { ...(await newLog().open()), damaged };
-    expect(problems(wanted(1, [1]), state)).toEqual(["entries 3 to 4 are damaged"]);
+    expect(problems(wanted(1, [1]), state)).toEqual(["entries 3 to 4 are corrupt"]);
   });
 });

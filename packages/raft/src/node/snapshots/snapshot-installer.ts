@@ -74,7 +74,7 @@ export class SnapshotInstaller {
     }
     this.#install = null;
     const { applies, catalog, core } = this.#parts;
-    // An earlier restore may have recovered the state, and entries may be being applied to it.
+    // An earlier restore may have recovered the state, and applying may have resumed.
     const isStateMissing = applies.appliedIndex < core.firstIndex - 1;
     const meta = catalog.find(install.base.index);
     if (meta !== null && isStateMissing) {

@@ -236,6 +236,7 @@ export class RpcTransport implements RaftTransport {
     return frameBytes - FRAME_OVERHEAD_BYTES;
   }
 
+  /** Sends a node heartbeat, best effort. */
   sendBeat(to: NodeId, heartbeat: NodeHeartbeat): void {
     this.#links.to(to)?.urgent.oneWay(NODE_HEARTBEAT_COMMAND, 0, encodeNodeHeartbeat, heartbeat);
   }

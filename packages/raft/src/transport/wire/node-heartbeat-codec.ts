@@ -8,7 +8,7 @@ import { hasSafeUint64 } from "./message-header.ts";
  *
  * ```
  *   0  4  run         4  8  number    12  1  has missed
- *  13  8  sent at    21  8  responds to   29  8  clock      37  8  covered
+ *  13  8  sent at    21  8  echoed    29  8  clock      37  8  covered
  *  45 ..  notices:    0  4  group      4  8  incarnation   12  8  term   20  8  index
  * ```
  */
