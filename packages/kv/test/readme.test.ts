@@ -1,7 +1,8 @@
 import { freePorts } from "@dt/raft/testing";
+import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
-import { runSettings } from "../examples/settings.ts";
 import {
   DEFAULT_KV_SERVER_OPTIONS,
   MAX_BATCH_KEYS,
@@ -12,8 +13,9 @@ import {
 
 const folder = new URL("../../", import.meta.url);
 const readme = readFileSync(new URL("README.md", folder), "utf8");
+const reference = readFileSync(new URL("../../docs/reference/kv.md", folder), "utf8");
 
-// The type checker refuses a code too many here and one that is missing.
+// The type checker rejects missing and unknown codes.
 const codes = {
   DT_KV_ANSWER_TOO_LARGE: true,
   DT_KV_BAD_REPLY: true,
@@ -52,9 +54,9 @@ const codes = {
   DT_KV_VALUE_TOO_LARGE: true,
 } satisfies Record<KvFault["code"], true>;
 
-/** Cells of the rows of a section's table that begin with code. */
+/** Returns the cells of those table rows in a section of the reference that start with inline code. */
 function tableRows(heading: string): string[][] {
-  const section = readme.split(`\n## ${heading}\n`)[1]?.split("\n## ")[0] ?? "";
+  const section = reference.split(`\n## ${heading}\n`)[1]?.split("\n## ")[0] ?? "";
   return section
     .split("\n")
     .filter((line) => line.startsWith("| `"))
@@ -66,21 +68,22 @@ function tableRows(heading: string): string[][] {
     );
 }
 
-describe("the README", () => {
-  it("shows the example as it is run here", async () => {
-    const example = readFileSync(new URL("examples/settings.ts", folder), "utf8");
-    expect(readme).toContain(`\`\`\`ts\n${example}\`\`\``);
-    const [port = 0] = await freePorts(1);
-    expect(await runSettings(port)).toBe("web/port version 2");
-  });
+it("runs the example in the README", async () => {
+  const example = fileURLToPath(new URL("examples/settings.ts", folder));
+  expect(readme).toContain(`\`\`\`ts\n${readFileSync(example, "utf8")}\`\`\``);
+  const [port = 0] = await freePorts(1);
+  const output = execFileSync(process.execPath, [example, String(port)], { encoding: "utf8" });
+  expect(output).toBe("swapped: true\n");
+});
 
-  it("lists every error code, once and in order, with what to do", () => {
+describe("the reference", () => {
+  it("lists every error code once, in order, with an action", () => {
     const rows = tableRows("Errors");
     expect(rows.map((row) => row[0])).toEqual(Object.keys(codes));
-    expect(rows.every((row) => row.length === 5 && row.every((cell) => cell !== ""))).toBe(true);
+    expect(rows.every((row) => row.length === 4 && row.every((cell) => cell !== ""))).toBe(true);
   });
 
-  it("states the defaults and limits there are", () => {
+  it("states the actual defaults and limits", () => {
     const defaults = new Map(tableRows("Options").map((row) => [row[0], row[2]]));
     for (const [name, value] of Object.entries(DEFAULT_KV_SERVER_OPTIONS)) {
       expect(defaults.get(name)).toBe(JSON.stringify(value));
@@ -88,14 +91,6 @@ describe("the README", () => {
     const meanings = new Map(tableRows("Errors").map((row) => [row[0], row[1]]));
     expect(meanings.get("DT_KV_KEY_TOO_LONG")).toContain(`${MAX_KEY_BYTES} bytes`);
     expect(meanings.get("DT_KV_BATCH_TOO_LARGE")).toContain(`${MAX_BATCH_KEYS} keys`);
-    expect(meanings.get("DT_KV_STORE_FULL")?.replaceAll(" ", "")).toContain(String(MAX_NODES));
-  });
-
-  it("points to files that exist", () => {
-    const links = [...readme.matchAll(/\]\((src\/[^)]+)\)/g)].map((match) => match[1] ?? "");
-    expect(links.length).toBeGreaterThan(3);
-    for (const link of links) {
-      expect(readFileSync(new URL(link, folder), "utf8").length).toBeGreaterThan(0);
-    }
+    expect(meanings.get("DT_KV_STORE_FULL")?.replaceAll(",", "")).toContain(String(MAX_NODES));
   });
 });

@@ -23,7 +23,7 @@ async function startKafka(): Promise<Kafka> {
   return kafka;
 }
 
-/** As the README has it. */
+/** The migration program of docs/guides/kafka-clients.md. */
 async function copy(from: Kafka, to: Kafka): Promise<void> {
   const consumer = from.consumer({ groupId: "move", ...SHORT_POLLS });
   const producer = to.producer({ idempotent: true });

@@ -1,4 +1,4 @@
-// Reads orders until it is stopped. Start it several times, and they share the work.
+// Reads orders until Ctrl-C. Several instances divide the partitions among themselves.
 import { MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 

@@ -1,4 +1,4 @@
-// Works until it is stopped. Start it several times, and each message goes to whoever is free.
+// Processes jobs until Ctrl-C. With several instances, any free worker receives the next job.
 import { MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 
@@ -12,7 +12,7 @@ process.once("SIGINT", () => void mail.close());
 await mail.run(
   async (message, job) => {
     if (job.tries === 1) {
-      throw new Error("the mail server is busy"); // It comes again after a second.
+      throw new Error("the mail server is busy"); // The job is retried after one second.
     }
     process.stdout.write(`sent ${String(message.key)} a mail about ${message.text()}\n`);
   },

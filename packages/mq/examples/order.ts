@@ -1,4 +1,4 @@
-// Sends one order. The argument is the port of a node, by default that of `dt dev`.
+// Sends one order. The optional argument is the port of a node.
 import { MqClient } from "@dt/mq";
 import { RaftClient } from "@dt/raft";
 

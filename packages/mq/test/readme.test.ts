@@ -2,9 +2,11 @@ import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { DEFAULT_PARTITION_OPTIONS, type MqFault } from "../src/index.ts";
 
-const readme = readFileSync(new URL("../../README.md", import.meta.url), "utf8");
+const read = (path: string): string =>
+  readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
+const reference = read("../../docs/reference/mq.md");
 
-// The type checker refuses a code too many here and one that is missing.
+// The type checker rejects missing and unknown codes.
 const codes = {
   DT_MQ_BACKLOG_FULL: true,
   DT_MQ_BAD_REPLY: true,
@@ -16,11 +18,11 @@ const codes = {
   DT_MQ_BATCH_TOO_LARGE: true,
   DT_MQ_CLOSED: true,
   DT_MQ_CODEC: true,
-  DT_MQ_INCOMPLETE: true,
   DT_MQ_GENERATION: true,
   DT_MQ_GROUP_IN_USE: true,
   DT_MQ_GROUP_PROTOCOL: true,
   DT_MQ_GROUP_UNKNOWN: true,
+  DT_MQ_INCOMPLETE: true,
   DT_MQ_JOBS_FULL: true,
   DT_MQ_MEMBER_FENCED: true,
   DT_MQ_MEMBER_UNKNOWN: true,
@@ -43,32 +45,29 @@ const codes = {
   DT_MQ_TOPIC_UNKNOWN: true,
 } satisfies Record<MqFault["code"], true>;
 
-it("lists every error code, once and in order, with what to do", () => {
-  const section = readme.split("\n## Errors\n")[1]?.split("\n## ")[0] ?? "";
+it("lists every error code once, in order, with an action", () => {
+  const section = reference.split("\n## Errors\n")[1]?.split("\n## ")[0] ?? "";
   const rows = section
     .split("\n")
     .filter((line) => line.startsWith("| `DT_"))
     .map((line) => line.split("|").map((cell) => cell.trim()));
   expect(rows.map((row) => row[1])).toEqual(Object.keys(codes).map((code) => `\`${code}\``));
   expect(
-    rows.every((row) => row.length === 7 && row.slice(1, -1).every((cell) => cell !== "")),
+    rows.every((row) => row.length === 6 && row.slice(1, -1).every((cell) => cell !== "")),
   ).toBe(true);
 });
 
-it("shows the examples as they are run", () => {
-  for (const name of ["order", "billing", "mail"]) {
-    const url = new URL(`../../examples/${name}.ts`, import.meta.url);
-    expect(readme).toContain(`\`\`\`ts\n${readFileSync(url, "utf8")}\`\`\``);
-  }
+it("shows the example in the README exactly as it is run", () => {
+  expect(read("README.md")).toContain(`\`\`\`ts\n${read("examples/order.ts")}\`\`\``);
 });
 
-it("states the defaults there are", () => {
+it("states the actual topic defaults", () => {
   const rows = new Map(
-    readme
+    reference
       .split("\n")
       .filter((line) => line.startsWith("| `"))
       .map((line) => line.split("|").map((cell) => cell.trim().replaceAll("`", "")))
-      .map(([, name = "", value = ""]) => [name, value]),
+      .map(([, name = "", , value = ""]) => [name, value]),
   );
   const { maxBatchBytes, retentionMs, retentionBytes } = DEFAULT_PARTITION_OPTIONS;
   expect([rows.get("--retention"), retentionMs]).toEqual(["7 days", 7 * 86_400_000]);
