@@ -253,7 +253,7 @@ test("the gateway takes and gives JSON", async () => {
   ]);
   expect((await post("kv/range", "{"))[0]).toBe(400);
   expect((await post("kv/range", { key: "?" }))[1]).toMatchObject({
-    error: 'key: "?" is no base64',
+    error: 'key: expected base64, but got "?"',
   });
   expect((await post("kv/range", { kee: "" }))[1]).toMatchObject({
     error: "etcdserver: key is not provided",

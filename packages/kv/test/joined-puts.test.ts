@@ -168,7 +168,7 @@ test("each ends as it does alone, whatever refuses it, and the others keep their
     { code: "DT_KV_DENIED" },
     { code: "DT_KV_PARENT_IS_VALUE" },
     { code: "DT_KV_KEY_EMPTY_SEGMENT" },
-    { code: "DT_KV_QUOTA", message: expect.stringContaining("may have 0 keys") },
+    { code: "DT_KV_QUOTA", message: expect.stringContaining("the limit is 0 keys") },
     2,
     { code: "DT_KV_IS_DIRECTORY" },
     { code: "DT_KV_DENIED" },

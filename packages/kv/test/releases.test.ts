@@ -199,7 +199,7 @@ describe("of two people at once", () => {
         mayHaveExecuted: false,
         fault: {
           problems: [
-            `"${winner}" has published release 2 meanwhile ("mine"), which changes "db/host", "port"`,
+            `"${winner}" published release 2 concurrently ("mine"), which changes "db/host", "port"`,
           ],
         },
       },
